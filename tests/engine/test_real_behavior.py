@@ -1,5 +1,8 @@
-"""What public reports about real clusters showed: small nodes, failback, protected networks, memory files, latency,
-coordinators, the witness's site, move types, MAC addresses and shutdowns."""
+"""Behavior that public reports about real clusters describe.
+
+It covers small nodes, failback, protected networks, memory files, latency, coordinators, the witness's site, move
+types, MAC addresses and shutdowns.
+"""
 
 from __future__ import annotations
 

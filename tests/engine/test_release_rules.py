@@ -85,7 +85,7 @@ def test_vm_does_not_start_next_to_a_vm_it_must_avoid() -> None:
 
 @pytest.mark.parametrize("is_hard", [True, False])
 def test_whether_rules_are_hard_after_a_failure_is_a_setting(is_hard: bool) -> None:
-    """Topic 11: not settled. Another node comes first in any case."""
+    """Topic 11: the sources are inconclusive. Another node is preferred in any case."""
     profile = PROFILES["2022"]
     rules = replace(profile.failures, hard_affinity_rules=is_hard)
     one = Lab(lab_record(guest(0), guest(1, owner=1), nodes=3, profile=replace(profile, failures=rules)))
@@ -184,7 +184,7 @@ def test_enforced_anti_affinity_leaves_the_second_vm_offline(enforced: bool) -> 
 
 
 def test_one_of_two_vms_is_down_while_a_node_is_drained_and_comes_back() -> None:
-    """Topic 8: in a cluster of two nodes one is down during every maintenance."""
+    """Topic 8: in a two-node cluster, one node is down during any maintenance."""
     one = lab(*(replace(guest(number, owner=number), anti_affinity=("dc",)) for number in range(2)), nodes=2)
     assert DrainNode(NODE1).check(one.world.cluster) == ()
     one.ask(SetAntiAffinity(enforced=True))
@@ -239,7 +239,7 @@ def test_a_vm_of_version_5_does_not_start_on_2022(profile: str, version: float, 
 
 @pytest.mark.parametrize(("version", "can_update"), [(5.0, True), (12.0, False)])
 def test_only_a_version_that_is_too_old_can_be_updated(version: float, can_update: bool) -> None:
-    """A VM of 2025 never goes back to a node of 2022."""
+    """A 2025 VM can never move back to a 2022 node."""
     one = lab(replace(guest(0), version=version))
     (why,) = blockers(LiveMigrate(VM, NODE2).check(one.world.cluster))
     assert ("update the configuration version" in why.remedy) is can_update
@@ -326,7 +326,7 @@ def test_processor_compatibility_of_2025_offers_what_all_nodes_have_in_common() 
 
 @pytest.mark.parametrize(("profile", "codes"), [("2022", []), ("2025", ["processor-features"])])
 def test_vm_keeps_the_common_features_from_its_start_until_it_restarts(profile: str, codes: list[str]) -> None:
-    """An older server that joins a cluster of 2025 gets running VMs only after their restart."""
+    """An older server that joins a 2025 cluster can receive running VMs only after they have been restarted."""
     vm = replace(guest(0), processor_compatibility=True, seen_features=("sse2", "avx", "avx2"))
     record = lab_record(vm, nodes=3, profile=PROFILES[profile])
     offered = (("sse2", "avx", "avx2"), ("sse2", "avx"), ("sse2",))
@@ -388,7 +388,7 @@ def test_clusters_need_no_domain_from_2016_on_and_live_migrate_without_one_from_
     ("release", "kind"), [("2008 R2", TaskKind.QUICK_MIGRATION), ("2012 R2", TaskKind.LIVE_MIGRATION)]
 )
 def test_vms_leave_live_before_the_cluster_service_stops_from_2012_r2_on(release: str, kind: TaskKind) -> None:
-    """`DrainOnShutdown`, which 2012 R2 brought."""
+    """`DrainOnShutdown`, which was added in 2012 R2."""
     one = lab(guest(0), profile=release)
     one.ask(StopClusterService(NODE1))
     one.until_event("service-stopped")
@@ -399,7 +399,7 @@ def test_vms_leave_live_before_the_cluster_service_stops_from_2012_r2_on(release
     ("release", "state"), [("2008 R2", VmState.CRITICAL), ("2012 R2", VmState.SAVED), ("2022", VmState.SAVED)]
 )
 def test_vms_that_no_node_can_host_are_saved_when_the_cluster_service_stops(release: str, state: VmState) -> None:
-    """`OfflineAction`, whose default is to save. So the last node that stops loses no guest's memory."""
+    """`OfflineAction` defaults to save, so no guest loses its memory when the last node stops."""
     one = lab(guest(0), nodes=2, profile=release)
     one.ask(StopClusterService(NODE2))
     one.until(1.0)

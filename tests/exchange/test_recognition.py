@@ -1,4 +1,4 @@
-"""A file is what its content says, whatever it is called; what hvgui doesn't read is named, with what to do instead."""
+"""Files are recognized by content, not by name. Unsupported types are identified, with advice on what to do."""
 
 from __future__ import annotations
 
@@ -47,7 +47,7 @@ def test_format_is_detected_by_content_not_name(tmp_path: Path, content: bytes, 
         (b'<Objs Version="1.1.0.1"/>', "ConvertTo-Json"),
         (b"<!DOCTYPE html><html></html>", "a web page"),
         (b"Name  State   CPUUsage(%)\r\n----  -----   -----------\r\nWEB01 Running 0\r\n", "Get-VM | Export-Csv"),
-        (b"Dear colleagues\n", "text without a table"),
+        (b"Dear colleagues\n", "a text file that contains no table"),
         (b"\x01\x02\0\0\x03" * 30, "has an unknown format"),
     ],
 )

@@ -40,7 +40,7 @@ def office_bridge(qapp: object, stand_in: StandInSession) -> Iterator[Bridge]:
 
 @pytest.fixture
 def office_facts(office_bridge: Bridge) -> ClusterView:
-    """Tells what is new only when the test calls `flush`."""
+    """Reports changes only when the test calls `flush`."""
     return ClusterView(office_bridge)
 
 

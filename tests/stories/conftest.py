@@ -1,4 +1,4 @@
-"""The whole program on a lab that a story brings along."""
+"""Fixtures that run the whole program on a lab that a story provides."""
 
 from __future__ import annotations
 
@@ -20,20 +20,23 @@ _LONG_MS = 20_000
 
 @pytest.fixture(autouse=True)
 def _without_settling(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Opening a lab would look for garbage among all objects of pytest; `strictness` does that now and then."""
+    """Opening a lab would run the garbage collector over all of pytest's objects.
+
+    `strictness` does that occasionally.
+    """
     monkeypatch.setattr(GarbageCollector, "settle", lambda _: None)
 
 
 @pytest.fixture(scope="session")
 def dressed(qapp: QApplication) -> QApplication:
-    """The application with its style, which takes as long as the rest of a start."""
+    """The application with its style applied once, because that takes as long as the rest of the startup."""
     prepare(qapp)
     return qapp
 
 
 @pytest.fixture
 def furnished(qtbot: QtBot, dressed: QApplication, tmp_path: Path) -> Iterator[Callable[[ClusterRecord], Application]]:
-    """The whole program on a lab that holds a record, as it was kept: its clock stands."""
+    """The whole program on a saved lab that contains a record, with its clock paused."""
     made: list[Application] = []
 
     def furnish(record: ClusterRecord) -> Application:
@@ -57,7 +60,7 @@ def furnished(qtbot: QtBot, dressed: QApplication, tmp_path: Path) -> Iterator[C
 
 @pytest.fixture
 def app(request: pytest.FixtureRequest, qtbot: QtBot, dressed: QApplication) -> Iterator[Application]:
-    """The whole program on the sample that the stories' file names as SAMPLE, its clock standing."""
+    """The whole program on the sample that the test file names as SAMPLE, with its clock paused."""
     made = Application(dressed)
     qtbot.addWidget(made.window)
     made.open_first(request.module.SAMPLE)

@@ -123,7 +123,7 @@ class InventoryVms:
             self._findings.note(
                 "guests",
                 "Inventories don't contain memory activity, clients or disk and network traffic of VMs. They "
-                "were assumed from the memory, memory demand and processor usage of each VM, with a few "
+                "were estimated from the memory, memory demand and processor usage of each VM, with a few "
                 "connections for each running VM.",
             )
         return vms

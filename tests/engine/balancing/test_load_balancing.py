@@ -44,7 +44,7 @@ def busy(number: int, owner: int, processors: float, gigabytes: int = 1) -> Virt
 
 
 def overloaded(nodes: int = 3) -> ClusterRecord:
-    """Seven VMs of 2 processors each and one of 3 on the first node: 17 of 16."""
+    """Seven VMs that demand 2 processors each and one that demands 3, on the first node: 17 of 16."""
     return lab_record(*(busy(number, 0, 2.0) for number in range(7)), busy(7, 0, 3.0, gigabytes=4), nodes=nodes)
 
 

@@ -35,7 +35,7 @@ def lab(*vms: VirtualMachine, nodes: int = 3) -> Lab:
 
 
 def settle(one: Lab) -> None:
-    """Let migrations end, and the coordinator that follows them."""
+    """Let migrations finish, including the move of the coordinator that follows them."""
     one.until_quiet()
     one.until(one.seconds + 3.0)
 
@@ -277,7 +277,7 @@ def test_conflicting_rule_gives_a_warning(before: AffinityKind, kind: AffinityKi
 
 
 def test_rules_and_sets_drop_deleted_objects() -> None:
-    """Otherwise they couldn't be changed any more, because of a VM that nobody sees."""
+    """Otherwise an invisible VM would make them impossible to change."""
     vms = (guest(0, state=VmState.OFF), guest(1), guest(2))
     record = lab_record(*(replace(vm, disks=()) for vm in vms), nodes=3, profile=PROFILES["2022"])
     lab = Lab(record)

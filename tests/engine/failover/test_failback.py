@@ -1,4 +1,6 @@
-"""Owners and failover policies are set, and VMs go back to preferred owners: never, at once, or within their hours."""
+"""Owners and failover policies: VMs fail back to preferred owners never, immediately, or within their
+failback window.
+"""
 
 from __future__ import annotations
 
@@ -29,7 +31,7 @@ AT_ONCE = FailoverPolicy(failback=Failback.IMMEDIATELY)
 
 
 def homesick(failback: Failback, from_hour: int = 0, to_hour: int = 0) -> Lab:
-    """A VM that prefers NODE1, which has been away and is back."""
+    """A VM that prefers NODE1, which was down and is up again."""
     policy = FailoverPolicy(failback=failback, from_hour=from_hour, to_hour=to_hour)
     lab = failover_lab(replace(guest(0), preferred_owners=(NODE1,), failover=policy), guest(1))
     lab.ask(CrashNode(NODE1))
@@ -73,13 +75,13 @@ def test_hours_of_the_day(hours: tuple[int, int], now: float, seconds: float) ->
 
 
 def at_home(*others: VirtualMachine, gigabytes: int = 4, count: int = 2, nodes: int = 3) -> Lab:
-    """VMs that prefer NODE1, where they are, and fail back at once; and others."""
+    """VMs on NODE1 that prefer it and fail back immediately, plus other VMs."""
     homely = [replace(guest(n, gigabytes=gigabytes), preferred_owners=(NODE1,), failover=AT_ONCE) for n in range(count)]
     return failover_lab(*homely, *others, nodes=nodes)
 
 
 def away_and_back(lab: Lab, node: NodeId = NODE1) -> None:
-    """A node crashes, the others take its VMs, and it joins again."""
+    """A node crashes, its VMs fail over, and it rejoins."""
     at = lab.seconds
     lab.ask(CrashNode(node))
     lab.until(at + 100.0)
@@ -88,7 +90,7 @@ def away_and_back(lab: Lab, node: NodeId = NODE1) -> None:
 
 
 def test_blocked_failback_is_retried() -> None:
-    """Two go back to one node, which 2008 R2 lets take part in one live migration at a time."""
+    """Two VMs fail back to one node, and 2008 R2 allows only one live migration per node at a time."""
     lab = at_home()
     away_and_back(lab)
     lab.until(lab.seconds + 300.0)

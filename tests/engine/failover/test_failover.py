@@ -1,4 +1,4 @@
-"""Failover: how long it takes until a crash is known, who takes the VMs, in which order, and who has to wait."""
+"""Failover: how long it takes to detect a crash, where VMs restart, in which order, and which have to wait."""
 
 from __future__ import annotations
 
@@ -94,7 +94,10 @@ def test_preferred_owners_come_first_within_possible_owners() -> None:
 
 
 def test_vms_start_by_priority_and_the_rest_wait_with_a_reason() -> None:
-    """30 GB a node: of two VMs of 20 GB the one of high priority starts; the other does when memory becomes free."""
+    """With 30 GB per node and two 20 GB VMs, the high-priority one starts.
+
+    The other starts when memory becomes free.
+    """
     low, high = replace(guest(0, gigabytes=20), priority=Priority.LOW), guest(1, gigabytes=8, owner=0)
     high = replace(high, priority=Priority.HIGH)
     lab = failover_lab(low, high, guest(2, owner=1, gigabytes=18), nodes=2)
@@ -121,7 +124,7 @@ def test_memory_is_reserved_when_a_failover_starts() -> None:
 
 
 def test_lun_shared_with_a_nonclustered_vm_respects_possible_owners() -> None:
-    """The clustered one belongs on NODE1 or NODE3; the other one may start where it is, alone."""
+    """The clustered VM belongs on NODE1 or NODE3. The other one can only start where it is."""
     record = lab_record(nodes=3)
     own = replace(record.luns[0], id=1, name="OWN", use=LunUse.VM, owner=NODE2)
     disk = VirtualDisk("system", 40 * GIB, lun=own.id)
@@ -334,7 +337,7 @@ def test_new_world_has_no_missing_nodes() -> None:
 
 
 def test_memory_freed_on_a_failed_node_is_not_used(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Each VM that comes back frees memory on the node that died; those that wait are not looked at for that."""
+    """Each VM that restarts frees memory on the failed node. That must not trigger a new check of the waiting VMs."""
     refused: list[str] = []
 
     def place(*asked: Any) -> Placement:

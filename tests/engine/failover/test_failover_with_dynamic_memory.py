@@ -1,4 +1,4 @@
-"""VMs brought back where others with dynamic memory have to give way first: from 2012 on, and never too much."""
+"""From 2012 on, VMs with dynamic memory release memory for VMs that fail over, but no more than is needed."""
 
 from __future__ import annotations
 

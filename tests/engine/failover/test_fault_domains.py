@@ -1,4 +1,4 @@
-"""Sites, racks and chassis: what fails together, where VMs start then, and that they follow their storage."""
+"""Sites, racks and chassis: what fails together, where VMs restart, and how they follow their storage."""
 
 from __future__ import annotations
 
@@ -55,7 +55,7 @@ def test_placement_prefers_storage_site_then_vm_site_then_cluster_site(
 
 
 def test_vm_follows_its_volume_to_its_site_after_a_minute() -> None:
-    """Both nodes of the north fail, and their storage doesn't."""
+    """Both nodes in the north fail, but their storage doesn't."""
     lab = Lab(two_sites(stored(0, 0, NORTH), stored(1, 1, MIRRORED)))
     lab.ask(FailPlace(chassis="C1"))
     lab.ask(FailPlace(chassis="C2"))
@@ -155,7 +155,7 @@ def test_releases_before_2016_have_no_sites() -> None:
 
 
 def test_a_node_is_placed_with_new_clusterfaultdomain() -> None:
-    """Each new fault domain is made within the one around it: site, rack, chassis."""
+    """Each new fault domain is created inside its parent: site, rack, chassis."""
     request = SetFaultDomain(NODE1, "East", "R7", "C9")
     assert request.powershell(Lab(two_sites()).world.cluster).splitlines() == [
         "New-ClusterFaultDomain -Name 'East' -FaultDomainType Site",

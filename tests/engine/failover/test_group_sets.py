@@ -1,4 +1,4 @@
-"""Sets of VMs start one after the other when the cluster brings them back."""
+"""Sets of VMs start in order when the cluster restarts them."""
 
 from __future__ import annotations
 
@@ -39,7 +39,7 @@ def test_a_set_starts_after_the_one_before_and_its_delay(startup: StartupSetting
 
 
 def started(lab: Lab) -> dict[VmId, float]:
-    """When each VM began to start again, in seconds of the lab's clock, in that order."""
+    """The lab time in seconds at which each VM began to restart, in order."""
     return {task.vm: (task.started_ns or 0) / 1e9 for task in lab.sink.tasks}
 
 
@@ -62,7 +62,7 @@ def test_the_next_set_waits_for_startup_count_groups_and_startup_delay(count: in
 
 
 def test_vms_of_one_set_start_by_priority() -> None:
-    """Topic 8: inside a set by priority. The node takes one VM at a time."""
+    """Topic 8: within a set, by priority. The node starts one VM at a time."""
     usual = PROFILES["2016"]
     profile = replace(usual, failures=replace(usual.failures, starts_at_once=1))
     vms = [replace(guest(number), priority=one) for number, one in enumerate((Priority.LOW, Priority.HIGH))]
@@ -220,7 +220,7 @@ def test_queued_start_continues_elsewhere_after_a_crash() -> None:
 
 
 def test_one_check_per_second_serves_all_queued_vms(monkeypatch: pytest.MonkeyPatch) -> None:
-    """With a thousand VMs in each set, a look for each of them took longer than the seconds themselves."""
+    """With a thousand VMs in each set, checking each VM was slower than real time."""
     lab = Lab(lab_record(*(guest(number, state=VmState.OFF) for number in range(8)), profile=PROFILES["2022"]))
     lab.ask(SetGroupSet("Base", (BASE,)))
     lab.ask(SetGroupSet("Apps", tuple(VmId(number) for number in range(1, 8)), after=("Base",)))

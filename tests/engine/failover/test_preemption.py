@@ -1,4 +1,4 @@
-"""Preemption: after a failure VMs of lower priority make room for one that finds none, from 2012 on."""
+"""Preemption, from 2012 on: after a failure, lower-priority VMs make room for a VM that doesn't fit anywhere."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ RUNNING, SAVED, CRITICAL = VmState.RUNNING, VmState.SAVED, VmState.CRITICAL
 
 
 def full(year: str, lost: Priority, *others: Priority) -> Lab:
-    """A node with a VM of 16 GB fails; the other one has 30 GB, of which VMs of 10 GB have most."""
+    """A node with a 16 GB VM fails. The other node has 30 GB, mostly used by 10 GB VMs."""
     vms = [guest(0, 0, 16), *(guest(row, 1, 10) for row in range(1, len(others) + 1))]
     ranked = (replace(vm, priority=one, failover=PATIENT) for vm, one in zip(vms, (lost, *others), strict=True))
     lab = Lab(lab_record(*ranked, profile=PROFILES[year]))
@@ -47,7 +47,7 @@ def test_only_less_important_vms_make_room(
 
 
 def test_freed_memory_is_reserved_for_the_waiting_vm() -> None:
-    """10 GB are free and 8 GB are being saved for a VM of 16 GB: one of 8 GB that is less important has to wait."""
+    """10 GB is free and 8 GB is being saved for a 16 GB VM, so a less important 8 GB VM has to wait."""
     sizes = ((0, 16, Priority.HIGH), (0, 8, Priority.MEDIUM), (1, 12, Priority.HIGH), (1, 8, Priority.LOW))
     vms = (replace(guest(row, owner, size), priority=one) for row, (owner, size, one) in enumerate(sizes))
     lab = Lab(lab_record(*vms, profile=PROFILES["2012 R2"]))
@@ -57,7 +57,7 @@ def test_freed_memory_is_reserved_for_the_waiting_vm() -> None:
 
 
 def test_vms_wait_for_memory_that_a_vm_still_has_while_it_is_saved() -> None:
-    """16 GB will be free, and 4 GB of them are for the most important VM. Until then, no VM can start there."""
+    """16 GB will be free, and 4 GB of it is for the most important VM. Until then, no VM can start there."""
     sizes = ((0, 4, Priority.HIGH), (0, 5, Priority.MEDIUM), (1, 14, Priority.HIGH), (1, 16, Priority.LOW))
     vms = (replace(guest(row, owner, size), priority=one) for row, (owner, size, one) in enumerate(sizes))
     lab = Lab(lab_record(*vms, profile=PROFILES["2012 R2"]))
@@ -68,7 +68,10 @@ def test_vms_wait_for_memory_that_a_vm_still_has_while_it_is_saved() -> None:
 
 
 def test_no_more_vms_are_saved_than_the_others_need() -> None:
-    """Two VMs of 2 GB are saved before the one of 4 GB, so who waited for that one starts first. Its room is left."""
+    """Two 2 GB VMs are saved before the 4 GB one, so the VM that waited for that one starts first.
+
+    Its memory stays reserved.
+    """
     sizes = [(0, 4, Priority.MEDIUM), (0, 4, Priority.MEDIUM), (1, 18, Priority.HIGH), (1, 4, Priority.LOW)]
     sizes += 4 * [(1, 2, Priority.LOW)]
     vms = (replace(guest(row, owner, size), priority=one) for row, (owner, size, one) in enumerate(sizes))
@@ -82,7 +85,7 @@ def test_no_more_vms_are_saved_than_the_others_need() -> None:
 
 
 def test_vms_of_sets_that_start_first_make_no_room_for_later_ones() -> None:
-    """They would start again, and be saved again, without end."""
+    """Otherwise they would be restarted and saved in an endless loop."""
     vms = (guest(0, 0, 16), guest(1, 1, 10), guest(2, 1, 10))
     ranked = (replace(vm, priority=Priority.LOW if vm.id else Priority.HIGH, failover=PATIENT) for vm in vms)
     lab = Lab(lab_record(*ranked, profile=PROFILES["2016"]))
@@ -104,7 +107,7 @@ def test_a_vm_is_deleted_while_another_one_makes_room_for_it() -> None:
 
 
 def test_preempted_vm_restarts_where_there_is_room() -> None:
-    """Also in a lab that was closed in the midst of it."""
+    """This also holds for a lab that was closed in the middle of it."""
     lab = full("2012 R2", Priority.HIGH, Priority.LOW, Priority.LOW)
     lab.until_event("preempted", 30.0)
     assert lab.world.preempted

@@ -1,4 +1,4 @@
-"""Membership: partitions, quorum lost and found, force, hung services, lost heartbeats; no VM ever runs twice."""
+"""Membership: partitions, lost and forced quorum, hung services and lost heartbeats. No VM ever runs twice."""
 
 from __future__ import annotations
 
@@ -149,7 +149,7 @@ def test_without_quorum_every_service_stops_and_the_cluster_forms_again_by_itsel
 @pytest.mark.parametrize("model", list(QuorumModel))
 @pytest.mark.parametrize("size", [1, 2, 3, 4])
 def test_engine_matches_the_quorum_formula_for_any_crash(model: QuorumModel, size: int) -> None:
-    """Every subset of nodes and witness that fails at one instant: who is left goes on, or everybody stops."""
+    """For every subset of nodes and witness that fails at once, either the survivors continue or all nodes stop."""
     for *up, witness in product((False, True), repeat=size + 1):
         if not any(up):
             continue
@@ -171,7 +171,7 @@ def test_engine_matches_the_quorum_formula_for_any_crash(model: QuorumModel, siz
 
 
 def test_side_with_the_witness_wins_a_two_node_split() -> None:
-    """Split in two halves, the one with the disk's owner goes on; without the witness both stop."""
+    """In an even split, the half that owns the witness disk continues. Without the witness, both halves stop."""
     record = lab_record(guest(0), guest(1, owner=1), nodes=2)
     lun = Lun(LunId(1), "Witness", SanId(0), GIB, LunUse.WITNESS, NODE2)
     lab = Lab(replace(record, luns=(*record.luns, lun)))
@@ -266,7 +266,7 @@ def test_node_that_leaves_cleanly_hands_over_its_vote(leave: type[NodeRequest]) 
 
 @pytest.mark.parametrize("model", [QuorumModel.NODE_AND_SHARE, QuorumModel.NODE_AND_CLOUD, QuorumModel.NODE_AND_DISK])
 def test_only_a_disk_witness_lets_a_stale_node_start_alone(model: QuorumModel) -> None:
-    """It holds the cluster database; a share and the cloud only know which node was the last one."""
+    """It holds the cluster database. A file share or cloud witness only records which node was last."""
     record = replace(lab_record(guest(0), profile=PROFILES["2022"]), heartbeat=HeartbeatSettings())
     witness = Lun(LunId(7), "Witness", SanId(0), GIB, LunUse.WITNESS, NODE1)
     lab = Lab(replace(record, luns=(*record.luns, witness), quorum=QuorumSettings(model)))

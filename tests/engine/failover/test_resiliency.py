@@ -1,4 +1,4 @@
-"""Compute and storage resiliency of 2016 and later: isolated and quarantined nodes, and what becomes of their VMs."""
+"""Compute and storage resiliency of 2016 and later: isolated and quarantined nodes, and what happens to their VMs."""
 
 from __future__ import annotations
 
@@ -41,7 +41,7 @@ ISOLATION = 247.5
 
 
 def today(*vms_owners: int) -> Lab:
-    """Three nodes of Windows Server 2022 that miss five heartbeats, with a VM on each node that is named."""
+    """Three Windows Server 2022 nodes with a threshold of five heartbeats, and a VM on each listed node."""
     vms = (replace(guest(row, owner), failover=PATIENT) for row, owner in enumerate(vms_owners or (0,)))
     return failover_lab(*vms, profile=TODAY)
 
@@ -63,7 +63,7 @@ def test_vms_of_a_crashed_node_start_elsewhere_four_minutes_later_from_2016_on(y
 
 
 def test_node_that_returns_in_time_keeps_its_vms() -> None:
-    """On a Cluster Shared Volume they pause at once, because an isolated node is no member of the cluster."""
+    """On a Cluster Shared Volume they pause immediately, because an isolated node isn't a member of the cluster."""
     lab = today(2, 0)
     cut_off(lab, NODE3)
     assert lab.world.cluster.nodes[NODE3].state is NodeState.ISOLATED
@@ -103,7 +103,7 @@ def test_a_vm_may_have_a_period_of_its_own() -> None:
 
 
 def test_vms_without_a_period_leave_an_isolated_node_at_once() -> None:
-    """`ResiliencyDefaultPeriod` 0, and a VM whose group has a `ResiliencyPeriod` of its own."""
+    """`ResiliencyDefaultPeriod` 0, and a VM whose group has its own `ResiliencyPeriod`."""
     lab = today(2, 2)
     lab.ask(SetResiliency(ResiliencySettings(default_period_seconds=0.0)))
     lab.ask(SetVmResiliency(VM, resiliency_seconds=60.0))
@@ -117,7 +117,7 @@ def test_vms_without_a_period_leave_an_isolated_node_at_once() -> None:
 
 
 def test_a_node_without_clustered_vms_is_down_and_not_isolated() -> None:
-    """Only hosts of VM roles are isolated when the others lose them."""
+    """Only nodes that host VM roles are isolated when the others lose contact with them."""
     lab = today(0)
     for node in (NODE2, NODE3):
         lab.ask(PartitionNetwork(groups=((node,),)))
@@ -159,7 +159,7 @@ def test_a_migration_from_an_isolated_node_fails_and_its_vm_stays() -> None:
 
 
 def test_a_node_is_quarantined_when_it_is_isolated_for_the_third_time_within_an_hour() -> None:
-    """Its VMs leave it by live migration once it is heard again, and it is out for two hours."""
+    """Once it communicates again, its VMs are live migrated away, and it stays out for two hours."""
     lab = today(2, 0)
     for turn in range(3):
         lab.until(turn * 100.0)
@@ -245,7 +245,7 @@ def test_returning_node_is_paused_only_if_paused_manually(before: tuple[Request,
 
 
 def test_no_more_than_a_quarter_of_the_nodes_is_quarantined_at_a_time() -> None:
-    """An estimate; of up to seven nodes it is one."""
+    """This is an estimate: one node in clusters of up to seven."""
     lab = today()
     lab.ask(SetResiliency(ResiliencySettings(quarantine_threshold=1)))
     for node in (NODE2, NODE3):
@@ -256,7 +256,7 @@ def test_no_more_than_a_quarter_of_the_nodes_is_quarantined_at_a_time() -> None:
 
 
 def test_estimates_of_resiliency_are_settings_of_the_platform() -> None:
-    """How many nodes can be quarantined, and when a crashed Cluster service restarts: nobody has published it."""
+    """No published source says how many nodes can be quarantined, or when a crashed Cluster service restarts."""
     rules = replace(TODAY.failures, quarantined_share=0.7, service_restart_seconds=10.0)
     lab = failover_lab(guest(), profile=replace(TODAY, failures=rules))
     lab.ask(SetResiliency(ResiliencySettings(quarantine_threshold=1)))
@@ -305,7 +305,7 @@ def test_a_vm_that_runs_on_without_its_disks_pauses_when_it_is_set_to() -> None:
 
 
 def test_storage_timeout_can_be_extended_while_a_vm_is_paused() -> None:
-    """What is left out of the request stays as it was."""
+    """Settings that the request omits are unchanged."""
     lab = today()
     lab.ask(SetVmResiliency(VM, resiliency_seconds=600.0, storage_pause_seconds=60.0))
     lab.ask(FailSan(SanId(0)))
@@ -369,7 +369,7 @@ def test_a_lun_becomes_a_file_share_and_has_no_coordinator_to_move() -> None:
 
 
 def test_vms_start_in_their_own_site_first() -> None:
-    """The nodes of the other site have fewer VMs, and would be chosen otherwise."""
+    """The nodes in the other site have fewer VMs, and would otherwise be selected."""
     sites = ("North", "North", "South")
     vms = tuple(replace(guest(row, owner), failover=PATIENT) for row, owner in enumerate((0, 1, 1)))
     lab = failover_lab(*vms, profile=TODAY)
@@ -390,7 +390,7 @@ def test_what_if_counts_the_time_for_which_a_failed_node_is_isolated() -> None:
 
 
 def test_no_vm_starts_without_quorum() -> None:
-    """Isolation is for who has lost a cluster that continues; without one the cluster services stop as ever."""
+    """Isolation applies only if the rest of the cluster continues. Otherwise the cluster services stop as usual."""
     lab = today(2)
     lab.ask(PartitionNetwork(groups=((NODE1,), (NODE2,), (NODE3,))))
     lab.until_event("quorum-lost", 20.0)
@@ -468,7 +468,7 @@ def test_vms_on_a_file_share_run_on_while_the_cluster_service_restarts() -> None
 
 
 def test_level_1_isolates_nodes_only_with_a_known_cause() -> None:
-    """`IsolateOnSpecialHeartbeat`: a crashed service or a node that some others still hear, not a silent one."""
+    """`IsolateOnSpecialHeartbeat` applies to a crashed service or a partly reachable node, but not to a silent one."""
     lab = today(2)
     lab.ask(SetResiliency(ResiliencySettings(level=ResiliencyLevel.SPECIAL_HEARTBEAT)))
     crashed, silent = lab.fork(), lab.fork()
@@ -482,7 +482,7 @@ def test_level_1_isolates_nodes_only_with_a_known_cause() -> None:
 
 
 def test_a_world_begins_with_the_isolated_nodes_of_its_record() -> None:
-    """Their time begins anew, and ends."""
+    """Their period restarts, and then expires."""
     lab = today(2)
     cut_off(lab, NODE3)
     anew = Lab(lab.world.cluster.record())

@@ -1,4 +1,4 @@
-"""Live migration, told as stories: how long it takes by hand calculation, and what stops it at each step."""
+"""Live migration: its duration, checked against hand calculations, and what can stop it at each step."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ from hvgui.requests.vms.memory_and_processors import SetLoad
 TIMINGS = DEFAULT_PROFILE.timings
 FIRST_PASS_SECONDS = (2 * GIB / 4096 * 4104 - TIMINGS.in_flight_bytes) / LINK
 PATH_SECONDS = 2 * 0.0001
-"""A byte's way over both nodes' links, a tenth of a millisecond each."""
+"""The latency over both nodes' links, a tenth of a millisecond each."""
 BLACKOUT_SECONDS = (
     TIMINGS.stop_seconds
     + 3 * PATH_SECONDS
@@ -43,7 +43,7 @@ STEPS["arp"] = 3.0 + FIRST_PASS_SECONDS + BLACKOUT_SECONDS - 0.005
 
 
 def started(at: float, clients: Clients | None = None) -> Lab:
-    """A lab in which a VM that writes nothing began to migrate at 0, seen at a later moment."""
+    """A lab at a later moment, in which a VM that writes nothing started to migrate at time 0."""
     lab = Lab(lab_record(guest(clients=clients)))
     lab.ask(LiveMigrate(VM, NODE2))
     lab.until(at)
@@ -111,7 +111,7 @@ def test_working_set_that_outruns_the_link_is_forced_to_stop_and_still_moves() -
 
 
 def test_a_starving_guest_dirties_less() -> None:
-    """Sixty-four processors wanted on sixteen: the guest gets about a quarter of its usual work done."""
+    """With a demand of 64 processors on 16, the guest gets about a quarter of its usual work done."""
     hot = (MemoryRegion("hot", 1024 * MIB, 60e6),)
     alone = Lab(lab_record(guest(regions=hot, cpu=LoadCurve(level=1.0))))
     crowd = [guest(number, gigabytes=1, cpu=LoadCurve(level=1.0)) for number in range(1, 28)]
@@ -131,7 +131,9 @@ def test_idle_guest_meets_a_zero_blackout_target() -> None:
 
 
 def test_high_latency_slows_the_sender_and_lengthens_the_blackout() -> None:
-    """50 ms to the switch and 50 ms from it: 3.3 MB at a time, five times a second, and three ways in the blackout."""
+    """50 ms to the switch and 50 ms from it: 3.3 MB at a time, five times a second, and three one-way trips in the
+    blackout.
+    """
     record = lab_record(guest())
     links = tuple(replace(link, latency_seconds=0.05) for link in record.links)
     lab = Lab(replace(record, links=links))
@@ -147,7 +149,7 @@ def test_high_latency_slows_the_sender_and_lengthens_the_blackout() -> None:
 
 
 def test_busier_guest_writes_more() -> None:
-    """Twice the processor time from the second 5 on is twice the writes; the guest's mean load is another one now."""
+    """Twice the processor time from second 5 on means twice the writes, and changes the guest's mean load."""
     hot = (MemoryRegion("hot", 1024 * MIB, 20e6, WritePattern.CYCLIC),)
     rest = {}
     for level in (0.2, 0.4):
@@ -273,7 +275,7 @@ def test_target_failure_leaves_the_vm_running_on_the_source(step: str) -> None:
 
 
 def test_video_pauses_with_the_guest_when_the_target_fails_mid_copy() -> None:
-    """A buffer of 10 ms does not bridge 12; and what was sent before still counts."""
+    """A 10 ms buffer doesn't cover a 12 ms pause. Data that was sent earlier still counts."""
     lab = started(STEPS["copying"], Clients(connections=7, video=VideoStream(buffer_seconds=0.01)))
     lab.ask(CrashNode(NODE2))
     lab.until_quiet()
@@ -318,7 +320,7 @@ def test_second_migration_waits_for_the_first() -> None:
 
 
 def test_blocked_migration_does_not_hold_up_the_queue() -> None:
-    """The oldest in the queue wants a paused node; the younger one need not wait for that."""
+    """The oldest migration in the queue targets a paused node. The newer one doesn't have to wait for it."""
     lab = Lab(lab_record(guest(0), guest(1), guest(2), nodes=3))
     lab.ask(LiveMigrate(VM, NODE2))
     to_three = lab.ask(LiveMigrate(VmId(1), NODE3, queue=True)).task
@@ -347,7 +349,7 @@ def test_queued_migration_can_be_canceled_and_fails_with_its_nodes() -> None:
 
 
 def test_wait_reason_is_logged_once_and_always_shown_in_the_task() -> None:
-    """First their target takes nobody; then the one that goes first leaves the other no memory there."""
+    """At first their target accepts no VMs. Then the first VM to move leaves no memory there for the other."""
     lab = Lab(lab_record(guest(0, gigabytes=20), guest(1, gigabytes=4), guest(2, owner=2, gigabytes=12), nodes=3))
     lab.ask(LiveMigrate(VmId(1), NODE2))
     waiting = lab.ask(LiveMigrate(VM, NODE2, queue=True)).task
@@ -369,7 +371,7 @@ def test_wait_reason_is_logged_once_and_always_shown_in_the_task() -> None:
 
 @pytest.mark.parametrize("profile", ["2012 R2", "2019", "2022"])
 def test_native_queue_waits_only_for_a_free_slot(profile: str) -> None:
-    """The first ones take all memory of the target. A drain of it isn't held up by who can't come."""
+    """The first VMs use all of the target's memory. VMs that can't move there don't delay its drain."""
     vms = [guest(row, gigabytes=7) for row in range(4)]
     lab = Lab(lab_record(*vms, guest(4, owner=1, gigabytes=4), nodes=3, profile=PROFILES[profile]))
     tasks = [lab.ask(LiveMigrate(VmId(row), NODE2, queue=True)).task for row in range(4)]

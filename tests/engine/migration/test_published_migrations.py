@@ -1,4 +1,4 @@
-"""Live migrations as somebody published them for Windows Server 2012: VMs of 512 MB over TCP/IP, all at once."""
+"""Published live migration times for Windows Server 2012: 512 MB VMs over TCP/IP, all at once."""
 
 from __future__ import annotations
 

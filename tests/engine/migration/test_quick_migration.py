@@ -1,4 +1,4 @@
-"""Quick migration and move: everything is blackout, and what a crash leaves behind at each step."""
+"""Quick migration and move: the whole operation is a blackout. Also covers a crash at each step."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ BLACKOUT = 2 * SAN_SECONDS + TIMINGS.quick_flush_seconds + TIMINGS.quick_fixed_s
 
 
 def record_with_own_lun(clients: Clients | None = None) -> ClusterRecord:
-    """The VM's disk lies on a LUN that one node owns: moving that takes a while of its own."""
+    """The VM's disk is on a LUN that one node owns, and moving the LUN takes extra time."""
     disk = VirtualDisk("data", 40 * GIB, lun=LunId(1))
     record = lab_record(replace(guest(clients=clients), disks=(disk,)))
     return replace(record, luns=(*record.luns, Lun(LunId(1), "LUN2", record.sans[0].id, TIB, LunUse.VM, NODE1)))
@@ -91,7 +91,7 @@ def test_stall_that_outlasts_the_migration_is_reported_when_it_ends() -> None:
 
 @pytest.mark.parametrize("request_of", [lambda: TurnOffVm(VM), lambda: SetClients(VM, Clients())])
 def test_video_that_ends_while_stalled_ends_the_wait(request_of: Callable[[], Request]) -> None:
-    """The client network is cut, so the film stands still long after the VM is back; then the film itself is over."""
+    """The client network is down, so the video stalls long after the VM is back, until the video ends."""
     lab = Lab(lab_record(guest(clients=Clients(video=VideoStream(buffer_seconds=2.0)))))
     lab.ask(CutLink(NODE2, CLIENTS))
     lab.ask(QuickMigrate(VM, NODE2))
@@ -126,7 +126,7 @@ QUICK_STEPS = {
     "starting": SAVED_AT + LUN_SECONDS + SAN_SECONDS + 0.05,
 }
 SAVED, STARTS_AGAIN = {VmState.SAVED, VmState.RESTORING}, {VmState.OFF, VmState.STARTING}
-"""The cluster starts it again at once."""
+"""The cluster restarts it immediately."""
 CASES = [
     ("saving", NODE1, TaskState.FAILED, {VmState.CRITICAL}, NODE1),
     ("flushing", NODE1, TaskState.FAILED, {VmState.CRITICAL}, NODE1),
@@ -170,7 +170,7 @@ def until_ended(lab: Lab) -> None:
 
 
 def test_saved_vm_resumes_after_its_target_fails() -> None:
-    """A third node keeps the quorum; the VM is read back, not booted."""
+    """A third node keeps the quorum. The VM is restored, not booted."""
     lab = Lab(lab_record(guest(), nodes=3))
     lab.ask(QuickMigrate(VM, NODE2))
     lab.until(SAVED_AT + 5.0)

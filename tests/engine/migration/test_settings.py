@@ -1,4 +1,4 @@
-"""What carries live migrations: gain and cost of compression, the limit of SMB, settings of the whole cluster."""
+"""Live migration settings: the gain and cost of compression, the SMB limit, and cluster-wide settings."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ def migrated(one: Lab) -> MigrationResult:
 
 
 def rate(one: Lab) -> float:
-    """What the first migration gets in mid-copy, in bytes a second."""
+    """The rate of the first migration in the middle of its copy, in bytes per second."""
     one.until(4.5)
     return one.world.flows.sharing.rates[0]
 
@@ -63,7 +63,7 @@ def test_compression_halves_memory_that_the_guest_writes_to() -> None:
 
 @pytest.mark.parametrize(("load", "is_compressed"), [(0.2, True), (1.0, False)])
 def test_compression_leaves_busy_processors_to_the_guests(load: float, is_compressed: bool) -> None:
-    """It falls back when the host needs its processors: then memory goes over the network as it is."""
+    """When the host needs its processors, memory is sent uncompressed."""
     record = lab(Transport.COMPRESSION).world.cluster.record()
     logical = record.nodes[0].processor.logical
     busy = replace(guest(1, cpu=LoadCurve(level=load)), vcpus=logical)
@@ -81,14 +81,14 @@ def test_one_tcp_connection_does_not_fill_ten_gigabits() -> None:
 
 @pytest.mark.parametrize(("profile", "share"), [("2019", 1.0), ("2022", 0.5)])
 def test_smb_gets_a_quarter_of_all_links_together(profile: str, share: float) -> None:
-    """A node has two links here, of which one carries migrations: 25 % of both are half of it."""
+    """Each node has two links, and one carries migrations, so 25 % of both is half of that link."""
     one = lab(Transport.SMB, gigabits=10, profile=profile)
     one.ask(LiveMigrate(VM, NODE2, network=MIGRATION))
     assert rate(one) == pytest.approx(share * 10 * GIGABIT * GOODPUT_SHARE)
 
 
 def test_bandwidth_limit_applies_only_to_smb() -> None:
-    """TCP/IP and compression have none."""
+    """TCP/IP and compression have no limit."""
     limits = {}
     for transport in Transport:
         one = lab(transport, gigabits=10, smb_limit_share=0.01)

@@ -1,4 +1,4 @@
-"""A VM's files move to another place while it runs, alone or with the VM."""
+"""Storage migration moves a running VM's files, alone or with the VM."""
 
 from __future__ import annotations
 
@@ -66,7 +66,7 @@ def test_third_storage_migration_waits_for_the_first_two() -> None:
 
 
 def test_nodes_share_the_san_that_they_write_to() -> None:
-    """Two nodes empty a SAN together: each gets half of what the new one takes."""
+    """Two nodes move VMs off a SAN together, and each gets half of the new SAN's throughput."""
     record = storage_record(busy_guest(0, owner=0), busy_guest(1, owner=1))
     sans = (San(SAN, "OLD", 500e6), San(SanId(1), "NEW", 125e6))
     luns = tuple(replace(lun, san=SanId(1)) if lun.id == LUN2 else lun for lun in record.luns)
@@ -126,7 +126,7 @@ def test_a_vm_moves_with_its_files_to_another_nodes_own_disk() -> None:
 
 
 def test_files_moving_to_another_node_survive_changes_to_other_storage() -> None:
-    """Their new place is that node's own disk, which the source can't access."""
+    """Their destination is that node's local disk, which the source can't access."""
     one = alone(NODE2)
     one.ask(MoveStorage(VM, to=NODE1))
     one.until(20.0)
@@ -155,7 +155,7 @@ def test_files_go_to_a_disk_of_the_node_where_the_vm_is_and_back() -> None:
 
 
 def test_the_target_counts_storage_migrations_as_well() -> None:
-    """`MaximumStorageMigrations` is a number of each host."""
+    """`MaximumStorageMigrations` is set per host."""
     (disk,) = alone().vm.disks
     vms = []
     for row in range(3):
@@ -202,7 +202,7 @@ def test_a_vm_stays_with_its_files_when_the_target_fails(at: float) -> None:
 
 
 def test_smb_live_migration_limit_does_not_apply_to_files() -> None:
-    """Storage migration counts as traffic of virtual machines."""
+    """Storage migration counts as virtual machine traffic."""
     took = []
     for share in (0.0, 0.01):
         one = alone()
@@ -215,7 +215,7 @@ def test_smb_live_migration_limit_does_not_apply_to_files() -> None:
 
 @pytest.mark.parametrize(("name", "told"), [("2022", "Run this on NODE1, or"), ("2025", "Credential Guard blocks")])
 def test_commands_include_the_authentication_between_hosts(name: str, told: str) -> None:
-    """CredSSP needs a person at the source; 2025 turns on Credential Guard, which breaks it."""
+    """CredSSP requires a user signed in at the source. 2025 turns on Credential Guard, which breaks it."""
     cluster = Cluster(replace(alone().world.cluster.record(), profile=PROFILES[name]))
     assert told in MoveStorage(VM, to=NODE2).powershell(cluster)
     assert "#" not in MoveStorage(VM, volume=VOLUME1).powershell(cluster)
@@ -241,7 +241,9 @@ def test_vm_without_room_is_told_to_free_some_before_it_moves() -> None:
 
 
 def test_conditions_that_prevent_storage_migration() -> None:
-    """Not before 2012, not for pass-through or shared disks, not without room, not where the files are already."""
+    """It is refused before 2012, for pass-through or shared disks, without enough space, and for the
+    current location.
+    """
     record = lab().world.cluster.record()
     full = replace(record.volumes[1], used_bytes=record.volumes[1].size_bytes - GIB)
     raw = replace(record.vms[0], disks=(replace(record.vms[0].disks[0], kind=DiskKind.PHYSICAL),))
@@ -260,7 +262,7 @@ def test_conditions_that_prevent_storage_migration() -> None:
 
 
 def test_host_device_or_local_disc_blocks_moving_a_running_vm() -> None:
-    """It can't be live migrated, so its files don't set out either."""
+    """It can't be live migrated, so its files aren't moved either."""
     cases = {
         "assigned-device": alone(devices=(HostDevice(DeviceKind.ASSIGNED, "GPU"),)),
         "local-dvd": alone(dvd=DvdImage("D:\\setup.iso", NODE1)),

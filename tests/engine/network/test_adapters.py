@@ -1,4 +1,4 @@
-"""What comes of it when network adapters are connected, disconnected, added and removed."""
+"""The effects of connecting, disconnecting, adding and removing network adapters."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ LAB = VirtualSwitch("Lab", SwitchKind.INTERNAL)
 
 
 def reaches_clients(lab: Lab) -> bool:
-    """Whether the video from the first VM flows."""
+    """Whether the first VM's video stream reaches its clients."""
     return lab.world.streams[VM].flow is not None
 
 

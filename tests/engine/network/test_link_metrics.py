@@ -1,4 +1,4 @@
-"""What each link carries: migrations on theirs, guests' talk on the network that is open to clients."""
+"""The traffic on each link: migrations on their network, and guest traffic on the client network."""
 
 from __future__ import annotations
 

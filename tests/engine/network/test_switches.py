@@ -1,4 +1,4 @@
-"""What comes of it when virtual switches are added, changed and removed."""
+"""The effects of adding, changing and removing virtual switches."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ from hvgui.requests.vms.snapshots import ApplySnapshot, TakeSnapshot
 
 
 def names(cluster: Cluster) -> list[str]:
-    """The switches that there are."""
+    """The names of all switches."""
     return [switch.name for switch in every_switch(cluster)]
 
 

@@ -1,4 +1,4 @@
-"""Whatever is done to switches and adapters, in whatever order: VMs run only where their switches are."""
+"""After any sequence of changes to switches and adapters, VMs run only on nodes that have their switches."""
 
 from __future__ import annotations
 

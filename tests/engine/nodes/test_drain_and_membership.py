@@ -1,4 +1,4 @@
-"""Nodes drained, stopped, started, evicted and added."""
+"""Draining, stopping, starting, evicting and adding nodes."""
 
 from __future__ import annotations
 
@@ -93,7 +93,10 @@ def test_later_platforms_drain_two_at_once() -> None:
 def test_drains_quick_migrate_vms_below_the_threshold(
     profile: str, threshold: int | None, saved: set[Priority]
 ) -> None:
-    """`MoveTypeThreshold`: low priority by default, which disconnects clients; 3001 makes all quick."""
+    """`MoveTypeThreshold`: low-priority VMs use quick migration by default, which disconnects clients.
+
+    With 3001, all do.
+    """
     every = (Priority.LOW, Priority.MEDIUM, Priority.HIGH)
     vms = (replace(guest(row), priority=priority) for row, priority in enumerate(every))
     lab = Lab(lab_record(*vms, profile=PROFILES[profile]))

@@ -1,4 +1,4 @@
-"""Rolling maintenance: every node drained, restarted and resumed; what ends it; what is foretold of it."""
+"""Rolling maintenance drains, restarts and resumes every node. Also covers what stops it, and its forecast."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Nodes set up wrongly: what follows in the cluster, what validation finds, and that setting them right ends it."""
+"""Misconfigured nodes: the effects on the cluster, what validation finds, and recovery once they are fixed."""
 
 from __future__ import annotations
 

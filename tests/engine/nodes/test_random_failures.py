@@ -1,4 +1,4 @@
-"""Faults that come by themselves: always the same for a seed, mended, never harmful to what must always hold."""
+"""Random failures are the same for the same seed, are repaired, and never break an invariant."""
 
 from __future__ import annotations
 
@@ -158,7 +158,7 @@ VMS = st.integers(0, 9).map(VmId)
 NETWORKS = st.integers(0, 1).map(NetworkId)
 SAN = SanId(0)
 FELT = (Misconfiguration.DOMAIN, Misconfiguration.FIREWALL, Misconfiguration.CLUSTER_SERVICE)
-"""What of a node's set-up the cluster feels at once, or when it comes back."""
+"""The misconfigurations that affect the cluster immediately, or when the node comes back."""
 REQUESTS: st.SearchStrategy[Request] = st.one_of(
     *(
         st.builds(kind, NODES)
@@ -188,7 +188,9 @@ REQUESTS: st.SearchStrategy[Request] = st.one_of(
 
 
 class AnythingMayHappen(RuleBasedStateMachine):
-    """Whatever is asked, in whatever order: no VM runs twice or where it may not, and in the end what can run runs."""
+    """After any sequence of requests, no VM runs twice or on a forbidden node, and every VM that can run eventually
+    does.
+    """
 
     def __init__(self) -> None:
         super().__init__()
@@ -202,7 +204,7 @@ class AnythingMayHappen(RuleBasedStateMachine):
 
     @rule(request=REQUESTS, seconds=st.sampled_from([0.0, 0.3, 2.0, 5.5, 20.0, 70.0, 200.0]))
     def ask(self, request: Request, seconds: float) -> None:
-        """Something is asked, and some time passes; a fork that waits is asked as well."""
+        """Make a request and let some time pass. A pending fork gets the same request."""
         for world in filter(None, (self.lab.world, self.fork)):
             before = world.cluster.record()
             if not apply(world, request, self.lab.sink if world is self.lab.world else Recorder()).accepted:
@@ -217,7 +219,7 @@ class AnythingMayHappen(RuleBasedStateMachine):
     @rule(restored=st.booleans())
     @precondition(lambda self: self.fork is None)
     def part(self, restored: bool) -> None:
-        """A copy goes on beside the world from here."""
+        """Fork the world, and run the fork alongside it."""
         self.fork = restore(snapshot(self.lab.world)) if restored else self.lab.world.fork()
 
     @invariant()
@@ -226,7 +228,7 @@ class AnythingMayHappen(RuleBasedStateMachine):
         assert violations(self.lab.world) == []
 
     def teardown(self) -> None:
-        """The copy has met the same; and once all is mended, all runs that can."""
+        """The fork must match the world, and once everything is repaired, every VM that can run must be running."""
         if self.fork is not None:
             assert snapshot(self.fork) == snapshot(self.lab.world)
         assert settle(self.lab.world, self.lab.sink) == []

@@ -1,4 +1,4 @@
-"""A cluster goes to the next release node by node, and ends that for good."""
+"""A cluster is upgraded to the next release node by node, and then the upgrade is made permanent."""
 
 from __future__ import annotations
 
@@ -48,7 +48,7 @@ def test_vms_keep_running_while_one_node_after_the_other_is_upgraded() -> None:
 
 
 def test_raising_the_functional_level_keeps_vm_versions() -> None:
-    """There is no way back, and a VM gets the new version only while it's off."""
+    """It can't be undone, and a VM's version can be updated only while it's off."""
     one = lab()
     one.ask(UpgradeNodes(offline_seconds=60.0))
     one.until_quiet(40_000.0)
@@ -101,7 +101,7 @@ def test_validation_accepts_a_mixed_cluster_and_says_what_must_wait() -> None:
 
 
 def test_an_upgrade_says_beforehand_which_vms_the_next_release_cannot_run() -> None:
-    """2022 supports configuration versions from 8.0 on: the last node of 2019 couldn't be drained."""
+    """2022 supports configuration versions from 8.0 on, so the last 2019 node couldn't be drained."""
     one = lab("2019")
     record = one.world.cluster.record()
     one = Lab(replace(record, vms=(replace(record.vms[0], version=5.0), *record.vms[1:])))

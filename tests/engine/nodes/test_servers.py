@@ -1,5 +1,4 @@
-"""A server comes into the lab while things are under way, becomes a node, and goes: nobody else notices, and the world
-stays one value."""
+"""A server is added while tasks run, joins the cluster and is removed, without affecting anything else."""
 
 from __future__ import annotations
 
@@ -61,12 +60,12 @@ from storage_labs import OWN, VOLUME1, VOLUME2, busy_guest, storage_record
 SAN = SanId(0)
 HORIZON_SECONDS = 40.0
 MOMENTS = st.integers(0, 80).map(lambda half: half / 2)
-"""So few that several things are asked at one of them."""
+"""So few that several requests share a moment."""
 Script = list[tuple[float, Request]]
 
 
 def crowded_record(nodes: int = 3) -> ClusterRecord:
-    """Guests that write memory, disks and films; one of them on a LUN without a shared volume, one redirected."""
+    """Guests that write to memory and disks and stream video. One is on a dedicated LUN, and one is redirected."""
     regions = (MemoryRegion("hot", 200 * MIB, 40e6),)
     films = [
         guest(number, number % 3, 1, regions, Clients(5, video=VideoStream(buffer_seconds=0.5))) for number in (4, 5)
@@ -91,13 +90,13 @@ def new_id(record: ClusterRecord) -> NodeId:
 
 
 def told(sink: Recorder) -> tuple[list[Event], list[Task]]:
-    """All that was told but the server's own coming and going, whatever its number."""
+    """All events except the addition and removal of the server, ignoring their numbers."""
     own = {"server-came", "server-left"}
     return [replace(event, serial=0) for event in sink.events if event.code not in own], sink.tasks
 
 
 def alike(one: MetricsSample, other: MetricsSample, nodes: int) -> None:
-    """To the bit, as far as there is something in both: older servers' figures come first."""
+    """Compare bit for bit, for the values that both have. The metrics of older servers come first."""
     for name in one.__struct_fields__:
         left, right = getattr(one, name), getattr(other, name)
         if name == "time_ns":
@@ -113,7 +112,7 @@ def alike(one: MetricsSample, other: MetricsSample, nodes: int) -> None:
 def course(
     record: ClusterRecord, script: Script, every_seconds: float = 5.0
 ) -> tuple[World, Recorder, list[MetricsSample]]:
-    """The whole course of a script, with the figures as they were now and then."""
+    """Run a whole script, and sample the metrics along the way."""
     world, sink, samples = new_world(record, 5), Recorder(), []
     looks: list[tuple[float, Request | None]] = [(one * every_seconds, None) for one in range(1, 9)]
     for seconds, request in sorted([*script, *looks], key=lambda timed: timed[0]):
@@ -214,7 +213,7 @@ def test_requests_at_the_same_instant_are_still_processed(asked: Request) -> Non
 
 
 def test_remaining_san_bandwidth_does_not_depend_on_idle_nodes() -> None:
-    """Seven nodes and eight: numpy adds up eight figures in another order than seven."""
+    """Seven and eight nodes, because numpy sums eight values in a different order than seven."""
     noise = LoadCurve(level=300.0, noise=0.7)
     vms = [busy_guest(number, number % 7) for number in range(14)]
     vms = [replace(vm, load=replace(vm.load, disk_iops=noise)) for vm in vms]
@@ -231,7 +230,7 @@ def test_remaining_san_bandwidth_does_not_depend_on_idle_nodes() -> None:
 
 
 def test_balancing_and_power_saving_ignore_an_idle_server() -> None:
-    """Tips, moves, nodes that are switched off and back on: an hour of it, with the server and without."""
+    """An hour of tips, moves and nodes being turned off and on, with and without the server."""
     watch = LoadWatch(
         WatchMode.AUTOMATIC, 5, 60, processors_limit=0.5, power=PowerSaving(is_on=True, least_nodes=2, rest_seconds=600)
     )

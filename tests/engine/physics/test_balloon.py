@@ -1,4 +1,6 @@
-"""Sharing memory by weight: nobody gets more than he asks, nothing is left while somebody asks, weight decides."""
+"""Sharing memory by weight: no guest gets more than it demands, no memory is idle while one needs it, and weight
+decides.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Sharing of links: feasible, every flow has its bottleneck, and the same as the textbook's filling, step by step."""
+"""Sharing links: the rates are feasible, every flow has a bottleneck, and the result matches progressive filling."""
 
 from __future__ import annotations
 
@@ -16,7 +16,9 @@ RELATIVE = 1e-9
 
 
 def textbook(capacities: list[float], flows: Flows) -> dict[int, float]:
-    """Progressive filling as Bertsekas and Gallager tell it: raise all rates together, stop who meets a limit."""
+    """Progressive filling according to Bertsekas and Gallager: raise all rates together, and freeze each flow at its
+    limit.
+    """
     rates = dict.fromkeys(flows, 0.0)
     rising = set(flows)
     while rising:
@@ -42,7 +44,7 @@ def textbook(capacities: list[float], flows: Flows) -> dict[int, float]:
 
 
 def assert_fair(sharing: Sharing, flows: Flows) -> None:
-    """Nobody gets more than there is, and whoever could want more has a full link where nobody has more."""
+    """No link is overloaded, and every unsatisfied flow has a full link on which no other flow gets more."""
     used = [0.0] * len(sharing.capacities)
     for flow, (links, cap) in flows.items():
         assert sharing.rates[flow] <= cap * (1 + RELATIVE)
@@ -131,7 +133,9 @@ def test_allocation_stays_fair_after_any_change(network: tuple[list[float], Flow
 
 
 def test_batched_and_sequential_changes_agree() -> None:
-    """Two hundred flows over sixty links: opened in one instant (solved afresh), or each by itself (rippling)."""
+    """Two hundred flows over sixty links, opened all at once (solved from scratch) or one by one (updated
+    incrementally).
+    """
     generator = np.random.Generator(np.random.Philox(7))
     capacities = [100.0] * 60
     at_once, one_by_one = Sharing(capacities.copy()), Sharing(capacities.copy())

@@ -26,7 +26,7 @@ FILM = VideoStream(1_000_000.0, 2.0)
 
 
 def run(player: Player, until_ns: int) -> Player:
-    """Pass every edge up to a moment."""
+    """Process every edge up to a moment."""
     edge = next_edge_ns(player)
     while edge is not None and edge <= until_ns:
         player = pass_edge(player, edge)
@@ -74,7 +74,7 @@ def test_finished_video_does_not_stall() -> None:
 @settings(deadline=None, max_examples=60)
 @given(st.lists(st.tuples(st.integers(1, 40), st.sampled_from([0.0, 0.3, 0.9, 1.0, 1.5, 8.0])), max_size=8))
 def test_model_agrees_with_a_stepwise_player(spells: list[tuple[int, float]]) -> None:
-    """A tenth of a second a spell unit; a thousandth a step."""
+    """Intervals are in tenths of a second, and each step is a thousandth."""
     player, now_ms = watching(FILM, 0), 0
     buffer, stalled, stall_ms, emptied_ms = FILM.buffer_seconds, False, 0, -10
     for tenths, share in spells:

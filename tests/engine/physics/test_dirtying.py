@@ -1,4 +1,4 @@
-"""Distinct pages: the formulas, and the places where they lie."""
+"""Distinct dirty pages: the formulas for their number, and their locations."""
 
 from __future__ import annotations
 

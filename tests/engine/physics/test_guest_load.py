@@ -1,4 +1,4 @@
-"""Load curves, processor shares and the randomness under them."""
+"""Load curves, processor shares and the random numbers behind them."""
 
 from __future__ import annotations
 
@@ -65,7 +65,7 @@ def test_noise_has_the_level_as_its_mean_and_is_never_negative() -> None:
 @settings(deadline=None, max_examples=30)
 @given(st.integers(0, 2**63), st.integers(0, 50), st.integers(1, 600))
 def test_a_value_depends_on_its_own_numbers_only(seed: int, block: int, objects: int) -> None:
-    """However many objects there are, wherever one begins: the same value for the same object and tick."""
+    """The same object and tick give the same value, regardless of the number of objects and the starting point."""
     whole = uniform_rows(seed, RandomStream.CPU_NOISE, 0, block + 2, objects + 300)
     part = uniform_rows(seed, RandomStream.CPU_NOISE, block, 2, objects)
     assert (whole[block : block + 2, :objects] == part).all()

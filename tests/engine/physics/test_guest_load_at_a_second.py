@@ -1,4 +1,4 @@
-"""One second's values are the block's, whoever asks for them."""
+"""The values for a single second match those calculated in a block, for every caller."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What holds of every pre-copy, whatever the guest and the link."""
+"""Properties of every pre-copy, for any guest and link."""
 
 from __future__ import annotations
 
@@ -73,7 +73,7 @@ def busy(write_rate: float, mebibytes: int = 256, pattern: WritePattern = WriteP
 
 
 def expected_memory_wire_bytes(guest: GuestMemory) -> float:
-    """Wire bytes of all pages once, as if nothing was written: pages that are not zero, and headers of zero pages."""
+    """The bytes needed to send every page once, without writes: nonzero pages, and the headers of zero pages."""
     total, left = 0.0, guest.settings.startup_bytes / PAGE_BYTES
     for size, zero_share in [(r.size_bytes, r.zero_share) for r in guest.regions] + [(GIB, guest.cold_zero_share)]:
         pages = min(left, size / PAGE_BYTES)
@@ -131,7 +131,7 @@ def test_an_idle_guest_needs_one_pass() -> None:
 
 
 def test_a_small_hot_set_converges_though_it_is_written_faster_than_the_link() -> None:
-    """225 MB/s of writes into 64 MiB over 250 MB/s: what counts is the set, not the rate."""
+    """225 MB/s of writes into 64 MiB over a 250 MB/s link: the size of the working set matters, not the rate."""
     outcome = alone(busy(225e6, 64), QEMU, 250e6)
     assert outcome.completed
     assert outcome.log[-1].dirtied_bytes <= 64 * MIB

@@ -16,7 +16,7 @@ COMPLETED = [row for row in ROWS if row.completed]
 
 @cache
 def forecast(run_id: str) -> tuple[Outcome, ...]:
-    """The row with its writer at as many starting places as a forecast tries, quickest first."""
+    """Forecast the row with its writer at each starting position that a forecast tries, fastest first."""
     row = next(row for row in ROWS if row.run_id == run_id)
     places = [((number + 0.5) / PHASES,) for number in range(PHASES)] if row.writes else [()]
     outcomes = [
@@ -72,7 +72,7 @@ def test_a_blackout_over_a_link_is_within_15_percent_or_50_ms(row: MeasuredRow) 
 
 @pytest.mark.parametrize("row", COMPLETED, ids=lambda row: row.run_id)
 def test_measurements_are_within_the_forecast_range(row: MeasuredRow) -> None:
-    """Beyond the ends of the range the rig's own scatter (repeated runs differ by so much) is allowed."""
+    """The range is widened by the rig's own scatter, which is the difference between repeated runs."""
     outcomes = forecast(row.run_id)
     totals = [outcome.total_seconds for outcome in outcomes]
     sent = [outcome.sent_bytes for outcome in outcomes]

@@ -1,4 +1,4 @@
-"""The model of spans against the page-exact twin."""
+"""The span-based model, compared with a twin that tracks every page."""
 
 from __future__ import annotations
 
@@ -30,12 +30,12 @@ BARE = MigrationTimings(
     resume_seconds=0.0,
     arp_seconds=0.0,
 )
-"""Nothing but memory: what the twin knows of."""
+"""Memory only, because the twin models nothing else."""
 
 
 @dataclass(frozen=True)
 class Habit:
-    """A region by its share of the memory, and how many times a second of the link's rate it is written."""
+    """A region's share of the memory, and its write rate as a multiple of the link's rate."""
 
     share: float
     load: float
@@ -64,9 +64,9 @@ def twin_of(guest: GuestMemory, phases: Sequence[float], seed: int) -> BitmapMod
 def differences(
     guest: GuestMemory, phases: Sequence[float], rate: float, target_seconds: float, twin: BitmapModel
 ) -> list[tuple[float, float]]:
-    """By how many pages model and twin differ after each pass, in what is unsent and in the rest.
+    """The difference in pages between model and twin after each pass, for unsent pages and for the rest.
 
-    The model says how long each pass lasts, so that both see the same passes whatever falls on a threshold's edge.
+    The model sets the length of each pass, so that both have the same passes even if a value is right at a threshold.
     """
     rule = PassRule(StopRule.THRESHOLD, max_passes=12, blackout_target_seconds=target_seconds)
     memory_bytes = guest.settings.startup_bytes
@@ -103,15 +103,18 @@ SHAPES = {
 
 
 def test_cyclic_writers_match_within_two_pages_per_pass() -> None:
-    """Guests drawn at random: with sizes and rates in simple ratios the sender meets a writer to the very page, a
-    fraction of a page then decides who comes first, and model and twin part as two twins a page apart do."""
+    """Random guests.
+
+    With sizes and rates in simple ratios, the sender meets a writer at exactly the same page. A fraction of a page then
+    decides which comes first, and model and twin diverge like two twins that start a page apart.
+    """
     random = np.random.default_rng(20_090_722)
     beyond = [pages for pages in (_beyond_a_page_or_two(random) for _ in range(600)) if pages > 0]
     assert not beyond
 
 
 def _beyond_a_page_or_two(random: np.random.Generator) -> float:
-    """By how many pages the model is beyond it for some guest with one to three cyclic writers."""
+    """The model's excess in pages, for some guest with one to three cyclic writers."""
     pages = int(random.integers(2_000, 12_000))
     rate = pages * PAGE_WIRE_BYTES * random.uniform(0.2, 2.0)
     if random.random() < 0.5:
@@ -127,7 +130,7 @@ def _beyond_a_page_or_two(random: np.random.Generator) -> float:
 
 
 def _furthest(off: Sequence[tuple[float, float]], writers: int) -> float:
-    """By how many pages the differences are beyond a page or two a pass and writer; 0 or less: they are not."""
+    """The pages by which the differences exceed a page or two per pass and writer. 0 or less means that they don't."""
     return max(
         max(unsent - 2 * number * writers - 1, rest - 2 * number * writers - 2)
         for number, (unsent, rest) in enumerate(off, start=1)

@@ -18,7 +18,9 @@ DISK_READ_BYTES_PER_SECOND = 0.83e9
 
 
 def rows() -> list[dict[str, str]]:
-    """All but the one whose load took four times as long as its twin's, for a cause outside of the formula."""
+    """All rows except one, whose restore took four times as long as its twin's for a reason that the formula doesn't
+    cover.
+    """
     with (DATA / "measured_quick_migrations.csv").open(newline="") as file:
         found = list(csv.DictReader(file))
     return [row for row in found if (row["memory_mib"], row["rep"]) != ("256", "2")]

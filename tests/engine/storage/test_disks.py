@@ -1,4 +1,4 @@
-"""Disks added and removed: made first, attached at once, found again by the guest with data and letters."""
+"""Adding and removing disks: they are created first, attached immediately, and keep their data and drive letters."""
 
 from __future__ import annotations
 
@@ -48,7 +48,7 @@ FIRST: Slot = (SCSI, 0, 0)
 
 
 def codes(lab: Lab, request: Request) -> set[str]:
-    """What blocks a request."""
+    """The codes of the problems that block a request."""
     return {problem.code for problem in blockers(request.check(lab.world.cluster))}
 
 
@@ -85,7 +85,7 @@ def test_dynamic_disk_is_added_immediately_to_a_running_vm() -> None:
 
 
 def activity(lab: Lab) -> dict[Slot, float]:
-    """What each disk of the guest reads and writes in this second."""
+    """The reads and writes of each of the guest's disks in this second."""
     disks = metrics_sample(lab.world).disks
     assert disks is not None
     return disks.of(VM)
@@ -196,7 +196,7 @@ def test_file_creation_reports_progress() -> None:
 
 
 def stopped_by(lab: Lab, what: str) -> None:
-    """Something comes between."""
+    """Something interrupts it."""
     match what:
         case "cancel":
             lab.ask(CancelAddDisks(TaskId(0)))

@@ -1,4 +1,4 @@
-"""Guests' input and output: who gets what, how long it takes, what it costs others, how disks grow and volumes fill."""
+"""Guest I/O: how throughput is shared, latency, the effect on other guests, growing disks and full volumes."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ IO = 8192.0
 
 
 def sample(lab: Lab) -> MetricsSample:
-    """The figures of now."""
+    """The current metrics."""
     return metrics_sample(lab.world)
 
 
@@ -171,7 +171,7 @@ def test_space_freed_by_another_vm_resumes_waiting_vms() -> None:
 
 
 def test_from_2016_on_full_volume_pauses_only_growing_vms_until_resumed_manually() -> None:
-    """The other VM on the volume doesn't write anything new, and runs on although nothing is free."""
+    """The other VM on the volume writes no new data, so it keeps running although the volume is full."""
     vms = (busy_guest(0, growth=10 * MIB), busy_guest(1, growth=0.0))
     other = replace(busy_guest(2), state=VmState.OFF, assigned_bytes=0)
     record = replace(storage_record(*vms, other), profile=PROFILES["2022"])

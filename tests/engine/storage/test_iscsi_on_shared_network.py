@@ -1,4 +1,4 @@
-"""iSCSI over a network of the cluster: disks and migrations slow each other down, and share the fate of a cut link."""
+"""iSCSI over a cluster network: disk I/O and migrations slow each other down, and a failed link stops both."""
 
 from __future__ import annotations
 
@@ -45,7 +45,7 @@ def after(world: World, seconds: float, *requests: Request) -> Recorder:
 
 
 def migration_seconds(record: ClusterRecord, *requests: Request) -> float:
-    """How long FS01 takes to the other node after these requests."""
+    """The time that FS01 takes to migrate to the other node after these requests."""
     world = new_world(record, seed=1)
     told = after(world, 400.0, *requests, LiveMigrate(FS01, NODE2))
     (task,) = (task for task in told.tasks if task.vm == FS01)

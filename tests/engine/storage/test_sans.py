@@ -1,4 +1,4 @@
-"""Storage that fails: who stops, who goes a longer way, who is lost, in each phase of what is under way."""
+"""Storage failures in each phase of a task: which VMs pause, which use redirected access, and which fail."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ TIMINGS = DEFAULT_PROFILE.timings
 
 
 def state(lab: Lab, vm: int = 0) -> VmState:
-    """What a VM is doing."""
+    """The state of a VM."""
     return lab.world.cluster.vms[VmId(vm)].state
 
 
@@ -50,7 +50,7 @@ def test_vm_pauses_without_its_san_and_resumes_if_it_returns_within_a_minute() -
 
 
 def test_a_lost_path_redirects_a_node_and_a_lost_san_pauses_volumes() -> None:
-    """Events 5121 and 5157. Whoever has a path itself is the coordinator from then on."""
+    """Events 5121 and 5157. A node with its own path becomes the coordinator."""
     lab = Lab(replace(storage_record(busy_guest(0), busy_guest(1, owner=1)), profile=PROFILES["2022"]))
     other = lab.fork()
     assert lab.world.cluster.volumes[VOLUME1].coordinator == NODE1

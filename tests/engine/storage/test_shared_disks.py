@@ -1,4 +1,4 @@
-"""Disks that several VMs have attached, as the members of a cluster inside VMs do."""
+"""Disks that are attached to several VMs, as in a guest cluster."""
 
 from __future__ import annotations
 
@@ -124,7 +124,7 @@ def test_a_resumed_vm_pauses_if_its_disk_was_lost() -> None:
 
 
 def test_new_lab_retries_detached_disks() -> None:
-    """A record knows that a disk is detached, but not when somebody looks for it."""
+    """A record says that a disk is detached, but not when it is checked again."""
     lab = sharing()
     lab.ask(FailLun(LUN2))
     lost = Lab(lab.world.cluster.record())
@@ -168,7 +168,7 @@ def test_both_guests_see_the_same_data_on_a_shared_disk() -> None:
 
 
 def test_deleting_a_vm_with_its_files_keeps_those_of_others() -> None:
-    """The PowerShell for a real cluster does so as well."""
+    """The PowerShell for a real cluster does the same."""
     lab = sharing()
     lab.ask(TurnOffVm(VM))
     wish = DeleteVm(VM, delete_files=True)
@@ -179,7 +179,7 @@ def test_deleting_a_vm_with_its_files_keeps_those_of_others() -> None:
 
 
 def test_shared_disk_prevents_checkpoints_and_storage_migration() -> None:
-    """No checkpoint and no storage migration, also while nobody else has it yet."""
+    """Checkpoints and storage migration are refused, even before another VM attaches the disk."""
     lab = Lab(replace(storage_record(busy_guest(0)), profile=PROFILES["2022"]))
     lab.ask(AddDisks(VM, (NEW,)))
     for wish in (TakeSnapshot(VM, "before"), MoveStorage(VM, VOLUME2)):

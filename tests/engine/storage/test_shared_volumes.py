@@ -1,4 +1,4 @@
-"""Cluster Shared Volumes made, moved, taken away; LUNs that change owner, and the VMs that share one."""
+"""Creating, moving and removing Cluster Shared Volumes; LUNs that change owner, and the VMs that share one."""
 
 from __future__ import annotations
 
@@ -40,7 +40,7 @@ TIMINGS = DEFAULT_PROFILE.timings
 
 
 def codes(lab: Lab, request: object) -> set[str]:
-    """What blocks a request."""
+    """The codes of the problems that block a request."""
     return {problem.code for problem in blockers(request.check(lab.world.cluster))}  # type: ignore[attr-defined]
 
 

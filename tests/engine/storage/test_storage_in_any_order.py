@@ -51,7 +51,7 @@ KINDS = st.sampled_from([DiskKind.FIXED, DiskKind.DYNAMIC])
 
 
 class StorageInAnyOrder(RuleBasedStateMachine):
-    """Anything may be asked at any time; what is refused changes nothing."""
+    """Any request can be made at any time, and a refused request changes nothing."""
 
     def __init__(self) -> None:
         super().__init__()
@@ -61,7 +61,7 @@ class StorageInAnyOrder(RuleBasedStateMachine):
 
     @initialize()
     def begin(self) -> None:
-        """Two guests on volumes, two that share a LUN; all read, write and grow."""
+        """Two guests on volumes and two that share a LUN. All of them read, write and grow."""
         vms = (
             busy_guest(0, iops=500, growth=1e6),
             busy_guest(1, owner=1, iops=5_000, growth=50e6, volume=VOLUME2),
@@ -84,7 +84,7 @@ class StorageInAnyOrder(RuleBasedStateMachine):
     def add_new(
         self, vm: VmId, kind: DiskKind, size: int, home: VolumeId | LunId, slot: tuple[Controller, int, int] | None
     ) -> None:
-        """A new disk somewhere."""
+        """Add a new disk in any location."""
         self.made += 1
         name = f"d{self.made}"
         on_volume = self.made % 3 > 0
@@ -93,19 +93,19 @@ class StorageInAnyOrder(RuleBasedStateMachine):
 
     @rule(vm=VMS, number=st.integers(0, 5))
     def add_detached(self, vm: VmId, number: int) -> None:
-        """One of the disks that lie about."""
+        """Attach one of the detached disks."""
         keys = sorted(self.lab.world.cluster.detached_disks, key=str)
         if keys:
             self._ask(AddDisks(vm, (ExistingDisk(keys[number % len(keys)]),)))
 
     @rule(vm=VMS, lun=LUNS)
     def add_lun(self, vm: VmId, lun: LunId) -> None:
-        """A whole LUN."""
+        """Attach a pass-through disk."""
         self._ask(AddDisks(vm, (PassThroughDisk(lun),)))
 
     @rule(vm=VMS, number=st.integers(0, 5), delete=st.booleans())
     def remove(self, vm: VmId, number: int, delete: bool) -> None:
-        """A disk that the VM has."""
+        """Remove one of the VM's disks."""
         disks = self.lab.world.cluster.vms[vm].disks
         if disks:
             disk = disks[number % len(disks)]
@@ -114,7 +114,7 @@ class StorageInAnyOrder(RuleBasedStateMachine):
 
     @rule(number=st.integers(0, 5))
     def delete(self, number: int) -> None:
-        """A file that lies about."""
+        """Delete a detached disk file."""
         detached = self.lab.world.cluster.detached_disks
         if detached:
             key = sorted(detached, key=str)[number % len(detached)]
@@ -124,55 +124,55 @@ class StorageInAnyOrder(RuleBasedStateMachine):
 
     @rule(vm=VMS, to=NODES, kind=st.sampled_from([LiveMigrate, QuickMigrate, MoveVm]))
     def migrate(self, vm: VmId, to: NodeId, kind: type[LiveMigrate | QuickMigrate | MoveVm]) -> None:
-        """Somebody goes elsewhere."""
+        """Migrate a VM."""
         self._ask(kind(vm, to))
 
     @rule(vm=VMS, kind=st.sampled_from([StartVm, SaveVm, ShutDownVm, TurnOffVm, AddController]))
     def live(self, vm: VmId, kind: type[StartVm]) -> None:
-        """A VM's life."""
+        """Change a VM's state."""
         self._ask(kind(vm))
 
     @rule()
     def cancel(self) -> None:
-        """Whatever disks are being made."""
+        """Cancel the creation of disks."""
         for task in list(self.lab.world.cluster.tasks):
             self._ask(CancelAddDisks(TaskId(task)))
 
     @rule(node=NODES, kind=st.sampled_from([CrashNode, PowerOnNode]))
     def node(self, node: NodeId, kind: type[CrashNode]) -> None:
-        """A node dies or boots."""
+        """Crash or start a node."""
         self._ask(kind(node))
 
     @rule(node=NODES, kind=st.sampled_from([FailPath, RestorePath]))
     def path(self, node: NodeId, kind: type[FailPath]) -> None:
-        """A path breaks or is mended."""
+        """Fail or restore a storage path."""
         self._ask(kind(node, SAN))
 
     @rule(node=NODES, network=st.sampled_from([CLIENTS, MIGRATION]), kind=st.sampled_from([CutLink, RestoreLink]))
     def link(self, node: NodeId, network: int, kind: type[CutLink]) -> None:
-        """A cable."""
+        """Fail or restore a link."""
         self._ask(kind(node, CLIENTS if network == CLIENTS else MIGRATION))
 
     @rule(lun=LUNS, kind=st.sampled_from([FailLun, RestoreLun, AddSharedVolume]))
     def lun(self, lun: LunId, kind: type[FailLun]) -> None:
-        """A LUN fails, comes back, becomes a volume."""
+        """Fail or restore a LUN, or turn it into a volume."""
         before = self.lab.world.cluster.detached_disks.copy()
         if self._ask(kind(lun)):
             self._follow_paths(before)
 
     @rule(kind=st.sampled_from([FailSan, RestoreSan]))
     def san(self, kind: type[FailSan]) -> None:
-        """The SAN."""
+        """Fail or restore the SAN."""
         self._ask(kind(SAN))
 
     @rule(lun=LUNS, to=NODES)
     def move_lun(self, lun: LunId, to: NodeId) -> None:
-        """A LUN changes its owner."""
+        """Move a LUN to another owner."""
         self._ask(MoveLun(lun, to))
 
     @rule(volume=VOLUMES, to=NODES)
     def move_coordinator(self, volume: VolumeId, to: NodeId) -> None:
-        """A volume changes its coordinator."""
+        """Move a volume to another coordinator."""
         self._ask(MoveCoordinator(volume, to))
 
     @rule(
@@ -190,23 +190,23 @@ class StorageInAnyOrder(RuleBasedStateMachine):
         ),
     )
     def volume(self, volume: VolumeId, kind: type[TurnOnMaintenance]) -> None:
-        """What administrators do to volumes."""
+        """Make an administrative request on a volume."""
         before = self.lab.world.cluster.detached_disks.copy()
         if self._ask(kind(volume)):
             self._follow_paths(before)
 
     @rule(seconds=st.floats(0.1, 120.0))
     def time(self, seconds: float) -> None:
-        """Time passes."""
+        """Let time pass."""
         self.lab.until(self.lab.world.now_ns / 1e9 + seconds)
 
     @rule()
     def saved_and_restored(self) -> None:
-        """The world goes through a file."""
+        """Save and restore the world."""
         self.lab.world = restore(snapshot(self.lab.world))
 
     def _follow_paths(self, before: dict[object, object]) -> None:
-        """Files on a LUN are seen under other paths once it is a volume, or is none any more."""
+        """Files on a LUN get new paths when it becomes a volume or stops being one."""
         if before.keys() != self.lab.world.cluster.detached_disks.keys():
             assert len(before) == len(self.lab.world.cluster.detached_disks)
             self.known = self._files()
@@ -218,19 +218,19 @@ class StorageInAnyOrder(RuleBasedStateMachine):
 
     @invariant()
     def records_agree(self) -> None:
-        """No disk in two places, nothing where it can't be."""
+        """No disk is in two places, and nothing is in an invalid location."""
         assert inconsistencies(self.lab.world.cluster.record()) == ()
 
     @invariant()
     def no_file_is_lost(self) -> None:
-        """Every file is attached or lies about; what is new has been made since."""
+        """Every file is either attached or detached, and any new file was created by a request."""
         files = self._files()
         assert self.known <= files
         self.known = files
 
     @invariant()
     def who_runs_reaches_its_disks(self) -> None:
-        """A VM whose disks are out of reach does not run, and one that stands still has a reason."""
+        """A VM that can't access its disks isn't running, and a paused VM has a reason."""
         cluster = self.lab.world.cluster
         for vm in cluster.vms.values():
             if vm.state is VmState.RUNNING and vm.task is None and cluster.nodes[vm.owner].is_up:
@@ -245,7 +245,7 @@ class StorageInAnyOrder(RuleBasedStateMachine):
 
     @invariant()
     def flows_belong_to_somebody(self) -> None:
-        """No flow is left of what has ended."""
+        """No flow outlives its task."""
         world = self.lab.world
         held = {getattr(one, "flow", None) for one in world.procedures.values()} | set(world.redirected.values())
         assert set(world.flows.owners) <= held

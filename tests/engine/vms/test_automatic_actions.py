@@ -1,4 +1,4 @@
-"""VMs that aren't clustered when their node shuts down, fails and starts: their automatic start and stop actions."""
+"""The automatic start and stop actions of VMs that aren't clustered, when their node shuts down, fails or starts."""
 
 from __future__ import annotations
 

@@ -20,7 +20,7 @@ VMS = 40
 
 
 def storm(year: str) -> Lab:
-    """Many small VMs lose their node at once; their SAN does 1,000 operations a second."""
+    """Many small VMs lose their node at once. Their SAN handles 1,000 operations per second."""
     vms = (replace(guest(row, gigabytes=1), failover=PATIENT) for row in range(VMS))
     record = lab_record(*vms, profile=PROFILES[year])
     record = replace(
@@ -49,7 +49,7 @@ def test_boot_storm_takes_the_expected_time(year: str, most: int, times_longer: 
 
 
 def in_starting(lab: Lab, number: int) -> float:
-    """From the first VM's setting out to this one's running."""
+    """The time from when the first VM begins to start until this one is running."""
     task = lab.sink.tasks[number]
     return ((task.ended_ns or 0) - lab.sink.tasks[0].asked_ns) / 1e9
 
@@ -65,7 +65,7 @@ def test_boot_storm_continues_from_a_checkpoint() -> None:
 
 
 def test_manually_started_vms_also_wait_their_turn() -> None:
-    """A person selects all VMs of a node and starts them."""
+    """A user selects all VMs of a node and starts them."""
     vms = (guest(row, gigabytes=1, state=VmState.OFF) for row in range(VMS))
     record = lab_record(*vms, profile=PROFILES["2022"])
     nodes = tuple(replace(node, memory_bytes=2 * node.memory_bytes) for node in record.nodes)
@@ -83,7 +83,7 @@ def test_manually_started_vms_also_wait_their_turn() -> None:
 
 @pytest.mark.parametrize(("year", "longest"), [("2008 R2", 1.0), ("2022", 4.0)])
 def test_vms_that_restart_on_another_node_share_its_disks(year: str, longest: float) -> None:
-    """They were moved offline. The SAN does operations for two that boot at full speed."""
+    """They were moved offline. The SAN has enough IOPS for two VMs to boot at full speed."""
     record = lab_record(*(guest(row, gigabytes=1) for row in range(8)), profile=PROFILES[year])
     lab = Lab(replace(record, sans=tuple(replace(san, iops=400.0) for san in record.sans)))
     for row in range(8):

@@ -1,4 +1,4 @@
-"""A virtual machine is created: at once, after its disk has been written, and started if that was asked for."""
+"""A virtual machine is created immediately or after its disk has been written, and is started if requested."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Images in DVD drives: where they are decides where their VM can go."""
+"""The location of an image in a DVD drive determines where its VM can move."""
 
 from __future__ import annotations
 

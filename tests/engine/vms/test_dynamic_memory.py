@@ -1,4 +1,4 @@
-"""Memory moves between guests as they want and as there is: within limits at every instant, by weight, to rest."""
+"""Dynamic memory follows demand and supply: it always stays within its limits, is shared by weight, and settles."""
 
 from __future__ import annotations
 

@@ -1,7 +1,7 @@
-"""Graphics processors that VMs have whole (Discrete Device Assignment) or in parts, and what that does to their moves.
+"""GPUs that are assigned to VMs whole (Discrete Device Assignment) or in partitions, and how that affects migration.
 
-Facts: "Plan for deploying devices using Discrete Device Assignment", "Use GPUs with Discrete Device Assignment in
-clustered VMs" and "GPU partitioning" in Microsoft's documentation of Hyper-V.
+Sources: "Plan for deploying devices using Discrete Device Assignment", "Use GPUs with Discrete Device Assignment in
+clustered VMs" and "GPU partitioning" in Microsoft's Hyper-V documentation.
 """
 
 from __future__ import annotations
@@ -43,7 +43,7 @@ def with_gpu(number: int, kind: DeviceKind = WHOLE, owner: int = 0, state: VmSta
 
 
 def lab(*vms: VirtualMachine, gpus: tuple[int, ...] = (), partitions: int = 0, profile: str = "2025") -> Lab:
-    """Three nodes with so many GPUs each; none: nobody has said."""
+    """Three nodes with these numbers of GPUs. None means unknown."""
     record = lab_record(*vms, nodes=3, profile=PROFILES[profile])
     counts = (*gpus, 0, 0, 0)
     nodes = (

@@ -1,4 +1,4 @@
-"""VMs that come into a running cluster, copies of others, templates, and VMs that leave."""
+"""Importing VMs into a running cluster, cloning, templates, and deleting VMs."""
 
 from __future__ import annotations
 
@@ -57,7 +57,7 @@ def off(number: int = 0, owner: int = 0) -> VirtualMachine:
 
 
 def machine(number: int = 7, name: str = "COMES", gigabytes: float = 10.0) -> VirtualMachine:
-    """One as an import would bring it: 10 GB in one dynamic disk."""
+    """A VM as an import would create it, with 10 GB in one dynamic disk."""
     size = int(gigabytes * GIB)
     path = f"C:\\ClusterStorage\\Volume1\\{name}\\system.vhd"
     one = VirtualDisk("system.vhd", 40 * GIB, DiskKind.DYNAMIC, size, path=path, volume=VOLUME1)
@@ -110,7 +110,7 @@ def test_import_in_place_takes_no_time() -> None:
 
 
 def test_imported_vm_is_simulated_like_any_other() -> None:
-    """Its load, memory and stream count at once, and what was there goes on as if nothing had come."""
+    """Its load, memory and stream count immediately, and the existing VMs are unaffected."""
     alone, with_it = Lab(storage_record(busy_guest())), Lab(storage_record(busy_guest()))
     for one in (alone, with_it):
         one.until(5.5)
@@ -297,7 +297,7 @@ def test_deleting_a_vm_keeps_or_removes_its_files() -> None:
 
 
 def test_row_of_a_deleted_vm_is_fully_reset() -> None:
-    """A restored world builds its columns from what is there: one that went on must have the same."""
+    """A restored world rebuilds its columns from the records. A world that kept running must have the same columns."""
     memory = GuestMemory(MemorySettings(2 * GIB, GIB, 4 * GIB, dynamic=True, weight=7000))
     odd = replace(off(), memory=memory, scheduling=Scheduling(200, 50, 90), guest=Guest("OS/2", False), owner=NODE2)
     one = lab(odd, busy_guest(1, 1))

@@ -1,4 +1,4 @@
-"""A VM's life on one node, the faults of nodes, and what graphs see of it."""
+"""A VM's life cycle on one node, node failures, and the resulting metrics."""
 
 from __future__ import annotations
 
@@ -155,7 +155,7 @@ def test_node_that_fails_again_while_booting_does_not_join() -> None:
 
 
 def test_transitional_state_in_a_record_is_completed() -> None:
-    """A file may say 'saving'; its task is not continued, so what had begun counts as done."""
+    """A file may say 'saving'. Its task isn't resumed, so the operation counts as finished."""
     states = (VmState.STARTING, VmState.SAVING, VmState.STOPPING, VmState.RESTORING)
     vms = [replace(guest(number), state=state, task=None) for number, state in enumerate(states)]
     world = new_world(lab_record(*vms))

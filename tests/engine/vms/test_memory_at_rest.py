@@ -1,4 +1,4 @@
-"""Seconds in which no memory would move are passed over: nothing must come of it that would not have come without."""
+"""Seconds in which no memory would move are skipped, and skipping them must not change any result."""
 
 from __future__ import annotations
 
@@ -39,7 +39,7 @@ def _lived(record: ClusterRecord, seed: int, seconds: int, chaos: bool) -> tuple
 
 
 def _same_without(monkeypatch: pytest.MonkeyPatch, record: ClusterRecord, seed: int, seconds: int, chaos: bool) -> int:
-    """How many seconds were passed over, with the same result as without."""
+    """Return how many seconds were skipped, and check that the result is the same without skipping."""
     passed_over, passes = [], dynamic_memory._passes
     monkeypatch.setattr(dynamic_memory, "_passes", lambda world: passes(world) and not passed_over.append(1))
     quick = _lived(record, seed, seconds, chaos)

@@ -1,4 +1,7 @@
-"""Processors are shared by weight, reserve and limit; SLAT and drivers have their price; what was replaced counts."""
+"""Processors are shared by weight, reserve and limit.
+
+Missing SLAT and drivers add overhead, and replacements take effect.
+"""
 
 from __future__ import annotations
 
@@ -30,18 +33,18 @@ SMALL = Processor(sockets=1, cores_per_socket=2, threads_per_core=1)
 
 
 def busy(number: int, scheduling: Scheduling = AS_USUAL) -> VirtualMachine:
-    """A guest of two virtual processors that wants both."""
+    """A guest with two virtual processors that keeps both busy."""
     return replace(guest(number, cpu=LoadCurve(level=1.0)), scheduling=scheduling)
 
 
 def small_nodes(*vms: VirtualMachine) -> ClusterRecord:
-    """Nodes of two logical processors."""
+    """Nodes with two logical processors."""
     record = lab_record(*vms)
     return replace(record, nodes=tuple(replace(node, processor=SMALL) for node in record.nodes))
 
 
 def delivered(lab: Lab) -> list[float]:
-    """Processors' worth of time that each guest gets."""
+    """The processor time that each guest gets, in processors."""
     sample = metrics.metrics_sample(lab.world)
     return [float(share) * 2 for share in sample.vm_cpu_share]
 

@@ -1,4 +1,4 @@
-"""A VM gets another name: the VM and its role have it at once; what lies in files, and the guest itself, does not."""
+"""Renaming a VM changes the VM and its role immediately, but not its files or the guest's name."""
 
 from __future__ import annotations
 

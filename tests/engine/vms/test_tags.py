@@ -1,4 +1,4 @@
-"""Tags are changed whatever the VM does, and one or several at once from the window."""
+"""Tags can be changed in any state of the VM, one or several at a time."""
 
 from __future__ import annotations
 

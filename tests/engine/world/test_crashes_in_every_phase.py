@@ -1,6 +1,6 @@
-"""A node crashes, or is cut off, in every phase of every procedure: nothing is left half done, and what can run runs.
+"""A node crashes or is cut off in every phase of every procedure. Nothing is left half done, and VMs that can run do.
 
-The phases are those that an undisturbed run goes through; the fault comes in the middle of each.
+The phases are those of an undisturbed run, and the failure occurs in the middle of each.
 """
 
 from __future__ import annotations
@@ -60,7 +60,7 @@ BEGUN: dict[str, tuple[Request, ...]] = {
     "coordinator": (MoveCoordinator(VolumeId(0), NODE2),),
     "failover": (CrashNode(NODE1),),
 }
-"""By name: requests, each made when nothing is under way any more."""
+"""Lists of requests by name. Each request is made once no task is running."""
 
 
 def begun(name: str) -> Lab:
@@ -83,7 +83,7 @@ def begun(name: str) -> Lab:
 
 @cache
 def phases(name: str) -> tuple[Lab, ...]:
-    """The lab in the middle of what happens between two events of an undisturbed run, and right at the beginning."""
+    """The lab at the start, and midway between each pair of events of an undisturbed run."""
     start = begun(name)
     lab = start.fork()
     began, told = lab.seconds, len(lab.sink.events)

@@ -1,5 +1,7 @@
-"""Whatever stops, saves or moves a VM on its way may be interrupted in every phase, twice in a row: once everything is
-repaired, every VM that ran and that nobody stopped runs again."""
+"""Any task that stops, saves or moves a VM can be interrupted in every phase, twice in a row.
+
+Once everything is repaired, every VM that was running and wasn't stopped by a user runs again.
+"""
 
 from __future__ import annotations
 
@@ -51,7 +53,7 @@ BEGUN: dict[str, tuple[Request, ...]] = {
     "patching": (PatchNodes((NODE1,), offline_seconds=30.0),),
     "failover": (CrashNode(NODE1),),
 }
-"""By name: requests, each made when nothing is under way any more."""
+"""Lists of requests by name. Each request is made once no task is running."""
 FAULTS: tuple[Request, ...] = (
     CrashNode(NODE1),
     CrashNode(NODE2),
@@ -90,7 +92,7 @@ def begun(name: str) -> tuple[Lab, ExpectedRunning]:
 
 
 def phases(name: str) -> list[float]:
-    """Moments in the middle between two things that happen in an undisturbed run; at most six of them."""
+    """Up to six moments, each midway between two events of an undisturbed run."""
     lab, _ = begun(name)
     began, moments = lab.seconds, [0.0]
     while moments[-1] < 90.0:
@@ -122,14 +124,17 @@ def test_two_faults_in_any_phase_stop_no_vm_permanently(name: str) -> None:
 
 @pytest.mark.parametrize("number", [15, 36, 50, 1165, 1857, 5914, 6479, 7129, 9217, 9223, *range(200, 204)])
 def test_vms_run_again_after_an_hour_of_chaos_and_a_full_repair(number: int) -> None:
-    """A few of what `chaos_runs` does by the thousand; without the cluster's help the first two leave VMs saved."""
+    """A few of the runs that `chaos_runs` does by the thousand.
+
+    Without the cluster's help, the first two leave VMs saved.
+    """
     outcome = run(number, HOUR)
     assert outcome.wrong == ()
     assert outcome.ran
 
 
 def without_room() -> Lab:
-    """A quick migration has lost its target, and meanwhile another VM has got the memory at its source."""
+    """A quick migration has lost its target, and meanwhile another VM has taken the memory at its source."""
     vms = (guest(0, gigabytes=4), guest(1, gigabytes=28, state=VmState.OFF), guest(2, owner=2, gigabytes=28))
     lab = failover_lab(*(replace(vm, failover=PATIENT) for vm in vms))
     lab.ask(QuickMigrate(VM, NODE2))
@@ -173,7 +178,7 @@ def test_saved_vm_moves_to_a_node_with_a_compatible_processor() -> None:
 
 @pytest.mark.parametrize("request_", [QuickMigrate(VmId(1), NODE2), MoveVm(VmId(1), NODE2)])
 def test_lab_that_begins_mid_migration_has_its_vms_running(request_: Request) -> None:
-    """What-if and balancing from the command line begin like that."""
+    """What-if analysis and balancing on the command line start this way."""
     lab = Lab(cluster())
     lab.ask(request_)
     states = set()

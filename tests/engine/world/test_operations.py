@@ -1,4 +1,6 @@
-"""Operations end with the work that a request has begun, and say how: done, interrupted, or not possible."""
+"""An operation ends when the work of its request does, and reports whether it finished, was interrupted or was
+impossible.
+"""
 
 from __future__ import annotations
 
@@ -33,7 +35,7 @@ from storage_labs import SAN, SPARE, VOLUME1, busy_guest, storage_record
 
 
 def begun(lab: Lab, request: Request) -> Callable[[], Operation]:
-    """Asks for something whose work goes on, and gives how that stands whenever it is called."""
+    """Make a long-running request, and return a function that gives its current status."""
     outcome = lab.ask(request)
     assert outcome.task is None
     assert outcome.operation is not None

@@ -1,4 +1,4 @@
-"""A checkpoint taken a few VMs at a time is the one taken at once, though the world goes on meanwhile."""
+"""A world saved a few VMs at a time equals one saved all at once, although the simulation continues meanwhile."""
 
 from __future__ import annotations
 

@@ -1,7 +1,7 @@
-"""The engine's work grows with the cluster and no faster: three times the nodes and VMs, three times the work.
+"""The engine's work grows linearly with the cluster: three times the nodes and VMs take three times the work.
 
-Counted are calls of functions, not seconds: the same on every machine. In seconds, and for 8,000 VMs:
-`tests/bench/growth.py`.
+The tests count function calls, which are the same on every machine. `tests/bench/growth.py` measures seconds, for 8,000
+VMs.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ from mass_events import CASES, CaseRun, lab_of, run_case
 
 NODES, VMS, TIMES = 4, 60, 3
 MOST = 1.4
-"""Of what linear growth would give."""
+"""Relative to linear growth."""
 
 
 def calls_of(case: str, nodes: int, vms: int) -> int:

@@ -1,5 +1,8 @@
-"""Every long task meets every request on the objects that it uses. The request is refused or carried out, and the
-cluster stays consistent. The seed decides how far the task has come."""
+"""Every request is tried on the objects of every long task while it runs.
+
+The request is refused or carried out, and the cluster stays consistent. The seed determines how far the task has
+progressed.
+"""
 
 from __future__ import annotations
 
@@ -97,7 +100,7 @@ RIVALS: tuple[Request, ...] = (
     MoveStorage(OTHER, volume=VOLUME2),
     LiveMigrate(OTHER, NODE2),
 )
-"""Requests of others that want the same storage or node."""
+"""Requests for other VMs that need the same storage or node."""
 
 
 def moments_of(kind: TaskKind, requests: tuple[Request, ...]) -> list[World]:
@@ -141,7 +144,7 @@ def aimed(world: World, kind: TaskKind) -> Iterator[Request]:
 
 
 def check_luns(world: World) -> None:
-    """A LUN with files of VMs has no other use, and those VMs are on one node."""
+    """A LUN with VM files has no other use, and those VMs are on one node."""
     cluster = world.cluster
     for lun in cluster.luns.values():
         vms = [cluster.vms[vm] for vm in cluster.vms_on_lun(lun.id)]

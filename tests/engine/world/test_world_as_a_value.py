@@ -1,4 +1,4 @@
-"""The world is a value: same seed, same future; any slicing, any fork, any checkpoint leads to the same."""
+"""The world is a value: the same seed gives the same future, however it is sliced, forked or saved."""
 
 from __future__ import annotations
 
@@ -50,7 +50,7 @@ _CURVES = (
 
 
 def busy_record() -> ClusterRecord:
-    """Three nodes, eight VMs of all habits, more processors wanted on NODE1 than it has."""
+    """Three nodes and eight VMs with varied workloads. The processor demand on NODE1 exceeds its capacity."""
     vms = []
     for number in range(8):
         regions = (
@@ -104,7 +104,7 @@ def play(world: World, script: list[tuple[float, Request]], sink: Recorder) -> N
 
 
 def check_bookkeeping(world: World) -> None:
-    """Memory is never overcommitted, reservations and owners add up, nobody runs on a dead node."""
+    """Memory is never overcommitted, reservations and owners add up, and no VM runs on a failed node."""
     cluster = world.cluster
     for node in cluster.nodes.values():
         assigned = sum(vm.assigned_bytes for vm in cluster.vms.values() if vm.owner == node.id)
@@ -283,7 +283,7 @@ def _leaves(tree: object, path: tuple[str | int, ...] = ()) -> Iterator[tuple[st
     st.sampled_from([-1, 0, 1, 2**40, 2**63, None, "x", b"", [], {}, 1e308, float("nan"), float("inf"), -0.5]),
 )
 def test_a_hostile_checkpoint_is_refused_or_runs(which: int, value: object) -> None:
-    """One value of a busy world's checkpoint replaced by something odd: a sentence, or a world that can go on."""
+    """Replacing one value of a saved busy world with an odd one gives an error message or a world that can continue."""
     tree = msgspec.msgpack.decode(_busy_checkpoint())
     paths = list(_leaves(tree))
     *way, last = paths[which % len(paths)]

@@ -1,4 +1,6 @@
-"""Planned labs: whatever the pages allow is a cluster that can be, and what they don't is told where and why."""
+"""Planned labs: every plan that the wizard accepts is a valid cluster, and every other one is rejected
+with a reason.
+"""
 
 from __future__ import annotations
 

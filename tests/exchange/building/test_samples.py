@@ -1,4 +1,4 @@
-"""The sample clusters: every one can be, stays within its platform's limits, and is the same for the same seed."""
+"""Every sample cluster is valid, stays within its platform's limits, and is the same for the same seed."""
 
 from __future__ import annotations
 
@@ -152,7 +152,7 @@ def dirty_after(vm: VirtualMachine, seconds: float) -> float:
 
 
 def last_blackout_seconds(vm: VirtualMachine, passes: int) -> float:
-    """What a plain iteration of the pass rule over gigabit leaves for the blackout."""
+    """The blackout that a simple iteration of the pre-copy passes gives on a gigabit link."""
     goodput = GIGABIT * GOODPUT_SHARE
     rest: float = vm.assigned_bytes
     for _ in range(passes):

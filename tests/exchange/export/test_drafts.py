@@ -1,5 +1,4 @@
-"""Exports that are killed: what they leave is known for what it is, and removed; what somebody writes at the moment is
-left alone."""
+"""The leftovers of a killed export are recognized and removed, and an export in progress is left alone."""
 
 from __future__ import annotations
 
@@ -44,7 +43,7 @@ export_vm(plan_export(cluster, VmId(0)), Path(sys.argv[1]), watch=watch)
 
 
 def begun(into: Path) -> subprocess.Popen[str]:
-    """Another process that stands in the middle of an export."""
+    """Another process that is in the middle of an export."""
     process = subprocess.Popen(
         [sys.executable, "-c", ONE_THAT_STOPS, str(into)], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True
     )
@@ -54,7 +53,7 @@ def begun(into: Path) -> subprocess.Popen[str]:
 
 
 def exported(into: Path) -> Path:
-    """A whole export of a VM that is off."""
+    """A complete export of a VM that is off."""
     cluster = Cluster(first_lab())
     off = next(vm.id for vm in cluster.vms.values() if not vm.state.holds_memory)
     return export_vm(plan_export(cluster, VmId(off), configuration_only=True), into)

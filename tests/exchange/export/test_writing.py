@@ -1,4 +1,4 @@
-"""Exports: a real folder with true disks, the same each time, sparse, whole or not there at all."""
+"""Exports are reproducible folders with real, sparse disks, written completely or not at all."""
 
 from __future__ import annotations
 
@@ -31,13 +31,13 @@ VM = VmId(0)
 
 
 def off(*disks: VirtualDisk, **changes: object) -> VirtualMachine:
-    """A VM that is off, with these disks or its own one of 40 GB."""
+    """A VM that is off, with these disks or a default disk of 40 GB."""
     vm = replace(busy_guest(), state=VmState.OFF, assigned_bytes=0)
     return replace(vm, disks=disks or vm.disks, **changes)
 
 
 def cluster_of(vm: VirtualMachine) -> Cluster:
-    """A cluster with it."""
+    """A cluster that contains the VM."""
     return Cluster(storage_record(vm))
 
 
@@ -69,12 +69,12 @@ def test_export_contains_configuration_and_real_disks(tmp_path: Path) -> None:
 
 
 def bytes_of(folder: Path) -> dict[str, bytes]:
-    """Every file below a folder with what it holds."""
+    """Every file below a folder with its contents."""
     return {str(one.relative_to(folder)): one.read_bytes() for one in sorted(folder.rglob("*")) if one.is_file()}
 
 
 def small(number: int = 0, **changes: object) -> VirtualDisk:
-    """A disk of a gigabyte with 64 MB of data."""
+    """A 1 GB disk with 64 MB of data."""
     name = f"system{number}.vhd"
     disk = VirtualDisk(name, GIB, DiskKind.DYNAMIC, 64 * MIB, path=f"C:\\{name}", volume=VOLUME1)
     return replace(disk, controller_location=number, **changes)

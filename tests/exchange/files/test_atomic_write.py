@@ -13,7 +13,7 @@ from hvgui.exchange.vhd.writing import new_file
 
 pytestmark = pytest.mark.skipif(sys.platform == "win32", reason="needs a limit on the size of files")
 LIMITED = "import resource, sys; resource.setrlimit(resource.RLIMIT_FSIZE, (100, 100))\n"
-"""Makes a disk on which no file gets more than 100 bytes."""
+"""Simulate a disk that limits every file to 100 bytes."""
 
 
 def names(folder: Path) -> list[str]:

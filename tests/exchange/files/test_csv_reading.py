@@ -1,4 +1,4 @@
-"""CSV as people, spreadsheets and scripts save it reads alike, and what could be two numbers is not guessed."""
+"""CSV files from people, spreadsheets and scripts are read alike, and ambiguous numbers aren't guessed."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""CSV files open in a spreadsheet as what they hold: no name is worked out, numbers are numbers, umlauts umlauts."""
+"""CSV files open correctly in a spreadsheet: names aren't evaluated as formulas, and numbers and umlauts survive."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Endings of names that people type."""
+"""Extensions of file names that users type."""
 
 from __future__ import annotations
 

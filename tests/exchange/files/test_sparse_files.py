@@ -1,4 +1,4 @@
-"""Large disk files take little space where the file system has holes, and are announced where it hasn't."""
+"""Large disk files are sparse where the file system supports it. Elsewhere the user is warned about their size."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Waiting for the disk, on macOS for the drive as well."""
+"""Flushing files to disk, including the drive's cache on macOS."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Harmed imports: whatever is done to a folder, a sentence or machines come of it, and nothing is written."""
+"""Importing a damaged folder gives VMs or an error message, and never writes anything."""
 
 from __future__ import annotations
 

@@ -1,5 +1,6 @@
-"""A hundred gigabytes with one of data: exported, looked into and imported in seconds, and hardly any room taken; and
-another reader sees on an exported disk what we do."""
+"""A 100 GB disk with 1 GB of data is exported, scanned and imported using little space, and another reader agrees on
+its contents.
+"""
 
 from __future__ import annotations
 
@@ -36,7 +37,7 @@ def large(kind: DiskKind = DiskKind.DYNAMIC, size: int = 100 * GIB, data: int = 
 
 
 def room_taken(folder: Path) -> int:
-    """What `du` says: blocks of the file system, holes not counted."""
+    """The space used, as `du` reports it: allocated blocks without holes."""
     return sum(path.stat().st_blocks * 512 for path in folder.rglob("*") if path.is_file())
 
 

@@ -1,4 +1,4 @@
-"""From what was found to a request: what a copy is given anew, what a restored machine keeps, what has to change."""
+"""Import plans: what is new in a copy, what a restored VM keeps, and what has to change."""
 
 from __future__ import annotations
 
@@ -51,7 +51,7 @@ def found_in(folder: Path) -> FoundVm:
 
 
 def whole(found: FoundVm, choices: ImportChoices, cluster: Cluster) -> ImportPlan:
-    """A plan that nothing stands in the way of."""
+    """A plan without blockers."""
     plan = plan_import(found, choices, cluster)
     assert not blockers(plan.request.check(cluster))
     return plan
@@ -141,7 +141,7 @@ def test_name_conflicts_and_chosen_locations(tmp_path: Path) -> None:
     frozen = plan.request.machine.snapshots[0].disks[1]
     assert frozen.path == "C:\\ClusterStorage\\Volume2\\copies\\data-2.vhd"
     assert frozen.name == "data-2.vhd"
-    assert plan.changed == ("data.vhd is renamed to data-2.vhd because a file with its name already exists.",)
+    assert plan.changed == ("data.vhd is renamed to data-2.vhd because a file with that name already exists.",)
     assert {disk.volume for disk in plan.request.machine.disks} == {VOLUME2}
     on_lun = whole(found, replace(COPY, lun=OWN), cluster).request.machine.disks[0]
     assert (on_lun.lun, on_lun.volume) == (OWN, None)
@@ -230,7 +230,7 @@ def test_vm_without_saved_memory_is_imported_turned_off(tmp_path: Path) -> None:
 
 
 def guest_data(folder: Path) -> dict[str, list[tuple[int, bytes]]]:
-    """What the guest sees on each disk, holes aside, by the file's name without what was appended to it."""
+    """The contents of each disk without holes, by file name without its added suffix."""
     seen: dict[str, list[tuple[int, bytes]]] = {}
     for path in sorted(folder.rglob("*vhd")):
         with open_image(path, within=folder) as image:
@@ -240,7 +240,7 @@ def guest_data(folder: Path) -> dict[str, list[tuple[int, bytes]]]:
 
 
 def comparable(vm: VirtualMachine) -> VirtualMachine:
-    """The record without what has to differ between an original and its copy."""
+    """The record without the fields that must differ between an original and its copy."""
 
     def files(disks: tuple[VirtualDisk, ...]) -> tuple[VirtualDisk, ...]:
         return tuple(replace(disk, name="", path="", parent="", origin="") for disk in disks)
@@ -263,7 +263,7 @@ def comparable(vm: VirtualMachine) -> VirtualMachine:
 
 
 def assert_alike(first: Path, second: Path) -> None:
-    """Two exports of an original and its copy."""
+    """Compare the exports of an original and of its copy."""
     assert list(guest_data(first).values()) == list(guest_data(second).values())
     records = []
     for folder in (first, second):

@@ -1,5 +1,7 @@
-"""Descriptions of machines as other programs write them; `tests/data/files` has the smallest input for each fault that
-was found in public ones."""
+"""VM descriptions from other programs.
+
+`tests/data/files` has a minimal input for each bug that public files exposed.
+"""
 
 from __future__ import annotations
 
@@ -28,14 +30,14 @@ SCSI_00: Slot = (Controller.SCSI, 0, 0)
 
 
 def found_in(path: Path) -> FoundVm:
-    """The only machine at a path, which can be imported."""
+    """The only VM at a path. Asserts that it can be imported."""
     (one,) = scan_for_vms(path).machines
     assert not blockers(one.problems), one.problems
     return one
 
 
 def hardware(vm: VirtualMachine) -> tuple[int, int, list[tuple[Slot, int]]]:
-    """Processors, MB of memory, and each disk's place with its MB."""
+    """The number of processors, the memory in MB, and each disk's location and size in MB."""
     disks = [(disk.slot, disk.size_bytes // MIB) for disk in vm.disks]
     return vm.vcpus, vm.memory.settings.startup_bytes // MIB, disks
 
@@ -113,12 +115,14 @@ def test_disk_on_a_share_is_found_next_to_the_configuration(tmp_path: Path) -> N
 
 
 def test_child_disk_with_absolute_windows_paths_finds_its_parent() -> None:
-    """Windows writes `D:\\\\VM\\\\base.vhd` where others write the name."""
+    """Windows writes a full path such as `D:\\VM\\base.vhd`, where other programs write only the name."""
     assert check_disk(FILES / "04-windows-child" / "Virtual Hard Disks" / "child.avhd") == ()
 
 
 def test_2016_export_explains_how_to_convert_it_with_hyper_v(tmp_path: Path) -> None:
-    """What the PowerShell that it shows writes beside the configuration is read, with the disks of the export."""
+    """The suggested PowerShell commands write a file next to the configuration, which is read with the
+    export's disks.
+    """
     folder = shutil.copytree(FILES / "18-export-of-2016", tmp_path / "VM")
     with pytest.raises(ImportRefusedError, match=r"Windows Server 2016 or later \(.vmcx\).*Compare-VM.*ConvertTo-Json"):
         scan_for_vms(folder)
@@ -160,7 +164,7 @@ def envelope(system: str, top: str = "", version: str = "1") -> str:
 
 
 def item(kind: int, **leaves: object) -> str:
-    """One of its items."""
+    """An item of a virtual system."""
     inner = "".join(f"<rasd:{name}>{value}</rasd:{name}>" for name, value in leaves.items())
     return f"<ovf:Item><rasd:ResourceType>{kind}</rasd:ResourceType>{inner}</ovf:Item>"
 
@@ -177,7 +181,7 @@ def disks(*attributes: str) -> str:
 
 
 def read(folder: Path, text: str) -> list[FoundVm]:
-    """The machines of an OVF file."""
+    """The VMs of an OVF file."""
     path = folder / "vm.ovf"
     path.write_text(text, encoding="utf-8")
     return list(scan_for_vms(path).machines)
@@ -239,7 +243,7 @@ def test_an_empty_disk_has_the_size_that_its_drive_asks_for(tmp_path: Path) -> N
 
 
 def test_skipped_items_are_reported(tmp_path: Path) -> None:
-    """A base disk is no disk of its own; a persistent memory module is no disk that Hyper-V has."""
+    """A base disk isn't a separate disk, and Hyper-V has no equivalent of a persistent memory module."""
     entries = [f'ovf:diskId="{key}" ovf:capacity="1048576"' for key in ("base", "top", "module", "lost")]
     entries[1] += ' ovf:parentRef="base"'
     drives = [item(17, InstanceID=1, HostResource="ovf:/disk/top")]
@@ -354,7 +358,7 @@ def test_proxmox_ve_list(tmp_path: Path, wrapped: bool) -> None:
 
 
 def test_a_vhdx_chain_of_an_export_is_read(tmp_path: Path) -> None:
-    """Parent and child lie in other folders than the child says, as after copying an export."""
+    """The parent isn't in the folder that the child names, as happens when an export is copied."""
     home, folder = tmp_path / "home", tmp_path / "VM"
     for path in (home / "a", home / "b", folder / "Virtual Hard Disks", folder / "Virtual Machines"):
         path.mkdir(parents=True)

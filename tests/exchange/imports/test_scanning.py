@@ -1,4 +1,4 @@
-"""Looking into folders and files: what is in them, what is wrong with them, and never a crash."""
+"""Scanning folders and files reports their VMs and their problems, and never crashes."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ from large_files import resize
 
 
 def one(found: ScanResult) -> FoundVm:
-    """The only machine."""
+    """The only VM that was found."""
     (machine,) = found.machines
     return machine
 
@@ -199,7 +199,7 @@ def test_a_chain_without_snapshots_becomes_one_disk(tmp_path: Path) -> None:
         path.unlink()
     found = scan_for_vms(folder)
     assert one(found).machine.disks[0].kind is DiskKind.DYNAMIC
-    assert any("has the parent System.vhd, which isn't named in any configuration" in text for text in warned(found))
+    assert any("has the parent System.vhd, which which no configuration file configuration" in text for text in warned(found))
 
 
 def test_a_missing_parent_and_a_missing_disk(tmp_path: Path) -> None:

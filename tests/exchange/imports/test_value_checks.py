@@ -1,4 +1,4 @@
-"""Every figure of a record from outside is judged: what no VM can have is said, and what one can have is not."""
+"""Every value of an imported VM is checked: invalid values are reported, and valid ones aren't."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Exports of 2016 and later are read with their checkpoints, and go by their configuration version."""
+"""Exports from 2016 and later are read with their checkpoints and configuration version."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ GUID, CHECKPOINT = "22222222-0000-4000-8000-000000000002", "33333333-0000-4000-8
 
 
 def configuration(name: str, disk: str, version: int = 0x900, notes: str = "") -> Tree:
-    """What Hyper-V writes of a VM of generation 2 with one disk."""
+    """The configuration that Hyper-V writes for a generation 2 VM with one disk."""
     instance = "44444444-0000-4000-8000-000000000004"
     return {
         "configuration": {
@@ -122,7 +122,9 @@ def test_object_tables_are_followed_along_their_chain(tmp_path: Path) -> None:
 
 
 def test_flipped_bit_never_changes_the_settings(tmp_path: Path) -> None:
-    """It's refused, or the bit means nothing: the other header serves, or it lies in room to spare."""
+    """The file is rejected unless the bit doesn't matter, because the other header is valid or the bit is in unused
+    space.
+    """
     path = tmp_path / "one.vmcx"
     write_vmcx(path, configuration("APP01", "system.vhdx"), chained=True)
     whole, right = path.read_bytes(), tostring(read_vmcx(path))

@@ -1,4 +1,4 @@
-"""An inventory that is shared tells how a cluster is built, and of nobody who owns it."""
+"""An anonymized inventory shows how a cluster is built, but not who owns it."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ from hvgui.exchange.inventory.writing import inventory_of
 
 DATA = Path(__file__).parents[1] / "data"
 OURS: Any = json.loads((DATA / "orchard.json").read_text(encoding="utf-8"))
-"""Every name in it is a fruit or what becomes of one."""
+"""Every name in it is a fruit or is made from fruit."""
 SECRETS = """
 apfel kirsche obstgarten streuobst zwetschge birne mirabelle quitte pflaume steinobst keller regal marmelade rhabarber
 gem holunder kompott kernobst beeren 4711 10.77 77:3 aabbcc123456 aa:bb 00155d0a0b0c 0f0f0f0f aaaaaaaa a1b2c3d4
@@ -36,7 +36,7 @@ def written(value: Any, folder: Path) -> Path:
 
 
 def shape(record: ClusterRecord) -> tuple[object, ...]:
-    """What a helper sees of a cluster: how it is built."""
+    """The structure of a cluster, which is all that a recipient should see."""
     return (
         (record.profile.name, record.quorum.model, record.heartbeat),
         [(node.state, node.processor, node.memory_bytes, node.has_vote) for node in record.nodes],
@@ -70,7 +70,7 @@ def test_a_name_survives_in_no_place_of_the_file(tmp_path: Path) -> None:
 
 
 def texts_in(value: Any) -> Iterator[tuple[Any, Any]]:
-    """Every place of a text, as its container and key."""
+    """The location of every string, as its container and key."""
     for key, one in list(value.items() if isinstance(value, dict) else enumerate(value)):
         if isinstance(one, str):
             yield value, key
@@ -101,7 +101,7 @@ def test_other_inventories_keep_their_structure_but_lose_all_names(name: str, tm
 
 
 ASSUMED = {"", "Cluster Network 1"}
-"""What the import calls things that an inventory doesn't name."""
+"""The default names for objects that an inventory doesn't name."""
 
 
 def names_of(record: ClusterRecord) -> Iterator[str]:
@@ -148,7 +148,7 @@ def test_gpus_and_domain_controllers_are_kept_but_gpu_names_are_not(tmp_path: Pa
 
 
 def test_windows_keywords_in_settings_are_kept(tmp_path: Path) -> None:
-    """As the collector writes them: enums by their names."""
+    """Enums are written by name, as the collector does."""
     told = {
         "cluster": {"ResiliencyLevel": "IsolateOnSpecialHeartbeat", "ClusterFunctionalLevel": 10},
         "hosts": [{"ComputerName": "Birne", "SmbBandwidthLimits": [{"Category": "LiveMigration"}]}],

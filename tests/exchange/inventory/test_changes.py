@@ -1,4 +1,6 @@
-"""A newer inventory against a lab: what is new, gone, elsewhere or different, and what the lab hands on."""
+"""Comparing a newer inventory with a lab: what was added, removed, moved or changed, and which lab
+settings carry over.
+"""
 
 from __future__ import annotations
 

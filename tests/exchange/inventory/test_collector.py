@@ -1,4 +1,4 @@
-"""hvgui runs the collector: what a stand-in for PowerShell does is what a person sees."""
+"""Running the collector from hvgui, with a stand-in for PowerShell: the user sees its progress and errors."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ AS_WRITTEN = '{"format": "hvgui-inventory", "version": 1, "nodes": [{"Name": "HV
 
 @pytest.fixture
 def stand_in(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
-    """A folder with `powershell` in it, first on the path; tests write what it does."""
+    """A folder at the front of the path with a fake `powershell`, whose script each test writes."""
     folder = tmp_path / "bin"
     folder.mkdir()
     monkeypatch.setenv("PATH", f"{folder}:/usr/bin:/bin")
@@ -26,7 +26,7 @@ def stand_in(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
 
 
 def does(stand_in: Path, *lines: str) -> None:
-    """`$out` is the file that it is to write."""
+    """`$out` is the output file."""
     find = 'args="$*"; while [ "$1" != "-OutFile" ]; do shift; done; out="$2"'
     stand_in.write_text("\n".join(["#!/bin/sh", find, *lines, ""]), encoding="utf-8")
     stand_in.chmod(stand_in.stat().st_mode | stat.S_IXUSR)

@@ -1,4 +1,4 @@
-"""The collector: its text is held to what can be checked in it, and where there is a PowerShell it runs."""
+"""The collector script is checked statically, and is also run where PowerShell is installed."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ OTHERS = {
     "Import-Module": "Name RequiredVersion",
     "Sort-Object": "Property Unique",
 }
-"""Windows PowerShell's own cmdlets that the collector uses beside those of generated text."""
+"""The built-in cmdlets that the collector uses in addition to those in generated scripts."""
 needs_powershell = pytest.mark.skipif(POWERSHELL is None, reason="there is no PowerShell here")
 TOKENS = re.compile(r"""<#.*?#>|#[^\n]*|'(?:[^']|'')*'|"(?:[^"`]|`.)*\"""", re.DOTALL)
 CODE = TOKENS.sub(lambda token: "" if token[0][0] in "<#" else "''", SCRIPT)
@@ -41,7 +41,7 @@ CODE = TOKENS.sub(lambda token: "" if token[0][0] in "<#" else "''", SCRIPT)
 
 
 def test_collector_is_read_only() -> None:
-    """Only cmdlets that ask or that work on its own objects."""
+    """It uses only cmdlets that read, or that work on its own objects."""
     cmdlets = set(re.findall(r"\b([A-Z][a-z]+-[A-Z]\w+)", CODE))
     own = set(re.findall(r"(?m)^function ([\w-]+)", CODE))
     harmless = {
@@ -82,7 +82,7 @@ def test_collector_is_compatible_with_powershell_2(later: str) -> None:
 
 @pytest.mark.parametrize("profile", ["2016", "2025"])
 def test_every_command_exists_in_the_release(profile: str, monkeypatch: pytest.MonkeyPatch) -> None:
-    """What older releases lack is asked for only where it is there."""
+    """Features that older releases lack are queried only where they exist."""
     for cmdlet, parameters in OTHERS.items():
         monkeypatch.setitem(WINDOWS, cmdlet, parameters)
     check_powershell(SCRIPT.replace("\n. $Functions\n", "\n"), profile)
@@ -123,12 +123,12 @@ def test_help_answers_a_cautious_administrators_questions() -> None:
 
 
 def collect(cluster: str, path: Path) -> subprocess.CompletedProcess[str]:
-    """Runs the collector against the stand-ins; no other computer is asked for anything."""
+    """Run the collector against the stand-ins, without contacting another computer."""
     return run(f". '{STAND_INS}'; & '{COLLECTOR}' -Cluster {cluster} -OutFile '{path}'; exit $LASTEXITCODE")
 
 
 def run(command: str, **environment: str) -> subprocess.CompletedProcess[str]:
-    """Runs a line of PowerShell."""
+    """Run a line of PowerShell."""
     arguments = [str(POWERSHELL), "-NoProfile", "-NonInteractive", "-Command", command]
     quiet = {
         **os.environ,
@@ -231,7 +231,7 @@ def test_checkpoints_replicas_and_teams_are_read_in_any_language_despite_a_broke
 
 @needs_powershell
 def test_2012_r2_nodes_are_queried_with_the_matching_module(tmp_path: Path) -> None:
-    """With true modules on the path, each node is asked in a session of its own."""
+    """With real modules on the path, each node is queried in a separate session."""
     module(tmp_path / "FailoverClusters", "Get-Cluster*")
     module(tmp_path / "Wmi" / "1.0", "Get-WmiObject", "1.0")
     lacks = "Remove-Item Function:Get-VM*Gpu, Function:Get-VM*Device"
@@ -249,7 +249,7 @@ def test_2012_r2_nodes_are_queried_with_the_matching_module(tmp_path: Path) -> N
 
 
 def module(folder: Path, functions: str, version: str = "", more: str = "") -> None:
-    """A module of stand-ins; with a version it has a manifest beside it."""
+    """Write a module of stand-ins, with a manifest if it has a version."""
     folder.mkdir(parents=True)
     name = folder.parent.name if version else folder.name
     text = f". '{STAND_INS}'\n{more}\nExport-ModuleMember -Function {functions}\n"

@@ -1,4 +1,4 @@
-"""What an inventory says of quorum, heartbeats and failover: read back as written, and as the cmdlets give it."""
+"""Quorum, heartbeat and failover settings in inventories, as hvgui writes them and as the cmdlets return them."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ def _back(record: ClusterRecord, folder: Path) -> ClusterRecord:
 
 
 def _with(folder: Path, *, cluster: object = None, quorum: object = None, group: object = None) -> ImportedInventory:
-    """The small business's inventory with other rows in these sections, or the first group's."""
+    """The small business's inventory with these sections, or the first group's properties, replaced."""
     value = inventory_of(sample("small-business"))
     value["cluster"].update(cluster or {})  # type: ignore[union-attr, call-overload, arg-type]
     if quorum is not None:
@@ -194,7 +194,7 @@ def test_sites_racks_and_periods_round_trip(tmp_path: Path) -> None:
 
 
 def test_storage_system_site_round_trips(tmp_path: Path) -> None:
-    """No cmdlet tells it: people add it. Replaced names of sites are the same everywhere."""
+    """No cmdlet reports it, so users add it by hand. Anonymized site names are consistent throughout."""
     record = two_sites(stored(0, 0, SOUTH), stored(1, 0))
     write_inventory(record, tmp_path / "sites.json")
     back = read_inventory(tmp_path / "sites.json")
@@ -228,7 +228,7 @@ def test_disks_that_no_storage_system_names_survive_the_loss_of_any_site(tmp_pat
 
 @pytest.mark.parametrize(("value", "seconds"), [(0, 0.0), (60, 60.0), (-1, 0.0), (4_294_967_295, 0.0)])
 def test_role_has_its_own_resiliency_period_or_the_cluster_default(tmp_path: Path, value: int, seconds: float) -> None:
-    """`ResiliencyPeriod` is 0 at first, and -1 sets it back."""
+    """`ResiliencyPeriod` is 0 initially, and -1 resets it."""
     imported = _with(tmp_path, group={"ResiliencyPeriod": value})
     assert imported.record.vms[0].resiliency_seconds == seconds
     assert not [text for text in _doubts(imported) if "ResiliencyPeriod" in text]

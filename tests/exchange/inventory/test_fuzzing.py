@@ -1,4 +1,4 @@
-"""Whatever is in the file: a cluster that can be, with findings, or one sentence. Never a third outcome."""
+"""Any file results in either a valid cluster with findings or one error message."""
 
 from __future__ import annotations
 

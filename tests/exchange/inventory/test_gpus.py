@@ -29,7 +29,7 @@ def divided(parts: int, name: str | None = "NVIDIA A2") -> dict[str, Any]:
 
 
 def cluster(tmp_path: Path, hosts: list[dict[str, Any]], vm: dict[str, Any], windows: str = "10.0.26100") -> Path:
-    """A cluster with these hosts, of which the first has a VM."""
+    """A cluster with these hosts and a VM on the first one."""
     named = [
         {"ComputerName": f"N{row}", "OperatingSystem": {"Version": windows}, **host} for row, host in enumerate(hosts)
     ]

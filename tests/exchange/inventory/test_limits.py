@@ -1,4 +1,4 @@
-"""What a real cluster has and a lab doesn't simulate is said, and what Windows translates is still understood."""
+"""Features that a lab doesn't simulate are reported, and localized names are still recognized."""
 
 from __future__ import annotations
 

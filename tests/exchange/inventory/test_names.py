@@ -1,4 +1,4 @@
-"""What real clusters tell of themselves in ways of their own: names of roles and volumes, numbers that changed."""
+"""Quirks of real clusters: names of roles and volumes, and numbers that changed between releases."""
 
 from __future__ import annotations
 
@@ -133,7 +133,7 @@ def test_server_core_is_detected_from_the_registry(
 def test_cut_off_node_is_isolated_or_quarantined(
     told: int | str, isolated: int | None, quarantined: int | None, tmp_path: Path
 ) -> None:
-    """Its period begins anew with the lab. Without one it would be back within seconds."""
+    """Its period restarts when the lab is created. Without a period, it would be back within seconds."""
     node = first_node(tmp_path, {"State": "Up", "StatusInformation": told})
     (tmp_path / "again.json").write_text(json.dumps(inventory_of(read_inventory(tmp_path / "inventory.json").record)))
     for one in (node, read_inventory(tmp_path / "again.json").record.nodes[0]):
@@ -179,7 +179,7 @@ def test_settings_of_2016_and_later_round_trip(tmp_path: Path) -> None:
 def test_live_migration_limit_comes_from_hosts_unless_the_cluster_sets_it(
     level: int, of_cluster: int | None, counts: int, tmp_path: Path
 ) -> None:
-    """A cluster of 2022 has one with the update of September 2022; then it overrides its hosts."""
+    """A 2022 cluster has this setting from the September 2022 update on. It then overrides the hosts' settings."""
     host = {"ComputerName": "N1", "VMHost": {"MaximumVirtualMachineMigrations": 4}}
     about = {"Name": "PROD", "ClusterFunctionalLevel": level, "MaximumParallelMigrations": of_cluster}
     record = read(tmp_path, cluster=about, hosts=[host]).record
@@ -225,7 +225,7 @@ def test_sites_are_recognized_by_name_and_by_number(tmp_path: Path) -> None:
 
 
 def test_platform_defaults_are_not_stored_as_cluster_settings(tmp_path: Path) -> None:
-    """As the collector writes them on a cluster of 2019 that nobody has changed."""
+    """The collector's output for a 2019 cluster with default settings."""
     cluster = {
         "Name": "PROD",
         "ClusterFunctionalLevel": 10,
@@ -242,13 +242,13 @@ def test_platform_defaults_are_not_stored_as_cluster_settings(tmp_path: Path) ->
 
 
 def test_indefinite_quarantine_is_read(tmp_path: Path) -> None:
-    """`QuarantineDuration` 0xFFFFFFFF: until somebody clears it."""
+    """`QuarantineDuration` 0xFFFFFFFF: until an administrator clears it."""
     cluster = {"Name": "PROD", "ClusterFunctionalLevel": 11, "QuarantineDuration": 4_294_967_295}
     assert read(tmp_path, cluster=cluster).record.resiliency.quarantine_seconds == UNTIL_CLEARED_SECONDS
 
 
 @pytest.mark.parametrize("told", ["South", ["South"], ["South", "North"]])
 def test_a_role_prefers_the_first_of_its_sites(told: str | list[str], tmp_path: Path) -> None:
-    """Get-ClusterGroup gives a list."""
+    """Get-ClusterGroup returns a list."""
     role = {"Name": "SQL01", "GroupType": 111, "OwnerNode": "N1", "State": 0, "PreferredSite": told}
     assert read(tmp_path, groups=[role]).record.vms[0].preferred_site == "South"

@@ -1,4 +1,6 @@
-"""Virtual switches of an inventory: which nodes have them, what they lead to, and the VLANs of adapters."""
+"""Virtual switches in an inventory: which nodes have them, which networks they connect to, and the VLANs
+of adapters.
+"""
 
 from __future__ import annotations
 
@@ -25,7 +27,7 @@ TEAM = VirtualSwitch("VMs", network=CLIENTS, nodes=(NODE2,), team=("NIC 1", "NIC
 
 
 def _renamed() -> ClusterRecord:
-    """The switch of the client network has another name."""
+    """Rename the switch of the client network."""
     world = new_world(lab_record(guest(), guest(1, 1)), seed=1)
     assert apply(world, SetSwitch("Clients", name="vSwitch1", host_vlan=7), Recorder()).accepted
     return world.cluster.record()

@@ -1,4 +1,4 @@
-"""The traps of real inventories, one story each: how it looks in the file, and what is made of it."""
+"""Pitfalls of real inventories, one per test: how each appears in the file, and how it is read."""
 
 from __future__ import annotations
 
@@ -338,7 +338,7 @@ def test_older_of_two_releases_decides_the_profile(tmp_path: Path) -> None:
 
 
 def test_sections_named_after_cmdlets_are_read(tmp_path: Path) -> None:
-    """Get-VMHost as it came, with its VMs inside; Get-ClusterNode and Get-ClusterSharedVolume under their own names."""
+    """Raw Get-VMHost output with nested VMs, and Get-ClusterNode and Get-ClusterSharedVolume under their own names."""
     vm = {key: value for key, value in vm_on("", "INSIDE").items() if key != "ComputerName"}
     result = read(
         {

@@ -1,4 +1,4 @@
-"""A cluster written as an inventory and read again is the same cluster, as far as inventories go."""
+"""Writing a cluster as an inventory and reading it back preserves everything that inventories contain."""
 
 from __future__ import annotations
 
@@ -41,7 +41,7 @@ def there_and_back(record: ClusterRecord, folder: Path) -> ClusterRecord:
 
 
 def as_inventoried(vm: VirtualMachine) -> tuple[object, ...]:
-    """What an inventory holds of a VM."""
+    """The properties of a VM that an inventory contains."""
     settings = vm.memory.settings
     return (
         *(vm.id, vm.name, vm.guid, vm.owner, vm.state, vm.vcpus, vm.assigned_bytes, vm.generation, vm.notes),
@@ -84,7 +84,7 @@ def test_every_detectable_profile_round_trips(tmp_path: Path) -> None:
 
 
 def test_faults_round_trip(tmp_path: Path) -> None:
-    """A paused node, a redirected volume, a cut link, a pass-through disk, a LUN of its own, a saved VM."""
+    """A paused node, a redirected volume, a failed link, a pass-through disk, a dedicated LUN and a saved VM."""
     before = sample("small-business")
     replace = msgspec.structs.replace
     own_lun, passed = LunId(len(before.luns)), LunId(len(before.luns) + 1)

@@ -1,4 +1,4 @@
-"""The report on the cluster: what needs attention stands first, and names stay text."""
+"""The cluster report lists problems first and escapes names."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The report of a validation: one file that stands by itself, complete, escaped, readable in the dark and on paper."""
+"""The validation report is one complete, self-contained file with escaped names, and styles for dark mode and print."""
 
 from __future__ import annotations
 

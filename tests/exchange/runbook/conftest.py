@@ -1,4 +1,4 @@
-"""One PowerShell for all tests of runbooks."""
+"""One PowerShell process for all runbook tests."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What a runbook does when the real cluster isn't as the lab was: it stops, says why, and can be continued."""
+"""When the real cluster differs from the lab, a runbook stops, says why, and can be continued."""
 
 from __future__ import annotations
 
@@ -46,11 +46,11 @@ ID = "00000000-0000-0000-0000-0000000000aa"
 ROLE = f"SCVMM {NAME} Resources"
 DRAIN, RESTART, RESUME = "Suspend-ClusterNode", "Restart-Computer", "Resume-ClusterNode"
 CHECKPOINT = "$vm = $Real.vms[1]; $b = @{ SnapshotName = 'Backup' }; & $Commands['Checkpoint-VM']"
-"""Gives DB01 a checkpoint that the lab doesn't know."""
+"""Give DB01 a checkpoint that isn't in the lab."""
 
 
 def start(real: StandInCluster, found: Rehearsed, first: str = "", **quirks: Any) -> Run:
-    """Run a rehearsal's script on a cluster that differs from the lab by what the PowerShell `first` does to it."""
+    """Run a rehearsal's script on a cluster that the PowerShell in `first` has changed."""
     real.begin(found.before, found.script, found.profile, **quirks)
     real.do(f"$global:RunsOn = 'PC'; {first}")
     return real.run(**found.answers)

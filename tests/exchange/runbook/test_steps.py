@@ -1,4 +1,6 @@
-"""The step of every request does to a cluster what the request did to the lab, and never reports what it didn't do."""
+"""Every request's step has the same effect on a cluster as the request had on the lab, and never reports
+false success.
+"""
 
 from __future__ import annotations
 
@@ -126,9 +128,9 @@ class Case(NamedTuple):
     given: tuple[Request, ...] = ()
     profile: str = "2025"
     changes: dict[str, Any] | None = None
-    """Of the lab's record."""
+    """Changes to the lab's record."""
     by_hand: str = ""
-    """What the administrator does where a step with commands waits for them, as PowerShell on the stand-in's state."""
+    """The administrator's manual work for a step that waits for it, as PowerShell on the stand-in's state."""
 
 
 def _with(vm: VmId, **changes: Any) -> dict[str, Any]:

@@ -1,4 +1,4 @@
-"""Lists of VMs as Get-VM, Virtual Machine Manager and people write them: columns are guessed, or chosen by hand."""
+"""VM lists from Get-VM, Virtual Machine Manager or a spreadsheet: columns are detected or selected by hand."""
 
 from __future__ import annotations
 

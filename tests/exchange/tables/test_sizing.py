@@ -1,4 +1,4 @@
-"""Listed VMs on a cluster that is to be: whether they fit, whether N-1 holds, and the lab that comes of it."""
+"""Sizing a planned cluster for a list of VMs: whether they fit, whether it has N-1 capacity, and the resulting lab."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ from hvgui.exchange.tables.sizing import (
 from hvgui.exchange.tables.table import ListedDisk, ListedHost, ListedInventory, ListedVm, TableError, VmLimit
 
 NODES = NewNodes(count=3, memory_bytes=72 * GIB)
-"""64 GB for VMs each."""
+"""Each node has 64 GB for VMs."""
 
 
 def machines(count: int, gib: int = 16, vcpus: int = 2, **more: object) -> ListedInventory:

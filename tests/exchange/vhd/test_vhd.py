@@ -1,4 +1,6 @@
-"""Virtual hard disks: what is written is read again by us and by others, edits keep the content, damage is named."""
+"""Virtual hard disks: hvgui and other tools can read what is written, edits keep the contents, and
+damage is reported.
+"""
 
 from __future__ import annotations
 
@@ -42,7 +44,7 @@ def written(path: Path, kind: VhdType, size: int, writes: Writes, parent: Path |
 
 
 def content(path: Path) -> bytes:
-    """All that the guest sees."""
+    """The disk's contents as the guest sees them."""
     with open_image(path) as image:
         return image.read(0, image.size_bytes)
 
@@ -59,7 +61,7 @@ def random_writes(seed: int, size: int, count: int = 12) -> Writes:
 
 
 def flat(size: int, *layers: Writes) -> bytes:
-    """What writes come to."""
+    """The expected contents after these writes."""
     whole = bytearray(size)
     for writes in layers:
         for offset, data in writes:
@@ -234,7 +236,7 @@ def test_cancel_leaves_no_files(tmp_path: Path) -> None:
 
 
 def test_gigabytes_with_little_data_take_little_room(tmp_path: Path) -> None:
-    """Small enough that even a file system without holes, or a backup that fills them, can bear it."""
+    """Small enough for a file system without sparse files, or for a backup that fills the holes."""
     path, copy = tmp_path / "big.vhd", tmp_path / "copy.vhd"
     piece = random.Random(11).randbytes(MIB)
     writes = [(number * 100 * MIB, piece) for number in range(20)]

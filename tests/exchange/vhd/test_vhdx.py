@@ -1,4 +1,4 @@
-"""VHDX: read, written, converted, checked; qemu-img and libvhdi judge what is written, and write what is read."""
+"""Reading, writing, converting and checking VHDX files, cross-checked with qemu-img and libvhdi."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ Writes = list[tuple[int, bytes]]
 
 
 def qemu(*arguments: str | Path) -> str:
-    """What qemu-img says, having succeeded."""
+    """Run qemu-img and return its output. Asserts that it succeeds."""
     told = subprocess.run([str(QEMU), *arguments], capture_output=True, text=True, check=False, timeout=60)
     assert told.returncode == 0, told.stdout + told.stderr
     return told.stdout
@@ -46,7 +46,7 @@ def writes(seed: int, count: int = 8) -> Writes:
 
 
 def flat(*layers: Writes) -> bytes:
-    """What writes come to."""
+    """The expected contents after these writes."""
     whole = bytearray(SIZE)
     for layer in layers:
         for offset, data in layer:
@@ -69,13 +69,13 @@ def written(path: Path, kind: VhdType, layer: Writes, parent: Path | None = None
 
 
 def content(path: Path) -> bytes:
-    """All that the guest sees."""
+    """The disk's contents as the guest sees them."""
     with open_image(path) as image:
         return image.read(0, image.size_bytes)
 
 
 def test_checksum_is_crc32c() -> None:
-    """By the value of RFC 3720, section B.4, for 32 zeros."""
+    """Uses the test vector for 32 zeros in RFC 3720, section B.4."""
 
     def bit_by_bit(data: bytes) -> int:
         state = 0xFFFF_FFFF
@@ -131,7 +131,7 @@ def test_new_disks_of_any_size_are_valid_and_small(tmp_path: Path, size: int) ->
 
 
 def test_chain_returns_the_latest_write(tmp_path: Path) -> None:
-    """Zeros of a child hide what its parent has: in part of a block, and in a whole one."""
+    """Zeros in a child hide the parent's data, both in part of a block and in a whole block."""
     layers = [writes(3), [*writes(4), (2 * MIB, bytes(2 * MIB))], [*writes(5), (64 * KIB, bytes(8 * KIB))]]
     paths = [written(tmp_path / "0.vhdx", VhdType.DYNAMIC, layers[0])]
     for number in (1, 2):
@@ -176,13 +176,13 @@ def test_edits_keep_the_content_and_update_children(tmp_path: Path) -> None:
 
 
 def reader(path: Path) -> Callable[[int, int], bytes]:
-    """Bytes of a file by place and length."""
+    """Read bytes from a file by offset and length."""
     raw = path.read_bytes()
     return lambda place, length: raw[place : place + length]
 
 
 def patch(path: Path, place: int, data: bytes) -> None:
-    """Puts bytes into a file."""
+    """Overwrite bytes in a file."""
     with path.open("r+b") as file:
         file.seek(place)
         file.write(data)
@@ -190,7 +190,7 @@ def patch(path: Path, place: int, data: bytes) -> None:
 
 @needs_qemu
 def test_the_log_of_a_crashed_host_is_replayed_in_memory_only(tmp_path: Path) -> None:
-    """qemu's own last log entry, with the block table as it was before: what a power cut leaves."""
+    """qemu's last log entry with the old block table, as after a power failure."""
     path = tmp_path / "crashed.vhdx"
     qemu("create", "-f", "vhdx", "-o", "block_size=1M", path, "4M")
     subprocess.run([str(QEMU_IO), "-f", "vhdx", "-c", "write -P 7 1M 64k", path], check=True, capture_output=True)
@@ -227,7 +227,7 @@ REGIONS_1, REGIONS_2 = vhdx_format.REGIONS_AT
 
 
 def both(first: int, second: int, data: bytes) -> Callable[[Path], None]:
-    """Harms both copies."""
+    """Damage both copies."""
 
     def harm(path: Path) -> None:
         patch(path, first, data)
@@ -245,7 +245,7 @@ def both(first: int, second: int, data: bytes) -> Callable[[Path], None]:
         (lambda path: patch(path, REGIONS_1 + 99, b"x"), "region table", "doesn't match. Its copy is valid"),
         (lambda path: patch(path, 2 * MIB, b"x"), "metadata", "it has no metadata table ('metadata')"),
         (lambda path: patch(path, 2 * MIB + 64 * KIB, b"\0\0\1\0"), "metadata", "isn't a power of two"),
-        (lambda path: patch(path, 3 * MIB, struct.pack("<Q", 900 << 20 | 6)), "block table", "which is truncated"),
+        (lambda path: patch(path, 3 * MIB, struct.pack("<Q", 900 << 20 | 6)), "block table", "the truncated file"),
         (
             lambda path: patch(path, 3 * MIB, struct.pack("<Q", 2 << 20 | 6)),
             "block table",
@@ -257,7 +257,7 @@ def both(first: int, second: int, data: bytes) -> Callable[[Path], None]:
             "an entry has an invalid state: block",
         ),
         (lambda path: patch(path, 3 * MIB, struct.pack("<Q", 4 << 20 | 7)), "block table", "the disk has no parent"),
-        (lambda path: path.write_bytes(path.read_bytes()[: 3 * MIB]), "region table", "which is truncated"),
+        (lambda path: path.write_bytes(path.read_bytes()[: 3 * MIB]), "region table", "the truncated file"),
         (
             lambda path: path.write_bytes(path.read_bytes()[: 4 * KIB]),
             "header",
@@ -274,7 +274,7 @@ def test_damage_gives_a_clear_error(tmp_path: Path, harm: Callable[[Path], None]
 
 
 def test_damaged_file_is_readable_or_gives_a_clear_error(tmp_path: Path) -> None:
-    """Bits of the structures differ, with checksums that agree: figures lie, and nothing takes time or memory."""
+    """Bits are flipped in the structures and the checksums are fixed up. Wrong values must not cost time or memory."""
     base = written(tmp_path / "base.vhdx", VhdType.DYNAMIC, [(0, b"\1" * 512)])
     child = written(tmp_path / "child.avhdx", VhdType.DIFFERENCING, [(0, b"\2" * 512)], base)
     dice, results = random.Random(9), set()

@@ -1,4 +1,4 @@
-"""The drawing of cards and tiles, without a lab: areas, stable places, sizes of clusters, mouse, keys and speech."""
+"""Drawing cards and tiles without a lab: areas, stable positions, cluster sizes, mouse, keyboard and screen readers."""
 
 from __future__ import annotations
 

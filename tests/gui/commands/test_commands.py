@@ -1,4 +1,4 @@
-"""The one table of commands: complete, without collisions, and honest about what can't be done."""
+"""The command table is complete, has no collisions, and gives a reason for every disabled command."""
 
 from __future__ import annotations
 
@@ -159,7 +159,7 @@ def test_command_on_several_vms_names_those_it_skips_first(
 
 
 def test_quorum_is_checked_once_not_per_node(window: MainWindow, monkeypatch: pytest.MonkeyPatch) -> None:
-    """Votes are counted over all nodes: asked of each of a thousand, the window stood still for ten seconds."""
+    """Counting votes visits all nodes. Doing that for each of a thousand VMs froze the window for ten seconds."""
     counted: list[int] = []
 
     def counting(cluster: Cluster) -> QuorumStatus:

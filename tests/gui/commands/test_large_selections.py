@@ -1,6 +1,6 @@
-"""A thousand chosen VMs hold the window no longer than one: what has to be asked of each is asked in slices.
+"""Selecting a thousand VMs blocks the window no longer than selecting one, because the checks run in slices.
 
-Counted are the checks of requests between two turns of the event loop, which no slow machine changes.
+The tests count request checks per turn of the event loop, so they don't depend on the speed of the machine.
 """
 
 from __future__ import annotations
@@ -38,7 +38,7 @@ from hvgui.requests.vms.lifecycle import PauseVm
 from stand_in import StandInSession
 
 MAX_CHECKS = 1_000
-"""At one turn: several pieces of work may each have a slice in it."""
+"""Per turn of the event loop, which may run a slice of several jobs."""
 _LONG_MS = 60_000
 _AT_REST = (VmState.OFF, VmState.SAVED, VmState.PAUSED)
 
@@ -76,7 +76,7 @@ def turns(monkeypatch: pytest.MonkeyPatch, qapp: QApplication) -> Iterator[Turns
 
 @pytest.fixture
 def session() -> StandInSession:
-    """16 nodes, 1,000 VMs, some of them at rest, on the release with the most commands."""
+    """16 nodes and 1,000 VMs, some of them not running, on the release with the most commands."""
     draw, record = random.Random(7), on_release(sample("r2-maximum"), PROFILES["2025"])
     vms = (replace(vm, state=draw.choice(_AT_REST)) if draw.random() < 0.02 else vm for vm in record.vms)
     return StandInSession(replace(record, vms=tuple(vms)))
@@ -98,7 +98,7 @@ def window(qtbot: QtBot, qapp: QApplication, session: StandInSession) -> Iterato
 
 
 def settle(qtbot: QtBot, window: MainWindow) -> None:
-    """Until no work is left that was cut into slices."""
+    """Wait until all sliced work has finished."""
     bridge = window.context.bridge
     assert bridge is not None
 
@@ -184,7 +184,9 @@ def test_command_on_all_vms_is_sent_to_each_eligible_one(
 
 @pytest.mark.parametrize("seed", range(3))
 def test_availability_matches_checking_every_vm(qtbot: QtBot, window: MainWindow, seed: int) -> None:
-    """Few are asked at once, many in slices, after changes anew: the verdicts are those of asking every one."""
+    """Checking a few VMs at once, many in slices, or again after a change gives the same verdicts as
+    checking each one.
+    """
     draw, cluster = random.Random(seed), window.context.cluster
     at_rest = [vm for vm in cluster.vms.values() if vm.state in _AT_REST]
     running = [vm for vm in cluster.vms.values() if vm.state is VmState.RUNNING]

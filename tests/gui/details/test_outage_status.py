@@ -1,4 +1,4 @@
-"""Failures, drains and upgrades: the pages of cluster, nodes, VMs and storage say the same, and name the cause."""
+"""Failures, drains and upgrades: the cluster, node, VM and storage pages agree with each other and name the cause."""
 
 from __future__ import annotations
 

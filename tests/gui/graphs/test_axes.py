@@ -1,4 +1,4 @@
-"""Axes read as people write: round steps, units in words, the lab's clock."""
+"""Axes have round steps and readable units, and show the lab time."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Decimation keeps every peak and every dip, and few points."""
+"""Decimation reduces the number of points but keeps every peak and dip."""
 
 from __future__ import annotations
 

@@ -1,4 +1,6 @@
-"""The panels as a person meets them: watched, read with the pointer and the keyboard, saved, in the dark."""
+"""Graph panels from the user's point of view: live updates, reading values by mouse and keyboard, saving, and dark
+mode.
+"""
 
 from __future__ import annotations
 
@@ -47,7 +49,7 @@ def bridge(qapp: QApplication, session: ScriptedSession) -> Iterator[Bridge]:
 
 
 def shown(qtbot: QtBot, panel: GraphPanel) -> GraphPanel:
-    """The panel on a screen, its plots made."""
+    """Show the panel and create its plots."""
     panel.resize(700, 520)
     qtbot.addWidget(panel)
     panel.show()
@@ -212,7 +214,7 @@ def test_the_pointer_reads_every_chart_of_the_panel_at_one_moment(
 
 
 def point_into(chart: Chart, share: float) -> None:
-    """The pointer over a plot, so far from its left."""
+    """Move the pointer over a plot, at this distance from its left edge."""
     viewport = chart._plot.canvas
     at = QPointF(viewport.width() * share, viewport.height() / 2)
     event = QMouseEvent(
@@ -258,7 +260,7 @@ def test_the_colours_follow_the_scheme(
 
 
 def corner_of(panel: GraphPanel) -> str:
-    """The ground of the first plot, inside its right upper corner (nothing has been drawn there yet)."""
+    """The background color of the first plot, in its upper right corner, which is still empty."""
     canvas: QWidget = panel.findChildren(Chart)[0]._plot.canvas
     return canvas.grab().toImage().pixelColor(canvas.width() - 3, canvas.height() - 12).name()
 

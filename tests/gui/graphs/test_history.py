@@ -1,4 +1,4 @@
-"""What is read of the lab file for the graphs of a moment: an hour, and further back where rows lie far apart."""
+"""The history that graphs load from the lab file: one hour, and more where rows are far apart."""
 
 from __future__ import annotations
 

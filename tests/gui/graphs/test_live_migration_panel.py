@@ -1,4 +1,4 @@
-"""What each pass has to send: sent and still to send, with the pause at the end."""
+"""The data of each pass, sent and remaining, with the blackout at the end."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The graphs of LUNs, Cluster Shared Volumes and SANs draw each its own figures."""
+"""The graphs of LUNs, Cluster Shared Volumes and SANs each draw their own metrics."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ _SECONDS = 20
 
 @pytest.fixture
 def bridge(qapp: QApplication) -> Iterator[Bridge]:
-    """Twenty seconds of figures: LUN n serves 100 n operations, Volume2 has half of its bytes redirected."""
+    """Twenty seconds of metrics: LUN n serves 100 n operations, and half of Volume2's bytes are redirected."""
     session = ScriptedSession(storage_record(busy_guest()))
     made = Bridge(session)
     history_of(made)

@@ -27,7 +27,7 @@ QUICK = msgspec.structs.replace(
 
 
 def recorded(until: float = 1.0) -> tuple[MigrationRecordings, list[float]]:
-    """The scripted migration as it was seen up to a share of its frames."""
+    """The scripted migration, recorded up to a fraction of its frames."""
     recordings = MigrationRecordings()
     frames = list(Script(live_task()).frames())
     for frame in frames[: int(len(frames) * until)]:

@@ -1,4 +1,4 @@
-"""What all painted pictures have in common: keyboard, pointer, words, menu, scrolling."""
+"""What all painted charts have in common: keyboard, pointer, descriptions, menu and scrolling."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from hvgui.gui.style.theme import colors
 
 
 class Squares(PaintedChart):
-    """Forty of them, four in a row; the last stands for nothing."""
+    """Forty squares, four per row. The last one represents no object."""
 
     columns = 4
 

@@ -1,4 +1,4 @@
-"""Where a stall lay is found from what the frames told, at any speed of playback."""
+"""Stalls are located from the recorded frames at any playback speed."""
 
 from __future__ import annotations
 

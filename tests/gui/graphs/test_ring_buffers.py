@@ -1,4 +1,4 @@
-"""What graphs keep of the past: the last rows, the whole course thinned, means over longer steps."""
+"""The history that graphs keep: recent rows, the whole series thinned out, and averages over longer intervals."""
 
 from __future__ import annotations
 
@@ -110,7 +110,7 @@ def test_eight_thousand_vms_cost_little_memory() -> None:
 
 
 def test_rows_that_are_not_filled_yet_are_never_read() -> None:
-    """What memory holds before anything was written may be no number at all; converting it warns."""
+    """Uninitialized memory may contain NaN, and converting that raises a warning."""
     ring = BlockRing(4, 1, 2)
     ring._blocks.view(np.uint32)[:] = 0x7F80_0001  # a signalling NaN
     ring.push(0.0, np.array([[1.0, 2.0]]))

@@ -1,4 +1,4 @@
-"""What crosses from the session's thread into the window, and what comes back."""
+"""Communication between the session's thread and the window, in both directions."""
 
 from __future__ import annotations
 
@@ -126,7 +126,7 @@ def test_futures_are_handled_in_the_main_thread_and_dropped_with_their_object(of
 
 
 def test_tens_of_thousands_of_signals_and_calls_do_not_crash(office_bridge: Bridge) -> None:
-    """PySide6 6.12.0 loses a reference with every one of them and aborts after some hundreds."""
+    """PySide6 6.12.0 loses a reference on each call, and aborts after a few hundred."""
     frame = Frame(0, Pace())
     for number in range(20_000):
         office_bridge.frame_arrived.emit(frame)

@@ -1,4 +1,4 @@
-"""Folders and saved searches below Services and applications, as a person makes and uses them."""
+"""Creating and using folders and saved searches under Services and applications."""
 
 from __future__ import annotations
 
@@ -54,7 +54,7 @@ def _vms(window: MainWindow, *names: str) -> list[Ref]:
 
 
 def _fill_in(window: MainWindow, qtbot: QtBot, **fields: str) -> None:
-    """Types into the fields of the dialog that is open, and presses Enter."""
+    """Type into the fields of the open dialog, and press Enter."""
     dialog = next(one for one in window.findChildren(PageDialog) if one.isVisible())
     for name, text in fields.items():
         line = dialog.findChild(QLineEdit, name.replace("_", " "))

@@ -1,4 +1,4 @@
-"""What a draft means for each VM: best nodes, queues, and VMs that follow each other to the same place."""
+"""What a migration draft means for each VM: best nodes, queues, and several VMs with the same target."""
 
 from __future__ import annotations
 

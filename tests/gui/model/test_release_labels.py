@@ -1,4 +1,4 @@
-"""Which release nodes have, and how far a rolling upgrade is, in words."""
+"""The labels for the releases of nodes and the progress of a rolling upgrade."""
 
 from __future__ import annotations
 

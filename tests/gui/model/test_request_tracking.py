@@ -1,4 +1,4 @@
-"""Requests that a window follows: ends that come before their time, refusals, and other moments of the lab."""
+"""Tracking requests in the window: early completion, refusals, and jumps to another moment of the lab."""
 
 from __future__ import annotations
 
@@ -131,7 +131,7 @@ def test_look_back_changes_nothing_and_undo_ends_the_run(
 def test_running_task_is_not_awaited_on_another_branch(
     office_bridge: Bridge, stand_in: StandInSession, owner: QObject
 ) -> None:
-    """The other branch is further on, and knows no such task."""
+    """The other branch is further ahead and doesn't have this task."""
     task = _task(office_bridge)
     run, runs = _followed(office_bridge, owner, task)
     stand_in.put(task)

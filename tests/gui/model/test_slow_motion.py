@@ -1,4 +1,4 @@
-"""Slow motion: the clock slows down before a VM is paused, and goes on as before once its migration has ended."""
+"""Slow motion: the clock slows down before a VM is paused, and returns to its speed when the migration has ended."""
 
 from __future__ import annotations
 

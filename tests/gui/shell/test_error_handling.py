@@ -1,4 +1,4 @@
-"""What goes wrong is told in the window, and garbage is collected in the main thread only."""
+"""Errors are shown in the window, and garbage is collected only in the main thread."""
 
 from __future__ import annotations
 

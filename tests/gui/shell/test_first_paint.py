@@ -1,4 +1,4 @@
-"""The first paint waits for nothing heavy: what it needs imports neither numpy nor pyqtgraph nor the engine."""
+"""The first paint needs no slow imports: no numpy, no pyqtgraph and no engine."""
 
 from __future__ import annotations
 

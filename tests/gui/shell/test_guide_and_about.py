@@ -1,4 +1,4 @@
-"""What can be read in the window: the guide and its truth, and what hvgui is made of."""
+"""The guide in the window matches the program, and the About dialog lists the bundled components."""
 
 from __future__ import annotations
 
@@ -44,7 +44,7 @@ SEARCHED = {
     "add disk": "Disks of a VM",
     "witness lost votes": "Quorum",
 }
-"""What readers look for, and the page that opens."""
+"""Search terms, and the page that each one opens."""
 WRITTEN_OTHERWISE = re.compile(r"<!-- (.+?) -->.*<!-- end of \1 -->|```.*?```|`[^`]*`", re.DOTALL)
 """Generated tables and code."""
 ELSEWHERE = {"More info", "Run anyway", "Open Anyway", "Privacy & Security", "Security", "System Settings"}
@@ -100,7 +100,7 @@ def test_links_anchors_and_pictures_resolve_and_every_picture_is_used() -> None:
 
 
 def _list_titles(layout: Layout, depth: int = 0) -> Iterator[str]:
-    """Yield the entries of submenus that open a list, which have dots."""
+    """Yield the submenu entries that open a list. They end with an ellipsis."""
     for entry in layout:
         if isinstance(entry, Submenu):
             yield from [f"{entry.title}..."] if depth else _list_titles(entry.entries, 1)
@@ -112,7 +112,7 @@ _LISTS = {title for layout in MENU_BAR.values() for title in _list_titles(layout
 
 
 def test_the_guide_names_commands_as_the_window_does() -> None:
-    """What it prints in bold or slanted with dots at its end is a command; so are the keys that follow one."""
+    """Bold or italic text that ends with an ellipsis must be a command, and the keys after it must be its shortcut."""
     titles = {command.title: command.shortcut for command in COMMANDS}
     for path in (page.path for page in PAGES):
         text = path.read_text(encoding="utf-8").replace("\n", " ")
@@ -123,7 +123,7 @@ def test_the_guide_names_commands_as_the_window_does() -> None:
 
 
 def test_the_guide_writes_labels_as_they_are_on_screen() -> None:
-    """What it prints in bold is a label: of a command, a tab, a page, a field or a sample."""
+    """Bold text must be the label of a command, a tab, a page, a field or a sample."""
     texts = {info.title for info in sample_infos()} | {command.title for command in COMMANDS} | _LISTS
     for path in Path(hvgui.gui.__file__).parent.rglob("*.py"):
         constants = (node for node in ast.walk(ast.parse(path.read_bytes())) if isinstance(node, ast.Constant))

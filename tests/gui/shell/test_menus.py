@@ -1,4 +1,4 @@
-"""Menus: short, one level deep, without what the release lacks; and every command can still be found."""
+"""Menus are short and one level deep, and omit what the release lacks. Every command can still be found."""
 
 from __future__ import annotations
 
@@ -39,7 +39,7 @@ _ELSEWHERE = {
     "cluster.optimize",
     "view.menu",  # only a key
 }
-"""Commands that no menu lists, because they have another place."""
+"""Commands that aren't in any menu because they are offered elsewhere."""
 _CLUSTER, _VOLUME = Ref(Kind.CLUSTER), Ref(Kind.VOLUME, 0)
 
 

@@ -1,4 +1,4 @@
-"""What is written down of a run, and the report of a fault that a person may copy."""
+"""The log of a run, and the problem report that the user can copy."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Recent labs by their names and by when they were open."""
+"""The list of recent labs, with their names and when they were last opened."""
 
 from __future__ import annotations
 

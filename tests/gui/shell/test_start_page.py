@@ -1,4 +1,4 @@
-"""The page of a window without a lab: it offers what can be opened."""
+"""The start page, which a window without a lab shows, offers what can be opened."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The left side of the window: what the filter finds, what New VM offers, how wide it is, and whose menu opens."""
+"""The left pane of the window: its filter, the New VM menu, its width, and context menus."""
 
 from __future__ import annotations
 
@@ -37,7 +37,7 @@ def _names(inventory: TreePane, ref: Ref) -> list[str]:
 
 
 def _state(inventory: TreePane, ref: Ref) -> tuple[str, str]:
-    """The words at the right edge of a row, and their color."""
+    """The text at the right edge of a row, and its color."""
     cells = inventory._model.row_cells(inventory._model.index_of_ref(ref))
     assert cells is not None
     return cells[1].text, cells[1].tint
@@ -159,7 +159,7 @@ def test_tree_without_a_cluster_says_so_and_offers_to_begin(qtbot: QtBot, qapp: 
 
 
 def _right_click(inventory: TreePane, place: QPoint) -> None:
-    """As Qt does it: a press, then the wish for a menu."""
+    """Send a mouse press and then a context menu event, as Qt does."""
     tree, wanted = inventory.tree, QContextMenuEvent.Reason.Mouse
     right, none = Qt.MouseButton.RightButton, Qt.KeyboardModifier.NoModifier
     where = QPointF(place)

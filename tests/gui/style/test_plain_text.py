@@ -1,4 +1,4 @@
-"""Text stays text: what the application's style does to labels, and that no source goes round the rule."""
+"""The application's style shows labels as plain text, and no module bypasses that rule."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ NAME = "P&Q<b>x</b><img src='none.png'>"
 GUI = Path(hvgui.__file__).parent / "gui"
 CAPTIONS = {"QPushButton", "QToolButton", "QCheckBox", "QRadioButton", "QAction", "QMenu", "QGroupBox", "QDockWidget"}
 CAPTIONS |= {"addAction", "addMenu", "addTab", "setTabText", "setIconText", "push_button", "tick"}
-"""What reads `&` as a mnemonic."""
+"""Qt calls that treat `&` as a mnemonic."""
 NUMBERS_AND_WORDS = {"count", "whole", "number", "verb"}
 """Values in captions that are never a name."""
 HTML = ("RichText", "MarkdownText", "AutoText", "setHtml", "insertHtml", "setMarkdown", "QStaticText", "QErrorMessage")
@@ -40,7 +40,7 @@ SPEAK_HTML = {
     "features/analysis/what_if/results.py",
     "shell/help/guide.py",
 }
-"""Modules that show HTML or Markdown, and escape what they put into it. Who adds one here has looked at its values."""
+"""Modules that show HTML or Markdown and escape their values. Check a module's values before you add it here."""
 
 
 @pytest.fixture

@@ -1,4 +1,4 @@
-"""What screen readers hear of widgets that draw themselves, and of values."""
+"""What screen readers announce for custom-painted widgets and for values."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Colours that can be read, icons in the scheme's tints, settings that survive a wrong type, words that can follow."""
+"""Readable colors, icons tinted to match the theme, settings that tolerate a wrong type, and translatable text."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ def _contrast(one: str, other: str) -> float:
 
 @pytest.mark.parametrize("scheme", [LIGHT, DARK, CONTRAST], ids=lambda scheme: scheme.name)
 def test_all_text_has_enough_contrast(scheme: Colors) -> None:
-    """4.5 to 1 is what WCAG asks for; 7 to 1 in high contrast."""
+    """WCAG requires 4.5 to 1, and 7 to 1 in high contrast."""
     least = 7.0 if scheme is CONTRAST else 4.5
     for ground in (scheme.window, scheme.base, scheme.alternate, scheme.raised):
         for text in (scheme.text, scheme.muted, scheme.accent, scheme.good, scheme.warning, scheme.bad):

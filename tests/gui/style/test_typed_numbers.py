@@ -1,4 +1,4 @@
-"""A number that is being typed counts once it is complete, whatever field it stands in."""
+"""In every field, a typed number takes effect only once it is complete."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from hvgui.gui.shell.application import prepare
 
 
 class Form(QWidget):
-    """A number, and a button that takes no focus when it is clicked, as buttons on macOS."""
+    """A number field, and a button that doesn't take the focus when clicked, like buttons on macOS."""
 
     def __init__(self) -> None:
         super().__init__()

@@ -1,4 +1,4 @@
-"""A shared disk says in the table of a VM's disks that it is shared, and that it was detached."""
+"""The table of a VM's disks shows whether a disk is shared, and whether it was detached."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Tables: sorted by any column, filtered, following the cluster while they are in sight."""
+"""Tables can be sorted by any column and filtered, and follow the cluster while they are visible."""
 
 from __future__ import annotations
 
@@ -189,7 +189,7 @@ def test_nothing_acts_on_rows_that_a_filter_hides(qtbot: QtBot, office_facts: Cl
 
 
 def test_filter_keeps_a_node_that_has_a_matching_vm(office_facts: ClusterView) -> None:
-    """As in the tree: where one looks for a VM, one finds the node that it is on, and no other."""
+    """As in the tree, a search for a VM finds only the node that hosts it."""
     table = RecordTable(NODE_TABLE, office_facts)
     table.show_scope(scope(PAGES[Kind.NODES].tables[0][1], Ref(Kind.NODES)))
     table.set_shown(True)

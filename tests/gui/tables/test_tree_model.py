@@ -1,4 +1,4 @@
-"""The tree follows the cluster: rows move, come and go, and what is chosen stays chosen."""
+"""The tree follows the cluster: rows are moved, added and removed, and the selection is kept."""
 
 from __future__ import annotations
 

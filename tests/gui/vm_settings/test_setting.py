@@ -1,4 +1,4 @@
-"""Settings of several VMs that differ: left open until somebody gives them one value."""
+"""A setting that differs between the selected VMs stays blank until the user enters one value for all."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ SECOND = replace(
 
 @dataclass(frozen=True)
 class Kind:
-    """A kind of field, and where a VM has its value."""
+    """A type of field, and the VM property that it edits."""
 
     field: Field  # type: ignore[type-arg]  # of any value
     part: str

@@ -1,4 +1,4 @@
-"""Wrapped lines are as high as their text needs, whichever way their room changes."""
+"""Wrapped labels are as tall as their text needs, whether they get wider or narrower."""
 
 from __future__ import annotations
 

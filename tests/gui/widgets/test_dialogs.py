@@ -1,4 +1,4 @@
-"""The small dialogs: forms over draft requests, and things to read."""
+"""The small dialogs: forms that edit draft requests, and read-only dialogs."""
 
 from __future__ import annotations
 
@@ -191,7 +191,7 @@ def test_every_shortcut_is_listed(context: CommandContext) -> None:
 
 
 def test_untouched_values_stay_exact(context: CommandContext, stand_in: StandInSession) -> None:
-    """Each of these figures is finer than its field shows."""
+    """Each of these values is more precise than its field shows."""
     vm, cluster = context.cluster.vms[VmId(0)], context.cluster
     policy = FailoverPolicy(most_failures=3, period_hours=6.25)
     clients = Clients(5, video=VideoStream(156_789.0, 4.04))

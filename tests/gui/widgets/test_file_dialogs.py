@@ -1,4 +1,4 @@
-"""Names typed in dialogs for saving."""
+"""File names typed in save dialogs."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from hvgui.gui.widgets.file_dialogs import on_name_accepted
 
 
 class Named:
-    """A dialog for saving pictures, and what came of it."""
+    """A dialog for saving pictures, and its result."""
 
     def __init__(self, qtbot: QtBot) -> None:
         self.window = QWidget()
@@ -25,7 +25,7 @@ class Named:
 
     @property
     def question(self) -> QMessageBox | None:
-        """What a person is asked."""
+        """The question that the user is asked."""
         return self.window.findChild(QMessageBox, "replace file")
 
 

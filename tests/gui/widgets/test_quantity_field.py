@@ -90,7 +90,7 @@ def test_commands_and_files_still_mean_bytes() -> None:
 
 
 def test_no_form_parses_quantities_itself() -> None:
-    """`draft_disk` reads the whole text that such a field gives it, and `demand_trial` defines such a field."""
+    """`draft_disk` reads the whole text of such a field, and `demand_trial` defines such a field."""
     readers = {"parse_bytes", "parse_rate", "parse_duration"}
     found = set()
     for path in (Path(hvgui.__file__).parent / "gui").rglob("*.py"):

@@ -1,4 +1,4 @@
-"""A report on the cluster from the header's button to the browser."""
+"""The cluster report, from the button in the header to the browser."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""A rehearsal in the window becomes a script: done, saved, found in the folder."""
+"""A rehearsal in the window is saved as a script in the selected folder."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""A cluster is validated through the window: all tests or some, called off, the report opened, saved, found again."""
+"""Validation in the window: running all or some tests, canceling, and opening, saving and finding the report."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ Furnish = Callable[[ClusterRecord], Application]
 
 
 class Browser(QObject):
-    """Stands in for the browser: takes note of what it is given."""
+    """A stand-in for the browser that records the URLs it receives."""
 
     def __init__(self) -> None:
         super().__init__()
@@ -49,7 +49,7 @@ def browser(qapp: object) -> Iterator[Browser]:
 
 
 def _broken() -> ClusterRecord:
-    """The article's lab, the second node installed on D: and without a domain."""
+    """The article's lab, with the second node installed on D: and not joined to a domain."""
     record = first_lab()
     first, second = record.nodes
     return replace(record, nodes=(first, replace(second, system_drive="D:", domain="")))
@@ -138,7 +138,7 @@ def test_last_report_is_reopened_from_the_cluster_menu(qtbot: QtBot, furnished: 
 
 
 def _alt(qtbot: QtBot, wizard: ValidationWizard, key: Qt.Key, page: Page) -> None:
-    """A button's letter with Alt: pressed by the keyboard a button takes a moment to spring back."""
+    """Press a button's Alt shortcut. A button that is pressed by keyboard takes a moment to release."""
     qtbot.keyClick(wizard, key, Qt.KeyboardModifier.AltModifier)
     qtbot.waitUntil(lambda: wizard.page is page, timeout=_LONG_MS)
 

@@ -1,4 +1,6 @@
-"""What-if through the window: everything tried, called off, a cell chosen, written for other programs, room counted."""
+"""What-if analysis in the window: running all scenarios, canceling, selecting a cell, exporting, and remaining
+capacity.
+"""
 
 from __future__ import annotations
 
@@ -34,7 +36,7 @@ Furnish = Callable[[ClusterRecord], Application]
 
 
 class Browser(QObject):
-    """Stands in for the browser: takes note of what it is given."""
+    """A stand-in for the browser that records the URLs it receives."""
 
     def __init__(self) -> None:
         super().__init__()
@@ -54,7 +56,7 @@ def browser(qapp: object) -> Iterator[Browser]:
 
 
 def _right_click(app: Application, ref: Ref, command: str) -> WhatIfWindow:
-    """The object's menu in the tree, and an entry of it or of its submenus."""
+    """Open the object's menu in the tree, and select an entry in it or in a submenu."""
     panes = app.window.panes
     assert panes is not None
     panes.reveal(ref)

@@ -1,4 +1,4 @@
-"""Affinity rules and start order, as a person sees, changes and ignores them in the window."""
+"""Viewing, changing and ignoring affinity rules and the start order in the window."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ _LONG_MS = 20_000
 
 
 def entry(app: Application, command: str, title: str) -> None:
-    """Selects an entry of a submenu that is available."""
+    """Select an enabled entry of a submenu."""
     choices = BY_ID[command].choices
     assert choices is not None
     found = next(one for one in choices(app.window.context) if one.title == title)

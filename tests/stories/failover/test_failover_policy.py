@@ -1,4 +1,4 @@
-"""The properties of clustered VMs as a person sets them: of one, of several, and what they lead to when a node dies."""
+"""Setting the failover properties of one or several clustered VMs, and their effect when a node fails."""
 
 from __future__ import annotations
 
@@ -162,8 +162,10 @@ def _cells(model: QAbstractItemModel) -> list[str]:
 def test_an_inventory_brings_quorum_and_failover_into_the_window(
     qtbot: QtBot, furnished: Furnish, tmp_path: Path
 ) -> None:
-    """A trainer hands a cluster out as an inventory; whoever opens it finds model, policies and heartbeats as they
-    were, and what made no sense among the findings."""
+    """A trainer hands out a cluster as an inventory.
+
+    It opens with the same quorum model, policies and heartbeats, and invalid values are listed as findings.
+    """
     record = replace(
         _record(),
         quorum=QuorumSettings(QuorumModel.NODE_AND_SHARE, witness_share="\\\\fs\\witness"),

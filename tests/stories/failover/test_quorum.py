@@ -1,4 +1,6 @@
-"""A cluster fails and is brought back through the window: votes, models, partitions, force, drains, services."""
+"""A cluster fails and is recovered in the window: votes, quorum models, partitions, forced quorum,
+drains and services.
+"""
 
 from __future__ import annotations
 
@@ -52,7 +54,7 @@ def _record(nodes: int = 3) -> ClusterRecord:
 
 
 def _play(app: Application) -> None:
-    """As fast as it goes."""
+    """Run at maximum speed."""
     set_speed(app.window.context, AS_FAST_AS_POSSIBLE)
     assert app.bridge is not None
     app.bridge.session.play()
@@ -168,7 +170,7 @@ def test_heartbeats_are_set_and_the_node_page_shows_the_detection_time(qtbot: Qt
 
 
 def _missed(app: Application, node: int) -> str:
-    """What the node's page says of the heartbeats that are missed."""
+    """The text about missed heartbeats on the node's page."""
     assert app.window.panes is not None
     cluster_view = app.window.panes.cluster_view
     return dict(heartbeat_rows(cluster_view, NodeId(node)))["Missed heartbeats"]

@@ -1,4 +1,4 @@
-"""Compute resiliency, sites and racks through the window: settings change, and a node is cut off and comes back."""
+"""Compute resiliency, sites and racks in the window: settings change, and a node is cut off and comes back."""
 
 from __future__ import annotations
 
@@ -111,7 +111,7 @@ def _full_and_shared() -> ClusterRecord:
 
 
 def test_a_crashed_service_and_a_full_volume_are_seen_everywhere(qtbot: QtBot, furnished: Furnish) -> None:
-    """Unmonitored and paused VMs in tree, table and band; what the crash leads to, before it is simulated."""
+    """Unmonitored and paused VMs in the tree, table and status band, and the forecast before a crash is simulated."""
     app = furnished(_full_and_shared())
     cluster, view = cluster_of(app), app.window.context.cluster_view
     assert view is not None

@@ -1,4 +1,4 @@
-"""A site fails through the window, with its storage, and is restored in one step."""
+"""A site and its storage fail in the window, and are restored in one step."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Finished tasks through the window: rows and graphs outlast undo and redo, a look back, and closing the lab."""
+"""The rows and graphs of finished tasks survive undo, redo, viewing the past, and closing the lab."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ FS, WEB = VmId(0), VmId(1)
 
 
 class Desk:
-    """The window on the article's lab, and what can be read off it."""
+    """The window on the article's lab, with methods to read what it shows."""
 
     def __init__(self, qtbot: QtBot, app: Application) -> None:
         self.qtbot, self.app = qtbot, app
@@ -50,7 +50,7 @@ class Desk:
         self.qtbot.waitUntil(condition, timeout=PATIENCE_MS)
 
     def rows(self) -> list[tuple[str, ...]]:
-        """The list of tasks as it is read: all columns, the newest task first."""
+        """The text of the task list: all columns, newest task first."""
         assert self.app.window.panes is not None
         model = self.app.window.panes.task_model
         return [
@@ -59,7 +59,7 @@ class Desk:
         ]
 
     def ask(self, request: Request) -> None:
-        """Asks, and lets time go until it is done."""
+        """Make a request, and run the clock until it has finished."""
         asked = self.bridge.ask(request)
         self.until(asked.done)
         assert asked.result().accepted, asked.result().problems

@@ -1,4 +1,6 @@
-"""A lab that another version of hvgui has lived, opened in the window: what it says, shows, and no longer undoes."""
+"""Opening a lab that another version of hvgui simulated: its notice, what is shown, and what can no
+longer be undone.
+"""
 
 from __future__ import annotations
 
@@ -26,7 +28,7 @@ VM = VmId(0)
 
 
 def _old_lab(path: Path) -> Path:
-    """A VM was paused after two seconds, and some more went by; as an engine of before would have left it."""
+    """A lab as an older engine would have left it: a VM was paused after two seconds, and a few more seconds passed."""
     session = Session.new(small_record((small_vm(0, 0, VmState.RUNNING, 2),)), path=path)
     session.start()
     _lived_to(session, 2)

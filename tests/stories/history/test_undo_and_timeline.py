@@ -1,4 +1,6 @@
-"""The lab's past through the window: undo by keys, a look back, another branch, and a dialog that is open meanwhile."""
+"""The lab's history in the window: undo by keyboard, viewing the past, branches, and a dialog that stays open
+meanwhile.
+"""
 
 from __future__ import annotations
 
@@ -46,7 +48,7 @@ PATIENCE_MS = 40_000
 
 
 class Story:
-    """A person at the window, with the engine running behind it."""
+    """A user at the window, with the engine running."""
 
     def __init__(self, qtbot: QtBot, app: Application) -> None:
         self.qtbot, self.app, self.window = qtbot, app, app.window
@@ -75,7 +77,7 @@ class Story:
         return self.window.registry.actions[command]
 
     def give(self, command: str) -> None:
-        """Gives a command as soon as it can be given."""
+        """Run a command as soon as it is enabled."""
         self.until(self.action(command).isEnabled)
         self.action(command).trigger()
 
@@ -92,7 +94,7 @@ class Story:
         return next(node for node in self.bridge.cluster.nodes if node != self.vm(vm).owner)
 
     def play_to(self, seconds: float, speed: float = 60.0) -> None:
-        """Lets time go on to that moment, or a little beyond."""
+        """Run the clock to that moment, or a little beyond."""
         self.bridge.session.set_speed(speed)
         self.bridge.session.play()
         self.until(lambda: self.bridge.time_ns >= seconds * NANOSECONDS)
@@ -125,7 +127,7 @@ class Story:
 
 @pytest.fixture
 def story(qtbot: QtBot, qapp: QApplication) -> Iterator[Story]:
-    """The whole program on the article's lab, at its beginning, its time standing."""
+    """The whole program on the article's lab, paused at its start."""
     prepare(qapp)
     app = Application(qapp)
     qtbot.addWidget(app.window)
@@ -497,7 +499,7 @@ def test_a_lab_whose_file_vanished_says_so_until_it_is_saved_under_another_name(
 
 
 def test_vm_graphs_survive_reopening_the_lab(story: Story, tmp_path: Path) -> None:
-    """Two minutes are lived; opened again, the graphs show them, at the present and wherever one looks."""
+    """After two simulated minutes and reopening, the graphs show them, both in the present and at any past moment."""
     vm, path = story.running()[0], tmp_path / "kept.hvlab"
     story.play_to(120)
     story.app._save_as(path)

@@ -1,4 +1,4 @@
-"""Whole tales through the migrate dialog, on a real session: what is forecast is what happens, and who notices."""
+"""The live migration dialog on a real session: forecasts match the results, including the effect on clients."""
 
 from __future__ import annotations
 
@@ -44,11 +44,11 @@ from user_actions import cluster_of, press, visible_widget
 
 FAST = 60.0
 PATIENCE_MS = 40_000
-"""For what takes a moment on a quiet machine and some on a busy one."""
+"""Long enough for a busy machine."""
 
 
 class Office:
-    """A window with a lab of its own that runs; and someone who migrates."""
+    """A window with its own running lab, and a user who migrates VMs."""
 
     def __init__(self, qtbot: QtBot, record: ClusterRecord, path: Path) -> None:
         self.qtbot = qtbot
@@ -70,7 +70,7 @@ class Office:
         self.qtbot.waitUntil(condition, timeout=PATIENCE_MS)
 
     def forecast(self, dialog: MigrateDialog) -> None:
-        """Waits for the forecast of what the form says."""
+        """Wait for the forecast of the values in the form."""
         self.until(lambda: dialog.page.forecast is not None and dialog.forecast.is_current)
         dialog.redraw()
 
@@ -79,7 +79,7 @@ class Office:
         self.session.play()
 
     def go(self, dialog: MigrateDialog, speed: float = FAST) -> None:
-        """Presses Migrate and waits for every result."""
+        """Press Migrate and wait for all results."""
         dialog.migrate_button.click()
         self.play(speed)
         self.until(lambda: dialog.runs is not None and dialog.runs.are_over)

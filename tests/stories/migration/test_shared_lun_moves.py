@@ -1,4 +1,4 @@
-"""Who shares a LUN goes along, and the dialog says so beforehand; volumes are enabled once their notice is read."""
+"""VMs that share a LUN move together, and the dialog warns about it. Shared volumes are enabled after their notice."""
 
 from __future__ import annotations
 

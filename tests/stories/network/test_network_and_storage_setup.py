@@ -1,4 +1,4 @@
-"""Networks and storage set up otherwise through the window: roles, addresses, latencies, and whom a LUN is shown to."""
+"""Reconfiguring networks and storage in the window: roles, addresses, latencies, and the nodes that see a LUN."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ Furnish = Callable[[ClusterRecord], Application]
 
 
 def _entries(app: Application, ref: Ref, command: str) -> dict[str, MenuEntry]:
-    """The submenu of a command on an object, by titles."""
+    """The entries of a command's submenu for an object, by title."""
     app.window.context.refs = (ref,)
     choices = BY_ID[command].choices
     assert choices is not None

@@ -1,4 +1,4 @@
-"""The map of the networks as a person uses it: a migration is seen to run over a link, links are cut and restored."""
+"""The network map shows a migration on its link, and lets the user fail and restore links."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ Furnish = Callable[[ClusterRecord], Application]
 
 
 def _map(app: Application) -> NetworkMap:
-    """Opens Networks and its map."""
+    """Open Networks and its map."""
     panes = app.window.panes
     assert panes is not None
     panes.reveal(Ref(Kind.NETWORKS))

@@ -1,4 +1,4 @@
-"""Virtual switches in the window: a new one, its VMs, its nodes, another name, and its end."""
+"""Virtual switches in the window: creating one, its VMs and nodes, renaming it, and removing it."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ Furnish = Callable[[ClusterRecord], Application]
 
 
 def _record() -> ClusterRecord:
-    """The second network is for the cluster alone: no switch is on it."""
+    """The second network is for cluster traffic only, and has no switch."""
     record = lab_record(guest(), guest(1, owner=1))
     first, second = record.networks
     return replace(record, networks=(first, replace(second, role=NetworkRole.CLUSTER_ONLY)))
@@ -35,7 +35,7 @@ def _command(app: Application, ref: Ref, command: str) -> None:
 
 
 def _rows(app: Application, ref: Ref, table: int = 0) -> list[Ref]:
-    """What a table on the page of an object lists."""
+    """The rows of a table on an object's page."""
     view = app.window.context.cluster_view
     assert view is not None
     return list(PAGES[ref.kind].tables[table][1](ref, view))

@@ -1,4 +1,4 @@
-"""Somebody reads the cluster at work, and again a week later; a stand-in for PowerShell answers."""
+"""A user reads a real cluster, and reads it again a week later, with a stand-in for PowerShell."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ _LONG_MS = 30_000
 
 @pytest.fixture
 def answers(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Callable[..., None]:
-    """Says what PowerShell does when it is started: lines of a shell script, `$out` the file to write."""
+    """Set what the fake PowerShell does, as lines of a shell script. `$out` is the output file."""
     stand_in = tmp_path / "bin" / "powershell"
     stand_in.parent.mkdir()
     monkeypatch.setenv("PATH", f"{stand_in.parent}:/usr/bin:/bin")

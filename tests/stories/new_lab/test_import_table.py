@@ -1,4 +1,4 @@
-"""An RVTools export, and a list of one's own, become a lab: opened, looked at, planned for, created."""
+"""An RVTools export and a custom VM list are opened, reviewed, sized and turned into a lab."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""A lab is made through the wizard: the article's by pressing Next, and one of any size with everything chosen."""
+"""The wizard creates the article's lab with its defaults, and a lab of any size with custom settings."""
 
 from __future__ import annotations
 
@@ -58,7 +58,7 @@ def _type(qtbot: QtBot, field: QWidget, text: str) -> None:
 
 
 def _blocked(wizard: LabWizard, says: str) -> bool:
-    """Next is grey, and the reason stands beside it."""
+    """Next is disabled, with the reason beside it."""
     assert not wizard.next.isEnabled()
     assert wizard.next.toolTip() == wizard.why.text()
     return says in wizard.why.text()
@@ -177,7 +177,7 @@ def test_lab_of_any_size_with_all_options_chosen(qtbot: QtBot, furnished: Furnis
 
 
 def test_failed_validation_blocks_creating_the_cluster(qtbot: QtBot, empty_house: Application) -> None:
-    """Servers alone, without hardware virtualisation: the plan is sound, and yet they are not fit to be a cluster."""
+    """Servers without VMs or hardware virtualization: the plan is valid, but they aren't suitable for a cluster."""
     empty_house.window.registry.actions["file.create-lab"].trigger()
     wizard = _wizard(qtbot, empty_house)
     wizard.kind["lab"].value = "article"

@@ -1,4 +1,4 @@
-"""A server is brought in through the window, becomes a node, takes a VM, and all of it is taken back."""
+"""A server is added in the window, becomes a node and receives a VM. Then all of it is undone."""
 
 from __future__ import annotations
 
@@ -304,7 +304,7 @@ def test_undo_while_the_wizard_is_open_is_reported(qtbot: QtBot, furnished: Furn
 
 
 def test_every_page_works_after_the_first_node_is_removed(qtbot: QtBot, furnished: Furnish) -> None:
-    """Numbers have a gap then; columns by node still have a place for what is not there."""
+    """Node IDs then have a gap, and the per-node columns still have a slot for the missing node."""
     app, cluster = _furnish(furnished, small_record(nodes=3, vms=(small_vm(owner=1),)))
     bridge, panes, first = app.bridge, app.window.panes, NodeId(0)
     assert bridge is not None

@@ -1,4 +1,4 @@
-"""Rolling maintenance through the window: forecast, begun, followed node by node, cancelled; and a crash foretold."""
+"""Rolling maintenance in the window: its forecast, progress node by node, canceling, and the forecast of a crash."""
 
 from __future__ import annotations
 

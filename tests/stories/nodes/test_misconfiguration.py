@@ -1,5 +1,6 @@
-"""Nodes set up wrongly through the window: by right click, seen in the tree and on the page, found by validation,
-undone, and set right."""
+"""Misconfiguring nodes in the window: it shows in the tree and on the page, fails validation, and can be undone or
+fixed.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Chaos mode through the window: faults are chosen, come by themselves, are seen, and are stopped."""
+"""Random failures in the window: selecting them, watching them occur, and stopping them."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Disk files through the window: made, inspected, edited with progress, called off."""
+"""Disk files in the window: creating, inspecting, editing with progress, and canceling."""
 
 from __future__ import annotations
 

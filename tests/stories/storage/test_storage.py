@@ -1,5 +1,8 @@
-"""Storage as a person works with it: disks hot-added and found again, volumes made, paths cut, a volume in maintenance,
-four migrations compared; on the small business with the engine running."""
+"""Storage tasks on the small business with the engine running.
+
+Disks are hot-added and reattached, volumes are created, paths fail, a volume enters maintenance mode, and four
+migrations are compared.
+"""
 
 from __future__ import annotations
 
@@ -29,7 +32,7 @@ from user_actions import label_text, press, run_command, select_object, visible_
 
 _LONG_MS = 20_000
 SAMPLE = "small-business"
-"""What the fixture `app` opens."""
+"""The sample that the `app` fixture opens."""
 FIRST_FREE: Slot = (Controller.SCSI, 0, 1)
 
 

@@ -1,4 +1,4 @@
-"""Snapshots through the window: taken, gone back to, renamed, deleted; the tree with Now, and what is to be merged."""
+"""Snapshots in the window: taking, applying, renaming and deleting them, the tree with Now, and pending merges."""
 
 from __future__ import annotations
 

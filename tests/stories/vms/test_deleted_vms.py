@@ -1,4 +1,4 @@
-"""VMs that leave while somebody looks at them, and come back by undo; twins, and templates, in the tree."""
+"""VMs that are deleted while they are shown and come back with undo; duplicate guests and templates in the tree."""
 
 from __future__ import annotations
 

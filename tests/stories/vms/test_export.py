@@ -1,4 +1,4 @@
-"""Exports through the window: several at once a result each, room, configuration only, a snapshot, called off."""
+"""Exports in the window: several VMs at once, free space, configuration only, a snapshot, and canceling."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ Furnish = Callable[[ClusterRecord], Application]
 
 @pytest.fixture
 def into(tmp_path: Path) -> Path:
-    """Beside the lab's own file."""
+    """A folder next to the lab file."""
     folder = tmp_path / "exports"
     folder.mkdir()
     return folder

@@ -54,7 +54,7 @@ def _off(number: int, size: int = 2**20, *, is_template: bool = False) -> Virtua
 
 @pytest.fixture
 def exports(tmp_path: Path) -> Path:
-    """A folder with exports of VM00 and VM01, beside the lab's own file."""
+    """A folder with exports of VM00 and VM01, next to the lab file."""
     into = tmp_path / "exports"
     into.mkdir()
     cluster = Cluster(storage_record(_off(0), _off(1)))

@@ -1,5 +1,6 @@
-"""Memory and processors as a person works with them: demand pushed and watched, limits dragged, a host stacked, SLAT
-taken away, drivers installed."""
+"""Memory and processors in the window: changing demand, dragging limits, a host's chart, removing SLAT, and installing
+drivers.
+"""
 
 from __future__ import annotations
 
@@ -67,7 +68,7 @@ def test_settings_page_forecasts_what_save_would_do(qtbot: QtBot, furnished: Fur
 
 
 def _type(qtbot: QtBot, field: QLineEdit, text: str) -> None:
-    """As a person does it: into the field, over what stands there."""
+    """Type into the field as a user would, replacing its contents."""
     field.setFocus()
     field.selectAll()
     qtbot.keyClicks(field, text)

@@ -1,4 +1,4 @@
-"""A new virtual machine is created through the window, and what can't be says why."""
+"""Creating a virtual machine in the window, with a reason for every invalid choice."""
 
 from __future__ import annotations
 

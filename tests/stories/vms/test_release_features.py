@@ -1,4 +1,4 @@
-"""What later releases added is used through the window: storage moves, settings of migrations, rules and devices."""
+"""Features of later releases in the window: storage migration, migration settings, affinity rules and devices."""
 
 from __future__ import annotations
 

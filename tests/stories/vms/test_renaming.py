@@ -1,4 +1,4 @@
-"""A VM is renamed in the window, and called by its old name again after an undo."""
+"""A VM is renamed in the window, and undo restores its old name."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The settings of VMs as a person changes them: on several pages, while the cluster goes on, and for several VMs."""
+"""Changing VM settings: on several pages, while the cluster is running, and for several VMs."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The article on Hyper-V 2.0, read aloud in its test lab: the rows of the guide's page on it, one after the other."""
+"""Follows the article on Hyper-V 2.0 in its test lab, row by row as the guide's page lists it."""
 
 from __future__ import annotations
 
@@ -47,15 +47,15 @@ from live_dialogs import right_click
 from user_actions import cluster_of, label_text, press, run_command, select_object, visible_page, visible_widget
 
 SAMPLE = "article-lab"
-"""What the fixture `app` opens."""
+"""The sample that the `app` fixture opens."""
 _LONG_MS = 40_000
 _FAST = 200.0
-"""Slow enough for the window to see what lasts half a minute."""
+"""Slow enough for the window to show a state that lasts half a minute."""
 NODE1, NODE2 = NodeId(0), NodeId(1)
 
 
 class Trainer:
-    """Somebody who reads the article aloud and clicks."""
+    """A trainer who demonstrates the article in the window."""
 
     def __init__(self, qtbot: QtBot, app: Application) -> None:
         self.qtbot, self.app = qtbot, app
@@ -82,20 +82,20 @@ class Trainer:
         self.until(lambda: self.app.bridge is not None and not self.app.bridge.pace.playing)
 
     def facts(self, ref: Ref) -> dict[str, str]:
-        """What the page of an object says."""
+        """The facts on an object's page."""
         assert self.app.window.context.cluster_view is not None
         sections = properties(self.app.window.context.cluster_view, ref)
         return {caption: value for _, rows in sections for caption, value in rows}
 
     def finds(self, ref: Ref) -> bool:
-        """Selects an object or a branch in the tree, if it is there."""
+        """Select an object or a branch in the tree, if it exists."""
         panes = self.app.window.panes
         assert panes is not None
         panes.reveal(ref)
         return panes.details.ref == ref
 
     def offered(self, command: str) -> QAction:
-        """A command, as soon as it can be given."""
+        """Wait until a command is enabled."""
         action = self.app.window.registry.actions[command]
         self.app.window.registry.refresh()
         self.until(action.isEnabled)
@@ -116,7 +116,7 @@ class Trainer:
         return dialog
 
     def migrate(self, name: str, command: str) -> tuple[MigrateDialog, MigrationResult]:
-        """Moves a VM to the other node."""
+        """Move a VM to the other node."""
         dialog = self.open_migration(name, command)
         dialog.bridge.session.set_speed(_FAST / 4)
         press(self.qtbot, dialog)
@@ -138,7 +138,7 @@ class Trainer:
         return tab
 
     def port_of(self, name: str) -> str:
-        """What the table of the switch says."""
+        """A row of the switch's table."""
         table = self.network_map().table
         return next(row.text(2) for row in table.findItems(name, Qt.MatchFlag.MatchExactly, 1))
 

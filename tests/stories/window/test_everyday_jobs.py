@@ -1,4 +1,4 @@
-"""The jobs of an ordinary day, one after the other in a window of 1280 x 800: nothing that they show is cut off."""
+"""Everyday jobs, one after the other in a 1280 x 800 window: nothing is cut off."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ _LAID_OUT_MS = 1_000
 
 
 class Day:
-    """The window, and what a person does in it."""
+    """The window and the user's actions."""
 
     def __init__(self, qtbot: QtBot, app: Application) -> None:
         self.qtbot, self.app = qtbot, app
@@ -36,11 +36,11 @@ class Day:
         app.bridge.session.play()
 
     def vm(self, state: VmState) -> VirtualMachine:
-        """The first one in that state that nothing has hold of."""
+        """The first VM in that state that no task is using."""
         return next(vm for vm in cluster_of(self.app).vms.values() if vm.state is state and vm.task is None)
 
     def look(self, job: str, *widgets: QWidget) -> None:
-        """Notes what is cut off in the window and in these dialogs, and stays so once all is laid out."""
+        """Record what is still cut off in the window and in these dialogs after the layout has settled."""
 
         def cut() -> list[tuple[str, str]]:
             return [(job, text) for one in filter(isValid, (self.app.window, *widgets)) for text in cut_texts(one)]

@@ -1,4 +1,4 @@
-"""What the window begins with, and the dialogs behind Settings and Balance."""
+"""The window's initial view, and the Settings and Balance dialogs."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Starting without a lab: the first page, what is begun from it, and what it remembers."""
+"""Starting without a lab: the start page, its actions, and what it remembers."""
 
 from __future__ import annotations
 
@@ -41,7 +41,7 @@ Start = Callable[[], Application]
 
 @pytest.fixture
 def start(qtbot: QtBot, qapp: QApplication) -> Iterator[Start]:
-    """Starts the program without anything on its command line, as often as wished."""
+    """Starts the program without arguments. It can be called repeatedly."""
     made: list[Application] = []
 
     def begin() -> Application:
@@ -220,7 +220,7 @@ def test_f1_opens_the_page_for_what_is_on_screen(qtbot: QtBot, start: Start) -> 
 
 
 def test_a_lab_that_the_system_hands_over_is_opened(tmp_path: Path) -> None:
-    """As macOS does at a double click: no argument, but an event to the application."""
+    """On a double-click, macOS sends an event to the application instead of passing an argument."""
     kept = tmp_path / "kept.hvlab"
     Session.new(sample("article-lab"), path=kept, name="article-lab").close()
     script = (

@@ -1,6 +1,6 @@
-"""Every graph of figures shows what the engine had at that time, whatever was done to the lab since.
+"""Every performance graph shows the engine's values at that time, whatever has been done to the lab since.
 
-The truth comes from a second world that repeats the lab's requests and measures every second.
+The expected values come from a second world that replays the lab's requests and measures every second.
 """
 
 from __future__ import annotations
@@ -41,11 +41,11 @@ _LONG_MS = 40_000
 NODE1, NODE2 = NodeId(0), NodeId(1)
 FS01, WEB01 = VmId(0), VmId(1)
 _PRECISION = {"share": 0.001, "bytes": MIB, "iops": 0.1}
-"""To which the lab file keeps the figures of VMs."""
+"""The precision with which the lab file stores the metrics of VMs."""
 
 
 class Truth(Silent):
-    """The engine's figures of every second."""
+    """The engine's metrics for every second."""
 
     def __init__(self, name: str, requests: list[tuple[int, Request]], until_ns: int) -> None:
         self.samples: dict[float, MetricsSample] = {}
@@ -115,7 +115,7 @@ class Watched:
         self.wait(self.session.submit(request))
 
     def check(self, requests: list[tuple[int, Request]] | None = None, *, has_video: bool = True) -> None:
-        """Every graph comes to show the truth, from the first minute to the last."""
+        """Wait until every graph shows the expected values, from the first minute to the last."""
         truth = Truth(self.name, self.requests if requests is None else requests, self.bridge.time_ns)
         cluster = self.bridge.cluster
         panels: list[MetricsPanel] = [NodePanel(self.bridge, node) for node in (NODE1, NODE2)]
@@ -188,7 +188,7 @@ def _columns(row: int, *names: str) -> list[Line]:
 
 
 def _expected(panel: MetricsPanel) -> Iterator[tuple[Chart, list[Line]]]:
-    """The charts of a panel, each with what its lines stand for."""
+    """The charts of a panel, each with the metrics of its lines."""
     if isinstance(panel, NodePanel):
         node, size = panel.node, panel.bridge.cluster.nodes[panel.node].memory_bytes
         yield panel.cpu, _columns(node, "node_cpu_share", "node_overhead_share")

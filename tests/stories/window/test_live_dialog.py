@@ -1,4 +1,4 @@
-"""The frame of the four main dialogs, with a small dialog of its own."""
+"""The base class of the four main dialogs, tested with a small subclass."""
 
 from __future__ import annotations
 

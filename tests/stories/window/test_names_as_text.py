@@ -32,14 +32,14 @@ from user_actions import cluster_of, select_object
 _LONG_MS = 60_000
 _BRANCH = f"{HARM}branch"
 _LEFT_OUT = {"file.quit", "file.save-as", "file.create-lab", "help.about", "cluster.report"}
-"""What would end the story, shows nothing of the cluster, or opens in the browser."""
+"""Commands that would end the story, show nothing of the cluster, or open the browser."""
 _WRITTEN_OTHERWISE = ("P&Q<B>", "P&Q_b_")
-"""A computer name in capitals; a folder's name, in which Windows allows no angle brackets."""
+"""An uppercase computer name, and a folder name, in which Windows doesn't allow angle brackets."""
 
 
 @pytest.fixture
 def app(furnished: Callable[[ClusterRecord], Application], qtbot: QtBot) -> Application:
-    """The small business with harmful names, a spare LUN, a snapshot, a migration and a second branch."""
+    """The small business with names that look like markup, a spare LUN, a snapshot, a migration and a second branch."""
     record = sample("small-business")
     spare = Lun(LunId(90), "Spare", SanId(0), TIB, LunUse.AVAILABLE, NodeId(0))
     made = furnished(with_markup_names(replace(record, luns=(*record.luns, spare))))
@@ -61,7 +61,7 @@ def app(furnished: Callable[[ClusterRecord], Application], qtbot: QtBot) -> Appl
 
 
 def _objects(cluster: Cluster) -> Iterator[Ref]:
-    """One of each kind; a VM that runs and one that is off."""
+    """One object of each kind, plus a running VM and one that is off."""
     yield from (Ref(kind) for kind in Kind if kind < Kind.VM)
     for state in (VmState.RUNNING, VmState.OFF):
         vm = next(vm for vm in cluster.vms.values() if vm.state is state and vm.id != VmId(0))
@@ -72,7 +72,7 @@ def _objects(cluster: Cluster) -> Iterator[Ref]:
 
 
 def _wrong(widget: QWidget) -> set[str]:
-    """Names that a window, its tabs and its tooltips show otherwise than they are written."""
+    """The names that a window, its tabs or its tooltips don't show literally."""
     texts = [drawn_text(widget), widget.windowTitle(), *hints(widget)]
     for tabs in widget.findChildren(QTabWidget):
         for number in range(tabs.count()):
@@ -137,7 +137,7 @@ def _windows() -> list[QWidget]:
 
 
 def _pages(window: QWidget) -> Iterator[None]:
-    """Once for each page of a wizard that can be reached by Next alone, and of settings; once for any other window."""
+    """Yield once for each settings page and each wizard page that Next reaches, and once for any other window."""
     yield
     for name in window.kinds if isinstance(window, SettingsWindow) else ():
         window.show_page(name)

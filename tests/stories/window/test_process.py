@@ -1,4 +1,4 @@
-"""The program as a process: started, and told by the system to end."""
+"""The program as a process: it starts, and exits when the system terminates it."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""One band tells an outage or a drain from its cause to its result, and its figures agree with the engine."""
+"""The status band follows an outage or a drain from its cause to its result, and its numbers agree with the engine."""
 
 from __future__ import annotations
 

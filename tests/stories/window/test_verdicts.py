@@ -1,4 +1,4 @@
-"""Verdicts in the window name the trouble that a request causes, and say what they didn't check."""
+"""Verdicts in the window name the problems that a request causes, and say what they didn't check."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The window as a person uses it, on the article's lab with the engine running."""
+"""The window from the user's point of view, on the article's lab with the engine running."""
 
 from __future__ import annotations
 
@@ -40,7 +40,7 @@ pytestmark = pytest.mark.usefixtures("first_sample")
 
 _LONG_MS = 20_000
 SAMPLE = "article-lab"
-"""What the fixture `app` opens."""
+"""The sample that the `app` fixture opens."""
 
 
 def _vm_named(app: Application, name: str) -> VmId:
@@ -341,7 +341,7 @@ def test_expanded_selected_and_hidden_items_are_remembered(qtbot: QtBot, qapp: Q
 
 
 def test_every_focusable_control_has_an_accessible_name(app: Application) -> None:
-    """For screen readers: every control that takes the focus says what it is."""
+    """Every focusable control has an accessible name for screen readers."""
     kinds = (QAbstractButton, QLineEdit, QComboBox, QAbstractItemView)
     reached = [
         widget

@@ -1,4 +1,6 @@
-"""Merging deleted snapshots' files: it gives way, waits for room, can be called off, and frees what lies twice."""
+"""Merging the files of deleted snapshots yields to other tasks, waits for space, can be canceled, and frees duplicate
+data.
+"""
 
 from __future__ import annotations
 
@@ -38,7 +40,7 @@ from storage_labs import VOLUME1, busy_guest
 
 
 def merging_lab(profile: Profile = R2, growth: float = 20e6, iops: float = 0.0) -> MemoryLab:
-    """A merge is 5 s under way: of a VM that is off, or (live) runs."""
+    """A lab with a merge that has run for 5 s, for a VM that is off or, with `live`, running."""
     lab = snapshot_lab(busy_guest(growth=growth, iops=iops), profile, VmState.RUNNING)
     one = take_snapshot(lab)
     lab.run(300)
@@ -51,7 +53,7 @@ def merging_lab(profile: Profile = R2, growth: float = 20e6, iops: float = 0.0) 
 
 
 def merge_under_way(lab: MemoryLab) -> TaskId | None:
-    """The merge that has hold of the VM."""
+    """The merge that is using the VM."""
     task = machine(lab).task
     return task if task is not None and lab.world.cluster.tasks[task].kind is TaskKind.MERGE else None
 

@@ -1,5 +1,4 @@
-"""Going back: everything that a change could have altered is as it was, what was added stays, and the phases of taking
-one first."""
+"""Applying a snapshot restores every setting and keeps what was added. Also covers the phases of taking one first."""
 
 from __future__ import annotations
 

@@ -1,4 +1,7 @@
-"""Snapshots: a tree of frozen files, gone back to, deleted, merged; nothing is lost, and every byte is counted."""
+"""Snapshots are a tree of frozen files that can be applied, deleted and merged.
+
+Nothing is lost, and every byte is counted.
+"""
 
 from __future__ import annotations
 
@@ -290,7 +293,7 @@ def test_space_is_accounted_for_and_mergeable_in_any_request_order(
 
 
 def test_only_one_of_two_snapshots_gets_the_last_free_space() -> None:
-    """The others' disks stand still then; who stands still needs no less room for its memory."""
+    """The other VMs' disks are paused then. A paused VM still needs as much space for its memory."""
     record = storage_record(busy_guest(0, iops=100.0), busy_guest(1, iops=100.0))
     used = sum(disk.file_bytes for vm in record.vms for disk in vm.disks)
     volumes = tuple(

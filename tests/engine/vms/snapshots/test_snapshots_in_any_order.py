@@ -1,4 +1,6 @@
-"""No order of snapshots, going back, deleting, merges, faults and time loses a file or a byte; two courses agree."""
+"""No sequence of snapshot operations, failures and waits loses a file or a byte, and a restored world
+behaves the same.
+"""
 
 from __future__ import annotations
 
@@ -51,7 +53,7 @@ FAULTS = st.one_of(
 
 
 class SnapshotsInAnyOrder(RuleBasedStateMachine):
-    """Anything may be asked at any time; what is refused changes nothing."""
+    """Any request can be made at any time, and a refused request changes nothing."""
 
     def __init__(self) -> None:
         super().__init__()
@@ -59,11 +61,11 @@ class SnapshotsInAnyOrder(RuleBasedStateMachine):
         self.made = 0
         self.known: set[str] = set()
         self.held: dict[tuple[VmId, int], tuple[str, int, str]] = {}
-        """What each snapshot that a person sees holds: it must never change."""
+        """The contents of each visible snapshot, which must never change."""
 
     @initialize(live=st.booleans(), room=st.integers(14, 80))
     def begin(self, live: bool, room: int) -> None:
-        """Two guests on a volume with little room, one on a LUN; all write, one stands off."""
+        """Two guests on a nearly full volume and one on a LUN. All of them write, and one is off."""
         vms = (
             busy_guest(0, iops=200.0, growth=5e6),
             busy_guest(1, owner=1, growth=20e6),
@@ -79,7 +81,10 @@ class SnapshotsInAnyOrder(RuleBasedStateMachine):
         self._plant()
 
     def _plant(self) -> None:
-        """Some snapshots of each; the last guest stands on a branch, and one has a disk that only its second knows."""
+        """Take a few snapshots of each guest.
+
+        The last guest is on a branch, and one has a disk that is only in its second snapshot.
+        """
         for number in range(2):
             for vm in self.lab.world.cluster.vms:
                 self._ask(TakeSnapshot(vm, f"first {number}"))
@@ -104,28 +109,28 @@ class SnapshotsInAnyOrder(RuleBasedStateMachine):
 
     @rule(vm=VMS)
     def take(self, vm: VmId) -> None:
-        """A snapshot more."""
+        """Take another snapshot."""
         self._ask(TakeSnapshot(vm, f"{self.made}"))
         self.made += 1
 
     @rule(vm=VMS, number=NUMBERS, takes_first=st.booleans())
     def go_back(self, vm: VmId, number: int, takes_first: bool) -> None:
-        """To any of them."""
+        """Apply any snapshot."""
         self._ask(ApplySnapshot(vm, self._chosen(vm, number), takes_first))
 
     @rule(vm=VMS)
     def revert(self, vm: VmId) -> None:
-        """To the last one."""
+        """Revert to the last snapshot."""
         self._ask(RevertVm(vm))
 
     @rule(vm=VMS, number=NUMBERS, subtree=st.booleans())
     def delete(self, vm: VmId, number: int, subtree: bool) -> None:
-        """One, or a branch."""
+        """Delete a snapshot or a subtree."""
         self._ask(DeleteSnapshot(vm, self._chosen(vm, number), subtree))
 
     @rule(vm=VMS, number=NUMBERS)
     def rename(self, vm: VmId, number: int) -> None:
-        """One is called something else."""
+        """Rename a snapshot."""
         chosen = self._chosen(vm, number)
         if self._ask(RenameSnapshot(vm, chosen, f"again {self.made}")):
             self.held.pop((vm, chosen), None)
@@ -137,29 +142,29 @@ class SnapshotsInAnyOrder(RuleBasedStateMachine):
 
     @rule(vm=VMS)
     def cancel(self, vm: VmId) -> None:
-        """Whatever is taken or merged."""
+        """Cancel any snapshot or merge in progress."""
         task = self._vm(vm).task
         if task is not None:
             self._ask(CancelSnapshot(task))
 
     @rule(vm=VMS, kind=st.sampled_from([StartVm, TurnOffVm]))
     def on_and_off(self, vm: VmId, kind: type[StartVm]) -> None:
-        """Merges begin, and give way."""
+        """Turn a VM off and on, so that merges start and yield."""
         self._ask(kind(vm))
 
     @rule(vm=VMS, kind=st.sampled_from([SaveVm, ShutDownVm, PauseVm, ResumeVm]))
     def live(self, vm: VmId, kind: type[SaveVm]) -> None:
-        """A VM's life."""
+        """Change a VM's state."""
         self._ask(kind(vm))
 
     @rule(vm=VMS, to=NODES, kind=st.sampled_from([LiveMigrate, QuickMigrate]))
     def migrate(self, vm: VmId, to: NodeId, kind: type[LiveMigrate]) -> None:
-        """Somebody goes elsewhere."""
+        """Migrate a VM."""
         self._ask(kind(vm, to))
 
     @rule(vm=VMS, size=st.integers(1, 6), fixed=st.booleans(), number=NUMBERS)
     def other_disks(self, vm: VmId, size: int, fixed: bool, number: int) -> None:
-        """A disk that no snapshot knows yet; or one goes, or is held."""
+        """Add a disk that isn't in any snapshot yet, or try to remove one."""
         disks = self._vm(vm).disks
         if len(disks) > 2:
             self._ask(RemoveDisk(vm, disks[number % len(disks)].slot))
@@ -172,7 +177,7 @@ class SnapshotsInAnyOrder(RuleBasedStateMachine):
 
     @rule(number=NUMBERS)
     def delete_file(self, number: int) -> None:
-        """Room is made."""
+        """Delete a file to free space."""
         keys = sorted(self.lab.world.cluster.detached_disks, key=str)
         if keys:
             key = keys[number % len(keys)]
@@ -182,13 +187,13 @@ class SnapshotsInAnyOrder(RuleBasedStateMachine):
 
     @rule(fault=FAULTS, seconds=st.floats(0.0, 90.0))
     def fault(self, fault: Request, seconds: float) -> None:
-        """Something breaks, for a while."""
+        """Cause a temporary failure."""
         self._ask(fault)
         self._pass(seconds)
 
     @rule()
     def all_is_mended(self) -> None:
-        """What is broken is mended, and who was lost starts again."""
+        """Repair all failures, and restart the failed VMs."""
         for request in (RestoreSan(SAN), *(RestoreLun(lun) for lun in LUNS)):
             self._ask(request)
         for node in self.lab.world.cluster.nodes:
@@ -204,7 +209,7 @@ class SnapshotsInAnyOrder(RuleBasedStateMachine):
 
     @rule(seconds=st.floats(0.1, 30.0))
     def a_moment(self, seconds: float) -> None:
-        """Time passes, in the world and in one that was written down and read again: they agree."""
+        """Let time pass in the world and in a saved and restored copy, and check that they agree."""
         twin, told = restore(snapshot(self.lab.world)), Recorder()
         self._pass(seconds)
         assert advance_to(twin, self.lab.world.now_ns, told)
@@ -212,7 +217,7 @@ class SnapshotsInAnyOrder(RuleBasedStateMachine):
 
     @rule(minutes=st.integers(1, 20))
     def long(self, minutes: int) -> None:
-        """Files grow, volumes get full, merges come to their end."""
+        """Wait long enough for files to grow, volumes to fill and merges to finish."""
         fork = self.lab.world.fork()
         self._pass(60.0 * minutes)
         assert advance_to(fork, self.lab.world.now_ns, Recorder())
@@ -226,7 +231,7 @@ class SnapshotsInAnyOrder(RuleBasedStateMachine):
 
     @invariant()
     def records_agree(self) -> None:
-        """Every parent is there, the snapshots are trees, no file has two owners."""
+        """Every parent exists, the snapshots form trees, and no file has two owners."""
         assert inconsistencies(self.lab.world.cluster.record()) == ()
         for vm in self.lab.world.cluster.vms.values():
             every_parent_is_there(vm)
@@ -236,7 +241,7 @@ class SnapshotsInAnyOrder(RuleBasedStateMachine):
 
     @invariant()
     def every_byte_is_counted(self) -> None:
-        """Volume and LUN are as full as the files on them, and no file is larger than its disk."""
+        """The used space of each volume and LUN matches its files, and no file is larger than its disk."""
         cluster, files = self.lab.world.cluster, self._files()
         memory = [(one.disks[0], one.memory_bytes) for vm in cluster.vms.values() for one in vm.snapshots if one.disks]
         sizes = [*((disk, disk.file_bytes) for disk in files), *memory]
@@ -256,7 +261,7 @@ class SnapshotsInAnyOrder(RuleBasedStateMachine):
 
     @invariant()
     def no_disk_is_lost(self) -> None:
-        """What was a disk of its own is one still, or lies about; what only holds changes never lies about alone."""
+        """A base disk is still attached or detached, and a differencing disk is never left without its parent."""
         own = {disk.path for disk in self._files() if not disk.path.endswith(("avhd", "avhdx"))}
         assert self.known <= own
         self.known = own
@@ -264,7 +269,7 @@ class SnapshotsInAnyOrder(RuleBasedStateMachine):
 
     @invariant()
     def what_is_seen_stays(self) -> None:
-        """A snapshot that a person sees keeps its name, its memory and its settings, whatever is merged below it."""
+        """A visible snapshot keeps its name, memory and settings, whatever is merged below it."""
         for vm in self.lab.world.cluster.vms.values():
             for one in shown(vm.snapshots):
                 now = (one.name, one.memory_bytes, ",".join(disk.name for disk in one.disks))
@@ -272,7 +277,7 @@ class SnapshotsInAnyOrder(RuleBasedStateMachine):
 
     @invariant()
     def merges_are_of_what_is_there(self) -> None:
-        """Whoever merges has what it merges, a task has hold of its VM, and no flow is left of what has ended."""
+        """Every merge has its files, a task holds its VM, and no flow outlives its task."""
         world = self.lab.world
         for procedure in world.procedures.values():
             if isinstance(procedure, MergeProcedure):

@@ -1,4 +1,4 @@
-"""How long a study takes, by recorded figures: no test here looks at a clock."""
+"""The estimated duration of a study, checked against recorded timings. No test here reads a clock."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ RECORDED = {
     "r2-maximum": {(CRASH, 1): 0.058, (CRASH, 2): 0.087, (DRAIN, 1): 1.453, (LOAD, 0): 0.059},
     "todays-maximum": {(CRASH, 1): 0.266, (CRASH, 2): 0.377, (DRAIN, 1): 1.681, (LOAD, 0): 0.572},
 }
-"""Mean processor time of a trial (s), by kind and nodes that take part."""
+"""Mean processor time of a trial in seconds, by kind and number of nodes involved."""
 
 
 def took(case: WhatIfCase, name: str, slower: float = 1.0) -> float:
@@ -29,7 +29,7 @@ def took(case: WhatIfCase, name: str, slower: float = 1.0) -> float:
 
 
 def is_near(estimate: float, seconds: float, factor: float) -> bool:
-    """To that factor, or both so short that the window says no more than "a few seconds"."""
+    """Whether they are within that factor, or both so short that the window just says "a few seconds"."""
     return max(estimate, seconds) < 5.0 or seconds / factor < estimate < seconds * factor
 
 

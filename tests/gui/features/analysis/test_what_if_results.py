@@ -1,4 +1,4 @@
-"""The parts of the what-if window: what is tried, grades, the picture's places, tables that fill in, what changed."""
+"""The parts of the what-if window: scenarios, grades, the picture's layout, tables that fill in, and changes."""
 
 from __future__ import annotations
 
@@ -160,7 +160,7 @@ def _luminance(colour: QColor) -> float:
 @pytest.mark.parametrize("scheme", [LIGHT, DARK, CONTRAST], ids=lambda scheme: scheme.name)
 @pytest.mark.parametrize("grade", Grade, ids=lambda grade: grade.name)
 def test_marks_and_values_have_enough_contrast(scheme: Colors, grade: Grade) -> None:
-    """4.5 to 1 is what WCAG asks for; 7 to 1 in high contrast."""
+    """WCAG requires 4.5 to 1, and 7 to 1 in high contrast."""
     picture = QImage(4, 4, QImage.Format.Format_RGB32)
     picture.fill(QColor(scheme.window))
     painter = QPainter(picture)

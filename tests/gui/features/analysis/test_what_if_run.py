@@ -1,4 +1,4 @@
-"""A study beside the window, its session a stand-in: what comes is told, what fails is said, changes are noticed."""
+"""A background study with a stand-in session reports its results and failures, and notices changes."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ from stand_in import StandInSession
 
 
 class Told:
-    """Takes note of what a run tells."""
+    """Records the signals of a run."""
 
     def __init__(self, run: StudyRun) -> None:
         self.began = 0
@@ -48,7 +48,7 @@ class Told:
 
 @pytest.fixture
 def studies(stand_in: StandInSession, monkeypatch: pytest.MonkeyPatch) -> list[Study]:
-    """Those that were begun, newest last; nobody works them out."""
+    """The studies that were started, newest last. None of them is actually run."""
     begun: list[Study] = []
 
     def begin(cases: Sequence[WhatIfCase], like: VmId | None = None) -> Study:
@@ -66,7 +66,7 @@ def run(office_bridge: Bridge, studies: list[Study]) -> StudyRun:
 
 
 def see(study: Study, record: ClusterRecord) -> World:
-    """The world is seen."""
+    """Deliver the world to the run."""
     world = new_world(record, 1)
     study.cluster, study.time_ns = world.cluster, 5
     return world
@@ -123,7 +123,7 @@ def test_failure_is_reported_and_dropped_run_is_silent(
 def test_changes_count_from_the_analyzed_moment(
     run: StudyRun, studies: list[Study], office: ClusterRecord, stand_in: StandInSession, office_bridge: Bridge
 ) -> None:
-    """Also those that come before the window knows what moment that is."""
+    """This includes changes that arrive before the window knows which moment is being studied."""
     told, node = Told(run), office.nodes[0]
     run.begin(FailureChoice().cases(Cluster(office)), None)
     stand_in.put(replace(node, state=NodeState.PAUSED))

@@ -1,4 +1,4 @@
-"""Votes, heartbeats, states and consequences in words: what the window says of a cluster that fails."""
+"""The window's text about a failing cluster: votes, heartbeats, states and consequences."""
 
 from __future__ import annotations
 
@@ -97,7 +97,7 @@ def test_a_withdrawn_vote_and_a_disk_that_alone_votes() -> None:
     [("2008 R2", True, "administrator"), ("2022", True, "dynamic quorum"), ("2022", False, "administrator")],
 )
 def test_vote_removal_is_blamed_on_dynamic_quorum_only_if_it_exists(release: str, may_vote: bool, said: str) -> None:
-    """A cluster of 2008 R2 that was imported can have nodes without a vote (NodeWeight 0)."""
+    """An imported 2008 R2 cluster can have nodes without a vote (NodeWeight 0)."""
     cluster = _cluster(small_record(nodes=3, profile=PROFILES[release]))
     cluster.put(replace(cluster.nodes[NodeId(1)], has_vote=False, may_vote=may_vote))
     assert vote_of(cluster, NodeId(1)).endswith(said)
@@ -248,7 +248,7 @@ def test_cutting_the_last_link_isolates_a_node() -> None:
 def test_models_show_the_votes_that_dynamic_quorum_leaves(
     nodes: int, alone: str, beside_witness: str, lost_witness: str
 ) -> None:
-    """`DynamicWeight` and `WitnessDynamicWeight` at the start. A witness that fails first takes no majority away."""
+    """`DynamicWeight` and `WitnessDynamicWeight` at the start. If the witness fails first, the majority is kept."""
     rows = {row.model: row for row in survivals(_cluster(small_record(nodes=nodes, profile=PROFILES["2022"])))}
     shared = rows[QuorumModel.NODE_AND_SHARE]
     assert (rows[QuorumModel.NODE_MAJORITY].votes, shared.votes) == (alone, beside_witness)
@@ -256,7 +256,7 @@ def test_models_show_the_votes_that_dynamic_quorum_leaves(
 
 
 def test_models_speak_of_the_other_node_only_in_a_cluster_of_two() -> None:
-    """Nodes of a recovery site often have no vote."""
+    """Nodes in a recovery site often have no vote."""
     record = small_record(nodes=4, profile=PROFILES["2022"])
     nodes = tuple(replace(node, has_vote=node.id < 2, may_vote=node.id < 2) for node in record.nodes)
     rows = {row.model: row for row in survivals(_cluster(replace(record, nodes=nodes)))}
@@ -264,7 +264,7 @@ def test_models_speak_of_the_other_node_only_in_a_cluster_of_two() -> None:
 
 
 def test_a_node_that_is_cut_off_is_isolated_and_its_vms_pause_from_2016_on() -> None:
-    """Those on an SMB 3 share run on."""
+    """VMs on an SMB 3 share keep running."""
     record = small_record((small_vm(0, owner=2), small_vm(1, owner=2)), nodes=3, profile=PROFILES["2022"])
     record = replace(record, networks=record.networks[:1])
     cut = (CutLink(NodeId(2), NetworkId(0)),)

@@ -1,4 +1,4 @@
-"""An event explained: its cause, what to do, and the ways to its object and its moment."""
+"""An event's details: its cause, what to do, and links to its object and its time."""
 
 from __future__ import annotations
 

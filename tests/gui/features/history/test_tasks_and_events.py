@@ -1,4 +1,4 @@
-"""Tasks come on top, move, end and stay with their results; events are filtered and followed."""
+"""New tasks appear at the top, show progress, and keep their results. Events can be filtered and followed."""
 
 from __future__ import annotations
 
@@ -201,7 +201,7 @@ def test_events_are_filtered_and_copied(qtbot: QtBot, office_bridge: Bridge, sta
 
 
 def _a_night(office_bridge: Bridge, stand_in: StandInSession) -> None:
-    """Two nodes are removed, a VM is lost, and somebody pauses a node."""
+    """Two nodes are removed, a VM fails, and a node is paused."""
     stand_in.say(
         events=(
             Event(0, nanoseconds(1), Level.ERROR, "node-removed", "Cluster node 'HV01' was removed", node=NodeId(0)),

@@ -1,4 +1,4 @@
-"""The parts of the timeline without a window: lines of history, the scale, marks coalesced per pixel, words."""
+"""The parts of the timeline without a window: branches, the scale, marks merged per pixel, and labels."""
 
 from __future__ import annotations
 
@@ -123,7 +123,7 @@ def test_ticks_are_at_round_times() -> None:
 
 
 def _letters(words: str) -> int:
-    """As wide as numbers are in a font of six pixels."""
+    """The width of a number in a font with characters six pixels wide."""
     return 6 * len(words)
 
 

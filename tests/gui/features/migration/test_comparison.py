@@ -1,4 +1,4 @@
-"""Side by side: the client's buffer as a result implies it, and what each side says."""
+"""The side-by-side comparison: the client's buffer as derived from a result, and the text on each side."""
 
 from __future__ import annotations
 

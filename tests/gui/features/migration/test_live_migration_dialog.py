@@ -1,4 +1,4 @@
-"""The migrate dialog as a person meets it, with a session that answers as each story needs."""
+"""The live migration dialog from the user's point of view, with a scripted session."""
 
 from __future__ import annotations
 
@@ -37,7 +37,7 @@ LIVE = TaskKind.LIVE_MIGRATION
 
 
 class OpenDialogs:
-    """A window, a bridge, a scripted session, and what a person does with them."""
+    """A window, a bridge, a scripted session, and the user's actions."""
 
     def __init__(self, qtbot: QtBot, record: ClusterRecord | None = None) -> None:
         self.qtbot = qtbot
@@ -54,15 +54,15 @@ class OpenDialogs:
         return dialog
 
     def change(self, *records: object, removed: tuple[VmId, ...] = ()) -> None:
-        """The world changes."""
+        """Change the cluster."""
         play(self.bridge, self.session, [Frame(self.bridge.time_ns, Pace(), Changes(records, removed))])
 
     def wait_for_question(self, count: int = 1) -> None:
-        """Until so many forecasts have been asked for and not answered."""
+        """Wait until this many forecast requests are pending."""
         self.qtbot.waitUntil(lambda: len(self.session.forecasts) >= count)
 
     def forecast(self, **changes: object) -> LiveMigrate | QuickMigrate:
-        """Answers the oldest question."""
+        """Answer the oldest forecast request."""
         self.wait_for_question()
         request, future = self.session.forecasts.pop(0)
         future.set_result(forecast_of(live_task(vm=request.vm, target=request.to), **changes))
@@ -70,7 +70,7 @@ class OpenDialogs:
         return request
 
     def accept(self, task: int = 0) -> LiveMigrate | QuickMigrate:
-        """The lab takes the oldest request."""
+        """Let the lab accept the oldest request."""
         request, future = self.session.asked.pop(0)
         future.set_result(Receipt(accepted=True, task=task))
         self.bridge.tick()
@@ -114,7 +114,7 @@ def _verdict(dialog: MigrateDialog) -> tuple[str, str]:
 
 
 def _figures(dialog: MigrateDialog) -> dict[str, str]:
-    """What is forecast, by name."""
+    """The forecast values by name."""
     dialog.redraw()
     return {line.name: line.forecast for line in dialog.page.figures.lines}
 

@@ -1,4 +1,4 @@
-"""Forecasts in words, and results set against them."""
+"""The text of forecasts, and how results are compared with them."""
 
 from __future__ import annotations
 

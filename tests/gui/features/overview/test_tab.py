@@ -1,4 +1,4 @@
-"""The overview in the window, its verdicts, and what nodes say about a drop. No engine runs."""
+"""The overview tab, its verdicts, and the hints on nodes while a VM is dragged. No engine runs."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The verdict on a VM's memory never says yes to a guest that is short of it."""
+"""The verdict on a VM's memory is never positive while the guest is short of memory."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Names from a pattern, places for disks, and what a clone's draft means."""
+"""Names from a pattern, locations for disks, and the request that a clone's draft results in."""
 
 from __future__ import annotations
 

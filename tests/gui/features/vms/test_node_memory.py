@@ -1,4 +1,4 @@
-"""The memory of a host by VM: colors stay with their VM, and the time stands below."""
+"""The chart of a host's memory by VM: each VM keeps its color, and the time axis is at the bottom."""
 
 from __future__ import annotations
 

@@ -21,7 +21,7 @@ FIRST, SECOND = VmId(0), VmId(1)
 
 @pytest.fixture
 def dialog(window: MainWindow, office_bridge: Bridge, stand_in: StandInSession) -> PageDialog:
-    """About two VMs: both are for sales, one is a web server."""
+    """The dialog for two VMs: both are tagged for sales, and one is a web server."""
     for vm, tags in ((FIRST, ("sales", "web")), (SECOND, ("sales",))):
         stand_in.put(msgspec.structs.replace(stand_in.cluster.vms[vm], tags=tags))
     office_bridge.tick()
