@@ -420,7 +420,7 @@ def _storage(plan: LabPlan) -> Iterator[str]:
 def _machines(plan: LabPlan) -> Iterator[str]:
     unknown = [group.kind for group in plan.machines if group.kind not in WORKLOADS]
     if unknown:
-        yield f"There is no type of virtual machine '{unknown[0][:40]}'. Available: {', '.join(WORKLOADS)}."
+        yield f"There is no virtual machine type '{unknown[0][:40]}'. Available: {', '.join(WORKLOADS)}."
         return
     wanted = sum(max(0, group.count) for group in plan.machines) + plan.has_controller_vm
     most = min(MAX_VMS, PROFILES[plan.profile].limits.vms)
@@ -430,7 +430,7 @@ def _machines(plan: LabPlan) -> Iterator[str]:
     if wanted and not can_virtualize(plan):
         yield (
             "Hyper-V can't start virtual machines because the nodes have no hardware virtualization. Turn it on "
-            "(page Nodes), or leave out the virtual machines and the domain controller."
+            "(Nodes page), or leave out the virtual machines and the domain controller."
         )
         return
     yield from _places(plan, layout_of(plan))

@@ -329,7 +329,7 @@ def workload_named(name: str) -> Workload:
     """Return the workload with a name. Raises ValueError, which lists the valid names."""
     workload = WORKLOADS.get(name)
     if workload is None:
-        raise ValueError(f"there is no type of virtual machine '{name}'. Available: {', '.join(WORKLOADS)}")
+        raise ValueError(f"there is no virtual machine type '{name}'. Available: {', '.join(WORKLOADS)}")
     return workload
 
 

@@ -169,7 +169,9 @@ class _ListedRows:
                 key = (*key, str(number))
             machines[key] = self._vm(row, name, size, own, has_assigned=bool(sum(assigned[number])))
             if size > sum(memory[number]) > 0:
-                self._findings.assumed("The VM counts with its assigned memory, which is more than at startup.", name)
+                self._findings.assumed(
+                    "The VM's assigned memory was used, because it is more than its startup memory.", name
+                )
         if not any(vm.disks for vm in machines.values()):
             self._findings.doubt(self._title, "The table contains no disk sizes. The VMs were read without disks.")
         vms = tuple(note_implausible(vm, self._findings) for vm in machines.values())
@@ -188,7 +190,9 @@ class _ListedRows:
         given = self._answers.get(subject.casefold())
         answer = assumed if given is None else next((one for one in options if one.casefold() == given), None)
         if answer is None:
-            raise TableError(f"'{str(given)[:40]}' isn't an answer for '{subject}'. Use one of: {', '.join(options)}.")
+            raise TableError(
+                f"'{str(given)[:40]}' isn't a valid answer for '{subject}'. Use one of: {', '.join(options)}."
+            )
         self._questions[subject] = TableQuestion(
             subject, sentence, tuple(options), answer, is_answered=given is not None
         )
@@ -217,7 +221,7 @@ class _ListedRows:
         if self._dynamic is not None:
             self._uses.setdefault(self._dynamic, "dynamic memory")
         if not size:
-            self._findings.assumed("The VM's memory isn't given. 2 GB was assumed.", name, Level.WARNING)
+            self._findings.assumed("The VM's memory isn't specified. 2 GB was assumed.", name, Level.WARNING)
         elif lacks_assigned:
             text = "The VM uses Dynamic Memory, and only its startup memory is given. Add the column MemoryAssigned."
             self._findings.assumed(text, name, Level.WARNING)
@@ -246,7 +250,7 @@ class _ListedRows:
         worded = re.fullmatch(r"(\d{1,4}) ?(?:v?cpus?|cores?)", text_in(row, place), re.IGNORECASE | re.ASCII)
         count = int(worded[1]) if worded else self._table.number(row, place)
         if not count or not 1 <= count <= 4_096:
-            self._findings.assumed("The VM's number of processors isn't given. 1 was assumed.", name, Level.WARNING)
+            self._findings.assumed("The VM's number of processors isn't specified. 1 was assumed.", name, Level.WARNING)
             return 1
         return int(count)
 
@@ -256,10 +260,10 @@ class _ListedRows:
         if known is not None:
             return known
         if state in self._questions or len(self._questions) < _MAX_STATES_ASKED:
-            answer = self._ask(state, f"Does a VM with the state '{state}' run?", ("running", "off"), "running")
+            answer = self._ask(state, f"Is a VM with the state '{state}' running?", ("running", "off"), "running")
             if self._questions[state].is_answered:
                 return answer == "running"
-        self._findings.assumed(f"The state '{state}' is unknown. The VM counts as running.", name, Level.WARNING)
+        self._findings.assumed(f"The state '{state}' is unknown. The VM was treated as running.", name, Level.WARNING)
         return True
 
     # Sizes
@@ -285,7 +289,7 @@ class _ListedRows:
                 counts = self._ask(heading, asked, ("disk", "unused"), "unused") == "disk"
                 if not self._questions[heading].is_answered:
                     self._possible_disks.append(heading)
-                    self._findings.doubt(heading, "The column may have the size of another disk. It wasn't used.")
+                    self._findings.doubt(heading, "The column may contain the size of another disk. It wasn't used.")
             else:
                 continue
             if counts:
@@ -303,7 +307,7 @@ class _ListedRows:
                     self._table.size_of(cell, 1)
                 except AmbiguousNumberError as error:
                     said = f"column '{self._table.headings[place]}': '{cell}' {error}"
-                    asked = f"In the {said}. Does the sign set off thousands or decimals?"
+                    asked = f"In the {said}. Is the separator a thousands separator or a decimal mark?"
                     answer = self._ask(_NUMBERS, asked, ("thousands", "decimals"), "")
                     if not answer:
                         text = f"{self._title}, {said}. Write the numbers without thousands separators."
@@ -367,7 +371,7 @@ def _disk_unit(usual: float, largest: float) -> int:
 
 
 def _disks(sizes: Sequence[int], used_bytes: int) -> tuple[ListedDisk, ...]:
-    """Return disks that share what the VM uses, or half full if that isn't given."""
+    """Return disks that share what the VM uses, or half full if that isn't specified."""
     share = min(1.0, used_bytes / sum(sizes)) if used_bytes and sizes else 0.5
     return tuple(ListedDisk(size, round(size * share), is_use_estimated=not used_bytes) for size in sizes)
 

@@ -338,7 +338,7 @@ def _only_columns(rows: bytes, columns: Collection[int], prefix: bytes) -> bytes
     letters, tag = b"|".join(map(_letters_of, columns)), re.escape(prefix + b"c")
     cells = re.findall(rb'(?s)<%b(?: r="(?:%b)\d+"(?:[^>]*/>|.*?</%b>)|>|\s(?!r="))' % (tag, letters, tag), rows)
     if any(len(cell) == len(b"<%bc>" % prefix) for cell in cells):
-        raise ValueError("a cell doesn't name its place")
+        raise ValueError("a cell has no address")
     return b"<%brow>%b</%brow>" % (prefix, b"".join(cells), prefix)
 
 
@@ -388,7 +388,7 @@ def _members(path: Path) -> dict[str, str]:
     with zipfile.ZipFile(path) as file:
         names = set(file.namelist())
         if _TEXTS in names and file.getinfo(_TEXTS).file_size > MAX_UNPACKED_BYTES // 8:
-            raise TooLargeError(f"its texts are larger than {format_bytes(MAX_UNPACKED_BYTES // 8)}")
+            raise TooLargeError(f"its strings are larger than {format_bytes(MAX_UNPACKED_BYTES // 8)}")
         targets = {one.get("Id"): one.get("Target", "") for one in _elements(file, _TARGETS, names)}
         found = {}
         for one in _elements(file, _SHEETS, names):

@@ -124,7 +124,7 @@ def read_rvtools(
         known = {_identity(vm) for vm in vms}
         for vm in part.vms:
             if _identity(vm) in known:
-                findings.assumed("The VM is in several exports. It counts once.", vm.name, Level.WARNING)
+                findings.assumed("The VM is in several exports. It was counted once.", vm.name, Level.WARNING)
             else:
                 vms.append(vm)
     hosts = {host.name.casefold(): host for part in parts for host in part.hosts}
@@ -277,12 +277,12 @@ class _Export:
                 continue
             if is_on is None and state:
                 self._findings.assumed(
-                    f"The state '{state}' is unknown. The VM counts as running.", name, Level.WARNING
+                    f"The state '{state}' is unknown. The VM was treated as running.", name, Level.WARNING
                 )
             is_template = flag_in(row, template)
             if is_template is None and (said := text_in(row, template)):
                 self._findings.assumed(
-                    f"Template is '{said}', which is unknown. It counts as a VM.", name, Level.WARNING
+                    f"Template is '{said}', which is unknown. It was treated as a VM.", name, Level.WARNING
                 )
             machine = _Machine(
                 name,
@@ -384,9 +384,11 @@ class _Export:
 
     def _listed(self, one: _Machine) -> ListedVm:
         if not one.vcpus:
-            self._findings.assumed("The VM's number of processors isn't given. 1 was assumed.", one.name, Level.WARNING)
+            self._findings.assumed(
+                "The VM's number of processors isn't specified. 1 was assumed.", one.name, Level.WARNING
+            )
         if not one.memory_mib:
-            self._findings.assumed("The VM's memory isn't given. 2 GB was assumed.", one.name, Level.WARNING)
+            self._findings.assumed("The VM's memory isn't specified. 2 GB was assumed.", one.name, Level.WARNING)
         disks = self._disks(one)
         return ListedVm(
             name=one.name,
@@ -412,7 +414,7 @@ class _Export:
         if not one.disks:
             size = _bytes(max(one.whole_mib, one.used_mib))
             if not size:
-                self._findings.assumed("The VM's disks aren't given. None were assumed.", one.name)
+                self._findings.assumed("The VM's disks aren't specified. It was imported without disks.", one.name)
                 return ()
             self._findings.assumed(
                 "The VM's disks aren't listed. One disk with the size in vInfo was assumed.", one.name
@@ -504,7 +506,7 @@ def hosts_in(table: SourceTable, findings: Findings) -> Iterator[ListedHost]:
         unit = table.unit(memory) or _memory_unit(number or 0.0)
         size = table.size(row, memory, unit)
         if not size:
-            findings.assumed("The host's memory isn't given. It was left out.", name, Level.ERROR)
+            findings.assumed("The host's memory isn't specified. It was left out.", name, Level.ERROR)
             continue
         if number and table.unit(memory) is None and unit != MIB:
             said = format_bytes(unit).removeprefix("1 ")
@@ -512,7 +514,7 @@ def hosts_in(table: SourceTable, findings: Findings) -> Iterator[ListedHost]:
         count = int(table.number(row, sockets) or 1) or 1
         each = int(table.number(row, cores) or (table.number(row, all_cores) or 0) / count)
         if not each:
-            findings.assumed("The host's cores aren't given. 1 per socket was assumed.", name, Level.WARNING)
+            findings.assumed("The host's cores aren't specified. 1 per socket was assumed.", name, Level.WARNING)
         yield ListedHost(
             name,
             text_in(row, cluster),
@@ -542,7 +544,7 @@ def datastores_in(table: SourceTable, findings: Findings) -> Iterator[ListedData
         if not size or is_total(name) or (names is not None and not name):
             continue
         if flag_in(row, accessible) is False:
-            findings.assumed("The datastore isn't accessible. It doesn't count as storage.", name, Level.WARNING)
+            findings.assumed("The datastore isn't accessible. It wasn't counted as storage.", name, Level.WARNING)
             continue
         listed = row[hosts] if hosts is not None and hosts < len(row) else ""
         seen_by = tuple(re.findall(r"[^\s,;]+", listed)) if isinstance(listed, str) else ()

@@ -97,7 +97,7 @@ def test_omissions_and_assumptions_are_reported_also_by_what_if(
     assert cli.main(["inventory", str(table), "-o", str(out)]) == 0
     said = capsys.readouterr().out
     assert "VMs that are off aren't counted: OLD." in said
-    assert "disks count as half full" in said
+    assert "disks were assumed to be half full" in said
     assert cli.main(["whatif", str(out), "--crashes-only", "--workers", "1"]) == 0
     said = capsys.readouterr().out
     assert "can sustain the failure of a node: the imported table doesn't give the memory of RDS." in said

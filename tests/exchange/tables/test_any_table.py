@@ -204,7 +204,7 @@ def test_unknown_states_and_possible_disks_are_asked_for(tmp_path: Path) -> None
     listed = opened.read(opened.columns, {"parked": "OFF", "Archive volume GB": "disk"})
     assert [(vm.is_on, vm.disk_bytes // GIB) for vm in listed.vms] == [(False, 100), (True, 10)]
     assert [one.where for one in listed.findings] == ["A, B"], "only that they lack processors"
-    with pytest.raises(TableError, match=r"isn't an answer for 'Parked'\. Use one of: running, off"):
+    with pytest.raises(TableError, match=r"isn't a valid answer for 'Parked'\. Use one of: running, off"):
         opened.read(opened.columns, {"Parked": "maybe"})
 
 

@@ -159,7 +159,7 @@ def test_storage_is_not_called_enough_without_disks(qtbot: QtBot, empty_house: A
     click_next(qtbot, wizard)
     answer = wizard.target.answer
     wizard.target.storage.value = 1024 * GIB
-    qtbot.waitUntil(lambda: "wasn't checked, because the table gives no disk sizes" in answer.verdict.text())
+    qtbot.waitUntil(lambda: "wasn't checked, because the table contains no disk sizes" in answer.verdict.text())
     assert "All VMs fit" not in answer.verdict.text()
     assert "Storage: disk sizes aren't known" in answer.figures.text()
     wizard.reject()
@@ -180,7 +180,7 @@ def test_answer_is_green_only_with_a_storage_capacity_and_a_confirmed_answer(
     assert question.currentText() == "unused"
     click_next(qtbot, wizard)
     click_next(qtbot, wizard)
-    assert "The storage wasn't checked, because its capacity isn't given." in verdict.text()
+    assert "The storage wasn't checked, because its capacity isn't specified." in verdict.text()
     assert ("All VMs fit" in verdict.text(), verdict.property("tone")) == (False, "warning")
     wizard.target.storage.value = 200 * GIB
     qtbot.waitUntil(lambda: verdict.text() == "All VMs fit, even if any one node fails.")
