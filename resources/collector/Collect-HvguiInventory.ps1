@@ -5,7 +5,7 @@
 
 .DESCRIPTION
     Queries the FailoverClusters and Hyper-V modules and WMI for the cluster, its nodes, networks, storage and virtual
-    machines. It changes nothing, and writes only the output file. Nodes are queried in parallel. Every query
+    machines. It only reads, and writes nothing but the output file. Nodes are queried in parallel. Every query
     that fails is listed in the file under "problems", with a remedy, and everything else is still collected.
 
     Run it as a cluster administrator, on a node or on a computer with the management tools (RSAT):

@@ -355,7 +355,7 @@ DAMAGES: list[tuple[str, str, Callable[[Path], None]]] = [
     ("header", "its checksum doesn't match", _patched(512 + 900, b"x")),
     ("block table", "beyond the end of the file", _patched(1536, struct.pack(">I", 2**30))),
     ("block table", "an entry points into the file header: block", _patched(1536, struct.pack(">I", 1))),
-    ("locator", "no. 1 contains an invalid path|points beyond", _patched(512 + 576 + 8, struct.pack(">I", 2**31))),
+    ("locator", "entry 1 contains an invalid path|points beyond", _patched(512 + 576 + 8, struct.pack(">I", 2**31))),
 ]
 
 

@@ -257,7 +257,7 @@ def both(first: int, second: int, data: bytes) -> Callable[[Path], None]:
             "an entry has an invalid state: block",
         ),
         (lambda path: patch(path, 3 * MIB, struct.pack("<Q", 4 << 20 | 7)), "block table", "the disk has no parent"),
-        (lambda path: path.write_bytes(path.read_bytes()[: 3 * MIB]), "region table", "the truncated file"),
+        (lambda path: path.write_bytes(path.read_bytes()[: 3 * MIB]), "region table", "which is truncated"),
         (
             lambda path: path.write_bytes(path.read_bytes()[: 4 * KIB]),
             "header",
