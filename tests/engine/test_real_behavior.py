@@ -42,11 +42,11 @@ def places(lab: Lab) -> dict[str, str]:
     return {vm.name: lab.node_of(vm).name for vm in lab.vms}
 
 
-def told(lab: Lab, code: str) -> list[str]:
+def event_messages(lab: Lab, code: str) -> list[str]:
     return [event.message for event in lab.events if event.code == code]
 
 
-def warned(lab: Lab) -> dict[str, str]:
+def warnings_of(lab: Lab) -> dict[str, str]:
     return {one.code: one.message for one in lab.warnings}
 
 
@@ -90,7 +90,7 @@ def test_no_node_joins_while_all_networks_are_down(platform: str) -> None:
     for link in links:
         lab.cut_link(*link)
     lab.run(seconds=90)
-    assert not told(lab, "node-up")
+    assert not event_messages(lab, "node-up")
     assert not any(node.is_up for node in lab.nodes)
     for link in links:
         lab.restore_link(*link)
@@ -105,7 +105,7 @@ def test_half_that_wins_a_split_without_a_witness_stays_the_cluster() -> None:
     lab.ask("partition-network", groups=[["NODE1"], ["NODE2"]])
     lab.run(minutes=2)
     assert [node.is_up for node in lab.nodes] == [True, False, False]
-    assert not told(lab, "node-up")
+    assert not event_messages(lab, "node-up")
 
 
 def test_node_that_left_first_names_the_nodes_it_waits_for() -> None:
@@ -114,7 +114,7 @@ def test_node_that_left_first_names_the_nodes_it_waits_for() -> None:
     for node in ("NODE1", "NODE2"):
         done(lab, "stop-cluster-service", node=node)
     lab.ask("start-cluster-service", node="NODE1")
-    (said,) = told(lab, "node-waits")
+    (said,) = event_messages(lab, "node-waits")
     assert "older than that of NODE2" in said
     assert "Start NODE2, or force the cluster to start" in said
 
@@ -123,7 +123,7 @@ def test_node_says_which_votes_are_missing() -> None:
     lab = new_lab(nodes=3, platform="2008 R2 SP1")
     done(lab, "shut-down-cluster", power_off=False)
     lab.ask("start-cluster-service", node="NODE2")
-    assert "2 of 4 votes, but 3 are needed for quorum). Start NODE1, NODE3" in told(lab, "node-waits")[0]
+    assert "2 of 4 votes, but 3 are needed for quorum). Start NODE1, NODE3" in event_messages(lab, "node-waits")[0]
 
 
 # Failback
@@ -154,7 +154,7 @@ def test_failback_fails_and_says_why_when_a_vm_cannot_return() -> None:
     done(lab, "drain-node", node="NODE1")
     lab.ask("set-owners", vm="APP", possible_owners=["NODE2"])
     assert not done(lab, "resume-node", node="NODE1", failback=True).has_succeeded
-    assert "isn't a possible owner" in told(lab, "failback-refused")[0]
+    assert "isn't a possible owner" in event_messages(lab, "failback-refused")[0]
 
 
 # Protected networks
@@ -179,7 +179,7 @@ def test_vm_stays_without_release_support_or_a_better_node(platform: str, nodes:
     lab.run(minutes=2)
     assert places(lab) == {"APP": "NODE1"}
     if len(nodes) == 2:
-        assert len(told(lab, "protected-network-lost")) == 1
+        assert len(event_messages(lab, "protected-network-lost")) == 1
         lab.restore_link("NODE2", "Client")
         lab.run(minutes=2)
         assert places(lab) == {"APP": "NODE2"}
@@ -255,7 +255,7 @@ def test_slow_storage_slows_tasks_down_with_a_warning(request_: str, values: dic
         trial.ask("set-san-latency", san="SAN1", latency=latency)
         task = trial.ask(request_, vm="APP", **values)
         assert task is not None
-        assert ("slow-storage" in warned(trial)) is (latency == "2 s")
+        assert ("slow-storage" in warnings_of(trial)) is (latency == "2 s")
         trial.run_until_idle()
         seconds.append(task.duration_seconds)
     assert seconds[1] > 2 * seconds[0]
@@ -296,7 +296,7 @@ def test_witness_fails_with_its_site(site: str, survives: bool) -> None:
     assert any("North" in one.sentence and "quorum" in one.sentence for one in assessed.statements) is not survives
     assert ("the file share witness isn't in any of the sites" in assessed.assumed) is (not site)
     lab.ask("fail-fault-domain", site="North")
-    assert ("witness-without-site" in warned(lab)) is (not site)
+    assert ("witness-without-site" in warnings_of(lab)) is (not site)
     lab.run(minutes=1)
     assert bool(quorum_status(lab.world.cluster).active) is survives
     lab.ask("restore-fault-domain", site="North")
@@ -316,11 +316,11 @@ def test_move_type_decides_how_a_vm_leaves_and_returns() -> None:
     lab = new_lab("LEDGER", "WEB")
     lab.ask("set-move-type", vm="LEDGER", move_type="quick")
     lab.ask("drain-node", node="NODE1")
-    assert "LEDGER has the move type quick migration" in warned(lab)["saved-by-drain"]
+    assert "LEDGER has the move type quick migration" in warnings_of(lab)["saved-by-drain"]
     lab.run_until_idle()
     done(lab, "resume-node", node="NODE1", failback=True)
-    assert ["LEDGER" in one for one in told(lab, "quick-migrate-succeeded")] == [True, True]
-    assert ["WEB" in one for one in told(lab, "live-migrate-succeeded")] == [True, True]
+    assert ["LEDGER" in one for one in event_messages(lab, "quick-migrate-succeeded")] == [True, True]
+    assert ["WEB" in one for one in event_messages(lab, "live-migrate-succeeded")] == [True, True]
 
 
 @pytest.mark.parametrize("is_static", [True, False])
@@ -349,7 +349,7 @@ def test_nodes_shut_down_one_by_one_without_losing_a_vm(platform: str) -> None:
     assert not any(node.has_power for node in lab.nodes)
     assert done(lab, "start-cluster").has_succeeded
     assert lab.vms["APP"].is_running
-    assert not told(lab, "vm-lost")
+    assert not event_messages(lab, "vm-lost")
 
 
 @pytest.mark.parametrize(("action", "state"), [("save", VmState.SAVED), ("shut down", VmState.OFF)])
@@ -364,7 +364,7 @@ def test_cluster_shuts_down_and_starts_with_its_vms_in_place(action: str, state:
     assert done(lab, "start-cluster").has_succeeded
     assert all(vm.is_running for vm in lab.vms)
     assert places(lab) == before
-    assert not told(lab, "vm-lost") + told(lab, "quorum-lost")
+    assert not event_messages(lab, "vm-lost") + event_messages(lab, "quorum-lost")
 
 
 def test_shutdown_of_a_node_ends_when_it_is_resumed() -> None:

@@ -28,21 +28,23 @@ def _without_settling(monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 @pytest.fixture(scope="session")
-def dressed(qapp: QApplication) -> QApplication:
+def styled_application(qapp: QApplication) -> QApplication:
     """The application with its style applied once, because that takes as long as the rest of the startup."""
     prepare(qapp)
     return qapp
 
 
 @pytest.fixture
-def furnished(qtbot: QtBot, dressed: QApplication, tmp_path: Path) -> Iterator[Callable[[ClusterRecord], Application]]:
+def furnished(
+    qtbot: QtBot, styled_application: QApplication, tmp_path: Path
+) -> Iterator[Callable[[ClusterRecord], Application]]:
     """The whole program on a saved lab that contains a record, with its clock paused."""
     made: list[Application] = []
 
     def furnish(record: ClusterRecord) -> Application:
         path = tmp_path / "own.hvlab"
         Session.new(record, path=path).close()
-        app = Application(dressed)
+        app = Application(styled_application)
         made.append(app)
         qtbot.addWidget(app.window)
         app.open_first(str(path))
@@ -59,9 +61,9 @@ def furnished(qtbot: QtBot, dressed: QApplication, tmp_path: Path) -> Iterator[C
 
 
 @pytest.fixture
-def app(request: pytest.FixtureRequest, qtbot: QtBot, dressed: QApplication) -> Iterator[Application]:
+def app(request: pytest.FixtureRequest, qtbot: QtBot, styled_application: QApplication) -> Iterator[Application]:
     """The whole program on the sample that the test file names as SAMPLE, with its clock paused."""
-    made = Application(dressed)
+    made = Application(styled_application)
     qtbot.addWidget(made.window)
     made.open_first(request.module.SAMPLE)
     made.window.show()

@@ -80,13 +80,16 @@ class _PlannedCluster:
         self._add_storage()
         if self._sizing.is_storage_assumed:
             self._findings.doubt(
-                "storage", "Its capacity isn't given, so it wasn't checked. As much as the disks need was assumed."
+                "storage",
+                "Its capacity isn't specified, so it wasn't checked. It was assumed to be large enough for the disks.",
             )
         if self._sizing.is_use_estimated:
-            self._findings.note("disks", "Where the table doesn't give the used space, disks count as half full.")
+            self._findings.note(
+                "disks", "Where the table doesn't specify the used space, disks were assumed to be half full."
+            )
         self._findings.note(
             "guests",
-            "Tables don't contain memory activity or clients of VMs. They were assumed from the memory and "
+            "Tables don't contain memory activity or clients of VMs. They were estimated from the memory and "
             "processor usage of each VM, with a few connections for each running VM.",
         )
         self._findings.note(
@@ -194,7 +197,7 @@ class _PlannedCluster:
         each = self._sizing.storage_bytes // len(self._emptiest)
         if not self._sizing.fits_storage:
             self._findings.doubt(
-                "storage", "The disks can grow to more than the capacity of the storage. Volumes can become full."
+                "storage", "The disks can grow to more than the capacity of the storage. Volumes may fill up."
             )
         sizes, files = self._cluster.disk_bytes()
         contents = sizes if self._sizing.fits_storage else files

@@ -169,7 +169,7 @@ class Sizing(msgspec.Struct, frozen=True):
 
     @property
     def without_disks(self) -> int:
-        """Return for how many VMs the table gives no disk size."""
+        """Return for how many VMs the table contains no disk size."""
         return sum(not vm.disks for vm in self.vms)
 
     @property
@@ -183,13 +183,13 @@ class Sizing(msgspec.Struct, frozen=True):
         if not self.fits_storage:
             return ""
         if self.without_disks == len(self.vms):
-            return "the table gives no disk sizes"
+            return "the table contains no disk sizes"
         if self.is_storage_assumed:
-            return "its capacity isn't given"
+            return "its capacity isn't specified"
         if self.possible_disks:
             return f"the column '{self.possible_disks[0]}' may be the size of another disk"
         count = self.without_disks
-        return f"the table gives no disk size for {count:,} {'VM' if count == 1 else 'VMs'}" if count else ""
+        return f"the table contains no disk size for {count:,} {'VM' if count == 1 else 'VMs'}" if count else ""
 
     @property
     def enough_storage(self) -> Literal["yes", "no", "unknown"]:
@@ -251,7 +251,7 @@ class Sizing(msgspec.Struct, frozen=True):
         if self.n_minus_1 in ("yes", assessment.n_minus_1) or assessment.n_minus_1 == "no":
             return assessment
         if self.n_minus_1 == "unknown":
-            rating, title, why = Rating.UNKNOWN, "N-1 capacity is unknown", "the memory of some VMs isn't given"
+            rating, title, why = Rating.UNKNOWN, "N-1 capacity is unknown", "the memory of some VMs isn't specified"
         else:
             rating, title, why = Rating.WARNING, "No N-1 capacity", "the nodes can't host all VMs of the plan"
         rest = msgspec.structs.replace(assessment.without(Aspect.N_MINUS_1), n_minus_1=self.n_minus_1)

@@ -94,7 +94,7 @@ def crowded(*owners: int, gigabytes: int = 5, **settings: object) -> Lab:
     return Lab(lab_record(*(replace(vm, **settings) for vm in vms), nodes=3, profile=PROFILES["2022"]))  # type: ignore[arg-type]
 
 
-def gone_to(one: Lab, *, after: float = HALF_HOUR) -> list[int]:
+def target_nodes(one: Lab, *, after: float = HALF_HOUR) -> list[int]:
     """Return the nodes that have received VMs from the first node by then."""
     there = [vm.id for vm in one.world.cluster.vms.values() if vm.owner == NODE1]
     one.until(after + 60.0)
@@ -116,7 +116,7 @@ def test_vms_moved_per_round_is_configurable() -> None:
     record = crowded(0, 0, 0, 0, 0, 0, gigabytes=5).world.cluster.record()
     for at_once, gone in ((1, 1), (2, 2), (5, 2)):
         one = Lab(replace(record, profile=replace(record.profile, balanced_at_once=at_once)))
-        assert len(gone_to(one)) == gone
+        assert len(target_nodes(one)) == gone
 
 
 def test_several_nodes_do_not_overload_the_same_target() -> None:
@@ -128,14 +128,14 @@ def test_several_nodes_do_not_overload_the_same_target() -> None:
 
 
 def test_possible_owners_are_respected() -> None:
-    assert gone_to(crowded(0, 0, 0, 0, 0)) == [1]
-    assert gone_to(crowded(0, 0, 0, 0, 0, possible_owners=(NODE1, NODE3))) == [2]
-    assert gone_to(crowded(0, 0, 0, 0, 0, possible_owners=(NODE1,))) == []
+    assert target_nodes(crowded(0, 0, 0, 0, 0)) == [1]
+    assert target_nodes(crowded(0, 0, 0, 0, 0, possible_owners=(NODE1, NODE3))) == [2]
+    assert target_nodes(crowded(0, 0, 0, 0, 0, possible_owners=(NODE1,))) == []
 
 
 def test_anti_affinity_is_respected() -> None:
     """The second node has a VM of the same class."""
-    assert gone_to(crowded(0, 0, 0, 0, 0, 1, anti_affinity=("dc",))) == [2]
+    assert target_nodes(crowded(0, 0, 0, 0, 0, 1, anti_affinity=("dc",))) == [2]
 
 
 def test_fault_domains_are_respected() -> None:
@@ -143,7 +143,7 @@ def test_fault_domains_are_respected() -> None:
     for node, site in enumerate(("North", "South", "North")):
         one.ask(SetFaultDomain(NodeId(node), site))
     one.ask(AddAffinityRule("Here", AffinityKind.SAME_FAULT_DOMAIN, tuple(VmId(row) for row in range(5))))
-    assert gone_to(one) == [2]
+    assert target_nodes(one) == [2]
 
 
 def test_processor_load_is_averaged_over_five_minutes() -> None:
@@ -152,8 +152,8 @@ def test_processor_load_is_averaged_over_five_minutes() -> None:
     record = lab_record(*(guest(row, cpu=busy) for row in range(4)), profile=PROFILES["2022"])
     logical = record.nodes[0].processor.logical
     one = Lab(replace(record, vms=tuple(replace(vm, vcpus=logical // 4) for vm in record.vms)))
-    assert gone_to(one) == []
-    assert gone_to(one, after=2 * HALF_HOUR) == [1]
+    assert target_nodes(one) == []
+    assert target_nodes(one, after=2 * HALF_HOUR) == [1]
 
 
 def test_full_cluster_is_skipped_without_checking_every_vm(monkeypatch: pytest.MonkeyPatch) -> None:

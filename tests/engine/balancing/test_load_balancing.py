@@ -48,7 +48,7 @@ def overloaded(nodes: int = 3) -> ClusterRecord:
     return lab_record(*(busy(number, 0, 2.0) for number in range(7)), busy(7, 0, 3.0, gigabytes=4), nodes=nodes)
 
 
-def watching(record: ClusterRecord, watch: LoadWatch = MANUAL) -> Lab:
+def with_load_balancing(record: ClusterRecord, watch: LoadWatch = MANUAL) -> Lab:
     lab = Lab(record)
     lab.ask(SetLoadWatch(watch))
     return lab
@@ -59,7 +59,7 @@ def tips(lab: Lab) -> tuple[Tip, ...]:
 
 
 def test_overloaded_node_raises_one_tip_with_a_reason() -> None:
-    lab = watching(overloaded())
+    lab = with_load_balancing(overloaded())
     lab.until(58.0)
     assert tips(lab) == ()
     lab.until(70.0)
@@ -77,7 +77,7 @@ def test_overloaded_node_raises_one_tip_with_a_reason() -> None:
 
 
 def test_implemented_tip_matches_its_forecast() -> None:
-    lab = watching(overloaded())
+    lab = with_load_balancing(overloaded())
     lab.until(70.0)
     (tip,) = tips(lab)
     lab.ask(ImplementTip(tip.id))
@@ -93,7 +93,7 @@ def test_implemented_tip_matches_its_forecast() -> None:
 
 
 def test_dismissed_tip_stays_hidden_until_the_load_drops() -> None:
-    lab = watching(overloaded())
+    lab = with_load_balancing(overloaded())
     lab.until(70.0)
     (tip,) = tips(lab)
     lab.ask(DismissTip(tip.id))
@@ -107,7 +107,7 @@ def test_dismissed_tip_stays_hidden_until_the_load_drops() -> None:
 
 
 def test_tip_clears_only_when_load_drops_below_the_hysteresis() -> None:
-    lab = watching(overloaded())
+    lab = with_load_balancing(overloaded())
     lab.until(70.0)
     lab.ask(TurnOffVm(lab.world.cluster.vms[0].id))
     lab.ask(TurnOffVm(lab.world.cluster.vms[1].id))
@@ -122,7 +122,7 @@ def test_tip_clears_only_when_load_drops_below_the_hysteresis() -> None:
 def test_tip_without_a_target_says_so_and_is_refused() -> None:
     record = overloaded(2)
     fixed = tuple(replace(vm, possible_owners=(NODE1,)) for vm in record.vms)
-    lab = watching(replace(record, vms=fixed))
+    lab = with_load_balancing(replace(record, vms=fixed))
     lab.until(70.0)
     (tip,) = tips(lab)
     assert tip.vm is None
@@ -131,7 +131,7 @@ def test_tip_without_a_target_says_so_and_is_refused() -> None:
 
 
 def test_tip_is_withdrawn_when_its_vm_leaves_and_monitoring_restarts() -> None:
-    lab = watching(overloaded())
+    lab = with_load_balancing(overloaded())
     lab.until(70.0)
     (tip,) = tips(lab)
     assert tip.vm is not None
@@ -149,7 +149,7 @@ def test_tip_is_withdrawn_when_its_vm_leaves_and_monitoring_restarts() -> None:
 
 def test_tip_clears_with_its_migration_even_if_monitoring_is_off_or_infrequent() -> None:
     for watch in (LoadWatch(), replace(MANUAL, window_seconds=86_400)):
-        lab = watching(overloaded())
+        lab = with_load_balancing(overloaded())
         lab.until(70.0)
         lab.ask(ImplementTip(tips(lab)[0].id))
         lab.ask(SetLoadWatch(watch))
@@ -160,7 +160,7 @@ def test_tip_clears_with_its_migration_even_if_monitoring_is_off_or_infrequent()
 
 
 def test_tip_is_withdrawn_when_its_node_fails() -> None:
-    lab = watching(overloaded())
+    lab = with_load_balancing(overloaded())
     lab.until(70.0)
     lab.ask(CrashNode(node=NODE1))
     lab.until(75.0)
@@ -170,7 +170,7 @@ def test_tip_is_withdrawn_when_its_node_fails() -> None:
 
 def test_manual_tip_proposes_a_currently_possible_move() -> None:
     """If the target is paused, another is proposed. With none left, the tip says so until one becomes available."""
-    lab = watching(overloaded())
+    lab = with_load_balancing(overloaded())
     lab.until(70.0)
     (tip,) = tips(lab)
     assert tip.target is not None
@@ -191,7 +191,7 @@ def test_manual_tip_proposes_a_currently_possible_move() -> None:
 def test_pending_tip_is_updated_every_window() -> None:
     others = [busy(10 + number, 1 + number % 2, 0.4) for number in range(6)]
     record = overloaded()
-    lab = watching(replace(record, vms=(*record.vms, *others)))
+    lab = with_load_balancing(replace(record, vms=(*record.vms, *others)))
     lab.until(70.0)
     (tip,) = tips(lab)
     assert tip.target is not None
@@ -235,7 +235,7 @@ def test_precomputed_samples_always_match_current_loads(monkeypatch: pytest.Monk
     monkeypatch.setattr(load_balancing, "next_sample", both_ways)
     curves = (LoadCurve(level=0.2, noise=0.3), LoadCurve(CurveKind.DAILY, level=0.2, swing=0.1, period_seconds=500.0))
     vms = (replace(guest(one, one % 2), load=Load(*[curves[one % 2]] * 4)) for one in range(4))
-    lab = watching(lab_record(*vms, nodes=2))
+    lab = with_load_balancing(lab_record(*vms, nodes=2))
     changes = (
         SetLoad(VM, Load(cpu=curves[1])),
         LiveMigrate(VM, NODE2),
@@ -251,7 +251,7 @@ def test_precomputed_samples_always_match_current_loads(monkeypatch: pytest.Monk
 
 
 def test_quiet_hours_suspend_automatic_balancing() -> None:
-    lab = watching(overloaded(), replace(AUTOMATIC, quiet_from_hour=0.1, quiet_until_hour=0.2))
+    lab = with_load_balancing(overloaded(), replace(AUTOMATIC, quiet_from_hour=0.1, quiet_until_hour=0.2))
     lab.until(350.0)
     assert "tip-carried-out" not in lab.codes
     lab.until(600.0)
@@ -275,7 +275,7 @@ def test_invalid_settings_are_refused(watch: LoadWatch, code: str) -> None:
 
 
 def test_checkpoint_mid_window_changes_nothing() -> None:
-    whole = watching(overloaded(), AUTOMATIC)
+    whole = with_load_balancing(overloaded(), AUTOMATIC)
     whole.until(41.3)
     again, sink = restore(snapshot(whole.world)), Recorder()
     assert snapshot(again) == snapshot(whole.world)
@@ -311,7 +311,7 @@ def test_at_steady_load_nothing_is_ever_moved_twice(seed: int, aggressiveness: i
         replace(guest(number, int(dice.random() ** 2 * nodes), 1), vcpus=4, load=random_load(dice))
         for number in range(dice.randint(4, 7 * nodes))
     ]
-    lab = watching(lab_record(*vms, nodes=nodes), random_watch(dice, aggressiveness))
+    lab = with_load_balancing(lab_record(*vms, nodes=nodes), random_watch(dice, aggressiveness))
     lab.until(1500.0)
     moved = [task.vm for task in lab.sink.tasks]
     assert len(moved) == len(set(moved))
@@ -413,14 +413,14 @@ def test_node_ids_are_not_confused_with_rows() -> None:
     record = overloaded(4)
     moved = tuple(replace(vm, owner=NodeId(3)) for vm in record.vms)
     down = replace(record.nodes[0], state=NodeState.DOWN)
-    lab = watching(replace(record, vms=moved, nodes=(down, *record.nodes[1:])), AUTOMATIC)
+    lab = with_load_balancing(replace(record, vms=moved, nodes=(down, *record.nodes[1:])), AUTOMATIC)
     lab.until(400.0)
     assert lab.sink.tasks
     assert {task.source for task in lab.sink.tasks} == {NodeId(3)}
 
 
 def test_checkpoint_with_invalid_balancing_state_gives_a_clear_error() -> None:
-    lab = watching(overloaded())
+    lab = with_load_balancing(overloaded())
     lab.until(70.0)
     whole = msgspec.msgpack.decode(snapshot(lab.world))
     damages: list[tuple[str, object]] = [

@@ -33,7 +33,7 @@ def plan_of(record: ClusterRecord, wish: Wish | None = None) -> BalancePlan:
     return plan(lab.world.cluster, usual_loads(lab.world.cluster), wish)
 
 
-def carried_out(record: ClusterRecord, made: BalancePlan) -> Lab:
+def run_plan(record: ClusterRecord, made: BalancePlan) -> Lab:
     lab = Lab(record)
     for number in range(1, made.rounds + 1):
         for move in made.round_of(number):
@@ -50,7 +50,7 @@ def test_every_plan_step_is_possible(seed: int) -> None:
     record = random_cluster(seed)
     for policy in Policy:
         made = plan_of(record, Wish(policy=policy))
-        lab = carried_out(record, made)
+        lab = run_plan(record, made)
         for row in made.nodes:
             assert len(lab.world.cluster.vms_on(row.node)) == row.vms_after
         assert plan_of(record, Wish(policy=policy)) == made
@@ -76,7 +76,7 @@ def test_plan_keeps_its_guarantees(seed: int) -> None:
 def test_forecast_of_each_move_matches_the_engine() -> None:
     record = spread_over(3, *(small_vm(number, 0, gigabytes=2) for number in range(6)))
     made = plan_of(record)
-    lab = carried_out(record, made)
+    lab = run_plan(record, made)
     assert made.moves
     results = {task.vm: task.result for task in lab.sink.tasks}
     for move in made.moves:
@@ -89,7 +89,7 @@ def test_forecast_of_each_move_matches_the_engine() -> None:
 def test_a_packed_cluster_has_empty_nodes_and_still_survives_the_loss_of_one() -> None:
     record = spread_over(5, *(small_vm(number, number % 5, gigabytes=2) for number in range(20)))
     made = plan_of(record, Wish(policy=Policy.PACK))
-    lab = carried_out(record, made)
+    lab = run_plan(record, made)
     assert len(made.emptied) >= 2
     assert all(not lab.world.cluster.vms_on(node) for node in made.emptied)
     assert all(row.covered_after for row in made.nodes if row.node not in made.emptied)
@@ -107,7 +107,7 @@ def test_pack_policy_leaves_empty_nodes_empty() -> None:
 def test_node_to_be_emptied_spreads_its_vms_evenly() -> None:
     record = spread_over(3, *(small_vm(number, 0, gigabytes=2) for number in range(4)))
     made = plan_of(record, Wish(emptied=frozenset({NodeId(0)})))
-    after = Cluster(carried_out(record, made).world.cluster.record())
+    after = Cluster(run_plan(record, made).world.cluster.record())
     assert not after.vms_on(NodeId(0))
     assert len(after.vms_on(NodeId(1))) == len(after.vms_on(NodeId(2))) == 2
 

@@ -62,7 +62,7 @@ def off(lab: Lab) -> list[NodeId]:
     return [node.id for node in lab.world.cluster.nodes.values() if node.saves_power]
 
 
-def said(lab: Lab, code: str) -> list[str]:
+def event_messages(lab: Lab, code: str) -> list[str]:
     return [event.message for event in lab.sink.events if event.code == code]
 
 
@@ -81,8 +81,8 @@ def test_one_of_five_nodes_is_drained_and_shut_down_cleanly() -> None:
     assert lab.world.cluster.vms_on(node) == ()
     assert running(lab)
     assert {task.state.value for task in lab.sink.tasks} == {"succeeded"}
-    assert len(said(lab, "power-off")) == 1
-    assert "over the last 2.5 minutes, no node used more than" in said(lab, "power-off")[0]
+    assert len(event_messages(lab, "power-off")) == 1
+    assert "over the last 2.5 minutes, no node used more than" in event_messages(lab, "power-off")[0]
     assert "node-removed" not in lab.codes
     assert "node-down" not in lab.codes
     lab.until(3 * HOUR)
@@ -122,7 +122,7 @@ def test_schedule_is_respected_and_nodes_return_when_it_ends() -> None:
     lab.until(3 * HOUR)
     assert off(lab) == []
     assert all(node.state is NodeState.UP for node in lab.world.cluster.nodes.values())
-    assert "the hours for power optimization have ended" in said(lab, "power-on")[0]
+    assert "the hours for power optimization have ended" in event_messages(lab, "power-on")[0]
     assert [node for node in lab.world.cluster.nodes if not lab.world.cluster.vms_on(node)] == [] or running(lab)
     lab.until(4 * HOUR)
     assert all(lab.world.cluster.vms_on(node) for node in lab.world.cluster.nodes), "it has got VMs again"
@@ -178,10 +178,10 @@ def test_a_node_is_back_before_the_load_reaches_a_limit(period_hours: float) -> 
     vms = (replace(guest(number, number % 8, 1, cpu=curve), vcpus=2) for number in range(64))
     lab = saving(lab_record(*vms, nodes=8), replace(SAVING, window_seconds=300))
     assert overloaded_seconds(lab, 2.0 * period_hours * HOUR, 0.86) == 0
-    assert len(said(lab, "power-off")) >= 2
-    assert len(said(lab, "power-on")) >= 2
-    assert period_hours > 2.0 or any("will soon use" in text for text in said(lab, "power-on"))
-    assert len(said(lab, "power-on")) <= 2 * 2 * 2
+    assert len(event_messages(lab, "power-off")) >= 2
+    assert len(event_messages(lab, "power-on")) >= 2
+    assert period_hours > 2.0 or any("will soon use" in text for text in event_messages(lab, "power-on"))
+    assert len(event_messages(lab, "power-on")) <= 2 * 2 * 2
 
 
 def test_a_crash_brings_the_node_back() -> None:
@@ -246,10 +246,10 @@ def test_turning_power_saving_off_restarts_all_nodes() -> None:
     lab.until(lab.seconds + 300.0)
     assert all(node.state is NodeState.UP for node in lab.world.cluster.nodes.values())
     lab.until(lab.seconds + 4 * HOUR)
-    assert said(lab, "power-off")[1:] == []
+    assert event_messages(lab, "power-off")[1:] == []
 
 
-def emptying(record: ClusterRecord | None = None) -> tuple[Lab, NodeId]:
+def draining(record: ClusterRecord | None = None) -> tuple[Lab, NodeId]:
     """A node is being drained."""
     lab = saving(record or lab_record(*(small(number, number % 5, 6) for number in range(10)), nodes=5))
     lab.until_event("power-emptying")
@@ -260,26 +260,28 @@ def emptying(record: ClusterRecord | None = None) -> tuple[Lab, NodeId]:
 
 
 def test_resuming_the_node_cancels_the_power_off() -> None:
-    lab, node = emptying()
+    lab, node = draining()
     lab.ask(ResumeNode(node))
     lab.until(lab.seconds + 5.0)
-    assert "it was resumed" in said(lab, "power-called-off")[0]
+    assert "it was resumed" in event_messages(lab, "power-called-off")[0]
     assert lab.world.cluster.power.kept_on == (node,)
 
 
 @pytest.mark.parametrize("request_kind", [CrashNode, PauseNode, DrainNode])
 def test_losing_another_node_cancels_the_power_off(request_kind: type) -> None:
-    lab, node = emptying()
+    lab, node = draining()
     other = next(one for one in lab.world.cluster.nodes if one != node)
     lab.ask(request_kind(other))
     lab.until(lab.seconds + 20.0)
-    assert any(why in said(lab, "power-called-off")[0] for why in ("another node has left", "not all of its virtual"))
+    assert any(
+        why in event_messages(lab, "power-called-off")[0] for why in ("another node has left", "not all of its virtual")
+    )
     assert lab.world.cluster.nodes[node].state is NodeState.UP
 
 
 def test_rising_load_cancels_the_power_off() -> None:
     big = lab_record(*(small(number, number % 5, 13 if number < 5 else 1) for number in range(10)), nodes=5)
-    lab, node = emptying(big)
+    lab, node = draining(big)
     for vm in list(lab.world.cluster.vms.values()):
         lab.ask(SetLoad(vm.id, replace(vm.load, network_bytes_per_second=LoadCurve(level=1e8))))
     lab.until(lab.seconds + 50.0)
@@ -351,7 +353,7 @@ def test_forks_and_checkpoints_continue_identically_at_every_step() -> None:
 
 
 def test_checkpoint_with_invalid_power_saving_state_gives_a_clear_error() -> None:
-    lab, _ = emptying()
+    lab, _ = draining()
     whole = msgspec.msgpack.decode(snapshot(lab.world))
     for field, value in (("node", 77), ("woken", [77]), ("kept_on", [-3]), ("changed_ns", -9)):
         power = whole["cluster"]["power"] | {field: value}
@@ -365,7 +367,7 @@ def test_load_that_turns_a_node_off_never_turns_it_back_on(percent: int) -> None
     vms = (replace(small(number, number % 5, 1, percent / 100), vcpus=2) for number in range(40))
     lab = saving(lab_record(*vms, nodes=5), with_power(least_nodes=2, rest_seconds=300))
     lab.until(2 * HOUR)
-    assert "power-on" not in lab.codes, said(lab, "power-on")
+    assert "power-on" not in lab.codes, event_messages(lab, "power-on")
     assert "tip-raised" not in lab.codes
     assert (len(off(lab)) > 0) == (percent <= 45)
 
@@ -384,7 +386,7 @@ def test_vms_that_share_a_lun_and_find_no_room_bring_the_node_back() -> None:
     lab.ask(CrashNode(NODE1))
     lab.until(lab.seconds + 20.0)
     assert off(lab) == []
-    assert "no node can host VM00 and VM01" in said(lab, "power-on")[0]
+    assert "no node can host VM00 and VM01" in event_messages(lab, "power-on")[0]
     lab.until(lab.seconds + NODE_BOOT_SECONDS + 120.0)
     assert running(lab)
     assert {lab.world.cluster.vms[VmId(number)].owner for number in range(2)} == {NodeId(4)}
@@ -403,16 +405,16 @@ def test_at_steady_load_nothing_is_switched_off_and_on_again(seed: int, aggressi
     watch = replace(SAVING, aggressiveness=aggressiveness, power=replace(SAVING.power, rest_seconds=300))
     lab = saving(lab_record(*vms, nodes=nodes), watch)
     lab.until(2 * HOUR)
-    assert "power-on" not in lab.codes, said(lab, "power-on")
-    assert "power-called-off" not in lab.codes, said(lab, "power-called-off")
-    assert len(said(lab, "power-off")) <= nodes - 4
+    assert "power-on" not in lab.codes, event_messages(lab, "power-on")
+    assert "power-called-off" not in lab.codes, event_messages(lab, "power-called-off")
+    assert len(event_messages(lab, "power-off")) <= nodes - 4
     moved = [task.vm for task in lab.sink.tasks if task.kind.is_migration]
-    assert len(moved) <= len(vms) * max(1, len(said(lab, "power-off")) + 1)
+    assert len(moved) <= len(vms) * max(1, len(event_messages(lab, "power-off")) + 1)
     assert running(lab)
 
 
 def test_no_vm_is_named_twice() -> None:
-    lab, node = emptying()
+    lab, node = draining()
     targets = lab.world.drains[node].targets
     assert len({vm for vm, _ in targets}) == len(targets)
     assert {vm for vm, _ in targets} <= {VmId(number) for number in range(10)}

@@ -75,7 +75,7 @@ def test_node_failure_or_isolation_in_each_phase(dead: NodeId) -> None:
             assert {vm.state for vm in lab.world.cluster.vms.values()} == {VmState.RUNNING}
 
 
-def roomy(seed: int) -> ClusterRecord:
+def with_spare_nodes(seed: int) -> ClusterRecord:
     """A cluster from the chaos tests with extra nodes, so that some can be turned off."""
     dice = Random(seed)
     record = chaos_record(seed)
@@ -94,9 +94,9 @@ def roomy(seed: int) -> ClusterRecord:
     return lab_record(*vms, nodes=nodes, profile=record.profile)
 
 
-def in_chaos(seed: int, minutes: int) -> tuple[World, Recorder]:
+def run_random_failures(seed: int, minutes: int) -> tuple[World, Recorder]:
     """Run random failures for this many minutes, and check the cluster every 20 seconds."""
-    world, sink = new_world(roomy(seed), seed), Recorder()
+    world, sink = new_world(with_spare_nodes(seed), seed), Recorder()
     apply(world, SetLoadWatch(SAVING), sink)
     apply(world, StartChaos(20.0, chaos_seed=seed, mended_after_seconds=200.0), sink)
     since: dict[str, int] = {}
@@ -112,7 +112,7 @@ def in_chaos(seed: int, minutes: int) -> tuple[World, Recorder]:
 @pytest.mark.parametrize("seed", range(6))
 def test_power_saving_leaves_no_vm_without_room_and_all_run_in_the_end(seed: int) -> None:
     """A few of the runs that `tests/bench/chaos_runs.py` makes by the hundred."""
-    world, sink = in_chaos(seed, 60)
+    world, sink = run_random_failures(seed, 60)
     assert settle(switched_off(world, sink), sink) == []
 
 
@@ -124,5 +124,5 @@ def switched_off(world: World, sink: Recorder) -> World:
 
 
 def test_some_chaos_runs_save_power() -> None:
-    saved = [in_chaos(seed, 30)[1].events for seed in range(6)]
+    saved = [run_random_failures(seed, 30)[1].events for seed in range(6)]
     assert sum(any(event.code == "power-off" for event in events) for events in saved) >= 2

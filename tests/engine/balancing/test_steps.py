@@ -25,7 +25,7 @@ from hvgui.engine.physics.precopy import StepKind
 SMALL = st.tuples(st.integers(2, 6), st.integers(1, 24), st.integers(0, 10_000))
 
 
-def best_by_trying(place: ChangingOwners) -> float:
+def best_by_brute_force(place: ChangingOwners) -> float:
     """Return the lowest score after any single move, by trying them all."""
     found = [place.score()]
     nodes = range(place.of.nodes)
@@ -44,7 +44,7 @@ def test_each_move_is_the_best_available(drawing: tuple[int, int, int]) -> None:
     place = ChangingOwners(population_of(hbal_cluster(*drawing)))
     table = PossibleMoves(place, np.arange(place.of.nodes), None)
     for _ in range(6):
-        before, best = place.score(), best_by_trying(place)
+        before, best = place.score(), best_by_brute_force(place)
         assert table.score() == pytest.approx(before, abs=1e-8)
         found = table.best(before - 1e-12)
         if found is None:
@@ -71,7 +71,7 @@ def test_grouping_nodes_is_about_as_good_as_a_full_search(monkeypatch: pytest.Mo
 @given(SMALL, st.randoms(use_true_random=False))
 def test_guard_allows_only_moves_that_keep_n_minus_1_capacity(drawing: tuple[int, int, int], dice: object) -> None:
     of = population_of(hbal_cluster(*drawing))
-    # Little room, so that cover is at stake.
+    # Memory is tight, so N-1 capacity is at risk.
     of = replace(of, free_bytes=np.minimum(of.free_bytes, 8.0 * GIB))
     place = ChangingOwners(of)
     guard = NMinus1Capacity(place)

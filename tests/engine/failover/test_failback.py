@@ -30,7 +30,7 @@ HOUR = 3600.0
 AT_ONCE = FailoverPolicy(failback=Failback.IMMEDIATELY)
 
 
-def homesick(failback: Failback, from_hour: int = 0, to_hour: int = 0) -> Lab:
+def vm_awaiting_failback(failback: Failback, from_hour: int = 0, to_hour: int = 0) -> Lab:
     """A VM that prefers NODE1, which was down and is up again."""
     policy = FailoverPolicy(failback=failback, from_hour=from_hour, to_hour=to_hour)
     lab = failover_lab(replace(guest(0), preferred_owners=(NODE1,), failover=policy), guest(1))
@@ -42,13 +42,13 @@ def homesick(failback: Failback, from_hour: int = 0, to_hour: int = 0) -> Lab:
 
 
 def test_no_failback_by_default() -> None:
-    lab = homesick(Failback.PREVENT)
+    lab = vm_awaiting_failback(Failback.PREVENT)
     lab.until(600.0)
     assert lab.vm.owner != NODE1
 
 
 def test_vm_fails_back_immediately_when_its_preferred_owner_joins() -> None:
-    lab = homesick(Failback.IMMEDIATELY)
+    lab = vm_awaiting_failback(Failback.IMMEDIATELY)
     event = lab.until_event("failback")
     assert event.time_ns / 1e9 == pytest.approx(60.0 + NODE_BOOT_SECONDS)
     lab.until_quiet()
@@ -57,7 +57,7 @@ def test_vm_fails_back_immediately_when_its_preferred_owner_joins() -> None:
 
 
 def test_failback_happens_only_within_its_hours() -> None:
-    lab = homesick(Failback.BETWEEN_HOURS, 2, 4)
+    lab = vm_awaiting_failback(Failback.BETWEEN_HOURS, 2, 4)
     lab.until(2 * HOUR - 1)
     assert lab.vm.owner != NODE1
     lab.until(2 * HOUR + 60.0)
@@ -74,13 +74,13 @@ def test_hours_of_the_day(hours: tuple[int, int], now: float, seconds: float) ->
     assert seconds_to_window(policy, round(now * 1e9)) == pytest.approx(seconds)
 
 
-def at_home(*others: VirtualMachine, gigabytes: int = 4, count: int = 2, nodes: int = 3) -> Lab:
+def on_preferred_node(*others: VirtualMachine, gigabytes: int = 4, count: int = 2, nodes: int = 3) -> Lab:
     """VMs on NODE1 that prefer it and fail back immediately, plus other VMs."""
     homely = [replace(guest(n, gigabytes=gigabytes), preferred_owners=(NODE1,), failover=AT_ONCE) for n in range(count)]
     return failover_lab(*homely, *others, nodes=nodes)
 
 
-def away_and_back(lab: Lab, node: NodeId = NODE1) -> None:
+def crash_and_rejoin(lab: Lab, node: NodeId = NODE1) -> None:
     """A node crashes, its VMs fail over, and it rejoins."""
     at = lab.seconds
     lab.ask(CrashNode(node))
@@ -91,15 +91,15 @@ def away_and_back(lab: Lab, node: NodeId = NODE1) -> None:
 
 def test_blocked_failback_is_retried() -> None:
     """Two VMs fail back to one node, and 2008 R2 allows only one live migration per node at a time."""
-    lab = at_home()
-    away_and_back(lab)
+    lab = on_preferred_node()
+    crash_and_rejoin(lab)
     lab.until(lab.seconds + 300.0)
     assert vm_locations(lab) == [(0, VmState.RUNNING)] * 2
     assert lab.world.failback_ns == -1, "nobody waits any more"
 
 
 def test_vms_fail_back_after_a_drain_but_not_after_a_pause() -> None:
-    lab = at_home(count=1)
+    lab = on_preferred_node(count=1)
     lab.ask(DrainNode(NODE1))
     lab.until_quiet()
     assert lab.vm.owner != NODE1
@@ -115,11 +115,11 @@ def test_vms_fail_back_after_a_drain_but_not_after_a_pause() -> None:
 
 
 def test_manually_migrated_vm_never_fails_back() -> None:
-    lab = at_home(guest(2, owner=2), count=1)
+    lab = on_preferred_node(guest(2, owner=2), count=1)
     lab.ask(LiveMigrate(VM, NODE2))
     lab.until_quiet()
-    away_and_back(lab, NODE1)
-    away_and_back(lab, NODE3)
+    crash_and_rejoin(lab, NODE1)
+    crash_and_rejoin(lab, NODE3)
     lab.ask(SetFailoverPolicy(VmId(2), AT_ONCE))
     lab.ask(SetOwners(VmId(2), (NODE1,)))
     lab.until(lab.seconds + 600.0)
@@ -128,7 +128,7 @@ def test_manually_migrated_vm_never_fails_back() -> None:
 
 
 def test_vm_migrated_while_waiting_for_its_failback_window_stays() -> None:
-    lab = homesick(Failback.BETWEEN_HOURS, 2, 4)
+    lab = vm_awaiting_failback(Failback.BETWEEN_HOURS, 2, 4)
     lab.until(400.0)
     lab.ask(LiveMigrate(VM, NODE3 if lab.vm.owner == NODE2 else NODE2))
     lab.until_quiet()
@@ -138,7 +138,7 @@ def test_vm_migrated_while_waiting_for_its_failback_window_stays() -> None:
 
 
 def test_vm_fails_back_to_its_own_node_after_two_failures() -> None:
-    lab = at_home(count=1, nodes=5)
+    lab = on_preferred_node(count=1, nodes=5)
     lab.ask(CrashNode(NODE1))
     lab.until(100.0)
     second = lab.vm.owner
@@ -153,7 +153,7 @@ def test_vm_fails_back_to_its_own_node_after_two_failures() -> None:
 
 
 def test_failback_without_room_is_skipped_with_a_reason() -> None:
-    lab = at_home(gigabytes=20, count=1)
+    lab = on_preferred_node(gigabytes=20, count=1)
     lab.ask(CrashNode(NODE1))
     lab.until(100.0)
     lab.ask(PowerOnNode(NODE1))
@@ -167,8 +167,8 @@ def test_failback_without_room_is_skipped_with_a_reason() -> None:
 
 
 def test_failback_is_retried_when_the_preferred_node_fails_again() -> None:
-    lab = at_home(count=1)
-    away_and_back(lab)
+    lab = on_preferred_node(count=1)
+    crash_and_rejoin(lab)
     lab.until(lab.seconds + 5.0)
     assert lab.codes.count("failback") == 1
     lab.ask(CrashNode(NODE1))
@@ -180,7 +180,7 @@ def test_failback_is_retried_when_the_preferred_node_fails_again() -> None:
 
 
 def test_stopped_vm_also_fails_back() -> None:
-    lab = at_home(count=1)
+    lab = on_preferred_node(count=1)
     lab.ask(TurnOffVm(VM))
     lab.ask(CrashNode(NODE1))
     lab.until(100.0)
@@ -197,8 +197,8 @@ def test_vms_on_one_lun_with_different_preferences_do_not_ping_pong() -> None:
     wishes = ((NODE1, NODE2), (NODE2, NODE1))
     vms = [replace(guest(n), disks=(disk,), preferred_owners=wishes[n], failover=AT_ONCE) for n in range(2)]
     lab = Lab(replace(record, luns=(*record.luns, own), vms=tuple(vms)))
-    away_and_back(lab, NODE1)
-    away_and_back(lab, NODE2)
+    crash_and_rejoin(lab, NODE1)
+    crash_and_rejoin(lab, NODE2)
     lab.until(lab.seconds + 3_000.0)
     owners = {vm.owner for vm in lab.world.cluster.vms.values()}
     assert len(owners) == 1
@@ -282,7 +282,7 @@ def test_owners_of_a_migrating_vm_must_include_both_nodes() -> None:
 
 
 def test_forks_and_checkpoints_fail_back_identically() -> None:
-    lab = homesick(Failback.BETWEEN_HOURS, 1, 3)
+    lab = vm_awaiting_failback(Failback.BETWEEN_HOURS, 1, 3)
     copies = []
     for moment in (250.0, 1000.0, 3599.0):
         lab.until(moment)

@@ -214,7 +214,7 @@ def test_vm_moves_to_the_next_node_when_its_failover_target_fails() -> None:
 
 
 def test_too_many_failovers_leave_the_group_failed_until_started_manually() -> None:
-    """n - 1 in six hours by default: with three nodes two."""
+    """The default is n - 1 failures in six hours, which is two with three nodes."""
     lab = failover_lab(guest(0), nodes=3)
     for _ in range(2):
         at = lab.seconds
@@ -242,7 +242,7 @@ def test_too_many_failovers_leave_the_group_failed_until_started_manually() -> N
 
 
 def test_failed_group_is_retried_after_an_hour() -> None:
-    """Not on another node, as long as its failures count: it starts once its own is back."""
+    """While its failures still count, it doesn't start on another node. It starts when its own node is back."""
     lab = failover_lab(replace(guest(0), failover=replace(PATIENT, most_failures=0)))
     lab.ask(CrashNode(NODE1))
     failed = lab.until_event("group-failed").time_ns / 1e9
@@ -361,7 +361,10 @@ def test_memory_freed_on_a_failed_node_is_not_used(monkeypatch: pytest.MonkeyPat
 
 
 def test_restarted_vm_is_no_longer_lost_while_others_still_wait() -> None:
-    """What If and power saving go by who is lost. The other node is full to the last byte: nobody else is looked at."""
+    """What-if analysis and power optimization rely on the failed VMs.
+
+    The other node is completely full, so no other VM is checked.
+    """
     lab = failover_lab(guest(0, gigabytes=4), guest(1, gigabytes=8), guest(2, owner=1, gigabytes=26), nodes=2)
     lab.ask(CrashNode(NODE1))
     lab.until(120.0)

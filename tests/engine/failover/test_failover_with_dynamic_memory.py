@@ -32,7 +32,10 @@ def _lab(*vms: VirtualMachine, gigabytes: int = 4, nodes: int = 2) -> MemoryLab:
 
 
 def _full(lost_mib: int = 2048) -> MemoryLab:
-    """NODE1 runs a VM that wants 3,600 of its 4,096 MB; NODE2 one that starts with 2,048, and fails at 60 s."""
+    """NODE1 runs a VM that demands 3,600 of its 4,096 MB.
+
+    NODE2 runs one that starts with 2,048 MB, and fails at 60 s.
+    """
     lab = _lab(dynamic_guest(0, 3000), dynamic_guest(1, 100, startup_mib=lost_mib, owner=1))
     lab.run(60)
     assert assigned_mib(lab) == 3600
@@ -174,7 +177,7 @@ def test_memory_is_never_assigned_twice_and_runnable_vms_run(
 
 @pytest.mark.parametrize("memory", [3, 4])
 def test_booted_vm_releases_memory_for_the_next(memory: int) -> None:
-    """Three VMs that start with 2 GB and need a quarter of it, one node: each makes room for the next."""
+    """Three VMs on one node start with 2 GB and need a quarter of it, so each makes room for the next."""
     vms = [
         dynamic_guest(number, 200, startup_mib=2048, minimum_mib=256, owner=1 if number else 0) for number in range(3)
     ]

@@ -28,7 +28,7 @@ BOOT = PROFILES["2016"].timings.boot_seconds
 
 @pytest.mark.parametrize(("startup", "apart"), [(StartupSetting.DELAY, 20.0), (StartupSetting.ONLINE, BOOT + 20.0)])
 def test_a_set_starts_after_the_one_before_and_its_delay(startup: StartupSetting, apart: float) -> None:
-    """By default all groups of the set before have to be starting, and 20 seconds have to pass."""
+    """By default, all groups of the previous set must be starting, and 20 seconds must pass."""
     lab = failover_lab(guest(0), guest(1), nodes=4, profile=PROFILES["2016"])
     lab.ask(SetGroupSet("Base", (BASE,), startup=startup))
     lab.ask(SetGroupSet("Apps", (APP,), after=("Base",)))
@@ -74,7 +74,7 @@ def test_vms_of_one_set_start_by_priority() -> None:
 
 
 def test_sets_depend_on_others_and_global_ones_start_before_all() -> None:
-    """Topic 8: Add-ClusterGroupSetDependency; the reference of the API: IsGlobal."""
+    """Topic 8: Add-ClusterGroupSetDependency. API reference: IsGlobal."""
     lab = failover_lab(guest(0), guest(1), guest(2), nodes=4, profile=PROFILES["2016"])
     lab.ask(SetGroupSet("Apps", (APP,)))
     lab.ask(SetGroupSet("Web", (VmId(2),), after=("apps",)))
@@ -109,7 +109,7 @@ def test_the_last_of_three_sets_waits_for_a_vm_whose_turn_has_just_come(
 
 
 def test_vms_start_in_order_when_their_storage_is_back() -> None:
-    """They were all without a node for a while, which kept none of them waiting for another one."""
+    """None of them had a node for a while, and that didn't make any of them wait for another."""
     lab = failover_lab(guest(0), guest(1), nodes=3, profile=PROFILES["2012 R2"])
     lab.world.cluster.put(GroupSets((GroupSet("Base", (APP,)), GroupSet("Apps", (BASE,), after=("Base",)))))
     lab.ask(FailSan(SanId(0)))
@@ -122,7 +122,7 @@ def test_vms_start_in_order_when_their_storage_is_back() -> None:
 
 
 def test_a_paused_vm_keeps_no_other_set_from_starting() -> None:
-    """For the cluster, a VM that a person has paused is online."""
+    """The cluster considers a VM online if a user has paused it."""
     lab = failover_lab(guest(0, owner=1), guest(1), nodes=3, profile=PROFILES["2016"])
     lab.ask(SetGroupSet("Base", (BASE,), startup=StartupSetting.ONLINE))
     lab.ask(SetGroupSet("Apps", (APP,), after=("Base",)))
@@ -184,8 +184,8 @@ def test_sets_cannot_be_circular_and_need_2016() -> None:
     assert [one.code for one in blockers(SetGroupSet("Base", (BASE,)).check(old))] == ["no-sets"]
 
 
-def at_rest() -> Lab:
-    """Three VMs that are off, each in a set of its own, on three nodes."""
+def lab_with_vms_off() -> Lab:
+    """Three VMs that are off, each in its own set, on three nodes."""
     lab = failover_lab(*(guest(row, row, state=VmState.OFF) for row in range(3)), nodes=3, profile=PROFILES["2016"])
     for row, after in enumerate(((), ("0",), ("1",))):
         lab.ask(SetGroupSet(str(row), (VmId(row),), after=after, startup=StartupSetting.ONLINE))
@@ -194,7 +194,7 @@ def at_rest() -> Lab:
 
 def test_starting_a_vm_starts_the_sets_it_depends_on() -> None:
     """Starting the web servers starts the databases first, and before them the domain controllers."""
-    lab, last = at_rest(), VmId(2)
+    lab, last = lab_with_vms_off(), VmId(2)
     begun = lab.ask(StartVm(last))
     assert [str(problem) for problem in begun.problems] == [
         "VM00 and VM01 start first, because the start order puts VM02 into a later set."
@@ -211,7 +211,7 @@ def test_starting_a_vm_starts_the_sets_it_depends_on() -> None:
 
 
 def test_queued_start_continues_elsewhere_after_a_crash() -> None:
-    lab = at_rest()
+    lab = lab_with_vms_off()
     lab.ask(StartVm(VmId(2)))
     lab.until(5.0)
     lab.ask(CrashNode(NODE3))

@@ -48,7 +48,7 @@ def nodes(*numbers: int) -> tuple[NodeId, ...]:
 
 
 def test_minority_stops_when_the_majority_takes_over() -> None:
-    """The lease rule: its VMs are stopped before anybody else starts them."""
+    """The lease rule: its VMs are stopped before another node starts them."""
     lab = failover_lab(guest(0), guest(1, owner=1))
     lab.ask(PartitionNetwork((nodes(0),)))
     lab.until(4.9)
@@ -221,7 +221,7 @@ def test_force_quorum_starts_a_minority_and_refuses_a_second_cluster() -> None:
 
 
 def test_force_quorum_starts_a_node_that_was_away_when_the_others_failed() -> None:
-    """It goes by the configuration that it has; the others take over from it what has changed."""
+    """It uses its own copy of the configuration, and the other nodes adopt the changes from it."""
     lab = failover_lab(guest(0, owner=1), nodes=3, profile=PROFILES["2022"])
     lab.ask(SetQuorum(QuorumModel.NODE_MAJORITY))
     lab.ask(CrashNode(NODE1))
@@ -250,7 +250,7 @@ def test_dynamic_quorum_lets_the_last_node_go_on_where_2008_r2_stops() -> None:
 
 @pytest.mark.parametrize("leave", [StopClusterService, EvictNode])
 def test_node_that_leaves_cleanly_hands_over_its_vote(leave: type[NodeRequest]) -> None:
-    """Of two nodes without a witness one votes; when it leaves cleanly the other one has the vote before it goes."""
+    """Of two nodes without a witness, one has the vote. If it leaves cleanly, the vote first passes to the other."""
     lab = failover_lab(nodes=3, profile=PROFILES["2012 R2"])
     lab.ask(SetQuorum(QuorumModel.NODE_MAJORITY))
     lab.ask(CrashNode(NODE3))

@@ -40,7 +40,7 @@ ISOLATION = 247.5
 """ResiliencyDefaultPeriod and the regroup."""
 
 
-def today(*vms_owners: int) -> Lab:
+def lab_2022(*vms_owners: int) -> Lab:
     """Three Windows Server 2022 nodes with a threshold of five heartbeats, and a VM on each listed node."""
     vms = (replace(guest(row, owner), failover=PATIENT) for row, owner in enumerate(vms_owners or (0,)))
     return failover_lab(*vms, profile=TODAY)
@@ -64,7 +64,7 @@ def test_vms_of_a_crashed_node_start_elsewhere_four_minutes_later_from_2016_on(y
 
 def test_node_that_returns_in_time_keeps_its_vms() -> None:
     """On a Cluster Shared Volume they pause immediately, because an isolated node isn't a member of the cluster."""
-    lab = today(2, 0)
+    lab = lab_2022(2, 0)
     cut_off(lab, NODE3)
     assert lab.world.cluster.nodes[NODE3].state is NodeState.ISOLATED
     assert vm_locations(lab) == [(2, VmState.PAUSED_CRITICAL), (0, VmState.RUNNING)]
@@ -80,7 +80,7 @@ def test_node_that_returns_in_time_keeps_its_vms() -> None:
 
 
 def test_a_node_that_is_not_back_in_time_loses_its_vms_to_the_others() -> None:
-    lab = today(2)
+    lab = lab_2022(2)
     cut_off(lab, NODE3)
     isolated = lab.seconds
     lab.world = restore(snapshot(lab.world))
@@ -93,7 +93,7 @@ def test_a_node_that_is_not_back_in_time_loses_its_vms_to_the_others() -> None:
 
 
 def test_a_vm_may_have_a_period_of_its_own() -> None:
-    lab = today(2, 2)
+    lab = lab_2022(2, 2)
     lab.ask(SetVmResiliency(VM, resiliency_seconds=30.0))
     cut_off(lab, NODE3)
     isolated = lab.seconds
@@ -104,7 +104,7 @@ def test_a_vm_may_have_a_period_of_its_own() -> None:
 
 def test_vms_without_a_period_leave_an_isolated_node_at_once() -> None:
     """`ResiliencyDefaultPeriod` 0, and a VM whose group has its own `ResiliencyPeriod`."""
-    lab = today(2, 2)
+    lab = lab_2022(2, 2)
     lab.ask(SetResiliency(ResiliencySettings(default_period_seconds=0.0)))
     lab.ask(SetVmResiliency(VM, resiliency_seconds=60.0))
     said = lab.api.forecast("crash-node", node="NODE3").message
@@ -118,7 +118,7 @@ def test_vms_without_a_period_leave_an_isolated_node_at_once() -> None:
 
 def test_a_node_without_clustered_vms_is_down_and_not_isolated() -> None:
     """Only nodes that host VM roles are isolated when the others lose contact with them."""
-    lab = today(0)
+    lab = lab_2022(0)
     for node in (NODE2, NODE3):
         lab.ask(PartitionNetwork(groups=((node,),)))
         lab.until_event("node-removed", 10.0)
@@ -128,7 +128,7 @@ def test_a_node_without_clustered_vms_is_down_and_not_isolated() -> None:
 
 
 def test_isolation_ends_without_promising_failover_when_quorum_is_lost() -> None:
-    lab = Lab(on_share(today(2, 0).world.cluster.record()))
+    lab = Lab(on_share(lab_2022(2, 0).world.cluster.record()))
     cut_off(lab, NODE3)
     lab.ask(CrashNode(NODE1))
     lab.ask(CrashNode(NODE2))
@@ -139,7 +139,7 @@ def test_isolation_ends_without_promising_failover_when_quorum_is_lost() -> None
 
 
 def test_a_shorter_period_counts_for_nodes_that_are_isolated_already() -> None:
-    lab = today(2)
+    lab = lab_2022(2)
     cut_off(lab, NODE3)
     lab.until(60.0)
     lab.ask(SetResiliency(ResiliencySettings(default_period_seconds=10.0)))
@@ -147,7 +147,7 @@ def test_a_shorter_period_counts_for_nodes_that_are_isolated_already() -> None:
 
 
 def test_a_migration_from_an_isolated_node_fails_and_its_vm_stays() -> None:
-    lab = today(2)
+    lab = lab_2022(2)
     lab.ask(PartitionNetwork(groups=((NODE3,),)))
     lab.until(4.0)
     lab.ask(HealNetwork())
@@ -160,7 +160,7 @@ def test_a_migration_from_an_isolated_node_fails_and_its_vm_stays() -> None:
 
 def test_a_node_is_quarantined_when_it_is_isolated_for_the_third_time_within_an_hour() -> None:
     """Once it communicates again, its VMs are live migrated away, and it stays out for two hours."""
-    lab = today(2, 0)
+    lab = lab_2022(2, 0)
     for turn in range(3):
         lab.until(turn * 100.0)
         cut_off(lab, NODE3)
@@ -191,7 +191,7 @@ def test_a_node_is_quarantined_when_it_is_isolated_for_the_third_time_within_an_
 )
 def test_a_quarantined_node_whose_vms_are_gone_does_not_join(settings: ResiliencySettings) -> None:
     """Each loss of a node counts, whether or not it was isolated. Event 1675: it can't join."""
-    lab = today(2)
+    lab = lab_2022(2)
     lab.ask(SetResiliency(settings))
     for _ in range(2):
         lab.ask(CrashNode(NODE3))
@@ -210,7 +210,7 @@ def test_a_quarantined_node_whose_vms_are_gone_does_not_join(settings: Resilienc
 
 def test_a_quarantine_can_last_until_somebody_clears_it() -> None:
     """`QuarantineDuration` 0xFFFFFFFF."""
-    lab = today(2)
+    lab = lab_2022(2)
     lab.ask(SetResiliency(ResiliencySettings(quarantine_threshold=1, quarantine_seconds=float(0xFFFF_FFFF))))
     lab.ask(CrashClusterService(NODE3))
     said = next(event.message for event in lab.sink.events if event.code == "node-quarantined")
@@ -235,7 +235,7 @@ CUT, HEAL = PartitionNetwork(((NODE1,),)), HealNetwork()
     ],
 )
 def test_returning_node_is_paused_only_if_paused_manually(before: tuple[Request, ...], state: NodeState) -> None:
-    """Its VM takes two minutes to leave. The last one is isolated three times, and quarantined for two hours."""
+    """Its VM takes two minutes to leave. The last node is isolated three times, and quarantined for two hours."""
     lab = failover_lab(guest(gigabytes=16), profile=TODAY)
     for number, request in enumerate(before):
         lab.until(30.0 * number)
@@ -246,7 +246,7 @@ def test_returning_node_is_paused_only_if_paused_manually(before: tuple[Request,
 
 def test_no_more_than_a_quarter_of_the_nodes_is_quarantined_at_a_time() -> None:
     """This is an estimate: one node in clusters of up to seven."""
-    lab = today()
+    lab = lab_2022()
     lab.ask(SetResiliency(ResiliencySettings(quarantine_threshold=1)))
     for node in (NODE2, NODE3):
         lab.ask(CrashClusterService(node))
@@ -283,7 +283,7 @@ def test_vms_without_storage_pause_for_half_an_hour_from_2016_on(year: str, outa
 
 
 def test_vm_set_not_to_pause_fails_without_its_disks() -> None:
-    lab = today()
+    lab = lab_2022()
     lab.ask(SetVmResiliency(VM, storage_pause_seconds=0.0))
     back = lab.fork()
     lab.ask(FailSan(SanId(0)))
@@ -306,7 +306,7 @@ def test_a_vm_that_runs_on_without_its_disks_pauses_when_it_is_set_to() -> None:
 
 def test_storage_timeout_can_be_extended_while_a_vm_is_paused() -> None:
     """Settings that the request omits are unchanged."""
-    lab = today()
+    lab = lab_2022()
     lab.ask(SetVmResiliency(VM, resiliency_seconds=600.0, storage_pause_seconds=60.0))
     lab.ask(FailSan(SanId(0)))
     lab.until(30.0)
@@ -319,13 +319,13 @@ def test_storage_timeout_can_be_extended_while_a_vm_is_paused() -> None:
     ("seconds", "action"), [(1_800.0, "Pause -AutomaticCriticalErrorActionTimeout 30"), (0.0, "None")]
 )
 def test_pause_follows_the_critical_error_action(seconds: float, action: str) -> None:
-    written = SetVmResiliency(VM, storage_pause_seconds=seconds).powershell(today().world.cluster)
+    written = SetVmResiliency(VM, storage_pause_seconds=seconds).powershell(lab_2022().world.cluster)
     assert written.endswith(f" | Set-VM -AutomaticCriticalErrorAction {action}")
 
 
 @pytest.mark.parametrize("minutes", [0.5, 1_441.0])
 def test_vms_stay_paused_without_storage_for_1_to_1440_minutes(minutes: float) -> None:
-    problems = SetVmResiliency(VM, storage_pause_seconds=60.0 * minutes).check(today().world.cluster)
+    problems = SetVmResiliency(VM, storage_pause_seconds=60.0 * minutes).check(lab_2022().world.cluster)
     assert [one.code for one in problems] == ["range"]
 
 
@@ -335,7 +335,7 @@ def on_share(lab_record: ClusterRecord) -> ClusterRecord:
 
 
 def test_vms_on_a_file_share_run_on_unmonitored_while_their_node_is_isolated() -> None:
-    lab = Lab(on_share(today(2, 0).world.cluster.record()))
+    lab = Lab(on_share(lab_2022(2, 0).world.cluster.record()))
     cut_off(lab, NODE3)
     assert "vms-unmonitored" in lab.codes
     assert vm_locations(lab) == [(2, VmState.RUNNING), (0, VmState.RUNNING)]
@@ -385,20 +385,20 @@ def test_vms_start_in_their_own_site_first() -> None:
 
 def test_what_if_counts_the_time_for_which_a_failed_node_is_isolated() -> None:
     """Windows Server 2022, power off: five minutes were measured."""
-    outcome = run_trial(today(0).world, WhatIfCase(WhatIfKind.CRASH, (NODE1,)))
+    outcome = run_trial(lab_2022(0).world, WhatIfCase(WhatIfKind.CRASH, (NODE1,)))
     assert outcome.longest_down_seconds == pytest.approx(300.0, abs=3.0)
 
 
 def test_no_vm_starts_without_quorum() -> None:
     """Isolation applies only if the rest of the cluster continues. Otherwise the cluster services stop as usual."""
-    lab = today(2)
+    lab = lab_2022(2)
     lab.ask(PartitionNetwork(groups=((NODE1,), (NODE2,), (NODE3,))))
     lab.until_event("quorum-lost", 20.0)
     assert machine(lab).state is VmState.CRITICAL
 
 
 def test_restored_witness_votes_again_within_15_minutes() -> None:
-    """`WitnessRestartInterval`; meanwhile those that are there share its vote."""
+    """`WitnessRestartInterval`. Until then, the votes are shared among the remaining nodes."""
     lab = failover_lab(guest(), nodes=2, profile=TODAY)
     lab.ask(SetQuorum(QuorumModel.NODE_AND_SHARE, witness_share="\\\\files\\witness"))
     assert quorum_status(lab.world.cluster).tally.votes == 3
@@ -428,7 +428,7 @@ def test_unreachable_cloud_witness_logs_event_1658() -> None:
 
 
 def test_crash_forecast_breaks_down_the_downtime() -> None:
-    lab = today(0)
+    lab = lab_2022(0)
     said = lab.api.forecast("crash-node", node="NODE1").message
     assert said.startswith("1 virtual machine will be restarted within 5 min")
     assert "until the heartbeats have run out" in said
@@ -442,7 +442,7 @@ def test_crash_forecast_breaks_down_the_downtime() -> None:
 
 @pytest.mark.parametrize("year", ["2012 R2", "2022"])
 def test_a_crashed_cluster_service_is_a_short_pause_from_2016_on(year: str) -> None:
-    """The others learn of it at once, and Windows starts the service again; before, the VMs start elsewhere."""
+    """The other nodes notice immediately, and Windows restarts the service. Before that, the VMs start elsewhere."""
     lab = failover_lab(replace(guest(0, 2), failover=PATIENT), profile=PROFILES[year])
     lab.ask(CrashClusterService(NODE3))
     node = lab.world.cluster.nodes[NODE3]
@@ -459,7 +459,7 @@ def test_a_crashed_cluster_service_is_a_short_pause_from_2016_on(year: str) -> N
 
 
 def test_vms_on_a_file_share_run_on_while_the_cluster_service_restarts() -> None:
-    lab = Lab(on_share(today(2).world.cluster.record()))
+    lab = Lab(on_share(lab_2022(2).world.cluster.record()))
     lab.ask(CrashClusterService(NODE3))
     assert vm_locations(lab) == [(2, VmState.RUNNING)]
     lab.until_event("vms-monitored", 100.0)
@@ -469,7 +469,7 @@ def test_vms_on_a_file_share_run_on_while_the_cluster_service_restarts() -> None
 
 def test_level_1_isolates_nodes_only_with_a_known_cause() -> None:
     """`IsolateOnSpecialHeartbeat` applies to a crashed service or a partly reachable node, but not to a silent one."""
-    lab = today(2)
+    lab = lab_2022(2)
     lab.ask(SetResiliency(ResiliencySettings(level=ResiliencyLevel.SPECIAL_HEARTBEAT)))
     crashed, silent = lab.fork(), lab.fork()
     crashed.ask(CrashClusterService(NODE3))
@@ -483,7 +483,7 @@ def test_level_1_isolates_nodes_only_with_a_known_cause() -> None:
 
 def test_a_world_begins_with_the_isolated_nodes_of_its_record() -> None:
     """Their period restarts, and then expires."""
-    lab = today(2)
+    lab = lab_2022(2)
     cut_off(lab, NODE3)
     anew = Lab(lab.world.cluster.record())
     assert violations(anew.world) == []

@@ -159,7 +159,7 @@ def test_busier_guest_writes_more() -> None:
         lab.ask(SetLoad(VM, Load(cpu=LoadCurve(level=level))))
         lab.until_quiet()
         rest[level] = result(lab).memory_passes[0].rest_bytes
-    # Writing began to count when the pass did, at 3 s; a load is looked up at whole seconds, at 6 s for the first time.
+    # Writes count from the start of the pass, at 3 s. The load is sampled at whole seconds, first at 6 s.
     ends = 3.0 + FIRST_PASS_SECONDS
     assert rest[0.2] == pytest.approx(20e6 * (ends - 3.0), rel=0.01)
     assert rest[0.4] == pytest.approx(20e6 * (6.0 - 3.0) + 40e6 * (ends - 6.0), rel=0.01)
@@ -183,7 +183,7 @@ def test_migration_fails_when_the_target_cannot_open_the_disks() -> None:
     lab.until_quiet()
     assert lab.ended().state is TaskState.FAILED
     assert "offline" in lab.ended().message
-    # Nobody reaches a volume that is offline: the VM is back at its source, and stands still there.
+    # No node can access an offline volume, so the VM is back on its source node and is paused there.
     assert (lab.vm.owner, lab.vm.state, lab.vm.task) == (NODE1, VmState.PAUSED_CRITICAL, None)
 
 
@@ -409,7 +409,7 @@ def test_simultaneous_migrations_share_the_link_and_take_twice_as_long() -> None
         assert task.result.memory_passes[0].ended_ns / 1e9 == pytest.approx(3.0 + 2 * FIRST_PASS_SECONDS, abs=1e-3)
 
 
-# The client's eye
+# What clients see
 
 
 def test_a_normal_live_migration_is_not_noticed_by_a_viewer() -> None:
@@ -426,7 +426,7 @@ def test_blackout_longer_than_the_buffer_stalls_the_video() -> None:
     lab.until_quiet()
     done = result(lab)
     assert done.streams_stalled == 1
-    # Dry after 2 s; it plays on when a quarter of the buffer (375 kB) has come over the gigabit link.
+    # The buffer is empty after 2 s. Playback resumes when a quarter of it (375 kB) has arrived at 1 Gbit/s.
     assert done.stall_seconds == pytest.approx(done.blackout_seconds - 2.0 + 0.25 * 2.0 * 750_000 / LINK, abs=1e-6)
     assert done.connections_lost == 0
     stalled = next(event for event in lab.sink.events if event.code == "stream-stalled")

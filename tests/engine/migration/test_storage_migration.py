@@ -105,7 +105,7 @@ def test_the_vm_keeps_its_files_when_the_move_ends_early(how: str) -> None:
 # With the VM
 
 
-def alone(owner: NodeId = NODE1, **settings: object) -> Lab:
+def unclustered_lab(owner: NodeId = NODE1, **settings: object) -> Lab:
     """A VM that isn't clustered, with its files on its node's own disk."""
     path = "D:\\Hyper-V\\VM00\\system0.vhdx"
     disk = VirtualDisk("system0.vhdx", 40 * GIB, DiskKind.DYNAMIC, 10 * GIB, path, local_node=owner)
@@ -114,7 +114,7 @@ def alone(owner: NodeId = NODE1, **settings: object) -> Lab:
 
 
 def test_a_vm_moves_with_its_files_to_another_nodes_own_disk() -> None:
-    one = alone()
+    one = unclustered_lab()
     one.ask(MoveStorage(VM, to=NODE2))
     one.until_quiet()
     assert (one.vm.owner, one.vm.state, one.vm.disks[0].local_node) == (NODE2, VmState.RUNNING, NODE2)
@@ -127,7 +127,7 @@ def test_a_vm_moves_with_its_files_to_another_nodes_own_disk() -> None:
 
 def test_files_moving_to_another_node_survive_changes_to_other_storage() -> None:
     """Their destination is that node's local disk, which the source can't access."""
-    one = alone(NODE2)
+    one = unclustered_lab(NODE2)
     one.ask(MoveStorage(VM, to=NODE1))
     one.until(20.0)
     one.ask(FailLun(LUN2))
@@ -137,7 +137,7 @@ def test_files_moving_to_another_node_survive_changes_to_other_storage() -> None
 
 
 def test_a_vm_that_is_off_moves_with_its_files_and_stays_off() -> None:
-    one = alone(state=VmState.OFF, assigned_bytes=0)
+    one = unclustered_lab(state=VmState.OFF, assigned_bytes=0)
     one.ask(MoveStorage(VM, to=NODE2))
     one.until_quiet()
     assert (one.vm.owner, one.vm.state, one.vm.disks[0].local_node) == (NODE2, VmState.OFF, NODE2)
@@ -146,7 +146,7 @@ def test_a_vm_that_is_off_moves_with_its_files_and_stays_off() -> None:
 
 
 def test_files_go_to_a_disk_of_the_node_where_the_vm_is_and_back() -> None:
-    one = alone()
+    one = unclustered_lab()
     for request, local in ((TO_2, None), (MoveStorage(VM, to=NODE1), NODE1)):
         one.ask(request)
         one.until_quiet()
@@ -156,7 +156,7 @@ def test_files_go_to_a_disk_of_the_node_where_the_vm_is_and_back() -> None:
 
 def test_the_target_counts_storage_migrations_as_well() -> None:
     """`MaximumStorageMigrations` is set per host."""
-    (disk,) = alone().vm.disks
+    (disk,) = unclustered_lab().vm.disks
     vms = []
     for row in range(3):
         mine = replace(disk, path=f"D:\\VM{row}.vhdx", local_node=NodeId(row % 2))
@@ -171,7 +171,7 @@ def test_the_target_counts_storage_migrations_as_well() -> None:
 
 def test_file_copy_does_not_count_as_a_live_migration_but_the_vm_move_does() -> None:
     """Two storage migrations run at once per node, and one live migration on 2022."""
-    (disk,) = alone().vm.disks
+    (disk,) = unclustered_lab().vm.disks
     vms = [
         replace(busy_guest(row), disks=(replace(disk, path=f"D:\\VM{row}.vhdx"),), highly_available=False)
         for row in range(2)
@@ -193,7 +193,7 @@ def test_file_copy_does_not_count_as_a_live_migration_but_the_vm_move_does() -> 
 
 @pytest.mark.parametrize("at", [20.0, 112.0])
 def test_a_vm_stays_with_its_files_when_the_target_fails(at: float) -> None:
-    one = alone()
+    one = unclustered_lab()
     one.ask(MoveStorage(VM, to=NODE2))
     one.until(at)
     one.ask(CrashNode(NODE2))
@@ -205,7 +205,7 @@ def test_smb_live_migration_limit_does_not_apply_to_files() -> None:
     """Storage migration counts as virtual machine traffic."""
     took = []
     for share in (0.0, 0.01):
-        one = alone()
+        one = unclustered_lab()
         one.ask(SetMigrationSettings(Transport.SMB, smb_limit_share=share))
         one.ask(MoveStorage(VM, to=NODE2))
         one.until_event("live-migrate-began", 600.0)
@@ -216,13 +216,13 @@ def test_smb_live_migration_limit_does_not_apply_to_files() -> None:
 @pytest.mark.parametrize(("name", "told"), [("2022", "Run this on NODE1, or"), ("2025", "Credential Guard blocks")])
 def test_commands_include_the_authentication_between_hosts(name: str, told: str) -> None:
     """CredSSP requires a user signed in at the source. 2025 turns on Credential Guard, which breaks it."""
-    cluster = Cluster(replace(alone().world.cluster.record(), profile=PROFILES[name]))
+    cluster = Cluster(replace(unclustered_lab().world.cluster.record(), profile=PROFILES[name]))
     assert told in MoveStorage(VM, to=NODE2).powershell(cluster)
     assert "#" not in MoveStorage(VM, volume=VOLUME1).powershell(cluster)
 
 
 def test_cut_link_ends_the_storage_migration() -> None:
-    one = alone()
+    one = unclustered_lab()
     one.ask(MoveStorage(VM, to=NODE2))
     one.until(20.0)
     network = next(iter(one.world.cluster.tasks.values())).network
@@ -264,8 +264,8 @@ def test_conditions_that_prevent_storage_migration() -> None:
 def test_host_device_or_local_disc_blocks_moving_a_running_vm() -> None:
     """It can't be live migrated, so its files aren't moved either."""
     cases = {
-        "assigned-device": alone(devices=(HostDevice(DeviceKind.ASSIGNED, "GPU"),)),
-        "local-dvd": alone(dvd=DvdImage("D:\\setup.iso", NODE1)),
+        "assigned-device": unclustered_lab(devices=(HostDevice(DeviceKind.ASSIGNED, "GPU"),)),
+        "local-dvd": unclustered_lab(dvd=DvdImage("D:\\setup.iso", NODE1)),
     }
     found = {code: blockers(MoveStorage(VM, to=NODE2).check(one.world.cluster)) for code, one in cases.items()}
     assert {code: [one.code for one in problems] for code, problems in found.items()} == {

@@ -17,7 +17,7 @@ def _row(lab: Lab, node: int, network: int) -> int:
     return sorted(lab.world.cluster.links).index((node, network))
 
 
-def _talking(bytes_per_second: float) -> Lab:
+def _with_traffic(bytes_per_second: float) -> Lab:
     vm = guest()
     load = replace(vm.load, network_bytes_per_second=LoadCurve(level=bytes_per_second))
     return Lab(lab_record(replace(vm, load=load)))
@@ -34,12 +34,12 @@ def test_a_migration_fills_its_own_link_at_both_ends() -> None:
 
 
 def test_guest_traffic_uses_the_client_network_within_link_speed() -> None:
-    lab = _talking(1e6)
+    lab = _with_traffic(1e6)
     lab.until(2.0)
     sample = metrics_sample(lab.world)
     assert sample.link_sent_bytes_per_second[_row(lab, NODE1, CLIENTS)] == pytest.approx(1e6)
     assert sample.link_sent_bytes_per_second.sum() == pytest.approx(sample.node_sent_bytes_per_second.sum())
-    flood = _talking(1e9)
+    flood = _with_traffic(1e9)
     flood.until(2.0)
     sent = metrics_sample(flood.world).link_sent_bytes_per_second
     assert sent.max() == pytest.approx(LINK)
@@ -47,7 +47,7 @@ def test_guest_traffic_uses_the_client_network_within_link_speed() -> None:
 
 
 def test_a_network_without_clients_comes_last() -> None:
-    lab = _talking(1e6)
+    lab = _with_traffic(1e6)
     first = lab.world.cluster.networks[CLIENTS]
     lab.world.cluster.put(replace(first, role=NetworkRole.CLUSTER_ONLY))
     assert isinstance(lab.world.cluster.networks[CLIENTS], Network)

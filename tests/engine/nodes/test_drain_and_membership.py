@@ -57,7 +57,7 @@ def test_drain_live_migrates_vms_one_at_a_time_by_priority() -> None:
 
 
 def test_drain_work_grows_only_with_the_vms_of_the_node(monkeypatch: pytest.MonkeyPatch) -> None:
-    """What a drain looks at grows with its VMs, not with VMs times nodes at each step of each migration."""
+    """The work of a drain grows with its VMs, not with VMs times nodes at each step of each migration."""
     lab = failover_lab(*(guest(number, gigabytes=1) for number in range(10)), nodes=8)
     asked, check = 0, LiveMigrate.check
 

@@ -73,7 +73,7 @@ def test_drained_node_hosts_the_vms_of_later_nodes(gigabytes: int) -> None:
     lab.ask(PatchNodes())
     lab.until_quiet()
     assert lab.world.cluster.maintenance.state is PlanState.COMPLETED
-    # The other way round nobody takes them.
+    # In the reverse order, no node can host them.
     lab.ask(DrainNode(NODE2))
     lab.until_quiet()
     assert [one.code for one in blockers(PatchNodes((NODE1, NODE2)).check(lab.world.cluster))] == ["no-other"]

@@ -132,7 +132,7 @@ def test_forks_and_checkpoints_get_the_same_faults() -> None:
 
 @pytest.mark.parametrize("seed", range(6))
 def test_all_runnable_vms_run_after_an_hour_of_chaos(seed: int) -> None:
-    """A dozen of what `chaos_runs` does by the thousand."""
+    """A dozen of the runs that `chaos_runs` does by the thousand."""
     world, sink = new_world(chaos_record(seed), seed), Recorder()
     apply(world, StartChaos(30.0, chaos_seed=seed, mended_after_seconds=120.0), sink)
     for minute in range(60):
@@ -199,7 +199,7 @@ class AnythingMayHappen(RuleBasedStateMachine):
 
     @initialize(seed=st.integers(0, 10_000))
     def begin(self, seed: int) -> None:
-        """A cluster."""
+        """Create the cluster."""
         self.lab = Lab(chaos_record(seed), seed)
 
     @rule(request=REQUESTS, seconds=st.sampled_from([0.0, 0.3, 2.0, 5.5, 20.0, 70.0, 200.0]))
@@ -224,7 +224,7 @@ class AnythingMayHappen(RuleBasedStateMachine):
 
     @invariant()
     def nothing_is_wrong(self) -> None:
-        """At every moment."""
+        """Check the invariants after every step."""
         assert violations(self.lab.world) == []
 
     def teardown(self) -> None:

@@ -89,13 +89,13 @@ def new_id(record: ClusterRecord) -> NodeId:
     return NodeId(len(record.nodes))
 
 
-def told(sink: Recorder) -> tuple[list[Event], list[Task]]:
+def other_events(sink: Recorder) -> tuple[list[Event], list[Task]]:
     """All events except the addition and removal of the server, ignoring their numbers."""
     own = {"server-came", "server-left"}
     return [replace(event, serial=0) for event in sink.events if event.code not in own], sink.tasks
 
 
-def alike(one: MetricsSample, other: MetricsSample, nodes: int) -> None:
+def assert_same_metrics(one: MetricsSample, other: MetricsSample, nodes: int) -> None:
     """Compare bit for bit, for the values that both have. The metrics of older servers come first."""
     for name in one.__struct_fields__:
         left, right = getattr(one, name), getattr(other, name)
@@ -109,7 +109,7 @@ def alike(one: MetricsSample, other: MetricsSample, nodes: int) -> None:
         assert not right[size:].any() or name == "node_memory_bytes", "who has just come is idle"
 
 
-def course(
+def run_script(
     record: ClusterRecord, script: Script, every_seconds: float = 5.0
 ) -> tuple[World, Recorder, list[MetricsSample]]:
     """Run a whole script, and sample the metrics along the way."""
@@ -180,20 +180,20 @@ def scripts(of: st.SearchStrategy[Request], most: int) -> st.SearchStrategy[Scri
     return timed.map(lambda script: sorted(script, key=lambda one: one[0]))
 
 
-# Nobody notices
+# No side effects
 
 
 @settings(max_examples=60, deadline=None)
 @given(scripts(busy_requests, 14), MOMENTS, st.sampled_from([3, 7, 8]))
 def test_adding_an_idle_server_does_not_affect_work_in_progress(script: Script, at: float, count: int) -> None:
     record = crowded_record(count)
-    without, quiet, before = course(record, script)
-    with_it, sink, after = course(record, [*script, (at, SERVER)])
+    without, quiet, before = run_script(record, script)
+    with_it, sink, after = run_script(record, [*script, (at, SERVER)])
     assert any(event.code == "server-came" for event in sink.events)
-    assert told(sink) == told(quiet)
+    assert other_events(sink) == other_events(quiet)
     for one, other in zip(before, after, strict=True):
-        alike(one, other, count)
-    # Taken away again, it leaves no trace but its number and the two events.
+        assert_same_metrics(one, other, count)
+    # Once removed, it leaves no trace except its ID and the two events.
     apply(with_it, RemoveServer(new_id(record)), sink)
     left, expected = (msgspec.msgpack.decode(snapshot(world)) for world in (with_it, without))
     assert left["cluster"].pop("last_node_id") == new_id(record)
@@ -205,11 +205,11 @@ def test_adding_an_idle_server_does_not_affect_work_in_progress(script: Script, 
 @pytest.mark.parametrize("asked", [CutLink(NODE1, MIGRATION), SaveVm(VmId(0)), FailPath(NODE1, SAN)])
 def test_requests_at_the_same_instant_are_still_processed(asked: Request) -> None:
     script: Script = [(0.0, LiveMigrate(VmId(1), NODE1)), (0.0, LiveMigrate(VmId(3), NODE1, None, True)), (8.5, asked)]
-    _, quiet, before = course(crowded_record(), script)
-    _, sink, after = course(crowded_record(), [*script, (8.5, SERVER)])
-    assert told(sink) == told(quiet)
+    _, quiet, before = run_script(crowded_record(), script)
+    _, sink, after = run_script(crowded_record(), [*script, (8.5, SERVER)])
+    assert other_events(sink) == other_events(quiet)
     for one, other in zip(before, after, strict=True):
-        alike(one, other, 3)
+        assert_same_metrics(one, other, 3)
 
 
 def test_remaining_san_bandwidth_does_not_depend_on_idle_nodes() -> None:
@@ -243,7 +243,7 @@ def test_balancing_and_power_saving_ignore_an_idle_server() -> None:
     labs[1].ask(NewServer("NODE9"))
     for lab in labs:
         lab.until(3_600.0)
-    assert told(labs[0].sink) == told(labs[1].sink)
+    assert other_events(labs[0].sink) == other_events(labs[1].sink)
     assert {"tip-carried-out", "power-off"} & set(labs[0].codes), labs[0].codes
     labs[1].ask(RemoveServer(NodeId(5)))
     left, expected = (msgspec.msgpack.decode(snapshot(lab.world)) for lab in (labs[1], labs[0]))
@@ -253,7 +253,7 @@ def test_balancing_and_power_saving_ignore_an_idle_server() -> None:
     assert left == expected
 
 
-# One value
+# The world as a value
 
 
 @settings(max_examples=60, deadline=None)
@@ -276,7 +276,7 @@ def test_growing_and_shrinking_world_forks_and_replays_exactly(script: Script, c
     assert snapshot(copies[0]) == snapshot(world)
     assert snapshot(copies[1]) == snapshot(world)
     assert snapshot(restore(snapshot(world))) == snapshot(world)
-    again, _, _ = course(crowded_record(), script)
+    again, _, _ = run_script(crowded_record(), script)
     assert snapshot(again) == snapshot(world)
     assert metrics_sample(again).node_cpu_share.tobytes() == metrics_sample(copies[1]).node_cpu_share.tobytes()
 
@@ -296,7 +296,7 @@ def test_mirror_follows_added_and_removed_servers() -> None:
     assert inconsistencies(mirror.record()) == ()
 
 
-# What becomes of it
+# The server's life cycle
 
 
 def test_new_server_joins_hosts_vms_and_fails_over() -> None:
@@ -323,7 +323,7 @@ def test_new_server_joins_hosts_vms_and_fails_over() -> None:
 
 
 def test_dynamic_votes_follow_the_new_node() -> None:
-    """Two nodes and a witness have three votes; with a third node the witness's is withdrawn."""
+    """Two nodes and a witness have three votes. With a third node, the witness loses its vote."""
     lab = failover_lab(nodes=2, profile=PROFILES["2012 R2"])
     lab.ask(SetQuorum(QuorumModel.NODE_AND_SHARE, witness_share="\\\\files\\witness"))
     before = quorum_status(lab.world.cluster)
@@ -412,7 +412,7 @@ def test_evicted_server_is_removed_from_all_references(victim: NodeId) -> None:
 
 
 def test_a_node_that_is_off_for_its_patches_may_be_evicted_and_removed() -> None:
-    """What was to switch it on again finds nobody."""
+    """The pending event that would turn it on again finds no node."""
     lab = failover_lab(nodes=3)
     lab.ask(PatchNodes((NODE3,), offline_seconds=60.0))
     assert "node-restarts" in lab.codes

@@ -55,7 +55,7 @@ def test_a_longer_gap_is_a_stall_until_a_quarter_of_the_buffer_is_back() -> None
 def test_link_below_the_bit_rate_stalls_the_video_repeatedly() -> None:
     player = run(deliver(watching(FILM, 0), 500_000.0, 0), nanoseconds(60.0))
     assert player.stalls > 10
-    # Half the bit rate: half the time there is nothing to see, but for what the buffer held at the beginning.
+    # At half the bit rate, playback stalls half the time, except for the initial contents of the buffer.
     assert stall_seconds_at(player, nanoseconds(60.0)) == pytest.approx(30.0 - 2.0, abs=1.0)
 
 
@@ -89,7 +89,7 @@ def test_model_agrees_with_a_stepwise_player(spells: list[tuple[int, float]]) ->
                 stalled = False
             buffer = min(buffer, FILM.buffer_seconds)
             stall_ms += stalled
-        # Empty to the very step at which more begins to arrive: whether that is a stall is a matter of rounding.
+        # The buffer empties in the very step in which data arrives, so rounding decides whether it stalls.
         assume(abs(emptied_ms - (now_ms + tenths * 100)) > 2 and (stalled or buffer > 0.002))
         now_ms += tenths * 100
     player = run(player, nanoseconds(now_ms / 1000))

@@ -34,7 +34,7 @@ BARE = MigrationTimings(
 
 
 @dataclass(frozen=True)
-class Habit:
+class RegionWrites:
     """A region's share of the memory, and its write rate as a multiple of the link's rate."""
 
     share: float
@@ -42,7 +42,7 @@ class Habit:
     pattern: WritePattern
 
 
-def guest_of(pages: int, rate: float, habits: Sequence[Habit]) -> GuestMemory:
+def guest_of(pages: int, rate: float, habits: Sequence[RegionWrites]) -> GuestMemory:
     regions = tuple(
         MemoryRegion("region", max(1, int(habit.share * pages)) * PAGE_BYTES, habit.load * rate, habit.pattern)
         for habit in habits
@@ -87,10 +87,14 @@ def differences(
     return found
 
 
-def habits_of(*patterns: WritePattern) -> st.SearchStrategy[list[Habit]]:
+def write_patterns(*patterns: WritePattern) -> st.SearchStrategy[list[RegionWrites]]:
     """One to three regions that together fit the memory."""
-    habit = st.builds(Habit, share=st.floats(0.05, 0.33), load=st.floats(0.02, 1.5), pattern=st.sampled_from(patterns))
-    alone = st.builds(Habit, share=st.floats(0.3, 1.0), load=st.floats(0.05, 2.5), pattern=st.sampled_from(patterns))
+    habit = st.builds(
+        RegionWrites, share=st.floats(0.05, 0.33), load=st.floats(0.02, 1.5), pattern=st.sampled_from(patterns)
+    )
+    alone = st.builds(
+        RegionWrites, share=st.floats(0.3, 1.0), load=st.floats(0.05, 2.5), pattern=st.sampled_from(patterns)
+    )
     return st.one_of(st.tuples(alone).map(list), st.lists(habit, min_size=2, max_size=3))
 
 
@@ -118,18 +122,18 @@ def _beyond_a_page_or_two(random: np.random.Generator) -> float:
     pages = int(random.integers(2_000, 12_000))
     rate = pages * PAGE_WIRE_BYTES * random.uniform(0.2, 2.0)
     if random.random() < 0.5:
-        habits = [Habit(random.uniform(0.3, 1.0), random.uniform(0.05, 2.5), WritePattern.CYCLIC)]
+        habits = [RegionWrites(random.uniform(0.3, 1.0), random.uniform(0.05, 2.5), WritePattern.CYCLIC)]
     else:
         habits = [
-            Habit(random.uniform(0.05, 0.33), random.uniform(0.02, 1.5), WritePattern.CYCLIC)
+            RegionWrites(random.uniform(0.05, 0.33), random.uniform(0.02, 1.5), WritePattern.CYCLIC)
             for _ in range(random.integers(2, 4))
         ]
     guest, starts = guest_of(pages, rate, habits), random.uniform(0.0, 1.0, len(habits)).tolist()
     off = differences(guest, starts, rate, random.uniform(0.0, 0.5), twin_of(guest, starts, 0))
-    return _furthest(off, len(habits))
+    return _largest_excess(off, len(habits))
 
 
-def _furthest(off: Sequence[tuple[float, float]], writers: int) -> float:
+def _largest_excess(off: Sequence[tuple[float, float]], writers: int) -> float:
     """The pages by which the differences exceed a page or two per pass and writer. 0 or less means that they don't."""
     return max(
         max(unsent - 2 * number * writers - 1, rest - 2 * number * writers - 2)
@@ -138,11 +142,11 @@ def _furthest(off: Sequence[tuple[float, float]], writers: int) -> float:
 
 
 @settings(max_examples=80, deadline=None)
-@given(seed=st.integers(0, 2**32), habits=habits_of(*WritePattern), **SHAPES)
+@given(seed=st.integers(0, 2**32), habits=write_patterns(*WritePattern), **SHAPES)
 def test_random_writers_match_on_average(
     seed: int,
     pages: int,
-    habits: list[Habit],
+    habits: list[RegionWrites],
     phases: tuple[float, ...],
     passes_a_second: float,
     target_seconds: float,
@@ -153,15 +157,15 @@ def test_random_writers_match_on_average(
     off = differences(guest, starts, rate, target_seconds, twin_of(guest, starts, seed))
     spread = math.sqrt(pages)
     for number, (unsent, rest) in enumerate(off, start=1):
-        # Each page is a coin: a deviation is at most half a root of their number, and passes add up.
+        # Each page is a coin toss: the deviation is at most half the square root of the page count, per pass.
         assert unsent <= 3 * spread * math.sqrt(number) + 2 * number
         assert rest <= 3 * spread * math.sqrt(number) + 2 * number
 
 
-def lottery(load: float, share: float, pattern: WritePattern) -> tuple[list[Outcome], list[BitmapOutcome]]:
-    """The same guest with the writer at sixteen places, by the model and by the twin."""
+def at_sixteen_positions(load: float, share: float, pattern: WritePattern) -> tuple[list[Outcome], list[BitmapOutcome]]:
+    """The same guest with the writer at sixteen positions, in the model and in the twin."""
     pages, rate, target = 16_384, 32e6, 0.3
-    guest = guest_of(pages, rate, [Habit(share, load, pattern)])
+    guest = guest_of(pages, rate, [RegionWrites(share, load, pattern)])
     rule = PassRule(StopRule.THRESHOLD, max_passes=0, blackout_target_seconds=target)
     phases = [(number + 0.5) / 16 for number in range(16)]
     by_model = [
@@ -177,7 +181,7 @@ def lottery(load: float, share: float, pattern: WritePattern) -> tuple[list[Outc
 @pytest.mark.parametrize("pattern", [WritePattern.CYCLIC, WritePattern.RANDOM])
 @pytest.mark.parametrize(("load", "share"), [(0.2, 0.5), (0.5, 0.1), (0.6, 0.75), (0.8, 0.5), (2.0, 0.05)])
 def test_independent_twin_reaches_the_same_result(load: float, share: float, pattern: WritePattern) -> None:
-    by_model, by_twin = lottery(load, share, pattern)
+    by_model, by_twin = at_sixteen_positions(load, share, pattern)
     assert all(outcome.completed for outcome in by_model)
     assert all(outcome.completed for outcome in by_twin)
     sent_by_model = statistics.median(outcome.sent_bytes for outcome in by_model)
@@ -187,6 +191,6 @@ def test_independent_twin_reaches_the_same_result(load: float, share: float, pat
 
 @pytest.mark.parametrize("pattern", [WritePattern.CYCLIC, WritePattern.RANDOM])
 def test_a_set_that_outruns_the_link_never_ends_in_model_and_twin(pattern: WritePattern) -> None:
-    by_model, by_twin = lottery(2.0, 0.75, pattern)
+    by_model, by_twin = at_sixteen_positions(2.0, 0.75, pattern)
     assert not any(outcome.completed for outcome in by_model)
     assert not any(outcome.completed for outcome in by_twin)

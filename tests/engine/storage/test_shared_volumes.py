@@ -224,7 +224,7 @@ def test_quick_migration_takes_all_vms_along_and_warns_first() -> None:
     assert lab.world.cluster.luns[OWN].owner == NODE2
     assert [task.state for task in lab.sink.tasks] == [TaskState.SUCCEEDED] * 2
     assert inconsistencies(lab.world.cluster.record()) == ()
-    # Two states of 2 GB each way over the one SAN, and the LUN's own way between them.
+    # Two saved states of 2 GB each way over one SAN, with the move of the LUN in between.
     both = 2 * 2 * (2 * GIB + TIMINGS.device_state_bytes) / 125e6
     fixed = TIMINGS.quick_flush_seconds + TIMINGS.quick_fixed_seconds + TIMINGS.lun_move_seconds
     result = lab.ended().result

@@ -128,7 +128,7 @@ class StorageInAnyOrder(RuleBasedStateMachine):
         self._ask(kind(vm, to))
 
     @rule(vm=VMS, kind=st.sampled_from([StartVm, SaveVm, ShutDownVm, TurnOffVm, AddController]))
-    def live(self, vm: VmId, kind: type[StartVm]) -> None:
+    def change_state(self, vm: VmId, kind: type[StartVm]) -> None:
         """Change a VM's state."""
         self._ask(kind(vm))
 
@@ -229,7 +229,7 @@ class StorageInAnyOrder(RuleBasedStateMachine):
         self.known = files
 
     @invariant()
-    def who_runs_reaches_its_disks(self) -> None:
+    def running_vms_can_access_their_disks(self) -> None:
         """A VM that can't access its disks isn't running, and a paused VM has a reason."""
         cluster = self.lab.world.cluster
         for vm in cluster.vms.values():
@@ -244,7 +244,7 @@ class StorageInAnyOrder(RuleBasedStateMachine):
         assert all(count == 1 for count in whole.values())
 
     @invariant()
-    def flows_belong_to_somebody(self) -> None:
+    def every_flow_has_an_owner(self) -> None:
         """No flow outlives its task."""
         world = self.lab.world
         held = {getattr(one, "flow", None) for one in world.procedures.values()} | set(world.redirected.values())

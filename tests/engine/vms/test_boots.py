@@ -19,7 +19,7 @@ from hvgui.requests.vms.lifecycle import StartVm, TurnOffVm
 VMS = 40
 
 
-def storm(year: str) -> Lab:
+def boot_storm(year: str) -> Lab:
     """Many small VMs lose their node at once. Their SAN handles 1,000 operations per second."""
     vms = (replace(guest(row, gigabytes=1), failover=PATIENT) for row in range(VMS))
     record = lab_record(*vms, profile=PROFILES[year])
@@ -35,27 +35,27 @@ def storm(year: str) -> Lab:
 
 @pytest.mark.parametrize(("year", "most", "times_longer"), [("2008 R2", 40, 1.0), ("2012 R2", 32, 8.0)])
 def test_boot_storm_takes_the_expected_time(year: str, most: int, times_longer: float) -> None:
-    lab, starting = storm(year), 0
+    lab, starting = boot_storm(year), 0
     while lab.world.lost or lab.world.procedures or lab.world.missing:
         lab.api.step()
         starting = max(starting, sum(vm.state is VmState.STARTING for vm in lab.world.cluster.vms.values()))
     assert starting == most
     assert all(vm.state is VmState.RUNNING for vm in lab.world.cluster.vms.values())
-    boots = [in_starting(lab, number) for number in range(VMS)]
+    boots = [seconds_until_running(lab, number) for number in range(VMS)]
     boot = PROFILES[year].timings.boot_seconds
     assert min(boots) == pytest.approx(boot, abs=3.0)
     assert max(boots) == pytest.approx(boot * times_longer, rel=0.3)
     assert not any(lab.world.boots_on.values())
 
 
-def in_starting(lab: Lab, number: int) -> float:
+def seconds_until_running(lab: Lab, number: int) -> float:
     """The time from when the first VM begins to start until this one is running."""
     task = lab.sink.tasks[number]
     return ((task.ended_ns or 0) - lab.sink.tasks[0].asked_ns) / 1e9
 
 
 def test_boot_storm_continues_from_a_checkpoint() -> None:
-    lab = storm("2012 R2")
+    lab = boot_storm("2012 R2")
     lab.until(60.0)
     copy = lab.fork()
     copy.world = restore(snapshot(lab.world))

@@ -120,7 +120,7 @@ def test_weight_decides_when_the_host_is_short_of_memory() -> None:
     lab = memory_lab(dynamic_guest(0, 4000, weight=8000), dynamic_guest(1, 4000, weight=4000), gigabytes=6)
     lab.run(120)
     heavy, light = assigned_mib(lab, 0), assigned_mib(lab, 1)
-    # 6,144 MB less twice the minimum of 512; asked beyond it: 4,288 each. Twice the weight, twice the part.
+    # 6,144 MB less twice the minimum of 512. Each demands 4,288 more. Twice the weight, twice the share.
     assert heavy + light == pytest.approx(6144, abs=2)
     assert (heavy - 512) / (light - 512) == pytest.approx(2.0, rel=0.01)
     statuses = {memory_status(4000 * MIB, mib * MIB, 20).value for mib in (heavy, light)}
@@ -136,7 +136,7 @@ def test_a_noisy_demand_leaves_memory_alone() -> None:
     assert all(abs(one - 2400) <= band for one in seen)
 
 
-# Starting where the host is short
+# Starting when the host is short of memory
 
 
 def _full() -> MemoryLab:
@@ -190,7 +190,7 @@ def test_waiting_start_fails_on_node_failure_or_timeout() -> None:
     assert lab.world.cluster.vms[VmId(1)].state is VmState.OFF
     lab = _full()
     lab.ask(StartVm(VmId(1)))
-    # Who should give way can't any more.
+    # The VM that should release memory no longer can.
     lab.ask(SetMemory(VmId(0), lab.world.cluster.vms[VmId(0)].memory.settings))
     vm = lab.world.cluster.vms[VmId(0)]
     lab.world.memory.follow(lab.world.cluster, replace(vm, guest=Guest(integration_components=False)))
@@ -211,7 +211,7 @@ def test_waiting_start_survives_a_checkpoint_and_rechecks_its_disks() -> None:
 
 
 def _squeezed() -> MemoryLab:
-    """VM00 has been pressed far below what it starts with, and VM01 has the rest of the node."""
+    """VM00 has been squeezed far below its startup memory, and VM01 has the rest of the node's memory."""
     lab = memory_lab(dynamic_guest(0, 300, startup_mib=2048, minimum_mib=256), dynamic_guest(1, 6000), gigabytes=4)
     lab.run(90)
     assert assigned_mib(lab, 0) < 1000
@@ -288,7 +288,7 @@ def test_memory_always_stays_within_vm_and_node_limits(
 def test_constant_demand_settles_in_time_without_oscillating(asked: list[tuple[int, int]], gigabytes: int) -> None:
     guests = [dynamic_guest(number, wants, weight=weight) for number, (wants, weight) in enumerate(asked)]
     lab = memory_lab(*guests, gigabytes=gigabytes)
-    # Longest way at each of the two rates one after the other, and two seconds to be heard.
+    # The longest transfer at each of the two rates in turn, plus two seconds to register the demand.
     way = 8192 * MIB
     lab.run(ceil(way / BALLOON_BYTES_PER_SECOND + len(asked) * way / HOT_ADD_BYTES_PER_SECOND) + 2)
     before = [vm.assigned_bytes for vm in lab.world.cluster.vms.values()]

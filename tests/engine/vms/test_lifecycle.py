@@ -164,7 +164,7 @@ def test_transitional_state_in_a_record_is_completed() -> None:
     assert world.cluster.assigned_bytes_on(NODE1) == 4 * GIB
 
 
-# The client's eye
+# What clients see
 
 
 def test_cut_client_link_stalls_the_video_until_restored() -> None:
@@ -201,7 +201,7 @@ def test_turning_off_the_server_ends_the_video() -> None:
     assert (seen.stalled, seen.stalls) == (False, 0)
 
 
-# Figures
+# Metrics
 
 
 def test_sample_of_an_idle_second() -> None:

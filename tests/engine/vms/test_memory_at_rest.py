@@ -57,7 +57,7 @@ def test_hour_of_faults_ends_the_same_when_every_second_is_computed(seed: int, m
 def test_demands_that_fluctuate_move_memory_in_the_same_seconds(
     gigabytes: int, least: int, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """With room enough, and on nodes that are short."""
+    """With enough memory, and on nodes that are short of it."""
     vms = (dynamic_guest(number, owner=number % 2) for number in range(len(CURVES)))
     restless = (replace(vm, load=replace(vm.load, memory=curve)) for vm, curve in zip(vms, CURVES, strict=True))
     record = memory_record(tuple(restless), gigabytes)
@@ -65,7 +65,7 @@ def test_demands_that_fluctuate_move_memory_in_the_same_seconds(
 
 
 def test_small_lasting_rise_in_demand_is_met() -> None:
-    """By less than what memory is moved for while a demand fluctuates, but this one does not."""
+    """The change is below the threshold for a fluctuating demand, but this demand is steady."""
     vm = dynamic_guest()
     steps = LoadCurve(CurveKind.RECORDED, recorded=(1.0,) * 4 + (1.02,) * 9, period_seconds=10.0)
     lab = memory_lab(replace(vm, load=replace(vm.load, memory=steps)))

@@ -63,7 +63,7 @@ BEGUN: dict[str, tuple[Request, ...]] = {
 """Lists of requests by name. Each request is made once no task is running."""
 
 
-def begun(name: str) -> Lab:
+def start_procedure(name: str) -> Lab:
     """The last of the requests has just been made."""
     own = LunId(7)
     vms = (guest(0), *(replace(guest(number), disks=(VirtualDisk("d", 9 * GIB, lun=own),)) for number in SHARED))
@@ -84,7 +84,7 @@ def begun(name: str) -> Lab:
 @cache
 def phases(name: str) -> tuple[Lab, ...]:
     """The lab at the start, and midway between each pair of events of an undisturbed run."""
-    start = begun(name)
+    start = start_procedure(name)
     lab = start.fork()
     began, told = lab.seconds, len(lab.sink.events)
     lab.until(began + 90.0)
@@ -123,7 +123,7 @@ def machine_states(lab: Lab) -> set[VmState]:
 def test_every_kind_of_procedure_is_covered() -> None:
     seen: set[type] = set()
     for name in BEGUN:
-        lab = begun(name)
+        lab = start_procedure(name)
         for _ in range(60):
             seen.update(map(type, lab.world.procedures.values()))
             lab.until(lab.seconds + 1.0)

@@ -70,8 +70,10 @@ FAULTS: tuple[Request, ...] = (
 
 
 def cluster() -> ClusterRecord:
-    """Three nodes; a VM on the shared volume and two on one LUN of their own, one of which is never started by itself
-    after a failure of its node."""
+    """Three nodes, a VM on the shared volume, and two VMs on one dedicated LUN.
+
+    One of those never restarts automatically after its node fails.
+    """
     record = failover_lab(nodes=3).world.cluster.record()
     own = replace(record.luns[0], id=OWN, name="OWN", use=LunUse.VM)
     disk = VirtualDisk("system", 40 * GIB, lun=OWN)
@@ -79,7 +81,7 @@ def cluster() -> ClusterRecord:
     return replace(record, luns=(*record.luns, own), vms=tuple(replace(vm, failover=PATIENT) for vm in vms))
 
 
-def begun(name: str) -> tuple[Lab, ExpectedRunning]:
+def start_procedure(name: str) -> tuple[Lab, ExpectedRunning]:
     """The last of the requests has just been made."""
     lab = Lab(cluster())
     who = ExpectedRunning(lab.world, lab.sink)
@@ -93,7 +95,7 @@ def begun(name: str) -> tuple[Lab, ExpectedRunning]:
 
 def phases(name: str) -> list[float]:
     """Up to six moments, each midway between two events of an undisturbed run."""
-    lab, _ = begun(name)
+    lab, _ = start_procedure(name)
     began, moments = lab.seconds, [0.0]
     while moments[-1] < 90.0:
         step(lab.world, lab.sink)
@@ -107,7 +109,7 @@ def test_two_faults_in_any_phase_stop_no_vm_permanently(name: str) -> None:
     dice = Random(name)
     for after in phases(name):
         for fault in dice.sample(FAULTS, 3):
-            lab, who = begun(name)
+            lab, who = start_procedure(name)
             lab.until(lab.seconds + after)
             apply(lab.world, fault, lab.sink)
             lab.until(lab.seconds + dice.choice([0.0, 0.4, 3.0, 8.0, 30.0, 70.0]))

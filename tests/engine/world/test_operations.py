@@ -34,7 +34,7 @@ from snapshot_labs import R2, TODAY, snapshot_lab, take_snapshot
 from storage_labs import SAN, SPARE, VOLUME1, busy_guest, storage_record
 
 
-def begun(lab: Lab, request: Request) -> Callable[[], Operation]:
+def start_operation(lab: Lab, request: Request) -> Callable[[], Operation]:
     """Make a long-running request, and return a function that gives its current status."""
     outcome = lab.ask(request)
     assert outcome.task is None
@@ -51,7 +51,7 @@ def begun(lab: Lab, request: Request) -> Callable[[], Operation]:
 
 def test_drain_is_cancelled_when_its_node_is_resumed() -> None:
     lab = failover_lab(guest(0))
-    drain = begun(lab, DrainNode(NODE1))
+    drain = start_operation(lab, DrainNode(NODE1))
     lab.until(5.0)
     assert (drain().state, drain().ended_ns, drain().subject) == (TaskState.RUNNING, None, "NODE1")
     lab.ask(ResumeNode(NODE1))
@@ -63,7 +63,7 @@ def test_drain_is_cancelled_when_its_node_is_resumed() -> None:
 
 def test_drain_fails_when_its_node_crashes() -> None:
     lab = failover_lab(guest(0))
-    drain = begun(lab, DrainNode(NODE1))
+    drain = start_operation(lab, DrainNode(NODE1))
     lab.until(5.0)
     lab.ask(CrashNode(NODE1))
     assert (drain().state, drain().message) == (
@@ -74,7 +74,7 @@ def test_drain_fails_when_its_node_crashes() -> None:
 
 def test_drain_names_the_network_that_was_used() -> None:
     lab = failover_lab(guest(0), guest(1, owner=1))
-    drain = begun(lab, DrainNode(NODE1))
+    drain = start_operation(lab, DrainNode(NODE1))
     lab.until(100.0)
     (task,) = lab.sink.tasks
     assert task.network is not None
@@ -82,7 +82,7 @@ def test_drain_names_the_network_that_was_used() -> None:
 
 
 def test_drain_says_why_vms_are_saved() -> None:
-    """By their priority, or because the cluster is set to save more."""
+    """Because of their priority, or because the cluster is set to save more VMs."""
     lab = failover_lab(replace(guest(0), priority=Priority.LOW), guest(1), profile=PROFILES["2022"])
     for threshold, start in (
         (2000, "VM00 has low priority"),
@@ -96,7 +96,7 @@ def test_drain_says_why_vms_are_saved() -> None:
 def test_drain_of_a_paused_vm_says_that_it_has_to_run() -> None:
     lab = failover_lab(guest(0), guest(1))
     lab.ask(PauseVm(VmId(1)))
-    drain = begun(lab, DrainNode(NODE1))
+    drain = start_operation(lab, DrainNode(NODE1))
     lab.until(100.0)
     assert drain().state is TaskState.FAILED
     assert (
@@ -107,7 +107,7 @@ def test_drain_of_a_paused_vm_says_that_it_has_to_run() -> None:
 
 def test_service_has_stopped_once_its_vms_have_left() -> None:
     lab = failover_lab(guest(0))
-    stop = begun(lab, StopClusterService(NODE1))
+    stop = start_operation(lab, StopClusterService(NODE1))
     lab.until(5.0)
     assert stop().state is TaskState.RUNNING
     lab.until_event("service-stopped")
@@ -119,12 +119,12 @@ def test_node_is_powered_on_once_it_has_joined_or_fails_when_it_crashes_again() 
     lab = failover_lab()
     lab.ask(CrashNode(NODE1))
     lab.until(30.0)
-    power = begun(lab, PowerOnNode(NODE1))
+    power = start_operation(lab, PowerOnNode(NODE1))
     lab.until(60.0)
     assert power().state is TaskState.RUNNING
     lab.ask(CrashNode(NODE1))
     assert power().state is TaskState.FAILED
-    again = begun(lab, PowerOnNode(NODE1))
+    again = start_operation(lab, PowerOnNode(NODE1))
     lab.until_event("node-up")
     assert (again().state, again().message) == (TaskState.SUCCEEDED, "NODE1 has joined the cluster.")
 
@@ -135,7 +135,7 @@ def test_start_of_a_service_waits_as_long_as_its_node_finds_no_quorum() -> None:
         lab.ask(CrashNode(node))
     lab.until(60.0)
     lab.ask(StopClusterService(NODE1))
-    start = begun(lab, StartClusterService(NODE1))
+    start = start_operation(lab, StartClusterService(NODE1))
     lab.until(600.0)
     assert start().state is TaskState.RUNNING, "it is on, and waits for others"
 
@@ -143,7 +143,7 @@ def test_start_of_a_service_waits_as_long_as_its_node_finds_no_quorum() -> None:
 @pytest.mark.parametrize("crashes", [False, True])
 def test_maintenance_ends_with_its_plan(crashes: bool) -> None:
     lab = failover_lab(guest(0))
-    patch = begun(lab, PatchNodes((NODE1,), offline_seconds=10.0))
+    patch = start_operation(lab, PatchNodes((NODE1,), offline_seconds=10.0))
     lab.until(5.0)
     assert patch().state is TaskState.RUNNING
     if crashes:
@@ -156,7 +156,7 @@ def test_maintenance_ends_with_its_plan(crashes: bool) -> None:
 
 def test_volume_goes_into_maintenance_once_its_vms_are_saved() -> None:
     lab = Lab(storage_record(busy_guest(0)))
-    leave = begun(lab, TurnOnMaintenance(VOLUME1))
+    leave = start_operation(lab, TurnOnMaintenance(VOLUME1))
     assert leave().state is TaskState.RUNNING
     lab.until(60.0)
     assert leave().state is TaskState.SUCCEEDED
@@ -165,7 +165,7 @@ def test_volume_goes_into_maintenance_once_its_vms_are_saved() -> None:
 
 def test_volume_stays_online_when_a_vm_cannot_be_saved() -> None:
     lab = Lab(storage_record(busy_guest(0)))
-    leave = begun(lab, TakeVolumeOffline(VOLUME1))
+    leave = start_operation(lab, TakeVolumeOffline(VOLUME1))
     lab.until(1.0)
     for node in (NODE1, NODE2, NODE3):
         lab.ask(FailPath(node, SAN))
@@ -177,9 +177,9 @@ def test_volume_stays_online_when_a_vm_cannot_be_saved() -> None:
 def test_coordinator_and_lun_have_moved_when_their_new_owner_has_them() -> None:
     lab = Lab(storage_record(busy_guest(0)))
     to = NODE2 if lab.world.cluster.volumes[VOLUME1].coordinator == NODE1 else NODE1
-    volume = begun(lab, MoveCoordinator(VOLUME1, to))
+    volume = start_operation(lab, MoveCoordinator(VOLUME1, to))
     owner = lab.world.cluster.luns[SPARE].owner
-    lun = begun(lab, MoveLun(SPARE, NODE2 if owner != NODE2 else NODE3))
+    lun = start_operation(lab, MoveLun(SPARE, NODE2 if owner != NODE2 else NODE3))
     assert {volume().state, lun().state} == {TaskState.RUNNING}
     lab.until(30.0)
     assert {volume().state, lun().state} == {TaskState.SUCCEEDED}
@@ -208,7 +208,7 @@ def test_snapshot_deletion_ends_when_files_are_merged_or_need_manual_action() ->
 
 def test_operations_are_kept_in_checkpoints_and_the_oldest_are_forgotten() -> None:
     lab = failover_lab(guest(0))
-    drain = begun(lab, DrainNode(NODE1))
+    drain = start_operation(lab, DrainNode(NODE1))
     again = saved_world.restore(saved_world.snapshot(lab.world))
     assert again.cluster.operations.running == (drain(),)
     many = Operations()

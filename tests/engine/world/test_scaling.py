@@ -22,7 +22,7 @@ MOST = 1.4
 
 
 def calls_of(case: str, nodes: int, vms: int) -> int:
-    """Python functions that are called while a case takes its course."""
+    """The number of Python function calls while a case runs."""
     course, calls = CaseRun(lab_of(case, nodes, vms), limit_seconds=inf), 0
 
     def count(_frame: FrameType, event: str, _argument: object) -> None:
@@ -46,7 +46,7 @@ def test_work_scales_linearly_with_cluster_size(case: str) -> None:
 
 @pytest.mark.parametrize("case", ["SAN repaired", "quorum repaired", "half of the nodes drained"])
 def test_simultaneous_events_do_not_depend_on_time_slicing(case: str) -> None:
-    """Its consequences are worked out once, also where the engine rests in between."""
+    """Its consequences are calculated once, even if the engine pauses in between."""
     whole, sliced = (CaseRun(lab_of(case, NODES, VMS), limit_seconds=inf) for _ in range(2))
     for seconds, requests in CASES[case](whole.world):
         until_ns = whole.world.now_ns + round(seconds * NANOSECONDS)

@@ -125,7 +125,7 @@ def finish(world: World, max_seconds: int = 30) -> None:
     run.advance_to(world, world.now_ns, SINK)
 
 
-def aimed(world: World, kind: TaskKind) -> Iterator[Request]:
+def requests_on_its_objects(world: World, kind: TaskKind) -> Iterator[Request]:
     """Every request, for each object of the task that it can name."""
     task = next(task for task in world.cluster.tasks.values() if task.kind is kind)
     objects: dict[str, set[Any]] = {
@@ -162,7 +162,7 @@ def test_every_kind_of_task_is_tried() -> None:
 def test_no_request_breaks_a_task_in_progress(name: str) -> None:
     kind, requests = TASKS[name]
     moments, chance, accepted = moments_of(kind, requests), random.Random(SEED), 0
-    for request in aimed(moments[0], kind):
+    for request in requests_on_its_objects(moments[0], kind):
         before = chance.choice(moments)
         if request.refusals(before.cluster):
             continue

@@ -92,7 +92,7 @@ scripts = st.lists(st.tuples(st.floats(0, HORIZON_SECONDS), requests), min_size=
 Told = list[Event | Task]
 
 
-def told(sink: Recorder) -> tuple[list[Event], list[Task]]:
+def recorded_output(sink: Recorder) -> tuple[list[Event], list[Task]]:
     return sink.events, sink.tasks
 
 
@@ -138,7 +138,7 @@ def test_any_requests_keep_the_world_consistent_and_deterministic(
     advance_to(world, nanoseconds(HORIZON_SECONDS), first)
     check_bookkeeping(world)
     play(new_world(busy_record(), 5), script, again)
-    assert told(first) == told(again)
+    assert recorded_output(first) == recorded_output(again)
     assert [event.serial for event in first.events] == list(range(1, len(first.events) + 1))
     assert all(one.time_ns <= other.time_ns for one, other in zip(first.events, first.events[1:], strict=False))
 
@@ -170,7 +170,7 @@ def test_slicing_the_time_changes_nothing(
         run_to(nanoseconds(seconds))
         apply(world, request, sliced)
     run_to(nanoseconds(HORIZON_SECONDS))
-    assert told(whole) == told(sliced)
+    assert recorded_output(whole) == recorded_output(sliced)
 
 
 @settings(max_examples=40, deadline=None)
@@ -188,7 +188,7 @@ def test_fork_is_independent_and_checkpoint_is_lossless(
     advance_to(world, nanoseconds(cut), sink)
     copy = restore(snapshot(world)) if through_bytes else world.fork()
     ahead = Recorder()
-    # The copy lives through the future first, and through a catastrophe; the world must not notice.
+    # The copy runs ahead first, through severe failures. That must not affect the original.
     elsewhere = copy.fork()
     apply(elsewhere, CrashNode(NODE1), Recorder())
     advance_to(elsewhere, nanoseconds(HORIZON_SECONDS), Recorder())
@@ -197,7 +197,7 @@ def test_fork_is_independent_and_checkpoint_is_lossless(
             advance_to(one, nanoseconds(seconds), told_to)
             apply(one, request, told_to)
         advance_to(one, nanoseconds(HORIZON_SECONDS), told_to)
-    assert told(sink) == told(plain)
+    assert recorded_output(sink) == recorded_output(plain)
     assert ahead.events == plain.events[len(plain.events) - len(ahead.events) :]
     assert ahead.tasks == plain.tasks[len(plain.tasks) - len(ahead.tasks) :]
     assert snapshot(copy) == snapshot(world)

@@ -120,37 +120,37 @@ def test_mix_has_the_requested_number_of_vms(vms: int) -> None:
     assert all(group.count > 0 for group in groups)
 
 
-def _lonely(**changes: object) -> LabPlan:
+def _article_with(**changes: object) -> LabPlan:
     return replace(ARTICLE, **changes)
 
 
 @pytest.mark.parametrize(
     ("plan", "part", "says"),
     [
-        (_lonely(cluster="two words"), PlanPart.CLUSTER, "isn't a valid cluster name"),
-        (_lonely(profile="2003"), PlanPart.CLUSTER, "no platform '2003'"),
-        (_lonely(domain=""), PlanPart.DOMAIN, "Failover clusters require a domain"),
-        (_lonely(domain="nowhere"), PlanPart.DOMAIN, "isn't a valid domain name"),
-        (_lonely(nodes=17), PlanPart.NODES, "1 to 16 nodes"),
-        (_lonely(node_prefix="-"), PlanPart.NODES, "isn't a valid node prefix"),
-        (_lonely(sites=2), PlanPart.NODES, "2008 R2 (test lab) doesn't support sites"),
-        (_lonely(profile="2022", sites=3), PlanPart.NODES, "2 nodes can be in 1 to 2 sites, not 3"),
-        (_lonely(profile="2022", nodes=1, sites=2), PlanPart.NODES, "One node can't be in 2 sites"),
-        (_lonely(profile="2022", sites=2, storage_per_site=True), PlanPart.STORAGE, "at least 2 volumes"),
-        (_lonely(processor="z80"), PlanPart.NODES, "'z80' isn't in the catalog"),
-        (_lonely(processor="xeon-6972p", sockets=2), PlanPart.NODES, "logical processors"),
-        (_lonely(memory_bytes=GIB), PlanPart.NODES, "of memory, not 1 GB"),
-        (_lonely(networks=()), PlanPart.NETWORKS, "1 to 8 networks"),
-        (_lonely(networks=(NetworkPlan("A"), NetworkPlan("a "))), PlanPart.NETWORKS, "Two networks are named"),
-        (_lonely(networks=(NetworkPlan("A", role=NetworkRole.NONE),)), PlanPart.NETWORKS, "No network allows"),
-        (_lonely(san=" "), PlanPart.STORAGE, "needs a name"),
-        (_lonely(volumes=0), PlanPart.STORAGE, "1 to 256 volumes"),
-        (_lonely(volume_bytes=100 * GIB), PlanPart.STORAGE, "can grow to"),
-        (_lonely(machines=(VmGroup("file server", 40),)), PlanPart.MACHINES, "don't fit"),
-        (_lonely(machines=(VmGroup("abacus", 1),)), PlanPart.MACHINES, "no type of virtual machine 'abacus'"),
-        (_lonely(hardware_virtualisation=False), PlanPart.MACHINES, "no hardware virtualization"),
-        (_lonely(processor="opteron-270"), PlanPart.MACHINES, "no hardware virtualization"),
-        (_lonely(machines=typical_vm_mix(2000)), PlanPart.MACHINES, "up to 1,000 virtual machines"),
+        (_article_with(cluster="two words"), PlanPart.CLUSTER, "isn't a valid cluster name"),
+        (_article_with(profile="2003"), PlanPart.CLUSTER, "no platform '2003'"),
+        (_article_with(domain=""), PlanPart.DOMAIN, "Failover clusters require a domain"),
+        (_article_with(domain="nowhere"), PlanPart.DOMAIN, "isn't a valid domain name"),
+        (_article_with(nodes=17), PlanPart.NODES, "1 to 16 nodes"),
+        (_article_with(node_prefix="-"), PlanPart.NODES, "isn't a valid node prefix"),
+        (_article_with(sites=2), PlanPart.NODES, "2008 R2 (test lab) doesn't support sites"),
+        (_article_with(profile="2022", sites=3), PlanPart.NODES, "2 nodes can be in 1 to 2 sites, not 3"),
+        (_article_with(profile="2022", nodes=1, sites=2), PlanPart.NODES, "One node can't be in 2 sites"),
+        (_article_with(profile="2022", sites=2, storage_per_site=True), PlanPart.STORAGE, "at least 2 volumes"),
+        (_article_with(processor="z80"), PlanPart.NODES, "'z80' isn't in the catalog"),
+        (_article_with(processor="xeon-6972p", sockets=2), PlanPart.NODES, "logical processors"),
+        (_article_with(memory_bytes=GIB), PlanPart.NODES, "of memory, not 1 GB"),
+        (_article_with(networks=()), PlanPart.NETWORKS, "1 to 8 networks"),
+        (_article_with(networks=(NetworkPlan("A"), NetworkPlan("a "))), PlanPart.NETWORKS, "Two networks are named"),
+        (_article_with(networks=(NetworkPlan("A", role=NetworkRole.NONE),)), PlanPart.NETWORKS, "No network allows"),
+        (_article_with(san=" "), PlanPart.STORAGE, "needs a name"),
+        (_article_with(volumes=0), PlanPart.STORAGE, "1 to 256 volumes"),
+        (_article_with(volume_bytes=100 * GIB), PlanPart.STORAGE, "can grow to"),
+        (_article_with(machines=(VmGroup("file server", 40),)), PlanPart.MACHINES, "don't fit"),
+        (_article_with(machines=(VmGroup("abacus", 1),)), PlanPart.MACHINES, "no type of virtual machine 'abacus'"),
+        (_article_with(hardware_virtualisation=False), PlanPart.MACHINES, "no hardware virtualization"),
+        (_article_with(processor="opteron-270"), PlanPart.MACHINES, "no hardware virtualization"),
+        (_article_with(machines=typical_vm_mix(2000)), PlanPart.MACHINES, "up to 1,000 virtual machines"),
     ],
 )
 def test_blocker_is_reported_with_its_page(plan: LabPlan, part: PlanPart, says: str) -> None:
@@ -162,7 +162,7 @@ def test_blocker_is_reported_with_its_page(plan: LabPlan, part: PlanPart, says: 
 
 
 def test_nodes_without_virtualisation_make_a_cluster_without_vms() -> None:
-    record = build_lab_cluster(_lonely(hardware_virtualisation=False, domain_controller=False, machines=()))
+    record = build_lab_cluster(_article_with(hardware_virtualisation=False, domain_controller=False, machines=()))
     assert record.vms == ()
     assert not any(node.hardware_virtualisation for node in record.nodes)
 

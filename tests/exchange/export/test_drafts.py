@@ -42,7 +42,7 @@ export_vm(plan_export(cluster, VmId(0)), Path(sys.argv[1]), watch=watch)
 """
 
 
-def begun(into: Path) -> subprocess.Popen[str]:
+def export_in_progress(into: Path) -> subprocess.Popen[str]:
     """Another process that is in the middle of an export."""
     process = subprocess.Popen(
         [sys.executable, "-c", ONE_THAT_STOPS, str(into)], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True
@@ -61,7 +61,7 @@ def exported(into: Path) -> Path:
 
 @pytest.mark.skipif(os.name == "nt", reason="kill -9 is POSIX's")
 def test_next_export_removes_leftovers_of_a_killed_one(tmp_path: Path) -> None:
-    with begun(tmp_path) as process:
+    with export_in_progress(tmp_path) as process:
         process.send_signal(signal.SIGKILL)
         process.communicate()
     left = [path for path in tmp_path.iterdir() if path.is_dir()]
@@ -72,7 +72,7 @@ def test_next_export_removes_leftovers_of_a_killed_one(tmp_path: Path) -> None:
 
 
 def test_draft_of_another_process_is_left_alone(tmp_path: Path) -> None:
-    with begun(tmp_path) as process:
+    with export_in_progress(tmp_path) as process:
         target = exported(tmp_path)
         assert [path for path in tmp_path.iterdir() if is_draft(path)]
         process.communicate("go on\n")

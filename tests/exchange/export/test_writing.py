@@ -30,7 +30,7 @@ from storage_labs import OWN, VOLUME1, busy_guest, storage_record
 VM = VmId(0)
 
 
-def off(*disks: VirtualDisk, **changes: object) -> VirtualMachine:
+def vm_turned_off(*disks: VirtualDisk, **changes: object) -> VirtualMachine:
     """A VM that is off, with these disks or a default disk of 40 GB."""
     vm = replace(busy_guest(), state=VmState.OFF, assigned_bytes=0)
     return replace(vm, disks=disks or vm.disks, **changes)
@@ -49,7 +49,7 @@ def files(folder: Path) -> dict[str, int]:
 
 
 def test_export_contains_configuration_and_real_disks(tmp_path: Path) -> None:
-    vm = off(notes="with <brackets> & ampersands")
+    vm = vm_turned_off(notes="with <brackets> & ampersands")
     target = export_vm(plan_export(cluster_of(vm), VM), tmp_path)
     assert set(files(target)) == {f"Virtual Machines/{vm.guid.upper()}.xml", "Virtual Hard Disks/system0.vhd"}
     disk = target / "Virtual Hard Disks" / "system0.vhd"
@@ -73,7 +73,7 @@ def bytes_of(folder: Path) -> dict[str, bytes]:
     return {str(one.relative_to(folder)): one.read_bytes() for one in sorted(folder.rglob("*")) if one.is_file()}
 
 
-def small(number: int = 0, **changes: object) -> VirtualDisk:
+def small_disk(number: int = 0, **changes: object) -> VirtualDisk:
     """A 1 GB disk with 64 MB of data."""
     name = f"system{number}.vhd"
     disk = VirtualDisk(name, GIB, DiskKind.DYNAMIC, 64 * MIB, path=f"C:\\{name}", volume=VOLUME1)
@@ -81,7 +81,11 @@ def small(number: int = 0, **changes: object) -> VirtualDisk:
 
 
 def test_export_is_byte_for_byte_reproducible(tmp_path: Path) -> None:
-    lab = MemoryLab(storage_record(off(small(), small(1, kind=DiskKind.FIXED), state=VmState.SAVED, saved_bytes=MIB)))
+    lab = MemoryLab(
+        storage_record(
+            vm_turned_off(small_disk(), small_disk(1, kind=DiskKind.FIXED), state=VmState.SAVED, saved_bytes=MIB)
+        )
+    )
     for name in ("one", "two"):
         lab.ask(TakeSnapshot(VM, name))
     folders = []
@@ -95,14 +99,14 @@ def test_export_is_byte_for_byte_reproducible(tmp_path: Path) -> None:
 
 def test_a_copy_has_the_bytes_of_its_original(tmp_path: Path) -> None:
     guid = "00000000-0000-0000-0000-0000000000aa"
-    copied = small(path="C:\\other.vhd", name="other.vhd", origin=content_mark(small(), off().guid))
-    for name, vm in (("vm", off(small())), ("copy", off(copied, guid=guid))):
+    copied = small_disk(path="C:\\other.vhd", name="other.vhd", origin=content_mark(small_disk(), vm_turned_off().guid))
+    for name, vm in (("vm", vm_turned_off(small_disk())), ("copy", vm_turned_off(copied, guid=guid))):
         (tmp_path / name).mkdir()
         export_vm(plan_export(cluster_of(vm), VM), tmp_path / name)
     disks = [next(tmp_path.glob(f"{name}/*/*/*.vhd")) for name in ("vm", "copy")]
     assert [disk.name for disk in disks] == ["system0.vhd", "other.vhd"]
     assert disks[0].read_bytes() == disks[1].read_bytes()
-    stranger = off(small(), guid=guid)
+    stranger = vm_turned_off(small_disk(), guid=guid)
     (tmp_path / "stranger").mkdir()
     target = export_vm(plan_export(cluster_of(stranger), VM), tmp_path / "stranger")
     assert (target / "Virtual Hard Disks" / "system0.vhd").read_bytes() != disks[0].read_bytes()
@@ -128,8 +132,8 @@ def test_disk_data_stays_in_place_when_the_disk_grows(size: int, before: int, mo
 
 def test_hvgui_section_contains_the_whole_record(tmp_path: Path) -> None:
     contents = DiskContents(PartitionStyle.GPT, (Partition(GIB // 2, "NTFS", "Da\u0301ta\ufffe", letter="E"),))
-    vm = off(
-        small(contents=contents),
+    vm = vm_turned_off(
+        small_disk(contents=contents),
         tags=("a", "b"),
         priority=Priority.HIGH,
         preferred_owners=(NodeId(1),),
@@ -158,7 +162,7 @@ def test_hvgui_section_contains_the_whole_record(tmp_path: Path) -> None:
 
 
 def test_each_snapshot_has_its_own_configuration(tmp_path: Path) -> None:
-    lab = MemoryLab(storage_record(off(small(), state=VmState.SAVED, saved_bytes=MIB)))
+    lab = MemoryLab(storage_record(vm_turned_off(small_disk(), state=VmState.SAVED, saved_bytes=MIB)))
     for name in ("one", "two"):
         lab.ask(TakeSnapshot(VM, name))
     vm = lab.world.cluster.vms[VM]
@@ -176,7 +180,7 @@ def test_each_snapshot_has_its_own_configuration(tmp_path: Path) -> None:
 
 
 def test_snapshots_become_a_chain(tmp_path: Path) -> None:
-    lab = MemoryLab(storage_record(off()))
+    lab = MemoryLab(storage_record(vm_turned_off()))
     for name in ("one", "two"):
         lab.ask(TakeSnapshot(VM, name))
     lab.ask(ApplySnapshot(VM, 1))
@@ -189,7 +193,7 @@ def test_snapshots_become_a_chain(tmp_path: Path) -> None:
 
 
 def test_saved_vm_is_exported_with_its_memory(tmp_path: Path) -> None:
-    vm = off(state=VmState.SAVED, saved_bytes=2 * GIB)
+    vm = vm_turned_off(state=VmState.SAVED, saved_bytes=2 * GIB)
     target = export_vm(plan_export(cluster_of(vm), VM), tmp_path)
     sizes = files(target)
     guid = vm.guid.upper()
@@ -197,7 +201,7 @@ def test_saved_vm_is_exported_with_its_memory(tmp_path: Path) -> None:
 
 
 def test_configuration_only(tmp_path: Path) -> None:
-    target = export_vm(plan_export(cluster_of(off()), VM, configuration_only=True), tmp_path)
+    target = export_vm(plan_export(cluster_of(vm_turned_off()), VM, configuration_only=True), tmp_path)
     assert [Path(one).suffix for one in files(target)] == [".xml"]
 
 
@@ -205,7 +209,7 @@ def test_mostly_empty_100_gb_disk_is_exported_in_seconds(tmp_path: Path) -> None
     big = VirtualDisk(
         "big.vhd", 100 * GIB, DiskKind.DYNAMIC, GIB, path="C:\\ClusterStorage\\Volume1\\big.vhd", volume=VOLUME1
     )
-    plan = plan_export(cluster_of(off(big)), VM)
+    plan = plan_export(cluster_of(vm_turned_off(big)), VM)
     began = time.monotonic()
     target = export_vm(plan, tmp_path)
     assert time.monotonic() - began < 30
@@ -215,7 +219,7 @@ def test_mostly_empty_100_gb_disk_is_exported_in_seconds(tmp_path: Path) -> None
 
 
 def test_cancel_or_full_disk_leaves_no_files(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    plan = plan_export(cluster_of(off()), VM)
+    plan = plan_export(cluster_of(vm_turned_off()), VM)
 
     def stop(done: int, whole: int) -> None:
         if done > whole / 3:
@@ -233,7 +237,7 @@ def test_cancel_or_full_disk_leaves_no_files(tmp_path: Path, monkeypatch: pytest
 def test_newer_disks_are_exported_as_vhdx_whatever_their_size(tmp_path: Path) -> None:
     path = "C:\\ClusterStorage\\Volume1\\new.vhdx"
     disk = VirtualDisk("new.vhdx", 3 * TIB, DiskKind.DYNAMIC, 8 * MIB, path=path, volume=VOLUME1)
-    plan = plan_export(cluster_of(off(disk)), VM)
+    plan = plan_export(cluster_of(vm_turned_off(disk)), VM)
     places = []
     for name in ("a", "b"):
         (tmp_path / name).mkdir()
@@ -249,12 +253,12 @@ def test_invalid_exports_are_refused(tmp_path: Path) -> None:
     huge = VirtualDisk("huge.vhd", 3 * TIB, path="C:\\ClusterStorage\\Volume1\\huge.vhd", volume=VOLUME1)
     for vm, sentence in (
         (busy_guest(), "because it is running"),
-        (off(raw), "pass-through disk"),
-        (off(huge), "because it is larger than 2,040 GB, the maximum for a VHD"),
+        (vm_turned_off(raw), "pass-through disk"),
+        (vm_turned_off(huge), "because it is larger than 2,040 GB, the maximum for a VHD"),
     ):
         with pytest.raises(VhdError, match=sentence):
             plan_export(cluster_of(vm), VM)
-    plan = plan_export(cluster_of(off()), VM)
+    plan = plan_export(cluster_of(vm_turned_off()), VM)
     with pytest.raises(VhdError, match="the folder"):
         export_vm(plan, tmp_path / "none")
     export_vm(plan, tmp_path)

@@ -20,7 +20,7 @@ pytestmark = pytest.mark.skipif(os.name == "nt", reason="links and pipes as POSI
 
 @pytest.fixture(scope="module")
 def wholes(tmp_path_factory: pytest.TempPathFactory) -> list[Path]:
-    """Whole folders, of each kind one."""
+    """One intact folder of each kind."""
     return intact_folders(tmp_path_factory.mktemp("wholes"))
 
 

@@ -36,7 +36,7 @@ def large(kind: DiskKind = DiskKind.DYNAMIC, size: int = 100 * GIB, data: int = 
     return VirtualDisk("large.vhd", size, kind, data, path=path, volume=VOLUME1)
 
 
-def room_taken(folder: Path) -> int:
+def allocated_bytes(folder: Path) -> int:
     """The space used, as `du` reports it: allocated blocks without holes."""
     return sum(path.stat().st_blocks * 512 for path in folder.rglob("*") if path.is_file())
 
@@ -55,11 +55,11 @@ def test_mostly_empty_100_gb_disk(tmp_path: Path) -> None:
     assert time.monotonic() - began < 30
     assert [task.state for task in lab.sink.tasks] == [TaskState.SUCCEEDED]
     # 512 blocks of 2 MiB hold data, two pages in each; and the table of 51,200 entries.
-    assert room_taken(folder) < 512 * 3 * 4096 + MIB
+    assert allocated_bytes(folder) < 512 * 3 * 4096 + MIB
     assert (folder / "Virtual Hard Disks" / "large.vhd").stat().st_size >= GIB
     assert lab.world.cluster.vms[VmId(1)].disks[0].file_bytes == GIB
     second = exported(lab.world.cluster, tmp_path / "second", VmId(1))
-    assert room_taken(second) == pytest.approx(room_taken(folder), rel=0.05)
+    assert allocated_bytes(second) == pytest.approx(allocated_bytes(folder), rel=0.05)
     names = [next(one.glob("Virtual Hard Disks/*")) for one in (folder, second)]
     assert subprocess.run(["cmp", "-s", *names], check=False).returncode == 0
 

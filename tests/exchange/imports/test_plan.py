@@ -50,7 +50,7 @@ def found_in(folder: Path) -> FoundVm:
     return machine
 
 
-def whole(found: FoundVm, choices: ImportChoices, cluster: Cluster) -> ImportPlan:
+def valid_plan(found: FoundVm, choices: ImportChoices, cluster: Cluster) -> ImportPlan:
     """A plan without blockers."""
     plan = plan_import(found, choices, cluster)
     assert not blockers(plan.request.check(cluster))
@@ -60,7 +60,7 @@ def whole(found: FoundVm, choices: ImportChoices, cluster: Cluster) -> ImportPla
 def test_copy_is_imported_next_to_its_original(tmp_path: Path) -> None:
     cluster = world_with_snapshots().world.cluster
     original = cluster.vms[VM]
-    plan = whole(found_in(exported(cluster, tmp_path)), COPY, cluster)
+    plan = valid_plan(found_in(exported(cluster, tmp_path)), COPY, cluster)
     vm = plan.request.machine
     assert (vm.name, vm.guid, vm.owner) == ("VM00-2", GUID, NODE1)
     assert [(adapter.mac, adapter.network) for adapter in vm.adapters] == [("", CLIENTS)]
@@ -95,28 +95,28 @@ def test_adapters_are_connected_to_switches_of_the_same_name(tmp_path: Path) -> 
     assert "was connected to the virtual switch Lab, which doesn't exist in this cluster" in plan.changed[0]
     for switch in (lab, VirtualSwitch("VMs", network=CLIENTS), VirtualSwitch("Clients", network=CLIENTS, nodes=())):
         target.put(switch)
-    there = whole(found, COPY, target)
+    there = valid_plan(found, COPY, target)
     assert [(one.network, one.switch) for one in there.request.machine.adapters] == [(CLIENTS, "VMs"), (None, "Lab")]
 
 
 def test_a_copy_shares_no_disk_with_others(tmp_path: Path) -> None:
-    """It has a file of its own, of which checkpoints can be taken, and which can move."""
+    """The disk gets its own file, so it supports checkpoints and can be moved."""
     lab = MemoryLab(storage_record(stopped_vm()))
     vm = lab.world.cluster.vms[VM]
     lab.world.cluster.put(replace(vm, disks=tuple(replace(disk, shared=True) for disk in vm.disks)))
-    plan = whole(found_in(exported(lab.world.cluster, tmp_path)), COPY, lab.world.cluster)
+    plan = valid_plan(found_in(exported(lab.world.cluster, tmp_path)), COPY, lab.world.cluster)
     assert not any(disk.shared for disk in plan.request.machine.disks)
 
 
 def test_generalized_copy_gets_its_own_identity(tmp_path: Path) -> None:
     cluster = world_with_snapshots().world.cluster
-    plan = whole(found_in(exported(cluster, tmp_path)), replace(COPY, generalised=True, name="WEB"), cluster)
+    plan = valid_plan(found_in(exported(cluster, tmp_path)), replace(COPY, generalised=True, name="WEB"), cluster)
     assert (identity_of(plan.request.machine), computer_name_of(plan.request.machine)) == (GUID, "WEB")
 
 
 def test_a_copy_of_a_copy_keeps_the_first_identity(tmp_path: Path) -> None:
     lab = MemoryLab(storage_record(replace(stopped_vm(), guest=Guest(identity="first", computer_name="FIRST"))))
-    plan = whole(found_in(exported(lab.world.cluster, tmp_path)), COPY, lab.world.cluster)
+    plan = valid_plan(found_in(exported(lab.world.cluster, tmp_path)), COPY, lab.world.cluster)
     assert (identity_of(plan.request.machine), computer_name_of(plan.request.machine)) == ("first", "FIRST")
 
 
@@ -126,7 +126,7 @@ def test_restored_vm_matches_the_original(tmp_path: Path) -> None:
     again = plan_import(found_in(folder), ImportChoices(node=NODE1), cluster)
     assert "id-taken" in {problem.code for problem in again.request.check(cluster)}
     empty = Cluster(storage_record())
-    plan = whole(found_in(folder), ImportChoices(node=NODE1), empty)
+    plan = valid_plan(found_in(folder), ImportChoices(node=NODE1), empty)
     assert plan.request.machine == cluster.vms[VM]
     assert not plan.changed
 
@@ -137,15 +137,15 @@ def test_name_conflicts_and_chosen_locations(tmp_path: Path) -> None:
     loose = VirtualDisk("x", GIB, path="C:\\ClusterStorage\\Volume2\\copies\\data.vhd", volume=VOLUME2)
     cluster.put(DetachedDisk(loose))
     choices = replace(COPY, volume=VOLUME2, subfolder="copies", name="WEB")
-    plan = whole(found, choices, cluster)
+    plan = valid_plan(found, choices, cluster)
     frozen = plan.request.machine.snapshots[0].disks[1]
     assert frozen.path == "C:\\ClusterStorage\\Volume2\\copies\\data-2.vhd"
     assert frozen.name == "data-2.vhd"
     assert plan.changed == ("data.vhd is renamed to data-2.vhd because a file with that name already exists.",)
     assert {disk.volume for disk in plan.request.machine.disks} == {VOLUME2}
-    on_lun = whole(found, replace(COPY, lun=OWN), cluster).request.machine.disks[0]
+    on_lun = valid_plan(found, replace(COPY, lun=OWN), cluster).request.machine.disks[0]
     assert (on_lun.lun, on_lun.volume) == (OWN, None)
-    own = whole(found, replace(COPY, local=True, node=NODE2), cluster).request.machine.disks[0]
+    own = valid_plan(found, replace(COPY, local=True, node=NODE2), cluster).request.machine.disks[0]
     assert own.local_node == NODE2
     assert own.path.startswith("D:\\Hyper-V\\VM00-2\\")
 
@@ -154,11 +154,11 @@ def test_networks_are_mapped_by_choice_or_by_name(tmp_path: Path) -> None:
     cluster = Cluster(storage_record())
     found = found_in(hyper_v_export(tmp_path / "SQL01"))
     for networks, expected in (({}, CLIENTS), ({"Clients": MIGRATION}, MIGRATION), ({"Clients": None}, None)):
-        plan = whole(found, replace(COPY, networks=networks), cluster)
+        plan = valid_plan(found, replace(COPY, networks=networks), cluster)
         assert [adapter.network for adapter in plan.request.machine.adapters] == [expected]
         assert not plan.changed
     unknown = replace(found, networks=("Backup",))
-    plan = whole(unknown, COPY, cluster)
+    plan = valid_plan(unknown, COPY, cluster)
     assert plan.request.machine.adapters[0].network is None
     assert plan.changed == (
         "Network Adapter was connected to Backup, which doesn't exist in this cluster. It is imported without a "
@@ -168,11 +168,11 @@ def test_networks_are_mapped_by_choice_or_by_name(tmp_path: Path) -> None:
 
 def test_third_party_vm_and_ovf_can_be_imported(tmp_path: Path) -> None:
     cluster = Cluster(storage_record())
-    hyper_v = whole(found_in(hyper_v_export(tmp_path / "SQL01")), COPY, cluster).request.machine
+    hyper_v = valid_plan(found_in(hyper_v_export(tmp_path / "SQL01")), COPY, cluster).request.machine
     assert hyper_v.disks[0].parent == hyper_v.snapshots[0].disks[0].path
     (tmp_path / "vm.ovf").write_text(ovf_text(), encoding="utf-8")
     (ovf,) = scan_for_vms(tmp_path / "vm.ovf").machines
-    vm = whole(ovf, replace(COPY, in_place=True), cluster).request.machine
+    vm = valid_plan(ovf, replace(COPY, in_place=True), cluster).request.machine
     assert [disk.path.rsplit("\\", 1)[-1] for disk in vm.disks] == ["disk1.vhd", "disk2.vhd"]
 
 
@@ -180,7 +180,7 @@ def test_generation_2_is_imported_as_generation_1_when_unsupported(tmp_path: Pat
     path = tmp_path / "GEN2.xml"
     text = (Path(__file__).parents[2] / "data" / "files" / "02-generation-2.xml").read_text(encoding="utf-8")
     path.write_text(text, encoding="utf-8")
-    plan = whole(found_in(path), COPY, Cluster(storage_record()))
+    plan = valid_plan(found_in(path), COPY, Cluster(storage_record()))
     vm = plan.request.machine
     assert (vm.generation, vm.disks[0].slot) == (1, (Controller.IDE, 0, 0))
     assert vm.disks[0].path.endswith("\\system.vhd"), "the platform has no VHDX either"
@@ -194,7 +194,7 @@ def test_missing_owners_and_networks_are_dropped(tmp_path: Path) -> None:
     renamed = {network.name: network for network in cluster.networks.values()}["Migration"]
     cluster.put(replace(renamed, name="Other"))
     cluster.put(replace(cluster.nodes[NODE2], name="ELSEWHERE"))
-    plan = whole(found, replace(COPY, node=NodeId(2)), cluster)
+    plan = valid_plan(found, replace(COPY, node=NodeId(2)), cluster)
     vm = plan.request.machine
     assert (vm.preferred_owners, vm.possible_owners, vm.migration_networks) == ((), (NODE1, NodeId(2)), ())
     assert len(plan.changed) == 3
@@ -222,7 +222,7 @@ def test_invalid_imports_cannot_be_planned(tmp_path: Path) -> None:
 
 def test_vm_without_saved_memory_is_imported_turned_off(tmp_path: Path) -> None:
     cluster = world_with_snapshots().world.cluster
-    plan = whole(found_in(exported(cluster, tmp_path)), replace(COPY, without_memory=True), cluster)
+    plan = valid_plan(found_in(exported(cluster, tmp_path)), replace(COPY, without_memory=True), cluster)
     assert (plan.request.machine.state, plan.request.machine.saved_bytes) == (VmState.OFF, 0)
 
 
@@ -325,18 +325,18 @@ def test_export_import_export_differs_only_where_it_must(
             lab.ask(ApplySnapshot(VM, tree[0]) if act == "apply" else DeleteSnapshot(VM, tree[-1]))
         lab.run(60)
     first = exported(lab.world.cluster, tmp_path / "first")
-    plan = whole(found_in(first), COPY, lab.world.cluster)
+    plan = valid_plan(found_in(first), COPY, lab.world.cluster)
     cluster = with_vm(lab.world.cluster.record(), plan.request.machine)
     second = exported(cluster, tmp_path / "second", VmId(1))
     assert_alike(first, second)
-    third = whole(found_in(second), replace(COPY, guid=str(uuid.UUID(int=1))), cluster).request.machine
+    third = valid_plan(found_in(second), replace(COPY, guid=str(uuid.UUID(int=1))), cluster).request.machine
     assert third.guest == plan.request.machine.guest
 
 
 def test_import_through_the_engine(tmp_path: Path) -> None:
     lab = world_with_snapshots()
     first = exported(lab.world.cluster, tmp_path / "first")
-    plan = whole(found_in(first), replace(COPY, volume=VOLUME2), lab.world.cluster)
+    plan = valid_plan(found_in(first), replace(COPY, volume=VOLUME2), lab.world.cluster)
     lab.ask(plan.request)
     lab.run(600)
     assert [task for task in lab.sink.tasks if task.state is not TaskState.SUCCEEDED] == []
@@ -353,7 +353,7 @@ def test_import_through_the_engine(tmp_path: Path) -> None:
 
 def test_data_written_by_a_copy_stays_its_own_after_a_merge(tmp_path: Path) -> None:
     lab = world_with_snapshots(saved=False)
-    plan = whole(found_in(exported(lab.world.cluster, tmp_path / "first")), COPY, lab.world.cluster)
+    plan = valid_plan(found_in(exported(lab.world.cluster, tmp_path / "first")), COPY, lab.world.cluster)
     copy = VmId(1)
     lab.ask(plan.request)
     lab.run(600)

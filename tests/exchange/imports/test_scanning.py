@@ -22,20 +22,20 @@ from import_folders import VM, exp_export, exported, hyper_v_export, hyper_v_xml
 from large_files import resize
 
 
-def one(found: ScanResult) -> FoundVm:
+def only_vm(found: ScanResult) -> FoundVm:
     """The only VM that was found."""
     (machine,) = found.machines
     return machine
 
 
-def blocked(found: ScanResult) -> str:
+def only_blocker(found: ScanResult) -> str:
     """The only blocker."""
     (problem,) = blockers(found.all_problems)
     assert problem.remedy
     return str(problem)
 
 
-def warned(found: ScanResult) -> list[str]:
+def warnings_of(found: ScanResult) -> list[str]:
     return [str(problem) for problem in found.all_problems if problem.severity is Severity.WARNING]
 
 
@@ -46,7 +46,7 @@ def test_own_export_is_read_completely(tmp_path: Path) -> None:
     lab = world_with_snapshots()
     folder = exported(lab.world.cluster, tmp_path)
     for path in (folder, tmp_path, next((folder / "Virtual Machines").glob("*.xml"))):
-        machine = one(scan_for_vms(path))
+        machine = only_vm(scan_for_vms(path))
         assert machine.machine == without_cluster_references(lab.world.cluster.vms[VM])
         assert not machine.problems
         assert machine.source is SourceFormat.OWN
@@ -62,17 +62,17 @@ def test_several_exports_in_one_folder_and_vms_already_in_the_cluster(tmp_path: 
         exported(lab.world.cluster, tmp_path).rename(tmp_path / name)
     found = scan_for_vms(tmp_path, lab.world.cluster)
     assert len(found.machines) == 2
-    assert [text for text in warned(found) if "has the same unique ID as VM00 in this cluster" in text]
+    assert [text for text in warnings_of(found) if "has the same unique ID as VM00 in this cluster" in text]
 
 
 def test_configuration_only_export_keeps_disk_sizes(tmp_path: Path) -> None:
     lab = world_with_snapshots()
     found = scan_for_vms(exported(lab.world.cluster, tmp_path, configuration_only=True))
-    machine = one(found)
+    machine = only_vm(found)
     assert machine.is_importable
     assert machine.machine.disks == without_cluster_references(lab.world.cluster.vms[VM]).disks
     assert machine.machine.state is VmState.OFF
-    assert any("as if it had lost power" in text for text in warned(found))
+    assert any("as if it had lost power" in text for text in warnings_of(found))
     assert any(
         "only the configuration was exported, so its disks are imported with their previous sizes" in text
         for text in machine.assumed
@@ -103,7 +103,7 @@ def test_damaged_disk_blocks_the_import(tmp_path: Path, harm: object, sentence: 
     harm(folder / "Virtual Hard Disks" / "data.vhd")
     found = scan_for_vms(folder)
     assert any(sentence in str(problem) for problem in blockers(found.all_problems))
-    assert not one(found).is_importable
+    assert not only_vm(found).is_importable
 
 
 def test_replaced_disk_of_the_same_size_is_reported(tmp_path: Path) -> None:
@@ -113,7 +113,9 @@ def test_replaced_disk_of_the_same_size_is_reported(tmp_path: Path) -> None:
         above.unlink()
     place.unlink()
     create_disk(place, VhdType.FIXED, 64 * MIB)
-    assert any("data.vhd of VM00 isn't the file that was exported" in text for text in warned(scan_for_vms(folder)))
+    assert any(
+        "data.vhd of VM00 isn't the file that was exported" in text for text in warnings_of(scan_for_vms(folder))
+    )
 
 
 def test_vm_is_off_when_its_saved_memory_is_missing(tmp_path: Path) -> None:
@@ -121,9 +123,9 @@ def test_vm_is_off_when_its_saved_memory_is_missing(tmp_path: Path) -> None:
     for memory in folder.rglob("*.vsv"):
         resize(memory, 1)
     found = scan_for_vms(folder)
-    assert one(found).machine.state is VmState.OFF
-    assert [snapshot.memory_bytes for snapshot in one(found).machine.snapshots] == [0, 0]
-    assert len([text for text in warned(found) if "incomplete" in text]) == 3
+    assert only_vm(found).machine.state is VmState.OFF
+    assert [snapshot.memory_bytes for snapshot in only_vm(found).machine.snapshots] == [0, 0]
+    assert len([text for text in warnings_of(found) if "incomplete" in text]) == 3
 
 
 def test_manual_edits_to_the_file_take_precedence(tmp_path: Path) -> None:
@@ -135,8 +137,8 @@ def test_manual_edits_to_the_file_take_precedence(tmp_path: Path) -> None:
         text = text.replace(before, after)
     path.write_bytes(text.encode("utf-16"))
     found = scan_for_vms(folder)
-    assert (one(found).machine.name, one(found).machine.vcpus) == ("Renamed", 4)
-    assert len([sentence for sentence in warned(found) if "changed after the export" in sentence]) == 2
+    assert (only_vm(found).machine.name, only_vm(found).machine.vcpus) == ("Renamed", 4)
+    assert len([sentence for sentence in warnings_of(found) if "changed after the export" in sentence]) == 2
 
 
 def test_damaged_hvgui_section_falls_back_to_hyper_v_data(tmp_path: Path) -> None:
@@ -145,9 +147,9 @@ def test_damaged_hvgui_section_falls_back_to_hyper_v_data(tmp_path: Path) -> Non
     path = next((folder / "Virtual Machines").glob("*.xml"))
     path.write_bytes(path.read_bytes().decode("utf-16").replace('"machine"', '"machin"').encode("utf-16"))
     found = scan_for_vms(folder)
-    machine = one(found)
+    machine = only_vm(found)
     assert machine.source is SourceFormat.HYPER_V
-    assert any("Can't read the hvgui section of" in text for text in warned(found))
+    assert any("Can't read the hvgui section of" in text for text in warnings_of(found))
     vm, before = machine.machine, lab.world.cluster.vms[VM]
     assert [snapshot.name for snapshot in vm.snapshots] == ["one", "two"]
     assert [snapshot.parent for snapshot in vm.snapshots] == [0, 1]
@@ -161,7 +163,7 @@ def test_damaged_hvgui_section_falls_back_to_hyper_v_data(tmp_path: Path) -> Non
 def test_hyper_v_export(tmp_path: Path) -> None:
     found = scan_for_vms(hyper_v_export(tmp_path / "SQL01"))
     assert not found.all_problems
-    machine = one(found)
+    machine = only_vm(found)
     vm = machine.machine
     assert (vm.name, vm.guid, vm.vcpus) == ("SQL01", "6f1c7a52-90d5-4a3e-8f70-1d2c3b4a5968", 2)
     asked = vm.memory.settings
@@ -186,9 +188,9 @@ def test_hyper_v_export(tmp_path: Path) -> None:
 
 
 def test_importing_a_file_twice_gives_the_same_content(tmp_path: Path) -> None:
-    first = one(scan_for_vms(hyper_v_export(tmp_path / "one"))).machine
+    first = only_vm(scan_for_vms(hyper_v_export(tmp_path / "one"))).machine
     shutil.copytree(tmp_path / "one", tmp_path / "two")
-    second = one(scan_for_vms(tmp_path / "two")).machine
+    second = only_vm(scan_for_vms(tmp_path / "two")).machine
     assert first == second
     assert all(disk.origin.startswith("vhd ") for disk in first.disks)
 
@@ -198,30 +200,30 @@ def test_a_chain_without_snapshots_becomes_one_disk(tmp_path: Path) -> None:
     for path in (folder / "Snapshots").glob("*.xml"):
         path.unlink()
     found = scan_for_vms(folder)
-    assert one(found).machine.disks[0].kind is DiskKind.DYNAMIC
-    assert any("has the parent System.vhd, which which no configuration file configuration" in text for text in warned(found))
+    assert only_vm(found).machine.disks[0].kind is DiskKind.DYNAMIC
+    assert any("has the parent System.vhd, which no configuration" in text for text in warnings_of(found))
 
 
 def test_a_missing_parent_and_a_missing_disk(tmp_path: Path) -> None:
     folder = hyper_v_export(tmp_path / "SQL01", snapshots=False)
     (folder / "Virtual Hard Disks" / "data.vhd").unlink()
-    assert blocked(scan_for_vms(folder)).startswith("data.vhd of SQL01 is missing. Copy its file to")
+    assert only_blocker(scan_for_vms(folder)).startswith("data.vhd of SQL01 is missing. Copy its file to")
 
 
 def test_configuration_without_disk_files_gets_assumed_disks(tmp_path: Path) -> None:
     path = tmp_path / "SQL01.xml"
     path.write_bytes(hyper_v_xml(drives={("IDE", 0, 0): "C:\\VMs\\system.vhd"}))
     found = scan_for_vms(path)
-    assert one(found).is_importable
-    assert one(found).machine.disks[0].size_bytes == 127 * GIB
-    assert warned(found) == ["system.vhd of SQL01 is missing. An empty dynamic disk of 127 GB is used instead."]
+    assert only_vm(found).is_importable
+    assert only_vm(found).machine.disks[0].size_bytes == 127 * GIB
+    assert warnings_of(found) == ["system.vhd of SQL01 is missing. An empty dynamic disk of 127 GB is used instead."]
 
 
 def test_an_exp_file_of_2008_r2(tmp_path: Path) -> None:
     folder = exp_export(tmp_path / "OLD01")
     found = scan_for_vms(folder)
     assert not found.all_problems
-    vm = one(found).machine
+    vm = only_vm(found).machine
     assert (vm.name, vm.guid, vm.vcpus) == ("OLD01", "11111111-2222-3333-4444-555555555555", 3)
     assert (vm.memory.settings.startup_bytes, vm.scheduling.weight, vm.processor_compatibility) == (GIB, 300, True)
     assert [disk.slot for disk in vm.disks] == [(Controller.IDE, 0, 0), (Controller.SCSI, 0, 7)]
@@ -236,8 +238,8 @@ def test_third_party_disk_is_reported_and_assumed(tmp_path: Path) -> None:
     folder = hyper_v_export(tmp_path / "SQL01", snapshots=False)
     (folder / "Virtual Hard Disks" / "data.vhd").write_bytes(b"QFI\xfb" + bytes(70_000))
     found = scan_for_vms(folder)
-    assert one(found).is_importable
-    assert any("is a QCOW2 file, but only VHD and VHDX files are supported" in text for text in warned(found))
+    assert only_vm(found).is_importable
+    assert any("is a QCOW2 file, but only VHD and VHDX files are supported" in text for text in warnings_of(found))
 
 
 # OVF
@@ -248,7 +250,7 @@ def test_an_ovf_file(tmp_path: Path) -> None:
     (tmp_path / "disk1.vmdk").write_bytes(b"KDMV" + bytes(100))
     for path in (tmp_path / "vm.ovf", tmp_path):
         found = scan_for_vms(path)
-        machine = one(found)
+        machine = only_vm(found)
         vm = machine.machine
         assert (vm.name, vm.vcpus, vm.memory.settings.startup_bytes) == ("Win_2008-R2", 2, 2 * GIB)
         assert vm.guest.system == "Windows Server 2008 R2"
@@ -258,7 +260,7 @@ def test_an_ovf_file(tmp_path: Path) -> None:
         assert (second.size_bytes, second.file_bytes, second.slot) == (GIB, 68_096, (Controller.SCSI, 0, 1))
         assert machine.networks == ("bridged",)
         told = "The disk is imported with the size specified in the OVF file."
-        assert sorted(warned(found)) == [
+        assert sorted(warnings_of(found)) == [
             f"disk1.vmdk of Win_2008-R2 isn't a VHD file and wasn't read. {told}",
             f"disk2.vmdk of Win_2008-R2 is missing. {told}",
         ]
@@ -268,7 +270,7 @@ def test_ovf_file_with_a_vhd(tmp_path: Path) -> None:
     create_disk(tmp_path / "real.vhd", VhdType.DYNAMIC, 5 * GIB)
     text = ovf_text().replace("disk1.vmdk", "real.vhd")
     (tmp_path / "vm.ovf").write_text(text, encoding="utf-8")
-    disk = one(scan_for_vms(tmp_path)).machine.disks[0]
+    disk = only_vm(scan_for_vms(tmp_path)).machine.disks[0]
     assert disk.size_bytes == 5 * GIB
     assert disk.origin.startswith("vhd ")
 
@@ -277,8 +279,8 @@ def test_disk_of_unknown_size(tmp_path: Path) -> None:
     text = ovf_text().replace('ovf:capacity="40"', "")
     (tmp_path / "vm.ovf").write_text(text, encoding="utf-8")
     found = scan_for_vms(tmp_path)
-    assert any("The size of disk1.vmdk of Win_2008-R2 isn't specified" in text for text in warned(found))
-    assert one(found).machine.disks[0].size_bytes == 127 * GIB
+    assert any("The size of disk1.vmdk of Win_2008-R2 isn't specified" in text for text in warnings_of(found))
+    assert only_vm(found).machine.disks[0].size_bytes == 127 * GIB
 
 
 # Refused
@@ -379,9 +381,9 @@ def test_no_path_leads_out_of_the_folder(tmp_path: Path, path: str) -> None:
     configuration = next((folder / "Virtual Machines").glob("*.xml"))
     configuration.write_bytes(hyper_v_xml(drives={("IDE", 0, 0): path}))
     found = scan_for_vms(folder)
-    (disk,) = one(found).disks
+    (disk,) = only_vm(found).disks
     assert not disk.file
-    text = blocked(found)
+    text = only_blocker(found)
     assert "is missing" in text or "link to a location outside the folder" in text
 
 
@@ -404,7 +406,7 @@ def test_subfolders_are_searched_for_exports_only(tmp_path: Path) -> None:
     (tmp_path / "code" / "pom.xml").write_text("<project/>", encoding="utf-8")
     hyper_v_export(tmp_path / "SQL01")
     found = scan_for_vms(tmp_path)
-    assert (one(found).machine.name, found.problems) == ("SQL01", ())
+    assert (only_vm(found).machine.name, found.problems) == ("SQL01", ())
     with pytest.raises(ImportRefusedError, match="begins with <project>"):
         scan_for_vms(tmp_path / "code")
 

@@ -54,7 +54,7 @@ def test_lab_policies_and_notes_carry_over_to_the_newer_cluster() -> None:
         first, notes="Ask Anna", tags=("shop",), priority=Priority.HIGH, preferred_owners=(NodeId(2), NodeId(0))
     )
     lab = replace(BEFORE, vms=(wishes, *others), load_watch=LoadWatch(mode=WatchMode.AUTOMATIC))
-    # The first node has gone, so that all others have other numbers; so has every VM.
+    # The first node is gone, so all other nodes and every VM have new IDs.
     nodes = tuple(replace(node, id=NodeId(row)) for row, node in enumerate(BEFORE.nodes[1:]))
     newer = replace(
         BEFORE, nodes=nodes, vms=tuple(replace(vm, id=VmId(row), owner=NodeId(0)) for row, vm in enumerate(BEFORE.vms))

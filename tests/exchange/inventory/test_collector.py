@@ -25,7 +25,7 @@ def stand_in(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     return folder / "powershell"
 
 
-def does(stand_in: Path, *lines: str) -> None:
+def set_script(stand_in: Path, *lines: str) -> None:
     """`$out` is the output file."""
     find = 'args="$*"; while [ "$1" != "-OutFile" ]; do shift; done; out="$2"'
     stand_in.write_text("\n".join(["#!/bin/sh", find, *lines, ""]), encoding="utf-8")
@@ -34,13 +34,13 @@ def does(stand_in: Path, *lines: str) -> None:
 
 def test_modules_of_powershell_7_are_not_passed_on(stand_in: Path, tmp_path: Path, monkeypatch) -> None:
     monkeypatch.setenv("PSModulePath", "modules of 7")
-    does(stand_in, 'echo "[$PSModulePath]" > "$out"')
+    set_script(stand_in, 'echo "[$PSModulePath]" > "$out"')
     collect("OFFICE", tmp_path / "our.json", lambda _: None)
     assert (tmp_path / "our.json").read_text() == "[]\n"
 
 
 def test_collecting_writes_the_file_and_reports_progress_by_node(stand_in: Path, tmp_path: Path) -> None:
-    does(
+    set_script(
         stand_in,
         "echo 'Collecting the inventory of OFFICE: 2 nodes'",
         "echo '  HV1 (1 of 2): 12 VMs'",
@@ -58,7 +58,7 @@ def test_collecting_writes_the_file_and_reports_progress_by_node(stand_in: Path,
 
 
 def test_cancel_ends_all_child_processes(stand_in: Path, tmp_path: Path) -> None:
-    does(stand_in, "echo '  HV1 (1 of 9): 12 VMs'", f"(sleep 60; touch {tmp_path}/late) & wait")
+    set_script(stand_in, "echo '  HV1 (1 of 9): 12 VMs'", f"(sleep 60; touch {tmp_path}/late) & wait")
     begun = time.monotonic()
 
     def told(step: CollectorStep) -> None:
@@ -107,7 +107,7 @@ def test_cancel_ends_all_child_processes(stand_in: Path, tmp_path: Path) -> None
     ],
 )
 def test_each_failure_gives_a_clear_error(lines: tuple[str, ...], reason: str, stand_in: Path, tmp_path: Path) -> None:
-    does(stand_in, *lines)
+    set_script(stand_in, *lines)
     with pytest.raises(InventoryError) as refused:
         collect("OFFICE", tmp_path / "our.json", lambda _: None)
     assert str(refused.value).startswith("Can't read OFFICE")
@@ -124,7 +124,7 @@ def test_missing_powershell_shows_the_command_to_run(tmp_path: Path) -> None:
 
 @pytest.mark.parametrize("name", ["-Force", "a; rm", "a b", "$x", "O'FICE", "a\nb", "", "x" * 300])
 def test_invalid_name_is_never_passed_to_powershell(name: str, stand_in: Path, tmp_path: Path) -> None:
-    does(stand_in, f"touch {tmp_path}/called")
+    set_script(stand_in, f"touch {tmp_path}/called")
     with pytest.raises(InventoryError):
         collect(name, tmp_path / "our.json", lambda _: None)
     assert not (tmp_path / "called").exists()

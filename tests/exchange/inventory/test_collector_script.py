@@ -119,7 +119,7 @@ def test_help_answers_a_cautious_administrators_questions() -> None:
         assert needed in help_text[1]
 
 
-# In a PowerShell
+# Running in PowerShell
 
 
 def collect(cluster: str, path: Path) -> subprocess.CompletedProcess[str]:

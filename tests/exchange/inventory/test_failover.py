@@ -27,7 +27,7 @@ from site_labs import SOUTH, stored, two_sites
 SHARE = "\\\\fs\\witness"
 
 
-def _back(record: ClusterRecord, folder: Path) -> ClusterRecord:
+def _round_trip(record: ClusterRecord, folder: Path) -> ClusterRecord:
     write_inventory(record, folder / "inventory.json")
     imported = read_inventory(folder / "inventory.json")
     assert not [finding for finding in imported.findings if finding.severity > Level.INFORMATION]
@@ -45,7 +45,7 @@ def _with(folder: Path, *, cluster: object = None, quorum: object = None, group:
     return read_inventory(folder / "changed.json")
 
 
-def _doubts(imported: ImportedInventory) -> list[str]:
+def _warnings(imported: ImportedInventory) -> list[str]:
     return [finding.sentence for finding in imported.findings if finding.severity is Level.WARNING]
 
 
@@ -70,7 +70,7 @@ def test_quorum_model_witness_heartbeats_and_policies_round_trip(model: QuorumMo
     second = replace(before.vms[1], failover=FailoverPolicy(failback=Failback.IMMEDIATELY))
     beat = HeartbeatSettings(500, 8, 2000, 9)
     before = replace(before, vms=(first, second, *before.vms[2:]), quorum=settings, heartbeat=beat)
-    after = _back(before, tmp_path)
+    after = _round_trip(before, tmp_path)
     assert after.quorum == settings
     assert after.heartbeat == beat
     assert [vm.failover for vm in after.vms[:3]] == [policy, second.failover, FailoverPolicy()]
@@ -81,9 +81,9 @@ def test_quorum_model_witness_heartbeats_and_policies_round_trip(model: QuorumMo
 def test_votes_follow_the_platform(tmp_path: Path) -> None:
     before = sample("small-business")
     nodes = (replace(before.nodes[0], has_vote=False), *before.nodes[1:])
-    assert [node.has_vote for node in _back(replace(before, nodes=nodes), tmp_path).nodes] == [False, True, True]
+    assert [node.has_vote for node in _round_trip(replace(before, nodes=nodes), tmp_path).nodes] == [False, True, True]
     today = replace(before, nodes=nodes, profile=PROFILES["2022"])
-    assert [node.has_vote for node in _back(today, tmp_path).nodes] == [False, True, True]
+    assert [node.has_vote for node in _round_trip(today, tmp_path).nodes] == [False, True, True]
 
 
 def test_files_without_these_sections_still_read(tmp_path: Path) -> None:
@@ -97,7 +97,7 @@ def test_files_without_these_sections_still_read(tmp_path: Path) -> None:
         del value["cluster"][key]  # type: ignore[union-attr, call-overload, arg-type]
     (tmp_path / "old.json").write_text(json.dumps(value))
     imported = read_inventory(tmp_path / "old.json")
-    assert _doubts(imported) == []
+    assert _warnings(imported) == []
     assert imported.record.quorum == QuorumSettings()
     assert imported.record.heartbeat == HeartbeatSettings()
 
@@ -160,7 +160,7 @@ def test_invalid_values_are_reported_and_replaced_by_defaults(tmp_path: Path) ->
             "AntiAffinityClassNames": ["a", "a", ""],
         },
     )
-    said = " ".join(_doubts(imported))
+    said = " ".join(_warnings(imported))
     for piece in ("SameSubnetDelay is 5", "CrossSubnetThreshold", "FailoverPeriod is 0 hours", "'Perhaps'", "HV09"):
         assert piece in said
     vm = imported.record.vms[0]
@@ -231,4 +231,4 @@ def test_role_has_its_own_resiliency_period_or_the_cluster_default(tmp_path: Pat
     """`ResiliencyPeriod` is 0 initially, and -1 resets it."""
     imported = _with(tmp_path, group={"ResiliencyPeriod": value})
     assert imported.record.vms[0].resiliency_seconds == seconds
-    assert not [text for text in _doubts(imported) if "ResiliencyPeriod" in text]
+    assert not [text for text in _warnings(imported) if "ResiliencyPeriod" in text]

@@ -24,7 +24,7 @@ def device(model: str, place: int, code: str = "") -> dict[str, str]:
     return found | ({"ClassCode": code} if code else {})
 
 
-def divided(parts: int, name: str | None = "NVIDIA A2") -> dict[str, Any]:
+def partitioned(parts: int, name: str | None = "NVIDIA A2") -> dict[str, Any]:
     return {"Name": f"\\\\?\\PCI#{A2}#4&1#{{0}}", "PartitionCount": parts, "VideoController": name}
 
 
@@ -50,30 +50,35 @@ def gpus(imported: ImportedInventory) -> list[tuple[int, str, int]]:
     return [(node.gpu_count, node.gpu_name, node.gpu_partitions) for node in imported.record.nodes]
 
 
-def had(*devices: dict[str, str], parts: int = 0) -> dict[str, Any]:
+def assigned_gpus(*devices: dict[str, str], parts: int = 0) -> dict[str, Any]:
     return {"AssignedDevices": list(devices), "AssignableDevices": len(devices), "GpuPartitions": parts}
 
 
 WHOLE = {"DismountedDevices": [device(A2, 1), device(A2, 2), device(DISK, 3)], "PartitionableGpus": []}
-PARTED = {"DismountedDevices": [], "PartitionableGpus": [divided(4), divided(8)]}
-BOTH = {"DismountedDevices": [device(A2, 1)], "PartitionableGpus": [divided(4)]}
+PARTED = {"DismountedDevices": [], "PartitionableGpus": [partitioned(4), partitioned(8)]}
+BOTH = {"DismountedDevices": [device(A2, 1)], "PartitionableGpus": [partitioned(4)]}
 
 
 @pytest.mark.parametrize(
     ("host", "vm", "windows", "expected"),
     [
-        (WHOLE, had(), "10.0.26100", (2, "NVIDIA GPU", 0)),
-        (WHOLE, had(device(A2, 2)), "10.0.17763", (2, "NVIDIA GPU", 0)),
-        (WHOLE, had(device(A2, 4)), "10.0.17763", (3, "NVIDIA GPU", 0)),
-        ({"DismountedDevices": device("VEN_8086&DEV_1", 1, "0380")}, had(), "10.0.26100", (1, "Intel GPU", 0)),
-        (PARTED, had(), "10.0.26100", (2, "NVIDIA A2", 4)),
+        (WHOLE, assigned_gpus(), "10.0.26100", (2, "NVIDIA GPU", 0)),
+        (WHOLE, assigned_gpus(device(A2, 2)), "10.0.17763", (2, "NVIDIA GPU", 0)),
+        (WHOLE, assigned_gpus(device(A2, 4)), "10.0.17763", (3, "NVIDIA GPU", 0)),
+        (
+            {"DismountedDevices": device("VEN_8086&DEV_1", 1, "0380")},
+            assigned_gpus(),
+            "10.0.26100",
+            (1, "Intel GPU", 0),
+        ),
+        (PARTED, assigned_gpus(), "10.0.26100", (2, "NVIDIA A2", 4)),
         # Up to 2022 clustered VMs get no partitions, so that it doesn't matter how many there could be.
-        (PARTED, had(), "10.0.20348", (0, "", 0)),
-        (PARTED, had(parts=1), "10.0.20348", (2, "NVIDIA A2", 4)),
-        (BOTH, had(), "10.0.26100", (1, "NVIDIA GPU", 0)),
-        (BOTH, had(parts=1), "10.0.26100", (1, "NVIDIA A2", 4)),
-        ({"PartitionableGpus": [divided(0)]}, had(), "10.0.26100", (0, "", 0)),
-        ({"PartitionableGpus": divided(2, None)}, had(), "10.0.26100", (1, "NVIDIA GPU", 2)),
+        (PARTED, assigned_gpus(), "10.0.20348", (0, "", 0)),
+        (PARTED, assigned_gpus(parts=1), "10.0.20348", (2, "NVIDIA A2", 4)),
+        (BOTH, assigned_gpus(), "10.0.26100", (1, "NVIDIA GPU", 0)),
+        (BOTH, assigned_gpus(parts=1), "10.0.26100", (1, "NVIDIA A2", 4)),
+        ({"PartitionableGpus": [partitioned(0)]}, assigned_gpus(), "10.0.26100", (0, "", 0)),
+        ({"PartitionableGpus": partitioned(2, None)}, assigned_gpus(), "10.0.26100", (1, "NVIDIA GPU", 2)),
     ],
 )
 def test_a_node_has_the_gpus_that_its_host_offers(
@@ -91,7 +96,7 @@ def test_unread_node_is_assumed_to_match_the_others(tmp_path: Path) -> None:
 
 
 def test_directly_assigned_disk_needs_no_gpu_and_survives_export(tmp_path: Path) -> None:
-    path = cluster(tmp_path, [WHOLE, PARTED], had(device(DISK, 3, "0108"), device(A2, 1)))
+    path = cluster(tmp_path, [WHOLE, PARTED], assigned_gpus(device(DISK, 3, "0108"), device(A2, 1)))
     record = read_inventory(path).record
     gpu, disk = record.vms[0].devices
     assert (gpu, disk) == (
@@ -107,7 +112,7 @@ def test_directly_assigned_disk_needs_no_gpu_and_survives_export(tmp_path: Path)
 
 
 def test_anonymized_inventory_omits_device_ids(tmp_path: Path) -> None:
-    path = cluster(tmp_path, [WHOLE, PARTED], had(device(DISK, 3, "0108")))
+    path = cluster(tmp_path, [WHOLE, PARTED], assigned_gpus(device(DISK, 3, "0108")))
     before = read_inventory(path).record
     content, _ = anonymize_inventory(path)
     assert b"SUBSYS" not in content

@@ -43,7 +43,7 @@ def imported(folder: Path, change: Callable[[Any], object]) -> ImportedInventory
     return read_inventory(folder / "office.json")
 
 
-def shared(folder: Path) -> ImportedInventory:
+def anonymized_import(folder: Path) -> ImportedInventory:
     """The import of that inventory once it has been anonymized."""
     (folder / "shared.json").write_bytes(anonymize_inventory(folder / "office.json")[0])
     return read_inventory(folder / "shared.json")
@@ -56,7 +56,7 @@ def test_import_and_every_verdict_say_that_a_pool_is_not_simulated(has_pool: boo
     requests = (DrainNode(NODE1), PatchNodes(), StopClusterService(NODE1), CrashNode(NODE1), CrashNode(NODE2))
     said = (
         found.findings,
-        shared(tmp_path).findings,
+        anonymized_import(tmp_path).findings,
         report_of(cluster, 0, (), 0, None).conclusion,
         attention_items(cluster),
         assess(cluster, None)[0],
@@ -74,7 +74,7 @@ def test_replica_is_marked_and_stays_off(tmp_path: Path) -> None:
 
     found = imported(tmp_path, change)
     assert [vm_state(vm) for vm in found.record.vms] == ["Running", "Replica", "Running", "Replica"]
-    assert [vm.is_replica for vm in shared(tmp_path).record.vms] == [False, True, False, True]
+    assert [vm.is_replica for vm in anonymized_import(tmp_path).record.vms] == [False, True, False, True]
     lab = Lab(found.record)
     for request in (StartVm(OFF), MoveVm(OFF, NODE1, then_start=True)):
         with pytest.raises(hvgui.RefusedError, match="is a replica"):
@@ -127,7 +127,7 @@ def test_imported_checkpoints_can_be_applied_and_merged(tmp_path: Path) -> None:
 
     found = imported(tmp_path, change)
     assert "don't form a tree" in str(found.findings)
-    hidden = shared(tmp_path).record.vms[OFF]
+    hidden = anonymized_import(tmp_path).record.vms[OFF]
     assert ([one.parent for one in hidden.snapshots], "Day" in str(hidden)) == ([0, 1], False)
     lab = Lab(found.record)
     for request in (ApplySnapshot(OFF, 1), DeleteSnapshot(OFF, 1, subtree=True)):

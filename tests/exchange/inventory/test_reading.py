@@ -45,7 +45,7 @@ def named(result: ImportedInventory, name: str) -> VirtualMachine:
     return next(vm for vm in result.record.vms if vm.name == name)
 
 
-def said(result: ImportedInventory, text: str) -> bool:
+def has_finding(result: ImportedInventory, text: str) -> bool:
     return any(text in str(finding) for finding in result.findings)
 
 
@@ -103,33 +103,33 @@ def test_two_disks_at_the_same_location_are_kept_apart() -> None:
     result = imported("synthetic-2012r2.json")
     places = [(disk.controller, disk.controller_location) for disk in named(result, "SQL01").disks]
     assert places == [(Controller.SCSI, 0), (Controller.SCSI, 1), (Controller.SCSI, 2)]
-    assert said(result, "Two disks are attached to SCSI 0:0")
+    assert has_finding(result, "Two disks are attached to SCSI 0:0")
 
 
 def test_memory_given_in_megabytes_is_detected() -> None:
     result = imported("synthetic-2012r2.json")
     assert named(result, "SQL01").memory.settings.startup_bytes == 16 * GIB
-    assert said(result, "MemoryStartup is 16384, which is too small for bytes")
+    assert has_finding(result, "MemoryStartup is 16384, which is too small for bytes")
 
 
 def test_a_vm_listed_on_two_nodes_is_taken_from_its_owner() -> None:
     result = imported("synthetic-2012r2.json")
     (database,) = [vm for vm in result.record.vms if vm.name == "SQL01"]
     assert (database.owner, database.state, database.possible_owners) == (1, VmState.RUNNING, (1,))
-    assert said(result, "SQL01 (a1b2c3d4-0001-4000-8000-000000000002) is listed twice")
+    assert has_finding(result, "SQL01 (a1b2c3d4-0001-4000-8000-000000000002) is listed twice")
 
 
 def test_vms_with_unknown_host_or_only_a_cluster_role_are_kept_and_reported() -> None:
     result = imported("synthetic-2012r2.json")
     assert named(result, "LOST").owner == 0
-    assert said(result, "Its host 'HV9' isn't a node of the cluster. HV1 was assumed.")
+    assert has_finding(result, "Its host 'HV9' isn't a node of the cluster. HV1 was assumed.")
     ghost = named(result, "GHOST")
     assert (ghost.owner, ghost.state, ghost.priority) == (1, VmState.OFF, Priority.LOW)
-    assert said(result, "GHOST: The cluster has a role for this VM, but no node reported the VM")
+    assert has_finding(result, "GHOST: The cluster has a role for this VM, but no node reported the VM")
 
 
 def test_failed_collector_queries_are_reported() -> None:
-    assert said(imported("synthetic-2012r2.json"), "HV2: Get-VMSwitch: The collector couldn't read this")
+    assert has_finding(imported("synthetic-2012r2.json"), "HV2: Get-VMSwitch: The collector couldn't read this")
 
 
 def test_localized_status_is_ignored_and_notes_keep_their_umlauts() -> None:
@@ -184,8 +184,8 @@ def test_shares_missing_volumes_pass_through_and_shared_disks_are_reported() -> 
         "ClusterStorage\\Gone, which isn't listed",
         "Disk 5 of WEB01 is a pass-through disk",
     ):
-        assert said(result, text)
-    assert said(result, "It uses the file C:\\ClusterStorage\\Gone\\APP01\\shared.vhdx of APP01")
+        assert has_finding(result, text)
+    assert has_finding(result, "It uses the file C:\\ClusterStorage\\Gone\\APP01\\shared.vhdx of APP01")
 
 
 def test_duplicate_or_invalid_mac_address_is_dropped() -> None:
@@ -193,13 +193,13 @@ def test_duplicate_or_invalid_mac_address_is_dropped() -> None:
     assert named(result, "WEB01").adapters[0].mac == "00-15-5D-00-01-01"
     assert named(result, "APP01").adapters[0].mac == ""
     assert named(result, "TEMP").adapters[0].mac == ""
-    assert said(result, "not a mac' isn't a valid MAC address and was left out")
+    assert has_finding(result, "not a mac' isn't a valid MAC address and was left out")
 
 
 def test_node_memory_is_raised_when_vms_use_more_than_is_installed() -> None:
     result = imported("synthetic-2019.json")
     assert result.record.nodes[1].memory_bytes == 32 * GIB
-    assert said(result, "N2: Its VMs use 16 GB of memory, but the node has 8 GB. 32 GB was assumed.")
+    assert has_finding(result, "N2: Its VMs use 16 GB of memory, but the node has 8 GB. 32 GB was assumed.")
 
 
 def test_nonclustered_vm_and_starting_vm_are_imported() -> None:
@@ -215,8 +215,8 @@ def test_other_cluster_roles_are_not_vms() -> None:
 
 def test_unknown_sections_and_entries_are_reported() -> None:
     result = imported("synthetic-2019.json")
-    assert said(result, "The section 'storagePools' is unknown and was ignored")
-    assert said(result, "vms[4]: This isn't an object. It was left out.")
+    assert has_finding(result, "The section 'storagePools' is unknown and was ignored")
+    assert has_finding(result, "vms[4]: This isn't an object. It was left out.")
 
 
 def test_worst_findings_come_first_and_guest_assumption_is_reported_once() -> None:
@@ -236,7 +236,7 @@ def test_single_vm_piped_to_a_file_is_read_in_any_encoding(encoding: str, tmp_pa
     result = read_inventory(path)
     assert [(vm.name, vm.assigned_bytes) for vm in result.record.vms] == [("ALONE", 2 * GIB)]
     assert [node.name for node in result.record.nodes] == ["HOST7"]
-    assert said(result, "This is the output of Get-VM, not an inventory")
+    assert has_finding(result, "This is the output of Get-VM, not an inventory")
 
 
 def test_ansi_file_is_read_with_a_warning(tmp_path: Path) -> None:
@@ -244,7 +244,7 @@ def test_ansi_file_is_read_with_a_warning(tmp_path: Path) -> None:
     path.write_bytes('{"Name": "BÜRO", "State": "Running", "ComputerName": "HÄUSER"}'.encode("cp1252"))
     result = read_inventory(path)
     assert result.record.vms[0].name == "BÜRO"
-    assert said(result, "Windows-1252")
+    assert has_finding(result, "Windows-1252")
 
 
 @pytest.mark.parametrize("wrap", [lambda vm: vm, lambda vm: [vm], lambda vm: {"value": [vm], "Count": 1}])
@@ -301,13 +301,13 @@ def test_busier_guests_write_faster_and_needier_ones_have_larger_working_sets(tm
 def test_nodes_are_matched_with_and_without_their_domain(tmp_path: Path) -> None:
     result = read(cluster_of(vm_on("n1.corp.example")), tmp_path)
     assert result.record.vms[0].owner == 0
-    assert not said(result, "is no node")
+    assert not has_finding(result, "is no node")
 
 
 def test_vms_with_the_same_name_are_kept_apart(tmp_path: Path) -> None:
     result = read(cluster_of(vm_on("N1", "TWIN", 1), vm_on("N1", "TWIN", 2)), tmp_path)
     assert [vm.name for vm in result.record.vms] == ["TWIN", "TWIN"]
-    assert said(result, "Several VMs have this name")
+    assert has_finding(result, "Several VMs have this name")
 
 
 def test_release_is_inferred_from_files_without_a_windows_version(tmp_path: Path) -> None:
@@ -334,7 +334,7 @@ def test_older_of_two_releases_decides_the_profile(tmp_path: Path) -> None:
     nodes = [{"Name": "N1", "State": 0}, {"Name": "N2", "State": 0}]
     result = read(cluster_of(vm_on("N1"), hosts=hosts, nodes=nodes), tmp_path)
     assert result.record.profile.name == "2012 R2"
-    assert said(result, "different releases of Windows")
+    assert has_finding(result, "different releases of Windows")
 
 
 def test_sections_named_after_cmdlets_are_read(tmp_path: Path) -> None:
@@ -352,7 +352,7 @@ def test_sections_named_after_cmdlets_are_read(tmp_path: Path) -> None:
     assert result.record.nodes[1].processor.logical == 48
     assert [node.memory_bytes for node in result.record.nodes] == [96 * GIB, 96 * GIB]
     assert [volume.name for volume in result.record.volumes] == ["Vol"]
-    assert said(result, "The file doesn't specify its format. hvgui-inventory was assumed")
+    assert has_finding(result, "The file doesn't specify its format. hvgui-inventory was assumed")
 
 
 @pytest.mark.parametrize(
@@ -370,7 +370,9 @@ def test_chosen_live_migration_networks_are_imported(
     networks = [{"Name": name.upper(), "Id": name, "Role": 1 + 2 * (name == "a")} for name in "abc"]
     result = read(cluster_of(vm_on("N1"), cluster={"Name": "C", **settings}, networks=networks), tmp_path)
     assert result.record.vms[0].migration_networks == order
-    assert said(result, "Its live migration networks include gone, which isn't listed") == ("gone" in str(settings))
+    assert has_finding(result, "Its live migration networks include gone, which isn't listed") == (
+        "gone" in str(settings)
+    )
 
 
 def test_2008_r2_cluster_is_read_from_sparse_wmi_data(tmp_path: Path) -> None:
@@ -481,5 +483,5 @@ def test_too_many_nodes_are_refused(tmp_path: Path) -> None:
 
 def test_file_from_a_newer_collector_is_read_as_far_as_possible(tmp_path: Path) -> None:
     result = read({**cluster_of(vm_on("N1")), "version": 7}, tmp_path)
-    assert said(result, "The file was written by a newer collector (version 7)")
+    assert has_finding(result, "The file was written by a newer collector (version 7)")
     assert inconsistencies(result.record) == ()

@@ -32,7 +32,7 @@ from hvgui.exchange.inventory.reading import read_inventory
 from hvgui.exchange.inventory.writing import write_inventory
 
 
-def there_and_back(record: ClusterRecord, folder: Path) -> ClusterRecord:
+def round_trip(record: ClusterRecord, folder: Path) -> ClusterRecord:
     write_inventory(record, folder / "inventory.json")
     imported = read_inventory(folder / "inventory.json")
     assert not [finding for finding in imported.findings if finding.severity > Level.INFORMATION]
@@ -61,7 +61,7 @@ def as_inventoried(vm: VirtualMachine) -> tuple[object, ...]:
 @pytest.mark.parametrize("name", ["article-lab", "small-business", "r2-maximum"])
 def test_sample_round_trips_with_the_same_nodes_vms_volumes_and_networks(name: str, tmp_path: Path) -> None:
     before = sample(name)
-    after = there_and_back(before, tmp_path)
+    after = round_trip(before, tmp_path)
     assert (after.name, after.domain) == (before.name, before.domain)
     assert [as_inventoried(vm) for vm in after.vms] == [as_inventoried(vm) for vm in before.vms]
     assert [
@@ -79,8 +79,8 @@ def test_sample_round_trips_with_the_same_nodes_vms_volumes_and_networks(name: s
 
 
 def test_every_detectable_profile_round_trips(tmp_path: Path) -> None:
-    assert there_and_back(sample("r2-maximum"), tmp_path).profile.name == "2008 R2 SP1"
-    assert there_and_back(sample("todays-maximum"), tmp_path).profile.name == "2022"
+    assert round_trip(sample("r2-maximum"), tmp_path).profile.name == "2008 R2 SP1"
+    assert round_trip(sample("todays-maximum"), tmp_path).profile.name == "2022"
 
 
 def test_faults_round_trip(tmp_path: Path) -> None:
@@ -107,7 +107,7 @@ def test_faults_round_trip(tmp_path: Path) -> None:
         vms=tuple(vms),
     )
     assert inconsistencies(troubled) == ()
-    after = there_and_back(troubled, tmp_path)
+    after = round_trip(troubled, tmp_path)
     assert after.nodes[0].state is NodeState.PAUSED
     assert after.volumes[0].state is VolumeState.REDIRECTED
     assert [link.up for link in after.links].count(False) == 1
@@ -134,7 +134,7 @@ def test_node_installations_round_trip(tmp_path: Path) -> None:
     before = sample("small-business")
     first, *others = before.nodes
     nodes = (msgspec.structs.replace(first, installation=installed, system_drive="D:"), *others)
-    after = there_and_back(msgspec.structs.replace(before, nodes=nodes), tmp_path)
+    after = round_trip(msgspec.structs.replace(before, nodes=nodes), tmp_path)
     assert after.nodes[0].installation == installed
     assert after.nodes[0].system_drive == "D:"
     assert after.nodes[1].installation == installed, "who does not tell is taken to be like its neighbours"
@@ -147,7 +147,7 @@ def test_gpus_of_nodes_and_vms_round_trip(tmp_path: Path) -> None:
     record = replace(
         before, nodes=(node, *before.nodes[1:]), vms=(replace(before.vms[0], devices=devices), *before.vms[1:])
     )
-    after = there_and_back(record, tmp_path)
+    after = round_trip(record, tmp_path)
     assert (after.nodes[0].gpu_count, after.nodes[0].gpu_name, after.nodes[0].gpu_partitions) == (2, "NVIDIA A2", 4)
     assert (after.nodes[1].gpu_count, after.vms[0].devices, after.vms[1].devices) == (0, devices, ())
 
@@ -163,7 +163,7 @@ def test_vm_settings_round_trip(tmp_path: Path) -> None:
         automatic=AutomaticActions(StartAction.ALWAYS, 30.0, StopAction.SHUT_DOWN),
     )
     clustered = replace(clustered, dvd=DvdImage("\\\\files\\iso\\setup.iso"), services_off=(IntegrationService.TIME,))
-    after = there_and_back(replace(before, vms=(alone, clustered, *before.vms[2:])), tmp_path)
+    after = round_trip(replace(before, vms=(alone, clustered, *before.vms[2:])), tmp_path)
     assert [(vm.dvd, vm.automatic, vm.services_off) for vm in after.vms[:3]] == [
         (vm.dvd, vm.automatic, vm.services_off) for vm in (alone, clustered, before.vms[2])
     ]
@@ -176,5 +176,5 @@ def test_a_shared_disk_stays_shared(tmp_path: Path) -> None:
     path = f"{volume.path}\\quorum.vhdx"
     disk = VirtualDisk("quorum.vhdx", GIB, DiskKind.FIXED, GIB, path, Controller.SCSI, 3, volume=volume.id, shared=True)
     vms = tuple(replace(vm, disks=(*vm.disks, disk)) for vm in record.vms[:2])
-    after = there_and_back(replace(record, vms=(*vms, *record.vms[2:])), tmp_path)
+    after = round_trip(replace(record, vms=(*vms, *record.vms[2:])), tmp_path)
     assert [vm.disks[-1] for vm in after.vms[:2]] == [disk, disk]

@@ -218,7 +218,7 @@ CASES = (
     Case(RenameSnapshot(RUNS, 2, "other"), _TWO_CHECKPOINTS),
     Case(DeleteSnapshot(RUNS, 1), _TWO_CHECKPOINTS),
     Case(DeleteSnapshot(RUNS, 1, subtree=True), _TWO_CHECKPOINTS),
-    # Disks, new VMs and their end
+    # Disks, and creating and deleting VMs
     Case(AddDisks(RUNS, (NewDisk(DiskKind.DYNAMIC, "more", GIB, volume=VOLUME2),))),
     Case(AddDisks(RUNS, (ExistingDisk((None, LOOSE.lower())),))),
     Case(AddDisks(RUNS, (NewDisk(DiskKind.DYNAMIC, "more", GIB, volume=VOLUME1),), format=True)),
@@ -313,7 +313,7 @@ def _name(case: Case) -> str:
 def _begin(real: StandInCluster, found: Rehearsed, case: Case, **quirks: Any) -> None:
     state = found.before
     if isinstance(case.request, ImportVm):
-        # The export was made elsewhere, and lies on the local disk of the node.
+        # The export was made elsewhere, and is stored on the node's local disk.
         exported = vm_state(found.cluster, replace(case.request.machine, name="Original"))
         exported["adapters"][0]["SwitchName"] = "Of another cluster"
         state = state | {"files": state["files"] | {"NODE2": {f"D:\\Export\\Virtual Machines\\{_ID}.vmcx": exported}}}

@@ -123,7 +123,7 @@ def test_export_csv_of_get_vm_with_its_type_line(tmp_path: Path) -> None:
     )
     listed = read(tmp_path, text)
     assert [(vm.name, vm.memory_bytes, vm.vcpus, vm.is_on) for vm in listed.vms] == [
-        ("=1+1", 2 * GIB, 2, True),  # without the apostrophe that keeps a spreadsheet from working it out
+        ("=1+1", 2 * GIB, 2, True),  # without the apostrophe that stops spreadsheets evaluating it
         ("B", GIB, 1, False),
     ]
     assert not any("has no unit" in str(one) for one in listed.findings)

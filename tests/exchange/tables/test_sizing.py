@@ -38,7 +38,7 @@ def test_n_minus_1_holds_while_two_nodes_hold_all(count: int, fits: bool, surviv
     sizing = calculate_sizing(machines(count), SizingPlan(new_nodes=NODES))
     assert (sizing.fits, sizing.survives_one) == (fits, survives)
     assert len(sizing.homeless) == max(0, count - 12)
-    if count == 9:  # three nodes with three each: the last of a failed one's finds no room
+    if count == 9:  # three nodes with three each: after a failure, one VM doesn't fit
         assert [(one.node, len(one.vms)) for one in sizing.losses] == [(0, 1), (1, 1), (2, 1)]
 
 

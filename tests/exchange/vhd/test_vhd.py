@@ -60,7 +60,7 @@ def random_writes(seed: int, size: int, count: int = 12) -> Writes:
     return made
 
 
-def flat(size: int, *layers: Writes) -> bytes:
+def expected_content(size: int, *layers: Writes) -> bytes:
     """The expected contents after these writes."""
     whole = bytearray(size)
     for writes in layers:
@@ -76,7 +76,7 @@ SIZE = 9 * MIB + 4 * KIB
 def test_written_data_is_read_back(tmp_path: Path, kind: VhdType) -> None:
     writes = random_writes(1, SIZE)
     path = written(tmp_path / "one.vhd", kind, SIZE, writes)
-    assert content(path) == flat(SIZE, writes)
+    assert content(path) == expected_content(SIZE, writes)
     assert not check_disk(path)
 
 
@@ -90,7 +90,7 @@ def test_chain_returns_the_latest_write(
     path = written(folder / "0.vhd", kind, SIZE, layers[0])
     for number, writes in enumerate(layers[1:], start=1):
         path = written(folder / f"{number}.avhd", VhdType.DIFFERENCING, SIZE, writes, path)
-    assert content(path) == flat(SIZE, *layers)
+    assert content(path) == expected_content(SIZE, *layers)
     assert not check_disk(path)
     with open_image(path) as image:
         assert len(image.chain) == len(seeds)
@@ -117,14 +117,14 @@ def test_compacting_drops_zero_blocks(tmp_path: Path) -> None:
     before = path.stat().st_size
     lost = compact(path)
     assert lost == before - path.stat().st_size == 2 * MIB + 512
-    assert content(path) == flat(SIZE, [(0, b"\1" * 4096)])
+    assert content(path) == expected_content(SIZE, [(0, b"\1" * 4096)])
 
 
 def test_a_differencing_disk_keeps_its_zeros_when_compacted(tmp_path: Path) -> None:
     base = written(tmp_path / "base.vhd", VhdType.DYNAMIC, SIZE, [(0, b"\7" * MIB)])
     child = written(tmp_path / "child.avhd", VhdType.DIFFERENCING, SIZE, [(0, b"\0" * 8192)], base)
     compact(child)
-    assert content(child) == flat(SIZE, [(0, b"\7" * MIB)], [(0, b"\0" * 8192)])
+    assert content(child) == expected_content(SIZE, [(0, b"\7" * MIB)], [(0, b"\0" * 8192)])
 
 
 def test_expanding_keeps_the_data(tmp_path: Path) -> None:
@@ -134,7 +134,7 @@ def test_expanding_keeps_the_data(tmp_path: Path) -> None:
         expand(path, 3 * GIB) if kind is VhdType.DYNAMIC else expand(path, 20 * MIB)
         with open_image(path) as image:
             assert image.size_bytes == (3 * GIB if kind is VhdType.DYNAMIC else 20 * MIB)
-            assert image.read(0, SIZE) == flat(SIZE, writes)
+            assert image.read(0, SIZE) == expected_content(SIZE, writes)
             assert image.read(SIZE, MIB) == bytes(MIB)
         assert not check_disk(path)
     with pytest.raises(VhdError, match="must be larger"):
@@ -146,13 +146,13 @@ def test_merge_into_a_new_disk_and_into_the_parent(tmp_path: Path) -> None:
     base = written(tmp_path / "base.vhd", VhdType.DYNAMIC, SIZE, layers[0])
     middle = written(tmp_path / "middle.avhd", VhdType.DIFFERENCING, SIZE, layers[1], base)
     top = written(tmp_path / "top.avhd", VhdType.DIFFERENCING, SIZE, layers[2], middle)
-    whole = flat(SIZE, *layers)
+    whole = expected_content(SIZE, *layers)
     assert content(merge(top, tmp_path / "new.vhd")) == whole
     identity = _identity(middle)
     assert merge(top) == middle
     assert _identity(middle) == identity
     assert content(middle) == whole
-    assert content(base) == flat(SIZE, layers[0]), "only the parent has changed"
+    assert content(base) == expected_content(SIZE, layers[0]), "only the parent has changed"
     assert merge(middle) == base
     assert content(base) == whole
     assert not check_disk(base)
@@ -253,7 +253,7 @@ def test_gigabytes_with_little_data_take_little_room(tmp_path: Path) -> None:
         assert image.read(19 * 100 * MIB, MIB) == piece
 
 
-# By others
+# Cross-checks with other tools
 
 
 @pytest.mark.skipif(QEMU is None, reason="qemu-img is not here")
@@ -262,7 +262,7 @@ def test_qemu_reads_the_same_data(tmp_path: Path, kind: VhdType) -> None:
     writes = random_writes(12, SIZE)
     path = written(tmp_path / "one.vhd", kind, SIZE, writes)
     raw = tmp_path / "one.raw"
-    raw.write_bytes(flat(SIZE, writes))
+    raw.write_bytes(expected_content(SIZE, writes))
     told = _qemu("compare", "-f", "vpc", "-F", "raw", path, raw)
     assert told.returncode == 0, told.stdout + told.stderr
 
@@ -277,7 +277,7 @@ def test_qemu_reads_the_start_of_large_disks(tmp_path: Path, size: int) -> None:
     start = tmp_path / "start.raw"
     told = _qemu("dd", "-f", "vpc", "-O", "raw", "bs=4096", f"count={SIZE // 4096}", f"if={path}", f"of={start}")
     assert told.returncode == 0, told.stderr
-    assert start.read_bytes() == flat(SIZE, writes)
+    assert start.read_bytes() == expected_content(SIZE, writes)
 
 
 def _qemu(*arguments: str | Path) -> subprocess.CompletedProcess[str]:
@@ -287,7 +287,7 @@ def _qemu(*arguments: str | Path) -> subprocess.CompletedProcess[str]:
 @pytest.mark.skipif(QEMU is None, reason="qemu-img is not here")
 def test_disk_written_by_qemu_is_read(tmp_path: Path) -> None:
     raw, path = tmp_path / "one.raw", tmp_path / "one.vhd"
-    whole = flat(SIZE, random_writes(13, SIZE))
+    whole = expected_content(SIZE, random_writes(13, SIZE))
     raw.write_bytes(whole)
     command = [str(QEMU), "convert", "-f", "raw", "-O", "vpc", "-o", "force_size=on", raw, path]
     subprocess.run(command, check=True, capture_output=True)
@@ -309,7 +309,7 @@ def test_libvhdi_reads_the_same_chain(tmp_path: Path) -> None:
             file.set_parent(files[-1])
         files.append(file)
     assert files[-1].get_media_size() == SIZE
-    assert files[-1].read_buffer(SIZE) == flat(SIZE, *layers) == content(paths[-1])
+    assert files[-1].read_buffer(SIZE) == expected_content(SIZE, *layers) == content(paths[-1])
 
 
 # Geometry: the specification's algorithm, and sizes by qemu

@@ -45,7 +45,7 @@ def writes(seed: int, count: int = 8) -> Writes:
     return made
 
 
-def flat(*layers: Writes) -> bytes:
+def expected_content(*layers: Writes) -> bytes:
     """The expected contents after these writes."""
     whole = bytearray(SIZE)
     for layer in layers:
@@ -95,10 +95,10 @@ def test_checksum_is_crc32c() -> None:
 def test_qemu_accepts_written_disks(tmp_path: Path, kind: VhdType) -> None:
     layer = writes(1)
     path, raw = written(tmp_path / "one.vhdx", kind, layer), tmp_path / "one.raw"
-    raw.write_bytes(flat(layer))
+    raw.write_bytes(expected_content(layer))
     qemu("check", "-f", "vhdx", path)
     assert "identical" in qemu("compare", "-f", "vhdx", "-F", "raw", path, raw)
-    assert content(path) == flat(layer)
+    assert content(path) == expected_content(layer)
     assert not check_disk(path)
 
 
@@ -106,7 +106,7 @@ def test_qemu_accepts_written_disks(tmp_path: Path, kind: VhdType) -> None:
 @pytest.mark.parametrize("kind", ["dynamic", "fixed"])
 def test_disk_written_by_qemu_is_read_and_converted_both_ways(tmp_path: Path, kind: str) -> None:
     raw, theirs, vhd, again = (tmp_path / name for name in ("one.raw", "theirs.vhdx", "one.vhd", "again.vhdx"))
-    raw.write_bytes(flat(writes(2)))
+    raw.write_bytes(expected_content(writes(2)))
     qemu("convert", "-f", "raw", "-O", "vhdx", "-o", f"subformat={kind},block_size=1M", raw, theirs)
     assert content(theirs) == raw.read_bytes()
     assert not check_disk(theirs)
@@ -136,7 +136,7 @@ def test_chain_returns_the_latest_write(tmp_path: Path) -> None:
     paths = [written(tmp_path / "0.vhdx", VhdType.DYNAMIC, layers[0])]
     for number in (1, 2):
         paths.append(written(tmp_path / f"{number}.avhdx", VhdType.DIFFERENCING, layers[number], paths[-1]))
-    whole = flat(*layers)
+    whole = expected_content(*layers)
     assert content(paths[-1]) == whole
     assert not check_disk(paths[-1])
     pyvhdi = pytest.importorskip("pyvhdi")
@@ -157,15 +157,15 @@ def test_edits_keep_the_content_and_update_children(tmp_path: Path) -> None:
     top = written(tmp_path / "top.avhdx", VhdType.DIFFERENCING, layers[2], middle)
     for path in (base, middle, top):
         compact(path)
-    assert content(top) == flat(*layers), "a compacted disk is the one that its children know"
+    assert content(top) == expected_content(*layers), "a compacted disk is the one that its children know"
     assert merge(middle) == base
     with pytest.raises(VhdError, match="is a different disk or has been modified"):
         content(middle)
     reconnect(top, base)
-    assert content(top) == flat(*layers), "the parent shows what its merged child showed"
-    assert content(merge(top, tmp_path / "new.vhd")) == flat(*layers)
+    assert content(top) == expected_content(*layers), "the parent shows what its merged child showed"
+    assert content(merge(top, tmp_path / "new.vhd")) == expected_content(*layers)
     expand(base, 8 * MIB)
-    assert content(base) == flat(*layers[:2]) + bytes(8 * MIB - SIZE)
+    assert content(base) == expected_content(*layers[:2]) + bytes(8 * MIB - SIZE)
     assert not check_disk(base)
     with pytest.raises(VhdError, match="the parent of a VHD must be a VHD, but"):
         create_disk(tmp_path / "child.vhd", VhdType.DIFFERENCING, parent=base)
@@ -226,7 +226,7 @@ HEAD_1, HEAD_2 = vhdx_format.HEADERS_AT
 REGIONS_1, REGIONS_2 = vhdx_format.REGIONS_AT
 
 
-def both(first: int, second: int, data: bytes) -> Callable[[Path], None]:
+def damage_both_copies(first: int, second: int, data: bytes) -> Callable[[Path], None]:
     """Damage both copies."""
 
     def harm(path: Path) -> None:
@@ -239,9 +239,9 @@ def both(first: int, second: int, data: bytes) -> Callable[[Path], None]:
 @pytest.mark.parametrize(
     ("harm", "where", "sentence"),
     [
-        (both(HEAD_1, HEAD_2, b"x"), "header", "it has no header"),
-        (both(HEAD_1 + 80, HEAD_2 + 80, b"x"), "header", "checksum of its header"),
-        (both(REGIONS_1, REGIONS_2, b"x"), "region table", "it has no region table ('regi')"),
+        (damage_both_copies(HEAD_1, HEAD_2, b"x"), "header", "it has no header"),
+        (damage_both_copies(HEAD_1 + 80, HEAD_2 + 80, b"x"), "header", "checksum of its header"),
+        (damage_both_copies(REGIONS_1, REGIONS_2, b"x"), "region table", "it has no region table ('regi')"),
         (lambda path: patch(path, REGIONS_1 + 99, b"x"), "region table", "doesn't match. Its copy is valid"),
         (lambda path: patch(path, 2 * MIB, b"x"), "metadata", "it has no metadata table ('metadata')"),
         (lambda path: patch(path, 2 * MIB + 64 * KIB, b"\0\0\1\0"), "metadata", "isn't a power of two"),

@@ -49,7 +49,7 @@ class Turns(QObject):
     def __init__(self) -> None:
         super().__init__()
         self.checks = self.most = self.turns = 0
-        # Not a timer without an interval: the loop would never rest.
+        # Not a zero-interval timer, which would keep the event loop busy.
         self.loop = QAbstractEventDispatcher.instance()
         self.loop.awake.connect(self.beat)
 
@@ -195,13 +195,13 @@ def test_availability_matches_checking_every_vm(qtbot: QtBot, window: MainWindow
     for _ in range(3):
         window.registry.refresh()
         settle(qtbot, window)
-        assert _judged(window) == {one.id: verdict(one, window.context).enabled for one in COMMANDS}
+        assert _verdicts(window) == {one.id: verdict(one, window.context).enabled for one in COMMANDS}
         changed = draw.choice(chosen)
         cluster.put(replace(cluster.vms[changed.id], state=draw.choice(_AT_REST)))
         window.registry.checker.look_at({changed.id})
 
 
-def _judged(window: MainWindow) -> dict[str, bool]:
+def _verdicts(window: MainWindow) -> dict[str, bool]:
     return {one.id: window.registry.checker.verdict(one).enabled for one in COMMANDS}
 
 

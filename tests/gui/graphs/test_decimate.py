@@ -21,7 +21,7 @@ def test_each_pixel_column_keeps_its_minimum_and_maximum(values: np.ndarray, col
     assert np.all(np.diff(shown_times) > 0)
     for column in range(columns):
         low, high = column * end / columns, (column + 1) * end / columns
-        # Half a rounding error at the edges decides nothing that a person could see.
+        # A rounding error at the edges makes no visible difference.
         before = values[(times > low + 1e-6) & (times < high - 1e-6)]
         after = shown[(shown_times >= low - 1e-6) & (shown_times <= high + 1e-6)]
         if len(before):

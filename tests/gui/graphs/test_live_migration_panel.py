@@ -13,26 +13,26 @@ FIRST = PassSpan(1, 3.0, 20.0, 0.5 * GIB, 100.0 * MIB, 2.0 * GIB, 30.0 * MIB)
 LAST = PassSpan(2, 20.0, 21.0, 50.0 * MIB, 6.0 * MIB, 100.0 * MIB, 20.0 * MIB)
 
 
-def _course(*passes: PassSpan, blackout: tuple[float, float] | None = None) -> MigrationSeries:
+def _series(*passes: PassSpan, blackout: tuple[float, float] | None = None) -> MigrationSeries:
     has_ended = blackout is not None
     return MigrationSeries(TaskKind.LIVE_MIGRATION, 0.0, 22.0, has_ended, passes=passes, blackout=blackout)
 
 
 def test_running_pass_is_filled_to_its_progress() -> None:
     running = PassSpan(2, 20.0, 20.5, 12.5 * MIB, None, 100.0 * MIB, done=0.25)
-    first, second = bars_of(_course(FIRST, running))
+    first, second = bars_of(_series(FIRST, running))
     assert (first.to_send_bytes, first.sent) == (2.0 * GIB, 1.0)
     assert (second.to_send_bytes, second.sent) == (100.0 * MIB, 0.25)
 
 
 def test_the_pause_sends_what_the_last_pass_left() -> None:
-    *_, pause = bars_of(_course(FIRST, LAST, blackout=(21.0, 21.2)))
+    *_, pause = bars_of(_series(FIRST, LAST, blackout=(21.0, 21.2)))
     assert pause.is_pause
     assert (pause.to_send_bytes, pause.threshold_bytes) == (6.0 * MIB, 20.0 * MIB)
 
 
 def test_forecast_passes_follow_sent_passes(qtbot: QtBot) -> None:
-    forecast = bars_of(_course(FIRST, LAST, blackout=(21.0, 21.2)), is_forecast=True)
+    forecast = bars_of(_series(FIRST, LAST, blackout=(21.0, 21.2)), is_forecast=True)
     ahead = with_forecast((PassBar("Pass 1", 2.0 * GIB, 5.0, 0.3),), forecast)
     assert [(bar.title, bar.sent) for bar in ahead] == [("Pass 1", 0.3), ("Pass 2", 0.0), ("Paused", 0.0)]
     chart = PassChart()

@@ -83,7 +83,7 @@ def test_ten_minutes_are_kept_per_second_and_hours_as_means() -> None:
     coarse = history.series(0, (0,), 7200.0 - 3000)
     assert coarse[0][0] <= 4200.0
     assert coarse[0][-1] == 7199.0, "the newest second is there in every tier"
-    # A mean over a step stands in its middle, and the load rose by one a second.
+    # The mean of a step is plotted at its middle, and the load rose by one per second.
     assert np.allclose(coarse[1][:-12], coarse[0][:-12], atol=0.51)
 
 

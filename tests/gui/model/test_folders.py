@@ -102,7 +102,7 @@ def test_person_makes_a_folder_for_several_vms_renames_and_deletes_it(
     assert "SQL Server" not in names
     assert {"SQL01", "SQL02"} <= set(names)
     assert window.context.refs == (SERVICES,)
-    assert stand_in.submitted == []  # nothing of that concerns the cluster
+    assert stand_in.submitted == []  # none of this affects the cluster
 
 
 def test_folder_needs_a_name_that_is_free_where_it_is(folders: Folders) -> None:

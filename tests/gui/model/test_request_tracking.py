@@ -22,12 +22,12 @@ from stand_in import StandInSession
 SECOND = 1_000_000_000
 
 
-class Ear(QObject):
+class SignalRecorder(QObject):
     def __init__(self) -> None:
         super().__init__()
         self.heard = 0
 
-    def hear(self, *_: object) -> None:
+    def record_signal(self, *_: object) -> None:
         self.heard += 1
 
 
@@ -49,7 +49,7 @@ def _followed(bridge: Bridge, owner: QObject, task: Task) -> tuple[TrackedReques
     runs = RequestTracker(bridge, [run], owner)
     runs.submit()
     bridge.tick()
-    run.task = task.id  # the stand-in names no task
+    run.task = task.id  # the stand-in provides no task
     return run, runs
 
 
@@ -79,8 +79,8 @@ def test_task_counts_as_ended_once_its_changes_have_arrived(
 def test_refused_caller_gets_the_reason_without_a_notice(
     office_bridge: Bridge, stand_in: StandInSession, owner: QObject
 ) -> None:
-    ear = Ear()
-    office_bridge.request_refused.connect(ear.hear)
+    ear = SignalRecorder()
+    office_bridge.request_refused.connect(ear.record_signal)
     vm = next(iter(office_bridge.cluster.vms.values()))
     run = TrackedRequest(name="it", request=LiveMigrate(vm=vm.id, to=vm.owner), vm=vm.id)
     runs = RequestTracker(office_bridge, [run], owner)
@@ -97,8 +97,8 @@ def test_refused_caller_gets_the_reason_without_a_notice(
 def test_accepted_request_is_recorded_for_powershell(
     office_bridge: Bridge, stand_in: StandInSession, owner: QObject
 ) -> None:
-    ear = Ear()
-    office_bridge.request_accepted.connect(ear.hear)
+    ear = SignalRecorder()
+    office_bridge.request_accepted.connect(ear.record_signal)
     _followed(office_bridge, owner, _task(office_bridge))
     assert [type(one) for one in stand_in.submitted] == [LiveMigrate]
     assert ear.heard == 1

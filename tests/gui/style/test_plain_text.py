@@ -99,7 +99,7 @@ def _called(node: ast.Call) -> str:
     return node.func.attr if isinstance(node.func, ast.Attribute) else getattr(node.func, "id", "")
 
 
-def _careless_captions(tree: ast.Module) -> Iterator[str]:
+def _unescaped_captions(tree: ast.Module) -> Iterator[str]:
     """Values that are filled into a caption unescaped."""
     for caption in ast.walk(tree):
         if not isinstance(caption, ast.Call) or _called(caption) not in CAPTIONS:
@@ -116,7 +116,7 @@ def test_names_in_captions_are_escaped() -> None:
     found = {
         f"{path.relative_to(GUI).as_posix()}, {careless}"
         for path in GUI.rglob("*.py")
-        for careless in _careless_captions(ast.parse(path.read_text(encoding="utf-8")))
+        for careless in _unescaped_captions(ast.parse(path.read_text(encoding="utf-8")))
     }
     assert found == set()
 

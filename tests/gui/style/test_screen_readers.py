@@ -11,7 +11,7 @@ from hvgui.gui.model.objects import vm_ref
 from hvgui.gui.shell.main_window import MainWindow
 
 
-def _heard(widget: QWidget) -> tuple[QAccessible.Role, str, str]:
+def _announced(widget: QWidget) -> tuple[QAccessible.Role, str, str]:
     interface = QAccessible.queryAccessibleInterface(widget)
     texts = (interface.text(QAccessible.Text.Name), interface.text(QAccessible.Text.Description))
     return (interface.role(), *texts)
@@ -20,7 +20,7 @@ def _heard(widget: QWidget) -> tuple[QAccessible.Role, str, str]:
 def test_timeline_exposes_its_name_and_position(window: MainWindow) -> None:
     strip = window.time_row.strip
     assert strip is not None
-    role, name, words = _heard(strip)
+    role, name, words = _announced(strip)
     assert (role, name) == (QAccessible.Role.Slider, "Timeline")
     assert "You are in the present" in words
 
@@ -33,7 +33,7 @@ def test_graphs_say_what_they_show(qtbot: QtBot, window: MainWindow) -> None:
     panes.details.open_tab("graphs")
     qtbot.waitUntil(lambda: bool(panes.details.findChildren(Chart)))
     for chart in panes.details.findChildren(Chart):
-        role, name, words = _heard(chart)
+        role, name, words = _announced(chart)
         assert role is QAccessible.Role.Chart
         assert name
         assert words
@@ -44,6 +44,6 @@ def test_the_summary_exposes_its_values(window: MainWindow) -> None:
     assert panes is not None
     panes.reveal(vm_ref(0))
     vm = panes.cluster_view.cluster.vms[panes.details.ref.vm]
-    heard = {_heard(label)[1] for label in panes.details.findChildren(QLabel)}
+    heard = {_announced(label)[1] for label in panes.details.findChildren(QLabel)}
     assert f"Virtual processors: {vm.vcpus}" in heard
     assert f"Owner node: {panes.cluster_view.cluster.nodes[vm.owner].name}" in heard

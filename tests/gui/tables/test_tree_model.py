@@ -235,7 +235,7 @@ def test_nodes_are_below_their_site_and_rack(model: TreeModel, office_bridge: Br
     assert _below(model, place_ref(FaultDomain("South", "R2"))) == [before[0]]
     assert state_text(view, place_ref(FaultDomain("North"))) == "1 up"
     assert cell_icon(view, place_ref(FaultDomain("North")))[1] == "muted"
-    # A site with nothing but an evicted server isn't one of the cluster.
+    # A site with only an evicted server isn't part of the cluster.
     evicted = msgspec.structs.replace(cluster.nodes[NodeId(1)], is_member=False)
     office_bridge.session.put(evicted)  # type: ignore[attr-defined]  # a stand-in
     _catch_up(office_bridge, view)

@@ -12,7 +12,7 @@ from pytestqt.qtbot import QtBot
 from hvgui.gui.widgets.file_dialogs import on_name_accepted
 
 
-class Named:
+class SaveDialog:
     """A dialog for saving pictures, and its result."""
 
     def __init__(self, qtbot: QtBot) -> None:
@@ -34,13 +34,13 @@ class Named:
     [("load 1.5", "load 1.5.png"), ("load.png", "load.png"), ("load.SVG", "load.SVG"), ("load", "load.png")],
 )
 def test_name_gets_the_extension_of_its_file_type(qtbot: QtBot, tmp_path: Path, typed: str, named: str) -> None:
-    one = Named(qtbot)
+    one = SaveDialog(qtbot)
     one.dialog.fileSelected.emit(str(tmp_path / typed))
     assert one.paths == [str(tmp_path / named)]
 
 
 def test_chosen_file_type_sets_the_extension(qtbot: QtBot, tmp_path: Path) -> None:
-    one = Named(qtbot)
+    one = SaveDialog(qtbot)
     one.dialog.selectNameFilter("Drawing (*.svg)")
     one.dialog.fileSelected.emit(str(tmp_path / "load 1.5"))
     assert one.paths == [str(tmp_path / "load 1.5.svg")]
@@ -51,7 +51,7 @@ def test_file_that_gets_the_name_is_not_replaced_unasked(qtbot: QtBot, tmp_path:
     # Both look like HTML to Qt. Windows allows no "<" in the name of a file.
     name = "&lt;load 1.5" if sys.platform == "win32" else "<b>load 1.5"
     (tmp_path / f"{name}.png").write_text("precious")
-    one = Named(qtbot)
+    one = SaveDialog(qtbot)
     one.dialog.fileSelected.emit(str(tmp_path / name))
     question = one.question
     assert question is not None

@@ -157,7 +157,7 @@ def test_tests_are_selected_by_keyboard_alone(qtbot: QtBot, furnished: Furnish) 
     tree.setCurrentItem(tree.findItems("Network", Qt.MatchFlag.MatchExactly)[0])
     qtbot.keyClick(tree, Qt.Key.Key_Space)
     assert {test.category for test in wizard.tests.tests} == {Category.NETWORK}
-    # No test of disks is ticked, so none is asked for.
+    # No disk test is selected, so the wizard doesn't ask for disks.
     _alt(qtbot, wizard, Qt.Key.Key_N, wizard.confirmation)
     _alt(qtbot, wizard, Qt.Key.Key_B, wizard.tests)
     _alt(qtbot, wizard, Qt.Key.Key_N, wizard.confirmation)
@@ -175,7 +175,7 @@ def test_cancel_marks_remaining_tests_as_canceled(
 ) -> None:
     app = furnished(first_lab())
     wizard = _wizard(qtbot, app)
-    # The person is quick: Cancel is pressed as the third test begins.
+    # Cancel is pressed just as the third test begins.
     begun: list[str] = []
 
     def cancels(page: running_page.ValidationProgressPage, test: object) -> None:
@@ -186,7 +186,7 @@ def test_cancel_marks_remaining_tests_as_canceled(
             qtbot.mouseClick(page.stop, Qt.MouseButton.LeftButton)
 
     wizard.running.work.begun.connect(lambda test: cancels(wizard.running, test))
-    monkeypatch.setattr(running_page.ValidationWork, "begin", _slowly(running_page.ValidationWork.begin))
+    monkeypatch.setattr(running_page.ValidationWork, "begin", _slow_lab(running_page.ValidationWork.begin))
     _to_summary(qtbot, wizard)
     report = wizard.summary.report
     assert report is not None
@@ -199,7 +199,7 @@ def test_cancel_marks_remaining_tests_as_canceled(
     wizard.reject()
 
 
-def _slowly(begin: Callable[..., None]) -> Callable[..., None]:
+def _slow_lab(begin: Callable[..., None]) -> Callable[..., None]:
     """A cluster so large that the tests take a while."""
 
     def slow(work: running_page.ValidationWork, build: object, plan: object, lab: object) -> None:
@@ -231,7 +231,7 @@ def test_report_that_cannot_be_stored_is_saved_elsewhere(qtbot: QtBot, furnished
 def test_lab_is_closed_while_the_tests_run(qtbot: QtBot, furnished: Furnish, monkeypatch: pytest.MonkeyPatch) -> None:
     app = furnished(first_lab())
     wizard = _wizard(qtbot, app)
-    monkeypatch.setattr(running_page.ValidationWork, "begin", _slowly(running_page.ValidationWork.begin))
+    monkeypatch.setattr(running_page.ValidationWork, "begin", _slow_lab(running_page.ValidationWork.begin))
     while wizard.page is not wizard.running:
         _next(qtbot, wizard)
     app.window.services.open_sample("small-business")

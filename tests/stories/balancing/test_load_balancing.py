@@ -178,7 +178,7 @@ def test_automatic_mode_respects_quiet_hours(qtbot: QtBot, furnished: Furnish) -
     app = furnished(_record(quiet))
     cluster = cluster_of(app)
     _overload(qtbot, app)
-    # Slowly enough that even on a crowded machine the hours don't come before the clock stands.
+    # Slow enough that the clock is paused before the scheduled hours begin, even on a busy machine.
     card = _card(qtbot, app, speed=20.0)
     assert app.bridge is not None
     assert app.bridge.time_ns < 360 * 10**9
@@ -270,7 +270,7 @@ def test_tip_in_the_past_is_visible_but_cannot_be_implemented(qtbot: QtBot, furn
     past = app.window.context.past
     assert past is not None
     seen_ns = tip.raised_ns + 1_000_000
-    # Time may stand at the very second of the tip, and nothing can be looked at that has not been.
+    # The clock may be paused in the very second of the tip, and the future can't be viewed.
     _play(app)
     qtbot.waitUntil(lambda: app.bridge is not None and app.bridge.time_ns > seen_ns, timeout=_LONG_MS)
     _pause(qtbot, app)

@@ -38,7 +38,7 @@ def uneven(nodes: int = 3, vms: int = 9) -> ClusterRecord:
     return small_record(tuple(small_vm(number, 0, gigabytes=2 + number % 2) for number in range(vms)), nodes)
 
 
-class Tale:
+class Story:
     """A lab with the plan's window open."""
 
     def __init__(self, qtbot: QtBot, app: Application) -> None:
@@ -79,7 +79,7 @@ class Tale:
         self.bridge.session.set_speed(speed)
         self.bridge.session.play()
 
-    def until_standing(self, *wanted: PlanStatus) -> None:
+    def until_paused(self, *wanted: PlanStatus) -> None:
         self.until(lambda: self.run.standing in wanted)
 
     def said(self, name: str) -> str:
@@ -89,9 +89,9 @@ class Tale:
 
 
 @pytest.fixture
-def tale(qtbot: QtBot, furnished: Furnish) -> Callable[[ClusterRecord], Tale]:
-    def begin(record: ClusterRecord) -> Tale:
-        return Tale(qtbot, furnished(record))
+def story_of(qtbot: QtBot, furnished: Furnish) -> Callable[[ClusterRecord], Story]:
+    def begin(record: ClusterRecord) -> Story:
+        return Story(qtbot, furnished(record))
 
     return begin
 
@@ -105,30 +105,30 @@ def test_plan_is_opened_by_right_click_and_run_completely(qtbot: QtBot, furnishe
     assert menu is not None
     assert "cluster.balance" in {action.objectName() for action in menu.actions()}
     menu.deleteLater()
-    tale = Tale(qtbot, app)
-    plan = tale.run.plan
+    story = Story(qtbot, app)
+    plan = story.run.plan
     assert plan.rounds >= 2
-    assert tale.said("plan verdict").startswith("The score will improve from ")
-    assert tale.window.sheet.moves.rowCount() == len(plan.moves)
-    assert len(tale.window.sheet.picture.placed.cards) == 3
-    tale.click("run all")
-    assert not tale.window.again.isEnabled()
-    assert "Migrations are in progress" in tale.window.again.toolTip()
-    tale.play()
-    tale.until_standing(PlanStatus.DONE, PlanStatus.FAILED)
-    assert tale.run.standing is PlanStatus.DONE, tale.run.reason
+    assert story.said("plan verdict").startswith("The score will improve from ")
+    assert story.window.sheet.moves.rowCount() == len(plan.moves)
+    assert len(story.window.sheet.picture.placed.cards) == 3
+    story.click("run all")
+    assert not story.window.again.isEnabled()
+    assert "Migrations are in progress" in story.window.again.toolTip()
+    story.play()
+    story.until_paused(PlanStatus.DONE, PlanStatus.FAILED)
+    assert story.run.standing is PlanStatus.DONE, story.run.reason
     for row in plan.nodes:
-        assert len(tale.cluster.vms_on(row.node)) == row.vms_after
-    assert "Duration: " in tale.said("plan standing")
-    for run in tale.run.moves:
+        assert len(story.cluster.vms_on(row.node)) == row.vms_after
+    assert "Duration: " in story.said("plan standing")
+    for run in story.run.moves:
         assert run.last is not None
         assert run.last.result is not None
         assert run.last.result.duration_seconds == pytest.approx(run.move.seconds, rel=0.05)
-    assert not tale.window.run_all.isEnabled()
-    assert tale.window.run_all.toolTip() == "All migrations have been completed."
-    tale.click("plan again")
-    tale.until(lambda: "No migration would improve it" in tale.said("plan verdict"))
-    assert tale.window.run_all.toolTip() == "There are no virtual machines to migrate."
+    assert not story.window.run_all.isEnabled()
+    assert story.window.run_all.toolTip() == "All migrations have been completed."
+    story.click("plan again")
+    story.until(lambda: "No migration would improve it" in story.said("plan verdict"))
+    assert story.window.run_all.toolTip() == "There are no virtual machines to migrate."
 
 
 def test_plan_is_opened_by_ctrl_k_and_run_round_by_round(qtbot: QtBot, furnished: Furnish) -> None:
@@ -141,22 +141,22 @@ def test_plan_is_opened_by_ctrl_k_and_run_round_by_round(qtbot: QtBot, furnished
     qtbot.keyClicks(line, "optimize")
     qtbot.keyClick(line, Qt.Key.Key_Return)
     qtbot.waitUntil(lambda: app.window.findChild(PlanWindow) is not None, timeout=_LONG_MS)
-    tale = Tale(qtbot, app)
-    tale.play()
-    rounds = tale.run.plan.rounds
+    story = Story(qtbot, app)
+    story.play()
+    rounds = story.run.plan.rounds
     for number in range(1, rounds + 1):
-        tale.click("next round")
-        tale.until(lambda: not tale.run.is_under_way)
-        assert tale.run.round == number, tale.run.reason
-        assert all(run.went_well for run in tale.run.of_round(number))
-        assert not any(run.task for later in range(number + 1, rounds + 1) for run in tale.run.of_round(later))
+        story.click("next round")
+        story.until(lambda: not story.run.is_under_way)
+        assert story.run.round == number, story.run.reason
+        assert all(run.went_well for run in story.run.of_round(number))
+        assert not any(run.task for later in range(number + 1, rounds + 1) for run in story.run.of_round(later))
         if number < rounds:
-            assert tale.said("plan standing").startswith(f"Round {number} was completed.")
-    assert tale.run.standing is PlanStatus.DONE
+            assert story.said("plan standing").startswith(f"Round {number} was completed.")
+    assert story.run.standing is PlanStatus.DONE
 
 
-def test_first_stop_finishes_the_round_and_second_cancels_it(tale: Callable[[ClusterRecord], Tale]) -> None:
-    story = tale(uneven())
+def test_first_stop_finishes_the_round_and_second_cancels_it(story_of: Callable[[ClusterRecord], Story]) -> None:
+    story = story_of(uneven())
     story.click("run all")
     story.until(lambda: any(run.task is not None for run in story.run.moves))
     assert "The simulation is paused" in story.said("plan standing")
@@ -164,7 +164,7 @@ def test_first_stop_finishes_the_round_and_second_cancels_it(tale: Callable[[Clu
     assert story.run.standing is PlanStatus.STOPPING
     story.bridge.session.set_speed(AS_FAST_AS_POSSIBLE)
     story.click("play plan")
-    story.until_standing(PlanStatus.READY)
+    story.until_paused(PlanStatus.READY)
     assert story.run.round == 1
     assert all(run.went_well for run in story.run.of_round(1))
     story.bridge.session.pause()
@@ -178,22 +178,22 @@ def test_first_stop_finishes_the_round_and_second_cancels_it(tale: Callable[[Clu
     row = next(row for row, run in enumerate(table.rows) if run.move.round == 2)
     story.until(lambda: table.index(row, _STATUS).data().startswith("Pass 1, "))
     story.click("stop plan")
-    story.until_standing(PlanStatus.FAILED)
+    story.until_paused(PlanStatus.FAILED)
     assert {run.last.state for run in story.run.of_round(2) if run.last} == {TaskState.CANCELLED}
     assert "Create a new plan." in story.said("plan standing")
 
 
 def test_node_failure_ends_the_plan_and_a_new_plan_continues(
-    tale: Callable[[ClusterRecord], Tale],
+    story_of: Callable[[ClusterRecord], Story],
 ) -> None:
-    story = tale(uneven(nodes=4, vms=12))
+    story = story_of(uneven(nodes=4, vms=12))
     story.click("run all")
     story.play(4.0)
     story.until(lambda: any(run.last is not None for run in story.run.moves))
     lost = next(run.move.target for run in story.run.moves if run.last is not None)
     story.bridge.submit(CrashNode(node=lost))
     story.play()
-    story.until_standing(PlanStatus.FAILED)
+    story.until_paused(PlanStatus.FAILED)
     assert "wasn't migrated" in story.run.reason
     assert not story.window.run_all.isEnabled()
     assert "can't continue" in story.window.run_all.toolTip()
@@ -202,15 +202,17 @@ def test_node_failure_ends_the_plan_and_a_new_plan_continues(
     story.until(lambda: story.window.run is not None and story.run is not before and not story.window.asker.is_busy)
     assert all(move.target != lost for move in story.run.plan.moves)
     story.click("run all")
-    story.until_standing(PlanStatus.DONE, PlanStatus.CHANGED)
-    if story.run.standing is PlanStatus.CHANGED:  # the cluster has started lost VMs meanwhile
+    story.until_paused(PlanStatus.DONE, PlanStatus.CHANGED)
+    if story.run.standing is PlanStatus.CHANGED:  # the cluster has restarted failed VMs meanwhile
         story.click("run all")
-        story.until_standing(PlanStatus.DONE)
+        story.until_paused(PlanStatus.DONE)
     assert story.run.made == len(story.run.plan.moves)
 
 
-def test_plan_continues_when_its_window_is_closed_and_is_shown_again(tale: Callable[[ClusterRecord], Tale]) -> None:
-    story = tale(uneven())
+def test_plan_continues_when_its_window_is_closed_and_is_shown_again(
+    story_of: Callable[[ClusterRecord], Story],
+) -> None:
+    story = story_of(uneven())
     story.click("run all")
     story.until(lambda: any(run.task is not None for run in story.run.moves))
     run = story.run
@@ -229,8 +231,10 @@ def test_plan_continues_when_its_window_is_closed_and_is_shown_again(tale: Calla
     assert all(one.went_well for one in run.moves)
 
 
-def test_changes_are_reported_before_a_round_and_the_user_can_continue(tale: Callable[[ClusterRecord], Tale]) -> None:
-    story = tale(uneven())
+def test_changes_are_reported_before_a_round_and_the_user_can_continue(
+    story_of: Callable[[ClusterRecord], Story],
+) -> None:
+    story = story_of(uneven())
     other = next(vm for vm in story.cluster.vms if vm not in {move.vm for move in story.run.plan.moves})
     story.bridge.submit(LiveMigrate(vm=other, to=NodeId(2)))
     story.play()
@@ -241,26 +245,26 @@ def test_changes_are_reported_before_a_round_and_the_user_can_continue(tale: Cal
     assert story.run.round == 0
     assert "or continue anyway" in story.said("plan standing")
     story.click("run all")
-    story.until_standing(PlanStatus.DONE)
+    story.until_paused(PlanStatus.DONE)
 
 
-def test_undo_ends_the_plan(tale: Callable[[ClusterRecord], Tale]) -> None:
-    story = tale(uneven())
+def test_undo_ends_the_plan(story_of: Callable[[ClusterRecord], Story]) -> None:
+    story = story_of(uneven())
     story.click("run all")
     story.play()
     story.until(lambda: story.run.round >= 2 and any(run.last for run in story.run.of_round(2)))
     story.bridge.session.pause()
     story.until(story.app.window.registry.actions["edit.undo"].isEnabled)
     story.app.window.registry.actions["edit.undo"].trigger()
-    story.until_standing(PlanStatus.FAILED)
+    story.until_paused(PlanStatus.FAILED)
     assert "the lab was switched to" in story.said("plan standing")
     assert run_of(story.bridge) is story.run
     story.click("plan again")
     story.until(lambda: story.run.standing is PlanStatus.READY and not story.window.asker.is_busy)
 
 
-def test_plan_continues_after_a_look_back(tale: Callable[[ClusterRecord], Tale]) -> None:
-    story = tale(uneven())
+def test_plan_continues_after_a_look_back(story_of: Callable[[ClusterRecord], Story]) -> None:
+    story = story_of(uneven())
     story.click("run all")
     story.play(30.0)
     story.until(lambda: any(run.last is not None for run in story.run.of_round(1)))
@@ -273,12 +277,12 @@ def test_plan_continues_after_a_look_back(tale: Callable[[ClusterRecord], Tale])
     past.return_to_present()
     story.until(lambda: not past.is_looking)
     story.play()
-    story.until_standing(PlanStatus.DONE, PlanStatus.FAILED)
+    story.until_paused(PlanStatus.DONE, PlanStatus.FAILED)
     assert story.run.standing is PlanStatus.DONE, story.run.reason
 
 
-def test_unchecked_vm_stays_and_the_plan_is_recalculated(tale: Callable[[ClusterRecord], Tale]) -> None:
-    story = tale(uneven())
+def test_unchecked_vm_stays_and_the_plan_is_recalculated(story_of: Callable[[ClusterRecord], Story]) -> None:
+    story = story_of(uneven())
     table = story.window.sheet.moves
     stays = table.rows[0].move.vm
     before = story.run
@@ -291,15 +295,15 @@ def test_unchecked_vm_stays_and_the_plan_is_recalculated(tale: Callable[[Cluster
     item.setCheckState(Qt.CheckState.Unchecked)
     before = story.run
     story.until(lambda: story.run is not before and not story.window.asker.is_busy)
-    assert story.run.plan.moves == _as_at_first(story)
+    assert story.run.plan.moves == _planned_moves(story)
 
 
-def _as_at_first(story: Tale) -> object:
+def _planned_moves(story: Story) -> object:
     return story.bridge.session.plan(story.window.form.question().wish).result(30).moves
 
 
-def test_node_in_the_picture_shows_its_moves_and_can_be_emptied(tale: Callable[[ClusterRecord], Tale]) -> None:
-    story = tale(uneven())
+def test_node_in_the_picture_shows_its_moves_and_can_be_emptied(story_of: Callable[[ClusterRecord], Story]) -> None:
+    story = story_of(uneven())
     picture, view = story.window.sheet.picture, story.window.sheet.view
     target = story.run.plan.moves[0].target
     story.window.sheet.area.before.click()
@@ -320,9 +324,9 @@ def test_node_in_the_picture_shows_its_moves_and_can_be_emptied(tale: Callable[[
     assert all(move.target != target for move in story.run.plan.moves)
 
 
-def test_packing_names_the_empty_nodes(tale: Callable[[ClusterRecord], Tale]) -> None:
+def test_packing_names_the_empty_nodes(story_of: Callable[[ClusterRecord], Story]) -> None:
     vms = tuple(small_vm(number, number % 4, gigabytes=1) for number in range(8))
-    story = tale(small_record(vms, 4))
+    story = story_of(small_record(vms, 4))
     form = story.window.form
     form.policy.value = Policy.PACK
     assert not form.most.isEnabled()
@@ -332,7 +336,7 @@ def test_packing_names_the_empty_nodes(tale: Callable[[ClusterRecord], Tale]) ->
     assert "can be turned off" in story.window.sheet.left_out.item(0).text()
     story.click("run all")
     story.play()
-    story.until_standing(PlanStatus.DONE)
+    story.until_paused(PlanStatus.DONE)
     assert all(not story.cluster.vms_on(node) for node in story.run.plan.emptied)
 
 
@@ -356,8 +360,10 @@ def _off(vm: VirtualMachine) -> VirtualMachine:
     ],
     ids=["balanced", "one node", "nothing runs", "not clustered"],
 )
-def test_empty_plan_gives_its_reason(tale: Callable[[ClusterRecord], Tale], record: ClusterRecord, said: str) -> None:
-    story = tale(record)
+def test_empty_plan_gives_its_reason(
+    story_of: Callable[[ClusterRecord], Story], record: ClusterRecord, said: str
+) -> None:
+    story = story_of(record)
     assert story.said("plan verdict").startswith(said)
     assert not story.window.run_all.isEnabled()
     assert story.window.run_all.toolTip() == "There are no virtual machines to migrate."
@@ -369,15 +375,15 @@ def test_a_lab_that_is_read_only_can_be_planned_but_not_run(
     app = furnished(uneven())
     assert app.session is not None
     monkeypatch.setattr(app.session, "is_read_only", True)
-    tale = Tale(qtbot, app)
-    assert tale.run.plan.moves
-    assert not tale.window.run_all.isEnabled()
-    assert tale.window.run_all.toolTip().startswith("This lab is read-only.")
+    story = Story(qtbot, app)
+    assert story.run.plan.moves
+    assert not story.window.run_all.isEnabled()
+    assert story.window.run_all.toolTip().startswith("This lab is read-only.")
 
 
-def test_blocked_round_gives_its_reason(tale: Callable[[ClusterRecord], Tale]) -> None:
+def test_blocked_round_gives_its_reason(story_of: Callable[[ClusterRecord], Story]) -> None:
     """All connections to the target are down, and the user continues anyway."""
-    story = tale(uneven(nodes=2, vms=6))
+    story = story_of(uneven(nodes=2, vms=6))
     story.bridge.submit(CrashNode(node=NodeId(1)))
     story.play()
     story.until(lambda: story.cluster.nodes[NodeId(1)].state is NodeState.DOWN)
@@ -390,8 +396,8 @@ def test_blocked_round_gives_its_reason(tale: Callable[[ClusterRecord], Tale]) -
     assert not any(run.task for run in story.run.moves)
 
 
-def test_table_shows_the_outcome_of_each_move(tale: Callable[[ClusterRecord], Tale]) -> None:
-    story = tale(uneven())
+def test_table_shows_the_outcome_of_each_move(story_of: Callable[[ClusterRecord], Story]) -> None:
+    story = story_of(uneven())
     table = story.window.sheet.moves
     assert {table.index(row, _STATUS).data() for row in range(table.rowCount())} == {"Planned"}
     story.click("next round")
@@ -412,8 +418,8 @@ def test_table_shows_the_outcome_of_each_move(tale: Callable[[ClusterRecord], Ta
     menu.deleteLater()
 
 
-def test_window_closes_with_its_lab(tale: Callable[[ClusterRecord], Tale]) -> None:
-    story = tale(uneven())
+def test_window_closes_with_its_lab(story_of: Callable[[ClusterRecord], Story]) -> None:
+    story = story_of(uneven())
     story.click("run all")
     story.until(lambda: any(run.task is not None for run in story.run.moves))
     story.app.window.drop_lab()

@@ -41,7 +41,7 @@ def _settings(qtbot: QtBot, app: Application) -> None:
     page["site"].value, page["rack"].value = "South", "Rack 3"
     press(qtbot, page)
     qtbot.waitUntil(lambda: cluster.nodes[NodeId(2)].site == "South", timeout=_LONG_MS)
-    # Of several nodes, each keeps what isn't changed.
+    # When several nodes are edited, each keeps its unchanged settings.
     several = fault_domain((NodeId(2), NodeId(1)), app.window.context)
     several["rack"].value = "Rack 4"
     assert [(one.site, one.rack) for one in several.requests()] == [("South", "Rack 4"), ("", "Rack 4")]  # type: ignore[attr-defined]  # SetFaultDomain

@@ -35,7 +35,7 @@ PATIENCE_MS = 40_000
 FS, WEB = VmId(0), VmId(1)
 
 
-class Desk:
+class Story:
     """The window on the article's lab, with methods to read what it shows."""
 
     def __init__(self, qtbot: QtBot, app: Application) -> None:
@@ -83,14 +83,14 @@ class Desk:
 
 
 @pytest.fixture
-def context(qtbot: QtBot, qapp: QApplication) -> Iterator[Desk]:
+def context(qtbot: QtBot, qapp: QApplication) -> Iterator[Story]:
     prepare(qapp)
     app = Application(qapp)
     qtbot.addWidget(app.window)
     app.open_first("article-lab")
     app.window.show()
     qtbot.waitUntil(lambda: app.window.panes is not None, timeout=PATIENCE_MS)
-    context = Desk(qtbot, app)
+    context = Story(qtbot, app)
     context.bridge.session.pause()
     context.bridge.session.set_speed(AS_FAST_AS_POSSIBLE)
     context.until(lambda: context.bridge.timeline is not None and not context.bridge.pace.playing)
@@ -109,7 +109,7 @@ def same_graph(one: MigrationSeries | None, other: MigrationSeries | None) -> bo
     )
 
 
-def test_finished_migrations_keep_their_rows_and_graphs(context: Desk, tmp_path: Path) -> None:
+def test_finished_migrations_keep_their_rows_and_graphs(context: Story, tmp_path: Path) -> None:
     context.ask_and_wait(LiveMigrate(WEB, NodeId(0)))
     first, first_end_ns = context.rows(), context.bridge.time_ns
     context.ask_and_wait(QuickMigrate(FS, NodeId(1)))
@@ -156,7 +156,7 @@ def test_finished_migrations_keep_their_rows_and_graphs(context: Desk, tmp_path:
     all_is_there()
 
 
-def test_enter_opens_the_task_details(context: Desk) -> None:
+def test_enter_opens_the_task_details(context: Story) -> None:
     context.ask_and_wait(LiveMigrate(WEB, NodeId(0)))
     panes = context.app.window.panes
     assert panes is not None
@@ -177,7 +177,7 @@ def test_enter_opens_the_task_details(context: Desk) -> None:
     assert not dialog.isVisible()
 
 
-def test_undone_migration_disappears_from_its_open_graph(context: Desk) -> None:
+def test_undone_migration_disappears_from_its_open_graph(context: Story) -> None:
     panel = LiveMigrationPanel(context.bridge, WEB, context.app.window)
     context.ask(LiveMigrate(WEB, NodeId(0)))
     context.until(lambda: panel.shown_task() is not None)
@@ -189,13 +189,13 @@ def test_undone_migration_disappears_from_its_open_graph(context: Desk) -> None:
         panel.refresh()
         return panel.shown_task() is None and context.rows() == []
 
-    # The window hears of it a moment after the session.
+    # The window is notified a moment after the session.
     context.until(is_gone)
     assert in_seconds(context.bridge.time_ns) < 60.0
     panel.deleteLater()
 
 
-def test_released_lab_lists_tasks_from_its_events(context: Desk, tmp_path: Path) -> None:
+def test_released_lab_lists_tasks_from_its_events(context: Story, tmp_path: Path) -> None:
     released = Path(__file__).resolve().parents[2] / "data" / "labs" / "1-r2-article.hvlab"
     path = Path(shutil.copyfile(released, tmp_path / "released.hvlab"))
     context.app.open(WhatToOpen(path=path))

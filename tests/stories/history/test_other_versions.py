@@ -31,16 +31,16 @@ def _old_lab(path: Path) -> Path:
     """A lab as an older engine would have left it: a VM was paused after two seconds, and a few more seconds passed."""
     session = Session.new(small_record((small_vm(0, 0, VmState.RUNNING, 2),)), path=path)
     session.start()
-    _lived_to(session, 2)
+    _simulated_to(session, 2)
     assert session.submit(PauseVm(VM)).result(_PATIENCE_SECONDS).accepted
-    _lived_to(session, 5)
+    _simulated_to(session, 5)
     session.close()
     with contextlib.closing(sqlite3.connect(path, isolation_level=None)) as connection:
         connection.execute("DELETE FROM lab WHERE key = 'engine'")
     return path
 
 
-def _lived_to(session: Session, seconds: int) -> None:
+def _simulated_to(session: Session, seconds: int) -> None:
     reached_ns = 0
     while reached_ns < seconds * NANOSECONDS:
         session.step()

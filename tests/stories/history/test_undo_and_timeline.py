@@ -276,7 +276,7 @@ def test_strip_supports_drag_click_zoom_and_keyboard(story: Story) -> None:
     story.until(lambda: story.timeline.looking_at_ns == paused_ns)
     story.qtbot.keyClick(strip, Qt.Key.Key_Home)
     story.until(lambda: story.timeline.looking_at_ns == 0)
-    # The strip grows in leaps while time plays; from here on time stands.
+    # The strip grows in jumps while the clock runs. From here on it is paused.
     story.qtbot.keyClick(strip, Qt.Key.Key_0)
     whole = strip.scale.span_ns
     story.qtbot.keyClick(strip, Qt.Key.Key_Plus)
@@ -505,7 +505,7 @@ def test_vm_graphs_survive_reopening_the_lab(story: Story, tmp_path: Path) -> No
     story.app._save_as(path)
     story.until(lambda: story.bridge.session.path == path)
     before = story.bridge
-    lived_seconds = before.time_ns / NANOSECONDS  # a busy machine lives on for a while before the pause is heard
+    lived_seconds = before.time_ns / NANOSECONDS  # a busy machine runs on a little before it pauses
     story.window.services.open_sample("small-business")
     story.until(lambda: story.app.bridge is not None and story.app.bridge is not before)
     story.app.open(WhatToOpen(path=path))

@@ -26,7 +26,7 @@ _LONG_MS = 30_000
 
 
 @pytest.fixture
-def answers(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Callable[..., None]:
+def set_script(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Callable[..., None]:
     """Set what the fake PowerShell does, as lines of a shell script. `$out` is the output file."""
     stand_in = tmp_path / "bin" / "powershell"
     stand_in.parent.mkdir()
@@ -41,14 +41,14 @@ def answers(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Callable[..., No
     return answer
 
 
-def told(page: ReadClusterPage) -> str:
+def shown_text(page: ReadClusterPage) -> str:
     label = page.findChild(QLabel, "told")
     assert label is not None
     return label.text()
 
 
 def test_cluster_is_read_again_and_lab_notes_are_kept(
-    qtbot: QtBot, furnished: Callable[[ClusterRecord], Application], answers: Callable[..., None], tmp_path: Path
+    qtbot: QtBot, furnished: Callable[[ClusterRecord], Application], set_script: Callable[..., None], tmp_path: Path
 ) -> None:
     record = small_record()
     first, *others = record.vms
@@ -61,22 +61,22 @@ def test_cluster_is_read_again_and_lab_notes_are_kept(
     assert page["cluster"].value == record.name
     page["kept file"].value = tmp_path / "newer.json"
 
-    # Nobody answers: a sentence, and the dialog stays.
+    # No response: an error message is shown, and the dialog stays open.
     press(qtbot, dialog)
-    qtbot.waitUntil(lambda: "no cluster with that name is responding" in told(page), timeout=_LONG_MS)
+    qtbot.waitUntil(lambda: "no cluster with that name is responding" in shown_text(page), timeout=_LONG_MS)
 
-    # One node has answered; cancelled, nothing is written.
-    answers("echo '  NODE1 (1 of 2): 3 VMs'", "sleep 60")
+    # One node has responded. After Cancel, nothing is written.
+    set_script("echo '  NODE1 (1 of 2): 3 VMs'", "sleep 60")
     press(qtbot, dialog)
-    qtbot.waitUntil(lambda: told(page) == "NODE1 (1 of 2): 3 VMs", timeout=_LONG_MS)
+    qtbot.waitUntil(lambda: shown_text(page) == "NODE1 (1 of 2): 3 VMs", timeout=_LONG_MS)
     dialog.reject()
-    qtbot.waitUntil(lambda: told(page).startswith("Canceled"), timeout=_LONG_MS)
+    qtbot.waitUntil(lambda: shown_text(page).startswith("Canceled"), timeout=_LONG_MS)
     assert not (tmp_path / "newer.json").exists()
 
     newer: Any = inventory_of(record)
     newer["vms"][0]["ProcessorCount"] = 3
     (tmp_path / "answer").write_text(json.dumps(newer), encoding="utf-8")
-    answers(f'cp "{tmp_path}/answer" "$out"')
+    set_script(f'cp "{tmp_path}/answer" "$out"')
     press(qtbot, dialog)
     qtbot.waitUntil(lambda: bool(app.window.findChildren(ChangesPage)), timeout=_LONG_MS)
     changes = visible_widget(app, ChangesPage)

@@ -25,7 +25,7 @@ _LONG_MS = 20_000
 
 
 @pytest.fixture
-def empty_house(qtbot: QtBot, qapp: QApplication) -> Iterator[Application]:
+def app_without_lab(qtbot: QtBot, qapp: QApplication) -> Iterator[Application]:
     """The whole program without a lab."""
     prepare(qapp)
     app = Application(qapp)
@@ -52,8 +52,8 @@ def click_next(qtbot: QtBot, wizard: TableWizard) -> None:
     qtbot.mouseClick(wizard.next, Qt.MouseButton.LeftButton)
 
 
-def test_rvtools_export_becomes_a_lab_of_new_nodes(qtbot: QtBot, empty_house: Application, tmp_path: Path) -> None:
-    wizard = opened(qtbot, empty_house, write_workbook(tmp_path / "export.xlsx", rvtools_sheets(60, 2)))
+def test_rvtools_export_becomes_a_lab_of_new_nodes(qtbot: QtBot, app_without_lab: Application, tmp_path: Path) -> None:
+    wizard = opened(qtbot, app_without_lab, write_workbook(tmp_path / "export.xlsx", rvtools_sheets(60, 2)))
     machines, target = wizard.machines, wizard.target
     assert wizard.page is machines  # an export names its columns itself
     group = machines.tree.topLevelItem(0)
@@ -78,17 +78,17 @@ def test_rvtools_export_becomes_a_lab_of_new_nodes(qtbot: QtBot, empty_house: Ap
     target.memory.value = 512 * GIB
     qtbot.waitUntil(lambda: target.answer.n_minus_1.text() == "N-1 capacity: Yes")
     click_next(qtbot, wizard)
-    qtbot.waitUntil(lambda: empty_house.bridge is not None, timeout=_LONG_MS)
-    assert empty_house.bridge is not None
-    cluster = empty_house.bridge.cluster
+    qtbot.waitUntil(lambda: app_without_lab.bridge is not None, timeout=_LONG_MS)
+    assert app_without_lab.bridge is not None
+    cluster = app_without_lab.bridge.cluster
     assert [node.name for node in cluster.nodes.values()] == ["NODE1", "NODE2", "NODE3"]
     assert len(cluster.vms) == 58
 
 
-def test_columns_chosen_by_hand_are_remembered(qtbot: QtBot, empty_house: Application, tmp_path: Path) -> None:
+def test_columns_chosen_by_hand_are_remembered(qtbot: QtBot, app_without_lab: Application, tmp_path: Path) -> None:
     path = tmp_path / "servers.csv"
     path.write_text("Maschine;Kerne;Speicher GB\nA;2;4,5\nB;4;16\n")
-    wizard = opened(qtbot, empty_house, path)
+    wizard = opened(qtbot, app_without_lab, path)
     columns = wizard.columns
     assert wizard.page is columns
     assert "no column with the names of the VMs" in wizard.why.text()
@@ -99,18 +99,18 @@ def test_columns_chosen_by_hand_are_remembered(qtbot: QtBot, empty_house: Applic
     click_next(qtbot, wizard)
     click_next(qtbot, wizard)
     click_next(qtbot, wizard)
-    qtbot.waitUntil(lambda: empty_house.bridge is not None, timeout=_LONG_MS)
-    again = opened(qtbot, empty_house, path)
+    qtbot.waitUntil(lambda: app_without_lab.bridge is not None, timeout=_LONG_MS)
+    again = opened(qtbot, app_without_lab, path)
     assert again.columns.columns[ColumnMeaning.MEMORY] == "Speicher GB"
     again.reject()
 
 
 def test_questions_are_answered_and_the_number_of_nodes_is_proposed(
-    qtbot: QtBot, empty_house: Application, tmp_path: Path
+    qtbot: QtBot, app_without_lab: Application, tmp_path: Path
 ) -> None:
     path = tmp_path / "servers.csv"
     path.write_text("Name;CPUs;Memory;Owner\n" + "".join(f"V{number};2;204.800;Ann\n" for number in range(9)))
-    wizard = opened(qtbot, empty_house, path)
+    wizard = opened(qtbot, app_without_lab, path)
     reading, target = wizard.columns.reading, wizard.target
     assert (wizard.why.text(), wizard.next.isEnabled()) == ("Answer the question about the numbers.", False)
     reading.questions["numbers"].value = "thousands"
@@ -151,10 +151,10 @@ def test_reading_a_table_reports_its_sheets_and_can_be_canceled(tmp_path: Path) 
         open_lab(wish, reading.report)
 
 
-def test_storage_is_not_called_enough_without_disks(qtbot: QtBot, empty_house: Application, tmp_path: Path) -> None:
+def test_storage_is_not_called_enough_without_disks(qtbot: QtBot, app_without_lab: Application, tmp_path: Path) -> None:
     path = tmp_path / "servers.csv"
     path.write_text("Name,CPUs,Memory GB\nA,2,4\nB,2,8\n")
-    wizard = opened(qtbot, empty_house, path)
+    wizard = opened(qtbot, app_without_lab, path)
     click_next(qtbot, wizard)
     click_next(qtbot, wizard)
     answer = wizard.target.answer
@@ -166,11 +166,11 @@ def test_storage_is_not_called_enough_without_disks(qtbot: QtBot, empty_house: A
 
 
 def test_answer_is_green_only_with_a_storage_capacity_and_a_confirmed_answer(
-    qtbot: QtBot, empty_house: Application, tmp_path: Path
+    qtbot: QtBot, app_without_lab: Application, tmp_path: Path
 ) -> None:
     path = tmp_path / "servers.csv"
     path.write_text("Name,CPUs,Memory GB,Disk GB,Backup LUN GB\nA,2,4,50,900\nB,2,8,50,900\n")
-    wizard = opened(qtbot, empty_house, path)
+    wizard = opened(qtbot, app_without_lab, path)
     verdict, question = wizard.target.answer.verdict, wizard.columns.reading.questions["Backup LUN GB"].control
     assert isinstance(question, QComboBox)
     assert question.currentText() == "unused (assumed)"

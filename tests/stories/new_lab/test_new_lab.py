@@ -25,7 +25,7 @@ Furnish = Callable[[ClusterRecord], Application]
 
 
 @pytest.fixture
-def empty_house(qtbot: QtBot, qapp: QApplication) -> Iterator[Application]:
+def app_without_lab(qtbot: QtBot, qapp: QApplication) -> Iterator[Application]:
     """The whole program without a lab."""
     prepare(qapp)
     app = Application(qapp)
@@ -64,11 +64,11 @@ def _blocked(wizard: LabWizard, says: str) -> bool:
     return says in wizard.why.text()
 
 
-def test_pressing_next_creates_the_test_lab(qtbot: QtBot, empty_house: Application) -> None:
-    button = empty_house.window.findChild(QPushButton, "welcome create")
+def test_pressing_next_creates_the_test_lab(qtbot: QtBot, app_without_lab: Application) -> None:
+    button = app_without_lab.window.findChild(QPushButton, "welcome create")
     assert button is not None
     qtbot.mouseClick(button, Qt.MouseButton.LeftButton)
-    wizard = _wizard(qtbot, empty_house)
+    wizard = _wizard(qtbot, app_without_lab)
     wizard.kind["lab"].value = "article"
     for page in (wizard.domain, wizard.nodes, wizard.networks, wizard.storage, wizard.machines, wizard.validation):
         _next(qtbot, wizard, page)
@@ -78,33 +78,33 @@ def test_pressing_next_creates_the_test_lab(qtbot: QtBot, empty_house: Applicati
     _next(qtbot, wizard, wizard.create_page)
     assert wizard.create_page.commands.text == "hvgui new lab.hvlab"
     qtbot.mouseClick(wizard.next, Qt.MouseButton.LeftButton)
-    qtbot.waitUntil(lambda: empty_house.bridge is not None, timeout=_LONG_MS)
-    assert empty_house.bridge is not None
-    cluster = empty_house.bridge.cluster
+    qtbot.waitUntil(lambda: app_without_lab.bridge is not None, timeout=_LONG_MS)
+    assert app_without_lab.bridge is not None
+    cluster = app_without_lab.bridge.cluster
     assert (cluster.name, len(cluster.nodes), len(cluster.vms)) == ("LAB-CLUSTER", 2, 1)
     assert all(vm.state is VmState.RUNNING for vm in cluster.vms.values())
     assert any(vm.clients.video is not None for vm in cluster.vms.values())
-    assert empty_house.window.windowTitle().startswith("LAB-CLUSTER")
+    assert app_without_lab.window.windowTitle().startswith("LAB-CLUSTER")
 
 
-def test_finishing_early_uses_the_newest_release_and_the_vms_shown(qtbot: QtBot, empty_house: Application) -> None:
-    empty_house.window.registry.actions["file.create-lab"].trigger()
-    wizard = _wizard(qtbot, empty_house)
+def test_finishing_early_uses_the_newest_release_and_the_vms_shown(qtbot: QtBot, app_without_lab: Application) -> None:
+    app_without_lab.window.registry.actions["file.create-lab"].trigger()
+    wizard = _wizard(qtbot, app_without_lab)
     assert wizard.height() <= 700, "the buttons are on a small screen"
     assert wizard.machines.mixture.value == 40
     wizard.machines.counts["desktop"].value += 2
     assert wizard.machines.mixture.value == 42
     qtbot.mouseClick(wizard.finish, Qt.MouseButton.LeftButton)
-    qtbot.waitUntil(lambda: empty_house.bridge is not None, timeout=_LONG_MS)
-    assert empty_house.bridge is not None
-    cluster = empty_house.bridge.cluster
+    qtbot.waitUntil(lambda: app_without_lab.bridge is not None, timeout=_LONG_MS)
+    assert app_without_lab.bridge is not None
+    cluster = app_without_lab.bridge.cluster
     assert (cluster.profile.name, len(cluster.vms)) == (next(reversed(PROFILES)), 42)
-    assert empty_house.window.things_to_try.isHidden(), "it's no sample"
+    assert app_without_lab.window.things_to_try.isHidden(), "it's no sample"
 
 
-def test_errors_are_shown_on_their_own_page(qtbot: QtBot, empty_house: Application) -> None:
-    empty_house.window.registry.actions["file.create-lab"].trigger()
-    wizard = _wizard(qtbot, empty_house)
+def test_errors_are_shown_on_their_own_page(qtbot: QtBot, app_without_lab: Application) -> None:
+    app_without_lab.window.registry.actions["file.create-lab"].trigger()
+    wizard = _wizard(qtbot, app_without_lab)
     wizard.kind["lab"].value = "article"
     _type(qtbot, wizard.kind["cluster name"].control, "two words")
     assert not wizard.finish.isEnabled()
@@ -140,7 +140,7 @@ def test_errors_are_shown_on_their_own_page(qtbot: QtBot, empty_house: Applicati
     _type(qtbot, wizard.storage["volume size"].control, "10 GB")
     assert _blocked(wizard, "can grow to")
     wizard.reject()
-    assert empty_house.bridge is None
+    assert app_without_lab.bridge is None
 
 
 def test_lab_of_any_size_with_all_options_chosen(qtbot: QtBot, furnished: Furnish) -> None:
@@ -176,10 +176,10 @@ def test_lab_of_any_size_with_all_options_chosen(qtbot: QtBot, furnished: Furnis
     assert cluster.profile.name == "2012 R2"
 
 
-def test_failed_validation_blocks_creating_the_cluster(qtbot: QtBot, empty_house: Application) -> None:
+def test_failed_validation_blocks_creating_the_cluster(qtbot: QtBot, app_without_lab: Application) -> None:
     """Servers without VMs or hardware virtualization: the plan is valid, but they aren't suitable for a cluster."""
-    empty_house.window.registry.actions["file.create-lab"].trigger()
-    wizard = _wizard(qtbot, empty_house)
+    app_without_lab.window.registry.actions["file.create-lab"].trigger()
+    wizard = _wizard(qtbot, app_without_lab)
     wizard.kind["lab"].value = "article"
     for page in (wizard.domain, wizard.nodes):
         _next(qtbot, wizard, page)
@@ -195,9 +195,9 @@ def test_failed_validation_blocks_creating_the_cluster(qtbot: QtBot, empty_house
     wizard.reject()
 
 
-def test_wizard_works_by_keyboard_alone(qtbot: QtBot, empty_house: Application) -> None:
-    empty_house.window.registry.actions["file.create-lab"].trigger()
-    wizard = _wizard(qtbot, empty_house)
+def test_wizard_works_by_keyboard_alone(qtbot: QtBot, app_without_lab: Application) -> None:
+    app_without_lab.window.registry.actions["file.create-lab"].trigger()
+    wizard = _wizard(qtbot, app_without_lab)
     larger = wizard.kind.findChild(QRadioButton, "lab larger")
     assert larger is not None
     assert larger.hasFocus()
@@ -209,4 +209,4 @@ def test_wizard_works_by_keyboard_alone(qtbot: QtBot, empty_house: Application) 
     qtbot.keyClick(wizard, Qt.Key.Key_O, Qt.KeyboardModifier.AltModifier)
     qtbot.waitUntil(lambda: not wizard.plan.machines, timeout=_LONG_MS)
     qtbot.keyClick(wizard, Qt.Key.Key_Escape)
-    qtbot.waitUntil(lambda: empty_house.window.findChild(LabWizard) is None, timeout=_LONG_MS)
+    qtbot.waitUntil(lambda: app_without_lab.window.findChild(LabWizard) is None, timeout=_LONG_MS)

@@ -36,7 +36,7 @@ NEW = NodeId(2)
 Furnish = Callable[[ClusterRecord], Application]
 
 
-def _furnish(furnished: Furnish, record: ClusterRecord | None = None) -> tuple[Application, Callable[[], Cluster]]:
+def _open_lab(furnished: Furnish, record: ClusterRecord | None = None) -> tuple[Application, Callable[[], Cluster]]:
     record = record or small_record(vms=tuple(small_vm(number, owner=number % 2) for number in range(3)))
     domain = "lab.example"
     nodes = tuple(replace(node, domain=domain) for node in record.nodes)
@@ -83,7 +83,7 @@ def _pause(qtbot: QtBot, app: Application) -> None:
 
 
 def test_new_server_becomes_a_node_hosts_a_vm_and_is_undone(qtbot: QtBot, furnished: Furnish) -> None:
-    app, cluster = _furnish(furnished)
+    app, cluster = _open_lab(furnished)
     bridge, panes = app.bridge, app.window.panes
     assert bridge is not None
     assert panes is not None
@@ -175,7 +175,7 @@ def _undo_all(qtbot: QtBot, app: Application, cluster: Callable[[], Cluster]) ->
 
 
 def test_an_evicted_server_is_added_again_or_removed_for_good(qtbot: QtBot, furnished: Furnish) -> None:
-    app, cluster = _furnish(furnished, small_record(nodes=3, vms=(small_vm(),)))
+    app, cluster = _open_lab(furnished, small_record(nodes=3, vms=(small_vm(),)))
     bridge, panes = app.bridge, app.window.panes
     assert bridge is not None
     assert panes is not None
@@ -210,7 +210,7 @@ def test_an_evicted_server_is_added_again_or_removed_for_good(qtbot: QtBot, furn
 
 
 def test_server_that_is_off_or_unsuitable_is_added_but_not_joined(qtbot: QtBot, furnished: Furnish) -> None:
-    app, cluster = _furnish(furnished)
+    app, cluster = _open_lab(furnished)
     wizard = _open(app)
     _next(qtbot, wizard, wizard.hardware)
     wizard.hardware["in domain"].value = False
@@ -241,7 +241,7 @@ def test_server_that_is_off_or_unsuitable_is_added_but_not_joined(qtbot: QtBot, 
 
 
 def test_wizard_works_by_keyboard_and_can_be_closed_while_busy(qtbot: QtBot, furnished: Furnish) -> None:
-    app, cluster = _furnish(furnished)
+    app, cluster = _open_lab(furnished)
     wizard = _open(app)
     qtbot.waitUntil(wizard.isActiveWindow, timeout=_LONG_MS)
     for page in (wizard.hardware, wizard.cables, wizard.offer):
@@ -260,7 +260,7 @@ def test_wizard_works_by_keyboard_and_can_be_closed_while_busy(qtbot: QtBot, fur
 
 
 def test_a_full_cluster_says_so(qtbot: QtBot, furnished: Furnish) -> None:
-    app, _ = _furnish(furnished, small_record(nodes=64, vms=()))
+    app, _ = _open_lab(furnished, small_record(nodes=64, vms=()))
     wizard = _open(app)
     _next(qtbot, wizard, wizard.hardware)
     assert _blocked(wizard, "already has 64 nodes")
@@ -268,7 +268,7 @@ def test_a_full_cluster_says_so(qtbot: QtBot, furnished: Furnish) -> None:
 
 
 def test_no_node_is_added_in_the_past_and_the_wizard_closes_with_its_lab(qtbot: QtBot, furnished: Furnish) -> None:
-    app, _ = _furnish(furnished)
+    app, _ = _open_lab(furnished)
     bridge = app.bridge
     assert bridge is not None
     _play(app)
@@ -289,7 +289,7 @@ def test_no_node_is_added_in_the_past_and_the_wizard_closes_with_its_lab(qtbot: 
 
 
 def test_undo_while_the_wizard_is_open_is_reported(qtbot: QtBot, furnished: Furnish) -> None:
-    app, cluster = _furnish(furnished)
+    app, cluster = _open_lab(furnished)
     wizard = _open(app)
     wizard.offer.validates.value = False
     for page in (wizard.hardware, wizard.cables, wizard.offer, wizard.confirmation, wizard.progress):
@@ -305,7 +305,7 @@ def test_undo_while_the_wizard_is_open_is_reported(qtbot: QtBot, furnished: Furn
 
 def test_every_page_works_after_the_first_node_is_removed(qtbot: QtBot, furnished: Furnish) -> None:
     """Node IDs then have a gap, and the per-node columns still have a slot for the missing node."""
-    app, cluster = _furnish(furnished, small_record(nodes=3, vms=(small_vm(owner=1),)))
+    app, cluster = _open_lab(furnished, small_record(nodes=3, vms=(small_vm(owner=1),)))
     bridge, panes, first = app.bridge, app.window.panes, NodeId(0)
     assert bridge is not None
     assert panes is not None

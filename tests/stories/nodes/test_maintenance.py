@@ -31,7 +31,7 @@ _LONG_MS = 40_000
 Furnish = Callable[[ClusterRecord], Application]
 
 
-def _furnish(furnished: Furnish) -> tuple[Application, Cluster]:
+def _open_lab(furnished: Furnish) -> tuple[Application, Cluster]:
     app = furnished(small_record(vms=tuple(small_vm(number, owner=number) for number in range(3)), nodes=3))
     assert app.bridge is not None
     assert app.window.panes is not None
@@ -58,7 +58,7 @@ def _play(app: Application) -> None:
     app.bridge.session.play()
 
 
-def _said(progress: MaintenanceProgress, row: int) -> str:
+def _shown_text(progress: MaintenanceProgress, row: int) -> str:
     item = progress.list.topLevelItem(row)
     assert item is not None
     return item.text(1)
@@ -99,10 +99,10 @@ def test_result_of_a_failback_or_a_failure_names_an_overload(
 
 
 def test_every_node_is_maintained_in_its_turn(qtbot: QtBot, furnished: Furnish) -> None:
-    app, cluster = _furnish(furnished)
+    app, cluster = _open_lab(furnished)
     progress = _begin(qtbot, app, restarts=True)
-    assert _said(progress, 0).startswith("Draining for")
-    assert [_said(progress, row) for row in (1, 2)] == ["Pending", "Pending"]
+    assert _shown_text(progress, 0).startswith("Draining for")
+    assert [_shown_text(progress, row) for row in (1, 2)] == ["Pending", "Pending"]
     assert app.window.panes is not None
     band = app.window.panes.page.band
     qtbot.waitUntil(
@@ -130,7 +130,7 @@ def test_every_node_is_maintained_in_its_turn(qtbot: QtBot, furnished: Furnish) 
 
 
 def test_a_drained_node_gets_its_roles_back_and_the_cluster_stops_and_starts(qtbot: QtBot, furnished: Furnish) -> None:
-    app, cluster = _furnish(furnished)
+    app, cluster = _open_lab(furnished)
     actions, first = app.window.registry.actions, NodeId(0)
     assert app.window.panes is not None
     app.window.panes.reveal(node_ref(first))
@@ -151,7 +151,7 @@ def test_a_drained_node_gets_its_roles_back_and_the_cluster_stops_and_starts(qtb
 
 
 def test_a_plan_is_cancelled_and_its_node_resumed(qtbot: QtBot, furnished: Furnish) -> None:
-    app, cluster = _furnish(furnished)
+    app, cluster = _open_lab(furnished)
     progress = _begin(qtbot, app, restarts=False)
     assert cluster.maintenance.step is PlanStep.DRAINING
     qtbot.mouseClick(progress.cancel, Qt.MouseButton.LeftButton)
@@ -162,7 +162,7 @@ def test_a_plan_is_cancelled_and_its_node_resumed(qtbot: QtBot, furnished: Furni
 
 
 def test_plan_needs_at_least_one_node(qtbot: QtBot, furnished: Furnish) -> None:
-    app, _ = _furnish(furnished)
+    app, _ = _open_lab(furnished)
     app.window.registry.actions["cluster.maintenance"].trigger()
     page = visible_page(app, "maintenance")
     page["maintained nodes"].value = ()
@@ -172,7 +172,7 @@ def test_plan_needs_at_least_one_node(qtbot: QtBot, furnished: Furnish) -> None:
 
 
 def test_crash_is_forecast_before_it_is_confirmed(qtbot: QtBot, furnished: Furnish) -> None:
-    app, cluster = _furnish(furnished)
+    app, cluster = _open_lab(furnished)
     assert app.window.panes is not None
     app.window.panes.reveal(node_ref(1))
     app.window.registry.actions["node.crash"].trigger()

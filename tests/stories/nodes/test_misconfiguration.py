@@ -42,7 +42,7 @@ def _choose(app: Application, node: int) -> None:
     app.window.registry.refresh()
 
 
-def _give(app: Application, command: str) -> None:
+def _run_command(app: Application, command: str) -> None:
     app.window.registry.refresh()
     action = app.window.registry.actions[command]
     assert action.isEnabled(), action.toolTip()
@@ -58,7 +58,7 @@ def test_a_firewall_cuts_a_node_off_and_is_opened_again(qtbot: QtBot, furnished:
     app = furnished(_record())
     cluster = cluster_of(app)
     _choose(app, 1)
-    _give(app, "node.firewall")
+    _run_command(app, "node.firewall")
     asked = next(one for one in app.window.findChildren(ConfirmDialog) if one.isVisible())
     button = asked.findChild(QPushButton, "confirm go")
     assert button is not None
@@ -81,7 +81,7 @@ def test_validation_only_misconfiguration_is_shown_in_the_tree_and_undone(qtbot:
     app = furnished(_record())
     cluster = cluster_of(app)
     _choose(app, 2)
-    _give(app, "node.driver")
+    _run_command(app, "node.driver")
     qtbot.waitUntil(lambda: bool(cluster.nodes[NodeId(2)].set_up_wrongly), timeout=_LONG_MS)
     node = cluster.nodes[NodeId(2)]
     assert (node_state(node), node_look(node)[0]) == ("Up, misconfigured", "adjustments")
@@ -102,7 +102,7 @@ def test_firmware_change_says_when_it_takes_effect(qtbot: QtBot, furnished: Furn
     app = furnished(_record())
     cluster = cluster_of(app)
     _choose(app, 0)
-    _give(app, "node.virtualisation")
+    _run_command(app, "node.virtualisation")
     qtbot.waitUntil(lambda: cluster.nodes[NodeId(0)].virtualisation_at_start is False, timeout=_LONG_MS)
     assert virtualization_text(cluster.nodes[NodeId(0)]) == "on (off after the next start)"
     _choose(app, 0)

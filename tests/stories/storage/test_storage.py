@@ -67,7 +67,7 @@ def test_a_disk_is_added_used_removed_and_found_again(qtbot: QtBot, app: Applica
     press(qtbot, page, "cancel")
     assert cluster.vms[vm].state is VmState.RUNNING
     assert cluster.vms[vm].disks[-1].slot == FIRST_FREE
-    # In the guest: not initialised, then a volume of its own.
+    # In the guest, the disk is uninitialized at first, and then gets a volume.
     run_command(app, "vm.disk-management")
     management = visible_widget(app, DiskManagement)
     qtbot.waitUntil(lambda: management.bars.disk(2) is not None, timeout=_LONG_MS)
@@ -81,7 +81,7 @@ def test_a_disk_is_added_used_removed_and_found_again(qtbot: QtBot, app: Applica
     press(qtbot, volume)
     qtbot.waitUntil(lambda: _letters(app, vm) == ["C", "E", "J"], timeout=_LONG_MS)
     qtbot.waitUntil(lambda: management.volumes.topLevelItemCount() == 4, timeout=_LONG_MS)
-    # Out and in again.
+    # Detach and reattach it.
     app.window.context.refs = (disk_ref(vm, FIRST_FREE),)
     app.window.registry.refresh()
     run_command(app, "disk.remove")
@@ -140,7 +140,7 @@ def test_a_new_lun_becomes_a_volume(qtbot: QtBot, app: Application) -> None:
 
 
 def _submenu(app: Application, ref: Ref, command: str) -> QMenu:
-    """The choices of a command for an object of the tree."""
+    """The submenu entries of a command for an object in the tree."""
     select_object(app, ref)
     submenu = ChoiceMenu(BY_ID[command], app.window.registry, app.window)
     submenu.aboutToShow.emit()
@@ -161,7 +161,7 @@ def test_a_path_fails_and_the_volume_is_seen_as_redirected(qtbot: QtBot, app: Ap
     assert panes is not None
     index = panes.model.index_of_ref(Ref(Kind.VOLUME, 0))
     assert panes.model.index(index.row(), 1, index.parent()).data() == "Redirected"
-    # What goes over the network is seen in the volume's figures.
+    # Redirected traffic shows in the volume's metrics.
     run_command(app, "time.play")
     app.window.time_row.speed_wanted.emit(60.0)
     qtbot.waitUntil(lambda: _redirected(app) > 0, timeout=_LONG_MS)

@@ -97,7 +97,7 @@ def test_a_tree_grows_branches_and_is_pruned(qtbot: QtBot, furnished: Furnish) -
         ["system0_0001.avhd", "patched", "differencing"],
         ["system0_0002.avhd", "Now", "differencing"],
     ]
-    # Back, and on in another branch.
+    # Revert, and continue in another branch.
     _choose(tab, "clean")
     qtbot.mouseClick(tab.buttons["apply"], Qt.MouseButton.LeftButton)
     dialog = visible_widget(app, ApplyPage)
@@ -118,7 +118,7 @@ def test_a_tree_grows_branches_and_is_pruned(qtbot: QtBot, furnished: Furnish) -
     said = [label.text() for label in settings.findChildren(QLabel)]
     assert said[said.index("Startup memory") + 1] == "2 GB"
     press(qtbot, settings, "cancel")
-    # Deleted: at once where nobody builds on it.
+    # It is deleted immediately if nothing depends on it.
     _choose(tab, "July patches")
     qtbot.keyClick(tab, Qt.Key.Key_Delete)
     press(qtbot, visible_page(app, "delete snapshot"))
@@ -218,7 +218,7 @@ def test_snapshots_of_a_running_vm_are_taken_applied_and_canceled(qtbot: QtBot, 
     tab, vms, tasks = _tab(app), _bridge(app).cluster.vms, _bridge(app).cluster.tasks
     _take(qtbot, app, tab, "clean")
     _choose(tab, "clean")
-    # Slowly now: the memory is on its way for 17 seconds.
+    # Slow down: saving the memory takes 17 seconds.
     _played(app, 2.0)
     qtbot.keyClick(tab, Qt.Key.Key_Return)
     dialog = visible_widget(app, ApplyPage)
@@ -285,7 +285,7 @@ def _merges(app: Application) -> bool:
     return task is not None and task.kind is TaskKind.MERGE
 
 
-def _orchard() -> ClusterRecord:
+def _with_many_snapshots() -> ClusterRecord:
     """A VM that is off with 50 snapshots in ten branches."""
     lab = snapshot_lab()
     for branch in range(10):
@@ -297,7 +297,7 @@ def _orchard() -> ClusterRecord:
 
 
 def test_fifty_snapshots_in_ten_branches_show_chains_and_work_by_keyboard(qtbot: QtBot, furnished: Furnish) -> None:
-    app = furnished(_orchard())
+    app = furnished(_with_many_snapshots())
     app.window.resize(1280, 800)
     tab, vms = _tab(app), _bridge(app).cluster.vms
     assert len(_rows(tab)) == 51
@@ -305,7 +305,7 @@ def test_fifty_snapshots_in_ten_branches_show_chains_and_work_by_keyboard(qtbot:
     tree = tab.tree
     deepest = max(len(row) - len(row.lstrip()) for row in _rows(tab)) // 2
     assert tree.indentation() * deepest <= 200
-    # The chain of what is chosen is strong.
+    # The chain of the selected snapshot is highlighted.
     _choose(tab, "branch 1, 0")
     strong = [item.text(1) for item, _ in tab.chain._rows if item.font(0).bold()]
     assert strong == ["branch 0, 0", "branch 0, 1", "branch 0, 2", "branch 1, 0"]
@@ -313,7 +313,7 @@ def test_fifty_snapshots_in_ten_branches_show_chains_and_work_by_keyboard(qtbot:
     assert frees["branch 0, 2"] == "2 branches"
     assert frees["Now"] == ""
     assert tab.grab().toImage().width() > 0
-    # The command palette and the menu know which one is chosen.
+    # The command palette and the menu know which one is selected.
     registry = app.window.registry
     assert registry.context.snapshot is not None
     choices = {one.title: one.reason for one in BY_ID["vm.snapshots"].choices(registry.context)}  # type: ignore[misc]

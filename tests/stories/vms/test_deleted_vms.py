@@ -106,7 +106,7 @@ def test_page_of_a_deleted_vm_closes_and_undo_restores_it(qtbot: QtBot, furnishe
     _tab(app, tab)
     qtbot.waitUntil(lambda: bridge.time_ns > 0, timeout=_LONG_MS)
     _delete(qtbot, app)
-    # Whoever presses something in that moment finds nothing chosen, not a VM that is gone.
+    # A command in that moment finds an empty selection, not a deleted VM.
     app.window.registry.refresh()
     assert not app.window.registry.actions["vm.start"].isEnabled()
     qtbot.waitUntil(lambda: not panes.model.index_of_ref(vm_ref(VM)).isValid(), timeout=_LONG_MS)
@@ -197,7 +197,7 @@ def test_duplicate_guests_on_one_network_are_marked_until_one_stops(qtbot: QtBot
     panes.cluster_view.refreshed.connect(lambda refresh: told.update(refresh.vms))
     app.window.registry.actions["vm.shut-down"].trigger()
     qtbot.waitUntil(lambda: bridge.cluster.vms[OTHER].state is VmState.OFF, timeout=_LONG_MS)
-    # Nothing has changed of the other one, and yet its row is painted anew: its mark goes.
+    # The other VM hasn't changed, but its row is repainted to remove its mark.
     qtbot.waitUntil(lambda: VM in told, timeout=_LONG_MS)
     index = model.index_of_ref(vm_ref(VM))
     assert "Computer name" not in str(model.data(index, int(Qt.ItemDataRole.ToolTipRole)))

@@ -100,7 +100,7 @@ def test_balloon_inflates_in_the_test_lab(qtbot, furnished):
     assert_ends_at_the_engines_values(qtbot, dialog)
     says(qtbot, dialog, "out of memory")
 
-    # The usual load is remembered beyond the dialog.
+    # The usual load is remembered after the dialog closes.
     dialog.close()
     click(qtbot, opened(qtbot, app, "APP01"), "usual load")
     until(qtbot, lambda: {vm.id: vm.load.memory for vm in cluster_of(app).vms.values()} == usual)

@@ -74,7 +74,7 @@ def test_several_vms_are_exported_each_with_a_result(qtbot: QtBot, furnished: Fu
     assert page.told.text() == "2 virtual machines exported."
     assert dict(_rows(page))["VM02"] == f"Exported to {into / 'VM02'}."
     assert {one.name for one in into.iterdir()} == {"VM00", "VM02"}
-    # Everything is there now: nothing more to do, and why.
+    # Everything has been exported, and the dialog says that nothing is left to do.
     assert not main_button(page).isEnabled()
     assert label_text(page, "problems") == "The export is complete."
     model = app.window.panes.task_model  # type: ignore[union-attr]  # a lab is open
@@ -131,7 +131,7 @@ def test_cancel_keeps_finished_exports_and_removes_the_rest(
     monkeypatch.setattr(export_dialog, "export_vm", waiting)
     press(qtbot, page)
     qtbot.waitUntil(second.is_set, timeout=_LONG_MS)
-    # Half of it is written: how long the other half will take is known.
+    # Half of it is written, so the remaining time is known.
     qtbot.waitUntil(lambda: "left" in page.bar.format(), timeout=_LONG_MS)
     press(qtbot, page, "cancel")
     go_on.set()

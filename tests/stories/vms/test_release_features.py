@@ -26,7 +26,7 @@ _LONG_MS = 20_000
 
 
 def opened(qtbot: QtBot, app: Application, command: str) -> RequestPage:
-    """Opens a dialog and waits until its main button can be pressed."""
+    """Open a dialog and wait until its main button is enabled."""
     run_command(app, command)
     page = visible_widget(app, RequestPage)
     qtbot.waitUntil(lambda: main_button(page).isEnabled(), timeout=_LONG_MS)

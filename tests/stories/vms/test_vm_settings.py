@@ -43,7 +43,7 @@ VM = VmId(0)
 
 
 def _settings(app: Application, *vms: int) -> SettingsWindow:
-    """Opened as by Alt+Return."""
+    """Open the settings, as Alt+Return does."""
     select_object(app, vm_ref(vms[0]))
     app.window.context.refs = tuple(map(vm_ref, vms))
     app.window.registry.refresh()
@@ -116,7 +116,7 @@ def test_refusal_names_its_page_and_keeps_the_window_open(qtbot: QtBot, furnishe
     assert "A virtual machine named VM01 already exists" in label_text(page, "vm name note")
     assert not main_button(window).isEnabled()
     page["vm name"].value = "Mail"
-    # Somebody else takes the name in the moment before Save.
+    # Another request takes the name just before Save.
     _ask(app, RenameVm(VmId(1), "Mail"))
     press(qtbot, window)
     qtbot.waitUntil(lambda: "named Mail" in label_text(window, "problems"), timeout=_LONG_MS)
@@ -218,7 +218,7 @@ def test_single_pages_have_their_own_commands(qtbot: QtBot, furnished: Furnish) 
     assert len(app.window.findChildren(SettingsWindow)) == 1, "one window per VM"
 
 
-def _alone(number: int, state: VmState = VmState.RUNNING) -> VirtualMachine:
+def _unclustered_vm(number: int, state: VmState = VmState.RUNNING) -> VirtualMachine:
     """A VM that isn't clustered."""
     return replace(small_vm(number, state=state), highly_available=False)
 
@@ -251,7 +251,7 @@ def test_vm_without_the_shutdown_service_cant_be_shut_down(qtbot: QtBot, furnish
 
 
 def test_automatic_actions_are_set_where_the_cluster_doesnt_decide(qtbot: QtBot, furnished: Furnish) -> None:
-    app = furnished(memory_record([small_vm(0), _alone(1)]))
+    app = furnished(memory_record([small_vm(0), _unclustered_vm(1)]))
     page = _page(_settings(app, 0), "automatic")
     assert "the cluster controls when it starts" in label_text(page, "cluster decides")
     assert not page["start action"].isEnabled()

@@ -206,7 +206,7 @@ def _1_and_2_disks_come_and_go(trainer: Trainer) -> None:
     assert trainer.vm("FS01").state is VmState.RUNNING
     trainer.until(lambda: management.bars.disk(2) is not None)
     assert guest_disks(trainer.vm("FS01"))[2].contents.style is None, "it is to be initialized"
-    # The disk with data goes and comes back.
+    # The data disk is removed and added again.
     data = next(one for one in trainer.vm("FS01").disks if one.controller is Controller.SCSI)
     app.window.context.refs = (disk_ref(vm, data.slot),)
     app.window.registry.refresh()

@@ -50,7 +50,7 @@ class Day:
         self.cut += cut()
 
     def do(self, job: str, ref: Ref, command: str, *, until: Callable[[], bool] | None = None) -> None:
-        """Gives a command on an object, reads what opens, goes on with it or closes it, and looks again."""
+        """Run a command on an object, check what opens, accept or close it, and check again."""
         select_object(self.app, ref)
         self.qtbot.waitUntil(self.app.window.registry.actions[command].isEnabled, timeout=_LONG_MS)
         before = [one for one in QApplication.topLevelWidgets() if one.isVisible()]

@@ -44,7 +44,7 @@ _PRECISION = {"share": 0.001, "bytes": MIB, "iops": 0.1}
 """The precision with which the lab file stores the metrics of VMs."""
 
 
-class Truth(Silent):
+class ExpectedMetrics(Silent):
     """The engine's metrics for every second."""
 
     def __init__(self, name: str, requests: list[tuple[int, Request]], until_ns: int) -> None:
@@ -64,7 +64,7 @@ class Truth(Silent):
         self.owners[second] = {vm.name: (vm.owner, vm.assigned_bytes) for vm in world.cluster.vms.values()}
 
 
-class Watched:
+class GraphedLab:
     """A lab with graphs, and the requests that lead to the moment that is shown."""
 
     def __init__(self, qtbot: QtBot, name: str, path: Path) -> None:
@@ -95,7 +95,7 @@ class Watched:
     def wait(self, answer: Future[Any]) -> None:
         self.until(answer.done)
         assert getattr(answer.result(), "accepted", True), answer.result()
-        # The answer to a question comes in a later turn than the frames of what was asked before.
+        # A query's result arrives in a later turn than the frames of earlier requests.
         for _ in range(2):
             self.session.watch_figures().result(_LONG_MS)
             self.qtbot.wait(10)
@@ -116,7 +116,7 @@ class Watched:
 
     def check(self, requests: list[tuple[int, Request]] | None = None, *, has_video: bool = True) -> None:
         """Wait until every graph shows the expected values, from the first minute to the last."""
-        truth = Truth(self.name, self.requests if requests is None else requests, self.bridge.time_ns)
+        truth = ExpectedMetrics(self.name, self.requests if requests is None else requests, self.bridge.time_ns)
         cluster = self.bridge.cluster
         panels: list[MetricsPanel] = [NodePanel(self.bridge, node) for node in (NODE1, NODE2)]
         panels += [VmPanel(self.bridge, vm) for vm in (FS01, WEB01)]
@@ -149,7 +149,7 @@ class Watched:
         assert 0 < np.diff(times).min() <= np.diff(times).max() <= 61, what
         return np.flatnonzero(times % 1 == 0)
 
-    def _check_chart(self, truth: Truth, chart: Chart, lines: list[Line]) -> None:
+    def _check_chart(self, truth: ExpectedMetrics, chart: Chart, lines: list[Line]) -> None:
         assert chart.drawing is not None
         for (times, values), (unit, figure) in zip(chart.drawing.lines, lines, strict=False):
             what = f"{chart.parentWidget().accessibleName()}: {chart.accessibleName()}"  # type: ignore[union-attr]
@@ -157,7 +157,7 @@ class Watched:
             wanted = [figure(truth.samples[second]) for second in times[rows]]
             np.testing.assert_allclose(values[rows], wanted, 1e-5, _PRECISION.get(unit, 0.0), err_msg=what)
 
-    def _check_stack(self, truth: Truth, node: NodeId) -> None:
+    def _check_stack(self, truth: ExpectedMetrics, node: NodeId) -> None:
         stack = stack_of(self.bridge.cluster, self.history, node, (0.0, 600.0))
         for row in self._whole_seconds(stack.times, "memory by VM"):
             there = {name: size for name, (owner, size) in truth.owners[stack.times[row]].items() if owner == node}
@@ -166,7 +166,7 @@ class Watched:
                 assert layer.values[row] == pytest.approx(wanted, rel=1e-3), (layer.name, stack.times[row])
             assert stack.layers[-1].is_rest or not any(there.values())
 
-    def _check_video(self, truth: Truth) -> None:
+    def _check_video(self, truth: ExpectedMetrics) -> None:
         for stream in stream_progress(truth.world):
             track = self.history.streams.track(stream.vm)
             assert track is not None
@@ -215,9 +215,9 @@ def _expected(panel: MetricsPanel) -> Iterator[tuple[Chart, list[Line]]]:
 
 
 @pytest.fixture
-def lab(request: pytest.FixtureRequest, qtbot: QtBot, tmp_path: Path) -> Iterator[Watched]:
+def lab(request: pytest.FixtureRequest, qtbot: QtBot, tmp_path: Path) -> Iterator[GraphedLab]:
     """A lab in which the first VM has moved to the other node."""
-    made = Watched(qtbot, getattr(request, "param", "article-lab"), tmp_path / "watched.hvlab")
+    made = GraphedLab(qtbot, getattr(request, "param", "article-lab"), tmp_path / "watched.hvlab")
     made.play(40)
     made.ask(LiveMigrate(FS01, NODE2 if made.bridge.cluster.vms[FS01].owner == NODE1 else NODE1))
     made.play(60)
@@ -226,7 +226,7 @@ def lab(request: pytest.FixtureRequest, qtbot: QtBot, tmp_path: Path) -> Iterato
 
 
 @pytest.mark.parametrize("lab", ["article-lab", "todays-business"], indirect=True)
-def test_graphs_are_true_after_migration_failover_undo_and_reopening(lab: Watched) -> None:
+def test_graphs_are_true_after_migration_failover_undo_and_reopening(lab: GraphedLab) -> None:
     lab.check()
     lab.ask(CrashNode(NODE2))
     while lab.bridge.cluster.vms[FS01].owner == NODE2:
@@ -241,7 +241,7 @@ def test_graphs_are_true_after_migration_failover_undo_and_reopening(lab: Watche
     lab.check(has_video=False)
 
 
-def test_graphs_forget_what_was_undone_when_something_else_happens(lab: Watched) -> None:
+def test_graphs_forget_what_was_undone_when_something_else_happens(lab: GraphedLab) -> None:
     lab.ask(CrashNode(NODE2))
     lab.play(60)
     undone = list(lab.requests)

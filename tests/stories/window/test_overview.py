@@ -181,7 +181,7 @@ def test_tiles_keep_their_places_through_a_node_and_the_past(story: Story) -> No
 
     story.run_until(lambda: bridge.time_ns > 3e9, speed=20.0)
     first, first_ns = order(), bridge.time_ns - 1
-    # They arrive in an order in which a new packing wouldn't put them.
+    # They arrive in an order that a fresh layout wouldn't use.
     for vm in (2, 0, 4):
         story.session.submit(LiveMigrate(VmId(vm), NodeId(1 + (vm == 2))))
         story.run_until(lambda vm=vm: story.owners()[vm] == 1 + (vm == 2) and not cluster_of(story.app).tasks)  # type: ignore[misc]

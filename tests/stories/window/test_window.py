@@ -65,7 +65,7 @@ def _menu_of(app: Application, ref: Ref) -> QMenu:
     return menu
 
 
-def _give(app: Application, command: str) -> None:
+def _run_command(app: Application, command: str) -> None:
     app.window.registry.actions[command].trigger()
 
 
@@ -95,7 +95,7 @@ def test_right_click_live_migrate_and_watch_it(qtbot: QtBot, app: Application) -
     target = next(action for action in submenu.actions() if action.isEnabled() and "★" in action.text())
     target.trigger()
     menu.close()
-    _give(app, "time.play")
+    _run_command(app, "time.play")
     qtbot.waitUntil(lambda: panes.task_model.rowCount() == 1, timeout=_LONG_MS)
     qtbot.waitUntil(panes.tasks.isVisible, timeout=_LONG_MS)
     app.window.time_row.speed_wanted.emit(600.0)
@@ -151,7 +151,7 @@ def test_palette_works_by_keyboard_alone(qtbot: QtBot, app: Application) -> None
     assert app.bridge is not None
     vm = _running(app)
     app.window.panes.reveal(vm_ref(vm))
-    _give(app, "edit.palette")
+    _run_command(app, "edit.palette")
     palette = app.window.findChild(CommandPalette)
     assert isinstance(palette, CommandPalette)
     line = palette.findChild(QLineEdit)
@@ -169,7 +169,7 @@ def test_turning_off_asks_first(qtbot: QtBot, app: Application) -> None:
     assert app.window.panes is not None
     vm = _running(app)
     app.window.panes.reveal(vm_ref(vm))
-    _give(app, "vm.turn-off")
+    _run_command(app, "vm.turn-off")
     dialog = app.window.findChild(ConfirmDialog)
     assert isinstance(dialog, ConfirmDialog)
     go = dialog.findChild(QPushButton, "confirm go")
@@ -184,10 +184,10 @@ def test_cut_link_is_shown_in_the_tree_and_restored(qtbot: QtBot, app: Applicati
     panes.reveal(link_ref(0, 0))
     index = panes.model.index_of_ref(link_ref(0, 0))
     assert index.siblingAtColumn(1).data() != "Down"
-    _give(app, "link.cut")
+    _run_command(app, "link.cut")
     qtbot.waitUntil(lambda: panes.model.index_of_ref(link_ref(0, 0)).siblingAtColumn(1).data() == "Down")
     qtbot.waitUntil(app.window.registry.actions["link.restore"].isEnabled)
-    _give(app, "link.restore")
+    _run_command(app, "link.restore")
     qtbot.waitUntil(lambda: panes.model.index_of_ref(link_ref(0, 0)).siblingAtColumn(1).data() != "Down")
 
 
@@ -195,14 +195,14 @@ def test_a_crashed_node_is_seen_and_powered_on(qtbot: QtBot, app: Application) -
     panes = app.window.panes
     assert panes is not None
     panes.reveal(node_ref(0))
-    _give(app, "node.crash")
+    _run_command(app, "node.crash")
     dialog = app.window.findChild(ConfirmDialog)
     assert isinstance(dialog, ConfirmDialog)
     dialog.accept()
     state = lambda: str(panes.model.index_of_ref(node_ref(0)).siblingAtColumn(1).data())  # noqa: E731
     qtbot.waitUntil(lambda: state() == "Down", timeout=_LONG_MS)
     qtbot.waitUntil(app.window.registry.actions["node.power-on"].isEnabled)
-    _give(app, "node.power-on")
+    _run_command(app, "node.power-on")
     qtbot.waitUntil(lambda: state() in ("Joining", "Up"), timeout=_LONG_MS)
 
 
@@ -253,7 +253,7 @@ def test_an_inventory_dropped_on_the_window_is_opened_and_its_findings_shown(
     qtbot.waitUntil(lambda: app.bridge is not None and app.bridge is not before, timeout=_LONG_MS)
     assert app.bridge is not None
     assert {vm.name for vm in app.bridge.cluster.vms.values()} == {"WEB0", "WEB1", "WEB2"}
-    # What is done in the lab is found there again, not in the inventory.
+    # Changes are saved in the lab, not in the inventory.
     assert app.session is not None
     assert recent_files()[0] == str(app.session.path) != str(file)
     dialog = app.window.findChild(FindingsDialog)
@@ -287,7 +287,7 @@ def test_a_lab_is_saved_under_a_name_and_opened_again(qtbot: QtBot, app: Applica
     vm = _running(app)
     assert app.window.panes is not None
     app.window.panes.reveal(vm_ref(vm))
-    _give(app, "vm.save")
+    _run_command(app, "vm.save")
     app.window.services.save_requested.emit(tmp_path / "mine")
     qtbot.waitUntil((tmp_path / "mine.hvlab").is_file, timeout=_LONG_MS)
     qtbot.waitUntil(lambda: "mine.hvlab" in app.window.notice.text, timeout=_LONG_MS)

@@ -185,7 +185,7 @@ def test_merge_without_space_for_the_parent_waits_and_reports_once() -> None:
     text = next(event.message for event in lab.sink.events if event.code == "merge-waits")
     assert "on Volume1, which has" in text
     assert blockers(MergeSnapshots(VM).check(lab.world.cluster))[0].code == "no-room"
-    # Somebody deletes a file that lies there, too.
+    # A user also deletes a file that is stored there.
     lab.ask(DeleteDetachedDisk(big.key))
     lab.run(600)
     assert machine(lab).snapshots == ()
@@ -210,7 +210,7 @@ def test_merge_frees_duplicate_data() -> None:
     lab.until_quiet()
     assert lab.world.cluster.volumes[VOLUME1].used_bytes == used - merging.freed_bytes
     every_byte_is_counted(lab)
-    # Into the first file of all goes what is new; what was rewritten lies there already.
+    # Only new blocks grow the base file, because rewritten blocks are already in it.
     now = machine(lab).disks[0]
     lab.ask(DeleteSnapshot(VM, one))
     lab.until_quiet()
@@ -238,7 +238,7 @@ def test_aborted_merge_leaves_both_files_unchanged(fault: Request, mended: Reque
     lab.ask(mended)
     lab.run(1)
     if profile is TODAY and isinstance(fault, CrashNode):
-        # The cluster brings it back elsewhere by itself.
+        # The cluster automatically restarts it on another node.
         lab.run(400)
         assert machine(lab).state is VmState.RUNNING
     lab.run(900)

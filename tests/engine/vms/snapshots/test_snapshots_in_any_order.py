@@ -78,9 +78,9 @@ class SnapshotsInAnyOrder(RuleBasedStateMachine):
             replace(one, size_bytes=size, used_bytes=used) if one.id == VOLUME1 else one for one in record.volumes
         )
         self.lab = Lab(replace(record, volumes=volumes, profile=TODAY if live else R2))
-        self._plant()
+        self._take_initial_snapshots()
 
-    def _plant(self) -> None:
+    def _take_initial_snapshots(self) -> None:
         """Take a few snapshots of each guest.
 
         The last guest is on a branch, and one has a disk that is only in its second snapshot.
@@ -114,7 +114,7 @@ class SnapshotsInAnyOrder(RuleBasedStateMachine):
         self.made += 1
 
     @rule(vm=VMS, number=NUMBERS, takes_first=st.booleans())
-    def go_back(self, vm: VmId, number: int, takes_first: bool) -> None:
+    def apply_snapshot(self, vm: VmId, number: int, takes_first: bool) -> None:
         """Apply any snapshot."""
         self._ask(ApplySnapshot(vm, self._chosen(vm, number), takes_first))
 
@@ -153,7 +153,7 @@ class SnapshotsInAnyOrder(RuleBasedStateMachine):
         self._ask(kind(vm))
 
     @rule(vm=VMS, kind=st.sampled_from([SaveVm, ShutDownVm, PauseVm, ResumeVm]))
-    def live(self, vm: VmId, kind: type[SaveVm]) -> None:
+    def change_state(self, vm: VmId, kind: type[SaveVm]) -> None:
         """Change a VM's state."""
         self._ask(kind(vm))
 
@@ -192,7 +192,7 @@ class SnapshotsInAnyOrder(RuleBasedStateMachine):
         self._pass(seconds)
 
     @rule()
-    def all_is_mended(self) -> None:
+    def repair_all(self) -> None:
         """Repair all failures, and restart the failed VMs."""
         for request in (RestoreSan(SAN), *(RestoreLun(lun) for lun in LUNS)):
             self._ask(request)
@@ -208,7 +208,7 @@ class SnapshotsInAnyOrder(RuleBasedStateMachine):
         assert advance_to(self.lab.world, until, self.lab.sink)
 
     @rule(seconds=st.floats(0.1, 30.0))
-    def a_moment(self, seconds: float) -> None:
+    def wait_briefly(self, seconds: float) -> None:
         """Let time pass in the world and in a saved and restored copy, and check that they agree."""
         twin, told = restore(snapshot(self.lab.world)), Recorder()
         self._pass(seconds)
@@ -216,7 +216,7 @@ class SnapshotsInAnyOrder(RuleBasedStateMachine):
         assert snapshot(twin) == snapshot(self.lab.world)
 
     @rule(minutes=st.integers(1, 20))
-    def long(self, minutes: int) -> None:
+    def wait_long(self, minutes: int) -> None:
         """Wait long enough for files to grow, volumes to fill and merges to finish."""
         fork = self.lab.world.fork()
         self._pass(60.0 * minutes)
@@ -268,7 +268,7 @@ class SnapshotsInAnyOrder(RuleBasedStateMachine):
         assert not [key for key in self.lab.world.cluster.detached_disks if key[1].endswith(("avhd", "avhdx"))]
 
     @invariant()
-    def what_is_seen_stays(self) -> None:
+    def visible_snapshots_are_unchanged(self) -> None:
         """A visible snapshot keeps its name, memory and settings, whatever is merged below it."""
         for vm in self.lab.world.cluster.vms.values():
             for one in shown(vm.snapshots):
@@ -276,7 +276,7 @@ class SnapshotsInAnyOrder(RuleBasedStateMachine):
                 assert self.held.setdefault((vm.id, one.id), now) == now
 
     @invariant()
-    def merges_are_of_what_is_there(self) -> None:
+    def merges_have_their_files(self) -> None:
         """Every merge has its files, a task holds its VM, and no flow outlives its task."""
         world = self.lab.world
         for procedure in world.procedures.values():

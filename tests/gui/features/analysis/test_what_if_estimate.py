@@ -52,7 +52,7 @@ def test_measured_trials_correct_the_estimate_on_a_slow_machine(name: str) -> No
     measured = measured_paces([(case, took(case, name, 4.0)) for case in crashes], cluster)
     assert set(measured) == {CRASH}
     rest = sum(took(case, name, 4.0) for case in left)
-    # Drains come last and cost the most: the mean of the crashes before them says nothing of them.
+    # Drains come last and take longest, so the mean of the earlier crashes doesn't predict them.
     assert is_near(work_seconds(left, cluster, known_paces(measured, {})), rest, 2.5)
     known = known_paces({}, measured_paces([(case, took(case, name, 4.0)) for case in cases], cluster))
     whole = sum(took(case, name, 4.0) for case in cases)

@@ -52,7 +52,7 @@ def down(cluster: Cluster, node: NodeId) -> Cluster:
     return cluster
 
 
-# What is tried
+# Scenarios
 
 
 @pytest.mark.parametrize(("nodes", "count"), [(1, 1 + 1 + 1), (3, 3 + 3 + 3 + 1), (16, 16 + 120 + 16 + 1)])
@@ -188,7 +188,7 @@ def test_verdict_text_and_tones() -> None:
     assert verdict_of(WhatIfReport("C", 0, (), False, None, 0, "")) == ("N-1 capacity not determined", "muted")
 
 
-# The picture's places
+# The picture's layout
 
 
 @given(st.integers(1, 64), st.booleans(), st.booleans(), st.booleans(), st.integers(100, 2000), st.integers(100, 1500))
@@ -317,7 +317,7 @@ def test_cases_as_text() -> None:
     assert case_text(WhatIfCase(LOAD, load_factor=1.25), cluster) == "25% higher load"
 
 
-# What has changed since
+# Changes since the analysis
 
 
 def test_only_relevant_changes_are_reported_and_can_revert() -> None:

@@ -24,7 +24,7 @@ from hvgui.lab.what_if.background import Study
 from stand_in import StandInSession
 
 
-class Told:
+class RunRecorder:
     """Records the signals of a run."""
 
     def __init__(self, run: StudyRun) -> None:
@@ -65,7 +65,7 @@ def run(office_bridge: Bridge, studies: list[Study]) -> StudyRun:
     return StudyRun(office_bridge, office_bridge)
 
 
-def see(study: Study, record: ClusterRecord) -> World:
+def deliver_world(study: Study, record: ClusterRecord) -> World:
     """Deliver the world to the run."""
     world = new_world(record, 1)
     study.cluster, study.time_ns = world.cluster, 5
@@ -75,13 +75,13 @@ def see(study: Study, record: ClusterRecord) -> World:
 def test_results_are_signaled_as_they_arrive_and_the_report_last(
     run: StudyRun, studies: list[Study], office: ClusterRecord
 ) -> None:
-    told, cases = Told(run), FailureChoice().cases(Cluster(office))
+    told, cases = RunRecorder(run), FailureChoice().cases(Cluster(office))
     run.begin(cases, VmId(3))
     (study,) = studies
     assert (study.cases, study.like) == (cases, 3)
     run._look()
     assert told.began == 0
-    world = see(study, office)
+    world = deliver_world(study, office)
     first = WhatIfOutcome(cases[1])
     study.take(1, first)
     run._look()
@@ -101,7 +101,7 @@ def test_results_are_signaled_as_they_arrive_and_the_report_last(
 def test_failure_is_reported_and_dropped_run_is_silent(
     run: StudyRun, studies: list[Study], office: ClusterRecord
 ) -> None:
-    told, cases = Told(run), FailureChoice().cases(Cluster(office))
+    told, cases = RunRecorder(run), FailureChoice().cases(Cluster(office))
     run.begin(cases, None)
     studies[-1].answer.set_exception(LabError("The lab has been closed."))
     run._look()
@@ -124,11 +124,11 @@ def test_changes_count_from_the_analyzed_moment(
     run: StudyRun, studies: list[Study], office: ClusterRecord, stand_in: StandInSession, office_bridge: Bridge
 ) -> None:
     """This includes changes that arrive before the window knows which moment is being studied."""
-    told, node = Told(run), office.nodes[0]
+    told, node = RunRecorder(run), office.nodes[0]
     run.begin(FailureChoice().cases(Cluster(office)), None)
     stand_in.put(replace(node, state=NodeState.PAUSED))
     office_bridge.tick()
-    see(studies[-1], office)
+    deliver_world(studies[-1], office)
     run._look()
     assert run.changes is not None
     assert run.changes.words == "The lab has changed since this analysis: 1 node."
@@ -145,7 +145,7 @@ def test_how_long_trials_took_is_remembered_for_the_next_estimate(
     cluster = Cluster(office)
     cases = FailureChoice().cases(cluster)
     run.begin(cases, None)
-    world = see(studies[-1], office)
+    world = deliver_world(studies[-1], office)
     for number, case in enumerate(cases):
         slower = 6.0 if case.kind is WhatIfKind.DRAIN else 3.0
         studies[-1].time(number, slower * trial_seconds(case, world.cluster))

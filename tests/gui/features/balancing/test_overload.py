@@ -25,7 +25,7 @@ from small_cluster import small_record, small_vm
 NODE = NodeId(0)
 
 
-def _seen(record: ClusterRecord, resource: WatchedResource, share: float) -> float:
+def _measured_load(record: ClusterRecord, resource: WatchedResource, share: float) -> float:
     """Return the node's load as load balancing measures it after the loads are set."""
     world, told = new_world(record, 1), Recorder()
     for request in raised(world.cluster, NODE, resource, share):
@@ -39,12 +39,12 @@ def test_load_balancing_sees_the_requested_share(resource: WatchedResource) -> N
     record = sample("small-business")
     share = min(0.97, max_share(Cluster(record), NODE, resource))
     assert share > 0.5
-    assert _seen(record, resource, share) == pytest.approx(share, rel=1e-6)
+    assert _measured_load(record, resource, share) == pytest.approx(share, rel=1e-6)
 
 
 def test_dedicated_and_cut_paths_count_as_in_load_balancing() -> None:
     record = replace(small_record(), paths=(StoragePath(NODE, SanId(0), 50e6),))
-    assert _seen(record, WatchedResource.DISK, 0.9) == pytest.approx(0.9)
+    assert _measured_load(record, WatchedResource.DISK, 0.9) == pytest.approx(0.9)
     cut = replace(record, paths=(StoragePath(NODE, SanId(0), 50e6, up=False),))
     assert max_share(Cluster(cut), NODE, WatchedResource.DISK) == 0.0
 
@@ -60,7 +60,7 @@ def test_demand_of_guests_without_drivers_is_limited_by_their_devices(
     )
     record = small_record(vms=vms)
     most = max_share(Cluster(record), NODE, resource)
-    assert _seen(record, resource, share) == pytest.approx(min(share, most), rel=1e-6)
+    assert _measured_load(record, resource, share) == pytest.approx(min(share, most), rel=1e-6)
 
 
 def test_stopped_vm_is_left_alone() -> None:

@@ -41,7 +41,7 @@ def _ticked(bridge: Bridge, is_over: Callable[[], bool]) -> None:
         pause.wait(0.002)
 
 
-def _carried_out(record: ClusterRecord, wish: Wish, folder: Path) -> None:
+def _run_plan(record: ClusterRecord, wish: Wish, folder: Path) -> None:
     session = Session.new(record, seed=3, path=folder / "drawn.hvlab")
     bridge = Bridge(session)
     try:
@@ -69,21 +69,21 @@ def _carried_out(record: ClusterRecord, wish: Wish, folder: Path) -> None:
 def test_every_plan_step_is_possible_when_its_turn_comes(qapp: object, seed: int) -> None:
     policy = (Policy.SPREAD, Policy.PACK)[seed % 2]
     with tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as folder:
-        _carried_out(random_cluster(seed), Wish(policy=policy), Path(folder))
+        _run_plan(random_cluster(seed), Wish(policy=policy), Path(folder))
 
 
-class Ear(QObject):
+class SignalRecorder(QObject):
     """Records the signals that a window would receive."""
 
     def __init__(self) -> None:
         super().__init__()
         self.heard: list[tuple[str, str]] = []
 
-    def hear(self, words: str, tone: str) -> None:
+    def record_signal(self, words: str, tone: str) -> None:
         self.heard.append((words, tone))
 
 
-def _begun(bridge: Bridge, stand_in: StandInSession) -> PlanRun:
+def _started_run(bridge: Bridge, stand_in: StandInSession) -> PlanRun:
     """A plan of two rounds with one move in progress, in a lab without an engine."""
     running = [vm for vm in bridge.cluster.vms.values() if vm.state is VmState.RUNNING and vm.possible_owners is None]
     moves = tuple(
@@ -106,8 +106,8 @@ def _task_of(run: MoveRun) -> Task:
 
 
 def test_an_engine_that_stops_ends_the_plan(office_bridge: Bridge, stand_in: StandInSession) -> None:
-    run, ear = _begun(office_bridge, stand_in), Ear()
-    run.rested.connect(ear.hear)
+    run, ear = _started_run(office_bridge, stand_in), SignalRecorder()
+    run.rested.connect(ear.record_signal)
     stand_in.say(events=(Event(-1, 0, Level.ERROR, "engine-crash", "The engine has stopped."),))
     office_bridge.tick()
     assert (run.standing, run.reason) == (PlanStatus.FAILED, "The engine has stopped.")
@@ -118,9 +118,9 @@ def test_an_engine_that_stops_ends_the_plan(office_bridge: Bridge, stand_in: Sta
 def test_the_next_round_waits_for_the_last_move_of_the_one_before(
     office_bridge: Bridge, stand_in: StandInSession
 ) -> None:
-    run = _begun(office_bridge, stand_in)
+    run = _started_run(office_bridge, stand_in)
     move = run.moves[0].move
-    run.moves[0].task = TaskId(1)  # the stand-in names none
+    run.moves[0].task = TaskId(1)  # the stand-in provides none
     task = Task(
         TaskId(1), TaskKind.LIVE_MIGRATION, move.vm, move.source, move.target, TaskState.RUNNING, Phase.COPYING, 0
     )
@@ -139,7 +139,7 @@ def test_the_next_round_waits_for_the_last_move_of_the_one_before(
 def test_only_load_balancing_may_move_a_vm_in_mid_plan(
     office_bridge: Bridge, stand_in: StandInSession, *, is_planned: bool, is_balanced: bool
 ) -> None:
-    run, vms = _begun(office_bridge, stand_in), office_bridge.cluster.vms
+    run, vms = _started_run(office_bridge, stand_in), office_bridge.cluster.vms
     first, second = run.moves
     others = (vm for vm in vms.values() if vm.is_running and vm.id not in (first.vm, second.vm))
     moved = vms[second.move.vm] if is_planned else next(vm for vm in others if not vm.anti_affinity)
@@ -162,7 +162,7 @@ def test_only_load_balancing_may_move_a_vm_in_mid_plan(
 
 
 def test_failed_move_ends_the_plan(office_bridge: Bridge, stand_in: StandInSession) -> None:
-    run = _begun(office_bridge, stand_in)
+    run = _started_run(office_bridge, stand_in)
     move = run.moves[0].move
     run.moves[0].task = TaskId(1)
     task = Task(
@@ -180,7 +180,7 @@ def test_failed_move_ends_the_plan(office_bridge: Bridge, stand_in: StandInSessi
 
 
 def test_abandoned_run_is_released(office_bridge: Bridge, stand_in: StandInSession) -> None:
-    run = _begun(office_bridge, stand_in)
+    run = _started_run(office_bridge, stand_in)
     assert run_of(office_bridge) is run
     run.leave()
     assert run_of(office_bridge) is None

@@ -200,7 +200,7 @@ def test_events_are_filtered_and_copied(qtbot: QtBot, office_bridge: Bridge, sta
     assert QApplication.clipboard().text() == f"00:00:03.0\tinformation of WEB3\t{stand_in.cluster.vms[VmId(3)].name}"
 
 
-def _a_night(office_bridge: Bridge, stand_in: StandInSession) -> None:
+def _sample_events(office_bridge: Bridge, stand_in: StandInSession) -> None:
     """Two nodes are removed, a VM fails, and a node is paused."""
     stand_in.say(
         events=(
@@ -218,7 +218,7 @@ def test_events_are_filtered_by_id_and_by_selection(
 ) -> None:
     pane = EventPane(office_bridge)
     qtbot.addWidget(pane)
-    _a_night(office_bridge, stand_in)
+    _sample_events(office_bridge, stand_in)
     search, chosen = pane.findChild(QLineEdit, "events filter"), pane.findChild(QToolButton, "event chosen")
     assert search is not None
     assert chosen is not None
@@ -247,7 +247,7 @@ def test_exported_events_contain_no_formulas(
 ) -> None:
     pane = EventPane(office_bridge)
     qtbot.addWidget(pane)
-    _a_night(office_bridge, stand_in)
+    _sample_events(office_bridge, stand_in)
     with qtbot.waitSignal(pane.said) as said:
         pane.export_to(str(tmp_path / "night.csv"))
     assert said.args == [f"The file was saved as {tmp_path / 'night.csv'}.", "info"]
@@ -283,7 +283,7 @@ def test_old_events_make_room(office_bridge: Bridge, monkeypatch: pytest.MonkeyP
     assert model.rows[0].serial == 299
 
 
-def _happens(bridge: Bridge, stand_in: StandInSession, *serials: int) -> None:
+def _add_events(bridge: Bridge, stand_in: StandInSession, *serials: int) -> None:
     stand_in.say(events=tuple(Event(n, nanoseconds(n), Level.INFORMATION, "test", f"event {n}") for n in serials))
     bridge.tick()
 
@@ -294,10 +294,10 @@ def test_new_events_wait_while_the_mouse_is_over_the_list(
     pane = EventPane(office_bridge)
     qtbot.addWidget(pane)
     pane.show()
-    _happens(office_bridge, stand_in, 1, 2)
+    _add_events(office_bridge, stand_in, 1, 2)
     assert [event.serial for event in pane.model.rows] == [2, 1]
     QApplication.sendEvent(pane.view.viewport(), QEvent(QEvent.Type.Enter))
-    _happens(office_bridge, stand_in, 3, 4, 5)
+    _add_events(office_bridge, stand_in, 3, 4, 5)
     assert [event.serial for event in pane.model.rows] == [2, 1]
     assert (pane.tools.news.text(), pane.tools.news.isVisible()) == ("3 new", True)
     pane.tools.search.setText("event")
@@ -315,9 +315,9 @@ def test_new_events_are_counted_while_reading_older_ones(
     qtbot.addWidget(pane)
     pane.resize(800, 200)
     pane.show()
-    _happens(office_bridge, stand_in, *range(100))
+    _add_events(office_bridge, stand_in, *range(100))
     pane.view.scrollToBottom()
-    _happens(office_bridge, stand_in, 100)
+    _add_events(office_bridge, stand_in, 100)
     assert pane.model.rows[0].serial == 99
     pane.tools.news.click()
     assert pane.model.rows[0].serial == 100
@@ -329,7 +329,7 @@ def test_events_are_found_by_what_their_explanation_says(
 ) -> None:
     pane = EventPane(office_bridge)
     qtbot.addWidget(pane)
-    _a_night(office_bridge, stand_in)
+    _sample_events(office_bridge, stand_in)
     assert "lost communication" in help_for("node-removed").cause
     pane.tools.search.setText("Lost communication")
     assert [event.serial for event in pane.model.rows] == [2, 0]

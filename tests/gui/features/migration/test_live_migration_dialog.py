@@ -57,13 +57,13 @@ class OpenDialogs:
         """Change the cluster."""
         play(self.bridge, self.session, [Frame(self.bridge.time_ns, Pace(), Changes(records, removed))])
 
-    def wait_for_question(self, count: int = 1) -> None:
+    def wait_for_forecast_request(self, count: int = 1) -> None:
         """Wait until this many forecast requests are pending."""
         self.qtbot.waitUntil(lambda: len(self.session.forecasts) >= count)
 
     def forecast(self, **changes: object) -> LiveMigrate | QuickMigrate:
         """Answer the oldest forecast request."""
-        self.wait_for_question()
+        self.wait_for_forecast_request()
         request, future = self.session.forecasts.pop(0)
         future.set_result(forecast_of(live_task(vm=request.vm, target=request.to), **changes))
         self.bridge.tick()
@@ -76,7 +76,7 @@ class OpenDialogs:
         self.bridge.tick()
         return request
 
-    def clear_up(self) -> None:
+    def clean_up(self) -> None:
         self.window.close()
         self.window.deleteLater()
         self.bridge.stop()
@@ -87,11 +87,11 @@ class OpenDialogs:
 def context(qtbot: QtBot) -> Iterator[OpenDialogs]:
     made = OpenDialogs(qtbot)
     yield made
-    made.clear_up()
+    made.clean_up()
 
 
 @pytest.fixture
-def desk_of(qtbot: QtBot) -> Iterator[Callable[[ClusterRecord], OpenDialogs]]:
+def dialogs_of(qtbot: QtBot) -> Iterator[Callable[[ClusterRecord], OpenDialogs]]:
     made: list[OpenDialogs] = []
 
     def make(record: ClusterRecord) -> OpenDialogs:
@@ -100,7 +100,7 @@ def desk_of(qtbot: QtBot) -> Iterator[Callable[[ClusterRecord], OpenDialogs]]:
 
     yield make
     for one in made:
-        one.clear_up()
+        one.clean_up()
 
 
 def press(qtbot: QtBot, dialog: QDialog, key: Qt.Key) -> None:
@@ -150,10 +150,10 @@ def test_drag_onto_a_node_preselects_the_target(context: OpenDialogs) -> None:
 
 def test_each_change_requests_a_new_forecast_and_the_newest_wins(context: OpenDialogs) -> None:
     dialog = context.open()
-    context.wait_for_question()
+    context.wait_for_forecast_request()
     _, older = context.session.forecasts.pop(0)
     dialog.page.form.kind.value = TaskKind.QUICK_MIGRATION
-    context.wait_for_question()
+    context.wait_for_forecast_request()
     assert _verdict(dialog) == ("Calculating the forecast...", "muted")
     request, newer = context.session.forecasts.pop(0)
     assert request == QuickMigrate(vm=VmId(0), to=NodeId(1))
@@ -177,7 +177,7 @@ def test_migrate_during_a_refresh_keeps_the_displayed_forecast(context: OpenDial
     dialog = context.open()
     context.forecast()
     context.change(*(one for one in context.bridge.cluster.vms.values() if one.id == VmId(0)))
-    context.wait_for_question()
+    context.wait_for_forecast_request()
     (run,) = dialog.page.startable()
     assert run.forecast is not None
     context.change(*context.bridge.cluster.links.values())
@@ -387,7 +387,7 @@ def test_the_dialog_closes_with_its_lab(qtbot: QtBot, is_running: bool) -> None:
 
 def test_failed_forecast_shows_a_message_and_does_not_block(context: OpenDialogs) -> None:
     dialog = context.open()
-    context.wait_for_question()
+    context.wait_for_forecast_request()
     future: Future[Forecast] = context.session.forecasts.pop(0)[1]
     future.set_exception(RuntimeError("the worker died"))
     context.bridge.tick()
@@ -397,23 +397,23 @@ def test_failed_forecast_shows_a_message_and_does_not_block(context: OpenDialogs
 
 def test_forecast_displaced_by_another_dialog_is_requested_again(context: OpenDialogs) -> None:
     dialog = context.open()
-    context.wait_for_question()
+    context.wait_for_forecast_request()
     context.session.forecasts.pop(0)[1].cancel()
     context.bridge.tick()
     context.forecast()
     assert _figures(dialog)["Passes"] == "3"
 
 
-def test_stopped_vm_can_only_be_moved(desk_of: Callable[[ClusterRecord], OpenDialogs]) -> None:
+def test_stopped_vm_can_only_be_moved(dialogs_of: Callable[[ClusterRecord], OpenDialogs]) -> None:
     record = streaming_record()
     off = msgspec.structs.replace(record.vms[0], state=type(record.vms[0].state).OFF, assigned_bytes=0)
-    dialog = desk_of(msgspec.structs.replace(record, vms=(off,))).open()
+    dialog = dialogs_of(msgspec.structs.replace(record, vms=(off,))).open()
     assert dialog.page.form.draft.kind is TaskKind.MOVE
     assert dialog.migrate_button.isEnabled()
 
 
-def test_several_vms_get_a_row_a_target_and_a_result_each(desk_of: Callable[[ClusterRecord], OpenDialogs]) -> None:
-    context = desk_of(streaming_record(vms=3))
+def test_several_vms_get_a_row_a_target_and_a_result_each(dialogs_of: Callable[[ClusterRecord], OpenDialogs]) -> None:
+    context = dialogs_of(streaming_record(vms=3))
     dialog = context.open(vms=3)
     assert dialog.page.list is not None
     assert dialog.page.form.draft.queue
@@ -437,10 +437,10 @@ def test_several_vms_get_a_row_a_target_and_a_result_each(desk_of: Callable[[Clu
     assert dialog.close_button.text() == "Run in &background", "one of them still runs"
 
 
-def test_unblocked_vms_of_a_selection_can_migrate(desk_of: Callable[[ClusterRecord], OpenDialogs]) -> None:
+def test_unblocked_vms_of_a_selection_can_migrate(dialogs_of: Callable[[ClusterRecord], OpenDialogs]) -> None:
     record = streaming_record(vms=2)
     bound = msgspec.structs.replace(record.vms[1], possible_owners=(NodeId(0),))
-    context = desk_of(msgspec.structs.replace(record, vms=(record.vms[0], bound)))
+    context = dialogs_of(msgspec.structs.replace(record, vms=(record.vms[0], bound)))
     dialog = context.open(vms=2)
     assert dialog.migrate_button.text() == "&Migrate 1 of 2"
     dialog.migrate_button.click()

@@ -54,7 +54,7 @@ def test_locations_show_free_space_before_and_after() -> None:
     cluster = Cluster(_record())
     words = [one.words for one in disk_locations_of(cluster)]
     assert words[0] == "Volume1, 1 TB free"
-    # LUNs of shared volumes are no places of their own.
+    # LUNs of shared volumes aren't offered as separate locations.
     assert [one.name for one in disk_locations_of(cluster)][2:] == ["OWN", "SPARE", "SPARE2"]
     free = disk_locations_of(cluster)[1].free_bytes
     said = room_text(cluster, {(VOLUME2, None): free + 1, (None, None): 5})
@@ -76,7 +76,7 @@ def test_copies_are_planned_one_after_another() -> None:
     assert {one.to for one in plan.requests} == {1, 2, 0}
     assert len({one.guid for one in plan.requests}) == 3
     assert "not-generalised" in [one.code for one in plan.warnings]
-    # The IDs are drawn once: whoever changes the form asks for the same VMs.
+    # The IDs are generated once, so editing the form requests the same VMs.
     assert _plan(cluster, draft, guids).requests == plan.requests
     too_many = _plan(cluster, CopyDraft((cluster.vms[VM],), names_of("E###", 200), place=(VOLUME1, None)))
     assert not too_many.requests
