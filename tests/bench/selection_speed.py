@@ -3,27 +3,37 @@
 
 Each part does what a person does (choose all, open a menu, a dialog, the palette, drag, sort, give a command) and then
 lets the lab play on. A line says the longest turn of the event loop and the share of its time that the main thread was
-at work, both in processor time of that thread: other programs don't show in it. Nothing is to hold the window for more
-than 100 ms. Parts: see `PARTS`.
+at work, both in processor time of that thread: other programs don't show in it. No click is to hold the window for more
+than 50 ms. Parts: see `PARTS`.
 """
 
 from __future__ import annotations
 
 import sys
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
+from functools import partial
 
 from PySide6.QtCore import QObject, QPoint, Qt, QTimer
 from PySide6.QtGui import QDrag
 from PySide6.QtWidgets import QApplication, QDialog
 from window_speed import Opened, say
 
-from hvgui.cluster.records.tasks import TaskKind
-from hvgui.cluster.records.vms import VmState
-from hvgui.gui.model.objects import Kind, Ref, node_ref, tree_key
-from hvgui.gui.shell.menus.all_commands import BY_ID
-from hvgui.gui.shell.menus.command_menus import ChoiceMenu
-from hvgui.gui.tables import cells
+from hvgui.gui.model.objects import Kind, Ref, node_ref, tree_key, vm_ref
+
+try:
+    from hvgui.cluster.records.tasks import TaskKind
+    from hvgui.cluster.records.vms import VmState
+    from hvgui.gui.shell.menus.all_commands import BY_ID
+    from hvgui.gui.shell.menus.command_menus import ChoiceMenu
+    from hvgui.gui.tables import cells
+except ImportError:  # The source of an earlier version is measured for comparison.
+    from hvgui.cluster.machines import VmState
+    from hvgui.cluster.tasks import TaskKind
+    from hvgui.gui.shell.all_commands import BY_ID
+    from hvgui.gui.tables import chosen_rows as cells
+
+    ChoiceMenu = None
 
 _LOOK_SECONDS = 4.0
 _CHOSEN = 500
@@ -67,24 +77,27 @@ class DragOfNobody(QDrag):
 class Hands:
     """What a person does, on one opened lab."""
 
-    def __init__(self, opened: Opened) -> None:
+    def __init__(self, opened: Opened, patience: float = 1.0, report: Callable[[str], None] = say) -> None:
+        """`patience` scales the time for which the lab plays on after each act."""
+        self.patience, self.report = patience, report
+        self.holds: dict[str, float] = {}
+        """Seconds of the longest turn of the event loop during each act and immediately after it."""
         self.opened, self.window, self.panes = opened, opened.window, opened.window.panes
         self.turns = Turns()
-        self.table = None
 
     def does(self, words: str, act: Callable[[], object], seconds: float = _LOOK_SECONDS) -> None:
         """Says how long the main thread was held by an act, and in the time after it."""
-        self.opened.wait(0.5)
+        self.opened.wait(0.5 * self.patience)
         self.turns.begin()
         act()
         self.turns.beat()
-        act_ms = self.turns.longest * 1000
         self.opened.wait(0.3)
-        first = self.turns.longest
+        self.turns.beat()
+        first = self.holds[words] = self.turns.longest
         self.turns.begin()
-        self.opened.wait(seconds)
-        say(
-            f"{words}: {max(first * 1000, act_ms):.0f} ms; afterwards at most {self.turns.longest * 1000:.0f} ms, "
+        self.opened.wait(seconds * self.patience)
+        self.report(
+            f"{words}: {first * 1000:.0f} ms; afterwards at most {self.turns.longest * 1000:.0f} ms, "
             f"{self.turns.share:.0%} of the time"
         )
 
@@ -107,6 +120,19 @@ class Hands:
         if popup is not None:
             popup.close()
         self.opened.wait(0.3)
+
+
+def pages(hands: Hands) -> None:
+    """A node, a VM, all VMs and the cluster in the tree, each with all its tabs."""
+    cluster, tabs = hands.panes.cluster_view.cluster, hands.panes.details.tabs
+    node, vm = node_ref(next(iter(cluster.nodes))), vm_ref(next(iter(cluster.vms)))
+    for words, ref in (("node", node), ("VM", vm), ("all VMs", Ref(Kind.SERVICES)), ("cluster", Ref(Kind.CLUSTER))):
+        hands.does(f"page of {words}", lambda one=ref: hands.panes.reveal(one), 1.0)
+        first = tabs.currentIndex()
+        for number in range(tabs.count()):
+            if tabs.isTabVisible(number) and number != first:
+                hands.does(f"{words}, tab {tabs.tabText(number)}", lambda one=number: tabs.setCurrentIndex(one), 1.0)
+        tabs.setCurrentIndex(first)
 
 
 def choose(hands: Hands) -> None:
@@ -133,7 +159,10 @@ def menus(hands: Hands) -> None:
     hands.rows().selectAll()
     hands.does("context menu", lambda: hands.window._show_menu(QPoint(400, 300)))
     hands.close_dialogs()
-    menu = ChoiceMenu(BY_ID["vm.live-migrate"], hands.window.registry, hands.window)
+    if ChoiceMenu is None:
+        menu = next(one for one in hands.window.registry._menus if one.command.id == "vm.live-migrate")
+    else:
+        menu = ChoiceMenu(BY_ID["vm.live-migrate"], hands.window.registry, hands.window)
     hands.does("submenu Live migrate", lambda: menu.popup(QPoint(400, 300)))
     menu.close()
     hands.does("palette", hands.window.services.show_palette)
@@ -175,7 +204,8 @@ def migrate(hands: Hands) -> None:
             15.0,
         )
         dialog = hands.window.findChild(QDialog, "migrate dialog")
-        hands.does("another target", lambda shown=dialog: shown.page.form._target_chosen(3), 8.0)
+        targets, last = dialog.page.form.targets, max(hands.panes.cluster_view.cluster.nodes)
+        hands.does(f"another target, {len(vms)} VMs", partial(targets.target_chosen.emit, last), 8.0)
         if count == _CHOSEN:
             hands.does(f"{count} migrations begun", dialog.accept, 10.0)
         hands.close_dialogs()
@@ -187,7 +217,7 @@ def give(hands: Hands) -> None:
     table.selectAll()
     hands.does("all VMs paused", lambda: hands.window.registry.give(BY_ID["vm.pause"]), 10.0)
     paused = sum(vm.state is VmState.PAUSED for vm in hands.panes.cluster_view.cluster.vms.values())
-    say(f"  ({paused} are)")
+    hands.report(f"  ({paused} are)")
     hands.close_dialogs()
     hands.some(_CHOSEN)
     hands.does(f"{_CHOSEN} VMs turned off", lambda: hands.window.registry.give(BY_ID["vm.turn-off"]))
@@ -197,20 +227,31 @@ def give(hands: Hands) -> None:
     hands.does("and copied", hands.panes.events.view.copy)
 
 
-PARTS = {one.__name__: one for one in (choose, menus, dialogs, migrate, give)}
+PARTS = {one.__name__: one for one in (pages, choose, menus, dialogs, migrate, give)}
+
+
+def hold_seconds(
+    sample: str = "todays-maximum",
+    parts: Iterable[str] = PARTS,
+    patience: float = 0.1,
+    report: Callable[[str], None] = lambda _line: None,
+) -> dict[str, float]:
+    """Return for each click the longest hold of the main thread, in its processor time. Needs a process of its own."""
+    with Opened(sample) as opened:
+        opened.bridge.session.play()
+        hands = Hands(opened, patience, report)
+        opened.wait(3.0)
+        for part in parts:
+            PARTS[part](hands)
+        hands.turns.timer.stop()
+    return hands.holds
 
 
 def main() -> None:
     """See the top of the file."""
-    sample = sys.argv[1] if len(sys.argv) > 1 else "todays-maximum"
-    wanted = sys.argv[2:] or list(PARTS)
-    with Opened(sample) as opened:
-        opened.bridge.session.play()
-        hands = Hands(opened)
-        opened.wait(3.0)
-        for part in wanted:
-            PARTS[part](hands)
-        hands.turns.timer.stop()
+    holds = hold_seconds(sys.argv[1] if len(sys.argv) > 1 else "todays-maximum", sys.argv[2:] or PARTS, 1.0, say)
+    longest = max(holds, key=holds.__getitem__)
+    say(f"longest hold: {holds[longest] * 1000:.0f} ms ({longest})")
 
 
 if __name__ == "__main__":

@@ -1,22 +1,24 @@
 """How quick the window is, by hand: `python tests/bench/window_speed.py [first-paint | gaps | tree] [SAMPLE]`.
 
-first-paint  from the start of the process to the first painted window (the sample is opened afterwards)
+first-paint  processor time until a bare Qt window, the start page and a sample lab are painted, measured in turns
 gaps         how late a 10 ms timer of the main thread comes while the engine runs as fast as its duty allows
 tree         opening, filtering, sorting and updating at the sample's size (todays-maximum: 64 nodes, 8,000 VMs)
 
-Figures count on a quiet machine only: load from elsewhere shows as lateness. Without a display it takes the offscreen
+`gaps` counts on a quiet machine only: load from elsewhere shows as lateness. Without a display it takes the offscreen
 platform.
 """
 
 from __future__ import annotations
 
 import os
+import statistics
 import subprocess
 import sys
 import tempfile
 import time
 from collections.abc import Callable
 from pathlib import Path
+from typing import NamedTuple
 
 if not any(os.environ.get(name) for name in ("DISPLAY", "WAYLAND_DISPLAY", "QT_QPA_PLATFORM")):
     os.environ["QT_QPA_PLATFORM"] = "offscreen"
@@ -33,43 +35,79 @@ from hvgui.lab.messages.frames import AS_FAST_AS_POSSIBLE
 _RUNS = 7
 _BEAT_MS = 10
 _SPAN_SECONDS = 15.0
-_FIRST_PAINT = """
-import sys, time
-from PySide6.QtCore import QEvent, QObject, QTimer
+_SOURCE = Path(__file__).resolve().parents[2]
+_WATCH = """
+import os, sys, time
+from PySide6.QtCore import QEvent, QObject
 from PySide6.QtWidgets import QApplication
-from hvgui.gui.shell.application import Application, prepare
 
-class Eye(QObject):
-    def eventFilter(self, watched, event):
-        if event.type() is QEvent.Type.Paint and not self.seen:
-            self.seen = True
-            QTimer.singleShot(0, self, self.tell)
+class Watch(QObject):
+    def eventFilter(self, window, event):
+        # A posted event arrives when the whole window has been painted, and before any timer.
+        if event.type() is QEvent.Type.Paint and (not sys.argv[1:] or window.panes is not None):
+            QApplication.postEvent(self, QEvent(QEvent.Type.User), 100)
         return False
-    def tell(self):
-        print(time.time(), flush=True)
-        app.window.close()
+    def customEvent(self, event):
+        print(time.process_time(), flush=True)
+        for window in QApplication.topLevelWidgets():
+            window.removeEventFilter(self)
+        QApplication.quit()
 
-application = QApplication(sys.argv[:1])
-prepare(application)
-app = Application(application)
-eye = Eye()
-eye.seen = False
-app.window.installEventFilter(eye)
-app.open_first(None)
-app.window.show()
+def watched_exec(application, run=QApplication.exec):
+    watch = Watch()
+    next(one for one in application.topLevelWidgets() if one.isVisible()).installEventFilter(watch)
+    return run()
+
+QApplication.exec = watched_exec
+"""
+_BARE = """
+from PySide6.QtWidgets import QLabel, QMainWindow
+application, window = QApplication([]), QMainWindow()
+window.setCentralWidget(QLabel("A bare window"))
+window.resize(1240, 760)
+window.show()
 application.exec()
-app.close()
+"""
+_HVGUI = """
+from hvgui.cli import main
+main()
 """
 
 
+class Start(NamedTuple):
+    """Processor time of all threads from the start of the process until something has been painted."""
+
+    bare_seconds: float
+    """A Qt window of the same size with one label."""
+    window_seconds: float
+    """The start page, after `hvgui`."""
+    lab_seconds: float
+    """The lab, after `hvgui todays-business`."""
+
+
+def start_seconds(source: Path = _SOURCE, runs: int = _RUNS) -> Start:
+    """Start the three in turns and return the medians. `source` is the folder that contains the package `hvgui`."""
+    starts = ((_BARE,), (_HVGUI,), (_HVGUI, "todays-business"))
+    # The first round only writes the bytecode, which an installed program has.
+    rounds = [[_painted_after(source, *start) for start in starts] for _ in range(runs + 1)][1:]
+    return Start(*map(statistics.median, zip(*rounds, strict=True)))
+
+
+def _painted_after(source: Path, code: str, *arguments: str) -> float:
+    with tempfile.TemporaryDirectory() as home:
+        variables = os.environ | {f"XDG_{name}_HOME": home for name in ("CONFIG", "DATA", "STATE")}
+        variables |= {"PYTHONPATH": str(source), "PYTHONDONTWRITEBYTECODE": ""}
+        command = [sys.executable, "-c", _WATCH + code, *arguments]
+        child = subprocess.run(command, cwd=home, env=variables, capture_output=True, text=True, check=True)
+    return float(child.stdout.split()[0])
+
+
 def first_paint() -> None:
-    """Prints the spans of several starts; the first one may have to read from the disk."""
-    spans = []
-    for _ in range(_RUNS):
-        began = time.time()
-        child = subprocess.run([sys.executable, "-c", _FIRST_PAINT], capture_output=True, text=True, check=True)
-        spans.append(float(child.stdout.split()[0]) - began)
-    say(f"first paint: {', '.join(f'{span * 1000:.0f} ms' for span in spans)}; median {_middle(spans) * 1000:.0f} ms")
+    """Print the times of `start_seconds`."""
+    bare, window, lab = start_seconds()
+    say(f"bare Qt window: {bare * 1000:.0f} ms")
+    say(f"start page: {window * 1000:.0f} ms, {window / bare:.2f} times the bare window")
+    say(f"sample lab: {lab * 1000:.0f} ms, {lab / bare:.2f} times the bare window")
 
 
 def gaps(sample: str) -> None:
@@ -137,7 +175,7 @@ class Opened:
     def __init__(self, sample: str) -> None:
         self._sample = sample
         self._home = tempfile.TemporaryDirectory()
-        for name in ("XDG_CONFIG_HOME", "XDG_DATA_HOME"):
+        for name in ("XDG_CONFIG_HOME", "XDG_DATA_HOME", "XDG_STATE_HOME"):
             os.environ[name] = self._home.name
 
     def __enter__(self) -> Opened:
@@ -185,10 +223,6 @@ def say(line: str) -> None:
     """One figure."""
     sys.stdout.write(f"{line}\n")
     sys.stdout.flush()
-
-
-def _middle(values: list[float]) -> float:
-    return sorted(values)[len(values) // 2]
 
 
 def main() -> None:
