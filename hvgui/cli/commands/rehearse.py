@@ -27,6 +27,7 @@ from hvgui.cluster.labels import result_label
 from hvgui.cluster.records.balancing import saved_kilowatt_hours, saved_node_seconds
 from hvgui.cluster.records.events import Event
 from hvgui.cluster.releases.profiles import Profile, profile_named
+from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import NANOSECONDS, format_bytes, format_clock, format_seconds, in_seconds, nanoseconds
 from hvgui.lab.batch.rehearsal import Rehearsal
 from hvgui.lab.batch.rehearsal import rehearse as run_rehearsal
@@ -52,7 +53,6 @@ _REQUEST_HEADINGS = (
     "Connections lost",
 )
 _MAX_INCIDENTS = 20
-_MAX_NAMES = 4
 _MAX_SIMILAR = 3
 
 T = TypeVar("T")
@@ -60,7 +60,6 @@ T = TypeVar("T")
 Run = tuple[Profile, Rehearsal]
 _PLATFORM_HEADINGS = ("Platform", "VMs interrupted", "Longest interruption", "Not running at the end")
 _MAX_REQUESTS = 20
-_MAX_NAMES_PER_PLATFORM = 3
 _MAX_DIFFERENCES = 30
 _RELEASE = re.compile(r"Windows Server 20\d\d( R2)?( SP1)?")
 
@@ -308,8 +307,7 @@ def _remark_subject(outcomes: Sequence[RequestOutcome]) -> str:
     names = list(dict.fromkeys(name for outcome in outcomes if (name := outcome.vm or outcome.node)))
     if len(outcomes) == 1 or not names:
         return f"{clock} {_request_title(first)}"
-    more = f" and {len(names) - _MAX_NAMES} more" if len(names) > _MAX_NAMES else ""
-    return f"{clock} {first.do} {', '.join(names[:_MAX_NAMES])}{more}"
+    return f"{clock} {first.do} {list_names(names, 4, commas_only=True)}"
 
 
 def run_on_each_platform(path: Path) -> list[Run]:
@@ -398,14 +396,12 @@ def _differences(runs: list[Run], title_of: Callable[[RequestOutcome], str]) -> 
 
 def _platform_row(profile: Profile, rehearsal: Rehearsal) -> tuple[str, ...]:
     found = rehearsal.interruptions
-    names = ", ".join(found.still_down[:_MAX_NAMES_PER_PLATFORM])
-    more = len(found.still_down) - _MAX_NAMES_PER_PLATFORM
     longest = format_seconds(found.longest_seconds) if found.count else ""
     return (
         f"Windows Server {profile.title}",
         str(found.count),
         longest,
-        f"{names} and {more} more" if more > 0 else names,
+        list_names(found.still_down, commas_only=True),
     )
 
 

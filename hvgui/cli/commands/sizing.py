@@ -13,6 +13,7 @@ from msgspec.structs import replace
 from hvgui.cli.terminal import BadInputError, progress
 from hvgui.cluster.records.events import Level
 from hvgui.cluster.releases.profiles import PROFILES
+from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_bytes, parse_bytes
 from hvgui.exchange.findings import Finding
 from hvgui.exchange.tables.any_table import ColumnMeaning, OpenQuestionError
@@ -29,7 +30,6 @@ from hvgui.exchange.tables.sizing import (
 )
 from hvgui.exchange.tables.table import ColumnUse, ListedInventory, SourceTable, TableError, TableQuestion, VmLimit
 
-_MAX_NAMED = 5
 _MAX_UNUSED = 12
 """Maximum columns listed per sheet. --json lists all."""
 _CLUSTER_OPTIONS = (
@@ -320,9 +320,8 @@ def _vm_names(sizing: Sizing, vms: Sequence[int]) -> str:
     return _name_list([sizing.vms[vm].name for vm in vms])
 
 
-def _name_list(names: Sequence[str], limit: int = _MAX_NAMED) -> str:
-    named = ", ".join(names[:limit])
-    return f"{named} and {len(names) - limit:,} more" if len(names) > limit else named
+def _name_list(names: Sequence[str], limit: int = 5) -> str:
+    return list_names(names, limit, commas_only=True)
 
 
 def sizing_json(plan: TablePlan) -> dict[str, object]:

@@ -1,1 +1,1 @@
-"""The simple values that records are made of: IDs, units, and math with the same result on every system."""
+"""The simple values that records are made of: IDs, units, names, and math with the same result on every system."""

@@ -27,6 +27,7 @@ from hvgui.cluster.results.balance_plan import BalancePlan, LeftOut, NodeBalance
 from hvgui.cluster.results.metrics import Column
 from hvgui.cluster.rules.live_migration import cores_to_compress, migration_timings, uncompressed
 from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.values.names import list_names
 from hvgui.engine.balancing.drain_and_fill import MIN_NODES, drain, pack, why_it_stays
 from hvgui.engine.balancing.n_minus_1 import NMinus1Capacity
 from hvgui.engine.balancing.population import Mask, Population, Rows, population
@@ -35,7 +36,7 @@ from hvgui.engine.balancing.search import BalancingMove, ChangingOwners, Descent
 from hvgui.engine.physics.migration_time import guests_of, predicted
 from hvgui.requests.checks.assessment import assess, with_statements
 from hvgui.requests.checks.n_minus_1 import SpareCapacity, memory_doubt
-from hvgui.requests.core.problems import listed_names, vm_names
+from hvgui.requests.core.problems import vm_names
 
 ProgressCallback = Callable[[float], None]
 """Called often with the progress of a plan (0..1, and 0 while unknown). It may raise an exception to cancel."""
@@ -503,7 +504,7 @@ def undone(cluster: Cluster, after: ChangingOwners) -> Iterator[Statement]:
     names = [cluster.nodes[of.node_ids[row]].name for row in np.flatnonzero(is_full).tolist() if can_give(row)]
     if names:
         sentence = (
-            f"Automatic load balancing will move VMs off {listed_names(names)}, where the load stays above its limit. "
+            f"Automatic load balancing will move VMs off {list_names(names)}, where the load stays above its limit. "
             "Turn it off to keep this placement."
         )
         yield Statement(Aspect.BALANCER, Rating.WARNING, "Load balancing will move VMs", sentence, sentence)

@@ -27,6 +27,7 @@ from hvgui.cluster.records.storage import Lun, Volume, VolumeState
 from hvgui.cluster.rules.storage_access import Access, is_working, reaches_lun, volume_access
 from hvgui.cluster.rules.versions import spreads_coordinators
 from hvgui.cluster.values.ids import LunId, NodeId, SanId, VolumeId
+from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import nanoseconds
 from hvgui.engine.state.agenda import AgendaEntry, Class, handles
 from hvgui.requests.checks.host_rules import coordinator_conflict
@@ -40,8 +41,6 @@ COORDINATOR_MOVE_SECONDS = 1.0
 
 This is an estimate, based on the observed duration of event 5120 ("paused state").
 """
-
-_MAX_NAMED = 3
 
 
 class VolumeDue(AgendaEntry, frozen=True, gc=False, tag="volume"):
@@ -274,7 +273,4 @@ def tell_redirected(world: World, node: NodeId, volumes: Sequence[Volume]) -> No
 
 
 def _names(volumes: Sequence[Volume]) -> str:
-    names = [one.name for one in volumes]
-    if len(names) > _MAX_NAMED:
-        return f"{', '.join(names[:_MAX_NAMED])} and {len(names) - _MAX_NAMED} more"
-    return names[0] if len(names) == 1 else f"{', '.join(names[:-1])} and {names[-1]}"
+    return list_names([one.name for one in volumes])

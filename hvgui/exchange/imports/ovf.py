@@ -19,6 +19,7 @@ from msgspec.structs import replace
 
 from hvgui.cluster.records.storage import Controller, DiskKind, Slot, VirtualDisk
 from hvgui.cluster.records.vm_settings import Guest, MemorySettings, NetworkAdapter
+from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import GIB, MIB, format_bytes, one_line
 from hvgui.exchange.imports.assumptions import assumed_vm, disk_slots_for, guest_system_named, guest_with_drivers
 from hvgui.exchange.imports.found_vms import (
@@ -104,7 +105,7 @@ def _with_left_out(machines: list[FoundVm], envelope: Envelope) -> list[FoundVm]
     lost = [key for key in envelope.disks if key not in envelope.named and key not in bases]
     if not machines or not lost or any(one.code == "no-drives" for one in machines[0].problems):
         return machines
-    named = ", ".join(one_line(key)[:60] for key in lost[:3]) + (f" and {len(lost) - 3} more" if len(lost) > 3 else "")
+    named = list_names([one_line(key)[:60] for key in lost], commas_only=True)
     if len(lost) == 1:
         text, remedy = f"The file has a disk that no VM uses: {named}.", "The disk was left out."
     else:

@@ -17,6 +17,7 @@ from hvgui.cluster.records.vm_settings import Guest, NetworkAdapter
 from hvgui.cluster.records.vms import VirtualMachine, VmState, computer_name_of, identity_of
 from hvgui.cluster.rules.switches import free_macs, joined_to_switch, possible_switches
 from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, VolumeId
+from hvgui.cluster.values.names import unique_name
 from hvgui.cluster.values.units import one_line
 from hvgui.exchange.export.configuration import file_key
 from hvgui.exchange.export.plan import disk_mark, safe_file_name
@@ -167,10 +168,7 @@ class _Planning:
         if self._choices.name:
             return wanted
         usable = safe_file_name(wanted)
-        name, number = usable, 1
-        while name.casefold() in taken:
-            number += 1
-            name = f"{usable[:90]}-{number}"
+        name = unique_name(lambda number: f"{usable[:90]}-{number}", lambda one: one.casefold() in taken, first=usable)
         if name != wanted:
             self._changed.append(
                 f"{wanted} is imported as {name} because its name is already in use or isn't a valid folder name."

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
+from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_seconds
 from hvgui.exchange.reports.rendering import render
 from hvgui.exchange.runbook.plan import Runbook, RunbookStep
@@ -68,5 +69,4 @@ def _plan_row(step: RunbookStep) -> tuple[str, ...]:
 
 
 def _names(names: Sequence[str]) -> str:
-    more = f" and {len(names) - _MAX_VMS} more" if len(names) > _MAX_VMS else ""
-    return ", ".join(names[:_MAX_VMS]) + more
+    return list_names(names, _MAX_VMS, commas_only=True)

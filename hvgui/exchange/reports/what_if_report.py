@@ -8,9 +8,10 @@ from typing import NamedTuple
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.assessment import Aspect
 from hvgui.cluster.results.what_if import WhatIfKind, WhatIfOutcome, WhatIfReport
+from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_bytes, format_seconds
 from hvgui.exchange.reports.rendering import render
-from hvgui.requests.core.problems import listed_names, vm_names
+from hvgui.requests.core.problems import vm_names
 from hvgui.requests.core.request import node_name, vm_name
 
 _MAX_DRAINS_TOLD = 4
@@ -63,7 +64,7 @@ def _shortfalls(cluster: Cluster, outcomes: Sequence[WhatIfOutcome]) -> Iterator
         else:
             yield f"A drain won't empty {name}: {vm_names(cluster, vms)} will stay on it."
     if rest := [cluster.nodes[one.case.nodes[0]].name for one in drains[_MAX_DRAINS_TOLD:]]:
-        yield f"A drain won't empty {listed_names(rest, 'or')} either."
+        yield f"A drain won't empty {list_names(rest, word='or')} either."
     moved = (fate for one in outcomes if one.case.kind is WhatIfKind.DRAIN for fate in one.fates)
     if interrupted := sorted({fate.vm for fate in moved if fate.clients_notice}):
         yield f"A drain will interrupt the clients of {vm_names(cluster, interrupted)}."

@@ -8,6 +8,7 @@ from dataclasses import dataclass
 
 from hvgui.cluster.results.assessment import Aspect
 from hvgui.cluster.values.ids import NodeId
+from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_clock, format_seconds, in_seconds
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.migration import ProgressStep
@@ -89,11 +90,7 @@ def lost_connections(count: int) -> str:
 
 def listed(names: Sequence[str], most: int = 3) -> str:
     """Return `A, B and C`, or `A, B and 5 more`."""
-    if len(names) > most:
-        return tr("{names} and {count} more", names=", ".join(names[: most - 1]), count=f"{len(names) - most + 1:,}")
-    if len(names) < 2:
-        return "".join(names)
-    return tr("{names} and {last}", names=", ".join(names[:-1]), last=names[-1])
+    return list_names(names, most - 1 if len(names) > most else most)
 
 
 def sentence(text: str) -> str:

@@ -11,6 +11,7 @@ from hvgui.cluster.labels import label
 from hvgui.cluster.records.tasks import Task, TaskKind, TaskState
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.values.ids import NodeId, TaskId, VmId
+from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import in_seconds
 from hvgui.engine.state.operations import waits_for
 from hvgui.lab.scenarios.requests import TimedRequest
@@ -255,13 +256,7 @@ def vm_locations_text(found: Sequence[VmLocation]) -> list[str]:
         else:
             there.setdefault((one.node, one.state), []).append(one.vm)
     names = (
-        (_names(vms), "is" if len(vms) == 1 else "are", label(VmState(state)), node)
+        (list_names(vms, 5), "is" if len(vms) == 1 else "are", label(VmState(state)), node)
         for (node, state), vms in there.items()
     )
     return [f"{who} {verb} {state} on {node}." for who, verb, state, node in names] + told
-
-
-def _names(vms: list[str], most: int = 5) -> str:
-    if len(vms) > most:
-        return f"{', '.join(vms[:most])} and {len(vms) - most} more"
-    return vms[0] if len(vms) == 1 else f"{', '.join(vms[:-1])} and {vms[-1]}"

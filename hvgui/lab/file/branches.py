@@ -13,6 +13,7 @@ from functools import partial
 
 import msgspec
 
+from hvgui.cluster.values.names import unique_name
 from hvgui.lab.file import metric_chunks
 from hvgui.lab.file.schema import checksum
 from hvgui.lab.messages.errors import LabError
@@ -196,10 +197,7 @@ def unique_branch_name(connection: sqlite3.Connection, name: str, *, but: int = 
     """Return the name, with a number if another branch already has it."""
     name = name.strip()[:MAX_NAME]
     taken = {str(row[0]) for row in connection.execute("SELECT name FROM branch WHERE number <> ?", (but,))}
-    number, free = 2, name
-    while free in taken:
-        free, number = f"{name} ({number})", number + 1
-    return free
+    return unique_name(lambda number: f"{name} ({number})", taken.__contains__, first=name)
 
 
 def split_off_undone(connection: sqlite3.Connection, branch: int, last_event: int) -> int:

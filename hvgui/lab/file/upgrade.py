@@ -16,6 +16,7 @@ from typing import Any
 import msgspec
 
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.values.names import unique_name
 from hvgui.engine.saving import saved_world
 from hvgui.engine.state.world import World
 from hvgui.exchange.files.atomic_write import atomic_write, sync_file, sync_folder
@@ -87,12 +88,9 @@ def back_up(path: Path) -> Path:
 
 
 def _free_backup(path: Path, version: int) -> Path:
-    backup = path.with_name(f"{path.name}.before-v{version + 1}")
-    number = 2
-    while backup.exists():
-        backup = path.with_name(f"{path.name}.before-v{version + 1}-{number}")
-        number += 1
-    return backup
+    first = f"{path.name}.before-v{version + 1}"
+    name = unique_name(lambda number: f"{first}-{number}", lambda one: path.with_name(one).exists(), first=first)
+    return path.with_name(name)
 
 
 def _copied(old: sqlite3.Connection, backup: Path) -> None:

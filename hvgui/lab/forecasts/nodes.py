@@ -16,6 +16,7 @@ from hvgui.cluster.records.tasks import Task, TaskKind, TaskState
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules.quorum import sans_of
 from hvgui.cluster.values.ids import NodeId, TaskId, VmId
+from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import NANOSECONDS, format_seconds, in_seconds, nanoseconds
 from hvgui.engine import run
 from hvgui.engine.saving import saved_world
@@ -46,7 +47,6 @@ Drain = DrainNode | StopClusterService
 
 _ENDING = (CrashNode, FailPlace, PartitionNetwork, HangClusterService, CrashClusterService, PatchNodes)
 _SHUTDOWNS = (ShutDownNode, ShutDownCluster)
-_MAX_NAMED = 3
 
 MAX_DESTINATION_SECONDS = 8.0
 """Processor time after which the forecast returns only the VMs that have arrived so far."""
@@ -220,8 +220,7 @@ def _aftermath(world: World, request: Request, ended: Sequence[Task], since_ns: 
     stay_offline = len(waiting) + len(stored)
     if not waiting:
         return f"{text}.{lost}", stay_offline
-    more = f" and {len(waiting) - _MAX_NAMED} more" if len(waiting) > _MAX_NAMED else ""
-    return f"{text}. {', '.join(waiting[:_MAX_NAMED])}{more} won't be able to start.{lost}", stay_offline
+    return f"{text}. {list_names(waiting, commas_only=True)} won't be able to start.{lost}", stay_offline
 
 
 def _is_storage_lost(world: World, vm: VirtualMachine) -> bool:

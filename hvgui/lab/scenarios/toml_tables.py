@@ -15,6 +15,7 @@ from pathlib import Path
 from typing import Protocol, TypeVar
 
 from hvgui.cluster.releases.profiles import PROFILES
+from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_bytes, one_line, parse_bytes, parse_duration, parse_rate
 from hvgui.exchange.files.text_encoding import DamagedTextError, as_utf8
 from hvgui.lab.messages.errors import LabError
@@ -315,9 +316,7 @@ class Table:
     @staticmethod
     def _one_of(value: object, choices: Iterable[str]) -> str:
         near = difflib.get_close_matches(value, choices, 1, 0.5) if isinstance(value, str) else []
-        words = list(choices)
-        more = f" and {len(words) - _MAX_LISTED} more" if len(words) > _MAX_LISTED else ""
-        listed = f"one of: {', '.join(words[:_MAX_LISTED])}{more}"
+        listed = f"one of: {list_names(list(choices), _MAX_LISTED, commas_only=True)}"
         return f"{listed} (did you mean '{near[0]}'?)" if near else listed
 
 
@@ -329,8 +328,7 @@ def suggestion_text(name: str, names: Iterable[str]) -> str:
         return f"did you mean '{near[0]}'?"
     if not known:
         return "there are none."
-    more = f" and {len(known) - 8} more" if len(known) > 8 else ""
-    return f"available: {', '.join(known[:8])}{more}."
+    return f"available: {list_names(known, 8, commas_only=True)}."
 
 
 def _short(value: object) -> str:

@@ -17,6 +17,7 @@ from hvgui.cluster.results.validation import Category, Listing, ValidationFindin
 from hvgui.cluster.rules.quorum import model_of
 from hvgui.cluster.rules.storage_access import is_working, lun_is_online
 from hvgui.cluster.values.ids import LunId, NetworkId, NodeId
+from hvgui.cluster.values.names import list_names
 from hvgui.exchange.building.cluster_builder import Platform
 
 T = TypeVar("T")
@@ -214,6 +215,4 @@ def info_finding(about: str, sentence: str) -> ValidationFinding:
 def names_text(names: Iterable[str], most: int = 4) -> str:
     """Return names as `A`, `A and B`, or `A, B, C, D and 5 more`."""
     found = list(names)
-    if len(found) > most:
-        return f"{', '.join(found[:most])} and {len(found) - most:,} more"
-    return found[0] if len(found) == 1 else f"{', '.join(found[:-1])} and {found[-1]}" if found else "none"
+    return list_names(found, most) if found else "none"

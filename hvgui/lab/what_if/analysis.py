@@ -18,6 +18,7 @@ from hvgui.cluster.results.assessment import Aspect, Assessment
 from hvgui.cluster.results.what_if import PLACE_KINDS, RoomLeft, WhatIfCase, WhatIfKind, WhatIfOutcome, WhatIfReport
 from hvgui.cluster.rules.quorum import has_witness, nodes_in, places, sans_in
 from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.values.names import list_names
 from hvgui.engine.saving import saved_world
 from hvgui.engine.state.world import World
 from hvgui.exchange.reports.what_if_report import trial_warnings
@@ -25,7 +26,7 @@ from hvgui.lab.forecasts.consequences import assess_world
 from hvgui.lab.what_if.trial import remaining_capacity, run_trials
 from hvgui.requests.checks.assessment import FURTHER_OVERLOAD, assess, n_minus_1_of, place_statements, with_statements
 from hvgui.requests.checks.n_minus_1 import LossResult, memory_doubt
-from hvgui.requests.core.problems import listed_names, vm_names
+from hvgui.requests.core.problems import vm_names
 
 MORE_LOAD = 1.1
 _PLACES = (
@@ -321,7 +322,7 @@ def conclusion(cluster: str, names: Mapping[NodeId, str], up: int, outcomes: Seq
     if len(failed) == whole:
         which = f"the failure of any {_nodes(fewest)}"
     elif fewest == 1:
-        which = f"the failure of {listed_names([names[one.case.nodes[0]] for one in failed], 'or')}"
+        which = f"the failure of {list_names([names[one.case.nodes[0]] for one in failed], word='or')}"
     else:
         which = f"{len(failed):,} of the {whole:,} possible failures of {_nodes(fewest)}"
     return f"{begins} {which}. For example, the failure of {lost} {_damage(worst)}."

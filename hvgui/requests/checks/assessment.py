@@ -38,9 +38,10 @@ from hvgui.cluster.rules.quorum import (
 from hvgui.cluster.rules.storage_access import volume_state
 from hvgui.cluster.rules.switches import NetworkOutages
 from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_bytes
 from hvgui.requests.checks.n_minus_1 import LossResult, SpareCapacity, memory_doubt
-from hvgui.requests.core.problems import listed_names, member_names, vm_names
+from hvgui.requests.core.problems import member_names, vm_names
 from hvgui.requests.core.request import node_name
 
 CpuShares = Mapping[NodeId, float]
@@ -107,7 +108,7 @@ def _assumed(cluster: Cluster) -> Iterator[str]:
     parted = [one for one in cluster.networks.values() if one.partition]
     used = {adapter.network for vm in cluster.vms.values() for adapter in vm.adapters} if parted else ()
     if names := [one.name for one in parted if one.id in used]:
-        yield f"the clients on {listed_names(names)} are on the side of the partition with the most nodes"
+        yield f"the clients on {list_names(names)} are on the side of the partition with the most nodes"
 
 
 def worsened(
@@ -466,7 +467,7 @@ def n_minus_1_of(results: Mapping[str, LossResult], doubt: str = "") -> tuple[An
             node=failed[0],
             why=results[failed[0]].why,
         )
-        others = f" It can't sustain the failure of {listed_names(failed[1:], 'or')} either." if failed[1:] else ""
+        others = f" It can't sustain the failure of {list_names(failed[1:], word='or')} either." if failed[1:] else ""
         return "no", replace(found, sentence=found.sentence + others, amount=len(failed))
     if doubt:
         return "unknown", _unknown(f"N-1 capacity is unknown: {doubt}. {_TO_END_DOUBT}")
@@ -492,7 +493,7 @@ def place_statements(kind: str, results: Sequence[tuple[str, LossResult]], doubt
             f"Not every {kind} can fail",
             "The cluster [can't|won't be able to] sustain the loss of the {kind} {names}: without {first}, {why}.",
             kind=kind,
-            names=listed_names([name for name, _ in failed], "or"),
+            names=list_names([name for name, _ in failed], word="or"),
             first=failed[0][0],
             why=failed[0][1].why,
         )

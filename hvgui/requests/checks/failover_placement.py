@@ -24,6 +24,7 @@ from hvgui.cluster.rules.quorum import members, storage_site
 from hvgui.cluster.rules.storage_access import disk_access, is_working
 from hvgui.cluster.rules.switches import lacking_switches, lost_networks
 from hvgui.cluster.values.ids import LunId, NodeId, VmId, VolumeId
+from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_bytes
 from hvgui.requests.checks.host_rules import affinity_conflict, gpu_problems, rule_problems
 from hvgui.requests.checks.migration_checks import neighbours, own_luns, processor_problems, storage_problems
@@ -280,12 +281,8 @@ def _at_home(cluster: Cluster, group: Sequence[VirtualMachine], rooms: Rooms) ->
 def _reasons_text(vm: VirtualMachine, reasons: dict[str, list[str]]) -> str:
     if not reasons:
         return f"{vm.name} can't start because there is no node that could host it."
-    parts = (f"{_names(names)} ({why})" for why, names in reasons.items())
+    parts = (f"{list_names(names, commas_only=True)} ({why})" for why, names in reasons.items())
     return f"{vm.name} can't start because no node can host it: {'; '.join(parts)}."
-
-
-def _names(names: list[str]) -> str:
-    return ", ".join(names[:3]) + (f" and {len(names) - 3} more" if len(names) > 3 else "")
 
 
 def candidates(cluster: Cluster, group: Sequence[VirtualMachine]) -> tuple[NodeId, ...]:

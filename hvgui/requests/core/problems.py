@@ -14,6 +14,7 @@ from hvgui.cluster.records.storage import Lun, San, Volume
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.values.ids import LunId, SanId, TaskId, VmId, VolumeId
+from hvgui.cluster.values.names import list_names
 
 
 class Severity(enum.Enum):
@@ -90,21 +91,10 @@ def name_or(record: VirtualMachine | Node | San | Lun | Volume | None, otherwise
 
 def vm_names(cluster: Cluster, vms: Sequence[VmId], most: int = 3) -> str:
     """Return names as `A`, `A and B`, or `A, B, C and 5 more`."""
-    return _joined(sorted(cluster.vms[vm].name for vm in vms), most)
+    return list_names(sorted(cluster.vms[vm].name for vm in vms), most)
 
 
 def member_names(cluster: Cluster, vms: Sequence[VmId], volumes: Sequence[VolumeId], most: int = 3) -> str:
     """Return the names of VMs and volumes as `A, B and the coordinator of Volume1`."""
     names = sorted(cluster.vms[vm].name for vm in vms)
-    return _joined([*names, *(f"the coordinator of {volume_name(cluster, volume)}" for volume in volumes)], most)
-
-
-def listed_names(names: Sequence[str], word: str = "and", most: int = 3) -> str:
-    """Return names in their order as `A`, `A or B`, or `A, B, C or 5 more`."""
-    return _joined(names, most, word)
-
-
-def _joined(names: Sequence[str], most: int, word: str = "and") -> str:
-    if len(names) > most:
-        return f"{', '.join(names[:most])} {word} {len(names) - most} more"
-    return names[0] if len(names) == 1 else f"{', '.join(names[:-1])} {word} {names[-1]}"
+    return list_names([*names, *(f"the coordinator of {volume_name(cluster, volume)}" for volume in volumes)], most)

@@ -12,6 +12,7 @@ from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.releases.profiles import in_terms_of
 from hvgui.cluster.values.ids import NetworkId, NodeId, VmId
+from hvgui.cluster.values.names import list_names
 from hvgui.requests.core.powershell import comment, on_node, quoted
 from hvgui.requests.core.problems import (
     Problem,
@@ -89,7 +90,7 @@ _NAMES: dict[str, Callable[[Cluster, Any], str]] = {
 def node_names(cluster: Cluster, nodes: Sequence[NodeId], most: int = 6) -> str:
     """Return the names of nodes. If there are many, only the first ones and the number of the others."""
     names = [node_name(cluster, node) for node in nodes]
-    return ", ".join(names) if len(names) <= most else f"{', '.join(names[:most])} and {len(names) - most} more"
+    return list_names(names, most, commas_only=True)
 
 
 class FreeVmRequest(Request, frozen=True):

@@ -16,6 +16,7 @@ from hvgui.cluster.releases.profiles import capabilities
 from hvgui.cluster.rules.live_migration import storage_migration_limit
 from hvgui.cluster.rules.storage_access import disk_access, others_with
 from hvgui.cluster.values.ids import LunId, NodeId, VolumeId
+from hvgui.cluster.values.names import unique_name
 from hvgui.cluster.values.units import format_bytes
 from hvgui.requests.cancel import CancelRequest
 from hvgui.requests.checks.disk_plan import NewDisk, folder
@@ -259,10 +260,7 @@ def relocation(cluster: Cluster, vm: VirtualMachine, wish: MoveStorage) -> Reloc
     files = {disk.key: disk for disk in (*vm.disks, *(one for held in vm.snapshots for one in held.disks))}
     paths: dict[str, str] = {}
     for disk in files.values():
-        path, number = f"{root}\\{disk.name}", 1
-        while path.lower() in taken:
-            number += 1
-            path = f"{root}\\{number}\\{disk.name}"
+        path = _unique_path(root, disk.name, taken)
         taken.add(path.lower())
         paths[disk.path.lower()] = path
     return Relocation(
@@ -295,3 +293,10 @@ def _files_there(cluster: Cluster, vm: VirtualMachine, wish: MoveStorage, local:
     machines = (cluster.vms[one] for one in others if one != vm.id)
     found = {disk.path.lower() for one in machines for disk in one.disks}
     return found | {path for node, path in cluster.detached_disks if node == local}
+
+
+def _unique_path(root: str, name: str, taken: set[str]) -> str:
+    """Return a file's path in a folder, or in a numbered subfolder if that path is taken."""
+    return unique_name(
+        lambda number: f"{root}\\{number}\\{name}", lambda path: path.lower() in taken, first=f"{root}\\{name}"
+    )

@@ -13,6 +13,7 @@ from hvgui.cluster.rules.misconfigurations import lacks_domain
 from hvgui.cluster.rules.quorum import members, model_of, quorum_status, quorum_status_among, reaches_witness, tally_of
 from hvgui.cluster.rules.versions import binding_features, needs_slat, release_of
 from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.values.names import list_names
 from hvgui.requests.checks.drain_checks import (
     bound_vm_problems,
     bound_vms,
@@ -244,7 +245,7 @@ def processor_warnings(cluster: Cluster, node: Node) -> Iterator[Problem]:
     same = [one for one in others if one.processor.vendor == node.processor.vendor]
     older = [one.name for one in same if not set(node.processor.features) <= set(one.processor.features)]
     if older:
-        names = ", ".join(older[:3]) + (f" and {len(older) - 3} more" if len(older) > 3 else "")
+        names = list_names(older, commas_only=True)
         text = (
             f"Guests that start on {node.name} use processor features that {names} lack{'s' if len(older) == 1 else ''}"
         )

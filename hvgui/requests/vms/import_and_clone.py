@@ -16,6 +16,7 @@ from hvgui.cluster.rules.guests import system_of
 from hvgui.cluster.rules.switches import switch_name
 from hvgui.cluster.rules.versions import exports_running_vms
 from hvgui.cluster.values.ids import LunId, NodeId, VmId, VolumeId
+from hvgui.cluster.values.names import unique_name
 from hvgui.cluster.values.units import one_line
 from hvgui.requests.cancel import CancelRequest
 from hvgui.requests.checks.disk_plan import extension, lun_root
@@ -454,11 +455,11 @@ def _free_path(
         root = lun_root(LunId(lun))
     stem, _, ending = (disk.path or disk.name).rpartition("\\")[2].rpartition(".")
     ending = extension(cluster) if ending.lower() not in ("vhd", "vhdx") else ending
-    path, number = f"{root}\\{folder}\\{stem or ending}.{ending}", 1
-    while path.lower() in taken:
-        number += 1
-        path = f"{root}\\{folder}\\{stem}-{number}.{ending}"
-    return path
+    return unique_name(
+        lambda number: f"{root}\\{folder}\\{stem}-{number}.{ending}",
+        lambda path: path.lower() in taken,
+        first=f"{root}\\{folder}\\{stem or ending}.{ending}",
+    )
 
 
 class SetTemplate(FreeVmRequest, frozen=True, tag="set-template"):

@@ -381,7 +381,7 @@ def test_dead_pool_is_shut_down_from_another_thread(record: ClusterRecord, monke
 def test_killed_forecast_process_loses_no_answer(
     hard_record: ClusterRecord, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """On the Python that runs the tests, with its real executor."""
+    """On the Python that runs the tests, with its real pool."""
     # In the thread that takes over; the process has the two seconds to be killed in.
     monkeypatch.setattr("hvgui.lab.forecasts.forecast.MAX_SECONDS", 0.05)
     endless = replace(hard_record.profile.pass_rule, stop=StopRule.THRESHOLD, max_passes=0)

@@ -31,6 +31,7 @@ from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules import guests
 from hvgui.cluster.rules.storage_access import others_with
 from hvgui.cluster.values.ids import NodeId, TaskId, VmId
+from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import MIB
 from hvgui.engine.procedures.storage.guest_disks import initialise_and_format
 from hvgui.engine.state import register
@@ -166,11 +167,10 @@ def attach(world: World, vm_id: VmId, plan: DiskPlan) -> None:
         vm = replace(vm, disks=(*vm.disks, disk))
         if disk.key in made and disk.volume is not None:
             storage_growth.occupy(world, disk.volume, disk.file_bytes)
-    names = ", ".join(disk.name for disk in plan.disks[:3])
-    more = f" and {len(plan.disks) - 3} more" if len(plan.disks) > 3 else ""
+    names = list_names([disk.name for disk in plan.disks], commas_only=True)
     _put(world, vm)
     back = ". The guest recognized it, so it isn't foreign" if recognized else ""
-    world.tell("disks-added", f"Added to {vm.name}: {names}{more}{back}", vm=vm_id, node=vm.owner)
+    world.tell("disks-added", f"Added to {vm.name}: {names}{back}", vm=vm_id, node=vm.owner)
 
 
 def _has_data(detached: DetachedDisk | None) -> bool:

@@ -11,6 +11,7 @@ from hvgui.cluster.records.storage import DetachedDisk, Lun, LunUse, Volume, Vol
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.rules.storage_access import is_working, reaches_lun
 from hvgui.cluster.values.ids import LunId, SanId, VolumeId
+from hvgui.cluster.values.names import unique_name
 from hvgui.engine.procedures.vms import lifecycle
 from hvgui.engine.state.agenda import handles
 from hvgui.engine.storage.coordinators import COORDINATOR_MOVE_SECONDS, change_coordinator, move_lun
@@ -111,8 +112,7 @@ def _relocate(
 
 def _free_name(world: World) -> str:
     taken = {volume.name for volume in world.cluster.volumes.values()}
-    number = next(one for one in range(1, len(taken) + 2) if f"Volume{one}" not in taken)
-    return f"Volume{number}"
+    return unique_name(lambda number: f"Volume{number}", taken.__contains__)
 
 
 def set_redirected(world: World, volume_id: VolumeId, *, on: bool) -> None:

@@ -6,6 +6,7 @@ from pathlib import Path
 
 import platformdirs
 
+from hvgui.cluster.values.names import unique_name
 from hvgui.cluster.values.units import format_seconds
 from hvgui.exchange.export.plan import safe_file_name
 from hvgui.exchange.files.atomic_write import write_files_atomically
@@ -122,11 +123,12 @@ def _free_name(lab: Path, cluster: str) -> Path:
         documents = platformdirs.user_documents_path()
         name = safe_file_name(tr("Runbook {cluster}", cluster=cluster))
         beside = (documents if documents.is_dir() else Path.home()) / f"{name}.ps1"
-    path, number = beside.with_suffix(".ps1"), 1
-    while any(one.exists() for one in _files(path)):
-        number += 1
-        path = beside.with_name(f"{beside.stem}-{number}.ps1")
-    return path
+    name = unique_name(
+        lambda number: f"{beside.stem}-{number}.ps1",
+        lambda name: any(one.exists() for one in _files(beside.with_name(name))),
+        first=f"{beside.stem}.ps1",
+    )
+    return beside.with_name(name)
 
 
 def _row(step: RunbookStep) -> ListedRow:

@@ -19,6 +19,7 @@ from hvgui.cluster.records.balancing import (
     WatchMode,
 )
 from hvgui.cluster.results.metrics import BalancingMetrics
+from hvgui.cluster.values.names import list_names
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.opens import import_named
 from hvgui.gui.features.balancing.node_loads import LoadRequester
@@ -36,7 +37,7 @@ from hvgui.gui.model.labels.balancing import (
 )
 from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.model.tree import name_key
-from hvgui.gui.style.translate import counted, tr
+from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Explanation, Said, hbox, push_button, spring
 from hvgui.gui.widgets.forms.choices import Choice
 from hvgui.gui.widgets.forms.fields import Field, check_box, decimal, hour_of_day, number, options, slider
@@ -64,8 +65,6 @@ _POLICIES = {
     ),
 }
 _MAX_NODES = 10_000
-
-_MAX_NAMED = 3
 
 
 def balance(context: CommandContext) -> PagedForm:
@@ -398,9 +397,7 @@ def settings_forecast(cluster: Cluster, figures: BalancingMetrics, watch: LoadWa
         _, nearest, limit = found[0]
         words = tr("No node exceeds these limits {when}. Highest load: {what}, limit {limit}.")
         return (words.format(when=when, what=nearest, limit=limit), "")
-    named, more = ", ".join(above[:_MAX_NAMED]), len(above) - _MAX_NAMED
-    if more > 0:
-        named += counted(more, " and {count} more", " and {count} more")
+    named = list_names(above, commas_only=True)
     return (tr("These limits are exceeded {when} by {named}.", when=when, named=named), "warning")
 
 

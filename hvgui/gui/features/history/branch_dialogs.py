@@ -20,6 +20,7 @@ from PySide6.QtWidgets import (
     QWidget,
 )
 
+from hvgui.cluster.values.names import unique_name
 from hvgui.cluster.values.units import format_clock, format_seconds, in_seconds
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.model.undo import branch_of
@@ -493,7 +494,4 @@ def why_not_deleted(timeline: Timeline, mark: BranchMark) -> str:
 def free_name(timeline: Timeline | None, wanted: str) -> str:
     """Return the name, with a number if another branch has it."""
     taken = {one.name.casefold() for one in timeline.branches} if timeline is not None else set()
-    name, number = wanted, 2
-    while name.casefold() in taken:
-        name, number = f"{wanted} ({number})", number + 1
-    return name
+    return unique_name(lambda number: f"{wanted} ({number})", lambda name: name.casefold() in taken, first=wanted)

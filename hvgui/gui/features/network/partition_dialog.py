@@ -15,6 +15,7 @@ from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.rules.connectivity import is_alive, sides
 from hvgui.cluster.rules.quorum import quorum_status_among
 from hvgui.cluster.values.ids import NetworkId, NodeId
+from hvgui.cluster.values.names import list_names
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.model.labels.nodes import node_look
 from hvgui.gui.model.objects import Kind
@@ -27,8 +28,6 @@ from hvgui.gui.widgets.forms.lists import set_up_listing
 from hvgui.gui.widgets.forms.request_page import RequestPage
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.network.cluster_networks import PartitionNetwork, networks_meant
-
-_MAX_NAMED = 4
 
 LETTERS = ("A", "B", "C", "D")
 _NODE = int(Qt.ItemDataRole.UserRole)
@@ -134,10 +133,7 @@ def _of_standing(before: Cluster, changed: Cluster, alive: list[NodeId]) -> Part
 
 
 def _names(cluster: Cluster, nodes: tuple[NodeId, ...]) -> str:
-    names = [cluster.nodes[node].name for node in nodes[:_MAX_NAMED]]
-    more = len(nodes) - _MAX_NAMED
-    *first, last = (*names, tr("{count} more", count=more)) if more > 0 else names
-    return tr("{names} and {last}", names=", ".join(first), last=last) if first else last
+    return list_names([cluster.nodes[node].name for node in nodes], 4)
 
 
 class SidesList(QTreeWidget):

@@ -9,6 +9,7 @@ from hvgui.cluster.records.network import NetworkRole, SwitchKind, VirtualSwitch
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.switches import every_switch, switch_name, switch_named
 from hvgui.cluster.values.ids import NetworkId, NodeId, VmId
+from hvgui.cluster.values.names import unique_name
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.model.labels.network import KIND_TEXTS, connection_text
 from hvgui.gui.model.labels.vms import node_name
@@ -202,8 +203,9 @@ def _other(value: T, before: T) -> T | None:
 def _free_name(cluster: Cluster) -> str:
     """Return the name that Hyper-V Manager suggests, with a number if it is taken."""
     first = tr("New Virtual Switch")
-    names = (first, *(f"{first} {number}" for number in range(2, len(cluster.switches) + 3)))
-    return next(name for name in names if switch_named(cluster, name) is None)
+    return unique_name(
+        lambda number: f"{first} {number}", lambda name: switch_named(cluster, name) is not None, first=first
+    )
 
 
 def connect_vms(switch: VirtualSwitch, context: CommandContext) -> RequestPage:

@@ -13,6 +13,7 @@ from PySide6.QtCore import Signal
 from PySide6.QtWidgets import QSizePolicy, QTreeWidgetItem
 
 from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.values.names import unique_name
 from hvgui.exchange.files.atomic_write import write_files_atomically
 from hvgui.exchange.inventory.anonymizing import anonymize_inventory, default_key_path, key_bytes, read_key
 from hvgui.exchange.inventory.changes import ChangeKind, InventoryChange, changes_between
@@ -138,10 +139,10 @@ class ReadClusterPage(WorkPage):
         stem = source.stem if source is not None else self.cluster.value.partition(".")[0] or tr("cluster")
         stem = "".join(letter if letter.isalnum() or letter in "-_ " else "_" for letter in stem)[:80]
         folder = Path(remembered_text("folder") or Path.home())
-        name, number = f"{stem} {datetime.now().astimezone():%Y-%m-%d}", 1
-        while (folder / f"{name}.json").exists():
-            number += 1
-            name = f"{stem} {datetime.now().astimezone():%Y-%m-%d} ({number})"
+        dated = f"{stem} {datetime.now().astimezone():%Y-%m-%d}"
+        name = unique_name(
+            lambda number: f"{dated} ({number})", lambda one: (folder / f"{one}.json").exists(), first=dated
+        )
         return folder / f"{name}.json"
 
     def _meant_work(self) -> FileJob:

@@ -6,6 +6,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import Lun, VolumeState
 from hvgui.cluster.rules.storage_access import path_bytes_per_second
 from hvgui.cluster.values.ids import NodeId, SanId, VolumeId
+from hvgui.cluster.values.names import unique_name
 from hvgui.cluster.values.units import GIB, format_bytes
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.model.labels.states import first_names
@@ -166,10 +167,7 @@ def new_lun(context: CommandContext) -> RequestPage:
 
 def _free_name(cluster: Cluster) -> str:
     taken = {lun.name.casefold() for lun in cluster.luns.values()}
-    number = len(taken) + 1
-    while f"lun{number}" in taken:
-        number += 1
-    return f"LUN{number}"
+    return unique_name(lambda number: f"LUN{number}", lambda name: name.casefold() in taken, start=len(taken) + 1)
 
 
 def path_speed(paths: tuple[tuple[NodeId, SanId], ...], context: CommandContext) -> RequestPage:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.failover import AffinityKind, AffinityRule, GroupSet, StartupSetting
 from hvgui.cluster.values.ids import VolumeId
+from hvgui.cluster.values.names import unique_name
 from hvgui.cluster.values.units import format_seconds
 from hvgui.gui.style.translate import tr
 from hvgui.requests.core.problems import member_names
@@ -75,13 +76,10 @@ def _first(rows: list[tuple[str, str]], count: int) -> tuple[tuple[str, str], ..
 
 def free_rule_name(cluster: Cluster) -> str:
     """Return the default name for a new affinity rule."""
-    taken, number = {one.name.casefold() for one in cluster.affinity.rules}, 1
-    while f"rule {number}" in taken:
-        number += 1
-    return f"Rule {number}"
+    taken = {one.name.casefold() for one in cluster.affinity.rules}
+    return unique_name(lambda number: f"Rule {number}", lambda name: name.casefold() in taken)
 
 
 def free_set_name(cluster: Cluster) -> str:
     """Return the default name for a new set."""
-    sets = cluster.group_sets
-    return next(f"Set {one}" for one in range(1, len(sets.sets) + 2) if sets.named(f"Set {one}") is None)
+    return unique_name(lambda number: f"Set {number}", lambda name: cluster.group_sets.named(name) is not None)

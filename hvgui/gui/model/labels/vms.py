@@ -11,6 +11,7 @@ from hvgui.cluster.records.storage import DetachedDisk, StoragePath
 from hvgui.cluster.records.tasks import Phase, Task, TaskState
 from hvgui.cluster.records.vms import VirtualMachine, VmState, computer_name_of, has_sid, sid_of
 from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_seconds, in_seconds
 from hvgui.gui.model.labels.states import (
     CONFLICT_ICON,
@@ -45,8 +46,6 @@ BRANCHES = {
 """The groups in the tree from the top, named as in Failover Cluster Manager, with their icons."""
 
 _STEP_SECONDS = 5
-
-_MAX_NAMED = 5
 
 
 def vm_state(vm: VirtualMachine) -> str:
@@ -247,8 +246,4 @@ def identity_rows(cluster: Cluster, vm: VirtualMachine) -> tuple[tuple[str, str]
 
 
 def _named(cluster: Cluster, vms: tuple[VmId, ...]) -> str:
-    names = [cluster.vms[one].name for one in vms[:_MAX_NAMED]]
-    more = len(vms) - len(names)
-    if more:
-        return tr("{names} and {count} more", names=", ".join(names), count=more)
-    return tr("{names} and {last}", names=", ".join(names[:-1]), last=names[-1]) if len(names) > 1 else names[0]
+    return list_names([cluster.vms[one].name for one in vms], 5)

@@ -13,6 +13,7 @@ from dataclasses import dataclass
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.what_if import WhatIfCase, WhatIfKind
 from hvgui.cluster.values.ids import NodeId
+from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_seconds
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.forms.fields import Field, check_box, choice, number
@@ -21,7 +22,6 @@ from hvgui.lab.what_if.analysis import crashes_of, fault_domain_cases, up_nodes
 from hvgui.lab.what_if.background import MAX_WORKERS
 
 _MIN_PERCENT, _MAX_PERCENT = 1, 900
-_MAX_NAMED = 4
 
 _BEGIN_SECONDS, _BEGIN_SECONDS_A_VM = 1.5, 2e-4
 """Time until the worker processes have started and received the lab."""
@@ -132,9 +132,9 @@ class ChoiceForm(FormPage):
     @property
     def _down(self) -> str:
         down = [node.name for node in self._cluster.nodes.values() if not node.is_up]
-        names, left = ", ".join(down[:_MAX_NAMED]), len(down) - _MAX_NAMED
-        more = tr(" and {count} more", count=left) if left > 0 else ""
-        return tr("Excluded because they aren't up: {nodes}.", nodes=f"{names}{more}") if down else ""
+        return (
+            tr("Excluded because they aren't up: {nodes}.", nodes=list_names(down, 4, commas_only=True)) if down else ""
+        )
 
 
 def _offered(cluster: Cluster) -> dict[NodeId | None, str]:

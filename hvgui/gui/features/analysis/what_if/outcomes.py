@@ -9,6 +9,7 @@ from math import inf
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.what_if import VmFate, WhatIfCase, WhatIfKind, WhatIfOutcome
+from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_seconds
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.tables.table_model import Column, Number, TableKind
@@ -20,7 +21,7 @@ _PLACES = {
     WhatIfKind.CHASSIS: "The chassis {name} fails",
 }
 
-_MAX_NAMED = 4
+_MAX_TROUBLES = 4
 
 
 class Grade(enum.IntEnum):
@@ -123,12 +124,10 @@ def outcome_text(outcome: WhatIfOutcome, cluster: Cluster) -> str:
             )
         )
     # Beside VMs that stay offline, the names of overloaded nodes are enough.
-    troubles = () if outcome.stays_down else outcome.troubles[:_MAX_NAMED]
+    troubles = () if outcome.stays_down else outcome.troubles[:_MAX_TROUBLES]
     said += [one.forecast for one in troubles]
     if set(outcome.overloaded) - {one.node for one in troubles}:
-        names = ", ".join(node_name(cluster, node) for node in outcome.overloaded[:_MAX_NAMED])
-        more = len(outcome.overloaded) - _MAX_NAMED
-        nodes = tr("{nodes} and {more} more", nodes=names, more=more) if more > 0 else names
+        nodes = list_names([node_name(cluster, node) for node in outcome.overloaded], 4, commas_only=True)
         said.append(tr("Overloaded nodes: {nodes}.", nodes=nodes))
     return " ".join(said)
 

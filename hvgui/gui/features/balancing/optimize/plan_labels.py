@@ -9,6 +9,7 @@ from hvgui.cluster.records.balancing import Policy
 from hvgui.cluster.records.tasks import TaskState
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.results.balance_plan import BalancePlan, LeftOut, NodeBalance, PlannedMove
+from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_bytes, format_seconds, in_seconds
 from hvgui.gui.features.balancing.optimize.plan_run import MoveRun, PlanRun, PlanStatus, told
 from hvgui.gui.model.bridge import Bridge
@@ -22,8 +23,6 @@ from hvgui.gui.tables.table_model import Column, Number, TableKind
 from hvgui.gui.widgets.file_dialogs import Fields
 from hvgui.lab.messages.errors import READ_ONLY
 from hvgui.requests.core.request import vm_name
-
-_MAX_NAMED = 6
 
 _AGAIN = "Create a new plan."
 
@@ -117,9 +116,7 @@ def emptied_text(cluster: Cluster, plan: BalancePlan) -> str:
     names = sorted((node_name(cluster, node) for node in plan.emptied), key=name_key)
     if not names:
         return ""
-    more = len(names) - _MAX_NAMED
-    said = ", ".join(names[:_MAX_NAMED]) + (tr(" and {more} more", more=more) if more > 0 else "")
-    return tr("These nodes will be empty and can be turned off: {nodes}.", nodes=said)
+    return tr("These nodes will be empty and can be turned off: {nodes}.", nodes=list_names(names, 6, commas_only=True))
 
 
 def move_text(cluster: Cluster, move: PlannedMove) -> str:

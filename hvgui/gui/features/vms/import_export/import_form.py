@@ -14,6 +14,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules.switches import possible_switches
 from hvgui.cluster.values.ids import NetworkId, NodeId, VmId
+from hvgui.cluster.values.names import list_names
 from hvgui.exchange.export.plan import safe_file_name
 from hvgui.exchange.imports.found_vms import FoundVm
 from hvgui.gui.commands.context import CommandContext
@@ -58,7 +59,6 @@ _FOLLOW_MS = 1_000
 
 Replanning once a second is enough, or less often if it is slow because there are thousands of VMs.
 """
-_MAX_NAMED = 6
 _BELOW_RADIO = 21
 _NARROWEST_LIST = 120
 
@@ -304,7 +304,7 @@ class ImportForm(FormPage):
 
     def _names_text(self) -> str:
         names = self.draft.names
-        return preview(names, _MAX_NAMED) if names != (self.name.value,) else ""
+        return preview(names, 6) if names != (self.name.value,) else ""
 
     def _why_only_one(self) -> str:
         if self.restores:
@@ -579,6 +579,4 @@ def free_names(name: str, count: int, taken: set[str]) -> tuple[str, ...]:
 
 def preview(names: tuple[str, ...], most: int = 200) -> str:
     """Return the names as text, up to a maximum number."""
-    shown = ", ".join(names[:most])
-    more = len(names) - most
-    return shown if more <= 0 else tr("{names} and {count} more", names=shown, count=more)
+    return list_names(names, most, commas_only=True)

@@ -12,6 +12,7 @@ from hvgui.cluster.records.vm_settings import Guest
 from hvgui.cluster.rules.guests import starts_with_uefi
 from hvgui.cluster.rules.switches import every_switch
 from hvgui.cluster.values.ids import NodeId
+from hvgui.cluster.values.names import unique_name
 from hvgui.cluster.values.units import GIB
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.features.vms.import_export.disk_locations import DiskLocation, disk_locations_of
@@ -218,7 +219,7 @@ def _generation_for(cluster: Cluster, system: str) -> int:
 def free_name(cluster: Cluster) -> str:
     """Return the first free name of VM01, VM02 and so on."""
     taken = {vm.name.casefold() for vm in cluster.vms.values()}
-    return next(name for number in range(1, len(taken) + 2) if (name := f"VM{number:02}").casefold() not in taken)
+    return unique_name(lambda number: f"VM{number:02}", lambda name: name.casefold() in taken)
 
 
 def _system_of(cluster: Cluster) -> str:

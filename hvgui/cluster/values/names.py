@@ -1,0 +1,29 @@
+"""Lists of names in sentences, and names that aren't in use yet."""
+
+from __future__ import annotations
+
+import itertools
+from collections.abc import Callable, Sequence
+
+
+def list_names(names: Sequence[str], limit: int = 3, *, word: str = "and", commas_only: bool = False) -> str:
+    """Return `A`, `A, B and C`, or `A, B, C and 5 more` if there are more names than `limit`.
+
+    With `commas_only`, a complete list is `A, B, C`.
+    """
+    if len(names) > limit:
+        return f"{', '.join(names[:limit])} {word} {len(names) - limit:,} more"
+    if commas_only or len(names) < 2:
+        return ", ".join(names)
+    return f"{', '.join(names[:-1])} {word} {names[-1]}"
+
+
+def unique_name(
+    numbered: Callable[[int], str], is_taken: Callable[[str], bool], *, first: str | None = None, start: int = 1
+) -> str:
+    """Return the first name that isn't taken, counting up from `start`.
+
+    `first` is tried in place of the first number, as in `Disk`, `Disk (2)`, `Disk (3)`.
+    """
+    names = (first if number == start and first is not None else numbered(number) for number in itertools.count(start))
+    return next(name for name in names if not is_taken(name))
