@@ -59,9 +59,9 @@ IS_REFUSED = (
     "Session.submit = submit"
 )
 NO_PROCESS = (
-    "from hvgui.lab.forecasts import forecast_pool\n"
+    "from hvgui.lab.workers import process_pool\n"
     "def none(*_, **__):\n    raise OSError('no more processes')\n"
-    "forecast_pool.ProcessPoolExecutor = type('Pool', (), {'__init__': none})"
+    "process_pool.ProcessPoolExecutor = type('Pool', (), {'__init__': none})"
 )
 
 

@@ -7,7 +7,7 @@ import threading
 from pathlib import Path
 
 from hvgui.engine.saving import saved_world
-from hvgui.lab.forecasts.forecast_pool import ProgressCallback
+from hvgui.lab.workers.process_pool import ProgressCallback
 
 
 def nodes_of(data: bytes, on_progress: ProgressCallback) -> int:

@@ -10,7 +10,6 @@ import threading
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Sequence
 from concurrent.futures import Executor, Future
-from concurrent.futures.process import BrokenProcessPool
 from functools import partial
 from typing import Any, Generic, TypeVar
 
@@ -30,13 +29,15 @@ from hvgui.engine.saving import saved_world
 from hvgui.engine.state.world import World
 from hvgui.lab.forecasts.balancing import LoadBasis, plan_balance_from_state
 from hvgui.lab.forecasts.comparisons import releases_from, side_by_side_from
-from hvgui.lab.forecasts.forecast_pool import CLOSED, DutyCycle, ForecastPool, Work
+from hvgui.lab.forecasts.forecast_pool import ForecastPool, Work
 from hvgui.lab.forecasts.nodes import destinations_from_state, milestones_from
 from hvgui.lab.forecasts.preview import Preview, PreviewQuestion, preview_from
 from hvgui.lab.messages.errors import LabError, fail_future, resolve_future
 from hvgui.lab.messages.frames import Milestones
 from hvgui.lab.what_if.background import Study, StudyRunner
 from hvgui.lab.what_if.trial import remaining_capacity_from_state, run_trial_from_state
+from hvgui.lab.workers.pacing import DutyCycle
+from hvgui.lab.workers.process_pool import CLOSED
 from hvgui.lab.workers.progress import NewestOnly, RemoteCalculation
 
 _T = TypeVar("_T")
@@ -168,7 +169,7 @@ class LongQuestions(Generic[_T]):
         except Exception as error:  # noqa: BLE001 - whatever it is, it belongs to whoever asked
             fail_future(answer, error)
 
-    def _begin(self, data: bytes, work: Work[_T], answer: Future[_T], *, again: bool = False) -> None:
+    def _begin(self, data: bytes, work: Work[_T], answer: Future[_T]) -> None:
         def begin() -> None:
             if answer.done():
                 return
@@ -176,13 +177,7 @@ class LongQuestions(Generic[_T]):
             with self._lock:
                 self._carried = (answer, carried)
             answer.add_done_callback(lambda done: _called_off(carried) if done.cancelled() else None)
-            carried.future.add_done_callback(ended)
-
-        def ended(done: Future[_T]) -> None:
-            if not done.cancelled() and isinstance(done.exception(), BrokenProcessPool) and not again:
-                self._begin(data, work, answer, again=True)
-            else:
-                _passed_on(done, answer)
+            carried.future.add_done_callback(lambda done: _passed_on(done, answer))
 
         self._tried(answer, begin)
 

@@ -43,7 +43,7 @@ from hvgui.lab.file.reading import (
 from hvgui.lab.file.salvage import salvage
 from hvgui.lab.file.upgrade import upgrade_file
 from hvgui.lab.forecasts.forecast import Asked, reduced_state
-from hvgui.lab.forecasts.forecast_pool import CLOSED, ForecastPool
+from hvgui.lab.forecasts.forecast_pool import ForecastPool
 from hvgui.lab.forecasts.storage import Variant
 from hvgui.lab.messages.errors import DamagedLabError, LabError
 from hvgui.lab.messages.frames import (
@@ -61,6 +61,7 @@ from hvgui.lab.running.engine_loop import EngineLoop
 from hvgui.lab.running.outbox import Outbox
 from hvgui.lab.running.questions import QuestionsOnCopies
 from hvgui.lab.workers.pacing import main_thread_clock
+from hvgui.lab.workers.process_pool import CLOSED
 from hvgui.lab.workers.progress import NewestOnly
 from hvgui.requests.core.request import Request
 

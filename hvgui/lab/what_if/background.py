@@ -6,19 +6,15 @@ available, a thread runs the remaining trials, pausing as the engine does.
 
 from __future__ import annotations
 
-import ctypes
-import logging
-import multiprocessing
 import os
 import threading
 import time
 from collections import deque
 from collections.abc import Sequence
-from concurrent.futures import Future, ProcessPoolExecutor
-from concurrent.futures.process import BrokenProcessPool
-from multiprocessing.sharedctypes import RawValue
+from concurrent.futures import Future
+from functools import partial
 from queue import SimpleQueue
-from typing import Any, ClassVar
+from typing import Any, cast
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.what_if import RoomLeft, WhatIfCase, WhatIfOutcome, WhatIfReport
@@ -26,15 +22,14 @@ from hvgui.cluster.values.ids import VmId
 from hvgui.engine.saving import saved_world
 from hvgui.engine.state.world import World
 from hvgui.lab.forecasts.consequences import assess_world
-from hvgui.lab.forecasts.forecast_pool import CLOSED, DutyCycle, SharedFlag
 from hvgui.lab.messages.errors import LabError, fail_future, resolve_future
 from hvgui.lab.what_if.analysis import report_of
 from hvgui.lab.what_if.trial import remaining_capacity, run_trial
-from hvgui.lab.workers.process_pool import initialize_worker, lower_priority, pool_size
+from hvgui.lab.workers.pacing import DutyCycle
+from hvgui.lab.workers.process_pool import CLOSED, WorkerPool, between_steps, pool_size, worker_data
 
 MAX_WORKERS = 8
 """Each worker holds its own copy of the world."""
-_log = logging.getLogger(__name__)
 
 
 class StudyCanceledError(LabError):
@@ -168,18 +163,11 @@ class StudyRunner:
         try:
             data = _encoded(world, study)
             if data is not None:
-                self._try_all(world, data, study)
+                _run_trials(world, data, study, min(self._workers, len(study.cases) + 1))
             if not study.answer.done():
                 study.end(world)
         except Exception as error:  # noqa: BLE001 - whatever it is, it belongs to whoever asked
             fail_future(study.answer, error)
-
-    def _try_all(self, world: World, data: bytes, study: Study) -> None:
-        try:
-            _in_processes(world, data, study, min(self._workers, len(study.cases) + 1))
-        except (OSError, BrokenProcessPool) as error:
-            _log.info("what-if goes on in a thread: %s", error)
-            _in_thread(world, study)
 
 
 def _encoded(world: World, study: Study) -> bytes | None:
@@ -192,28 +180,23 @@ def _encoded(world: World, study: Study) -> bytes | None:
     return data
 
 
-def _in_processes(world: World, data: bytes, study: Study, workers: int) -> None:
-    stop = RawValue(ctypes.c_bool, False)
-    context = multiprocessing.get_context("spawn")
-    pool = ProcessPoolExecutor(workers, mp_context=context, initializer=_begin, initargs=(stop, data))
-    study.workers = workers
-    try:
+def _run_trials(world: World, data: bytes, study: Study, workers: int) -> None:
+    load, canceled = partial(saved_world.restore, data), partial(StudyCanceledError, "The analysis was canceled.")
+    with WorkerPool(workers, load=load, is_low_priority=True, closed_error=canceled) as pool:
+        study.workers = workers
         _map(pool, study)
         # The caller doesn't have to wait until the processes have ended.
         study.end(world)
-    finally:
-        stop.value = True
-        pool.shutdown(cancel_futures=True)
 
 
-def _map(pool: ProcessPoolExecutor, study: Study) -> None:
+def _map(pool: WorkerPool, study: Study) -> None:
     """Submit all trials and collect their results, until none are left or the study is canceled."""
     numbers: dict[Future[tuple[WhatIfOutcome, float]], int] = {}
     waiting = len(study.left) + 1
-    room = pool.submit(_room, study.like)
+    room = pool.submit(_remaining_capacity, study.like)
     room.add_done_callback(study.hear)
     for number, case in study.left.items():
-        future = pool.submit(_timed, case)
+        future = pool.submit(_timed_trial, case)
         numbers[future] = number
         future.add_done_callback(study.hear)
     while waiting and not study.is_called_off:
@@ -221,6 +204,8 @@ def _map(pool: ProcessPoolExecutor, study: Study) -> None:
         if come is None:
             return
         waiting -= 1
+        if not pool.uses_processes:
+            study.workers = 1
         if come is room:
             study.take_room(room.result())
         else:
@@ -229,58 +214,15 @@ def _map(pool: ProcessPoolExecutor, study: Study) -> None:
             study.take(numbers[come], outcome)
 
 
-def _in_thread(world: World, study: Study) -> None:
-    """Run the remaining trials on this thread, in slices with pauses like the engine."""
-    duty, study.workers = DutyCycle(), 1
-
-    def pause() -> None:
-        if study.is_called_off:
-            raise StudyCanceledError("The analysis was canceled.")
-        duty()
-
-    if not study.has_room:
-        study.take_room(remaining_capacity(world.cluster, study.like))
-    for number, case in study.left.items():
-        began = time.perf_counter()
-        try:
-            outcome = run_trial(world, case, pause)
-        except StudyCanceledError:
-            return
-        study.time(number, time.perf_counter() - began)
-        study.take(number, outcome)
+def _worker_world() -> World:
+    between_steps()
+    return cast(World, worker_data())
 
 
-class _Worker:
-    """The state of a worker process."""
-
-    stop: ClassVar[SharedFlag]
-    world: ClassVar[World]
+def _timed_trial(case: WhatIfCase) -> tuple[WhatIfOutcome, float]:
+    world, began = _worker_world(), time.perf_counter()
+    return run_trial(world, case, between_steps), time.perf_counter() - began
 
 
-def _begin(stop: SharedFlag, data: bytes) -> None:
-    initialize_worker()
-    lower_priority()
-    _Worker.stop = stop
-    if not stop.value:
-        _Worker.world = saved_world.restore(data)
-
-
-def _drop_if_called_off() -> None:
-    if _Worker.stop.value:
-        raise StudyCanceledError("The analysis was canceled.")
-
-
-def _tried(case: WhatIfCase) -> WhatIfOutcome:
-    _drop_if_called_off()
-    return run_trial(_Worker.world, case, _drop_if_called_off)
-
-
-def _timed(case: WhatIfCase) -> tuple[WhatIfOutcome, float]:
-    began = time.perf_counter()
-    outcome = _tried(case)
-    return outcome, time.perf_counter() - began
-
-
-def _room(like: VmId | None) -> RoomLeft | None:
-    _drop_if_called_off()
-    return remaining_capacity(_Worker.world.cluster, like)
+def _remaining_capacity(like: VmId | None) -> RoomLeft | None:
+    return remaining_capacity(_worker_world().cluster, like)

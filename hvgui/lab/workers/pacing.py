@@ -111,6 +111,23 @@ def rest_seconds(worked_seconds: float) -> float:
     return max(REST_SECONDS, REST_FOR_WORK * worked_seconds)
 
 
+class DutyCycle:
+    """Pauses a long calculation regularly, so that the window stays responsive."""
+
+    def __init__(
+        self, clock: Callable[[], float] = time.monotonic, sleep: Callable[[float], None] = time.sleep
+    ) -> None:
+        self._clock, self._sleep = clock, sleep
+        self._since = clock()
+
+    def __call__(self) -> None:
+        """Pause if it's time to. Call it between steps."""
+        worked = self._clock() - self._since
+        if worked >= SLICE_SECONDS:
+            self._sleep(rest_seconds(worked))
+            self._since = self._clock()
+
+
 class ProcessorShare:
     """Decides when the simulation may continue after a pause. `others` returns the processor time of the window's
     thread, or None if it's unknown."""

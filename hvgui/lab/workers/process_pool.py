@@ -1,22 +1,39 @@
-"""Worker processes: how many to start, what each does at its start, and pools on this computer or on Dask."""
+"""The pool of worker processes that calculates forecasts, past states and what-if analyses, and its Dask alternative.
+
+Work in a pool calls `between_steps` regularly, which ends it once the pool is closed. If a process can't be started or
+crashes, a thread takes over and repeats the unfinished work, pausing as the engine does.
+"""
 
 from __future__ import annotations
 
 import ctypes
+import logging
 import multiprocessing
 import os
 import signal
 import sys
 import threading
-from collections.abc import Iterator
-from concurrent.futures import Executor, ProcessPoolExecutor
+import time
+import weakref
+from collections.abc import Callable, Iterator
+from concurrent.futures import Executor, Future, ProcessPoolExecutor, ThreadPoolExecutor
+from concurrent.futures.process import BrokenProcessPool
 from contextlib import contextmanager
 from ctypes import wintypes
+from dataclasses import dataclass
+from functools import cached_property, partial
 from importlib import import_module
 from multiprocessing import connection
-from typing import Any, cast
+from multiprocessing.sharedctypes import RawValue
+from typing import Any, ParamSpec, Protocol, TypeVar, cast
 
 from hvgui.lab.messages.errors import LabError
+from hvgui.lab.workers.pacing import SLICE_SECONDS, DutyCycle
+from hvgui.lab.workers.progress import RemoteCalculation, SharedProgress
+
+CLOSED = "The lab has been closed."
+ProgressCallback = Callable[[float], None]
+"""Call this often with the progress (0..1). It raises an exception if the result is no longer wanted."""
 
 _NICER = 10
 _BELOW_NORMAL = 0x00004000
@@ -26,6 +43,220 @@ MAX_ON_WINDOWS = 61
 
 SCHEDULER_SECONDS = 10.0
 """How long to wait for a scheduler to respond."""
+
+_T = TypeVar("_T")
+_P = ParamSpec("_P")
+_log = logging.getLogger(__name__)
+
+
+class SharedFlag(Protocol):
+    """A boolean value that processes share (`multiprocessing.sharedctypes.RawValue`)."""
+
+    value: bool
+
+
+@dataclass
+class _Worker:
+    """What a pool gives each of its processes, and its thread."""
+
+    stop: SharedFlag
+    progress: SharedProgress
+    closed_error: Callable[[], Exception]
+    load: Callable[[], object] | None
+
+    @cached_property
+    def data(self) -> object:
+        return None if self.load is None else self.load()
+
+
+class _Current(threading.local):
+    """The worker that this thread is, if any."""
+
+    worker: _Worker | None = None
+    duty: DutyCycle | None = None
+    """Only a thread in the window's process has to pause."""
+
+
+_current = _Current()
+
+
+class WorkerPool(Executor):
+    """Runs work in processes, which start when they are needed, or else in a thread. Any thread may call it."""
+
+    def __init__(
+        self,
+        size: int,
+        *,
+        executor: Executor | None = None,
+        load: Callable[[], object] | None = None,
+        is_low_priority: bool = False,
+        closed_error: Callable[[], Exception] | None = None,
+    ) -> None:
+        """`executor` is used instead of processes, and its owner shuts it down. `load` is called once in each worker
+        and creates its `worker_data`. `closed_error` creates the exception that ends work after `shutdown`."""
+        self._size, self._is_low_priority = pool_size(size), is_low_priority
+        self._executor = self._borrowed = executor
+        closed_error = closed_error or partial(LabError, CLOSED)
+        self._worker = _Worker(RawValue(ctypes.c_bool, False), SharedProgress(), closed_error, load)
+        self._lock = threading.Lock()
+        self._ending: threading.Thread | None = None
+        """Shuts down processes that are no longer usable."""
+        self._duty, self._idle_since = DutyCycle(), time.monotonic()
+
+    @property
+    def is_started(self) -> bool:
+        """Return whether the pool has processes, a thread or another executor yet."""
+        return self._executor is not None
+
+    @property
+    def is_borrowed(self) -> bool:
+        """Return whether the work goes to somebody else's executor."""
+        return self._borrowed is not None and self._executor is self._borrowed
+
+    @property
+    def uses_processes(self) -> bool:
+        """Return whether the work runs in separate processes. False before the first work."""
+        return isinstance(self._executor, ProcessPoolExecutor)
+
+    def submit(self, fn: Callable[_P, _T], /, *args: _P.args, **kwargs: _P.kwargs) -> Future[_T]:
+        """Run a function in a worker. Raises RuntimeError after `shutdown`, or if not even a thread can start."""
+        answer: Future[_T] = Future()
+        self._start(partial(fn, *args, **kwargs), answer)
+        return answer
+
+    def calculate(self, work: Callable[[ProgressCallback], _T]) -> RemoteCalculation[_T]:
+        """Like `submit`, for work that reports its progress and can be canceled while it runs.
+
+        Neither is possible with a borrowed executor.
+        """
+        if self.is_borrowed:
+            return RemoteCalculation(self.submit(work, _ignore_progress))
+        progress = self._worker.progress
+        with self._lock:
+            place = progress.begin()
+        answer = self.submit(work, partial(_report_progress, place))
+        return RemoteCalculation(answer, partial(progress.fraction, place), partial(progress.cancel, place))
+
+    def shutdown(self, wait: bool = True, *, cancel_futures: bool = True) -> None:
+        """End the running work at its next step, and then the processes."""
+        with self._lock:
+            self._worker.stop.value = True
+            executor, ending = self._executor, self._ending
+        if ending is not None and wait:
+            ending.join()
+        if executor is not None and executor is not self._borrowed:
+            executor.shutdown(wait=wait, cancel_futures=cancel_futures)
+
+    def _start(self, call: Callable[[], _T], answer: Future[_T]) -> None:
+        executor = None
+        try:
+            executor = self._ready()
+            work = executor.submit(partial(self._in_thread, call) if isinstance(executor, ThreadPoolExecutor) else call)
+        except (OSError, RuntimeError) as error:
+            if isinstance(executor, ThreadPoolExecutor) or not self._fall_back(error):
+                raise
+            self._start(call, answer)
+            return
+        answer.add_done_callback(partial(_cancel, weakref.ref(work)))
+        work.add_done_callback(partial(self._finish, executor, call, answer))
+
+    def _finish(self, executor: Executor, call: Callable[[], _T], answer: Future[_T], work: Future[_T]) -> None:
+        if work.cancelled():
+            answer.cancel()
+        error = None if work.cancelled() else work.exception()
+        has_crashed = isinstance(error, BrokenProcessPool) and not isinstance(executor, ThreadPoolExecutor)
+        if has_crashed and self._fall_back(error) and not answer.cancelled():
+            try:
+                self._start(call, answer)
+            except (OSError, RuntimeError) as refusal:
+                error = LabError(f"The calculation failed: {refusal}.")
+            else:
+                return
+        if not answer.set_running_or_notify_cancel():
+            return
+        if error is None:
+            answer.set_result(work.result())
+        else:
+            answer.set_exception(error)
+
+    def _ready(self) -> Executor:
+        with self._lock:
+            if self._worker.stop.value:
+                raise RuntimeError("the lab has been closed")
+            if self._executor is None:
+                self._executor = ProcessPoolExecutor(
+                    self._size,
+                    mp_context=multiprocessing.get_context("spawn"),
+                    initializer=partial(_start_process, is_low_priority=self._is_low_priority),
+                    initargs=(self._worker,),
+                )
+            return self._executor
+
+    def _fall_back(self, error: BaseException | None) -> bool:
+        """Use a thread from now on. Returns False if the pool is closed.
+
+        From Python 3.12.1 on, a broken executor notifies its waiters while it holds the lock that `shutdown` takes. The
+        current thread may be the executor's own, so another thread shuts it down.
+        """
+        with self._lock:
+            if self._worker.stop.value:
+                return False
+            if isinstance(self._executor, ThreadPoolExecutor):
+                return True
+            broken, self._executor = self._executor, ThreadPoolExecutor(1, thread_name_prefix="hvgui-worker")
+            if broken is not None:
+                self._ending = threading.Thread(target=broken.shutdown, name="hvgui-worker-ending", daemon=True)
+                self._ending.start()
+        _log.info("a thread replaces the worker processes: %s", error)
+        return True
+
+    def _in_thread(self, call: Callable[[], _T]) -> _T:
+        # Short calls in a row must add up to a pause, but idle time isn't work.
+        if time.monotonic() - self._idle_since > SLICE_SECONDS:
+            self._duty = DutyCycle()
+        _current.worker, _current.duty = self._worker, self._duty
+        try:
+            return call()
+        finally:
+            _current.worker = _current.duty = None
+            self._idle_since = time.monotonic()
+
+
+def between_steps() -> None:
+    """Raise an exception if this worker's pool is closed, and pause if it's time to. Does nothing outside a pool."""
+    worker, duty = _current.worker, _current.duty
+    if worker is not None and worker.stop.value:
+        raise worker.closed_error()
+    if duty is not None:
+        duty()
+
+
+def worker_data() -> object:
+    """Return what the pool's `load` has created for this worker."""
+    return None if _current.worker is None else _current.worker.data
+
+
+def _report_progress(place: int, fraction: float) -> None:
+    if _current.worker is not None:
+        _current.worker.progress.report(place, fraction)
+    between_steps()
+
+
+def _ignore_progress(_: float) -> None:
+    """Do nothing, because a borrowed executor shares no memory with the pool."""
+
+
+def _cancel(reference: weakref.ref[Future[Any]], _answer: Future[Any]) -> None:
+    """Cancel work whose answer is no longer wanted. A strong reference would be a cycle that keeps large results."""
+    if (work := reference()) is not None:
+        work.cancel()
+
+
+def _start_process(worker: _Worker, *, is_low_priority: bool) -> None:
+    _current.worker = worker
+    initialize_worker()
+    if is_low_priority:
+        lower_priority()
 
 
 def pool_size(wanted: int) -> int:
@@ -74,18 +305,8 @@ def open_executor(wanted: int | None = None, scheduler: str = "") -> Iterator[Ex
     elif wanted == 0 or (wanted is None and (os.cpu_count() or 1) == 1):
         yield None
     else:
-        context = multiprocessing.get_context("spawn")
-        size = pool_size(wanted or os.cpu_count() or 1)
-        pool = ProcessPoolExecutor(size, mp_context=context, initializer=_settle_in)
-        try:
+        with WorkerPool(wanted or os.cpu_count() or 1) as pool:
             yield pool
-        finally:
-            pool.shutdown(wait=True, cancel_futures=True)
-
-
-def _settle_in() -> None:
-    """Make a worker ignore Ctrl+C, which the parent process handles."""
-    signal.signal(signal.SIGINT, signal.SIG_IGN)
 
 
 @contextmanager

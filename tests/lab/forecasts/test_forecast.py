@@ -25,10 +25,11 @@ from hvgui.engine.saving import saved_world
 from hvgui.engine.state.world import Recorder, Silent, World
 from hvgui.exchange.building.samples import sample
 from hvgui.lab.forecasts.forecast import forecast, forecast_of, reduced_state
-from hvgui.lab.forecasts.forecast_pool import DutyCycle, ForecastPool
+from hvgui.lab.forecasts.forecast_pool import ForecastPool
 from hvgui.lab.messages.errors import LabError
 from hvgui.lab.messages.frames import Forecast
 from hvgui.lab.running.session import Session
+from hvgui.lab.workers.pacing import DutyCycle
 from hvgui.requests.core.request import Request
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.quick_migration import QuickMigrate
@@ -257,11 +258,11 @@ def test_without_a_process_forecasts_come_from_a_thread(record: ClusterRecord, m
     def no_process(*_: object, **__: object) -> Executor:
         raise OSError("no more processes")
 
-    monkeypatch.setattr("hvgui.lab.forecasts.forecast_pool.ProcessPoolExecutor", no_process)
+    monkeypatch.setattr("hvgui.lab.workers.process_pool.ProcessPoolExecutor", no_process)
     pool = ForecastPool()
     found = pool.forecast(seen(at(record, 1.0), MIGRATE), MIGRATE).result(PATIENCE_SECONDS)
     assert found.result == "succeeded"
-    assert isinstance(pool._executor, ThreadPoolExecutor)
+    assert isinstance(pool._workers._executor, ThreadPoolExecutor)
     pool.close()
 
 
@@ -368,9 +369,9 @@ class Breaking(ProcessPoolExecutor):
 
 
 def test_dead_pool_is_shut_down_from_another_thread(record: ClusterRecord, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("hvgui.lab.forecasts.forecast_pool.ProcessPoolExecutor", Breaking)
+    monkeypatch.setattr("hvgui.lab.workers.process_pool.ProcessPoolExecutor", Breaking)
     pool = ForecastPool()
-    executor = pool._ready()
+    executor = pool._workers._ready()
     assert isinstance(executor, Breaking)
     found = pool.forecast(seen(at(record, 1.0), MIGRATE), MIGRATE).result(PATIENCE_SECONDS)
     assert found.result == "succeeded"

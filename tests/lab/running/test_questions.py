@@ -101,7 +101,7 @@ def test_thread_answers_when_processes_are_unavailable(
         def __init__(self, *_: object, **__: object) -> None:
             raise OSError("no more processes")
 
-    monkeypatch.setattr("hvgui.lab.forecasts.forecast_pool.ProcessPoolExecutor", NoMore)
+    monkeypatch.setattr("hvgui.lab.workers.process_pool.ProcessPoolExecutor", NoMore)
     assert questions.ask(forked(record), nodes_of).result(PATIENCE_SECONDS) == 2
 
 

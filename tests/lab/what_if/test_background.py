@@ -29,6 +29,7 @@ from hvgui.lab.running.session import Session
 from hvgui.lab.what_if import background
 from hvgui.lab.what_if.analysis import cases_of, run_study
 from hvgui.lab.what_if.background import Study, StudyRunner
+from hvgui.lab.workers import process_pool
 from hvgui.requests.nodes.failures import CrashNode
 
 PATIENCE_SECONDS = 60.0
@@ -119,26 +120,25 @@ def test_cancel_returns_partial_results_immediately(tmp_path: Path) -> None:
 
 def test_workers_abandon_their_current_trial(record: ClusterRecord, monkeypatch: pytest.MonkeyPatch) -> None:
     """A trial in a worker asks a flag that all share, and it is set once nobody waits any more."""
-    flags: list[Any] = []
+    workers: list[Any] = []
 
     class Watched(ProcessPoolExecutor):
         def __init__(self, *args: Any, initargs: tuple[Any, ...], **named: Any) -> None:
-            flags.append(initargs[0])
+            workers.append(initargs[0])
             super().__init__(*args, initargs=initargs, **named)
 
-    monkeypatch.setattr(background, "ProcessPoolExecutor", Watched)
+    monkeypatch.setattr(process_pool, "ProcessPoolExecutor", Watched)
     world = new_world(record, 3)
     beside = StudyRunner()
     running = beside.begin(seen(world.fork()), cases_of(world.cluster, 2))
     until(lambda: running.done >= 1)
-    assert not flags[0].value
+    assert not workers[0].stop.value
     running.cancel()
     beside.close()
-    assert flags[0].value
-    monkeypatch.setattr(background._Worker, "stop", flags[0], raising=False)
-    monkeypatch.setattr(background._Worker, "world", world, raising=False)
+    assert workers[0].stop.value
+    monkeypatch.setattr(process_pool._current, "worker", workers[0])
     with pytest.raises(background.StudyCanceledError):
-        background._tried(cases_of(world.cluster)[0])
+        background._timed_trial(cases_of(world.cluster)[0])
 
 
 def test_newer_study_cancels_the_previous_one(session: Session, record: ClusterRecord) -> None:
@@ -153,7 +153,7 @@ def test_thread_fallback_gives_the_same_result(record: ClusterRecord, monkeypatc
     def none_to_be_had(*_: object, **__: object) -> None:
         raise OSError("no more processes")
 
-    monkeypatch.setattr(background, "ProcessPoolExecutor", none_to_be_had)
+    monkeypatch.setattr(process_pool, "ProcessPoolExecutor", none_to_be_had)
     world, cases = new_world(record, 3), all_of(Cluster(record))
     beside = StudyRunner()
     report = beside.begin(seen(world.fork()), cases).answer.result(PATIENCE_SECONDS)
@@ -165,7 +165,7 @@ def test_thread_is_canceled_mid_trial(monkeypatch: pytest.MonkeyPatch) -> None:
     def none_to_be_had(*_: object, **__: object) -> None:
         raise OSError("no more processes")
 
-    monkeypatch.setattr(background, "ProcessPoolExecutor", none_to_be_had)
+    monkeypatch.setattr(process_pool, "ProcessPoolExecutor", none_to_be_had)
     world = new_world(sample("todays-maximum"), 1)
     beside = StudyRunner()
     running = beside.begin(seen(world), cases_of(world.cluster))

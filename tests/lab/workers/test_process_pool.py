@@ -6,12 +6,17 @@ import ctypes
 import sys
 from collections.abc import Callable
 from ctypes import wintypes
+from functools import partial
+from pathlib import Path
 from typing import Any
 
 import pytest
 
+from hvgui import Lab
+from hvgui.engine.saving import saved_world
 from hvgui.lab.workers import process_pool
 from hvgui.lab.workers.process_pool import lower_priority, pool_size
+from slow_questions import crashing
 
 OURSELVES = 2**64 - 1
 """The handle that stands for the present process: -1, as wide as a pointer."""
@@ -75,7 +80,24 @@ def test_a_pool_has_no_more_processes_than_the_system_allows(
     monkeypatch.setattr(process_pool, "ProcessPoolExecutor", Pool)
     monkeypatch.setattr(process_pool.os, "cpu_count", lambda: 200)
     for wanted in (None, 200, 3):
-        with process_pool.open_executor(wanted):
-            pass
+        with process_pool.open_executor(wanted) as pool:
+            assert isinstance(pool, process_pool.WorkerPool)
+            pool._ready()
     assert asked == [most, most, 3]
     assert pool_size(0) == 1
+
+
+def test_thread_repeats_all_work_that_a_crashed_process_left(tmp_path: Path) -> None:
+    data = saved_world.snapshot(Lab.new(nodes=2, vms=2).world)
+    with process_pool.WorkerPool(1) as pool:
+        crashing, waiting = pool.calculate(partial(crashing, data, marks=tmp_path)), pool.submit(abs, -3)
+        assert (crashing.future.result(60), waiting.result(60)) == (2, 3)
+        assert (pool.uses_processes, crashing.fraction()) == (False, 1.0)
+
+
+def test_closed_pool_refuses_work() -> None:
+    pool = process_pool.WorkerPool(1)
+    pool.shutdown()
+    with pytest.raises(RuntimeError, match="closed"):
+        pool.submit(abs, -3)
+    assert not pool.is_started

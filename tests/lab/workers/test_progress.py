@@ -105,7 +105,7 @@ def test_thread_fallback_reports_progress_and_can_be_canceled(record: ClusterRec
     )  # fmt: skip
     workers = ForecastPool()
     try:
-        workers._fall_back(OSError("no more processes"))
+        workers._workers._fall_back(OSError("no more processes"))
         carried = workers.carry(lambda kept, path: b"", kept, Path("lab.hvlab"))
         until(lambda: (carried.fraction() or 0.0) > 0.0)
         carried.cancel()

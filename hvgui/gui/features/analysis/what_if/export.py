@@ -25,8 +25,8 @@ from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.background_work import FileWork
 from hvgui.gui.widgets.controls import push_button
 from hvgui.gui.widgets.file_dialogs import Fields, ask_new_file, save_at, writing
-from hvgui.lab.forecasts.forecast_pool import DutyCycle
 from hvgui.lab.validation.running import report_path
+from hvgui.lab.workers.pacing import DutyCycle
 from hvgui.requests.core.request import node_name
 
 if TYPE_CHECKING:
