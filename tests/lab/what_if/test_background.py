@@ -149,11 +149,13 @@ def test_newer_study_cancels_the_previous_one(session: Session, record: ClusterR
     assert len(first.answer.result(PATIENCE_SECONDS).outcomes) <= len(cases)
 
 
-def test_thread_fallback_gives_the_same_result(record: ClusterRecord, monkeypatch: pytest.MonkeyPatch) -> None:
-    def none_to_be_had(*_: object, **__: object) -> None:
+class NoProcesses(ProcessPoolExecutor):
+    def __init__(self, *_: object, **__: object) -> None:
         raise OSError("no more processes")
 
-    monkeypatch.setattr(process_pool, "ProcessPoolExecutor", none_to_be_had)
+
+def test_thread_fallback_gives_the_same_result(record: ClusterRecord, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(process_pool, "ProcessPoolExecutor", NoProcesses)
     world, cases = new_world(record, 3), all_of(Cluster(record))
     beside = StudyRunner()
     report = beside.begin(seen(world.fork()), cases).answer.result(PATIENCE_SECONDS)
@@ -162,10 +164,7 @@ def test_thread_fallback_gives_the_same_result(record: ClusterRecord, monkeypatc
 
 
 def test_thread_is_canceled_mid_trial(monkeypatch: pytest.MonkeyPatch) -> None:
-    def none_to_be_had(*_: object, **__: object) -> None:
-        raise OSError("no more processes")
-
-    monkeypatch.setattr(process_pool, "ProcessPoolExecutor", none_to_be_had)
+    monkeypatch.setattr(process_pool, "ProcessPoolExecutor", NoProcesses)
     world = new_world(sample("todays-maximum"), 1)
     beside = StudyRunner()
     running = beside.begin(seen(world), cases_of(world.cluster))

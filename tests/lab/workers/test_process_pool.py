@@ -90,9 +90,9 @@ def test_a_pool_has_no_more_processes_than_the_system_allows(
 def test_thread_repeats_all_work_that_a_crashed_process_left(tmp_path: Path) -> None:
     data = saved_world.snapshot(Lab.new(nodes=2, vms=2).world)
     with process_pool.WorkerPool(1) as pool:
-        crashing, waiting = pool.calculate(partial(crashing, data, marks=tmp_path)), pool.submit(abs, -3)
-        assert (crashing.future.result(60), waiting.result(60)) == (2, 3)
-        assert (pool.uses_processes, crashing.fraction()) == (False, 1.0)
+        first, waiting = pool.calculate(partial(crashing, data, marks=tmp_path)), pool.submit(abs, -3)
+        assert (first.future.result(60), waiting.result(60)) == (2, 3)
+        assert (pool.uses_processes, first.fraction()) == (False, 1.0)
 
 
 def test_closed_pool_refuses_work() -> None:
