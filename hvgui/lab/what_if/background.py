@@ -185,6 +185,7 @@ def _run_trials(world: World, data: bytes, study: Study, workers: int) -> None:
     with WorkerPool(workers, load=load, is_low_priority=True, closed_error=canceled) as pool:
         study.workers = workers
         _map(pool, study)
+        pool.stop()
         # The caller doesn't have to wait until the processes have ended.
         study.end(world)
 

@@ -137,10 +137,14 @@ class WorkerPool(Executor):
         answer = self.submit(work, partial(_report_progress, place))
         return RemoteCalculation(answer, partial(progress.fraction, place), partial(progress.cancel, place))
 
+    def stop(self) -> None:
+        """End the running work at its next step and accept no more, without waiting."""
+        self._worker.stop.value = True
+
     def shutdown(self, wait: bool = True, *, cancel_futures: bool = True) -> None:
-        """End the running work at its next step, and then the processes."""
+        """Stop the work, and end the processes."""
+        self.stop()
         with self._lock:
-            self._worker.stop.value = True
             executor, ending = self._executor, self._ending
         if ending is not None and wait:
             ending.join()
