@@ -74,7 +74,9 @@ def storm(nodes: int, vms_per_node: int, transport: Transport, smb_limit_share: 
         nodes=tuple(replace(node, memory_bytes=8 * node.memory_bytes) for node in record.nodes),
         migration=MigrationSettings(transport=transport, simultaneous=64, smb_limit_share=smb_limit_share),
     )
-    run = Run(record, [LiveMigrate(vm.id, NodeId((vm.owner + random.randrange(1, nodes)) % nodes)) for vm in record.vms])
+    run = Run(
+        record, [LiveMigrate(vm.id, NodeId((vm.owner + random.randrange(1, nodes)) % nodes)) for vm in record.vms]
+    )
     assert run.codes["live-migrate-succeeded"] == len(record.vms)
     return run.lines / len(record.vms)
 
