@@ -19,23 +19,23 @@ pytestmark = pytest.mark.skipif(os.name == "nt", reason="links and pipes as POSI
 
 
 @pytest.fixture(scope="module")
-def wholes(tmp_path_factory: pytest.TempPathFactory) -> list[Path]:
+def originals(tmp_path_factory: pytest.TempPathFactory) -> list[Path]:
     """One intact folder of each kind."""
-    return intact_folders(tmp_path_factory.mktemp("wholes"))
+    return intact_folders(tmp_path_factory.mktemp("originals"))
 
 
-def test_intact_folders_are_imported(wholes: list[Path]) -> None:
-    assert [check_import(folder) for folder in wholes] == ["imported"] * 6
+def test_intact_folders_are_imported(originals: list[Path]) -> None:
+    assert [check_import(folder) for folder in originals] == ["imported"] * 6
 
 
 @settings(max_examples=60, deadline=None)
 @given(st.integers(0, 5), st.integers(0, 2**32))
 def test_randomly_damaged_input_is_handled_safely(
-    wholes: list[Path], tmp_path_factory: pytest.TempPathFactory, kind: int, seed: int
+    originals: list[Path], tmp_path_factory: pytest.TempPathFactory, kind: int, seed: int
 ) -> None:
     root = tmp_path_factory.mktemp("harmed")
-    outside = wholes[0].parents[1] / "outside"
-    folder = copy_folder(wholes[kind], root / "one" / wholes[kind].name)
+    outside = originals[0].parents[1] / "outside"
+    folder = copy_folder(originals[kind], root / "one" / originals[kind].name)
     corrupt_folder(folder, outside, random.Random(seed))
     before, beyond = state_of(root), state_of(outside)
     began = time.monotonic()
@@ -46,11 +46,11 @@ def test_randomly_damaged_input_is_handled_safely(
 
 
 @pytest.mark.parametrize("harm", HARMS, ids=lambda harm: harm.__name__.lstrip("_"))
-def test_each_kind_of_damage_on_each_format(wholes: list[Path], tmp_path: Path, harm: object) -> None:
-    outside = wholes[0].parents[1] / "outside"
+def test_each_kind_of_damage_on_each_format(originals: list[Path], tmp_path: Path, harm: object) -> None:
+    outside = originals[0].parents[1] / "outside"
     assert callable(harm)
     results = set()
-    for number, whole in enumerate(wholes):
+    for number, whole in enumerate(originals):
         for seed in range(3):
             folder = copy_folder(whole, tmp_path / f"{number}-{seed}" / whole.name)
             harm(folder, outside, random.Random(seed))
