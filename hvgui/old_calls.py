@@ -209,6 +209,9 @@ CALLS: dict[str, Callable[..., Any]] = {
     "engine.membership:silence_due": lambda world, since_ns: _handle(
         world, "engine.cluster_service.membership:SilenceDue", since_ns
     ),
+    "engine.physics.balloon:heard_over": lambda average, before, demand, assigned: now(
+        "engine.physics.balloon:averaged"
+    )(average, demand, now("engine.physics.balloon:heard_at_once")(before, demand, assigned)),
     "engine.procedures.handovers:lun_due": lambda world, lun_id: _handle(
         world, "engine.storage.coordinators:LunDue", lun_id, 0
     ),
@@ -268,6 +271,17 @@ SAME_NAMES: dict[str, SameName] = {
     ),
     "engine.procedures.snapshot_merging:merge_now": SameName(
         lambda world, vm_id: _handle(world, "requests.vms.snapshots:MergeSnapshots", vm_id), _has(1, "vm_id", int)
+    ),
+    "engine.state.columns:LoadColumns.take": SameName(
+        lambda self, shares, wants: self.take_all(shares[None], wants[None]), lambda _values, _named: True
+    ),
+    "engine.state.columns:MemoryAhead.look": SameName(
+        lambda self, memory, demand, free, **_: bool(self.look(memory, demand[:, memory.dynamic_vms], free)),
+        lambda _values, named: "is_still" in named,
+    ),
+    "engine.state.guests:Guests.wanted": SameName(
+        lambda self, use, tick, cluster, seed: self.wanted_in(use, range(tick, tick + 1), cluster, seed),
+        lambda _values, _named: True,
     ),
     "engine.state.guests:Guests.rebuild": SameName(
         lambda self, node, processor: self.rebuild(

@@ -9,18 +9,20 @@ it. A VM that starts or restarts on a node that is short of memory waits here un
 
 from __future__ import annotations
 
+from collections import Counter
 from typing import TYPE_CHECKING
 
 import numpy as np
 from msgspec.structs import replace
 from numpy.typing import NDArray
 
+from hvgui.cluster.records.vms import memory_file_lun, memory_file_volume
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.engine.physics import balloon
 from hvgui.engine.physics.balloon import Column, Rows
 from hvgui.engine.physics.guest_load import Use
-from hvgui.engine.state.columns import CalmSeconds
-from hvgui.engine.state.register import follow_memory_file
+from hvgui.engine.state.columns import MemoryAhead, MemoryChange
+from hvgui.engine.state.register import Home, follow_memory_file, leeway_bytes
 
 if TYPE_CHECKING:
     from hvgui.engine.state.world import World
@@ -28,47 +30,105 @@ if TYPE_CHECKING:
 
 def demand_of(world: World) -> Column:
     """Return how much memory every guest needs in the present second."""
-    guests = world.guests
-    block = guests.wanted(Use.MEMORY, max(0, guests.tick), world.cluster, world.seed)
-    wanted: Column = block[max(0, guests.tick) % len(block)] * world.memory.startup
-    return wanted
+    return world.guests.wanted_now(Use.MEMORY, world.cluster, world.seed) * world.memory.startup
+
+
+def _demands_from(world: World, tick: int, seconds: int) -> Column:
+    """Return the demands of the VMs with dynamic memory in up to so many seconds (row: second, column: VM)."""
+    vms = world.memory.dynamic_vms
+    return world.guests.memory_wanted_from(tick, vms, world.cluster, world.seed)[:seconds] * world.memory.startup[vms]
 
 
 def tick(world: World) -> None:
     """Move memory for one second, and start VMs that were waiting for it."""
-    if world.memory.is_dynamic and not _passes(world):
-        _hear_and_move(world, demand_of(world))
+    if world.memory.is_dynamic:
+        second = world.guests.tick
+        outlook = _outlook(world, second)
+        if outlook is not None:
+            _follow(world, outlook, second)
+        else:
+            _hear_and_move(world, world.memory.for_all_vms(_demands_from(world, second, 1)[0]))
     if world.short:
         _start_who_can(world)
 
 
-def _passes(world: World) -> bool:
-    """Return whether the look-ahead found that no memory changes in this second. If so, only record the demand."""
-    memory, tick = world.memory, world.guests.tick
-    holds_for = (world.guests.curve_changes, world.cluster.memory_changes)
-    outlook = memory.outlook
-    if outlook is None or outlook.holds_for != holds_for or not outlook.reaches(tick):
-        outlook = memory.outlook = _look_ahead(world, holds_for)
-    if outlook is None or tick - outlook.first_tick >= len(outlook.demand):
-        return False
-    row = tick - outlook.first_tick
-    memory.average, memory.before = outlook.average[row], outlook.demand[row]
-    return True
+def next_due(world: World, latest: int) -> int:
+    """Return the next second, up to `latest`, in which dynamic memory may affect anything else."""
+    following = world.guests.tick + 1
+    if not world.memory.is_dynamic:
+        return latest
+    outlook = _outlook(world, following)
+    if outlook is None:
+        return following
+    due = min(latest, outlook.end_tick - 1)
+    noticed = _first_noticed(world, outlook.changes_until(due))
+    return due if noticed is None else noticed.tick
 
 
-def _look_ahead(world: World, holds_for: tuple[int, int]) -> CalmSeconds | None:
-    """Return the seconds in which no memory will change, from this one on. None: it is changing already."""
-    memory, tick = world.memory, world.guests.tick
-    if world.short or memory.moving.any():
+def pass_over(world: World, due: int) -> None:
+    """Move the memory of all seconds before one that `next_due` has allowed."""
+    if world.memory.is_dynamic and world.memory.outlook is not None:
+        _follow(world, world.memory.outlook, due - 1)
+
+
+def _outlook(world: World, tick: int) -> MemoryAhead | None:
+    """Return the look-ahead that has this second. None: the second has to be calculated alone."""
+    if world.short:
+        world.memory.outlook = None
         return None
-    owner, _, _, assigned = world.guests.assignment()
-    made, free = CalmSeconds(tick, holds_for, owner, assigned), world.cluster.free_bytes()
-    made.follow(memory.outlook)
-    wishes = world.guests.wanted(Use.MEMORY, tick, world.cluster, world.seed)
-    demand = wishes[tick % len(wishes) :][: made.span] * memory.startup
-    if not made.look(memory, demand, free, is_still=memory.at_rest_with == free):
-        memory.at_rest_with = None
-    return made
+    before = outlook = world.memory.outlook
+    if outlook is None or outlook.holds_for != _basis(world) or not outlook.reaches(tick):
+        owner, _, _, assigned = world.guests.assignment()
+        outlook = world.memory.outlook = MemoryAhead(tick, _basis(world), owner, assigned)
+        outlook.follow(before)
+        outlook.look(world.memory, _demands_from(world, tick, outlook.span), world.cluster.free_bytes())
+    return outlook if tick < outlook.end_tick else None
+
+
+def _basis(world: World) -> tuple[int, int]:
+    return world.guests.curve_changes, world.cluster.memory_changes
+
+
+def _first_noticed(world: World, changes: list[MemoryChange]) -> MemoryChange | None:
+    """Return the first change that something may be waiting for, or that takes free storage close to a threshold."""
+    if changes and world.awaits_room:
+        return changes[0]
+    moved, farthest = Counter[VmId](), Counter[VmId]()
+    leeway: dict[Home, float] = {}
+    for change in changes:
+        moved[change.vm] += change.step_bytes
+        farther_bytes = abs(moved[change.vm]) - farthest[change.vm]
+        if farther_bytes > 0:
+            farthest[change.vm] += farther_bytes
+            vm = world.cluster.vms[change.vm]
+            home = (memory_file_volume(vm), memory_file_lun(vm))
+            leeway[home] = (leeway[home] if home in leeway else leeway_bytes(world, home)) - farther_bytes
+            if leeway[home] <= 0.0 or change.vm in world.uncounted_bytes:
+                return change
+    return None
+
+
+def _follow(world: World, outlook: MemoryAhead, tick: int) -> None:
+    """Make the changes that were calculated ahead, up to and including a second."""
+    memory, row = world.memory, tick - outlook.first_tick
+    memory.average, memory.before = memory.for_all_vms(outlook.average[row]), memory.for_all_vms(outlook.demand[row])
+    changes = outlook.changes_until(tick + 1)
+    if not changes:
+        return
+    del outlook.changes[: len(changes)]
+    # Each VM's earlier changes are made as one. Its last one decides its place among the VMs of its node.
+    steps: dict[VmId, tuple[int, int]] = {}
+    for _, grows, vm, step_bytes in changes:
+        memory.moving[vm] = bool(step_bytes)
+        if step_bytes:
+            steps[vm] = (sum(steps.pop(vm, ())), step_bytes)
+            outlook.assigned[vm] += step_bytes
+        if grows:
+            memory.visible[vm] = max(memory.visible[vm], outlook.assigned[vm])
+    for vm, both in steps.items():
+        for step_bytes in filter(None, both):
+            _move(world, vm, step_bytes)
+    outlook.holds_for = _basis(world)
 
 
 def _hear_and_move(world: World, demand: Column) -> None:
@@ -78,11 +138,11 @@ def _hear_and_move(world: World, demand: Column) -> None:
     node = _Nodes(world, owner, assigned)
     target = node.targets(memory.targets(assigned))
     _set_moving(world, node, target - assigned, steady, lacks=demand > assigned)
-    moves, memory.at_rest_with = bool(memory.moving.any()), None
-    if moves:
+    if memory.moving.any():
         _book(world, node, balloon.steps(target - assigned, memory.moving))
-    elif not node.claims and steady.all():
-        memory.at_rest_with = world.cluster.free_bytes()
+    if memory.outlook is not None:
+        # It has no seconds left that this could spoil, and only says when to look ahead again.
+        memory.outlook.holds_for = _basis(world)
 
 
 class _Nodes:

@@ -122,7 +122,7 @@ def narrowed(world: World, vms: AbstractSet[VmId]) -> World:
     rows = copy.cluster.vm_rows
     guests = copy.guests
     guests.forget_curves()
-    guests.delivered, guests.pace, guests.work = guests.delivered[:rows], guests.pace[:rows], guests.work[:rows]
+    guests.restore(guests.delivered[:rows], guests.pace[:rows], guests.work[:rows])
     copy.memory.narrow(rows)
     copy.layout, copy.background = None, {}
     left = storage_io.background_of(copy)

@@ -6,6 +6,11 @@ same events at the same nanoseconds.
 Things happen in one total order. Of those at one instant: first the flows that end (by row), then the agenda's entries
 (by class, then serial), and finally the whole second. Rate changes are collected and calculated once per instant,
 before time advances.
+
+Most whole seconds aren't calculated one by one. Everything that acts on whole seconds has a function that returns the
+next second in which it may affect anything else (`next_due`), and time jumps to the earliest. What only adds up until
+then (memory, samples of loads, the sizes of disk files) is entered for the whole stretch (`pass_over`), with the same
+result bit for bit.
 """
 
 from __future__ import annotations
@@ -17,12 +22,14 @@ import msgspec
 import hvgui.engine.procedures.handlers  # noqa: F401 - registers them
 from hvgui.cluster.records.events import Event, Level
 from hvgui.cluster.values.ids import TaskId
+from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.engine import dynamic_memory
 from hvgui.engine.automation import automatic_moves, drain, failback
 from hvgui.engine.cluster_service import failover, isolation, membership
 from hvgui.engine.cluster_service.failover import start_queued
 from hvgui.engine.procedures import dispatch
 from hvgui.engine.procedures.balancing import load_balancing, power_optimization
+from hvgui.engine.procedures.migration.live_migration import LiveMigration
 from hvgui.engine.procedures.migration.queue import start_waiting
 from hvgui.engine.procedures.nodes import maintenance, shutdown
 from hvgui.engine.procedures.vms import snapshots
@@ -30,8 +37,8 @@ from hvgui.engine.state import operations, streams
 from hvgui.engine.state.agenda import HANDLERS, AgendaEntry, Class, Item
 from hvgui.engine.state.flows import NEVER, stream_of, task_of
 from hvgui.engine.state.procedure import ProcedureDue
-from hvgui.engine.state.world import Sink, World
-from hvgui.engine.storage import coordinators, lost_access
+from hvgui.engine.state.world import Silent, Sink, World
+from hvgui.engine.storage import coordinators, growth, lost_access
 from hvgui.engine.storage import io as storage_io
 from hvgui.requests.checks.storage_checks import vms_above
 from hvgui.requests.core.problems import Problem, blockers
@@ -94,7 +101,8 @@ def advance_to(world: World, until_ns: int, sink: Sink, should_stop: Callable[[]
 
     `should_stop` is called between entries, and between the steps that process the consequences of a large one. If it
     returns True, the world stays at the last entry and the result is False: call again with the same `until_ns` to
-    continue. The result is True once `until_ns` has been reached.
+    continue. The result is True once `until_ns` has been reached. It's also called after each whole second, or, if the
+    sink has `every_seconds`, after each one that is calculated.
     """
     heap, flows = world.agenda.heap, world.flows
     if world.finishing and not _finish_entry(world, sink, should_stop):
@@ -111,6 +119,9 @@ def advance_to(world: World, until_ns: int, sink: Sink, should_stop: Callable[[]
         if min(moment, tick_ns) > until_ns:
             break
         if tick_ns < moment:
+            latest = min(moment - 1, until_ns) // NANOSECONDS
+            if latest > world.guests.tick + 1 and (every := _every_seconds(sink, should_stop)) != 1:
+                tick_ns = _pass_over(world, min(latest, world.next_multiple(every)) if every else latest) * NANOSECONDS
             _tick(world, tick_ns, sink)
         else:
             world.now_ns, goes_on = moment, False
@@ -164,9 +175,44 @@ def _settle(world: World) -> None:
                 streams.rate_changed(world, vm, rate)
 
 
+def _every_seconds(sink: Sink, should_stop: Callable[[], bool] | None) -> int:
+    """Return the interval at which the caller has to see the world. 0: it doesn't."""
+    is_watched = should_stop is not None or getattr(sink.tick, "__func__", None) is not Silent.tick
+    return getattr(sink, "every_seconds", int(is_watched))
+
+
+_NEXT_DUE = (
+    storage_io.next_due,
+    power_optimization.next_due,
+    automatic_moves.next_due,
+    load_balancing.auto_balancer_due,
+    dynamic_memory.next_due,
+    load_balancing.next_due,
+)
+"""Those that calculate ahead come last, so that they know how far."""
+
+
+def _pass_over(world: World, latest: int) -> int:
+    """Pass over the seconds in which nothing happens, and return the next one to calculate, `latest` at most."""
+    following = world.guests.tick + 1
+    if world.procedures or world.news or _is_unsettled(world):
+        return following
+    for next_due in _NEXT_DUE:
+        latest = next_due(world, latest)
+        if latest == following:
+            return following
+    due = growth.pass_over(world, latest)
+    if due > following:
+        dynamic_memory.pass_over(world, due)
+        load_balancing.pass_over(world, due)
+    return due
+
+
 def _tick(world: World, tick_ns: int, sink: Sink) -> None:
     world.now_ns = tick_ns
-    world.guests.reach(world.guests.tick + 1, world.cluster, world.seed)
+    # Only live migrations depend on how much a guest has worked.
+    counts_work = LiveMigration in map(type, world.procedures.values())
+    world.guests.reach(tick_ns // NANOSECONDS, world.cluster, world.seed, counts_work=counts_work)
     storage_io.tick(world)
     dynamic_memory.tick(world)
     load_balancing.tick(world)

@@ -2,17 +2,27 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
+from contextlib import contextmanager
+from typing import NamedTuple
+
 import msgspec
 import numpy as np
 from numpy.typing import NDArray
 
 from hvgui.cluster.results.metrics import MetricsSample
 from hvgui.cluster.values.units import NANOSECONDS
+from hvgui.engine.metrics import metrics_sample
+from hvgui.engine.run import advance_to
+from hvgui.engine.state.world import Silent, World
 
 Columns = dict[str, NDArray[np.float64]]
 MAX_VALUES = 4_000_000
 """Maximum values stored per lab (32 MB). Beyond that, every other sample is dropped and the interval doubles."""
 _FIRST_STEP_SECONDS = 10
+_WORTH_POSTPONING, _MAX_POSTPONED = 10, 256
+"""The fewest samples that are worth keeping a copy of the simulation for, and the most copies that are kept."""
+_OF_VMS = [name for name in MetricsSample.__struct_fields__ if name.startswith("vm_")]
 
 
 class Figures:
@@ -57,30 +67,100 @@ class Figures:
         )
 
 
-class MetricsRecorder:
-    """Stores a limited number of samples while a lab runs."""
+class _Postponed(NamedTuple):
+    """Seconds whose samples haven't been taken yet, with the simulation as it was before them."""
+
+    world: World
+    last_tick: int
+
+    def samples(self, step_seconds: int) -> int:
+        return self.last_tick // step_seconds - self.world.guests.tick // step_seconds
+
+
+class MetricsRecorder(Silent):
+    """Stores a limited number of samples while a lab runs.
+
+    Samples take much longer than the simulation itself, and most programs never read them. So those of a long run are
+    taken when they are first asked for, by repeating that run on a copy.
+    """
 
     def __init__(self) -> None:
-        self.samples: list[MetricsSample] = []
+        self._samples: list[MetricsSample] = []
+        self._postponed: list[_Postponed] = []
         self._step_seconds = _FIRST_STEP_SECONDS
+        self._values_a_sample = 0
+        self._is_postponing = False
 
     def fork(self) -> MetricsRecorder:
         """An independent copy."""
         copy = MetricsRecorder()
-        copy.samples, copy._step_seconds = self.samples.copy(), self._step_seconds
+        copy._samples, copy._postponed = self._samples.copy(), self._postponed.copy()
+        copy._step_seconds, copy._values_a_sample = self._step_seconds, self._values_a_sample
         return copy
+
+    @property
+    def samples(self) -> list[MetricsSample]:
+        """All samples, oldest first."""
+        while self._postponed:
+            world, last_tick = self._postponed[0]
+            repeated = MetricsRecorder()
+            repeated._step_seconds = self._step_seconds
+            advance_to(world.fork(), last_tick * NANOSECONDS, repeated)
+            del self._postponed[0]
+            self._samples += repeated._samples
+            self._values_a_sample = max(self._values_a_sample, repeated._values_a_sample)
+            self._thin_to(repeated._step_seconds)
+            self._keep_limit()
+        self._samples.sort(key=lambda sample: sample.time_ns)
+        return self._samples
+
+    @property
+    def every_seconds(self) -> int:
+        """See Sink."""
+        return 0 if self._is_postponing else self._step_seconds
+
+    @contextmanager
+    def postponing(self, world: World, until_ns: int) -> Iterator[None]:
+        """Leave the samples for later while nothing but time changes the world, if there are many."""
+        samples = (until_ns - world.now_ns) // NANOSECONDS // self._step_seconds
+        if samples < _WORTH_POSTPONING or len(self._postponed) >= _MAX_POSTPONED:
+            yield
+            return
+        self._values_a_sample = max(self._values_a_sample, len(_OF_VMS) * world.cluster.vm_rows)
+        before, self._is_postponing = world.fork(), True
+        before.drop_caches()
+        try:
+            yield
+        finally:
+            self._is_postponing = False
+            self._postponed.append(_Postponed(before, world.guests.tick))
+            self._keep_limit()
+
+    def tick(self, world: World) -> None:
+        """See Sink.tick."""
+        if self.wants(world.now_ns):
+            self.take(metrics_sample(world))
 
     def wants(self, now_ns: int) -> bool:
         """Return whether to record performance data of this second."""
-        return now_ns // NANOSECONDS % self._step_seconds == 0
+        return not self._is_postponing and now_ns // NANOSECONDS % self._step_seconds == 0
 
     def take(self, sample: MetricsSample) -> None:
         """Keep a sample."""
-        self.samples.append(msgspec.structs.replace(sample, disks=None))
-        if len(self.samples) * _values_in(sample) > MAX_VALUES and len(self.samples) > 2:
-            self._step_seconds *= 2
-            step_ns = self._step_seconds * NANOSECONDS
-            self.samples = [one for one in self.samples if one.time_ns // NANOSECONDS * NANOSECONDS % step_ns == 0]
+        self._samples.append(msgspec.structs.replace(sample, disks=None))
+        self._values_a_sample = _values_in(sample)
+        self._keep_limit()
+
+    def _keep_limit(self) -> None:
+        most = max(2, MAX_VALUES // max(1, self._values_a_sample))
+        while len(self._samples) + sum(one.samples(self._step_seconds) for one in self._postponed) > most:
+            self._thin_to(2 * self._step_seconds)
+
+    def _thin_to(self, step_seconds: int) -> None:
+        if step_seconds > self._step_seconds:
+            self._step_seconds = step_seconds
+            self._samples = [one for one in self._samples if one.time_ns // NANOSECONDS % step_seconds == 0]
+            self._postponed = [one for one in self._postponed if one.samples(step_seconds)]
 
 
 def _values_in(sample: MetricsSample) -> int:

@@ -20,7 +20,6 @@ from hvgui.cluster.rules.switches import every_switch
 from hvgui.cluster.values.ids import TaskId
 from hvgui.cluster.values.units import format_bytes, format_clock, in_seconds, nanoseconds, parse_bytes
 from hvgui.engine import run
-from hvgui.engine.metrics import metrics_sample
 from hvgui.engine.new_world import new_world
 from hvgui.engine.state.world import Recorder
 from hvgui.exchange.building.lab_plan import LARGER, typical_vm_mix
@@ -143,7 +142,9 @@ class Lab(Verbs, Questions):
         span = days * _DAY_SECONDS + hours * 3600.0 + minutes * 60.0 + seconds
         if not span <= LONGEST_SECONDS:
             raise ValueError(f"Can't let {span:g} seconds pass. Use a hundred years or less.")
-        run.advance_to(self.world, self.world.now_ns + nanoseconds(span), self._told)
+        until_ns = self.world.now_ns + nanoseconds(span)
+        with self._told.figures.postponing(self.world, until_ns):
+            run.advance_to(self.world, until_ns, self._told)
 
     def run_until(self, clock: str) -> None:
         """Let time pass until the lab's clock next shows a time of day, such as "03:00"."""
@@ -341,6 +342,9 @@ class _Recorder(Recorder):
         super().task_ended(task)
         self.ended[task.id] = task
 
+    @property
+    def every_seconds(self) -> int:
+        return self.figures.every_seconds
+
     def tick(self, world: World) -> None:
-        if self.figures.wants(world.now_ns):
-            self.figures.take(metrics_sample(world))
+        self.figures.tick(world)

@@ -60,6 +60,14 @@ def tick(world: World) -> None:
             _tell_lost(world, node, vms, [vm.id for vm in vms if vm not in able])
 
 
+def next_due(world: World, latest: int) -> int:
+    """Return the next second, up to `latest`, in which a check may find a protected network that is down."""
+    minute = world.next_multiple(LOOKS_EVERY_SECONDS)
+    if minute >= latest or not protects_networks(world.cluster.profile):
+        return latest
+    return minute if world.unplugged or not all(link.up for link in world.cluster.links.values()) else latest
+
+
 def _tell_lost(world: World, node: NodeId, vms: list[VirtualMachine], staying: list[VmId]) -> None:
     cluster = world.cluster
     network = cluster.networks[lost_networks(cluster, vms[0], node)[0]].name

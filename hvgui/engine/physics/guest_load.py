@@ -51,15 +51,21 @@ class Use(enum.Enum):
 
 
 class Curves:
-    """The load curves of all VMs for one resource. Row i belongs to the VM with ID i. They never change.
+    """The load curves of VMs for one resource. They never change. `vms`: their IDs in rising order, if it isn't all.
 
     The non-random part is the same for all VMs with the same curve, and even a large cluster has only a few dozen
     curves. It is calculated once per curve and copied to the VMs.
     """
 
-    def __init__(self, use: Use, curves: Sequence[LoadCurve], usual: Sequence[float] | None = None) -> None:
+    def __init__(
+        self,
+        use: Use,
+        curves: Sequence[LoadCurve],
+        usual: Sequence[float] | None = None,
+        vms: NDArray[np.int64] | None = None,
+    ) -> None:
         self.use = use
-        self._size = len(curves)
+        self.vms = np.arange(len(curves)) if vms is None else vms
         kinds: dict[LoadCurve, int] = {}
         self._kind_of = np.array([kinds.setdefault(curve, len(kinds)) for curve in curves], dtype=np.int64)
         self._calm = _Calm(list(kinds))
@@ -83,7 +89,9 @@ class Curves:
         values: NDArray[np.float64] = self._calm.values(seconds).take(self._kind_of, axis=1)
         self._add_bursts(values, seconds, seed)
         if self._is_noisy:
-            random = uniform_rows(seed, self.use.noise, first_tick, ticks, self._size, every)
+            random = uniform_rows(seed, self.use.noise, first_tick, ticks, int(self.vms[-1]) + 1, every)
+            if random.shape != values.shape:
+                random = random.take(self.vms, axis=1)
             random *= 2.0
             random -= 1.0
             random *= self._noise
@@ -99,7 +107,7 @@ class Curves:
         first, last = (np.floor(second / self._period).astype(np.int64) for second in (seconds[0], seconds[-1]))
         # Draw once per span, not per second, because most spans are longer than the block.
         most = int((last - first).max()) + 1
-        drawn = uniform_at(seed, self.use.burst, rows[np.newaxis, :], first + np.arange(most)[:, np.newaxis])
+        drawn = uniform_at(seed, self.use.burst, self.vms[np.newaxis, rows], first + np.arange(most)[:, np.newaxis])
         bursts = self._swing * (drawn < self._burst_share)
         goes_on = last == first
         values[:, rows[goes_on]] += bursts[0, goes_on]

@@ -271,9 +271,8 @@ def _guests(cluster: Cluster, record: _Columns, plain: PlainState) -> Guests:
     guests = Guests(cluster)
     size = len(guests.work)
     guests.tick = record.tick
-    guests.delivered = _figures(record.delivered, size, "delivered")
-    guests.pace = _figures(record.pace, size, "pace")
-    guests.work = _figures(record.work, size, "work")
+    delivered, pace = _figures(record.delivered, size, "delivered"), _figures(record.pace, size, "pace")
+    guests.restore(delivered, pace, _figures(record.work, size, "work"))
     for vm in plain.halted:
         guests.follow(cluster.vms[vm], stands_still=True)
     for node, cores in _burdens(record).items():

@@ -1,11 +1,12 @@
 """Tables for all VMs at once: the state of dynamic memory, and the measurements of load balancing.
 
-The seconds in which no VM's memory will change are calculated ahead. That result only saves time: each second alone
-would have the same result. It is discarded at every change, and never saved.
+Both are calculated ahead for many seconds at once. That only saves time: each second alone would have the same result.
+It is discarded at every change from outside, and never saved.
 """
 
 from __future__ import annotations
 
+from bisect import bisect_left
 from typing import NamedTuple
 
 import numpy as np
@@ -22,8 +23,10 @@ from hvgui.engine.physics.balloon import Column, Rows
 
 _ONES = ("_factor", "_weight")
 
-_FIRST_SECONDS = 8
-"""The length of the first look-ahead after memory has moved. Each further one is twice as long."""
+_FIRST_SECONDS, _LONGER = 16, 4
+"""The length of the first look-ahead after a change, and how many times as long each further one is."""
+_MAX_RESTLESS = 200
+"""If the memory of more VMs may change, following them one by one takes longer than calculating each second."""
 
 RESOURCES = 4
 """Processors, memory, disk, network: the order of `WatchedResource`."""
@@ -31,20 +34,20 @@ RESOURCES = 4
 
 class MemoryColumns:
     """Tables with a row for each VM ID. `average`: the demand that nodes use. `before`: the demand of the last second.
-    `visible`: the most memory that the guest has seen since its start. `moving`: its memory is changing."""
+    `visible`: the most memory that the guest has seen since its start. `moving`: its memory is changing. The demand
+    of VMs with static memory isn't followed, and counts as 0."""
 
-    _COLUMNS = ("_factor", "_high", "_low", "_part", "_startup", "_weight", "average", "before", "moving", "visible")
-    __slots__ = (*_COLUMNS, "_is_dynamic", "at_rest_with", "outlook")
+    _SETTINGS = ("_dynamic", "_factor", "_high", "_low", "_part", "_startup", "_weight")
+    _COLUMNS = (*_SETTINGS, "average", "before", "moving", "visible")
+    __slots__ = (*_COLUMNS, "_dynamic_vms", "_is_dynamic", "outlook")
 
     def __init__(self, cluster: Cluster) -> None:
-        self.at_rest_with: dict[NodeId, int] | None = None
-        """What the nodes had free in the last second, if no memory moved and no demand changed in it. Like `outlook`,
-        it only saves work, and isn't part of the cluster's state."""
-        self.outlook: CalmSeconds | None = None
-        """Seconds in which no memory moves; None after any change."""
+        self.outlook: MemoryAhead | None = None
+        """The coming seconds; None after any change."""
         self._is_dynamic: bool | None = None
+        self._dynamic_vms: Rows | None = None
         rows = cluster.vm_rows
-        self._part = np.zeros(rows, dtype=np.bool_)
+        self._part, self._dynamic = np.zeros(rows, dtype=np.bool_), np.zeros(rows, dtype=np.bool_)
         self._startup, self._low, self._high = np.zeros(rows), np.zeros(rows), np.zeros(rows)
         self._factor, self._weight = np.ones(rows), np.ones(rows)
         self.average, self.before, self.visible = np.zeros(rows), np.zeros(rows), np.zeros(rows)
@@ -57,7 +60,7 @@ class MemoryColumns:
         copy = MemoryColumns.__new__(MemoryColumns)
         for name in self._COLUMNS:
             setattr(copy, name, getattr(self, name).copy())
-        copy.at_rest_with = copy.outlook = copy._is_dynamic = None
+        copy._look_again()
         return copy
 
     def narrow(self, rows: int) -> None:
@@ -90,7 +93,7 @@ class MemoryColumns:
         if self._is_as_known(vm, takes_part=part):
             return
         self._look_again()
-        self._part[row] = part
+        self._part[row], self._dynamic[row] = part, settings.dynamic
         self._startup[row] = settings.startup_bytes
         self._low[row], self._high[row] = settings.least_bytes, settings.most_bytes
         self._factor[row], self._weight[row] = 1.0 + settings.buffer_percent / 100.0, settings.weight
@@ -108,6 +111,7 @@ class MemoryColumns:
             and vm.assigned_bytes > 0
             and (outlook.assigned[row], outlook.owner[row]) == (vm.assigned_bytes, vm.owner)
             and self._part[row] == takes_part
+            and self._dynamic[row] == settings.dynamic
             and self._startup[row] == settings.startup_bytes
             and (self._low[row], self._high[row]) == (settings.least_bytes, settings.most_bytes)
             and self._factor[row] == 1.0 + settings.buffer_percent / 100.0
@@ -116,7 +120,7 @@ class MemoryColumns:
 
     def _look_again(self) -> None:
         """Discard what was calculated ahead."""
-        self.at_rest_with = self.outlook = self._is_dynamic = None
+        self.outlook = self._is_dynamic = self._dynamic_vms = None
 
     @property
     def is_dynamic(self) -> bool:
@@ -124,6 +128,19 @@ class MemoryColumns:
         if self._is_dynamic is None:
             self._is_dynamic = bool(self._part.any())
         return self._is_dynamic
+
+    @property
+    def dynamic_vms(self) -> Rows:
+        """Return the IDs of the VMs that are set to dynamic memory."""
+        if self._dynamic_vms is None:
+            self._dynamic_vms = np.flatnonzero(self._dynamic)
+        return self._dynamic_vms
+
+    def for_all_vms(self, values: Column) -> Column:
+        """Return the values of `dynamic_vms` as a column for all VMs."""
+        column = np.zeros(len(self._part))
+        column[self.dynamic_vms] = values
+        return column
 
     @property
     def parts(self) -> NDArray[np.bool_]:
@@ -153,7 +170,7 @@ class MemoryColumns:
     def hear(self, demand: Column, assigned: Column) -> NDArray[np.bool_]:
         """Record the demand of a second, and return the VMs whose demand hasn't changed."""
         steady: NDArray[np.bool_] = demand == self.before
-        self.average = balloon.heard(self.average, demand, self.before, assigned)
+        self.average = balloon.heard(self.average, demand, self.before, assigned) * self._dynamic
         self.before = demand
         return steady
 
@@ -165,71 +182,112 @@ class MemoryColumns:
         want = balloon.wanted(self.average if average is None else average, self._factor, self._low, self._high)
         return np.where(self._part, want, assigned)
 
+    def targets_of(self, vms: Rows, average: Column) -> Column:
+        """Return the memory that some VMs should have for these demands, if their memory can change."""
+        return balloon.wanted(average, self._factor[vms], self._low[vms], self._high[vms])
+
+    def guest(self, vm: int, assigned: Column) -> balloon.Guest:
+        """Return the values of one VM."""
+        average, before, has, visible = (one.item(vm) for one in (self.average, self.before, assigned, self.visible))
+        factor, low, high = (one.item(vm) for one in (self._factor, self._low, self._high))
+        return balloon.Guest(average, before, has, visible, self.moving.item(vm), factor, low, high)
+
     def balloons(self, assigned: Column) -> Column:
         """Return how much memory each guest sees but can't use."""
         return np.where(self._part, np.maximum(self.visible - assigned, 0.0), 0.0)
 
 
-class CalmSeconds:
-    """The demand that the host will know at the end of each second, from `first_tick` on (row: second, column: VM).
+class MemoryChange(NamedTuple):
+    """A change of one VM's memory. They sort in the order in which they happen: memory is removed first."""
 
-    It is valid for one state of load curves and free memory (`holds_for`), and for these owners and this memory of VMs.
+    tick: int
+    grows: bool
+    vm: VmId
+    step_bytes: int
+    """0: its memory has come to rest."""
+
+
+class MemoryAhead:
+    """What dynamic memory will do from `first_tick` on, for as long as every node has enough memory.
+
+    Until then VMs don't affect each other, and most of them don't change at all. It is valid for one state of load
+    curves and free memory (`holds_for`), and for these owners and this memory of VMs.
     """
 
-    __slots__ = ("_last_tick", "assigned", "average", "demand", "first_tick", "holds_for", "owner", "span")
+    __slots__ = ("_last_tick", "assigned", "average", "changes", "demand", "first_tick", "holds_for", "owner", "span")
 
     def __init__(self, first_tick: int, holds_for: tuple[int, int], owner: Rows, assigned: Column) -> None:
         self.first_tick = self._last_tick = first_tick
         self.holds_for, self.owner, self.assigned = holds_for, owner.copy(), assigned.copy()
-        self.average = self.demand = np.zeros((0, len(assigned)))
+        self.average = self.demand = np.zeros((0, 0))
+        """By second and VM with dynamic memory: the demand that the node uses, and the demand itself."""
+        self.changes: list[MemoryChange] = []
+        """Those that haven't been made yet, in their order."""
         self.span = _FIRST_SECONDS
 
+    @property
+    def end_tick(self) -> int:
+        """Return the first second that it knows nothing about."""
+        return self.first_tick + len(self.demand)
+
     def reaches(self, tick: int) -> bool:
-        """Return whether it covers this second. After its last row, memory is expected to change."""
+        """Return whether it's too early for the next look-ahead."""
         return tick <= self._last_tick
 
-    def follow(self, before: CalmSeconds | None) -> None:
-        """Look further ahead than the last time if no memory has changed since."""
-        if before is not None and before._last_tick == self.first_tick - 1 and len(before.demand) == before.span:
-            self.span = 2 * before.span
+    def follow(self, before: MemoryAhead | None) -> None:
+        """Look further ahead than the last time if all of that has come true."""
+        if before is not None and before.end_tick == self.first_tick:
+            self.span = max(before.span, _LONGER * len(before.demand))
 
-    def look(self, memory: MemoryColumns, demand: Column, free: dict[NodeId, int], *, is_still: bool) -> bool:
-        """Keep these seconds' demands, up to the first second in which memory changes.
+    def changes_until(self, tick: int) -> list[MemoryChange]:
+        """Return the remaining changes before a second."""
+        return self.changes[: bisect_left(self.changes, (tick,))]
 
-        `free`: the memory left on each node. `is_still`: neither memory nor any demand changed in the last second, so
-        no memory changes as long as the demands stay the same. Returns whether that is still so at the end.
-        """
-        if is_still and (demand == memory.before).all():
-            self._keep(demand, demand, len(demand))
-            return True
-        average = balloon.heard_over(memory.average, memory.before, demand, self.assigned)
-        moves = self._moves(memory, average, demand, free)
-        self._keep(average, demand, int(np.argmax(moves)) if moves.any() else len(moves))
-        return False
-
-    def _keep(self, average: Column, demand: Column, seconds: int) -> None:
+    def look(self, memory: MemoryColumns, demand: Column, free: dict[NodeId, int]) -> None:
+        """Work out these seconds, up to the first in which a node is short. `free`: the memory left on each node."""
+        vms = memory.dynamic_vms
+        assigned, parts = self.assigned[vms], memory.parts[vms]
+        at_once = balloon.heard_at_once(memory.before[vms], demand, assigned)
+        average = balloon.averaged(memory.average[vms], demand, at_once)
+        # A target rises with the average, so the extremes show which VMs may change.
+        gaps = memory.targets_of(vms, np.array([average.min(axis=0), average.max(axis=0)])) - assigned
+        widest = np.abs(gaps).max(axis=0)
+        begins = (widest > memory.band[vms]) | ((widest > 0.0) & at_once.any(axis=0))
+        restless = np.flatnonzero((begins & parts) | memory.moving[vms]).tolist()
+        seconds = 0
+        if len(restless) <= _MAX_RESTLESS:
+            for column in restless:
+                vm = VmId(vms.item(column))
+                average[:, column], steps = balloon.course(memory.guest(vm, self.assigned), demand[:, column].tolist())
+                self.changes += [MemoryChange(self.first_tick + at, step > 0, vm, step) for at, step in steps]
+            self.changes.sort()
+            seconds = self._seconds_with_room(memory, average, free)
         self.average, self.demand = average[:seconds], demand[:seconds]
-        self.span = len(demand)
-        self._last_tick = self.first_tick + seconds - (seconds == len(demand))
-        if not seconds:
-            # Memory usually changes for several seconds, so the next one isn't worth another look.
-            self._last_tick += _FIRST_SECONDS
+        # A node is usually short for a while, so the seconds after that aren't worth another look.
+        self._last_tick = self.end_tick - 1 + (_FIRST_SECONDS if seconds < len(demand) else 0)
 
-    def _moves(
-        self, memory: MemoryColumns, average: Column, demand: Column, free: dict[NodeId, int]
-    ) -> NDArray[np.bool_]:
-        """Return for each second whether a VM's memory starts to change, or a node is short of memory."""
-        gap = memory.targets(self.assigned, average) - self.assigned
-        earlier = np.concatenate([memory.before[np.newaxis], demand[:-1]])
-        begins = (np.abs(gap) > memory.band) | (demand > self.assigned) | (demand == earlier)
-        nodes = max(free, default=-1) + 1
-        room = np.zeros(nodes)
+    def _seconds_with_room(self, memory: MemoryColumns, average: Column, free: dict[NodeId, int]) -> int:
+        """Return for how many seconds all nodes have room for the targets of their VMs, and for each change."""
+        vms = memory.dynamic_vms
+        assigned, parts, owner = self.assigned[vms], memory.parts[vms], self.owner[vms]
+        room = np.zeros(max(free, default=-1) + 1)
         room[list(free)] = list(free.values())
-        places = (np.arange(len(gap))[:, np.newaxis] * nodes + self.owner).ravel()
-        more = np.bincount(places, weights=gap.ravel(), minlength=len(gap) * nodes).reshape(len(gap), nodes)
-        is_short = (more > room).any(axis=1) | bool((room < 0.0).any())
-        moves: NDArray[np.bool_] = (begins & (gap != 0.0)).any(axis=1) | is_short
-        return moves
+        # Memory only moves toward a target, so it never exceeds both its present size and the highest target.
+        most = np.maximum(memory.targets_of(vms, average.max(axis=0)) - assigned, 0.0) * parts
+        if (np.bincount(owner, weights=most, minlength=len(room)) <= room).all():
+            return len(average)
+        if (room < 0.0).any():
+            return 0
+        gaps = (memory.targets_of(vms, average) - assigned) * parts
+        places = (np.arange(len(gaps))[:, np.newaxis] * len(room) + owner).ravel()
+        more = np.bincount(places, weights=gaps.ravel(), minlength=len(gaps) * len(room)).reshape(-1, len(room))
+        seconds = int(np.argmax(np.append((more > room).any(axis=1), True)))
+        for change in self.changes_until(self.first_tick + seconds):
+            node = self.owner[change.vm]
+            room[node] -= change.step_bytes
+            if room[node] < 0.0:
+                return change.tick - self.first_tick
+        return seconds
 
 
 class SamplesAhead(NamedTuple):
@@ -278,14 +336,20 @@ class LoadColumns:
         fresh.last_tip = self.last_tip
         return fresh
 
-    def take(self, shares: metrics.Column, wants: metrics.Column) -> None:
-        """Add a sample of all nodes and VMs."""
-        self._grow(shares.shape[1], wants.shape[1])
-        self.samples = np.concatenate([self.samples[1:], shares[np.newaxis]])
-        # The first sample of a VM counts as its mean.
-        part = np.where(self.vm_means.any(axis=0), 1.0 / WINDOW_SAMPLES, 1.0)
-        self.vm_means = self.vm_means + part * (wants - self.vm_means)
-        self.filled = np.minimum(self.filled + 1, WINDOW_SAMPLES)
+    def take_all(self, shares: metrics.Column, wants: metrics.Column) -> None:
+        """Add several samples. The first axis is the sample."""
+        self._grow(shares.shape[2], wants.shape[2])
+        self.samples = np.concatenate([self.samples[len(shares) :], shares[-WINDOW_SAMPLES:]])
+        self.filled = np.minimum(self.filled + len(shares), WINDOW_SAMPLES)
+        means, wants_any = self.vm_means, wants.any(axis=(0, 1))
+        awaits_first = True
+        for want in wants:
+            if awaits_first:
+                # The first sample of a VM counts as its mean.
+                known = means.any(axis=0)
+                part, awaits_first = np.where(known, 1.0 / WINDOW_SAMPLES, 1.0), bool((wants_any & ~known).any())
+            means = means + part * (want - means)
+        self.vm_means = means
 
     def means(self) -> metrics.Column:
         """Return the average loads by resource and node."""

@@ -1,13 +1,13 @@
 """The processor time of all guests, second by second: what they need, what they get, and how much work they have done.
 
-Shares are recalculated at every whole second and apply until the next. A change in between (a VM that starts or arrives
-on another node) counts from the next second on. As long as nothing changes, many seconds are calculated at once. That
-is only a cache of the second-by-second results, which is discarded at every change and never saved.
+Shares apply from one whole second to the next. A change in between (a VM that starts or arrives on another node) counts
+from the next second on. They only depend on that second's demand, so they are calculated when they are asked for, or
+just before a change. Demands that are asked for at regular intervals are calculated in blocks, which are never saved.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from typing import NamedTuple
 
 import numpy as np
 from numpy.typing import NDArray
@@ -30,31 +30,31 @@ from hvgui.engine.physics.guest_load import (
 )
 
 Column = NDArray[np.float64]
-_FEW = 32
-"""With this few VMs, a whole block of seconds costs hardly more than one second."""
-_MINUTES_AHEAD = 32
-"""Minutes of disk growth that are calculated at once. Growth is checked once a minute."""
-_VALUES_AHEAD = 2**17
-"""Roughly how many demand values are calculated at once: enough to hide numpy's overhead, but few enough for a short
-slice.
-"""
-_SHARES_AHEAD = 2**15
-"""The same for shares, which are discarded at every change."""
+_VALUES_AHEAD, _SECONDS_AHEAD = 2**18, 1024
+"""The largest block of demands: enough to hide numpy's overhead, but small enough for a short slice."""
+_LONGER = 4
+"""A block that was used up is followed by one that is this many times as long."""
+_FIRST_SECONDS = 16
 _NO_LOAD = Load(cpu=LoadCurve())
 _SETTINGS = ("_active", "_vcpus", "_assigned", "_reserve", "_emulated")
-_ZEROS = (*_SETTINGS, "delivered", "pace", "work")
+_ZEROS = (*_SETTINGS, "_delivered", "_pace", "work")
 _ONES = ("_weight", "_limit")
 _RUNS = (VmState.RUNNING, VmState.STARTING, VmState.STOPPING)
 
 
-class _Ahead:
-    """Several seconds that were calculated in advance, because nothing changes in between."""
+class _Block(NamedTuple):
+    """Demands that were calculated ahead. A row is a second, a column a VM."""
 
-    __slots__ = ("delivered", "first_tick", "pace", "work")
+    ticks: range
+    values: Column
 
-    def __init__(self, first_tick: int, delivered: Column, pace: Column, work: Column) -> None:
-        self.first_tick = first_tick
-        self.delivered, self.pace, self.work = delivered, pace, work
+
+class _Terms(NamedTuple):
+    """What the sharing of processors depends on, apart from the demand."""
+
+    running_vcpus: Column
+    left_for_guests: Column
+    claims: Claims | None
 
 
 class Guests:
@@ -62,27 +62,26 @@ class Guests:
 
     __slots__ = (
         "_active",
-        "_ahead",
         "_assigned",
+        "_blocks",
         "_burden",
         "_capacities",
         "_curves",
+        "_delivered",
         "_emulated",
         "_limit",
         "_logical",
+        "_of_some",
         "_owner",
+        "_pace",
         "_reserve",
-        "_seconds",
-        "_span",
+        "_terms",
         "_translation",
+        "_unshared",
         "_vcpus",
-        "_wanted",
-        "_wanted_from",
         "_weight",
         "_with_drivers",
         "curve_changes",
-        "delivered",
-        "pace",
         "tick",
         "work",
     )
@@ -91,12 +90,13 @@ class Guests:
         rows = cluster.vm_rows
         self.tick = -1
         """The whole second whose shares currently apply."""
-        self.delivered: Column = np.zeros(rows)
-        """The processor time that each VM gets, in logical processors."""
-        self.pace: Column = np.zeros(rows)
-        """Delivered processor time as a share of the usual: seconds of work per second."""
         self.work: Column = np.zeros(rows)
-        """Seconds of work done up to the beginning of `tick`."""
+        """Seconds of work done up to the beginning of `tick`, since work has been counted. See `reach`."""
+        self._delivered: Column = np.zeros(rows)
+        self._pace: Column = np.zeros(rows)
+        self._unshared: tuple[Curves, int] | None = None
+        """The curves and the seed of the present second, until its shares have been calculated."""
+        self._terms: _Terms | None = None
         self._owner = np.zeros(rows, dtype=np.int64)
         self._active = np.zeros(rows)
         self._vcpus: Column = np.zeros(rows)
@@ -107,13 +107,10 @@ class Guests:
         self._emulated: Column = np.zeros(rows)
         self._with_drivers = np.ones(rows, dtype=np.bool_)
         self._curves: dict[Use, Curves] = {}
-        self._wanted: dict[Use, Column] = {}
-        self._seconds: dict[Use, tuple[range, Column]] = {}
-        self._wanted_from = -1
+        self._of_some: Curves | None = None
+        self._blocks: dict[Curves, _Block] = {}
         self.curve_changes = 0
         """Increases whenever the guests' demands may differ from those calculated before."""
-        self._ahead: _Ahead | None = None
-        self._span = 1
         self.follow_nodes(cluster)
         for vm in cluster.vms.values():
             self.follow(vm)
@@ -121,7 +118,8 @@ class Guests:
     def fork(self) -> Guests:
         """Return an independent copy."""
         copy = Guests.__new__(Guests)
-        copy.tick, copy.delivered, copy.pace, copy.work = self.tick, self.delivered, self.pace, self.work
+        copy.tick, copy._delivered, copy._pace, copy.work = self.tick, self._delivered, self._pace, self.work
+        copy._unshared, copy._terms = self._unshared, self._terms
         copy._owner, copy._active, copy._vcpus = self._owner.copy(), self._active.copy(), self._vcpus.copy()
         copy._assigned, copy._weight, copy._limit = self._assigned.copy(), self._weight.copy(), self._limit.copy()
         copy._reserve, copy._emulated = self._reserve.copy(), self._emulated.copy()
@@ -130,12 +128,19 @@ class Guests:
         copy._capacities, copy._curves = self._capacities, self._curves
         copy._logical, copy._translation = self._logical, self._translation
         copy._burden = self._burden
-        copy._wanted, copy._wanted_from = self._wanted.copy(), self._wanted_from
-        copy._seconds, copy.curve_changes = self._seconds.copy(), self.curve_changes
-        copy._ahead, copy._span = self._ahead, self._span
+        copy._of_some, copy._blocks, copy.curve_changes = self._of_some, self._blocks.copy(), self.curve_changes
         return copy
 
+    def restore(self, delivered: Column, pace: Column, work: Column) -> None:
+        """Set the values of the present second."""
+        self._delivered, self._pace, self.work, self._unshared = delivered, pace, work, None
+
     # External changes
+
+    def _before_change(self) -> None:
+        """Calculate the shares of the present second while everything is as it was at its beginning."""
+        self._share()
+        self._terms = None
 
     def follow(self, vm: VirtualMachine, *, stands_still: bool = False) -> None:
         """Take a changed VM into account. `stands_still`: it doesn't work, whatever its state."""
@@ -144,11 +149,12 @@ class Guests:
         self._follow_claims(vm)
         if self._owner[row] == vm.owner and self._active[row] == active and self._vcpus[row] == vm.vcpus:
             return
+        self._before_change()
         self._owner[row], self._active[row], self._vcpus[row] = vm.owner, active, float(vm.vcpus)
-        self._ahead = None
 
     def grow(self, rows: int) -> None:
         """Add rows for new VMs."""
+        self._before_change()
         more = rows - len(self._owner)
         if more > 0:
             nothing, one = np.zeros(more), np.ones(more)
@@ -162,6 +168,7 @@ class Guests:
 
     def forget(self, vm: VmId) -> None:
         """Clear the row of a deleted VM."""
+        self._before_change()
         self._owner[vm], self._with_drivers[vm] = 0, True
         for names, value in ((_SETTINGS, 0.0), (_ONES, 1.0)):
             for name in names:
@@ -175,9 +182,9 @@ class Guests:
         claims = (asked.weight / 100.0, asked.reserve_percent / 100.0, asked.limit_percent / 100.0)
         emulated = emulation_processors(vm.guest, vm.load)
         if (self._weight[row], self._reserve[row], self._limit[row], self._emulated[row]) != (*claims, emulated):
+            self._before_change()
             self._weight[row], self._reserve[row], self._limit[row] = claims
             self._emulated[row] = emulated
-            self._ahead = None
 
     def assign(self, vm: VmId, assigned_bytes: int) -> None:
         """Update only the VM's memory."""
@@ -185,6 +192,7 @@ class Guests:
 
     def follow_nodes(self, cluster: Cluster) -> None:
         """Take added or removed servers into account."""
+        self._before_change()
         nodes = max(cluster.nodes, default=-1) + 1
         # IDs that aren't nodes get any nonzero value, to allow division.
         self._capacities: Column = np.ones(nodes)
@@ -197,10 +205,10 @@ class Guests:
 
     def rebuild(self, node: NodeId, processor: Processor, limits: Limits) -> None:
         """Take the new processors of a node into account."""
+        self._before_change()
         self._capacities, self._logical = self._capacities.copy(), self._logical.copy()
         self._translation = self._translation.copy()
         self._build(node, processor, limits)
-        self._ahead = None
 
     def _build(self, node: NodeId, processor: Processor, limits: Limits) -> None:
         logical = limits.used_logical_processors(processor.logical)
@@ -210,9 +218,9 @@ class Guests:
     def set_burden(self, node: NodeId, processors: float) -> None:
         """Set how many processors a node uses itself, to compress memory for live migrations."""
         if self._burden[node] != processors:
+            self._before_change()
             self._burden = self._burden.copy()
             self._burden[node] = processors
-            self._ahead = None
 
     def idle_processors(self, node: NodeId) -> float:
         """Return how many processors of a node are idle in the present second."""
@@ -252,12 +260,13 @@ class Guests:
 
     def forget_curves(self) -> None:
         """Read the load curves again, because a load has changed."""
-        self._curves = {}
         self.forget_values()
+        self._curves, self._of_some = {}, None
 
     def forget_values(self) -> None:
         """Calculate the loads again, because the seed has changed."""
-        self._wanted, self._seconds, self._ahead = {}, {}, None
+        self._share()
+        self._blocks = {}
         self.curve_changes += 1
 
     def assignment(self) -> tuple[NDArray[np.int64], Column, Column, Column]:
@@ -266,45 +275,40 @@ class Guests:
 
     # Time
 
-    def reach(self, tick: int, cluster: Cluster, seed: int) -> None:
-        """Continue to the next whole second."""
-        ahead = self._ahead
-        row = tick - ahead.first_tick if ahead is not None else 0
-        if ahead is None or row >= len(ahead.work):
-            self._span = 1 if ahead is None else min(2 * self._span, self._most_shared())
-            ahead = self._ahead = self._work_out(tick, cluster, seed)
-            row = 0
-        self.tick = tick
-        self.delivered, self.pace, self.work = ahead.delivered[row], ahead.pace[row], ahead.work[row]
+    def reach(self, tick: int, cluster: Cluster, seed: int, *, counts_work: bool = True) -> None:
+        """Continue to a later whole second. With `counts_work` it must be the next one. Without, work starts from 0."""
+        self.work = self.work + self.pace if counts_work else np.zeros(len(self._owner))
+        self.tick, self._unshared = tick, (self._curves_for(Use.CPU, cluster), seed)
+
+    @property
+    def delivered(self) -> Column:
+        """Return the processor time that each VM gets, in logical processors."""
+        self._share()
+        return self._delivered
+
+    @property
+    def pace(self) -> Column:
+        """Return the delivered processor time as a share of the usual: seconds of work per second."""
+        self._share()
+        return self._pace
 
     def work_seconds(self, vm: VmId, now_ns: int) -> float:
-        """Return how much a VM has worked since the beginning, in seconds of its usual load."""
+        """Return how much a VM has worked since work has been counted, in seconds of its usual load."""
         since = now_ns - self.tick * NANOSECONDS
         return float(self.work[vm]) + float(self.pace[vm]) * (since / NANOSECONDS)
 
-    def _most(self) -> int:
-        """Return how many seconds of needs are calculated in advance."""
-        return min(256, max(1, _VALUES_AHEAD // max(1, len(self._owner))))
-
-    def _most_shared(self) -> int:
-        """Return how many seconds of shares are calculated in advance."""
-        return max(1, _SHARES_AHEAD // max(1, len(self._owner)))
-
-    def _work_out(self, tick: int, cluster: Cluster, seed: int) -> _Ahead:
-        most = self._most()
-        wanted = self.wanted(Use.CPU, tick, cluster, seed)
-        row = tick % most
-        wants = np.minimum(wanted[row : row + self._span], self._limit) * (self._vcpus * self._active)
-        delivered = share_processors(wants, self._owner, self._left_for_guests(), self._claims())
-        usual = self._curves[Use.CPU].usual * self._vcpus
-        with np.errstate(divide="ignore", invalid="ignore"):
-            pace = np.where(usual > 0.0, delivered / usual, self._active)
-        work = np.empty_like(pace)
-        work[0] = self.work + (self.pace if self.tick >= 0 else 0.0)
-        if len(work) > 1:
-            work[1:] = pace[:-1]
-            np.add.accumulate(work, axis=0, out=work)
-        return _Ahead(tick, delivered, pace, work)
+    def _share(self) -> None:
+        """Calculate the shares of the present second, unless that has been done."""
+        if self._unshared is None:
+            return
+        (curves, seed), self._unshared = self._unshared, None
+        if self._terms is None:
+            self._terms = _Terms(self._vcpus * self._active, self._left_for_guests(), self._claims())
+        running_vcpus, left, claims = self._terms
+        wants = np.minimum(self._from(self.tick, curves, seed)[:1], self._limit) * running_vcpus
+        self._delivered = share_processors(wants, self._owner, left, claims)[0]
+        usual = curves.usual * self._vcpus
+        self._pace = np.divide(self._delivered, usual, out=self._active.copy(), where=usual > 0.0)
 
     def _left_for_guests(self) -> Column:
         """Return what each node has left besides emulating devices."""
@@ -323,22 +327,11 @@ class Guests:
             return None
         return Claims(self._weight, self._reserve * self._vcpus * self._active)
 
+    # Demand
+
     def wanted_now(self, use: Use, cluster: Cluster, seed: int) -> Column:
-        """Return the needs of all VMs in the present second."""
-        tick = max(0, self.tick)
-        block = self._wanted.get(use) if tick - tick % self._most() == self._wanted_from else None
-        if block is None and (use is Use.GROWTH or (use is not Use.CPU and len(self._owner) > _FEW)):
-            # This is rarely needed, so a whole block of seconds would be calculated for just one. But when it is, every
-            # VM that starts writing in that second needs it.
-            known = self._seconds.get(use)
-            if known is None or tick not in known[0]:
-                minutes = _MINUTES_AHEAD if use is Use.GROWTH and len(self._owner) <= _FEW else 1
-                ticks = range(tick, tick + 60 * minutes, 60)
-                known = self._seconds[use] = (ticks, self.wanted_in(use, ticks, cluster, seed))
-            found: Column = known[1][known[0].index(tick)]
-            return found
-        block = self.wanted(use, tick, cluster, seed)
-        row: Column = block[tick % len(block)]
+        """Return the needs of all VMs in the present second. Don't change the result."""
+        row: Column = self._from(max(0, self.tick), self._curves_for(use, cluster), seed)[0]
         return row
 
     def wanted_at(self, use: Use, ticks: list[int], cluster: Cluster, seed: int) -> Column:
@@ -348,36 +341,48 @@ class Guests:
 
     def wanted_in(self, use: Use, ticks: range, cluster: Cluster, seed: int) -> Column:
         """Return the needs of all VMs in some seconds, as `wanted_now` will then. A row is a second, a column a VM."""
-        values = self._curves_for(use, cluster).values(seed, ticks.start, len(ticks), ticks.step)
-        return np.minimum(values, 1.0) if use is Use.CPU else values
+        return _values(self._curves_for(use, cluster), seed, ticks)
 
-    def wanted(self, use: Use, tick: int, cluster: Cluster, seed: int) -> Column:
-        """Return the block of calculated seconds that contains `tick`, in row `tick % len`."""
-        most = self._most()
-        first = tick - tick % most
-        if first != self._wanted_from:
-            self._wanted, self._wanted_from = {}, first
-        block = self._wanted.get(use)
-        if block is None:
-            block = self._curves_for(use, cluster).values(seed, first, most)
-            if use is Use.CPU:
-                np.minimum(block, 1.0, out=block)
-            self._wanted[use] = block
-        return block
+    def memory_wanted_from(self, tick: int, vms: NDArray[np.int64], cluster: Cluster, seed: int) -> Column:
+        """Return the memory needs of some VMs in this second and some after it. Don't change the result."""
+        curves = self._of_some
+        if curves is None or not (curves.vms is vms or np.array_equal(curves.vms, vms)):
+            self._blocks = {known: block for known, block in self._blocks.items() if known is not curves}
+            loads = [_load(cluster, vm) for vm in vms.tolist()]
+            curves = self._of_some = Curves(Use.MEMORY, [load.memory for load in loads], vms=vms)
+        return self._from(tick, curves, seed, each_second=True)
+
+    def _from(self, tick: int, curves: Curves, seed: int, *, each_second: bool = False) -> Column:
+        """Return the rest of the block that has this second. A new block continues the intervals of the last ones."""
+        block = self._blocks.get(curves)
+        if block is None or tick not in block.ticks:
+            every, count = 1, _FIRST_SECONDS if each_second else 1
+            if block is not None and tick > block.ticks[-1]:
+                apart = tick - block.ticks[-1]
+                every = 1 if each_second else apart
+                count = _LONGER * len(block.ticks) if apart == block.ticks.step else count
+            count = max(1, min(count, _SECONDS_AHEAD, _VALUES_AHEAD // max(1, len(self._owner))))
+            ticks = range(tick, tick + count * every, every)
+            block = self._blocks[curves] = _Block(ticks, _values(curves, seed, ticks))
+        return block.values[block.ticks.index(tick) :]
 
     def _curves_for(self, use: Use, cluster: Cluster) -> Curves:
         curves = self._curves.get(use)
         if curves is None:
-            loads = list(self._loads(cluster))
+            loads = [_load(cluster, vm) for vm in range(len(self._owner))]
             usual = [load.usual_cpu for load in loads] if use is Use.CPU else None
             curves = self._curves[use] = Curves(use, [_curve(load, use) for load in loads], usual)
         return curves
 
-    def _loads(self, cluster: Cluster) -> Iterable[Load]:
-        vms = cluster.vms
-        for row in range(len(self._owner)):
-            vm = vms.get(VmId(row))
-            yield vm.load if vm is not None else _NO_LOAD
+
+def _values(curves: Curves, seed: int, ticks: range) -> Column:
+    values = curves.values(seed, ticks.start, len(ticks), ticks.step)
+    return np.minimum(values, 1.0, out=values) if curves.use is Use.CPU else values
+
+
+def _load(cluster: Cluster, row: int) -> Load:
+    vm = cluster.vms.get(VmId(row))
+    return vm.load if vm is not None else _NO_LOAD
 
 
 def _curve(load: Load, use: Use) -> LoadCurve:

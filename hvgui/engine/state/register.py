@@ -8,6 +8,7 @@ done.
 
 from __future__ import annotations
 
+from math import inf
 from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
@@ -508,6 +509,22 @@ def _watch_lun(world: World, lun_id: LunId | None, more_bytes: int, *, may_help:
         world.storage_changed[lun.id] = None
     if after > 0:  # On a full LUN the file hasn't grown by that much.
         warn_if_low(world, lun.name, lun.size_bytes, after + more_bytes, after)
+
+
+Home = tuple[VolumeId | None, LunId | None]
+"""Where a file is: on a volume, or else on a dedicated LUN, or else on a node's own disk."""
+
+
+def leeway_bytes(world: World, home: Home) -> float:
+    """Return by how much disk files, and memory files as well, can each change before free space passes a threshold."""
+    cluster, (volume, lun) = world.cluster, home
+    if volume is not None and volume in cluster.volumes:
+        size, used = cluster.volumes[volume].size_bytes, cluster.volumes[volume].used_bytes
+    elif lun is not None and lun in cluster.luns:
+        size, used = cluster.luns[lun].size_bytes, cluster.lun_used_bytes(lun)
+    else:
+        return inf
+    return min(used, size - used - CRITICAL_FREE_BYTES, abs(size - used - LOW_SHARE * size)) / 2.0
 
 
 def warn_if_low(world: World, name: str, size_bytes: int, before_bytes: int, after_bytes: int) -> None:

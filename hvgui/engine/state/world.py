@@ -155,10 +155,27 @@ class World(PlainState, kw_only=True, eq=False):
             fork.guests.forget_values()
         return fork
 
+    def drop_caches(self) -> None:
+        """Release what was calculated ahead, for a copy that is put aside. It changes no result."""
+        self.guests.forget_values()
+        self.memory.outlook = self.watch.ahead = None
+
     @property
     def next_tick_ns(self) -> int:
         """Return the next whole second."""
         return (self.guests.tick + 1) * NANOSECONDS
+
+    def next_multiple(self, seconds: int) -> int:
+        """Return the next whole second that is a multiple of an interval."""
+        return (self.guests.tick // seconds + 1) * seconds
+
+    @property
+    def awaits_room(self) -> bool:
+        """Return whether anything is in progress that may continue when memory becomes free on a node."""
+        plan = self.cluster.maintenance
+        moves = self.procedures or self.drains or self.cut_off or self.returns or self.shutdowns
+        waits = self.lost or self.preempted or self.cluster.operations.running
+        return bool(moves or waits or plan.saved or plan.present is not None)
 
     def tell(
         self,
@@ -181,7 +198,11 @@ _FORKED = [field.name for field in msgspec.structs.fields(World) if hasattr(fiel
 
 
 class Sink(Protocol):
-    """The methods that the simulation calls, in the order of what happens."""
+    """The methods that the simulation calls, in the order of what happens.
+
+    A sink that doesn't need every second has an attribute `every_seconds`: `tick` is then called at least at the
+    multiples of this number (0: at none), and at the last whole second before each event and before time stops.
+    """
 
     def event(self, event: Event) -> None:
         """Something has happened."""

@@ -6,11 +6,11 @@ grow on it are paused (see `lost_access`), so that no write is lost.
 
 from __future__ import annotations
 
+from collections import Counter
 from typing import TYPE_CHECKING
 
 import numpy as np
 from msgspec.structs import replace
-from numpy.typing import NDArray
 
 from hvgui.cluster.records.snapshots import files
 from hvgui.cluster.records.storage import DiskKind, LunUse, VirtualDisk, base_disk, hot_bytes
@@ -20,7 +20,7 @@ from hvgui.cluster.values.ids import LunId, VmId, VolumeId
 from hvgui.engine.physics import storage
 from hvgui.engine.physics.guest_load import Use
 from hvgui.engine.state import register
-from hvgui.engine.state.register import warn_if_low
+from hvgui.engine.state.register import Home, leeway_bytes, warn_if_low
 from hvgui.requests.checks.storage_checks import CRITICAL_FREE_BYTES, GROWING, without_room
 from hvgui.requests.migration.storage_migration import Relocation
 
@@ -33,6 +33,7 @@ FEW_VMS = 1_000
 
 Users don't need thousands of file sizes every minute, and every observer of the lab would have to process them.
 """
+_MINUTES_AT_ONCE = 60
 
 
 def tick(world: World) -> None:
@@ -40,30 +41,70 @@ def tick(world: World) -> None:
     if world.guests.tick % BOOKED_EVERY_SECONDS or not world.guests.tick:
         return
     growth = world.guests.wanted_now(Use.GROWTH, world.cluster, world.seed)
-    _, active, _, _ = world.guests.assignment()
     turns = 1 if len(growth) <= FEW_VMS else 10
     turn = world.guests.tick // BOOKED_EVERY_SECONDS % turns
-    grows = (growth > 0.0) | _above_snapshots(world)
-    for row in (grows * active)[turn::turns].nonzero()[0].tolist():
-        vm = world.cluster.vms.get(VmId(turn + turns * row))
-        if vm is not None:
-            _grow(world, vm, float(growth[vm.id]), float(BOOKED_EVERY_SECONDS * turns))
+    rates = growth.tolist()
+    for vm_id in [vm.id for vm in _running(world, turn, turns) if rates[vm.id] > 0.0 or _rewrites(vm)]:
+        _grow(world, world.cluster.vms[vm_id], rates[vm_id], float(BOOKED_EVERY_SECONDS * turns))
 
 
-def _above_snapshots(world: World) -> NDArray[np.bool_]:
-    """Return how much the VMs with snapshots write. Their files also grow when they replace old data."""
-    found = np.zeros(len(world.guests.delivered), dtype=np.bool_)
-    for vm in world.cluster.vms.values():
-        if vm.current_snapshot and vm.state is VmState.RUNNING:
-            found[vm.id] = vm.load.disk_iops.usual > 0.0
-    return found
+def _running(world: World, turn: int = 0, turns: int = 1) -> list[VirtualMachine]:
+    """Return the VMs whose guests run, or every `turns`th of them."""
+    vms, active = world.cluster.vms, world.guests.assignment()[1]
+    rows = map(VmId, (turn + turns * np.flatnonzero(active[turn::turns])).tolist())
+    return [vms[row] for row in rows if row in vms]
+
+
+def _rewrites(vm: VirtualMachine) -> bool:
+    """Return whether a VM writes above a snapshot. Its files then also grow when it replaces old data."""
+    return bool(vm.current_snapshot) and vm.state is VmState.RUNNING and vm.load.disk_iops.usual > 0.0
+
+
+def _growing(vm: VirtualMachine) -> list[VirtualDisk]:
+    return [disk for disk in vm.disks if disk.kind in GROWING and disk.file_bytes < disk.size_bytes and not disk.away]
+
+
+def pass_over(world: World, latest: int) -> int:
+    """Let disks grow for the minutes before `latest` at once, as far as that has no consequences. Returns the next
+    second that has to be calculated, which is `latest` at most."""
+    first = world.next_multiple(BOOKED_EVERY_SECONDS)
+    due = min(latest, first + _MINUTES_AT_ONCE * BOOKED_EVERY_SECONDS)
+    minutes = range(first, due, BOOKED_EVERY_SECONDS)
+    grown = _growth_in(world, minutes) if len(minutes) > 1 and world.cluster.vm_rows <= FEW_VMS else None
+    if grown is None:
+        return min(first, latest)
+    for vm, each_bytes in grown:
+        larger = {disk.slot: replace(disk, file_bytes=disk.file_bytes + each_bytes) for disk in _growing(vm)}
+        world.cluster.put(replace(vm, disks=tuple(larger.get(disk.slot, disk) for disk in vm.disks)))
+        for disk in larger.values():
+            if disk.volume is not None:
+                occupy(world, disk.volume, each_bytes)
+    return due
+
+
+def _growth_in(world: World, minutes: range) -> list[tuple[VirtualMachine, int]] | None:
+    """Return by how much each growing disk of each VM grows. None: the minutes have to be calculated one by one."""
+    running = _running(world)
+    if any(map(_rewrites, running)):
+        return None
+    written = world.guests.wanted_in(Use.GROWTH, minutes, world.cluster, world.seed) * float(BOOKED_EVERY_SECONDS)
+    writes, grown, by_home = set(written.nonzero()[1].tolist()), [], Counter[Home]()
+    for vm in running:
+        disks = _growing(vm) if vm.id in writes else []
+        each_bytes = int((written[:, vm.id] / len(disks)).astype(np.int64).sum()) if disks else 0
+        if not each_bytes:
+            continue
+        if any(disk.shared or disk.file_bytes + each_bytes >= disk.size_bytes for disk in disks):
+            return None
+        grown.append((vm, each_bytes))
+        for disk in disks:
+            by_home[disk.volume, disk.lun if disk.volume is None else None] += each_bytes
+    return grown if all(more < leeway_bytes(world, home) for home, more in by_home.items()) else None
 
 
 def _grow(world: World, vm: VirtualMachine, new_bytes_per_second: float, seconds: float) -> None:
     """Add new data to the disks of a guest that can still grow."""
-    growing = [
-        disk for disk in vm.disks if disk.kind in GROWING and disk.file_bytes < disk.size_bytes and not disk.away
-    ]
+    growing = _growing(vm)
     if not growing:
         return
     each = int(new_bytes_per_second * seconds / len(growing))
@@ -86,11 +127,11 @@ def _grow(world: World, vm: VirtualMachine, new_bytes_per_second: float, seconds
             occupy(world, disk.volume, grown)
         else:
             # A LUN's free space is derived from the records, so the next disk sees this one's growth.
-            register.keep_vm(world, changed)
+            world.cluster.put(changed)
             if disk.lun is not None:
                 _watch_lun(world, disk.lun, grown)
     if changed is not vm:
-        register.keep_vm(world, changed)
+        world.cluster.put(changed)
     if not finds_room and not pauses_all and vm.state is VmState.RUNNING:
         register.stop_critical(world, vm.id, without_room(world.cluster, changed), lacks_room=True)
 

@@ -52,16 +52,34 @@ def tick(world: World) -> None:
     if world.flows.sharing.members:
         share(world)
         share_networks(world)
-    layout = layout_of(world) if world.redirected or world.layout is None else world.layout
+    layout = layout_of(world)
     if layout.is_redirected or world.redirected:
         _follow_redirection(world, layout)
     storage_growth.tick(world)
 
 
+def next_due(world: World, latest: int) -> int:
+    """Return the next second, up to `latest`, in which the guests' disk access changes the speed of a transfer."""
+    meets = world.redirected or layout_of(world).is_redirected or _busy_sans(world) or _shares_network(world)
+    return world.guests.tick + 1 if meets else latest
+
+
+def _busy_sans(world: World) -> list[SanId]:
+    """Return the SANs that transfers use besides the guests."""
+    return [san for san in sorted(world.cluster.sans) if world.rows.san(san) in world.flows.sharing.members]
+
+
+def _shares_network(world: World) -> bool:
+    """Return whether a transfer uses a network that iSCSI uses too."""
+    networks = {san.network for san in world.cluster.sans.values() if san.network is not None}
+    used = map(world.rows.link_of, world.flows.sharing.members) if networks else ()
+    return any(key is not None and key[1] in networks for key in used)
+
+
 def share(world: World) -> None:
     """Share the storage between guests and other transfers."""
     members, rows = world.flows.sharing.members, world.rows
-    busy = [san for san in sorted(world.cluster.sans) if rows.san(san) in members]
+    busy = _busy_sans(world)
     if not busy:
         return
     layout = layout_of(world)
@@ -84,9 +102,7 @@ def share(world: World) -> None:
 
 def share_networks(world: World) -> None:
     """Share networks that iSCSI uses between guests and other transfers."""
-    networks = {san.network for san in world.cluster.sans.values() if san.network is not None}
-    used = map(world.rows.link_of, world.flows.sharing.members) if networks else ()
-    if not any(key is not None and key[1] in networks for key in used):
+    if not _shares_network(world):
         return
     for key, (sent, received) in disk_traffic(world).items():
         capacity = world.cluster.links[key].goodput_bytes_per_second

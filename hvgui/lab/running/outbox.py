@@ -17,7 +17,7 @@ from hvgui.cluster.results.metrics import MetricsSample, MigrationProgress, Stre
 from hvgui.engine import metrics
 from hvgui.engine.state.world import World
 from hvgui.lab.file.autosave import Autosave
-from hvgui.lab.file.metric_chunks import is_due
+from hvgui.lab.file.metric_chunks import FINE_SECONDS, is_due
 from hvgui.lab.messages.frames import SAMPLES_A_FRAME, Frame, Opening, Pace, Timeline
 
 SAMPLE_SECONDS = 0.03
@@ -178,6 +178,11 @@ class OutboxSink:
         """See Sink.task_ended."""
         self.notable += 1
         self._outbox.task_ended(task)
+
+    @property
+    def every_seconds(self) -> int:
+        """See Sink. Until the window is ready for another sample, only the seconds that are saved are needed."""
+        return 1 if self._clock() >= self._sample_at else FINE_SECONDS
 
     def tick(self, world: World) -> None:
         """See Sink.tick."""

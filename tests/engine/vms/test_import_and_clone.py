@@ -122,7 +122,7 @@ def test_imported_vm_is_simulated_like_any_other() -> None:
     sample = metrics_sample(with_it.world)
     assert sample.vm_memory_bytes.tolist() == [2 * GIB, 2 * GIB]
     assert sample.vm_cpu_share[1] == pytest.approx(0.2)
-    assert with_it.world.guests.work[0] == alone.world.guests.work[0]
+    assert with_it.world.guests.delivered[0] == alone.world.guests.delivered[0]
     assert with_it.world.streams[COPY].player.stalls == 0
 
 

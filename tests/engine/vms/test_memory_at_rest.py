@@ -1,4 +1,4 @@
-"""Seconds in which no memory would move are skipped, and skipping them must not change any result."""
+"""Dynamic memory is calculated ahead, and that must not change any result."""
 
 from __future__ import annotations
 
@@ -39,13 +39,13 @@ def _lived(record: ClusterRecord, seed: int, seconds: int, chaos: bool) -> tuple
 
 
 def _same_without(monkeypatch: pytest.MonkeyPatch, record: ClusterRecord, seed: int, seconds: int, chaos: bool) -> int:
-    """Return how many seconds were skipped, and check that the result is the same without skipping."""
-    passed_over, passes = [], dynamic_memory._passes
-    monkeypatch.setattr(dynamic_memory, "_passes", lambda world: passes(world) and not passed_over.append(1))
-    quick = _lived(record, seed, seconds, chaos)
-    monkeypatch.setattr(dynamic_memory, "_passes", lambda _: False)
+    """Return how many seconds were calculated ahead, and check that the result is the same without."""
+    alone, calculate = [], dynamic_memory._hear_and_move
+    monkeypatch.setattr(dynamic_memory, "_hear_and_move", lambda *values: alone.append(calculate(*values)))
+    quick, few = _lived(record, seed, seconds, chaos), len(alone)
+    monkeypatch.setattr(dynamic_memory, "_outlook", lambda *_: None)
     assert _lived(record, seed, seconds, chaos) == quick
-    return len(passed_over)
+    return len(alone) - 2 * few
 
 
 @pytest.mark.parametrize("seed", range(3))
@@ -53,7 +53,7 @@ def test_hour_of_faults_ends_the_same_when_every_second_is_computed(seed: int, m
     assert _same_without(monkeypatch, chaos_record(seed), seed, 3600, chaos=True) > 60
 
 
-@pytest.mark.parametrize(("gigabytes", "least"), [(12, 100), (4, 0)])
+@pytest.mark.parametrize(("gigabytes", "least"), [(12, 1400), (5, 1), (4, 0)])
 def test_demands_that_fluctuate_move_memory_in_the_same_seconds(
     gigabytes: int, least: int, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -21,6 +21,7 @@ receives.
 
 from __future__ import annotations
 
+from math import prod
 from typing import TYPE_CHECKING
 
 import msgspec
@@ -52,6 +53,7 @@ from hvgui.engine.balancing.planner import MEASURES_WATCHED, Relief, ReliefFinde
 from hvgui.engine.balancing.population import Mask, Population, population, scales
 from hvgui.engine.balancing.score import Loads, basis_of, loads_in, present_loads
 from hvgui.engine.physics.guest_load import Use
+from hvgui.engine.physics.storage import summed
 from hvgui.engine.procedures import dispatch
 from hvgui.engine.procedures.balancing import power_optimization
 from hvgui.engine.procedures.migration.live_migration import make_optional
@@ -68,7 +70,10 @@ _RESOURCES = tuple(WatchedResource)
 
 _FEW = 256
 """With this few VMs, calculating many samples takes hardly longer than calculating one."""
-_SAMPLES_AHEAD = 32
+_SAMPLES_AHEAD, _VALUES_AHEAD = 256, 2**14
+"""The most samples that are calculated at once, and the most samples times VMs."""
+_LONGER = 8
+"""While nothing changes, each block of samples is this many times as long as the last."""
 
 MEAN_SECONDS, SAMPLES = 300, 10
 """Processor load is averaged over this period, from this many samples."""
@@ -86,13 +91,47 @@ def tick(world: World) -> None:
         _forget_what_has_ended(world)
     if watch.mode is WatchMode.OFF or world.guests.tick % watch.sample_seconds:
         return
-    _sample(world)
+    shares, wants = next_sample(world)
+    _record(world, shares[np.newaxis], wants[np.newaxis])
     _look(world, watch)
 
 
-def _sample(world: World) -> None:
-    """Record the current loads. The window restarts for nodes that are down or have migrations."""
-    world.watch.take(*next_sample(world))
+def next_due(world: World, latest: int) -> int:
+    """Return the next second, up to `latest`, in which a node may be overloaded or a recommendation may change."""
+    cluster, watch = world.cluster, world.cluster.load_watch
+    if any(tip.state is TipState.UNDER_WAY or _why_over(world, tip) for tip in cluster.tips.all):
+        return world.guests.tick + 1
+    first = world.next_multiple(watch.sample_seconds)
+    if watch.mode is WatchMode.OFF or first >= latest:
+        return latest
+    columns = world.watch
+    if cluster.tips.all or columns.held.any() or cluster.vm_rows > _FEW or len(columns.filled) != _size(world):
+        return first
+    ahead = _samples_ahead(world, first)
+    ticks = range(first, min(latest, ahead.ticks[-1]), watch.sample_seconds)
+    if not ticks:
+        return first
+    shares = ahead.sums[ahead.ticks.index(first) :][: len(ticks)] * _scale(world)
+    totals = np.concatenate([columns.samples, shares]).cumsum(axis=0)
+    means = (totals[WINDOW_SAMPLES:] - totals[:-WINDOW_SAMPLES]) / WINDOW_SAMPLES
+    # These sums are rounded differently from those that decide, so a mean close to its limit is looked at as well.
+    near = (means > np.array(watch.limits)[:, np.newaxis] - _ROUNDING).any(axis=(1, 2))
+    return ticks[int(np.argmax(near))] if near.any() else ticks.stop
+
+
+def pass_over(world: World, due: int) -> None:
+    """Record the samples of all seconds before one that `next_due` has allowed."""
+    watch = world.cluster.load_watch
+    ticks = range(world.next_multiple(watch.sample_seconds), due, watch.sample_seconds)
+    if ticks and watch.mode is not WatchMode.OFF:
+        ahead = _samples_ahead(world, ticks[0])
+        rows = slice(ahead.ticks.index(ticks[0]), ahead.ticks.index(ticks[-1]) + 1)
+        _record(world, ahead.sums[rows] * _scale(world), ahead.wants[rows])
+
+
+def _record(world: World, shares: Column, wants: Column) -> None:
+    """Record samples. The window restarts for nodes that are down or have migrations."""
+    world.watch.take_all(shares, wants)
     nodes = world.cluster.nodes.values()
     restless = [int(node.id) for node in nodes if not node.is_up or _is_in_migration(world, node.id)]
     if restless:
@@ -337,16 +376,22 @@ def next_sample(world: World) -> tuple[Column, Column]:
     """
     if world.cluster.vm_rows > _FEW:
         return present_shares(world)
-    tick, basis, ahead = world.guests.tick, (_size(world), *basis_of(world)), world.watch.ahead
-    if ahead is None or ahead.basis != basis or tick not in ahead.ticks:
-        is_calm = ahead is not None and ahead.basis == basis
-        every = world.cluster.load_watch.sample_seconds
-        ticks = range(tick, tick + every * (_SAMPLES_AHEAD if is_calm else 1), every)
-        wants = _table(loads_in(world, ticks)).swapaxes(0, 1)
-        ahead = SamplesAhead(basis, ticks, np.array([_sums(world, one) for one in wants]), wants)
-        world.watch.ahead = ahead
-    row = ahead.ticks.index(tick)
+    ahead = _samples_ahead(world, world.guests.tick)
+    row = ahead.ticks.index(world.guests.tick)
     return ahead.sums[row] * _scale(world), ahead.wants[row]
+
+
+def _samples_ahead(world: World, tick: int) -> SamplesAhead:
+    """Return the block of samples that has this second."""
+    basis, ahead = (_size(world), *basis_of(world)), world.watch.ahead
+    if ahead is None or ahead.basis != basis or tick not in ahead.ticks:
+        count = _LONGER * len(ahead.ticks) if ahead is not None and ahead.basis == basis else 1
+        count = min(count, _SAMPLES_AHEAD, _VALUES_AHEAD // max(1, world.cluster.vm_rows))
+        every = world.cluster.load_watch.sample_seconds
+        ticks = range(tick, tick + every * count, every)
+        wants = np.ascontiguousarray(_table(loads_in(world, ticks)).swapaxes(0, 1))
+        ahead = world.watch.ahead = SamplesAhead(basis, ticks, _sums(world, wants), wants)
+    return ahead
 
 
 def _table(loads: Loads) -> Column:
@@ -355,9 +400,10 @@ def _table(loads: Loads) -> Column:
 
 
 def _sums(world: World, wants: Column) -> Column:
-    """Return the total demand of each node's VMs, by resource and node."""
-    owner, size = world.guests.assignment()[0], _size(world)
-    return np.array([np.bincount(owner, weights=want, minlength=size) for want in wants])
+    """Return the total demand of each node's VMs, with nodes instead of VMs as the last axis."""
+    owner, size, rows = world.guests.assignment()[0], _size(world), prod(wants.shape[:-1])
+    places = (np.arange(rows)[:, np.newaxis] * size + owner).ravel()
+    return summed(places, wants.ravel(), rows * size).reshape(*wants.shape[:-1], size)
 
 
 def _size(world: World) -> int:
@@ -398,6 +444,16 @@ def tick_auto_balancer(world: World) -> None:
     is_due = settings.mode is BalancerMode.ALWAYS and tick > 0 and tick % EVERY_SECONDS == 0
     if not is_off and (has_joined or is_due):
         _balance(world, settings)
+
+
+def auto_balancer_due(world: World, latest: int) -> int:
+    """Return the next second, up to `latest`, in which the cluster notices another set of nodes or balances them."""
+    cluster, looks = world.cluster, world.next_multiple(_LOOKS_EVERY)
+    if looks >= latest or not cluster.profile.features.auto_balancing:
+        return latest
+    if list(world.balanced) != [node.id for node in cluster.nodes.values() if node.takes_vms]:
+        return looks
+    return min(latest, world.next_multiple(EVERY_SECONDS))
 
 
 def _balance(world: World, settings: AutoBalancer) -> None:

@@ -40,7 +40,7 @@ from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.results.metrics import Column
 from hvgui.cluster.rules.quorum import may_leave, members, quorum_status
 from hvgui.cluster.values.ids import NodeId, VmId
-from hvgui.cluster.values.units import NANOSECONDS, hour_of
+from hvgui.cluster.values.units import NANOSECONDS, hour_of, in_seconds
 from hvgui.engine.balancing.drain_and_fill import FILLED_TO, emptiest, fill
 from hvgui.engine.balancing.n_minus_1 import NMinus1Capacity
 from hvgui.engine.balancing.planner import MEASURES_WATCHED
@@ -93,6 +93,23 @@ def tick(world: World) -> None:
     _look_at_needs(world, off)
     if _samples_now(world) and cluster.power.step is PowerStep.NONE and cluster.load_watch.saves_power:
         _look_for_one(world)
+
+
+def next_due(world: World, latest: int) -> int:
+    """Return the next second, up to `latest`, in which power optimization may do something."""
+    cluster, course, watch = world.cluster, world.cluster.power, world.cluster.load_watch
+    following, is_any_off = world.guests.tick + 1, any(node.saves_power for node in cluster.nodes.values())
+    if course.step is not PowerStep.NONE or course.woken or (course.kept_on and (is_any_off or watch.saves_power)):
+        return following
+    due = min(latest, world.next_multiple(watch.sample_seconds)) if watch.saves_power else latest
+    if not is_any_off:
+        return due
+    if world.lost or lost_from(course.serving, in_service(world)) or any(_is_lost(cluster, n) for n in cluster.nodes):
+        return following
+    waits = COVER_SECONDS - in_seconds(world.next_tick_ns - course.covered_ns)
+    if watch.saves_power:
+        waits = min(waits, watch.power.seconds_left(world.next_tick_ns) - NODE_BOOT_SECONDS)
+    return min(due, following + max(0, int(waits) - 1))
 
 
 def _samples_now(world: World) -> bool:

@@ -294,12 +294,12 @@ def _copy(world: World, procedure: LiveMigration) -> None:
 
 
 def _writer_phases(world: World, vm: VirtualMachine) -> tuple[float, ...]:
-    """Return the guest's position in each memory region, which starts at random and advances with its work."""
+    """Return the guest's position in each memory region, which starts at random and advances with time."""
     writers = dirty_pages.place_writers(vm.memory.regions, vm.assigned_bytes / PAGE_BYTES)
     if not writers:
         return ()
     first = [uniform(world.seed, RandomStream.WRITER_PHASE, vm.id, number) for number in range(len(writers))]
-    return dirty_pages.phases_after(writers, first, world.guests.work_seconds(vm.id, world.now_ns))
+    return dirty_pages.phases_after(writers, first, in_seconds(world.now_ns))
 
 
 def _begin_pass(world: World, procedure: LiveMigration, copy: Precopy, from_ns: int) -> None:

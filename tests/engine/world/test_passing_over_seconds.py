@@ -1,0 +1,193 @@
+"""The engine jumps over quiet seconds. That changes no result, and it keeps a quiet day cheap."""
+
+from __future__ import annotations
+
+import sys
+from collections import Counter
+from collections.abc import Callable
+from random import Random
+from types import FrameType
+
+import numpy as np
+import pytest
+from msgspec.structs import astuple, replace
+
+from engine_world import CLIENTS, NODE1, NODE2, guest
+from hvgui import Lab
+from hvgui.cluster.records.balancing import LoadWatch, PowerSaving, WatchMode
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.vm_settings import CurveKind, Load, LoadCurve
+from hvgui.cluster.records.vms import VirtualMachine, memory_files
+from hvgui.cluster.values.ids import VmId
+from hvgui.cluster.values.units import GIB, NANOSECONDS
+from hvgui.engine.metrics import metrics_sample
+from hvgui.engine.new_world import new_world
+from hvgui.engine.run import advance_to, apply
+from hvgui.engine.saving.saved_world import restore, snapshot
+from hvgui.engine.state.world import Recorder, World
+from hvgui.requests.balancing.load_balancing import SetLoadWatch
+from hvgui.requests.core.request import Request
+from hvgui.requests.migration.live_migration import LiveMigrate
+from hvgui.requests.network.cluster_networks import CutLink
+from hvgui.requests.nodes.failures import CrashNode, PowerOnNode
+from hvgui.requests.vms.lifecycle import StartVm, TurnOffVm
+from hvgui.requests.vms.memory_and_processors import SetLoad
+from hvgui.requests.vms.snapshots import TakeSnapshot
+from memory_labs import dynamic_guest, memory_record
+
+SECONDS = 2_400
+SEEDS = range(10)
+Script = list[tuple[int, Request]]
+
+
+def _curve(random: Random, level: float) -> LoadCurve:
+    kind = random.choice([CurveKind.CONSTANT, CurveKind.DAILY, CurveKind.BURSTY, CurveKind.RAMP])
+    period = random.uniform(30.0, 200.0) if kind is CurveKind.BURSTY else random.uniform(600.0, 3_000.0)
+    noise = random.choice([0.0, 0.03, 0.2])
+    return LoadCurve(kind, level, level * random.uniform(0.1, 0.9), period, random.uniform(0.0, 900.0), 0.3, noise)
+
+
+def _load(random: Random, cpu: float) -> Load:
+    growth = _curve(random, random.choice([0.0, 2e5, 1e6]))
+    return Load(_curve(random, cpu), _curve(random, 0.8), _curve(random, 20.0), disk_growth_bytes_per_second=growth)
+
+
+def _vm(random: Random, number: int, cpu: float) -> VirtualMachine:
+    vm = guest(number, number % 3, 1)
+    memory = dynamic_guest(number).memory if random.random() < 0.7 else vm.memory
+    disks = tuple(replace(disk, file_bytes=disk.size_bytes - random.choice([GIB, 9 * GIB])) for disk in vm.disks)
+    return replace(vm, vcpus=4, memory=memory, disks=disks, load=_load(random, cpu))
+
+
+def _drawn(seed: int) -> tuple[ClusterRecord, Script]:
+    """A cluster whose loads, memory and free space come near their limits, and some requests."""
+    random = Random(seed)
+    saves_power = seed % 5 == 4
+    nodes, cpu = (5, 0.1) if saves_power else (3, random.choice([0.3, 0.6]))
+    gigabytes = 30 if saves_power else random.choice([5, 12, 30])
+    record = memory_record([_vm(random, number, cpu) for number in range(7)], gigabytes, nodes)
+    (volume,) = record.volumes
+    used = 250 * GIB + sum(memory_files(record.profile, record.vms).values())
+    free = random.choice([2 * GIB, used // 9 + 2 * GIB, 500 * GIB])
+    record = replace(record, volumes=(replace(volume, size_bytes=used + free, used_bytes=used),))
+    power = PowerSaving(saves_power, from_hour=0.0, until_hour=0.55, rest_seconds=300)
+    mode = WatchMode.AUTOMATIC if saves_power else list(WatchMode)[seed % 3]
+    watch = LoadWatch(
+        mode, 4, window_seconds=random.choice([60, 210]), processors_limit=0.6 if saves_power else 0.35, power=power
+    )
+    vm = VmId(random.randrange(7))
+    choices = [
+        (SetLoad(vm, _load(random, 0.6)), LiveMigrate(vm, NODE2)),
+        (TurnOffVm(vm), StartVm(vm)),
+        (CrashNode(NODE1), PowerOnNode(NODE1)),
+        (CutLink(NODE2, CLIENTS), TakeSnapshot(vm)),
+    ]
+    moments = sorted(random.randrange(SECONDS * NANOSECONDS) for _ in range(2))
+    return record, [(0, SetLoadWatch(watch)), *zip(moments, choices[seed % 4], strict=True)]
+
+
+class Watcher(Recorder):
+    """Reads performance data, as a window does."""
+
+    def __init__(self, every_seconds: int) -> None:
+        super().__init__()
+        self.every_seconds = every_seconds
+        self.seconds: list[int] = []
+
+    def tick(self, world: World) -> None:
+        self.seconds.append(world.now_ns // NANOSECONDS)
+        if self.every_seconds and self.seconds[-1] % 97 == 0:
+            metrics_sample(world)
+
+
+def _lived(seed: int, sink: Watcher, step_ns: Callable[[], int] | None = None) -> tuple[object, ...]:
+    record, script = _drawn(seed)
+    world, states = new_world(record, seed), []
+    for moment, request in (*script, (SECONDS * NANOSECONDS, None)):
+        while step_ns is not None and (until_ns := world.now_ns + step_ns()) < moment:
+            advance_to(world, until_ns, sink)
+            world = restore(snapshot(world)) if until_ns % 7 == 0 else world.fork() if until_ns % 7 == 1 else world
+        advance_to(world, moment, sink)
+        states.append(snapshot(world))
+        if request is not None:
+            apply(world, request, sink)
+    return sink.events, sink.tasks, world.cluster.record(), states
+
+
+@pytest.mark.parametrize("seed", SEEDS)
+def test_result_depends_neither_on_steps_nor_on_a_watcher(seed: int) -> None:
+    each, none, some, random = Watcher(1), Watcher(0), Watcher(97), Random(seed)
+    expected = _lived(seed, each)
+    assert each.seconds == list(range(1, SECONDS + 1))
+    assert _lived(seed, none) == expected
+    assert len(none.seconds) < SECONDS
+    assert _lived(seed, some, lambda: round(NANOSECONDS * random.choice([0.4, 9, 400]) * random.random())) == expected
+    assert set(range(97, SECONDS, 97)) <= set(some.seconds)
+
+
+def test_drawn_clusters_reach_every_kind_of_threshold() -> None:
+    sink = Watcher(0)
+    for seed in SEEDS:
+        _lived(seed, sink)
+    wanted = {"tip-raised", "tip-withdrawn", "storage-low", "paused-critical", "power-off", "power-on"}
+    assert wanted | {"protected-network-lost"} <= {event.code for event in sink.events}
+
+
+def test_callers_that_name_no_interval_see_every_second() -> None:
+    class Counting(Recorder):
+        seconds = 0
+
+        def tick(self, _: World) -> None:
+            self.seconds += 1
+
+    world, sink = new_world(memory_record([guest()])), Counting()
+    advance_to(world, 100 * NANOSECONDS, sink)
+    assert sink.seconds == 100
+    assert not advance_to(world, 900 * NANOSECONDS, Recorder(), lambda: world.now_ns >= 133 * NANOSECONDS)
+    assert world.now_ns == 133 * NANOSECONDS
+
+
+def _values(lab: Lab) -> list[object]:
+    samples = lab.figures._samples
+    return [one.tobytes() if isinstance(one, np.ndarray) else one for sample in samples for one in astuple(sample)]
+
+
+@pytest.mark.parametrize("most_values", [4_000_000, 3_000])
+def test_postponed_figures_equal_those_taken_at_once(most_values: int, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("hvgui.simulation.figures.MAX_VALUES", most_values)
+    found = []
+    for steps in (1, 8):
+        lab = Lab.sample("article-lab")
+        for seconds in (400.0, 24.0, 320.0):
+            for _ in range(steps):
+                lab.run(seconds=seconds / steps)
+            lab.ask(SetLoad(VmId(1), Load(cpu=LoadCurve(level=seconds / 1_000))))
+        found += [_values(lab.fork()), _values(lab), _values(lab)]
+    assert found[0]
+    assert all(one == found[0] for one in found)
+
+
+@pytest.mark.parametrize(
+    ("name", "hours", "most_calls"),
+    [
+        ("article-lab", 6, 25_000),
+        ("small-business", 6, 6_000),
+        ("todays-business", 6, 9_000),
+        ("r2-maximum", 1, 250_000),
+    ],
+)
+def test_quiet_hours_take_few_calls(name: str, hours: int, most_calls: int) -> None:
+    """Calls of Python and numpy per hour are counted, not seconds. The limits are about twice today's numbers."""
+    lab, calls = Lab.sample(name), Counter[str]()
+    lab.run(minutes=10)
+
+    def count(_frame: FrameType, event: str, _argument: object) -> None:
+        calls[event] += 1
+
+    before = sys.getprofile()
+    sys.setprofile(count)
+    try:
+        lab.run(hours=hours)
+    finally:
+        sys.setprofile(before)
+    assert (calls["call"] + calls["c_call"]) / hours <= most_calls
