@@ -1,4 +1,4 @@
-"""Work on nodes and storage that goes on after it was asked for: a drain, a node that boots, maintenance."""
+"""Work on nodes and storage that continues in the background: a drain, a node that boots, maintenance."""
 
 from __future__ import annotations
 

@@ -35,7 +35,7 @@ class Verbs(ABC):
     def _operation(self, request: str, **values: object) -> LabOperation:
         operation = self.ask(request, **values)
         if not isinstance(operation, LabOperation):
-            raise AssertionError(f"{request} goes on after it was asked for")
+            raise AssertionError(f"{request} continues in the background")
         return operation
 
     # Virtual machines

@@ -25,7 +25,7 @@ from hvgui.lab.running.outbox import Outbox
 
 
 class HandClock:
-    """Stands still but for what a test lets pass, and a little at every reading, as if reading were work."""
+    """A fake clock that advances when told to, and slightly with each reading."""
 
     def __init__(self, seconds_a_reading: float = 20e-6) -> None:
         self.now = 1_000.0
@@ -38,7 +38,7 @@ class HandClock:
 
 @dataclass
 class Bench:
-    """An engine loop on a bench: no thread, no real time."""
+    """An engine loop without a thread or a real clock."""
 
     loop: EngineLoop
     outbox: Outbox
@@ -54,7 +54,7 @@ class Bench:
         return rest
 
     def go_on_until(self, seconds: float) -> None:
-        """Turns until so much simulated time has gone by since the lab began."""
+        """Run the loop until this simulated time."""
         turns = 0
         while self.loop.world.now_ns < seconds * NANOSECONDS:
             assert self.turn() is not None, "time stands"
@@ -62,7 +62,7 @@ class Bench:
             assert turns < 200_000, "no progress"
 
     def events(self) -> list[Event]:
-        """What happened in the world so far, as the frames told it."""
+        """Return the events received so far."""
         return [event for frame in self.frames for event in frame.events if event.serial > 0]
 
 
@@ -83,7 +83,7 @@ def hard_record(record: ClusterRecord) -> ClusterRecord:
 
 @pytest.fixture
 def bench(tmp_path: Path, record: ClusterRecord) -> Iterator[Callable[..., Bench]]:
-    """Makes loops on a bench. With a path, they keep their lab there."""
+    """Create test loops. With a path, they save their lab there."""
     made: list[Bench] = []
 
     def make(

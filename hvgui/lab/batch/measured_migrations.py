@@ -370,7 +370,7 @@ def _migrated(fork: World, measured: MeasuredRun) -> ModelRun:
 def _ended(task: Task) -> ModelRun:
     result = task.result
     if task.state is not TaskState.SUCCEEDED or result is None:
-        raise AssertionError(f"a migration alone in its world ended as {task.state}: {task.message}")
+        raise AssertionError(f"an isolated migration ended as {task.state}: {task.message}")
     return ModelRun(True, result.duration_seconds, result.sent_bytes, result.blackout_seconds, result.passes + 1)
 
 

@@ -52,7 +52,7 @@ _RESTING = (VmState.OFF, VmState.SAVED)
 
 _DAY_NS = 86_400 * NANOSECONDS
 _REHEARSED_AGAIN = (
-    "The durations that another version of hvgui found. Its steps were rehearsed again with this version."
+    "The durations measured by another version of hvgui. Its steps were rehearsed again with this version."
 )
 
 

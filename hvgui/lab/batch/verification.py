@@ -323,13 +323,13 @@ def _differences(one: Any, other: Any, where: str, alike: Alike) -> Iterator[str
         for key in {**one, **other}:
             yield from _differences(one.get(key), other.get(key), f"{where}.{key}", alike)
         if one.keys() == other.keys() and list(one) != list(other):
-            yield f"{where} has another order than in the replay."
+            yield f"{where} is in a different order in the replay."
     elif isinstance(one, list | tuple) and isinstance(other, list | tuple) and len(one) == len(other):
         for place, (left, right) in enumerate(zip(one, other, strict=True)):
             yield from _differences(left, right, f"{where}[{place}]", alike)
     elif isinstance(one, bytes) and isinstance(other, bytes):
         if not alike(one, other):
-            yield f"{where} has other values than in the replay."
+            yield f"{where} has different values in the replay."
     elif type(one) is not type(other) or not alike(one, other):
         yield f"{where} is {_short(one)}, but {_short(other)} in the replay."
 

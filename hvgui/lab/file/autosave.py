@@ -373,7 +373,7 @@ class Autosave:
         self.why_lost = write_failure_reason(error, file.path.parent)
         memory = None
         if self.goes_on_in_memory:
-            _log.warning("the lab goes on in memory: %s", error)
+            _log.warning("the lab continues in memory: %s", error)
             memory = self._remembered(file) if file.is_lasting else None
         kept = "The whole lab" if memory is not None else "Its present state, without its past,"
         self.failure = (
@@ -394,7 +394,7 @@ class Autosave:
             memory.add_events(self._events)
             memory.commit()
         except _FAILURES as error:
-            _log.warning("nothing of the lab file could be taken over: %s", error)
+            _log.warning("nothing could be copied from the lab file: %s", error)
             memory = None
         self._events.clear()
         self._batch.clear()

@@ -296,7 +296,7 @@ def _put_part(
     try:
         chunk = part_of()
     except ValueError as error:
-        _log.warning("a part of the measurements was lost: %s", error)
+        _log.warning("a block of performance data was lost: %s", error)
         return
     if chunk:
         connection.execute(

@@ -194,7 +194,7 @@ class LabWriter:
         """Use SQLite's rollback journal on a network drive. Without shared memory, only one process can read a WAL."""
         self._ask("locking_mode = EXCLUSIVE")
         if self._ask("journal_mode = DELETE") != "delete":
-            raise sqlite3.OperationalError("its log can't be taken into the file")
+            raise sqlite3.OperationalError("its log can't be merged into the file")
         self._ask("locking_mode = NORMAL")
         # With FULL, a deleted journal could reappear after a power failure and undo the last commit.
         self._ask("synchronous = EXTRA")

@@ -53,7 +53,7 @@ def _without_foreign_log(path: Path) -> str:
             aside = log.with_name(log.name + UNUSED)
             log.replace(aside)
             kept.append(aside.name)
-    _log.info("a log of another file lay beside %s", path)
+    _log.info("found another file's log next to %s", path)
     return (
         f"A log of unsaved changes beside {path.name} belongs to another file, or to this lab before it was "
         f"replaced. It wasn't applied. It was saved as {' and '.join(kept)}, which you can delete if you don't "

@@ -207,14 +207,14 @@ def unpack_node_chunk(columns: bytes, rows: int) -> NodeChunkValues:
     """Return the values of a chunk. Raises ValueError."""
     raw, rest = _decompressed(columns)
     if not 0 < rows <= MAX_CHUNK_BYTES:
-        raise ValueError("a part of the measurements has no rows")
+        raise ValueError("a block of performance data has no rows")
     fixed = 8 * rows + 4 * len(VM_QUANTITIES) * rows
     cells = 4 * len(NODE_QUANTITIES) * rows
     if len(raw) < fixed or (len(raw) - fixed) % cells:
-        raise ValueError("a part of the measurements has an unexpected size")
+        raise ValueError("a block of performance data has an unexpected size")
     moments = np.frombuffer(raw, "<i8", rows)
     if (np.diff(moments) <= 0).any():
-        raise ValueError("a part of the measurements isn't in order")
+        raise ValueError("a block of performance data isn't in order")
     nodes = np.frombuffer(raw, "<f4", (len(raw) - fixed) // 4, 8 * rows)
     vms = np.frombuffer(raw, "<f4", len(VM_QUANTITIES) * rows, len(raw) - 4 * len(VM_QUANTITIES) * rows)
     return NodeChunkValues(
@@ -228,12 +228,12 @@ def unpack_node_chunk(columns: bytes, rows: int) -> NodeChunkValues:
 def _more_of(raw: bytes, rows: int) -> tuple[Rows, ...]:
     """Raises ValueError."""
     if len(raw) < _OBJECTS.size:
-        raise ValueError("a part of the measurements is incomplete")
+        raise ValueError("a block of performance data is incomplete")
     counts = _OBJECTS.unpack_from(raw)
     shapes = [(len(names), rows, objects) for names, objects in zip(MORE_QUANTITIES, counts, strict=True)]
     ends = np.cumsum([quantities * rows * objects for quantities, _, objects in shapes])
     if len(raw) != _OBJECTS.size + 4 * ends[-1]:
-        raise ValueError("a part of the measurements has an unexpected size")
+        raise ValueError("a block of performance data has an unexpected size")
     blocks = np.split(np.frombuffer(raw[_OBJECTS.size :], "<f4"), ends[:-1])
     return tuple(block.reshape(shape) for block, shape in zip(blocks, shapes, strict=True))
 
@@ -248,7 +248,7 @@ def node_chunk_from_version_1(columns: bytes, rows: int, start_ns: int, step_sec
     raw, _ = _decompressed(columns)
     cells = 4 * len(NODE_QUANTITIES) * rows
     if rows <= 0 or not raw or len(raw) % cells:
-        raise ValueError("a part of the measurements has an unexpected size")
+        raise ValueError("a block of performance data has an unexpected size")
     nodes = np.frombuffer(raw, "<f4").reshape(len(NODE_QUANTITIES), rows, -1)
     chunk = NodeChunk()
     for row in range(rows):
@@ -263,7 +263,7 @@ def _decompressed(columns: bytes) -> tuple[bytes, bytes]:
     try:
         return unpacker.decompress(columns, MAX_CHUNK_BYTES), unpacker.unused_data
     except (zlib.error, TypeError) as error:
-        raise ValueError(f"a part of the measurements is damaged: {error}") from error
+        raise ValueError(f"a block of performance data is damaged: {error}") from error
 
 
 def join_node_chunks(chunks: Iterable[NodeChunkValues]) -> FigureHistory:
@@ -390,37 +390,37 @@ def _decompressed_vm_chunk(data: memoryview, size: int) -> bytes:
     try:
         raw = unpacker.decompress(data, size + 1)
     except zlib.error as error:
-        raise ValueError(f"a part of the VMs' measurements is damaged: {error}") from error
+        raise ValueError(f"a block of VM performance data is damaged: {error}") from error
     if len(raw) != size:
-        raise ValueError("a part of the VMs' measurements has an unexpected size")
+        raise ValueError("a block of VM performance data has an unexpected size")
     return raw
 
 
 def _opened(columns: bytes, rows: int) -> _Chunk:
     """Raises ValueError."""
     if not 0 < rows <= MAX_ROWS or len(columns) < _HEADER.size + 8 * rows:
-        raise ValueError("a part of the VMs' measurements has no rows")
+        raise ValueError("a block of VM performance data has no rows")
     quantities, group_vms, vms = _HEADER.unpack_from(columns)
     fits = 0 < quantities <= _MAX_QUANTITIES and group_vms > 0
     if not fits or 4 * quantities * max(vms, group_vms) * rows > _MAX_CHUNK_BYTES:
-        raise ValueError("a part of the VMs' measurements has an unexpected size")
+        raise ValueError("a block of VM performance data has an unexpected size")
     moments = np.frombuffer(columns, "<i8", rows, _HEADER.size).astype(np.int64)
     if (np.diff(moments) <= 0).any():
-        raise ValueError("a part of the VMs' measurements isn't in order")
+        raise ValueError("a block of VM performance data isn't in order")
     groups = list(_groups(memoryview(columns), _HEADER.size + 8 * rows))
     if len(groups) != -(-vms // group_vms):
-        raise ValueError("a part of the VMs' measurements has an unexpected size")
+        raise ValueError("a block of VM performance data has an unexpected size")
     return _Chunk(moments, quantities, group_vms, vms, groups)
 
 
 def _groups(columns: memoryview, place: int) -> Iterator[memoryview]:
     while place < len(columns):
         if place + _SIZE.size > len(columns):
-            raise ValueError("a part of the VMs' measurements is incomplete")
+            raise ValueError("a block of VM performance data is incomplete")
         size = _SIZE.unpack_from(columns, place)[0]
         place += _SIZE.size
         if place + size > len(columns):
-            raise ValueError("a part of the VMs' measurements is incomplete")
+            raise ValueError("a block of VM performance data is incomplete")
         yield columns[place : place + size]
         place += size
 

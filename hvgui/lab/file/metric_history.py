@@ -71,7 +71,7 @@ def _unpacked(packed: list[PackedMetrics]) -> Iterator[metric_chunks.NodeChunkVa
         try:
             yield metric_chunks.unpack_node_chunk(one.columns, one.rows).between(one.from_ns, one.to_ns)
         except ValueError as error:
-            _log.warning("a part of the measurements was skipped: %s", error)
+            _log.warning("a block of performance data was skipped: %s", error)
 
 
 def read_vm_metrics(packed: list[PackedMetrics], vm: VmId) -> VmFigures:
@@ -84,7 +84,7 @@ def _of_vm(packed: list[PackedMetrics], vm: VmId) -> Iterator[tuple[NDArray[np.i
         try:
             moments, figures = metric_chunks.values_of_vm(one.columns, one.rows, vm)
         except ValueError as error:
-            _log.warning("a part of the VMs' measurements was skipped: %s", error)
+            _log.warning("a block of VM performance data was skipped: %s", error)
             continue
         wanted = (moments >= one.from_ns) & (moments <= one.to_ns)
         yield moments[wanted], figures[:, wanted]
@@ -97,7 +97,7 @@ def read_memory_by_vm(packed: list[PackedMetrics], node: NodeId) -> MemoryByVm:
         try:
             moments, by_vm = metric_chunks.vm_memory_on_node(one.columns, one.rows, node)
         except ValueError as error:
-            _log.warning("a part of the VMs' measurements was skipped: %s", error)
+            _log.warning("a block of VM performance data was skipped: %s", error)
             continue
         wanted = (moments >= one.from_ns) & (moments <= one.to_ns)
         parts.append((moments[wanted], {vm: values[wanted] for vm, values in by_vm.items()}))
@@ -183,7 +183,7 @@ def _replaced(
         try:
             means.take(*(_nodes_of(*row) if table == "sample" else _vms_of(*row)))
         except ValueError as error:
-            _log.warning("a part of the measurements was lost: %s", error)
+            _log.warning("a block of performance data was lost: %s", error)
         yield True
     begin()
     connection.executemany(

@@ -226,7 +226,7 @@ class _Found:
                     except (*_SENSELESS, *_UNREADABLE):
                         self.lost[table] = self.lost.get(table, 0) + 1
             except _UNREADABLE as error:
-                _log.info("table %s can't be read on: %s", table, error)
+                _log.info("can't read the rest of table %s: %s", table, error)
                 broke = True
             if not broke:
                 return
@@ -409,8 +409,8 @@ _WORDS = {
     "command": "commands",
     "event": "events",
     "checkpoint": "states of the cluster",
-    "sample": "parts of the measurements",
-    "vm_sample": "parts of the VMs' measurements",
+    "sample": "blocks of performance data",
+    "vm_sample": "blocks of VM performance data",
 }
 
 

@@ -240,7 +240,7 @@ def _parts(world: World, back: Sequence[Task], since_ns: int) -> str:
     isolation = waits[last.id]
     if silence <= 0.0:
         return ""
-    parts = [f"{format_seconds(silence)} until the heartbeats have run out"]
+    parts = [f"{format_seconds(silence)} until the heartbeats time out"]
     if isolation:
         parts.append(f"{format_seconds(rules.regroup_seconds)} to regroup")
         parts.append(f"{format_seconds(isolation - rules.regroup_seconds)} while the node is isolated")

@@ -29,7 +29,7 @@ NOTHING_TO_REDO = Problem("nothing-to-redo", "There is nothing to redo.")
 OLDER_BRANCH = Problem(
     "older-engine",
     "Can't switch to this branch because this version of hvgui can't repeat its last commands.",
-    "Select a moment of it in the timeline, and create a branch from there.",
+    "Select one of its moments on the timeline, and create a branch from there.",
 )
 OLDER_ENGINE = Problem(
     "older-engine",

@@ -206,7 +206,7 @@ class Session(QuestionsOnCopies):
         """Run the simulation on the caller's thread instead of `start`, one step at a time. Returns False if there is
         nothing left to do."""
         if self._thread is not None or self._is_closed:
-            raise RuntimeError("a session that has a thread of its own, or is closed, takes no turns by hand")
+            raise RuntimeError("can't step a session manually if it is closed or has its own thread")
         if not self._takes_turns:
             self._takes_turns = True
             self._loop.post(self._loop.begin)
@@ -525,7 +525,7 @@ def copy_into_memory(path: Path) -> LabFile | None:
         with open_for_reading(path) as connection:
             return LabFile.in_memory(connection, path, branch=read_description(connection).branch)
     except LabError as error:
-        _log.warning("the past of %s can't be taken over: %s", path, error)
+        _log.warning("can't copy the history of %s: %s", path, error)
         return None
 
 

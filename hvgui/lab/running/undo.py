@@ -365,7 +365,7 @@ class UndoHistory:
         except LabError as error:
             journey.fail(error)
         except Exception as error:  # noqa: BLE001 - the process may have ended, or the bytes may make no sense
-            _log.warning("a moment of the past can't be reached: %r", error)
+            _log.warning("can't restore a past state: %r", error)
             journey.fail(LabError(f"Can't show that moment: {error}."))
         else:
             journey.land(world)

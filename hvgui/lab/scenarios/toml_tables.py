@@ -163,7 +163,7 @@ class Table:
         value = self._value(key)
         if value is None or isinstance(value, str):
             return value
-        raise self._wrong(key, value, 'a text in quotes, such as "NODE1"')
+        raise self._wrong(key, value, 'a string in quotes, such as "NODE1"')
 
     def texts(self, key: str) -> tuple[str, ...] | None:
         """Return a list of texts. A single text counts as a list."""
@@ -173,18 +173,18 @@ class Table:
         found = value if isinstance(value, list) else [value]
         texts = tuple(one for one in found if isinstance(one, str))
         if len(texts) != len(found):
-            raise self._wrong(key, value, 'a list of texts, such as ["NODE1", "NODE2"]')
+            raise self._wrong(key, value, 'a list of strings, such as ["NODE1", "NODE2"]')
         return texts
 
     def text_lists(self, key: str) -> tuple[tuple[str, ...], ...] | None:
-        """Return a list of lists of texts."""
+        """Return a list of lists of strings."""
         value = self._value(key)
         if value is None:
             return None
         lists: list[object] = value if isinstance(value, list) else [value]
         found = [[text for text in one if isinstance(text, str)] if isinstance(one, list) else None for one in lists]
         if found != lists:
-            raise self._wrong(key, value, 'a list of lists of texts, such as [["NODE1"], ["NODE2", "NODE3"]]')
+            raise self._wrong(key, value, 'a list of lists of strings, such as [["NODE1"], ["NODE2", "NODE3"]]')
         return tuple(tuple(one) for one in found if one is not None)
 
     def flag(self, key: str) -> bool | None:
@@ -336,7 +336,7 @@ def _short(value: object) -> str:
     try:
         text = f"'{value}'" if isinstance(value, str) else _as_toml(value)
     except ValueError:
-        return "a number of thousands of digits"
+        return "a number with thousands of digits"
     text = one_line(text)
     return text if len(text) <= 60 else f"{text[:57]}..."
 

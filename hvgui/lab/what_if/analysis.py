@@ -266,7 +266,7 @@ def with_trials(cluster: Cluster, present: Assessment, outcomes: Sequence[WhatIf
 
 def _result(cluster: Cluster, outcome: WhatIfOutcome) -> LossResult:
     if outcome.refused:
-        return LossResult("unknown", "the lab refuses to simulate it")
+        return LossResult("unknown", "it can't be simulated")
     if not outcome.has_quorum:
         return LossResult("no", "the cluster loses quorum")
     down = [fate.vm for fate in outcome.clustered_down]

@@ -431,11 +431,11 @@ def test_crash_forecast_breaks_down_the_downtime() -> None:
     lab = lab_2022(0)
     said = lab.api.forecast("crash-node", node="NODE1").message
     assert said.startswith("1 virtual machine will be restarted within 5 min")
-    assert "until the heartbeats have run out" in said
+    assert "until the heartbeats time out" in said
     assert "4 min while the node is isolated" in said
     before = failover_lab(replace(guest(), failover=PATIENT), profile=PROFILES["2012 R2"])
     said = before.api.forecast("crash-node", node="NODE1").message
-    assert said.endswith("(5.0 s until the heartbeats have run out, 47 s to start).")
+    assert said.endswith("(5.0 s until the heartbeats time out, 47 s to start).")
     older = failover_lab(replace(guest(), failover=PATIENT), profile=PROFILES["2008 R2"])
     assert "isolated" not in older.api.forecast("crash-node", node="NODE1").message
 

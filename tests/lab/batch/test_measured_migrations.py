@@ -1,4 +1,4 @@
-"""Measured migrations: what a file may leave out, what is wrong with one, and how near the engine comes to it."""
+"""Measured migrations: optional columns, invalid files, and how closely the engine matches them."""
 
 from __future__ import annotations
 

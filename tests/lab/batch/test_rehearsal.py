@@ -302,7 +302,7 @@ def test_any_requests_end_and_are_deterministic(
 
 
 def test_refused_new_vm_leaves_later_requests_to_the_vms_that_they_name(tmp_path: Path) -> None:
-    """VMs get their numbers in the order in which they are created. NEW2 gets that which was foreseen for NEW1."""
+    """IDs are assigned in order of creation, so NEW2 gets the one that was expected for NEW1."""
     asked = rehearsed(
         tmp_path,
         """
@@ -327,7 +327,7 @@ def test_refused_new_vm_leaves_later_requests_to_the_vms_that_they_name(tmp_path
 
 
 def test_new_lun_can_be_named_by_later_requests(tmp_path: Path) -> None:
-    """The first LUN is refused, so the second has the number that was foreseen for it."""
+    """The first LUN is refused, so the second gets its ID."""
     asked = rehearsed(
         tmp_path,
         """

@@ -1,4 +1,4 @@
-"""What users of other cluster tools have reported as faults, played here with its right outcome."""
+"""Bugs reported for other cluster tools, replayed here with the correct outcome."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ DATA = Path(__file__).resolve().parents[2] / "data"
 
 
 def played(name: str) -> Rehearsal:
-    """A scenario of the tests' data, to its end."""
+    """Run a scenario from the test data."""
     return rehearse(read_scenario(DATA / f"{name}.toml"))
 
 

@@ -1,7 +1,4 @@
-"""What became of a request is told once its work has ended: where VMs are, and why one could not leave.
-
-The scenarios stand in `tests/data/outcomes`, each with what happens in it.
-"""
+"""A request's outcome is reported when its work ends. The scenarios are in `tests/data/outcomes`."""
 
 from __future__ import annotations
 
@@ -33,7 +30,7 @@ def played(name: str) -> Rehearsal:
 
 
 def asked(rehearsal: Rehearsal, do: str, number: int = 0) -> RequestOutcome:
-    """The request of that name; of several, the first ones are counted from 0."""
+    """Return the request with this name, by index if there are several."""
     return [one for one in rehearsal.requests if one.do == do][number]
 
 

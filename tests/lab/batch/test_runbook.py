@@ -40,7 +40,7 @@ NAME = "Anna\u2019s [1]"
 
 
 def kept(folder: Path, *requests: Request) -> tuple[Path, Rehearsal]:
-    """A lab in which that was asked, two minutes apart."""
+    """Create a lab with these requests, two minutes apart."""
     vm = replace(guest(clients=Clients(connections=3)), name=NAME)
     record = replace(lab_record(vm, guest(1, 1), profile=PROFILES["2019"]), collected="2026-12-20T10:00+00:00")
     timed = tuple(
@@ -60,7 +60,7 @@ def night(tmp_path_factory: pytest.TempPathFactory) -> tuple[Path, Rehearsal]:
 
 @pytest.fixture(scope="module")
 def found(night: tuple[Path, Rehearsal]) -> Runbook:
-    """The runbook of that."""
+    """Return the runbook of that lab."""
     return runbook_of(night[0])
 
 

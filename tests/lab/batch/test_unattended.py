@@ -1,4 +1,4 @@
-"""A lab that is worked through without a window."""
+"""Running a lab without a window."""
 
 from __future__ import annotations
 
@@ -65,9 +65,9 @@ def test_manual_turns_are_refused_while_the_thread_runs(lab: Path) -> None:
     session = Session.open(lab)
     session.start()
     try:
-        with pytest.raises(RuntimeError, match="takes no turns by hand"):
+        with pytest.raises(RuntimeError, match="step a session manually"):
             session.work()
     finally:
         session.close()
-    with pytest.raises(RuntimeError, match="takes no turns by hand"):
+    with pytest.raises(RuntimeError, match="step a session manually"):
         session.work()

@@ -1,4 +1,4 @@
-"""`hvgui verify` says that a lab differs only where it does."""
+"""`hvgui verify` reports only real differences."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ def path(tmp_path: Path, bench: Callable[..., Any]) -> Path:
 
 
 def rewritten(path: Path, change: Callable[[dict[str, Any]], object]) -> None:
-    """Writes the last state otherwise."""
+    """Rewrite the last saved state."""
     with contextlib.closing(sqlite3.connect(path, isolation_level=None)) as connection:
         number, size, world = connection.execute(
             "SELECT number, size_bytes, world FROM checkpoint ORDER BY time_ns DESC, number DESC LIMIT 1"
@@ -53,7 +53,7 @@ def rewritten(path: Path, change: Callable[[dict[str, Any]], object]) -> None:
 
 
 def without_defaults(plain: dict[str, Any]) -> None:
-    """As a version wrote it that did not have these fields yet."""
+    """Simulates a version that didn't have these fields yet."""
     for name in ("suspects", "missing", "lossy", "hung", "drains", "failback_ns", "watch", "storage_changed"):
         assert plain.pop(name) in ([], {}, -1, None)
     for vm in plain["cluster"]["vms"]:
@@ -63,7 +63,7 @@ def without_defaults(plain: dict[str, Any]) -> None:
 
 
 def with_defaults(plain: dict[str, Any]) -> None:
-    """As a version wrote it that left nothing out."""
+    """Simulates a version that wrote default values too."""
     for vm in plain["cluster"]["vms"]:
         assert "start_delay_seconds" not in vm
         vm["start_delay_seconds"] = 0.0

@@ -1,4 +1,4 @@
-"""Labs that another version's engine has lived: they go on from what was kept, and the past is never made up."""
+"""Labs from another engine version continue from their saved state, and their history is never invented."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ from hvgui.requests.vms.lifecycle import PauseVm, ResumeVm
 PATIENCE_SECONDS = 30.0
 WEB = VmId(1)
 STATES = (0, 30)
-"""Seconds at which the lab was kept as a whole."""
+"""The seconds at which the state was saved."""
 
 
 def _lived(path: Path, record: ClusterRecord, *commands: tuple[int, Request], engine: int = 0) -> Path:
@@ -69,7 +69,7 @@ def _timeline(session: Session) -> Timeline:
 
 
 def _looked_at(session: Session, seconds: float) -> tuple[float, VmState]:
-    """The moment that is shown, and how the VM is then."""
+    """Return the displayed time and the VM's state."""
     session.look_at(round(seconds * NANOSECONDS)).result(PATIENCE_SECONDS)
     shown = [frame.opening for frame in session.drain() if frame.opening is not None][-1]
     state = next(vm.state for vm in shown.record.vms if vm.id == WEB)

@@ -1,4 +1,4 @@
-"""A night whose course is known: whoever gives it another one raises the generation of the engine."""
+"""A reference night: any change to its events requires a higher engine generation."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ KNOWN = {3: "9e1d75518bedb7c1"}
 
 
 def _night(record: ClusterRecord, *requests: Request) -> list[str]:
-    """What happens when these are asked in the first minutes, and faults come by themselves after that."""
+    """Return the events of these requests, followed by random failures."""
     world, told = new_world(record, seed=3), Recorder()
     for minute, request in enumerate((*requests, StartChaos(60.0, chaos_seed=3, mended_after_seconds=90.0))):
         run.advance_to(world, minute * 60 * NANOSECONDS, told)

@@ -1,4 +1,4 @@
-"""Labs that released versions wrote: they open whole, show their past as it was kept, and go on."""
+"""Labs from released versions open completely, show their saved history, and can be continued."""
 
 from __future__ import annotations
 
@@ -47,7 +47,7 @@ def copy_of(name: str, folder: Path) -> Path:
 
 
 def of_cluster(record: ClusterRecord) -> dict[str, Any]:
-    """What the facts say of a cluster, whatever has happened to its VMs."""
+    """Return the recorded facts that don't depend on the VMs' states."""
     return {
         "cluster": record.name,
         "domain": record.domain,
@@ -63,7 +63,7 @@ def of_cluster(record: ClusterRecord) -> dict[str, Any]:
 
 
 def of_states(record: ClusterRecord) -> dict[str, Any]:
-    """What the facts say of how things stand."""
+    """Return the recorded facts about the current state."""
     vms = [[vm.name, vm.owner, vm.state.value] for vm in record.vms]
     return {
         "nodes": {node.name: node.state.value for node in record.nodes},
@@ -179,7 +179,7 @@ def test_released_lab_shows_its_saved_past_and_continues(name: str, tmp_path: Pa
 
 
 def test_old_undone_command_is_not_replayed_after_a_new_state(tmp_path: Path) -> None:
-    """Its last command, undone, goes to a branch that leaves the lived one where this version has kept a state."""
+    """Undoing the last command moves it to a branch that starts at a state saved by this version."""
     name = "3-2008r2sp1.hvlab"
     session = Session.open(copy_of(name, tmp_path))
     session.start()
@@ -235,7 +235,7 @@ def test_requests_of_every_kind_are_still_understood() -> None:
 
 
 def mark_vms(plain: loading.Plain) -> None:
-    """A change that is pretended: from format 2 on, every VM has a tag more."""
+    """A mock format change: from format 2 on, every VM has an extra tag."""
     for vm in plain["cluster"]["vms"]:
         vm["tags"] = [*vm.get("tags", ()), "of before"]
 

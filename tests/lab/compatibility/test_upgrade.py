@@ -1,4 +1,4 @@
-"""A lab of file version 1, made by hand as its hvgui laid it out: it opens, keeps its past, and leaves a backup."""
+"""A hand-built lab of file version 1 opens, keeps its history, and is backed up."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Where labs lie: addresses for SQLite, links, network drives, folders that take no files."""
+"""Lab locations: SQLite URIs, links, network drives and read-only folders."""
 
 from __future__ import annotations
 
@@ -85,14 +85,14 @@ def test_network_drives_are_recognized_by_their_type() -> None:
 
 @pytest.fixture
 def lab(tmp_path: Path, record: ClusterRecord) -> Path:
-    """A lab that was closed well."""
+    """A lab that was closed cleanly."""
     path = tmp_path / "labs" / "lab.hvlab"
     Session.new(record, seed=2, path=path).close()
     return path
 
 
 def ask(session: Session) -> None:
-    """Pauses a VM; answered once it is kept."""
+    """Pause a VM and wait until the command is saved."""
     answer = session.submit(PauseVm(VmId(1)))
     while not answer.done():
         session.work()
@@ -100,7 +100,7 @@ def ask(session: Session) -> None:
 
 
 def killed(lab: Path, folder: Path) -> Path:
-    """A copy of a lab with the log that a kill leaves: what was asked is in the log alone."""
+    """Copy a lab as a crash leaves it, with the command only in the log."""
     session = Session.open(lab)
     ask(session)
     folder.mkdir()

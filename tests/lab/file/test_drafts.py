@@ -1,4 +1,4 @@
-"""Labs that are written beside their place: whole or not at all, with one writer, and nothing left behind."""
+"""Labs are written atomically, by one writer, and leave no temporary files."""
 
 from __future__ import annotations
 
@@ -176,7 +176,7 @@ def test_next_writer_removes_what_a_killed_rehearsal_left(tmp_path: Path, record
 def test_draft_of_the_released_version_is_left_while_it_is_open(
     lab: Path, record: ClusterRecord, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """It holds no lock that says so, but has the file open."""
+    """The other program has the file open, but holds no lock."""
     draft = lab.with_name(".old.hvlab.0123abcd.part")
     session = Session.new(record, seed=1, path=draft)
     drafts.remove_abandoned_drafts(lab.parent)

@@ -1,4 +1,4 @@
-"""Killed without warning: what was acknowledged is there, and the world is the same, bit for bit."""
+"""After the process is killed, every acknowledged command is there and the world is identical."""
 
 from __future__ import annotations
 
@@ -155,7 +155,7 @@ if __name__ == "__main__":
 
 @pytest.mark.skipif(sys.platform == "win32", reason="folders are not made read-only like this on Windows")
 def test_folder_turning_read_only_loses_no_data() -> None:
-    """Nobody's folder, for root may write anywhere. What is open stays writable; what is opened then is for reading."""
+    """The folder belongs to `nobody`, because root can write anywhere. Open files stay writable."""
     with tempfile.TemporaryDirectory() as folder:
         child = subprocess.run(
             [sys.executable, "-c", READ_ONLY, folder], capture_output=True, text=True, timeout=120, check=False

@@ -18,7 +18,7 @@ from hvgui.requests.vms.lifecycle import PauseVm, ResumeVm
 
 
 def ask(session: Session, *requests: Request) -> None:
-    """Asks for something; answered once it is kept."""
+    """Submit a request and wait until it is saved."""
     for request in requests:
         answer = session.submit(request)
         while not answer.done():
@@ -27,7 +27,7 @@ def ask(session: Session, *requests: Request) -> None:
 
 
 def left_by_a_kill(session: Session) -> dict[str, bytes]:
-    """What lies on the disk at this moment."""
+    """Return the files as they are on disk now."""
     return {
         path.name: path.read_bytes()
         for path in session.path.parent.glob(f"{session.path.name}*")

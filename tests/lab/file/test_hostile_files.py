@@ -1,4 +1,4 @@
-"""Files from strangers: damaged, foreign, newer, or made to do harm. One sentence, and the file as it was."""
+"""Damaged, foreign, newer or malicious files get one error message and stay unchanged."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ from hvgui.requests.vms.lifecycle import PauseVm
 
 @pytest.fixture
 def path(tmp_path: Path, record: ClusterRecord) -> Path:
-    """A lab with a command and some time behind its checkpoint."""
+    """A lab with a command and some time after its saved state."""
     path = tmp_path / "lab.hvlab"
     file = LabFile.create(path, name="Lab", seed=1)
     file.add_saved_state(0, saved_world.snapshot(new_world(record, seed=1)))
@@ -41,7 +41,7 @@ def path(tmp_path: Path, record: ClusterRecord) -> Path:
 
 
 def change(path: Path, *statements: str, sealed: bool = True) -> None:
-    """Changes a lab behind its back; sealed: by somebody who knows how to make the checksums fit again."""
+    """Modify a lab file directly, optionally with valid checksums."""
     with contextlib.closing(sqlite3.connect(path, isolation_level=None)) as connection:
         for statement in statements:
             connection.execute(statement)
@@ -52,7 +52,7 @@ def change(path: Path, *statements: str, sealed: bool = True) -> None:
 
 
 def seal(connection: sqlite3.Connection) -> None:
-    """Makes the checksums of all rows fit."""
+    """Recalculate the checksums of all rows."""
     connection.create_function("sealed", -1, lambda *cells: checksum(cells))
     for table, columns in (
         ("command", "number, branch, time_ns, wall, title, request"),
@@ -87,7 +87,7 @@ def is_open_here(path: Path) -> bool:
 
 
 def refusal(path: Path) -> str:
-    """The sentence with which a file is refused; the file and its folder are as they were."""
+    """Return the error message for a file, and check that the file and its folder are unchanged."""
     before, files = path.read_bytes(), sorted(path.parent.iterdir())
     with pytest.raises(LabError) as refused:
         Session.open(path)
@@ -163,7 +163,7 @@ def test_foreign_tables(path: Path, statement: str) -> None:
     [(b"tablecommand", b"tablecom\xff\xfe(("), (b"CREATE TABLE command", b"CREAT\xff TABLE command")],
 )
 def test_damaged_name_leaves_no_file_open(path: Path, name: bytes, damaged: bytes) -> None:
-    """SQLite's sentence holds the name, which is no UTF-8: Python fails over the sentence itself."""
+    """SQLite's message contains the name, which isn't UTF-8, so Python can't decode it."""
     change(path, "PRAGMA journal_mode = DELETE")
     data = path.read_bytes()
     assert name in data
@@ -220,7 +220,7 @@ def test_decompression_bomb_checkpoint(path: Path) -> None:
 
 
 def test_inconsistent_world(path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """A checkpoint can be well typed and still make no sense to the engine: that, too, is one sentence."""
+    """A well-typed but inconsistent saved state also gives one error message."""
 
     def stumble(*_: object) -> bool:
         raise IndexError("row 7 of 3")
@@ -246,7 +246,7 @@ def test_excess_time_after_the_last_command_is_cut_short(path: Path) -> None:
 
 
 def test_each_kind_of_problem_has_its_own_error(path: Path, tmp_path: Path) -> None:
-    """What decides whether recovery is offered is the kind, not the words."""
+    """Recovery is offered based on the error's type, not its text."""
     foreign = tmp_path / "foreign.hvlab"
     foreign.write_bytes(b"PK" + bytes(200))
     change(path, "CREATE VIEW trap AS SELECT 1")
@@ -286,7 +286,7 @@ def _overwrite(data: bytearray, dice: random.Random) -> None:
 
 @pytest.mark.parametrize("harm", [_flip, _cut, _swap_pages, _overwrite])
 def test_randomly_damaged_file(path: Path, harm: Callable[[bytearray, random.Random], None]) -> None:
-    """A readable lab or a sentence: no other error, and the file is not touched by reading it."""
+    """The lab is read or refused with a message, and the file isn't modified."""
     whole = path.read_bytes()
     for seed in range(60):
         data = bytearray(whole)

@@ -48,7 +48,7 @@ def world(record: ClusterRecord) -> World:
 
 @pytest.fixture
 def path(tmp_path: Path, world: World) -> Path:
-    """A lab file with a checkpoint and nothing else."""
+    """A lab file with only a saved state."""
     path = tmp_path / "lab.hvlab"
     file = LabFile.create(path, name="The lab", seed=3)
     file.add_saved_state(0, saved_world.snapshot(world))
@@ -164,7 +164,7 @@ def test_lab_continues_in_memory_when_the_disk_is_full(
 def test_nothing_is_lost_where_the_first_of_two_writes_fails(
     bench: Callable[..., Bench], tmp_path: Path, expect_log: Callable[[str], AbstractContextManager[list[str]]]
 ) -> None:
-    """A checkpoint is written after the graphs' history. That fails: the lab's past is in memory, and stays there."""
+    """If saving the state fails after the performance data, the history stays in memory."""
     one = bench(path=tmp_path / "full.hvlab")
     answer: Future[Receipt] = Future()
     one.loop.post(partial(one.loop.submit, PAUSE, answer))
@@ -300,12 +300,12 @@ def test_chunk_round_trips(rows: int, nodes: int) -> None:
 
 @given(st.binary(max_size=200), st.integers(-1, 400))
 def test_a_damaged_chunk_is_a_value_error(data: bytes, rows: int) -> None:
-    with pytest.raises(ValueError, match="a part of the measurements"):
+    with pytest.raises(ValueError, match="a block of performance data"):
         metric_chunks.unpack_node_chunk(data, rows)
 
 
 def thinned(moments: Iterable[tuple[int, float]]) -> list[SavedStateMark]:
-    """What is left of checkpoints at these moments (seconds) behind so much work, thinned after each."""
+    """Return the saved states that remain of these, thinning after each one."""
     kept: list[SavedStateMark] = []
     for number, (seconds, work_seconds) in enumerate(moments):
         kept.append(SavedStateMark(number, round(seconds * NANOSECONDS), work_seconds))

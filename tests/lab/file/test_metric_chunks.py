@@ -1,4 +1,4 @@
-"""The history of every single VM: what is packed comes back, one VM without the others, and damage is told."""
+"""Per-VM performance data: round trips, reading a single VM, and detecting damage."""
 
 from __future__ import annotations
 
@@ -87,7 +87,7 @@ def test_a_chunk_can_be_cut_in_two(rows: int, cut: int, vms: int) -> None:
 
 @given(st.binary(max_size=300), st.integers(-1, 200))
 def test_garbage_raises_value_error(data: bytes, rows: int) -> None:
-    with pytest.raises(ValueError, match="measurements"):
+    with pytest.raises(ValueError, match="performance data"):
         metric_chunks.check_vm_chunk(data, rows)
 
 
@@ -109,7 +109,7 @@ def test_a_chunk_that_claims_to_be_huge_is_refused_before_it_is_unpacked() -> No
 
 
 def test_vm_metrics_survive_reopening(bench: Callable[..., Any], tmp_path: Path) -> None:
-    """Ten minutes; then a look at the fifth, from where a branch turns the VM off: each line has its own figures."""
+    """A branch from minute 5 of 10 turns the VM off. Each branch has its own performance data."""
     path = tmp_path / "lab.hvlab"
     one = bench(path=path)
     loop = one.loop

@@ -1,4 +1,4 @@
-"""The graphs' history grows sparser with its age, so that a lab of a year stays small and its graphs stay true."""
+"""Older performance data is thinned, so that a year-old lab stays small and its graphs accurate."""
 
 from __future__ import annotations
 
@@ -44,7 +44,7 @@ def file(tmp_path: Path) -> Iterator[LabFile]:
 
 
 def lived(file: LabFile, from_second: int, to_second: int, step: int) -> Autosave:
-    """A keeper that was told figures every so many seconds, and kept up meanwhile as the engine's loop lets it."""
+    """Return an autosave that has received samples at this interval."""
     autosave = Autosave(file, None, lambda: 0.0)
     world = new_world(first_lab(), seed=1)
     for second in range(from_second, to_second + 1, step):
@@ -108,7 +108,7 @@ def test_per_minute_history_from_older_versions_is_thinned(file: LabFile, monkey
 def test_damaged_chunk_is_skipped(file: LabFile, expect_log: ExpectLog) -> None:
     lived(file, 60, 6 * HOUR, 60)
     file.connection.execute("UPDATE vm_sample SET columns = x'00' WHERE step_seconds = 60 AND start_ns < 4000000000000")
-    with expect_log("a part of the measurements was lost"):
+    with expect_log("a block of performance data was lost"):
         autosave = lived(file, 6 * HOUR + 60, 2 * DAY, 60)
     assert autosave.failure is None
     assert autosave.is_lasting

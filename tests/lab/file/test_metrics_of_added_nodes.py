@@ -1,4 +1,4 @@
-"""Figures of a lab whose servers come and go: older ones go on without a gap, of others there is nothing before."""
+"""Performance data when nodes are added or removed: no gaps, and no data before a node was added."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Whatever is asked, whenever, at whatever speed: the journal gives the same world again, bit for bit."""
+"""Replaying the journal gives an identical world, for any requests, timing and speed."""
 
 from __future__ import annotations
 
@@ -58,7 +58,7 @@ MOVES = st.lists(
 
 
 class Hand:
-    """A clock that goes on by itself a little at each reading."""
+    """A clock that advances slightly with each reading."""
 
     def __init__(self, seconds_a_reading: float) -> None:
         self.now, self.seconds_a_reading = 0.0, seconds_a_reading
@@ -69,7 +69,7 @@ class Hand:
 
 
 def turn(loop: EngineLoop, clock: Hand) -> bool:
-    """A turn and its rest. False: time stands."""
+    """Run one iteration and its pause. Returns False if time is paused."""
     rest = loop.turn()
     clock.now += rest or 0.0
     return rest is not None
@@ -115,7 +115,7 @@ def test_the_journal_gives_the_same_world_again(
 def test_a_checkpoint_in_between_changes_nothing(
     moves: list[tuple[float, float, bool, list[Request]]], kept_after: int
 ) -> None:
-    """What opening a lab does: a checkpoint, and the commands behind it."""
+    """Opening a lab restores a saved state and replays the later commands."""
     journal: list[LoggedRequest] = []
     world, restored = new_world(RECORD, seed=3), new_world(RECORD, seed=3)
     for place, (seconds, _, _, requests) in enumerate(moves):
@@ -134,7 +134,7 @@ def test_a_checkpoint_in_between_changes_nothing(
 
 
 def test_busy_machine_does_not_cut_replay_short(record: ClusterRecord, tmp_path: Path) -> None:
-    """Whoever waits for a processor has not worked: only work counts against what a lab may ask for."""
+    """Only processor time counts toward the replay limit, not waiting."""
     two_minutes = 120 * NANOSECONDS
     start = saved_world.snapshot(new_world(record, seed=1))
     kept = RestorePoint("", 1, start, checkpoint_ns=0, commands=(), reached_ns=two_minutes, events=())

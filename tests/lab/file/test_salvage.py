@@ -1,4 +1,4 @@
-"""Open what can be read: damaged in one place, the rest is saved, and it is said what was lost."""
+"""Recovering a damaged lab saves what is readable and reports what was lost."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ from hvgui.requests.vms.lifecycle import PauseVm, ResumeVm
 
 @pytest.fixture
 def path(bench: Callable[..., Any], tmp_path: Path) -> Path:
-    """A lab with three commands, a checkpoint before the second and one at its end."""
+    """A lab with three commands, and saved states before the second and at the end."""
     path = tmp_path / "lab.hvlab"
     one = bench(path=path)
     loop = one.loop
@@ -84,7 +84,7 @@ def test_lost_command_after_the_last_state_ends_the_branch(path: Path, tmp_path:
 
 
 def test_overwritten_pages_lose_only_their_table(path: Path, tmp_path: Path) -> None:
-    """The pages of one table after another are overwritten: what lies elsewhere is saved, or a sentence says no."""
+    """Each table is overwritten in turn. The rest is recovered, or there is an error message."""
     whole = path.read_bytes()
     saved = 0
     for page in range(1, len(whole) // 4096):
@@ -144,7 +144,7 @@ def test_recovery_reports_progress_and_can_be_canceled_at_any_point(path: Path, 
 
 
 def test_branch_with_an_absurd_length_is_not_followed(path: Path, tmp_path: Path) -> None:
-    """Bits flip in moments, too: what comes to light is the lab, not a wait of years."""
+    """A corrupted timestamp must not cause a replay of years."""
     changed(path, "UPDATE branch SET reached_ns = 9000000000000000000")
     report = Session.salvage(path, tmp_path / "saved.hvlab")
     assert report.commands_read == 3

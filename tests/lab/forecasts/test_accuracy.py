@@ -1,7 +1,4 @@
-"""What is foretold is what happens: every kind of forecast that the program makes, against the world itself.
-
-A busy small company, seen as a session sees it (cut down, as bytes); then the same is done in the whole world.
-"""
+"""Every kind of forecast matches what then happens in the full simulation of a busy small company."""
 
 from __future__ import annotations
 
@@ -64,7 +61,7 @@ def fixed_disk() -> Request:
 
 
 def what_happens(world: World, asked: Asked) -> float:
-    """Does it in a world of its own, and gives the seconds until it is over."""
+    """Run the request on a copy, and return how many seconds it took."""
     world, told = world.fork(), Recorder()
     requests = asked if isinstance(asked, tuple) else (asked,)
     outcomes = [run.apply(world, request, told) for request in requests]
@@ -84,7 +81,7 @@ def what_happens(world: World, asked: Asked) -> float:
 
 
 def holds(span: Span | None, seconds: float) -> bool:
-    """Whether that lies in the range that was told, and the range says something."""
+    """Return whether the value is within the forecast range, and the range is narrow enough."""
     return span is not None and span.low <= seconds <= span.high <= 1.2 * span.low
 
 

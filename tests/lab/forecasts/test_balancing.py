@@ -1,4 +1,4 @@
-"""Plans asked of a session: of the world as it is shown, beside the engine, the newest only."""
+"""A session plans for the displayed state in the background, and answers only the newest request."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Forecasts of drains against what happens then: how long, who moves where, who can't leave."""
+"""Drain forecasts match the real drain: duration, destinations, and VMs that can't move."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Forecasts: what is foretold is what happens, on forks, in another process or without one."""
+"""Forecasts match what happens, whether they run in a process or in a thread."""
 
 from __future__ import annotations
 
@@ -77,7 +77,7 @@ def seen(world: World, request: Request) -> Future[bytes]:
 
 
 def what_happens(world: World, request: Request) -> Task:
-    """Does it, and gives the task as it ended."""
+    """Run the request and return the finished task."""
     told = Recorder()
     assert run.apply(world, request, told).accepted
     run.advance_to(world, world.now_ns + 3_600 * NANOSECONDS, told, lambda: bool(told.tasks))
@@ -115,7 +115,7 @@ def test_forecast_matches_the_outcome(record: ClusterRecord, request_: Request, 
 
 @pytest.mark.parametrize("seed", range(6))
 def test_other_random_outcomes_stay_within_the_range(record: ClusterRecord, seed: int) -> None:
-    """A forecast is made from five weathers, and widened by what the model does not know; a sixth lies within."""
+    """A forecast uses five random seeds and a margin. The result of a sixth is within its range."""
     foretold = forecast(at(record, 5.0), MIGRATE)
     result = what_happens(at(record, 5.0, seed=100 + seed), MIGRATE).result
     assert result is not None
@@ -194,7 +194,7 @@ def test_a_forecast_changes_nothing_in_its_world(record: ClusterRecord) -> None:
 
 
 def test_reduced_world_gives_the_same_forecast() -> None:
-    """Of 1,000 VMs on 16 nodes, those on two go along; noise and all, they meet the same weather."""
+    """Only the VMs of two of 16 nodes are copied, and they get the same random load."""
     record = sample("r2-maximum")
     world = at(record, 12.0)
     vm = next(vm for vm in record.vms if not LiveMigrate(vm.id, NodeId(3)).check(world.cluster))
@@ -306,7 +306,7 @@ def test_a_session_forecasts_in_another_process_and_ends_it(record: ClusterRecor
 
 
 def test_closing_does_not_wait_for_a_long_forecast(hard_record: ClusterRecord, tmp_path: Path) -> None:
-    """A migration without an end is looked ahead for two seconds of work; closing the lab drops it."""
+    """The forecast of an endless migration takes two seconds. Closing the lab cancels it."""
     endless = replace(hard_record.profile.pass_rule, stop=StopRule.THRESHOLD, max_passes=0)
     profile = replace(hard_record.profile, pass_rule=endless)
     session = Session.new(replace(hard_record, profile=profile), path=tmp_path / "lab.hvlab")
@@ -332,7 +332,7 @@ def test_a_process_that_dies_is_replaced_by_a_thread(record: ClusterRecord, tmp_
 
 
 class Awaited(Future[Any]):
-    """Knows when somebody has asked to be called."""
+    """Records when a callback has been added."""
 
     def __init__(self) -> None:
         super().__init__()
@@ -344,8 +344,7 @@ class Awaited(Future[Any]):
 
 
 class Breaking(ProcessPoolExecutor):
-    """A pool whose process dies over the first thing it is asked. As pools of Python 3.12.1 and later do, it says so
-    while it holds the lock that `submit` and `shutdown` take."""
+    """A pool that crashes on its first task and, like Python 3.12.1, reports it while holding its lock."""
 
     def __init__(self, *_: object, **__: object) -> None:
         self.lock = threading.Lock()

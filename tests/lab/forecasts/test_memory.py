@@ -1,4 +1,4 @@
-"""Forecasts of memory: who gives, who gets, and when; and they come true."""
+"""Memory forecasts correctly predict which VMs release or receive memory, and when."""
 
 from __future__ import annotations
 

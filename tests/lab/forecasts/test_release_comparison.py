@@ -1,4 +1,4 @@
-"""The same mishap on each release of Windows Server: how long virtual machines are interrupted is a published fact."""
+"""The same failure on each Windows Server release gives the documented downtime."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""With and without SLAT or drivers: two courses of the same world, which stays as it was."""
+"""Comparing a cluster with and without SLAT or drivers doesn't change the lab."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The engine's turns: slices, pauses, steps, requests in mid-play; and that none of it changes what happens."""
+"""Time slices, pauses, steps and requests during playback don't affect the simulation's results."""
 
 from __future__ import annotations
 

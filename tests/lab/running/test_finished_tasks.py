@@ -1,5 +1,4 @@
-"""Tasks that have ended are there again, as they were, wherever one comes to: by undo and redo, by looking back, by
-opening the lab, and after it was killed."""
+"""Finished tasks are restored after undo, redo, viewing the past, reopening and a crash."""
 
 from __future__ import annotations
 
@@ -35,7 +34,7 @@ WEB = VmId(1)
 
 
 class Lived:
-    """A lab in which migrations succeed and are called off, and what was told of them."""
+    """A lab with successful and canceled migrations, and the updates about them."""
 
     def __init__(self, path: Path, record: ClusterRecord) -> None:
         self.path = path
@@ -57,7 +56,7 @@ class Lived:
             self.look()
 
     def look(self) -> Opening | None:
-        """Takes what was told since the last call; gives the moment that is shown, where that is another one."""
+        """Read new updates. Returns the displayed time if it has changed."""
         opening = None
         for frame in self.session.drain():
             opening = frame.opening or opening

@@ -1,4 +1,4 @@
-"""Where much happens at one instant, the engine hears others in between: a failed SAN keeps nobody waiting."""
+"""The engine stays responsive when many events happen at once, as after a SAN failure."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ RECORD = replace(lab_of("SAN fails", 4, 60), profile=PROFILES["2012 R2"])
 
 @pytest.fixture
 def amid(bench: Callable[..., Bench], tmp_path: Path) -> Iterator[Bench]:
-    """Sixty guests are just giving up their disks, one after the other, at one instant."""
+    """Sixty guests lose their disks at the same instant."""
     # A look at the clock takes more than half a slice: so there is one after every thing or two that happen.
     one = bench(RECORD, path=tmp_path / "lab.hvlab", reading=2.5e-3)
     one.loop.set_speed(AS_FAST_AS_POSSIBLE)
@@ -90,7 +90,7 @@ def test_interrupted_instant_replays_identically(amid: Bench, tmp_path: Path) ->
 
 
 def flat_out(bench: Bench) -> list[Event]:
-    """The same course without anybody who looks at the clock."""
+    """The same run without deadlines."""
     world, told = new_world(RECORD, seed=7), Recorder()
     assert run.apply(world, FailSan(SAN), told).accepted
     run.advance_to(world, bench.loop.world.now_ns, told)

@@ -1,4 +1,4 @@
-"""Questions that take seconds: worked out beside the window, newest only, called off at any time, never just lost."""
+"""Long calculations run in the background, can be canceled or replaced, and are never lost."""
 
 from __future__ import annotations
 
@@ -71,7 +71,7 @@ def test_running_question_reports_progress_and_yields_to_a_newer_one(
 def test_canceling_a_running_question_frees_its_process(
     record: ClusterRecord, questions: LongQuestions[int], pool: ForecastPool
 ) -> None:
-    """More are called off than there are processes, so that the last one is answered only if those are free again."""
+    """More questions are canceled than there are processes, so the last needs a freed process."""
     for _ in range(3):
         answer = questions.ask(forked(record), endless)
         until(lambda: questions.fraction == 0.25)

@@ -1,4 +1,4 @@
-"""Undo, redo, a look at the past, and branches: on the bench, turn by turn."""
+"""Undo, redo, viewing the past, and branches, tested without a thread."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ _T = TypeVar("_T")
 
 
 class Lab:
-    """A lab on the bench, asked as the session asks it."""
+    """A lab without a thread that takes the same calls as a session."""
 
     def __init__(self, bench: Bench) -> None:
         self.bench = bench
@@ -109,7 +109,7 @@ def lab(bench: Callable[..., Bench], path: Path) -> Lab:
 
 @pytest.fixture(autouse=True)
 def _agrees(request: pytest.FixtureRequest) -> Iterator[None]:
-    """Whatever a story did: the file replays to what it keeps, on every branch."""
+    """After every test, each branch replays to its saved states."""
     lab = request.getfixturevalue("lab") if "lab" in request.fixturenames else None
     yield
     if lab is not None:
@@ -309,7 +309,7 @@ def test_branching_from_a_past_moment(lab: Lab, path: Path) -> None:
 
 
 def test_undo_reaches_past_the_start_of_a_branch(lab: Lab) -> None:
-    """The command is its parent's: both go on to be there, and the name stays with what is lived."""
+    """The command belongs to the parent. Both branches remain, and the current one keeps the name."""
     lab.play_until(5)
     before = lab.bytes()
     lab.submit(PauseVm(VmId(1)))

@@ -1,8 +1,4 @@
-"""Whatever is asked, undone, looked at and gone on from, in whatever order: the lab stays whole, and every branch too.
-
-A machine of hypothesis plays with a lab on a bench. After every step the cluster has to be one that can be; a world
-that is come back to has to be the one that was left, bit for bit; at the end the file has to replay on all branches.
-"""
+"""Any order of requests, undo, redo and branching keeps the lab consistent and replayable (a Hypothesis test)."""
 
 from __future__ import annotations
 
@@ -56,7 +52,7 @@ _T = TypeVar("_T")
 
 
 class Clock:
-    """Goes on by itself a little at each reading."""
+    """A clock that advances slightly with each reading."""
 
     now = 0.0
 
@@ -107,7 +103,7 @@ class AnyPast(RuleBasedStateMachine):
 
     @rule(request=REQUESTS)
     def request(self, request: Request) -> None:
-        """Something is asked, and accepted or refused."""
+        """Submit a request, which is accepted or refused."""
         answer: Future[Receipt] = Future()
         self.loop.post(partial(self.loop.submit, request, answer))
         self.turn()
@@ -116,7 +112,7 @@ class AnyPast(RuleBasedStateMachine):
 
     @rule(seconds=st.sampled_from([0.3, 2.0, 17.0, 90.0]))
     def let_time_pass(self, seconds: float) -> None:
-        """Time goes for a while."""
+        """Advance time."""
         until_ns = self.loop.world.now_ns + round(seconds * NANOSECONDS)
         self.loop.post(partial(self.loop.set_speed, 40.0))
         self.loop.post(self.loop.play)
@@ -145,7 +141,7 @@ class AnyPast(RuleBasedStateMachine):
 
     @rule()
     def undo_and_redo(self) -> None:
-        """Both after one another lead to the same world."""
+        """Undo followed by redo gives the same world."""
         before = self.bytes
         if self.ask(self.loop.past.undo).accepted:
             assert self.ask(self.loop.past.redo).accepted
@@ -173,7 +169,7 @@ class AnyPast(RuleBasedStateMachine):
 
     @rule(data=st.data())
     def switch(self, data: st.DataObject) -> None:
-        """Another branch is lived, from where it was left."""
+        """Switch to another branch, which continues where it was left."""
         mark = data.draw(st.sampled_from(self.timeline.branches))
         before = self.timeline.branch
         self.left[before] = self.bytes
@@ -183,7 +179,7 @@ class AnyPast(RuleBasedStateMachine):
 
     @rule(data=st.data())
     def delete(self, data: st.DataObject) -> None:
-        """A branch goes, unless it is lived or others have left it."""
+        """Delete a branch, unless it is current or has children."""
         mark = data.draw(st.sampled_from(self.timeline.branches))
         has_children = any(other.parent == mark.id for other in self.timeline.branches)
         receipt = self.ask(partial(self.loop.past.delete_branch, mark.id))
@@ -212,7 +208,7 @@ class AnyPast(RuleBasedStateMachine):
 
     @invariant()
     def a_state_survives_being_kept(self) -> None:
-        """Kept and restored it is the same to the last bit, as if it had gone on."""
+        """Saving and restoring gives an identical world."""
         if hasattr(self, "loop"):
             assert saved_world.snapshot(saved_world.restore(self.bytes)) == self.bytes
 

@@ -1,4 +1,4 @@
-"""The past as the window has it: through the session, with its thread and its processes."""
+"""Undo and history through a session, with its thread and processes."""
 
 from __future__ import annotations
 
@@ -115,7 +115,7 @@ def test_closed_session_cancels_late_requests(session: Session) -> None:
 
 
 def test_metrics_belong_to_the_branch_shown(bench: Callable[..., Any], path: Path) -> None:
-    """Ten minutes, a branch from the fifth on, where the node is emptied: each line has figures of its own."""
+    """A branch from minute 5 of 10 drains the node. Each branch has its own performance data."""
     one = bench(path=path)
     loop = one.loop
     loop.set_speed(100.0)

@@ -1,4 +1,4 @@
-"""The load watch as a scenario sets it, kept in a lab that replays to the same."""
+"""A scenario's load balancing settings are saved in a lab that replays identically."""
 
 from __future__ import annotations
 

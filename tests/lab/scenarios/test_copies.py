@@ -1,4 +1,4 @@
-"""Scenarios that make VMs: clones are named by later requests, exports are imported, mistakes are sentences."""
+"""Scenarios that clone or import VMs, and their error messages."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Scenarios that are wrong: each mistake gets one sentence that names the file, the place and the way out."""
+"""Each mistake in a scenario gets one message with the file, the location and the fix."""
 
 from __future__ import annotations
 
@@ -240,7 +240,7 @@ def test_byte_order_mark_is_accepted(tmp_path: Path) -> None:
 
 
 def only_a_sentence(folder: Path, content: bytes) -> None:
-    """Reads what may be right or wrong: the one thing that may come of a mistake is a sentence of our own."""
+    """Read a scenario that may be invalid. Only our own error is allowed."""
     path = folder / "fuzz.toml"
     path.write_bytes(content)
     try:

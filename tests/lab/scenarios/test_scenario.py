@@ -1,4 +1,4 @@
-"""Scenarios as people write them: what they say arrives in the cluster, by the names people use."""
+"""A scenario's settings are applied to the cluster, with objects identified by name."""
 
 from __future__ import annotations
 

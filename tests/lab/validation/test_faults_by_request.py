@@ -1,4 +1,4 @@
-"""What validation finds can be brought about in a running lab, and set right again."""
+"""The problems that validation finds can be simulated and fixed in a running lab."""
 
 from __future__ import annotations
 
@@ -78,7 +78,7 @@ FABRIC: tuple[tuple[str, Request, Request], ...] = (
     ("cluster.networks", CutLink(LAST, MANAGED), RestoreLink(LAST, MANAGED)),
     ("network.communication", PartitionNetwork(((LAST,),)), HealNetwork()),
 )
-"""Test, what makes it fail, and what mends it."""
+"""Each test, with the request that makes it fail and the one that fixes it."""
 
 
 @pytest.mark.parametrize(("test", "harm", "mend"), FABRIC, ids=lambda one: one if isinstance(one, str) else "")

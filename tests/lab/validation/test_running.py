@@ -1,4 +1,4 @@
-"""A validation as a whole: what does not apply, what is skipped, calling it off, and how long it takes."""
+"""A whole validation: tests that don't apply or are skipped, canceling, and duration."""
 
 from __future__ import annotations
 
@@ -148,7 +148,7 @@ def test_paced_validation_rests_and_stops_on_request(monkeypatch: pytest.MonkeyP
 
 
 class _EndsAfter(ValidationProgress):
-    """Calls it off once so many tests have ended."""
+    """Cancels the validation after this many tests."""
 
     def __init__(self, most: int) -> None:
         self.most, self.seen = most, 0

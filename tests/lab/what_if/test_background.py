@@ -1,4 +1,4 @@
-"""Studies beside a window: every outcome as it comes, called off at once, the same wherever they are worked out."""
+"""Background analyses report results as they arrive, cancel quickly, and give the same results anywhere."""
 
 from __future__ import annotations
 
@@ -96,7 +96,7 @@ def test_lab_keeps_running_and_the_study_reports_its_moment(session: Session, re
 
 
 def test_cancel_returns_partial_results_immediately(tmp_path: Path) -> None:
-    """Of 136 losses of the large sample a few are through when it is called off."""
+    """The analysis is canceled after a few of the large sample's 136 cases."""
     record = generate_cluster(16, 1000, PROFILES["2022"])
     session = Session.new(record, seed=1, path=tmp_path / "lab.hvlab")
     session.start()
@@ -119,7 +119,7 @@ def test_cancel_returns_partial_results_immediately(tmp_path: Path) -> None:
 
 
 def test_workers_abandon_their_current_trial(record: ClusterRecord, monkeypatch: pytest.MonkeyPatch) -> None:
-    """A trial in a worker asks a flag that all share, and it is set once nobody waits any more."""
+    """Workers check a shared flag, which is set when the analysis is canceled."""
     workers: list[Any] = []
 
     class Watched(ProcessPoolExecutor):
@@ -211,7 +211,7 @@ def test_lab_is_closed_during_a_study(tmp_path: Path) -> None:
 
 
 def test_study_of_a_past_moment(session: Session, record: ClusterRecord) -> None:
-    """A look back is a world as any other; so is a lab that is only read."""
+    """A past state and a read-only lab can be analyzed too."""
     cases = cases_of(Cluster(record))
     session.set_speed(AS_FAST_AS_POSSIBLE)
     session.play()

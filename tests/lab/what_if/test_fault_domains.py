@@ -53,7 +53,7 @@ def test_a_cluster_without_sites_has_no_such_trials() -> None:
 
 
 def loss_of(record: ClusterRecord, place: str) -> tuple[WhatIfOutcome, str, str]:
-    """What the loss of a place comes to, the conclusion, and the report as HTML."""
+    """Return the outcome of losing a fault domain, the conclusion, and the HTML report."""
     lab = Lab(record)
     cases = [case for case in fault_domain_cases(lab.world.cluster) if case.place == place]
     report = run_study(lab.world, cases)

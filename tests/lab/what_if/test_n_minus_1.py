@@ -1,4 +1,4 @@
-"""N - 1 has one meaning: what Optimize calls covered, a trial of What If survives, and the other way round."""
+"""Optimize and What If agree on N-1 capacity."""
 
 from __future__ import annotations
 

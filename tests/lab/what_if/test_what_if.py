@@ -1,4 +1,4 @@
-"""What-if: crashes, drains and load tried on forks; the same wherever they are worked out, and nothing changed."""
+"""What-if analyses of crashes, drains and load give the same results anywhere and don't change the lab."""
 
 from __future__ import annotations
 
@@ -227,7 +227,7 @@ def test_report_names_the_first_bottleneck_and_the_uncovered_node() -> None:
 
 
 def test_capacity_limit_is_exact() -> None:
-    """What is said of one more holds: with it, that very node's loss leaves VMs down when it is tried."""
+    """With one more VM than fits, the failure of the named node really leaves VMs offline."""
     vms = [small_vm(0, 0), small_vm(1, 1), small_vm(2, 2)]
     found = more_like(Cluster(small_record(tuple(vms), nodes=3)), VmId(0))
     for extra, is_survived in ((found.covered, True), (found.covered + 1, False)):

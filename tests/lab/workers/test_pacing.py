@@ -1,4 +1,4 @@
-"""How fast time goes: due moments, rests, the effective speed."""
+"""Simulation speed: deadlines, pauses and the effective speed."""
 
 from __future__ import annotations
 

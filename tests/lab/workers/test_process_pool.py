@@ -1,4 +1,4 @@
-"""Processes beside the window, as Windows wants them: not too many in one pool, and behind the window."""
+"""The worker pool: its size limit and priority on Windows, crashes, and shutdown."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ class Foreign:
 
 
 class Kernel:
-    """As much of kernel32 as is asked of it. A wrong handle sets nothing, and nobody hears of it."""
+    """A minimal fake kernel32. An invalid handle fails silently."""
 
     def __init__(self) -> None:
         self.priority = 0
@@ -74,7 +74,7 @@ def test_a_pool_has_no_more_processes_than_the_system_allows(
             asked.append(size)
 
         def shutdown(self, **_: object) -> None:
-            """Nothing was begun."""
+            """There is nothing to shut down."""
 
     monkeypatch.setattr(sys, "platform", platform)
     monkeypatch.setattr(process_pool, "ProcessPoolExecutor", Pool)

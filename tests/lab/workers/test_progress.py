@@ -1,4 +1,4 @@
-"""Journeys into the past that take their time: how far they are is told, and they can be called off."""
+"""Restoring a past state reports its progress and can be canceled."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ FOR_EVER_NS = 2**60
 
 @pytest.fixture
 def far(tmp_path: Path, record: ClusterRecord) -> Path:
-    """A lab whose main line claims to go on for 36 years behind a branch: nobody waits for that."""
+    """A lab whose main branch runs for 36 years, so that restoring it never finishes."""
     path = tmp_path / "far.hvlab"
     session = Session.new(record, path=path)
     session.start()
