@@ -16,6 +16,7 @@ from hvgui.cluster.records.changes import Changes, ClusterRecord, Record
 from hvgui.cluster.records.failover import AffinityRules, GroupSets, ResiliencySettings
 from hvgui.cluster.records.network import LabSurroundings, Link, Network, VirtualSwitch
 from hvgui.cluster.records.nodes import Node
+from hvgui.cluster.records.pool import StoragePool
 from hvgui.cluster.records.quorum import HeartbeatSettings, QuorumSettings
 from hvgui.cluster.records.settings import Chaos, MaintenancePlan, MigrationSettings
 from hvgui.cluster.records.storage import DetachedDisk, DiskKey, DiskKind, Lun, San, StoragePath, VirtualDisk, Volume
@@ -59,6 +60,7 @@ _SETTINGS: dict[type, str] = {
     GroupSets: "group_sets",
     Profile: "profile",
     ResiliencySettings: "resiliency",
+    StoragePool: "pool",
 }
 """The records of which a cluster has exactly one each."""
 
@@ -130,6 +132,7 @@ class Cluster:
     group_sets: GroupSets
     resiliency: ResiliencySettings
     collected: str
+    pool: StoragePool
 
     def __init__(self, record: ClusterRecord) -> None:
         given = {name: getattr(record, name) for name in record.__struct_fields__}
@@ -454,7 +457,7 @@ class Cluster:
 
     @property
     def has_pool(self) -> bool:
-        """Return whether the real cluster uses Storage Spaces Direct."""
+        """Return whether the cluster uses Storage Spaces Direct."""
         return any(san.is_pool for san in self.sans.values())
 
     @property

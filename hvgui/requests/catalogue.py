@@ -27,6 +27,7 @@ import hvgui.requests.nodes.servers
 import hvgui.requests.nodes.shutdown
 import hvgui.requests.storage.disks
 import hvgui.requests.storage.guest_disks
+import hvgui.requests.storage.pool
 import hvgui.requests.storage.sans
 import hvgui.requests.storage.shared_volumes
 import hvgui.requests.vms.create_and_delete

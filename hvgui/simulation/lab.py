@@ -13,6 +13,7 @@ from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.events import Event
 from hvgui.cluster.records.network import Network, VirtualSwitch
 from hvgui.cluster.records.nodes import Node
+from hvgui.cluster.records.pool import StoragePool
 from hvgui.cluster.records.storage import San
 from hvgui.cluster.records.tasks import Task
 from hvgui.cluster.records.vms import VirtualMachine
@@ -22,7 +23,7 @@ from hvgui.cluster.values.units import format_bytes, format_clock, in_seconds, n
 from hvgui.engine import run
 from hvgui.engine.new_world import new_world
 from hvgui.engine.state.world import Recorder
-from hvgui.exchange.building.lab_plan import LARGER, typical_vm_mix
+from hvgui.exchange.building.lab_plan import HYPERCONVERGED, LARGER, typical_vm_mix
 from hvgui.exchange.building.new_lab import build_lab_cluster
 from hvgui.exchange.building.samples import sample
 from hvgui.exchange.inventory.reading import read_inventory
@@ -86,13 +87,21 @@ class Lab(Verbs, Questions):
 
     @classmethod
     def new(
-        cls, nodes: int = 2, vms: int = 8, platform: str = "2022", memory: str | int = 256 * 2**30, seed: int = 1
+        cls,
+        nodes: int = 2,
+        vms: int = 8,
+        platform: str = "2022",
+        memory: str | int = 256 * 2**30,
+        seed: int = 1,
+        storage: str = "san",
     ) -> Lab:
         """Return a new cluster with a typical mix of VMs. `platform` is a release such as "2012 R2", `memory` per node.
 
-        Raises ValueError if such a cluster can't exist.
+        `storage` is "san", or "direct" for Storage Spaces Direct with 6 drives of 3.84 TB per node. Raises ValueError
+        if such a cluster can't exist.
         """
-        plan = replace(LARGER, nodes=nodes, machines=typical_vm_mix(vms), profile=platform, seed=seed)
+        plan = HYPERCONVERGED if storage == "direct" else replace(LARGER, storage=storage)
+        plan = replace(plan, nodes=nodes, machines=typical_vm_mix(vms), profile=platform, seed=seed)
         return cls(build_lab_cluster(replace(plan, memory_bytes=parse_bytes(memory))), seed)
 
     @classmethod
@@ -273,6 +282,11 @@ class Lab(Verbs, Questions):
     def sans(self) -> Records[San]:
         """The SANs."""
         return Records("SAN", self.world.cluster.sans.values(), {"name": lambda one: one.name})
+
+    @property
+    def pool(self) -> StoragePool:
+        """The pool of Storage Spaces Direct with its drives and repairs. Without one, `exists` is False."""
+        return self.world.cluster.pool
 
     def vms_on(self, node: str | Node) -> Records[LabVm]:
         """The VMs of one node."""

@@ -14,7 +14,7 @@ from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, SanId, VmId, VolumeId
 from hvgui.exchange.building.samples import sample
 from hvgui.lab.scenarios.fields import choice_names, read_field
-from hvgui.lab.scenarios.requests import READERS
+from hvgui.lab.scenarios.requests import reader_of
 from hvgui.lab.scenarios.toml_tables import ScenarioError, ScenarioText, Table
 from hvgui.requests.cancel import CancelRequest
 from hvgui.requests.catalogue import REQUEST_TYPES
@@ -150,7 +150,7 @@ def keys_of(kind: type[Request]) -> dict[str, tuple[str, bool]]:
 
 def _asked(name: str, kind: Any, record: ClusterRecord) -> dict[str, str]:
     table = RecordingTable()
-    reader = READERS.get(name)
+    reader = reader_of(name, kind)
     with suppress(ScenarioError):
         if reader:
             reader(table, record, record.vms[0])

@@ -6,6 +6,7 @@ from failover_labs import ONE_OF_EACH_ON_THE_CLUSTER
 from hvgui.cluster.records.balancing import BalancerLevel, BalancerMode, LoadWatch, WatchMode
 from hvgui.cluster.records.failover import AffinityKind, ResiliencyLevel, ResiliencySettings
 from hvgui.cluster.records.network import NetworkRole, SwitchKind
+from hvgui.cluster.records.pool import RepairSpeed, Resiliency
 from hvgui.cluster.records.vm_settings import (
     CheckpointType,
     Clients,
@@ -56,6 +57,15 @@ from hvgui.requests.nodes.maintenance import UpdateFunctionalLevel, UpgradeNodes
 from hvgui.requests.nodes.pause_and_drain import PauseNode, ResumeNode
 from hvgui.requests.nodes.servers import ReplaceProcessors
 from hvgui.requests.nodes.shutdown import ShutDownCluster, ShutDownNode, StartCluster
+from hvgui.requests.storage.pool import (
+    CreateVolume,
+    DisableStorageMaintenance,
+    EnableStorageMaintenance,
+    FailDrive,
+    ReplaceDrive,
+    RestoreDrive,
+    SetRepairSpeed,
+)
 from hvgui.requests.storage.sans import PresentLun, SetReservations, SetSanLatency, SetSanNetwork
 from hvgui.requests.storage.shared_volumes import AddFileShare
 from hvgui.requests.vms.create_and_delete import DeleteVm, NewVm
@@ -204,4 +214,9 @@ ONE_OF_EACH: tuple[Request, ...] = (
     DismissTip(2),
     MergeSnapshots(vm=VmId(0)),
     CancelSnapshot(task=TaskId(0)),
+    CreateVolume(name="Data", size_bytes=GIB, resiliency=Resiliency.TWO_WAY),
+    *(kind(node=NODE, drive=1) for kind in (FailDrive, RestoreDrive, ReplaceDrive)),
+    SetRepairSpeed(speed=RepairSpeed.HIGH),
+    EnableStorageMaintenance(node=NODE),
+    DisableStorageMaintenance(node=NODE),
 )

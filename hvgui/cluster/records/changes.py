@@ -8,6 +8,7 @@ from hvgui.cluster.records.balancing import AutoBalancer, LoadWatch, PowerCourse
 from hvgui.cluster.records.failover import AffinityRules, GroupSets, ResiliencySettings
 from hvgui.cluster.records.network import LabSurroundings, Link, Network, VirtualSwitch
 from hvgui.cluster.records.nodes import Node
+from hvgui.cluster.records.pool import StoragePool
 from hvgui.cluster.records.quorum import BY_RELEASE, HeartbeatSettings, QuorumSettings, usual_heartbeat
 from hvgui.cluster.records.settings import Chaos, MaintenancePlan, MigrationSettings
 from hvgui.cluster.records.storage import DetachedDisk, DiskKey, Lun, San, StoragePath, Volume
@@ -31,6 +32,7 @@ Settings = (
     | GroupSets
     | Profile
     | ResiliencySettings
+    | StoragePool
 )
 """Records of which a cluster has one each."""
 _Hardware = Node | San | Lun | Network | Link | StoragePath
@@ -81,6 +83,7 @@ class ClusterRecord(msgspec.Struct, frozen=True):
 
     Empty if it isn't from a real cluster, or the inventory doesn't say.
     """
+    pool: StoragePool = StoragePool()
 
     def __post_init__(self) -> None:
         """Use the heartbeat settings of the release if the cluster has none."""

@@ -42,6 +42,7 @@ def inconsistencies(record: ClusterRecord) -> tuple[str, ...]:
         *_around(record),
         *_storage(record),
         *_paths(record),
+        *pool_inconsistencies(record),
         *_machines(record),
         *_attachments(record),
         *_node_memory(record),
@@ -152,6 +153,32 @@ def _storage(record: ClusterRecord) -> Iterator[str]:
     for name, count in Counter(volume.name for volume in record.volumes).items():
         if count > 1:
             yield f"{count} volumes have the same name {name}."
+
+
+def pool_inconsistencies(record: ClusterRecord) -> Iterator[str]:
+    """Return the contradictions in the pool of Storage Spaces Direct, as sentences."""
+    pool = record.pool
+    if not pool.exists:
+        if pool.volumes:
+            yield "The pool has volumes, but no drives."
+        return
+    if not any(san.id == pool.san and san.is_pool for san in record.sans):
+        yield f"The pool is storage system {pool.san}, which is missing or is a SAN."
+    yield from _missing("The pool has drives of", (*pool.nodes, *pool.in_maintenance), _ids(record.nodes))
+    for key, count in Counter(drive.key for drive in pool.drives).items():
+        if count > 1:
+            yield f"Node {key[0]} has {count} drives with the number {key[1]}."
+    if not all(drive.number > 0 and 0 < drive.size_bytes < MAX_FIGURE for drive in pool.drives):
+        yield "The number or size of a drive is out of range."
+    if all(drive.is_cache for drive in pool.drives):
+        yield "The pool has no capacity drive."
+    if sorted(one.lun for one in pool.volumes) != [lun.id for lun in record.luns if lun.san == pool.san]:
+        yield "The volumes of the pool don't match its LUNs."
+    repairs = [repair for volume in pool.volumes for repair in volume.repairs]
+    figures = [figure for one in repairs for figure in (one.total_bytes, one.left_bytes, one.bytes_per_second)]
+    figures += [figure for one in pool.volumes for figure in (one.footprint_bytes, one.mirror_share)]
+    if not all(0 <= figure < 16 * MAX_FIGURE for figure in figures):
+        yield "A value of a volume of the pool is out of range."
 
 
 def _paths(record: ClusterRecord) -> Iterator[str]:

@@ -77,10 +77,27 @@ def path_bytes_per_second(cluster: Cluster, node: NodeId, san: SanId) -> float:
     """Return the speed of a node's path to a SAN. 0 while it's down."""
     path, record = cluster.paths.get((node, san)), cluster.sans[san]
     rate = record.bytes_per_second if path is None else path.bytes_per_second if path.up else 0.0
+    if cluster.pool.is_san(san):
+        return min(rate, storage_link_bytes_per_second(cluster, node) or rate)
     if record.network is None:
         return rate
     link = cluster.links.get((node, record.network))
     return 0.0 if link is None else min(rate, link.goodput_bytes_per_second)
+
+
+def storage_networks(cluster: Cluster, node: NodeId | None = None) -> tuple[NetworkId, ...]:
+    """Return the networks that carry the copies of a pool: those for cluster traffic only, or else those that also
+    allow clients. With a node, only its links that are up count."""
+    usable = [network for network in cluster.networks.values() if network.role is not NetworkRole.NONE]
+    if node is not None:
+        usable = [one for one in usable if (link := cluster.links.get((node, one.id))) is not None and link.up]
+    internal = [network for network in usable if network.role is NetworkRole.CLUSTER_ONLY]
+    return tuple(network.id for network in internal or usable)
+
+
+def storage_link_bytes_per_second(cluster: Cluster, node: NodeId) -> float:
+    """Return the speed of a node's links to the storage networks together."""
+    return sum(cluster.links[(node, one)].goodput_bytes_per_second for one in storage_networks(cluster, node))
 
 
 def reaches_lun(cluster: Cluster, node: NodeId, lun: Lun) -> bool:

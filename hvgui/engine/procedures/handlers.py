@@ -23,6 +23,7 @@ import hvgui.engine.procedures.nodes.servers
 import hvgui.engine.procedures.nodes.shutdown
 import hvgui.engine.procedures.storage.disks
 import hvgui.engine.procedures.storage.guest_disks
+import hvgui.engine.procedures.storage.pool
 import hvgui.engine.procedures.storage.sans
 import hvgui.engine.procedures.storage.shared_volumes
 import hvgui.engine.procedures.vms.create_and_delete

@@ -26,7 +26,7 @@ from typing import Any, Protocol
 import msgspec
 
 from hvgui.cluster.records.changes import ClusterRecord
-from hvgui.cluster.rules.consistency import is_valid_stream, out_of_range
+from hvgui.cluster.rules.consistency import is_valid_stream, out_of_range, pool_inconsistencies
 from hvgui.cluster.values.ids import NodeId, VolumeId
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.engine.cluster_service.membership import NodeDue
@@ -221,7 +221,9 @@ def check_under_way(
 
 
 def check_storage(cluster: ClusterRecord, plain: PlainState, redirected: Iterable[tuple[NodeId, VolumeId]]) -> None:
-    """Check coordinators, owners, paths and detached disks."""
+    """Check coordinators, owners, paths, detached disks and the pool."""
+    if found := next(pool_inconsistencies(cluster), ""):
+        raise ContradictionError(found[0].lower() + found[1:].removesuffix("."))
     nodes, sans = {node.id for node in cluster.nodes}, {san.id for san in cluster.sans}
     luns, volumes = {lun.id for lun in cluster.luns}, {volume.id for volume in cluster.volumes}
     vms = {vm.id for vm in cluster.vms}

@@ -11,15 +11,17 @@ the hosts' pools are used up.
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from random import Random
 
 import msgspec
 from msgspec.structs import replace
 
+from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.network import GIGABIT, Link, Network, NetworkRole
 from hvgui.cluster.records.nodes import Node
+from hvgui.cluster.records.pool import Drive, PoolVolume, Resiliency, StoragePool
 from hvgui.cluster.records.quorum import QuorumModel, recommended_model
 from hvgui.cluster.records.storage import Controller, Lun, LunUse, San, Volume
 from hvgui.cluster.records.vm_settings import (
@@ -28,6 +30,8 @@ from hvgui.cluster.records.vm_settings import (
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.releases.processors import seen_with_compatibility
 from hvgui.cluster.releases.profiles import Profile
+from hvgui.cluster.rules.pool_capacity import as_san, footprint_bytes, usual_resiliency
+from hvgui.cluster.rules.quorum import model_of
 from hvgui.cluster.rules.switches import first_of_pool, mac_text
 from hvgui.cluster.rules.versions import usual_generation
 from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, SanId, VolumeId
@@ -36,6 +40,9 @@ from hvgui.cluster.values.units import GIB
 CLIENT_NETWORK = NetworkId(0)
 VMS_PER_VOLUME = 40
 _FIRST_SAN = SanId(0)
+
+WITNESS_SHARE = "\\\\WITNESS\\Quorum"
+"""On a server outside the cluster and its sites."""
 
 POOL_SIZE = 256
 _MANAGER_FIRST = 0x001DD8B71C00
@@ -148,6 +155,39 @@ class ClusterBuilder:
             self.add_volume(f"Volume{row + 1}", f"LUN{row + 1:03d}", size, NodeId(row % nodes), used_bytes=files[row])
         if default_quorum(nodes, self.base.profile).needs_disk:
             self.add_witness()
+
+    def add_pool(self, drives: Iterable[Drive], resiliency: Resiliency | None = None) -> None:
+        """Turn the first SAN into a pool of these drives, after its volumes have been added. See `with_pool`."""
+        self.base = with_pool(self.record(), drives, resiliency)
+
+
+def with_pool(
+    record: ClusterRecord, drives: Iterable[Drive], resiliency: Resiliency | Mapping[LunId, Resiliency] | None = None
+) -> ClusterRecord:
+    """Return the cluster with Storage Spaces Direct in place of its first SAN. It isn't checked that the volumes fit.
+
+    LUNs without a resiliency get the usual one. A disk witness can't be in a pool, so a file share takes its place.
+    """
+    pool = StoragePool(_FIRST_SAN, tuple(drives))
+    luns = [lun for lun in record.luns if lun.san == pool.san]
+    for lun in luns:
+        chosen = resiliency.get(lun.id) if isinstance(resiliency, Mapping) else resiliency
+        chosen = chosen or usual_resiliency(len(pool.nodes))
+        pool = pool.with_volume(PoolVolume(lun.id, chosen, footprint_bytes(pool, chosen, lun.size_bytes)))
+    if any(lun.use is LunUse.WITNESS for lun in luns):
+        quorum = record.quorum
+        if model_of(Cluster(replace(record, vms=()))).needs_disk:
+            quorum = replace(quorum, model=QuorumModel.NODE_AND_SHARE, witness_lun=None, witness_share=WITNESS_SHARE)
+        freed = (
+            replace(one, use=LunUse.AVAILABLE) if one in luns and one.use is LunUse.WITNESS else one
+            for one in record.luns
+        )
+        record = replace(record, quorum=quorum, luns=tuple(freed))
+    name = record.sans[0].name if record.sans and record.sans[0].is_pool else f"Pool on {record.name}"
+    others = record.sans[1:]
+    paths = tuple(path for path in record.paths if path.san != pool.san)
+    record = replace(record, pool=pool, paths=paths, sans=(San(pool.san, name, GIGABIT, is_pool=True), *others))
+    return replace(record, sans=(as_san(Cluster(replace(record, vms=()))), *others))
 
 
 def default_cluster(

@@ -9,6 +9,7 @@ from collections.abc import Iterator
 import msgspec
 
 from hvgui.cluster.records.network import GIGABIT, NetworkRole
+from hvgui.cluster.records.pool import USUAL_DRIVE_BYTES, USUAL_DRIVES, Media, Resiliency
 from hvgui.cluster.releases.profiles import PROFILES, TEST_LAB
 from hvgui.cluster.values.units import GIB
 from hvgui.exchange.building.workloads import WORKLOADS
@@ -18,6 +19,8 @@ MAX_VMS = 8_000
 MAX_VOLUMES = 256
 MAX_NETWORKS = 8
 MAX_SITES = 8
+MAX_DRIVES = 100
+STORAGE_KINDS = ("san", "direct")
 
 ROLES = {
     "cluster and client": NetworkRole.CLUSTER_AND_CLIENT,
@@ -127,6 +130,22 @@ class LabPlan(msgspec.Struct, frozen=True):
     """Number of sites that the nodes are divided into, in order. 1: no site is named."""
     storage_per_site: bool = False
     """Each site has a storage system, which fails with it. Otherwise one is mirrored between them."""
+    storage: str = "san"
+    """`san`, or `direct` for Storage Spaces Direct. The fields below then replace those of the SAN."""
+    drives: int = USUAL_DRIVES
+    """Capacity drives per node."""
+    drive_bytes: int = USUAL_DRIVE_BYTES
+    drive_media: Media = Media.SSD
+    cache_drives: int = 0
+    """NVMe drives per node that cache for the others."""
+    cache_bytes: int = 1_600_000_000_000
+    resiliency: Resiliency | None = None
+    """None: a three-way mirror, or a two-way mirror on two nodes."""
+
+    @property
+    def is_direct(self) -> bool:
+        """Return whether the volumes are on the nodes' own drives."""
+        return self.storage == "direct"
 
     def site_of(self, node: int) -> int:
         """Return the number of the site that a node is in."""
@@ -186,6 +205,13 @@ LARGER = LabPlan(
     machines=(),
 )
 """The starting plan for a cluster of any size, before VMs are chosen."""
+
+HYPERCONVERGED = msgspec.structs.replace(
+    LARGER,
+    storage="direct",
+    networks=(LARGER.networks[0], NetworkPlan("Storage 1", 25 * GIGABIT), NetworkPlan("Storage 2", 25 * GIGABIT)),
+)
+"""The same with Storage Spaces Direct, and the two fast storage networks that it should have."""
 
 
 def typical_vm_mix(vms: int) -> tuple[VmGroup, ...]:

@@ -16,21 +16,25 @@ from msgspec.structs import replace
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.network import LabSurroundings, Link, MachineRole, Network, NetworkRole, OutsideMachine
 from hvgui.cluster.records.nodes import MIN_NODE_BYTES, Node, usual_root_reserve_bytes
+from hvgui.cluster.records.pool import Drive, Media, StoragePool, lun_name_of
 from hvgui.cluster.records.quorum import QuorumModel, QuorumSettings
 from hvgui.cluster.records.storage import LunUse, San
 from hvgui.cluster.records.vms import VirtualMachine, is_computer_name, memory_files
 from hvgui.cluster.releases.processors import PROCESSOR_MODELS, Processor
 from hvgui.cluster.releases.profiles import PROFILES, Profile, profile_named
+from hvgui.cluster.rules import pool_capacity
 from hvgui.cluster.values.ids import NetworkId, NodeId, SanId, VmId, VolumeId
 from hvgui.cluster.values.units import GIB, MIB, format_bytes
-from hvgui.exchange.building.cluster_builder import ClusterBuilder, node_address
+from hvgui.exchange.building.cluster_builder import WITNESS_SHARE, ClusterBuilder, node_address
 from hvgui.exchange.building.generated import VmGenerator, load_factor
 from hvgui.exchange.building.lab_plan import (
+    MAX_DRIVES,
     MAX_NETWORKS,
     MAX_NODES,
     MAX_SITES,
     MAX_VMS,
     MAX_VOLUMES,
+    STORAGE_KINDS,
     LabPlan,
     PlanPart,
     PlanProblem,
@@ -39,8 +43,6 @@ from hvgui.exchange.building.workloads import WORKLOADS, Workload
 
 _STEP_BYTES = 64 * GIB
 """LUN sizes are multiples of this."""
-_WITNESS_SHARE = "\\\\WITNESS\\Quorum"
-"""On a server outside the sites."""
 _FEW_NODES = 4
 """Up to this many nodes, one physical switch and its table can be shown."""
 
@@ -76,7 +78,9 @@ def build_lab_cluster(plan: LabPlan) -> ClusterRecord:
     _add_vms(cluster, plan, layout)
     if plan.shared_volumes:
         _add_volumes(cluster, plan, layout)
-    if plan.witness and plan.storage_systems == 1:
+    if plan.is_direct:
+        cluster.add_pool(drives_of(plan), plan.resiliency)
+    elif plan.witness and plan.storage_systems == 1:
         cluster.add_witness()
     return cluster.record()
 
@@ -124,10 +128,28 @@ def _add_volumes(cluster: ClusterBuilder, plan: LabPlan, layout: LabLayout) -> N
     needed = max(disks + files[VolumeId(row)] for row, disks in enumerate(clustered_disk_bytes(plan, layout)))
     # Without VMs, leave space for the memory files of as many as the nodes can run.
     size = plan.volume_bytes or _stepped(max(needed or plan.nodes * plan.memory_bytes, _STEP_BYTES))
+    if plan.is_direct and (problem := next(_pool_room(plan, size), "")):
+        raise ValueError(problem)
     for row in range(plan.volumes):
         san, used_bytes = SanId(row % plan.storage_systems), min(size, used[row] + files[VolumeId(row)])
         node = _coordinator(plan, row, san)
-        cluster.add_volume(f"Volume{row + 1}", f"LUN{row + 1}", size, node, san=san, used_bytes=used_bytes)
+        name = f"Volume{row + 1}"
+        cluster.add_volume(
+            name, lun_name_of(name) if plan.is_direct else f"LUN{row + 1}", size, node, san=san, used_bytes=used_bytes
+        )
+
+
+def drives_of(plan: LabPlan) -> tuple[Drive, ...]:
+    """Return the drives of the planned pool."""
+    first = pool_capacity.node_drives(
+        NodeId(0),
+        plan.drives,
+        plan.drive_bytes,
+        plan.drive_media,
+        cache_count=plan.cache_drives,
+        cache_bytes=plan.cache_bytes,
+    )
+    return tuple(replace(drive, node=NodeId(row)) for row in range(plan.nodes) for drive in first)
 
 
 def _coordinator(plan: LabPlan, volume: int, san: SanId) -> NodeId:
@@ -174,8 +196,8 @@ def _quorum(plan: LabPlan) -> QuorumSettings:
     """Choose the quorum. With sites, the witness is a file share elsewhere, because a disk would fail with its site."""
     if not plan.witness:
         return QuorumSettings(QuorumModel.NODE_MAJORITY)
-    if plan.storage_systems > 1:
-        return QuorumSettings(QuorumModel.NODE_AND_SHARE, witness_share=_WITNESS_SHARE)
+    if plan.storage_systems > 1 or plan.is_direct:
+        return QuorumSettings(QuorumModel.NODE_AND_SHARE, witness_share=WITNESS_SHARE)
     return QuorumSettings(QuorumModel.NODE_AND_DISK)
 
 
@@ -401,6 +423,10 @@ def _network_problems(plan: LabPlan) -> Iterator[str]:
 
 
 def _storage(plan: LabPlan) -> Iterator[str]:
+    if plan.storage not in STORAGE_KINDS:
+        yield f"There is no kind of storage '{plan.storage[:40]}'. Available: {', '.join(STORAGE_KINDS)}."
+    if plan.is_direct and plan.profile in PROFILES:
+        yield from _pool(plan, PROFILES[plan.profile])
     if not plan.san.strip() or len(plan.san) > 40:
         yield "The storage system needs a name of up to 40 characters."
     if not 1e6 <= plan.san_bytes_per_second <= 1e12:
@@ -415,6 +441,44 @@ def _storage(plan: LabPlan) -> Iterator[str]:
         yield f"Enter at least {plan.storage_systems} volumes, one for the storage system of each site."
     if plan.volume_bytes and not GIB <= plan.volume_bytes <= 1024**5:
         yield "Enter a volume size between 1 GB and 1 PB."
+
+
+def _pool(plan: LabPlan, profile: Profile) -> Iterator[str]:
+    if why := pool_capacity.why_no_pool(profile, plan.nodes):
+        yield why
+        return
+    if not plan.shared_volumes or plan.storage_per_site:
+        yield "Storage Spaces Direct has one pool for all nodes, and keeps virtual machines on Cluster Shared Volumes."
+    if not 2 <= plan.drives <= MAX_DRIVES:
+        yield f"Enter 2 to {MAX_DRIVES} capacity drives per node, not {plan.drives:,}."
+    if plan.cache_drives and not 2 <= plan.cache_drives <= plan.drives:
+        yield "Enter at least 2 cache drives per node, but not more than capacity drives, or enter 0."
+    elif plan.cache_drives and plan.drive_media is Media.NVME:
+        yield "NVMe drives need no cache. Enter 0 cache drives."
+    elif not plan.cache_drives and plan.drive_media is Media.HDD:
+        yield "HDDs require a cache. Enter at least 2 cache drives per node."
+    if not all(10**11 <= size <= 2 * 10**14 for size in (plan.drive_bytes, plan.cache_bytes)):
+        yield "Enter a drive size between 100 GB and 200 TB."
+    of_node, of_pool = pool_capacity.max_raw_bytes(profile)
+    if plan.drives * plan.drive_bytes > min(of_node, of_pool // plan.nodes):
+        yield (
+            f"On Windows Server {plan.platform}, a node has up to {of_node // 10**12} TB of drives and a pool up to "
+            f"{of_pool // 10**15} PB. Use fewer or smaller drives."
+        )
+    racks = [(str(plan.site_of(row)), "") for row in range(plan.nodes)]
+    if plan.resiliency is not None and (why := pool_capacity.why_not_on(profile, racks, plan.resiliency)):
+        yield why
+
+
+def _pool_room(plan: LabPlan, volume_bytes: int) -> Iterator[str]:
+    """Check that the pool holds the planned volumes and its reserve."""
+    resiliency = plan.resiliency or pool_capacity.usual_resiliency(plan.nodes)
+    usable = pool_capacity.usable_bytes(StoragePool(drives=drives_of(plan)), resiliency)
+    if plan.volumes * volume_bytes > usable:
+        yield (
+            f"The volumes need {format_bytes(plan.volumes * volume_bytes)}, but the pool holds only "
+            f"{format_bytes(usable)} as {resiliency.value}. Use more or larger drives."
+        )
 
 
 def _machines(plan: LabPlan) -> Iterator[str]:
@@ -463,6 +527,8 @@ def _places(plan: LabPlan, layout: LabLayout) -> Iterator[str]:
 
 def _room(plan: LabPlan) -> Iterator[str]:
     """Check that the volumes are large enough for their disks at maximum size."""
+    if plan.is_direct:
+        yield from _pool_room(plan, plan.volume_bytes or _stepped(max(clustered_disk_bytes(plan, layout_of(plan)))))
     if not plan.shared_volumes or not plan.volume_bytes:
         return
     needed = max(clustered_disk_bytes(plan, layout_of(plan)))

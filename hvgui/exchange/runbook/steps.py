@@ -64,6 +64,7 @@ from hvgui.requests.nodes.membership import AddNode, EvictNode, StartClusterServ
 from hvgui.requests.nodes.pause_and_drain import DrainNode, PauseNode, ResumeNode, resume_with_failback
 from hvgui.requests.nodes.random_failures import StartChaos, StopChaos
 from hvgui.requests.nodes.shutdown import ShutDownCluster, ShutDownNode, StartCluster
+from hvgui.requests.storage.pool import FailDrive, RestoreDrive
 from hvgui.requests.storage.sans import (
     FailLun,
     FailPath,
@@ -92,7 +93,7 @@ from hvgui.requests.vms.snapshots import MergeSnapshots
 ONLY_SIMULATED: tuple[type[Request], ...] = (
     *(CrashNode, CutLink, PowerOnNode, RestoreLink, SetLinkSpeed, SetLoad, SetClients, StartChaos, StopChaos),
     *(CrashClusterService, HangClusterService, FailWitnessShare, RestoreWitnessShare),
-    *(HealNetwork, PartitionNetwork, SetHeartbeatLoss),
+    *(HealNetwork, PartitionNetwork, SetHeartbeatLoss, FailDrive, RestoreDrive),
     *(FailLun, FailPath, FailSan, RestoreLun, RestorePath, RestoreSan, SetPathSpeed, SetLinkLatency, SetSanLatency),
     *(MisconfigureNode, SetNodeRight, FailPlace, RestorePlace, SetSanFaultDomain, SetDomainController),
 )

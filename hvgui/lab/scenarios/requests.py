@@ -13,6 +13,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.balancing import LoadWatch, PowerSaving
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.network import GIGABIT
+from hvgui.cluster.records.pool import Resiliency
 from hvgui.cluster.records.snapshots import shown
 from hvgui.cluster.records.storage import Controller, DiskKey, DiskKind, Lun, Slot
 from hvgui.cluster.records.vm_settings import Clients, Load
@@ -34,6 +35,7 @@ from hvgui.requests.checks.new_vm_checks import next_id
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.core.request import Request, vm_name
 from hvgui.requests.nodes.servers import NewServer, ServerLink, ServerPath
+from hvgui.requests.storage.pool import CreateVolume
 from hvgui.requests.storage.shared_volumes import CreateLun
 from hvgui.requests.vms.create_and_delete import NewVm, new_machine
 from hvgui.requests.vms.import_and_clone import CloneVm, ImportVm, cloned
@@ -146,7 +148,7 @@ def _made(kind: type[Request], table: Table, record: ClusterRecord, vm: VirtualM
     for field in msgspec.structs.fields(kind):
         if field.name == "vm":
             continue
-        reader = READERS.get(field.name)
+        reader = reader_of(field.name, field.type)
         value = reader(table, record, vm) if reader else read_field(table, field.name, field.type, record)
         if value is None and vm is not None and field.name in _STAYING:
             value = getattr(vm, _STAYING[field.name])
@@ -268,6 +270,11 @@ READERS: dict[str, Reader] = {
 """Readers for request fields that need special handling. All other fields are read by their type."""
 
 
+def reader_of(name: str, kind: object) -> Reader | None:
+    """Return the special reader of a field, if it has one. A volume's resiliency only shares the cluster's name."""
+    return None if kind == Resiliency | None else READERS.get(name)
+
+
 def _found(table: Table, folder: str) -> FoundVm:
     try:
         found = scan_for_vms(table.path.parent / folder)
@@ -355,7 +362,12 @@ def _volume_to_come(record: ClusterRecord, name: str) -> VolumeId:
 
 
 def with_lun_of(record: ClusterRecord, request: object) -> ClusterRecord:
-    """Return the cluster with the LUN that a request creates, so that later requests can name it."""
+    """Return the cluster with the LUN or volume that a request creates, so that later requests can name
+    it."""
+    if isinstance(request, CreateVolume) and not blockers(request.check(cluster := Cluster(record))):
+        for one in request.records(cluster):
+            cluster.put(one)
+        return cluster.record()
     if not isinstance(request, CreateLun) or blockers(request.check(Cluster(record))):
         return record
     number = LunId(max((lun.id for lun in record.luns), default=-1) + 1)

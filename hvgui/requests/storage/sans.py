@@ -9,6 +9,7 @@ from hvgui.cluster.records.storage import Lun, San, StoragePath
 from hvgui.cluster.rules.storage_access import USUAL_LATENCY_SECONDS
 from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, SanId
 from hvgui.cluster.values.units import format_link_speed, format_seconds
+from hvgui.requests.checks.pool_checks import san_only_problems
 from hvgui.requests.checks.storage_checks import loss_warnings, vms_above, vms_on_san
 from hvgui.requests.core.problems import Problem, capitalized, lun_name, san_name, warning
 from hvgui.requests.core.request import Request, node_name, node_names
@@ -24,7 +25,7 @@ class SanRequest(Request, frozen=True):
         san = cluster.sans.get(self.san)
         if san is None:
             return (Problem("no-such-san", f"{san_name(cluster, self.san)} wasn't found in this cluster."),)
-        return self.san_problems(cluster, san)
+        return san_only_problems(cluster, san.id) or self.san_problems(cluster, san)
 
     def san_problems(self, cluster: Cluster, san: San) -> tuple[Problem, ...]:
         """Return the problems that only this request has."""
@@ -46,7 +47,7 @@ class FailSan(SanRequest, frozen=True, tag="fail-san"):
     def refusals(self, cluster: Cluster) -> tuple[Problem, ...]:
         """See Request.refusals. There are only warnings while it's up."""
         san = cluster.sans.get(self.san)
-        return () if san is not None and san.up else super().refusals(cluster)
+        return () if san is not None and san.up and not san.is_pool else super().refusals(cluster)
 
 
 class RestoreSan(SanRequest, frozen=True, tag="restore-san"):
@@ -83,6 +84,8 @@ class FailLun(LunRequest, frozen=True, tag="fail-lun"):
     cmdlet = "# No cmdlet lets {lun} fail."
 
     def lun_problems(self, cluster: Cluster, lun: Lun) -> tuple[Problem, ...]:
+        if refused := san_only_problems(cluster, lun.san):
+            return refused
         if not lun.up:
             return (Problem("failed-already", f"{lun.name} has already failed."),)
         return loss_warnings(cluster, vms_above(cluster, lun.id), replace(lun, up=False))
@@ -90,7 +93,7 @@ class FailLun(LunRequest, frozen=True, tag="fail-lun"):
     def refusals(self, cluster: Cluster) -> tuple[Problem, ...]:
         """See Request.refusals. There are only warnings while it's up."""
         lun = cluster.luns.get(self.lun)
-        return () if lun is not None and lun.up else super().refusals(cluster)
+        return () if lun is not None and lun.up and not cluster.pool.is_san(lun.san) else super().refusals(cluster)
 
 
 class RestoreLun(LunRequest, frozen=True, tag="restore-lun"):
@@ -100,7 +103,9 @@ class RestoreLun(LunRequest, frozen=True, tag="restore-lun"):
     cmdlet = "# Present {lun} on the SAN again. Then run Update-HostStorageCache on each node."
 
     def lun_problems(self, cluster: Cluster, lun: Lun) -> tuple[Problem, ...]:
-        return (Problem("up-already", f"{lun.name} is already available."),) if lun.up else ()
+        if lun.up:
+            return (Problem("up-already", f"{lun.name} is already available."),)
+        return san_only_problems(cluster, lun.san)
 
 
 class PathRequest(Request, frozen=True):
@@ -126,7 +131,7 @@ class PathRequest(Request, frozen=True):
             return (Problem("no-such-node", f"{node_name(cluster, self.node)} wasn't found in this cluster."),)
         if self.san not in cluster.sans:
             return (Problem("no-such-san", f"{san_name(cluster, self.san)} wasn't found in this cluster."),)
-        return self.path_problems(cluster, self.path(cluster))
+        return san_only_problems(cluster, self.san) or self.path_problems(cluster, self.path(cluster))
 
     def path_problems(self, cluster: Cluster, path: StoragePath) -> tuple[Problem, ...]:
         """Return the problems that only this request has, given the path's state."""
@@ -252,6 +257,8 @@ class PresentLun(LunRequest, frozen=True, tag="present-lun"):
         return f"Present {lun_name(cluster, self.lun)} to {whom}"
 
     def lun_problems(self, cluster: Cluster, lun: Lun) -> tuple[Problem, ...]:
+        if refused := san_only_problems(cluster, lun.san):
+            return refused
         unknown = [node for node in self.nodes or () if node not in cluster.nodes]
         if unknown:
             return (Problem("no-such-node", f"{node_name(cluster, unknown[0])} wasn't found in this cluster."),)

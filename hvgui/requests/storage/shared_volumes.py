@@ -17,6 +17,7 @@ from hvgui.cluster.values.ids import NodeId, SanId, VmId, VolumeId
 from hvgui.cluster.values.units import GIB, TIB, format_bytes, one_line
 from hvgui.requests.checks.disk_plan import available_problems, with_frozen_files
 from hvgui.requests.checks.host_rules import coordinator_problems
+from hvgui.requests.checks.pool_checks import san_only_problems
 from hvgui.requests.checks.storage_checks import loss_warnings
 from hvgui.requests.core.powershell import (
     comment,
@@ -278,6 +279,8 @@ class CreateLun(Request, frozen=True, tag="create-lun"):
         san = cluster.sans.get(self.san)
         if san is None:
             return (Problem("no-such-san", f"{san_name(cluster, self.san)} wasn't found in this cluster."),)
+        if refused := san_only_problems(cluster, san.id):
+            return refused
         found = list(_name_problems(cluster, self.name))
         if not GIB <= self.size_bytes <= MAX_LUN_BYTES:
             text = (

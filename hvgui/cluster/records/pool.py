@@ -1,0 +1,230 @@
+"""Storage Spaces Direct: the pool of the nodes' own drives, its volumes, and their repairs.
+
+To the rest of hvgui, the pool is a `San`, and each of its volumes is a `Lun` of that SAN. The records here add what
+only a pool has. `rules.pool_capacity` says how much fits, and `rules.pool_health` which volumes are online.
+"""
+
+from __future__ import annotations
+
+import enum
+
+import msgspec
+from msgspec.structs import replace
+
+from hvgui.cluster.values.ids import LunId, NodeId, SanId, WordedState
+
+DriveKey = tuple[NodeId, int]
+"""A drive's node, and its number there."""
+
+MAX_POOL_NODES = 16
+USUAL_DRIVES = 6
+USUAL_DRIVE_BYTES = 3_840_000_000_000
+"""3.84 TB as drives are sold. Windows shows it as 3.49 TB."""
+USUAL_MIRROR_SHARE = 0.2
+RETIRED_AFTER_SECONDS = 900.0
+"""How long the Health Service waits for a lost drive before it retires it. Drives of a node that is away are never
+retired: the documentation leaves that open.
+"""
+
+
+class Media(enum.Enum):
+    """The type of a drive, the fastest first."""
+
+    NVME = "NVMe"
+    SSD = "SSD"
+    HDD = "HDD"
+
+
+class DriveState(WordedState):
+    """The state of a drive itself, whether or not its node is up."""
+
+    OK = "ok"
+    FAILED = "failed"
+    """It doesn't respond, and the pool waits for it to come back."""
+    RETIRED = "retired"
+    """The pool has given it up, and rebuilds its data on other drives."""
+
+
+class Drive(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
+    """A physical drive in the pool."""
+
+    node: NodeId
+    number: int
+    """Its slot in the node, from 1."""
+    media: Media = Media.SSD
+    size_bytes: int = USUAL_DRIVE_BYTES
+    is_cache: bool = False
+    """Whether it caches for the other drives of its node, and adds no capacity."""
+    state: DriveState = DriveState.OK
+    failed_ns: int | None = None
+    model: str = ""
+    serial: str = ""
+
+    @property
+    def key(self) -> DriveKey:
+        """Return what identifies the drive in a cluster."""
+        return (self.node, self.number)
+
+
+class Resiliency(enum.Enum):
+    """How a volume protects its data (Microsoft, "Fault tolerance and storage efficiency" and "Plan volumes")."""
+
+    TWO_WAY = "two-way mirror"
+    THREE_WAY = "three-way mirror"
+    DUAL_PARITY = "dual parity"
+    MIRROR_PARITY = "mirror-accelerated parity"
+    NESTED_MIRROR = "nested two-way mirror"
+    NESTED_PARITY = "nested mirror-accelerated parity"
+    FOUR_COPIES = "four copies in two racks"
+
+    @property
+    def title(self) -> str:
+        """Return its name as a label."""
+        return self.value.capitalize()
+
+    @property
+    def is_nested(self) -> bool:
+        """Return whether each of exactly two nodes has all data, protected against the loss of a drive."""
+        return self in (Resiliency.NESTED_MIRROR, Resiliency.NESTED_PARITY)
+
+    @property
+    def has_mirror_share(self) -> bool:
+        """Return whether a volume has a mirror part and a parity part."""
+        return self in (Resiliency.MIRROR_PARITY, Resiliency.NESTED_PARITY)
+
+    @property
+    def min_nodes(self) -> int:
+        """Return over how many nodes it spreads each piece of data, at least."""
+        if self is Resiliency.TWO_WAY or self.is_nested:
+            return 2
+        return 3 if self is Resiliency.THREE_WAY else 4
+
+    @property
+    def survives(self) -> str:
+        """Return in words what the data survives. The pool's quorum may allow less."""
+        if self.is_nested:
+            return "two drives, or a node and a drive of the other node"
+        if self is Resiliency.FOUR_COPIES:
+            return "a rack and a node of the other rack"
+        return "a node or a drive" if self is Resiliency.TWO_WAY else "two nodes, or any drives in two nodes"
+
+    @property
+    def write_speed(self) -> float:
+        """Return roughly how fast it writes, relative to a mirror. Nested ones are assumed to be like the others."""
+        return 0.1 if self is Resiliency.DUAL_PARITY else 0.2 if self.has_mirror_share else 1.0
+
+
+class RepairSpeed(enum.Enum):
+    """How much of the drives' time repairs get. It can be set from Windows Server 2022 on."""
+
+    VERY_LOW = "very low"
+    LOW = "low"
+    MEDIUM = "medium"
+    HIGH = "high"
+    VERY_HIGH = "very high"
+
+    @property
+    def queue_depth(self) -> int:
+        """Return the value of `VirtualDiskRepairQueueDepth`: 1, 2, 4, 8 or 16."""
+        return 1 << list(RepairSpeed).index(self)
+
+
+class Health(WordedState):
+    """The health of a volume of the pool."""
+
+    HEALTHY = "healthy"
+    DEGRADED = "degraded"
+    """It is online without some of its copies, and nothing is being repaired."""
+    REPAIRING = "repairing"
+    OFFLINE = "offline"
+
+
+class Repair(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
+    """What a volume lacks on one node or drive. Until all of it is copied, that node or drive doesn't count."""
+
+    node: NodeId
+    drive: int = 0
+    """The number of the drive. 0: the whole node was away."""
+    is_rebuild: bool = False
+    """True: everything that was there is lost. False: only what was written meanwhile is missing."""
+    total_bytes: float = 0.0
+    left_bytes: float = 0.0
+    """At the pool's `counted_ns`."""
+    bytes_per_second: float = 0.0
+    """0: it waits, for its node or drive, for room, or until the volume is online."""
+
+
+class PoolVolume(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
+    """What Windows calls a virtual disk of the pool. It's fixed in size, and spread over all capacity drives."""
+
+    lun: LunId
+    resiliency: Resiliency
+    footprint_bytes: int
+    """What it takes of the drives, with all copies."""
+    mirror_share: float = USUAL_MIRROR_SHARE
+    """The share of its size that is a mirror, with mirror-accelerated parity."""
+    repairs: tuple[Repair, ...] = ()
+
+    @property
+    def is_repairing(self) -> bool:
+        """Return whether data is being copied."""
+        return any(repair.bytes_per_second for repair in self.repairs)
+
+
+class StoragePool(msgspec.Struct, frozen=True, omit_defaults=True):
+    """The pool of a cluster. Without drives, the cluster has none."""
+
+    san: SanId = SanId(0)
+    """The record that has its name and its speed."""
+    drives: tuple[Drive, ...] = ()
+    volumes: tuple[PoolVolume, ...] = ()
+    repair_speed: RepairSpeed = RepairSpeed.MEDIUM
+    in_maintenance: tuple[NodeId, ...] = ()
+    """Nodes whose drives are in storage maintenance mode, and aren't read or written."""
+    counted_ns: int = 0
+    """The moment of the repairs' byte counts."""
+
+    @property
+    def exists(self) -> bool:
+        """Return whether the cluster has a pool."""
+        return bool(self.drives)
+
+    @property
+    def nodes(self) -> tuple[NodeId, ...]:
+        """Return the nodes that have drives in the pool, by ID."""
+        return tuple(sorted({drive.node for drive in self.drives}))
+
+    @property
+    def is_repairing(self) -> bool:
+        """Return whether any volume is being repaired."""
+        return any(volume.is_repairing for volume in self.volumes)
+
+    def is_san(self, san: SanId) -> bool:
+        """Return whether a storage system is this pool."""
+        return bool(self.drives) and san == self.san
+
+    def drives_of(self, node: NodeId) -> tuple[Drive, ...]:
+        """Return the drives of a node."""
+        return tuple(drive for drive in self.drives if drive.node == node)
+
+    def drive(self, node: NodeId, number: int) -> Drive | None:
+        """Return a drive. None: the node has none with that number."""
+        return next((drive for drive in self.drives if drive.node == node and drive.number == number), None)
+
+    def volume(self, lun: LunId) -> PoolVolume | None:
+        """Return the volume that a LUN stands for. None: the LUN isn't in the pool."""
+        return next((volume for volume in self.volumes if volume.lun == lun), None)
+
+    def with_drive(self, drive: Drive) -> StoragePool:
+        """Return the pool with a changed drive."""
+        return replace(self, drives=tuple(drive if one.key == drive.key else one for one in self.drives))
+
+    def with_volume(self, volume: PoolVolume) -> StoragePool:
+        """Return the pool with a new or changed volume."""
+        others = (one for one in self.volumes if one.lun != volume.lun)
+        return replace(self, volumes=tuple(sorted((*others, volume), key=lambda one: one.lun)))
+
+
+def lun_name_of(volume_name: str) -> str:
+    """Return the name that a cluster gives the disk under a volume of the pool."""
+    return f"Cluster Virtual Disk ({volume_name})"

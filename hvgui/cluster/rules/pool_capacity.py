@@ -1,0 +1,278 @@
+"""How much a Storage Spaces Direct pool holds, whether there is room for a repair, and how fast it is.
+
+Efficiencies, the reserve and the limits are Microsoft's ("Fault tolerance and storage efficiency", "Plan volumes",
+"Nested resiliency", "Hardware requirements"). The share of metadata and all speeds are estimates.
+
+Each piece of a volume is spread over `min_nodes` different nodes. So a node can't hold more than that part of a
+footprint, and a pool with one large node has less room than the sum of its drives.
+"""
+
+from __future__ import annotations
+
+import math
+from collections import Counter
+from collections.abc import Iterable
+
+import msgspec
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.pool import (
+    MAX_POOL_NODES,
+    USUAL_DRIVE_BYTES,
+    USUAL_DRIVES,
+    USUAL_MIRROR_SHARE,
+    Drive,
+    DriveKey,
+    DriveState,
+    Media,
+    Resiliency,
+    StoragePool,
+)
+from hvgui.cluster.records.storage import San
+from hvgui.cluster.records.vm_settings import Load
+from hvgui.cluster.releases.profiles import Profile
+from hvgui.cluster.rules.storage_access import storage_link_bytes_per_second
+from hvgui.cluster.values.ids import NodeId
+
+METADATA_SHARE = 0.01
+MAX_RESERVE_DRIVES = 4
+POOL_FROM, NESTED_FROM, REPAIR_SPEED_FROM, FOUR_COPIES_FROM = 9, 10, 11, 12
+"""The functional levels of Windows Server 2016, 2019, 2022 and 2025."""
+
+_PARITY_WITH_HDD = ((12, 8 / 11), (7, 4 / 6), (0, 2 / 4))
+_PARITY_ALL_FLASH = ((16, 12 / 15), (9, 6 / 8), (7, 4 / 6), (0, 2 / 4))
+"""The efficiency of dual parity from a number of nodes on."""
+_MAX_NESTED_COLUMNS = 7
+_COPIES = {Resiliency.TWO_WAY: 2, Resiliency.THREE_WAY: 3, Resiliency.NESTED_MIRROR: 4, Resiliency.FOUR_COPIES: 4}
+
+
+class DriveSpeed(msgspec.Struct, frozen=True):
+    """Estimates for one drive of a type."""
+
+    bytes_per_second: float
+    read_iops: float
+    latency_seconds: float
+    """Of an operation of a VM, which includes the network."""
+    repair_bytes_per_second: float
+    """At medium repair speed. Six HDDs repair as fast as in Microsoft's example, and six flash drives 0.5 to 2 GB/s."""
+
+
+SPEEDS = {
+    Media.NVME: DriveSpeed(2e9, 125_000.0, 0.0002, 250e6),
+    Media.SSD: DriveSpeed(450e6, 33_000.0, 0.0005, 110e6),
+    Media.HDD: DriveSpeed(150e6, 150.0, 0.008, 20e6),
+}
+_CACHED_HDD_IOPS = 16_000.0
+_READS_PER_WRITE = 8.0
+"""A write to a mirror takes as much of the pool as this many reads."""
+READ_SHARE = Load().disk_read_share
+
+
+def node_drives(
+    node: NodeId,
+    count: int = USUAL_DRIVES,
+    size_bytes: int = USUAL_DRIVE_BYTES,
+    media: Media = Media.SSD,
+    *,
+    cache_count: int = 0,
+    cache_bytes: int = 0,
+    cache_media: Media = Media.NVME,
+) -> tuple[Drive, ...]:
+    """Return the drives of a node: those for capacity, then those for the cache."""
+    cache = (Drive(node, count + row + 1, cache_media, cache_bytes, is_cache=True) for row in range(cache_count))
+    return (*(Drive(node, row + 1, media, size_bytes) for row in range(count)), *cache)
+
+
+# What can be chosen
+
+
+def why_no_pool(profile: Profile, nodes: int) -> str:
+    """Return why such a cluster can't have a pool, as a sentence. Empty: it can."""
+    if profile.functional_level < POOL_FROM:
+        return f"Storage Spaces Direct requires Windows Server 2016 or later, not {profile.title}."
+    if not 2 <= nodes <= MAX_POOL_NODES:
+        return f"Storage Spaces Direct requires 2 to {MAX_POOL_NODES} nodes, not {nodes:,}."
+    return ""
+
+
+def max_raw_bytes(profile: Profile) -> tuple[int, int]:
+    """Return the maximum raw capacity of a server and of the pool."""
+    return (400 * 10**12, 4 * 10**15) if profile.functional_level >= NESTED_FROM else (100 * 10**12, 10**15)
+
+
+def usual_resiliency(nodes: int) -> Resiliency:
+    """Return the resiliency that Windows chooses for a new volume."""
+    return Resiliency.THREE_WAY if nodes >= 3 else Resiliency.TWO_WAY
+
+
+def why_unavailable(cluster: Cluster, resiliency: Resiliency) -> str:
+    """Return why a new volume can't have a resiliency, as a sentence. Empty: it can."""
+    racks = [(cluster.nodes[node].site, cluster.nodes[node].rack) for node in cluster.pool.nodes]
+    return why_not_on(cluster.profile, racks, resiliency)
+
+
+def why_not_on(profile: Profile, racks: list[tuple[str, str]], resiliency: Resiliency) -> str:
+    """Return why a resiliency isn't possible on nodes in these sites and racks, as a sentence. Empty: it is."""
+    needs, nodes = f"{resiliency.title} requires", len(racks)
+    if resiliency.is_nested and profile.functional_level < NESTED_FROM:
+        return f"{needs} Windows Server 2019 or later."
+    if resiliency.is_nested and nodes != 2:
+        return f"{needs} exactly 2 nodes, and the pool has {nodes}."
+    if nodes < resiliency.min_nodes:
+        return f"{needs} at least {resiliency.min_nodes} nodes, and the pool has {nodes}."
+    if resiliency is Resiliency.FOUR_COPIES:
+        if profile.functional_level < FOUR_COPIES_FROM:
+            return f"{needs} Windows Server 2025."
+        if list(Counter(racks).values()) != [nodes / 2] * 2:
+            return f"{needs} exactly two racks with the same number of nodes."
+    return ""
+
+
+# Capacity
+
+
+class PoolCapacity(msgspec.Struct, frozen=True):
+    """What the capacity drives that aren't retired are used for."""
+
+    raw_bytes: int
+    footprint_bytes: int
+    """All volumes with their copies."""
+    reserve_bytes: int
+    """What should stay free for repairs."""
+    free_bytes: int
+    """What is left for volumes, without the reserve and the pool's metadata."""
+    reserve_left_bytes: int
+    """How much of the reserve is free."""
+
+
+def efficiency(pool: StoragePool, resiliency: Resiliency, mirror_share: float = USUAL_MIRROR_SHARE) -> float:
+    """Return the share of a new volume's footprint that holds data."""
+    if resiliency in _COPIES:
+        return 1.0 / _COPIES[resiliency]
+    drives = [drive for drive in pool.drives if not drive.is_cache]
+    if resiliency is Resiliency.NESTED_PARITY:
+        columns = max(2, min(_MAX_NESTED_COLUMNS, *Counter(drive.node for drive in drives).values()))
+        return 1.0 / (4.0 * mirror_share + 2.0 * columns / (columns - 1) * (1.0 - mirror_share))
+    steps = _PARITY_WITH_HDD if any(drive.media is Media.HDD for drive in drives) else _PARITY_ALL_FLASH
+    parity = next(share for least, share in steps if len(pool.nodes) >= least)
+    if resiliency is Resiliency.DUAL_PARITY:
+        return parity
+    return 1.0 / (3.0 * mirror_share + (1.0 - mirror_share) / parity)
+
+
+def footprint_bytes(
+    pool: StoragePool, resiliency: Resiliency, size_bytes: int, mirror_share: float = USUAL_MIRROR_SHARE
+) -> int:
+    """Return what a new volume of this size takes of the drives."""
+    return round(size_bytes / efficiency(pool, resiliency, mirror_share))
+
+
+def reserve_bytes(pool: StoragePool) -> int:
+    """Return the recommended reserve: the largest capacity drive of each type per node, for up to four nodes."""
+    largest: dict[Media, int] = {}
+    for drive in pool.drives:
+        if not drive.is_cache:
+            largest[drive.media] = max(drive.size_bytes, largest.get(drive.media, 0))
+    return sum(largest.values()) * min(MAX_RESERVE_DRIVES, len(pool.nodes))
+
+
+def capacity(pool: StoragePool) -> PoolCapacity:
+    """Return how the pool's capacity is used."""
+    raw = sum(drive.size_bytes for drive in pool.drives if not drive.is_cache and drive.state is not DriveState.RETIRED)
+    footprint, reserve = _footprint(pool), reserve_bytes(pool)
+    unused = max(0, round(raw * (1.0 - METADATA_SHARE)) - footprint)
+    return PoolCapacity(raw, footprint, reserve, max(0, unused - reserve), min(unused, reserve))
+
+
+def usable_bytes(
+    pool: StoragePool, resiliency: Resiliency, mirror_share: float = USUAL_MIRROR_SHARE, *, with_reserve: bool = False
+) -> int:
+    """Return the size of the largest new volume. `with_reserve`: it may use up the reserve."""
+    lost = [drive.key for drive in pool.drives if drive.state is not DriveState.OK]
+    unused = _room(pool, max(resiliency.min_nodes, _width(pool)), lost) - _footprint(pool)
+    free = unused if with_reserve else min(unused, capacity(pool).free_bytes)
+    return max(0, math.floor(free * efficiency(pool, resiliency, mirror_share)))
+
+
+def drive_used_bytes(pool: StoragePool, drive: Drive) -> int:
+    """Return how much of a drive the volumes take, if they are spread evenly."""
+    if drive.is_cache or drive.state is DriveState.RETIRED:
+        return 0
+    found = capacity(pool)
+    return round(drive.size_bytes * min(1.0, found.footprint_bytes / max(1, found.raw_bytes)))
+
+
+def has_room_for_repair(pool: StoragePool, *, one_more: bool = False, without: Iterable[DriveKey] = ()) -> bool:
+    """Return whether all volumes fit on the drives that work, so that lost ones can be rebuilt without a replacement.
+
+    `one_more`: also after the failure of any other drive. `without`: drives that count as lost too.
+    """
+    lost = [*without, *(drive.key for drive in pool.drives if drive.state is not DriveState.OK)]
+    cases = [lost]
+    if one_more:
+        left = [drive for drive in pool.drives if not drive.is_cache and drive.key not in lost]
+        largest = {drive.node: drive.key for drive in sorted(left, key=lambda drive: drive.size_bytes)}
+        cases.extend([*lost, key] for key in largest.values())
+    footprint, width = _footprint(pool), _width(pool)
+    return all(footprint <= _room(pool, width, case) for case in cases)
+
+
+def _footprint(pool: StoragePool) -> int:
+    return sum(volume.footprint_bytes for volume in pool.volumes)
+
+
+def _width(pool: StoragePool) -> int:
+    return max((volume.resiliency.min_nodes for volume in pool.volumes), default=1)
+
+
+def _room(pool: StoragePool, width: int, lost: Iterable[DriveKey]) -> float:
+    """Return the largest footprint that fits if each piece is on `width` different nodes."""
+    by_node, gone = Counter[NodeId](), set(lost)
+    for drive in pool.drives:
+        if not drive.is_cache and drive.key not in gone:
+            by_node[drive.node] += drive.size_bytes
+    sizes = sorted(by_node.values(), reverse=True)
+    # However large the biggest nodes are, the others have to hold the remaining copies.
+    return min(sum(sizes[large:]) * width / (width - large) for large in range(width)) * (1.0 - METADATA_SHARE)
+
+
+# Speed
+
+
+def write_traffic(copies: float, nodes: int) -> float:
+    """Return how many bytes cross the network for each byte that a VM writes."""
+    return copies * (1.0 - 1.0 / nodes)
+
+
+def as_san(cluster: Cluster, away: Iterable[NodeId] = ()) -> San:
+    """Return the pool's record as a SAN, with the speed that its drives and networks give a typical mix of reads and
+    writes. Without any drive it keeps its speed, because all its volumes are offline then."""
+    pool, gone = cluster.pool, set(away)
+    san = cluster.sans[pool.san]
+    working = [drive for drive in pool.drives if drive.state is DriveState.OK and drive.node not in gone]
+    cached = {drive.node for drive in working if drive.is_cache}
+    drives = [drive for drive in working if not drive.is_cache]
+    if not drives:
+        return san
+    sizes = [(volume, cluster.luns[volume.lun].size_bytes) for volume in pool.volumes]
+    size = sum(one for _, one in sizes)
+    copies = _footprint(pool) / size if size else 3.0
+    slowdown = sum(one / volume.resiliency.write_speed for volume, one in sizes) / size if size else 1.0
+    iops = latency = rate = 0.0
+    for drive in drives:
+        is_cached_hdd = drive.media is Media.HDD and drive.node in cached
+        iops += _CACHED_HDD_IOPS if is_cached_hdd else SPEEDS[drive.media].read_iops
+        latency += SPEEDS[Media.SSD if is_cached_hdd else drive.media].latency_seconds
+        rate += SPEEDS[drive.media].bytes_per_second
+    nodes = sorted({drive.node for drive in drives})
+    links = sum(storage_link_bytes_per_second(cluster, node) for node in nodes)
+    if links and len(nodes) > 1:
+        rate = min(rate, links / (1.0 - 1.0 / len(nodes)))
+    writes = 1.0 - READ_SHARE
+    return replace(
+        san,
+        bytes_per_second=rate / (READ_SHARE + writes * copies * slowdown),
+        iops=iops / (READ_SHARE + writes * _READS_PER_WRITE * slowdown),
+        latency_seconds=round(latency / len(drives), 6),
+    )

@@ -1,0 +1,328 @@
+"""Which volumes of a Storage Spaces Direct pool are online, what else may fail, and how far repairs are.
+
+A volume is online while it has its data *and* the pool has quorum (Microsoft, "Fault tolerance and storage efficiency",
+"Understanding cluster and pool quorum"). Every volume is spread over all drives, so any loss affects every volume.
+
+=================================  ==========================================================================
+Resiliency                         It has its data while
+=================================  ==========================================================================
+two-way mirror                     at most one node is affected
+three-way mirror, parity           at most two nodes are affected
+nested                             one of its two nodes is there, up to date, and lacks at most one drive
+four copies in two racks           in one of the racks at most one node is affected
+=================================  ==========================================================================
+
+A node is affected if it is away, lacks a drive, or hasn't been repaired yet. It is away if it is down, outside the
+cluster, cut off from the nodes with quorum, or in storage maintenance mode.
+
+Each drive has one vote for the pool, and more than half must be present. With a witness, the node that owns the pool
+breaks a tie. Votes aren't dynamic: a retired drive counts as missing until it is replaced. Microsoft states that nested
+volumes and those in two racks survive more than this rule allows, but not how. For them, hvgui counts the votes in the
+better half.
+"""
+
+from __future__ import annotations
+
+import enum
+from collections import Counter
+from collections.abc import Iterable, Iterator
+from itertools import combinations
+from math import inf
+
+import msgspec
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.pool import DriveKey, DriveState, Health, PoolVolume, Repair, Resiliency, StoragePool
+from hvgui.cluster.records.quorum import Tally
+from hvgui.cluster.rules.pool_capacity import has_room_for_repair
+from hvgui.cluster.rules.quorum import model_of, quorum_status_among
+from hvgui.cluster.values.ids import LunId, NodeId
+from hvgui.cluster.values.units import in_seconds
+
+
+class Outage(msgspec.Struct, frozen=True):
+    """Nodes and drives that the pool has to do without."""
+
+    nodes: frozenset[NodeId] = frozenset()
+    drives: frozenset[DriveKey] = frozenset()
+
+    def __bool__(self) -> bool:
+        return bool(self.nodes or self.drives)
+
+    def plus(self, nodes: Iterable[NodeId] = (), drives: Iterable[DriveKey] = ()) -> Outage:
+        """Return the outage with further nodes and drives."""
+        return Outage(self.nodes.union(nodes), self.drives.union(drives))
+
+
+def present_outage(cluster: Cluster) -> Outage:
+    """Return the nodes that are away, and the drives that have failed and aren't retired yet."""
+    pool = cluster.pool
+    nodes = (cluster.nodes[node] for node in pool.nodes)
+    away = {node.id for node in nodes if not (node.is_member and node.is_up and node.silent_since_ns is None)}
+    failed = (drive.key for drive in pool.drives if drive.state is DriveState.FAILED)
+    return Outage(frozenset(away.union(pool.in_maintenance)), frozenset(failed))
+
+
+# The two rules
+
+
+def has_data(cluster: Cluster, volume: PoolVolume, outage: Outage) -> bool:
+    """Return whether every piece of a volume can be read. The table at the top has the rule."""
+    nodes = outage.nodes.union(one.node for one in volume.repairs if not one.drive)
+    drives = outage.drives.union((one.node, one.drive) for one in volume.repairs if one.drive)
+    if volume.resiliency.is_nested:
+        # A cache drive takes several capacity drives with it.
+        lost = Counter[NodeId]()
+        for key in drives:
+            drive = cluster.pool.drive(*key)
+            lost[key[0]] += 2 if drive is not None and drive.is_cache else 1
+        return any(node not in nodes and lost[node] <= 1 for node in cluster.pool.nodes[:2])
+    affected = nodes.union(node for node, _ in drives)
+    if volume.resiliency is Resiliency.FOUR_COPIES and len(halves := _racks(cluster)) == 2:
+        removed = len(affected.difference(*halves))
+        return any(len(affected & half) + removed <= 1 for half in halves)
+    return len(affected) <= (1 if volume.resiliency is Resiliency.TWO_WAY else 2)
+
+
+def pool_quorum(cluster: Cluster, outage: Outage | None = None) -> Tally:
+    """Return the votes of the pool, at present or in an outage."""
+    pool, outage = cluster.pool, present_outage(cluster) if outage is None else outage
+    has_witness = model_of(cluster).has_witness
+    whole = _votes(pool, frozenset(pool.nodes), outage, has_witness=has_witness)
+    if whole.has_quorum or not has_witness:
+        return whole
+    kinds = {volume.resiliency for volume in pool.volumes}
+    halves = _racks(cluster) if Resiliency.FOUR_COPIES in kinds else []
+    if any(kind.is_nested for kind in kinds):
+        halves = [frozenset((node,)) for node in pool.nodes]
+    tallies = (_votes(pool, half, outage, has_witness=True) for half in halves if len(halves) == 2)
+    return next((one for one in tallies if one.has_quorum), whole)
+
+
+def _votes(pool: StoragePool, among: frozenset[NodeId], outage: Outage, *, has_witness: bool) -> Tally:
+    drives = [drive for drive in pool.drives if drive.node in among]
+    there = (drive for drive in drives if drive.node not in outage.nodes and drive.state is not DriveState.RETIRED)
+    present = sum((drive.node, drive.number) not in outage.drives for drive in there)
+    return Tally(present + (has_witness and present > 0), len(drives) + has_witness)
+
+
+def _racks(cluster: Cluster) -> list[frozenset[NodeId]]:
+    racks: dict[tuple[str, str], set[NodeId]] = {}
+    for node in map(cluster.nodes.__getitem__, cluster.pool.nodes):
+        racks.setdefault((node.site, node.rack), set()).add(node.id)
+    return [frozenset(nodes) for nodes in racks.values()]
+
+
+def is_online(cluster: Cluster, volume: PoolVolume, outage: Outage | None = None) -> bool:
+    """Return whether a volume has its data and the pool has quorum, at present or in an outage."""
+    outage = present_outage(cluster) if outage is None else outage
+    return has_data(cluster, volume, outage) and pool_quorum(cluster, outage).has_quorum
+
+
+def online_volumes(cluster: Cluster, outage: Outage) -> set[LunId]:
+    """Return the LUNs of the volumes that are online in an outage."""
+    if not pool_quorum(cluster, outage).has_quorum:
+        return set()
+    return {volume.lun for volume in cluster.pool.volumes if has_data(cluster, volume, outage)}
+
+
+def health(cluster: Cluster) -> dict[LunId, Health]:
+    """Return the health of every volume of the pool."""
+    if not cluster.pool.exists:
+        return {}
+    outage = present_outage(cluster)
+    online, found = online_volumes(cluster, outage), {}
+    for volume in cluster.pool.volumes:
+        state = Health.DEGRADED if outage or volume.repairs else Health.HEALTHY
+        state = Health.REPAIRING if volume.is_repairing else state
+        found[volume.lun] = state if volume.lun in online else Health.OFFLINE
+    return found
+
+
+def follow_pool(cluster: Cluster) -> list[LunId]:
+    """Make the pool's LUNs available exactly if their volumes are online, and return those that have changed."""
+    if not cluster.pool.exists:
+        return []
+    online = online_volumes(cluster, present_outage(cluster))
+    changed = [one.lun for one in cluster.pool.volumes if cluster.luns[one.lun].up != (one.lun in online)]
+    for lun in changed:
+        cluster.put(replace(cluster.luns[lun], up=lun in online))
+    return changed
+
+
+# What else may fail
+
+
+class Loss(enum.Enum):
+    """A kind of further failure."""
+
+    DRIVE = "a drive"
+    NODE = "a node"
+    NODE_AND_DRIVE = "a node and a drive"
+    TWO_NODES = "two nodes"
+    RACK = "a rack"
+
+
+def offline_without(
+    cluster: Cluster, nodes: Iterable[NodeId] = (), drives: Iterable[DriveKey] = ()
+) -> tuple[LunId, ...]:
+    """Return the LUNs of the volumes that are online, and go offline without these nodes and drives."""
+    if not cluster.pool.exists:
+        return ()
+    outage = present_outage(cluster)
+    return tuple(sorted(online_volumes(cluster, outage) - online_volumes(cluster, outage.plus(nodes, drives))))
+
+
+def losses_of(cluster: Cluster) -> tuple[Loss, ...]:
+    """Return the kinds of failures that can be asked about. A rack is one of them if the nodes are in several."""
+    has_racks = len(_racks(cluster)) > 1 and any(cluster.nodes[node].rack for node in cluster.pool.nodes)
+    return tuple(loss for loss in Loss if has_racks or loss is not Loss.RACK)
+
+
+def outlook(cluster: Cluster, loss: Loss) -> dict[LunId, Outage | None]:
+    """Return for every volume one further failure of this kind that takes it offline. None: it stays online, whichever
+    fails. For a volume that is offline already, the failure is empty."""
+    outage = present_outage(cluster)
+    alike: dict[object, list[PoolVolume]] = {}
+    for volume in cluster.pool.volumes:
+        alike.setdefault((volume.resiliency, *((one.node, one.drive) for one in volume.repairs)), []).append(volume)
+    found: dict[LunId, Outage | None] = dict.fromkeys(volume.lun for volume in cluster.pool.volumes)
+    up = [node.id for node in cluster.nodes.values() if node.is_member and node.is_up]
+    runs: dict[frozenset[NodeId], bool] = {}
+    for further in (Outage(), *_cases(cluster, loss, outage)):
+        if not alike:
+            break
+        if further.nodes not in runs:
+            left = [node for node in up if node not in further.nodes]
+            runs[further.nodes] = bool(quorum_status_among(cluster, left).active)
+        then = outage.plus(further.nodes, further.drives)
+        has_quorum = runs[further.nodes] and pool_quorum(cluster, then).has_quorum
+        for key in [key for key, same in alike.items() if not (has_quorum and has_data(cluster, same[0], then))]:
+            found.update((volume.lun, further) for volume in alike.pop(key))
+    return found
+
+
+def _cases(cluster: Cluster, loss: Loss, outage: Outage) -> Iterator[Outage]:
+    """Return every failure of a kind. Of the drives of a node that are alike, one stands for all."""
+    nodes = [node for node in cluster.pool.nodes if node not in outage.nodes]
+    repaired = {(one.node, one.drive) for volume in cluster.pool.volumes for one in volume.repairs}
+    working = (one for one in cluster.pool.drives if one.state is DriveState.OK and one.node not in outage.nodes)
+    drives = sorted({(one.node, one.is_cache, one.key in repaired): one.key for one in reversed([*working])}.values())
+    match loss:
+        case Loss.DRIVE:
+            yield from (Outage().plus(drives=(key,)) for key in drives)
+        case Loss.RACK:
+            yield from (Outage(rack - outage.nodes) for rack in _racks(cluster))
+        case Loss.TWO_NODES:
+            yield from (Outage(frozenset(pair)) for pair in combinations(nodes, min(2, len(nodes))))
+        case _:
+            yield from (Outage().plus((node,)) for node in nodes)
+            if loss is Loss.NODE_AND_DRIVE:
+                yield from (Outage().plus((node,), (key,)) for node in nodes for key in drives if key[0] != node)
+
+
+def would_survive(cluster: Cluster, resiliency: Resiliency, loss: Loss) -> bool:
+    """Return whether a new volume would stay online in every failure of this kind, with the nodes and drives that work
+    now."""
+    then, lun = cluster.fork(), LunId(len(cluster.luns))
+    then.put(cluster.pool.with_volume(PoolVolume(lun, resiliency, 0)))
+    return outlook(then, loss)[lun] is None
+
+
+# Repairs
+
+
+class RepairProgress(msgspec.Struct, frozen=True):
+    """How far repairs are."""
+
+    done_bytes: float
+    total_bytes: float
+    bytes_per_second: float
+    seconds_left: float
+    """At the present speed. Infinite if a part of them waits."""
+
+
+def repair_progress(pool: StoragePool, now_ns: int | None = None, lun: LunId | None = None) -> RepairProgress:
+    """Return the progress of one volume's repairs, or of all that aren't finished. Without `now_ns`, it's that of the
+    last count, which is a few seconds old at most."""
+    passed = 0.0 if now_ns is None else max(0.0, in_seconds(now_ns - pool.counted_ns))
+    running: dict[NodeId, list[tuple[float, float]]] = {}
+    asked: list[tuple[Repair, float]] = []
+    for volume in pool.volumes:
+        for repair in volume.repairs:
+            left = max(0.0, repair.left_bytes - repair.bytes_per_second * passed)
+            if repair.bytes_per_second:
+                running.setdefault(repair.node, []).append((left, repair.bytes_per_second))
+            if lun is None or lun == volume.lun:
+                asked.append((repair, left))
+    seconds = 0.0
+    for repair, left in asked:
+        # The repairs of a node share its speed evenly, so each gets faster when a smaller one has finished.
+        beside = running[repair.node] if repair.bytes_per_second else []
+        rate = sum(one for _, one in beside)
+        seconds = max(seconds, sum(min(left, one) for one, _ in beside) / rate if rate else inf)
+    total = sum(repair.total_bytes for repair, _ in asked)
+    rate = sum(repair.bytes_per_second for repair, _ in asked)
+    return RepairProgress(total - sum(left for _, left in asked), total, rate, seconds)
+
+
+# In words
+
+
+def pool_volume_name(cluster: Cluster, lun: LunId) -> str:
+    """Return the name of the Cluster Shared Volume on a LUN of the pool, or the LUN's own."""
+    return next((one.name for one in cluster.volumes.values() if one.lun == lun), cluster.luns[lun].name)
+
+
+def drive_name(cluster: Cluster, drive: DriveKey) -> str:
+    """Return a drive's name for the inside of a sentence: `drive 3 of NODE1`."""
+    return f"drive {drive[1]} of {_node_name(cluster, drive[0])}"
+
+
+def _node_name(cluster: Cluster, node: NodeId) -> str:
+    return cluster.nodes[node].name if node in cluster.nodes else "a removed server"
+
+
+def why_offline(cluster: Cluster, lun: LunId) -> str:
+    """Return why a volume of the pool is offline, as a clause to follow "because". Empty: it's online."""
+    volume, outage = cluster.pool.volume(lun), present_outage(cluster)
+    if volume is None or is_online(cluster, volume, outage):
+        return ""
+    if pool_quorum(cluster, outage).has_quorum:
+        return f"too many of its copies are missing: {why_unhealthy(cluster, lun)}"
+    drives = _votes(cluster.pool, frozenset(cluster.pool.nodes), outage, has_witness=False)
+    return f"the pool has lost quorum, with {drives.present} of {drives.votes} drives left"
+
+
+def why_unhealthy(cluster: Cluster, lun: LunId) -> str:
+    """Return what a volume of the pool lacks, as clauses such as `NODE2 is down`. Empty: it's healthy."""
+    volume, outage = cluster.pool.volume(lun), present_outage(cluster)
+    if volume is None:
+        return ""
+    found = {(node, 0): _why_away(cluster, node) for node in sorted(outage.nodes)}
+    found.update((key, f"{drive_name(cluster, key)} has failed") for key in sorted(outage.drives))
+    for repair in volume.repairs:
+        key = (repair.node, repair.drive)
+        what = drive_name(cluster, key) if repair.drive else _node_name(cluster, repair.node)
+        if not repair.is_rebuild:
+            found.setdefault(key, f"{what} hasn't caught up yet")
+        elif repair.bytes_per_second or has_room_for_repair(cluster.pool):
+            found.setdefault(key, f"the data of {what} hasn't been rebuilt yet")
+        else:
+            found.setdefault(key, f"the pool has no room to rebuild the data of {what}")
+    clauses = list(found.values())
+    if len(clauses) > 3:
+        clauses[2:] = [f"{len(clauses) - 2} more nodes or drives are missing"]
+    return " and ".join(filter(None, (", ".join(clauses[:-1]), *clauses[-1:])))
+
+
+def _why_away(cluster: Cluster, node: NodeId) -> str:
+    record = cluster.nodes[node]
+    if not record.is_member:
+        return f"{record.name} was evicted"
+    if not record.is_up:
+        return f"{record.name} is {record.state_text}"
+    if node in cluster.pool.in_maintenance:
+        return f"{record.name} is in storage maintenance mode"
+    return f"{record.name} has lost communication with the cluster"

@@ -1,0 +1,89 @@
+"""Carries out requests on a Storage Spaces Direct pool. `engine.storage.pool` works out what follows from them."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from msgspec.structs import replace
+
+from hvgui.cluster.records.events import Level
+from hvgui.cluster.records.pool import Drive, DriveState
+from hvgui.cluster.rules.pool_health import drive_name
+from hvgui.cluster.values.units import format_bytes
+from hvgui.engine.state.agenda import handles
+from hvgui.requests.core.problems import capitalized
+from hvgui.requests.storage.pool import (
+    CreateVolume,
+    DriveRequest,
+    FailDrive,
+    ReplaceDrive,
+    RestoreDrive,
+    SetRepairSpeed,
+    StorageMaintenanceRequest,
+)
+
+if TYPE_CHECKING:
+    from hvgui.engine.state.world import World
+
+
+@handles(CreateVolume)
+def create_volume(world: World, request: CreateVolume) -> None:
+    """Create a Cluster Shared Volume in the pool."""
+    lun, volume, pool = request.records(world.cluster)
+    for record in (lun, volume, pool):
+        world.cluster.put(record)
+    made = pool.volumes[-1]
+    text = f"{volume.name} was created with {format_bytes(volume.size_bytes)} as {made.resiliency.value}"
+    text += f", and takes {format_bytes(made.footprint_bytes)} of the pool"
+    world.tell("pool-volume-created", text, node=volume.coordinator)
+    world.storage_changed[lun.id] = None
+    world.regroup = True
+
+
+def _drive(world: World, request: DriveRequest) -> Drive:
+    return next(one for one in world.cluster.pool.drives if one.key == (request.node, request.drive))
+
+
+def _put(world: World, drive: Drive, code: str, what: str, level: Level = Level.INFORMATION) -> None:
+    world.cluster.put(world.cluster.pool.with_drive(drive))
+    world.tell(code, f"{capitalized(drive_name(world.cluster, drive.key))} {what}", level, node=drive.node)
+    world.regroup = True
+
+
+@handles(FailDrive)
+def fail_drive(world: World, request: FailDrive) -> None:
+    """Let a drive fail."""
+    drive = replace(_drive(world, request), state=DriveState.FAILED, failed_ns=world.now_ns)
+    _put(world, drive, "drive-failed", "has failed", Level.ERROR)
+
+
+@handles(RestoreDrive)
+def restore_drive(world: World, request: RestoreDrive) -> None:
+    """Bring a drive back with its data."""
+    _put(world, replace(_drive(world, request), state=DriveState.OK, failed_ns=None), "drive-restored", "works again")
+
+
+@handles(ReplaceDrive)
+def replace_drive(world: World, request: ReplaceDrive) -> None:
+    """Put an empty drive in the place of a failed one."""
+    drive = _drive(world, request)
+    _put(world, replace(drive, state=DriveState.OK, failed_ns=None, serial=""), "drive-replaced", "was replaced")
+
+
+@handles(SetRepairSpeed)
+def set_repair_speed(world: World, request: SetRepairSpeed) -> None:
+    """Change the speed of repairs, also of those in progress."""
+    world.cluster.put(replace(world.cluster.pool, repair_speed=request.speed))
+    world.tell("repair-speed", f"The storage repair speed was set to {request.speed.value}")
+    world.regroup = True
+
+
+@handles(StorageMaintenanceRequest)
+def set_maintenance_mode(world: World, request: StorageMaintenanceRequest) -> None:
+    """Turn storage maintenance mode on or off for a node."""
+    pool, node = world.cluster.pool, request.node
+    world.cluster.put(replace(pool, in_maintenance=tuple(sorted({*pool.in_maintenance} ^ {node}))))
+    now = "off" if node in pool.in_maintenance else "on"
+    text = f"Storage maintenance mode was turned {now} for {world.cluster.nodes[node].name}"
+    world.tell("storage-maintenance", text, node=node)
+    world.regroup = True

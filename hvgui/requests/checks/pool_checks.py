@@ -1,0 +1,96 @@
+"""Checks of a Storage Spaces Direct pool: whether a node may be taken out, and which volumes go offline without it."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterable
+from math import inf
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.pool import DriveKey, DriveState, Health
+from hvgui.cluster.rules.pool_capacity import has_room_for_repair
+from hvgui.cluster.rules.pool_health import (
+    health,
+    offline_without,
+    pool_volume_name,
+    present_outage,
+    repair_progress,
+    why_unhealthy,
+)
+from hvgui.cluster.values.ids import LunId, NodeId, SanId
+from hvgui.cluster.values.units import format_bytes, format_seconds
+from hvgui.requests.core.problems import Problem, listed_names, san_name, vm_names, warning
+
+
+def volume_names(cluster: Cluster, luns: Iterable[LunId]) -> str:
+    """Return the names of volumes of the pool as `A`, `A and B`, or `A, B, C and 5 more`."""
+    return listed_names([pool_volume_name(cluster, lun) for lun in luns])
+
+
+def san_only_problems(cluster: Cluster, san: SanId) -> tuple[Problem, ...]:
+    """Refuse what can only be done to a SAN if the storage system is the pool."""
+    if not cluster.pool.is_san(san):
+        return ()
+    text = f"{san_name(cluster, san)} consists of the nodes' own drives, and has no LUNs, paths or settings of a SAN."
+    return (Problem("is-pool", text, "Create a volume, or simulate failure of a drive, a node or a network."),)
+
+
+def unhealthy_problems(cluster: Cluster, node: NodeId | None = None) -> tuple[Problem, ...]:
+    """Refuse to take a node out while a volume isn't healthy, and say what to wait for.
+
+    The drives of `node` may be in storage maintenance mode already, because taking it out changes nothing then.
+    """
+    unhealthy = [lun for lun, state in health(cluster).items() if state is not Health.HEALTHY]
+    if not unhealthy or node in cluster.pool.in_maintenance:
+        return ()
+    verb = "isn't" if len(unhealthy) == 1 else "aren't"
+    text = f"{volume_names(cluster, unhealthy)} {verb} healthy because {why_unhealthy(cluster, unhealthy[0])}."
+    return (Problem("volume-not-healthy", text, _remedy(cluster)),)
+
+
+def _remedy(cluster: Cluster) -> str:
+    outage, progress = present_outage(cluster), repair_progress(cluster.pool)
+    if cluster.pool.in_maintenance:
+        return "Turn off storage maintenance mode, and wait for the repair."
+    if outage.nodes:
+        return f"Bring {'the node' if len(outage.nodes) == 1 else 'the nodes'} back, and wait for the repair."
+    if not has_room_for_repair(cluster.pool):
+        return "Replace the failed drive, and wait for the repair."
+    if outage.drives or progress.seconds_left == inf:
+        return "Wait for the repair. It begins when the drive is replaced, or 15 minutes after it failed."
+    left = format_bytes(progress.total_bytes - progress.done_bytes)
+    return (
+        f"Wait for the repair, which has {left} left and takes about {format_seconds(rounded(progress.seconds_left))}."
+    )
+
+
+def rounded(seconds: float) -> float:
+    """Return an estimated duration in whole seconds, or in whole minutes from two minutes on."""
+    return max(1.0, round(seconds)) if seconds < 120.0 else 60.0 * round(seconds / 60.0)
+
+
+def heals_by_itself(cluster: Cluster) -> bool:
+    """Return whether every volume will be healthy without anybody's help."""
+    if present_outage(cluster).nodes or Health.OFFLINE in health(cluster).values():
+        return False
+    is_rebuilding = any(one.is_rebuild for volume in cluster.pool.volumes for one in volume.repairs)
+    has_failed = any(drive.state is DriveState.FAILED and not drive.is_cache for drive in cluster.pool.drives)
+    return not (is_rebuilding or has_failed) or has_room_for_repair(cluster.pool)
+
+
+def offline_warnings(
+    cluster: Cluster, nodes: Collection[NodeId] = (), drives: Collection[DriveKey] = ()
+) -> tuple[Problem, ...]:
+    """Warn of the volumes that go offline without these nodes and drives."""
+    luns = offline_without(cluster, nodes, drives)
+    if not luns:
+        return ()
+    lacks = why_unhealthy(cluster, luns[0])
+    why = f"because {lacks}" if lacks else "because the pool has too few drives left"
+    text = f"{volume_names(cluster, luns)} will go offline {why}."
+    volumes = [volume.id for volume in cluster.volumes.values() if volume.lun in luns]
+    above = {vm for volume in volumes for vm in cluster.vms_on_volume(volume) if cluster.vms[vm].state.holds_memory}
+    if above:
+        text += (
+            f" {vm_names(cluster, sorted(above))} will lose access to {'its' if len(above) == 1 else 'their'} disks."
+        )
+    return (warning("volumes-go-offline", text, _remedy(cluster) if lacks else ""),)

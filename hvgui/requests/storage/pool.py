@@ -1,0 +1,319 @@
+"""Requests on a Storage Spaces Direct pool: new volumes, failed drives, repair speed, and maintenance mode."""
+
+from __future__ import annotations
+
+import re
+
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.pool import (
+    USUAL_MIRROR_SHARE,
+    Drive,
+    DriveState,
+    Media,
+    PoolVolume,
+    RepairSpeed,
+    Resiliency,
+    StoragePool,
+    lun_name_of,
+)
+from hvgui.cluster.records.storage import Lun, LunUse, Volume
+from hvgui.cluster.rules.pool_capacity import (
+    REPAIR_SPEED_FROM,
+    footprint_bytes,
+    has_room_for_repair,
+    usable_bytes,
+    usual_resiliency,
+    why_unavailable,
+)
+from hvgui.cluster.rules.pool_health import Outage, drive_name, has_data, pool_quorum, present_outage
+from hvgui.cluster.values.ids import LunId, NodeId, VolumeId
+from hvgui.cluster.values.units import GIB, TIB, format_bytes
+from hvgui.requests.checks.pool_checks import offline_warnings, unhealthy_problems, volume_names
+from hvgui.requests.core.powershell import comment, quoted, steps
+from hvgui.requests.core.problems import Problem, Severity, capitalized, warning
+from hvgui.requests.core.request import Request, node_name, node_names
+
+MAX_ADVISED_VOLUMES = 64
+MAX_ADVISED_BYTES = 64 * TIB
+MIRROR_SHARES = (0.05, 0.95)
+_FOLDER_NAME = re.compile(r"[^\\/:*?\"<>|\x00-\x1f\x7f-\x9f\u2028\u2029]{1,80}(?<!\.)")
+_IN_POOL = "-StoragePoolFriendlyName 'S2D*'"
+_SETTINGS = {
+    Resiliency.TWO_WAY: "-ResiliencySettingName Mirror -PhysicalDiskRedundancy 1",
+    Resiliency.THREE_WAY: "-ResiliencySettingName Mirror -PhysicalDiskRedundancy 2",
+    Resiliency.DUAL_PARITY: "-ResiliencySettingName Parity -PhysicalDiskRedundancy 2",
+    Resiliency.FOUR_COPIES: "-ResiliencySettingName Mirror -PhysicalDiskRedundancy 3",
+}
+_NESTED_MIRROR = ("NestedMirror", "-ResiliencySettingName Mirror -NumberOfDataCopies 4")
+_NESTED_PARITY = (
+    "NestedParity",
+    "-ResiliencySettingName Parity -NumberOfDataCopies 2 -PhysicalDiskRedundancy 1 -NumberOfGroups 1 "
+    "-FaultDomainAwareness StorageScaleUnit -ColumnIsolation PhysicalDisk",
+)
+_TIERS = {
+    Resiliency.MIRROR_PARITY: (
+        ("Mirror", _SETTINGS[Resiliency.THREE_WAY]),
+        ("Parity", _SETTINGS[Resiliency.DUAL_PARITY]),
+    ),
+    Resiliency.NESTED_MIRROR: (_NESTED_MIRROR,),
+    Resiliency.NESTED_PARITY: (_NESTED_MIRROR, _NESTED_PARITY),
+}
+"""The tier templates of a resiliency: the start of each one's name, and its settings."""
+
+
+class PoolRequest(Request, frozen=True):
+    """The base of requests that need a pool."""
+
+    def check(self, cluster: Cluster) -> tuple[Problem, ...]:
+        if not cluster.pool.exists:
+            return (Problem("no-pool", f"{cluster.name} doesn't use Storage Spaces Direct."),)
+        return self.pool_problems(cluster)
+
+    def pool_problems(self, cluster: Cluster) -> tuple[Problem, ...]:
+        """Return the problems that only this request has."""
+        raise NotImplementedError
+
+    def powershell(self, cluster: Cluster) -> str:
+        if not cluster.pool.exists:
+            return comment(f"{self.title(cluster)}: this requires Storage Spaces Direct.")
+        return self.pool_powershell(cluster)
+
+    def pool_powershell(self, cluster: Cluster) -> str:
+        """Return the commands for a cluster with a pool."""
+        return super().powershell(cluster)
+
+
+def _session(cluster: Cluster) -> str:
+    """Return the parameter that makes a command of the Storage module run in the cluster."""
+    return f"-CimSession {quoted(cluster.name)}"
+
+
+class CreateVolume(PoolRequest, frozen=True, tag="create-volume"):
+    """Create a Cluster Shared Volume in the pool."""
+
+    name: str
+    size_bytes: int
+    resiliency: Resiliency | None = None
+    """None: a three-way mirror, or a two-way mirror on two nodes."""
+    mirror_share: float = USUAL_MIRROR_SHARE
+    """The share of its size that is a mirror, with mirror-accelerated parity."""
+
+    def title(self, cluster: Cluster) -> str:
+        return f"Create {self.name or 'a volume'} in the pool"
+
+    def chosen(self, cluster: Cluster) -> Resiliency:
+        """Return the resiliency that the volume gets."""
+        return self.resiliency or usual_resiliency(len(cluster.pool.nodes))
+
+    def records(self, cluster: Cluster) -> tuple[Lun, Volume, StoragePool]:
+        """Return the records with the new volume. Its coordinator is the node that coordinates the fewest."""
+        pool, name, resiliency = cluster.pool, self.name.strip(), self.chosen(cluster)
+        coordinators = [volume.coordinator for volume in cluster.volumes.values()]
+        node = min(pool.nodes, key=lambda one: (not cluster.nodes[one].takes_vms, coordinators.count(one)))
+        lun = LunId(max(cluster.luns, default=-1) + 1)
+        footprint = footprint_bytes(pool, resiliency, self.size_bytes, self.mirror_share)
+        return (
+            Lun(lun, lun_name_of(name), pool.san, self.size_bytes, LunUse.SHARED_VOLUME, node),
+            Volume(VolumeId(cluster.last_volume_id + 1), name, lun, node, self.size_bytes),
+            pool.with_volume(PoolVolume(lun, resiliency, footprint, self.mirror_share)),
+        )
+
+    def pool_problems(self, cluster: Cluster) -> tuple[Problem, ...]:
+        found = list(self._name_problems(cluster))
+        if why := why_unavailable(cluster, self.chosen(cluster)):
+            found.append(Problem("resiliency", why, "Select another resiliency."))
+        elif not MIRROR_SHARES[0] <= self.mirror_share <= MIRROR_SHARES[1]:
+            found.append(Problem("mirror-share", "The mirror part must be between 5% and 95% of the volume."))
+        else:
+            found.extend(self._size_problems(cluster))
+        outage = present_outage(cluster)
+        if outage:
+            lacking = node_names(cluster, sorted(outage.nodes.union(node for node, _ in outage.drives)))
+            text = f"A volume can't be created while drives of {lacking} are missing."
+            found.append(Problem("drives-missing", text, "Bring them back, or replace them."))
+        elif not pool_quorum(cluster).has_quorum:
+            found.append(Problem("pool-offline", "The pool has lost quorum.", "Replace its retired drives."))
+        if len(cluster.pool.volumes) >= MAX_ADVISED_VOLUMES:
+            found.append(warning("many-volumes", f"Microsoft recommends up to {MAX_ADVISED_VOLUMES} volumes."))
+        return tuple(found)
+
+    def _name_problems(self, cluster: Cluster) -> tuple[Problem, ...]:
+        name = self.name.strip()
+        if _FOLDER_NAME.fullmatch(name) is None:
+            return (Problem("name", "The name of a volume must be a valid folder name of 1 to 80 characters."),)
+        taken = (*(one.name for one in cluster.volumes.values()), *(one.name for one in cluster.luns.values()))
+        if not {name.lower(), lun_name_of(name).lower()}.isdisjoint(map(str.lower, taken)):
+            return (Problem("name-taken", f"A volume named {name} already exists.", "Enter another name."),)
+        return ()
+
+    def _size_problems(self, cluster: Cluster) -> tuple[Problem, ...]:
+        if self.size_bytes < GIB:
+            return (Problem("size", "The size of a volume must be at least 1 GB."),)
+        resiliency = self.chosen(cluster)
+        most = usable_bytes(cluster.pool, resiliency, self.mirror_share, with_reserve=True)
+        usable = usable_bytes(cluster.pool, resiliency, self.mirror_share)
+        if self.size_bytes > most:
+            text = f"The pool has room for {format_bytes(most)} as {resiliency.value}, including its reserve."
+            return (Problem("no-room", text, "Enter a smaller size, or select another resiliency."),)
+        if self.size_bytes > usable:
+            text = "The volume uses the pool's reserve, so a failed drive may not be rebuilt until it is replaced."
+            return (warning("uses-reserve", text, f"Up to {format_bytes(usable)} keeps the reserve free."),)
+        if self.size_bytes > MAX_ADVISED_BYTES:
+            return (warning("large-volume", "Microsoft recommends volumes of up to 64 TB."),)
+        return ()
+
+    def pool_powershell(self, cluster: Cluster) -> str:
+        resiliency, session = self.chosen(cluster), _session(cluster)
+        create = f"New-Volume {session} {_IN_POOL} -FriendlyName {quoted(self.name.strip())} -FileSystem CSVFS_ReFS"
+        if resiliency in _SETTINGS:
+            return f"{create} -Size {self.size_bytes} {_SETTINGS[resiliency]}"
+        media = "HDD" if any(drive.media is Media.HDD for drive in cluster.pool.drives) else "SSD"
+        tiers = {quoted(f"{start}On{media}"): settings for start, settings in _TIERS[resiliency]}
+        share = self.mirror_share if 0.0 <= self.mirror_share <= 1.0 else USUAL_MIRROR_SHARE
+        mirror = round(self.size_bytes * share)
+        sizes = f"{mirror}, {self.size_bytes - mirror}" if len(tiers) > 1 else str(self.size_bytes)
+        templates = (
+            f"if (-not (Get-StorageTier {session} | Where-Object {{ $_.FriendlyName -eq {name} }})) "
+            f"{{ New-StorageTier {session} {_IN_POOL} -FriendlyName {name} -MediaType {media} {settings} }}"
+            for name, settings in tiers.items()
+        )
+        return steps(*templates, f"{create} -StorageTierFriendlyNames {', '.join(tiers)} -StorageTierSizes {sizes}")
+
+
+class DriveRequest(PoolRequest, frozen=True):
+    """The base of requests on one drive of the pool."""
+
+    node: NodeId
+    drive: int
+    """Its number in the node, from 1."""
+
+    def names(self, cluster: Cluster) -> dict[str, str]:
+        return {"drive": f"drive {self.drive} of {node_name(cluster, self.node)}"}
+
+    def pool_problems(self, cluster: Cluster) -> tuple[Problem, ...]:
+        drive = cluster.pool.drive(self.node, self.drive)
+        if drive is None:
+            count = len(cluster.pool.drives_of(self.node))
+            text = f"{node_name(cluster, self.node)} has no drive {self.drive} in the pool."
+            return (Problem("no-such-drive", text, f"Its drives are numbered 1 to {count}." if count else ""),)
+        return self.drive_problems(cluster, drive, capitalized(drive_name(cluster, drive.key)))
+
+    def drive_problems(self, cluster: Cluster, drive: Drive, name: str) -> tuple[Problem, ...]:
+        """Return the problems that only this request has. `name` begins a sentence about the drive."""
+        raise NotImplementedError
+
+
+class FailDrive(DriveRequest, frozen=True, tag="fail-drive"):
+    """Simulate failure of a drive of the pool. After 15 minutes, its data is rebuilt on other drives."""
+
+    acts_over_time = True
+    title_text = "Simulate failure of {drive}"
+    cmdlet = "# No cmdlet lets {drive} fail."
+
+    def drive_problems(self, cluster: Cluster, drive: Drive, name: str) -> tuple[Problem, ...]:
+        if drive.state is not DriveState.OK:
+            return (Problem("failed-already", f"{name} has already failed."),)
+        found = offline_warnings(cluster, drives=(drive.key,))
+        if found or drive.is_cache or has_room_for_repair(cluster.pool, without=(drive.key,)):
+            return found
+        text = "The pool has no room to rebuild its data. The volumes stay degraded until the drive is replaced."
+        return (warning("no-room-for-repair", text),)
+
+
+class RestoreDrive(DriveRequest, frozen=True, tag="restore-drive"):
+    """Restore a failed drive with the data that it had."""
+
+    acts_over_time = True
+    title_text = "Restore {drive}"
+    cmdlet = "# Plug {drive} in again."
+
+    def drive_problems(self, cluster: Cluster, drive: Drive, name: str) -> tuple[Problem, ...]:
+        return (Problem("up-already", f"{name} is already working."),) if drive.state is DriveState.OK else ()
+
+
+class ReplaceDrive(DriveRequest, frozen=True, tag="replace-drive"):
+    """Replace a failed drive with an empty one of the same type and size."""
+
+    acts_over_time = True
+    title_text = "Replace {drive}"
+    cmdlet = "# Take out {drive} and put in a new one. The pool adds it automatically."
+
+    def drive_problems(self, cluster: Cluster, drive: Drive, name: str) -> tuple[Problem, ...]:
+        if drive.state is DriveState.OK:
+            return (Problem("drive-works", f"{name} hasn't failed.", "Simulate its failure first."),)
+        alone = Outage().plus(drives=(drive.key,) if drive.state is DriveState.FAILED else ())
+        needing = [volume.lun for volume in cluster.pool.volumes if not has_data(cluster, volume, alone)]
+        if needing:
+            text = f"{name} has the last current copy of data of {volume_names(cluster, needing)}."
+            return (Problem("last-copy", text, "Restore the drive instead. Without it, only a backup has that data."),)
+        return ()
+
+
+class SetRepairSpeed(PoolRequest, frozen=True, tag="set-repair-speed"):
+    """Set how much of the drives' time repairs get. Faster repairs leave less to virtual machines."""
+
+    speed: RepairSpeed
+
+    def title(self, cluster: Cluster) -> str:
+        return f"Set the storage repair speed to {self.speed.value}"
+
+    def pool_problems(self, cluster: Cluster) -> tuple[Problem, ...]:
+        if cluster.profile.functional_level < REPAIR_SPEED_FROM:
+            return (Problem("not-in-release", "The storage repair speed can be set from Windows Server 2022 on."),)
+        if cluster.pool.repair_speed is self.speed:
+            return (Problem("so-already", f"The storage repair speed is already {self.speed.value}."),)
+        return ()
+
+    def pool_powershell(self, cluster: Cluster) -> str:
+        subsystem = f"Get-StorageSubSystem {_session(cluster)} -FriendlyName 'Cluster*'"
+        return f"{subsystem} | Set-StorageSubSystem -VirtualDiskRepairQueueDepth {self.speed.queue_depth}"
+
+
+class StorageMaintenanceRequest(PoolRequest, frozen=True):
+    """The base of requests on the storage maintenance mode of a node."""
+
+    node: NodeId
+
+    def pool_problems(self, cluster: Cluster) -> tuple[Problem, ...]:
+        if self.node not in cluster.pool.nodes:
+            return (Problem("no-drives", f"{node_name(cluster, self.node)} has no drives in the pool."),)
+        return self.mode_problems(
+            cluster, node_name(cluster, self.node), is_on=self.node in cluster.pool.in_maintenance
+        )
+
+    def mode_problems(self, cluster: Cluster, name: str, *, is_on: bool) -> tuple[Problem, ...]:
+        """Return the problems that only this request has."""
+        raise NotImplementedError
+
+    def pool_powershell(self, cluster: Cluster) -> str:
+        name, session = quoted(node_name(cluster, self.node)), _session(cluster)
+        units = f"Get-StorageFaultDomain {session} -Type StorageScaleUnit"
+        return f"{units} | Where-Object {{ $_.FriendlyName -eq {name} }} | {self.cmdlet} {session}"
+
+
+class EnableStorageMaintenance(StorageMaintenanceRequest, frozen=True, tag="enable-storage-maintenance"):
+    """Turn on storage maintenance mode for a node: its drives aren't read or written."""
+
+    title_text = "Turn on storage maintenance mode for {node}"
+    cmdlet = "Enable-StorageMaintenanceMode"
+
+    def mode_problems(self, cluster: Cluster, name: str, *, is_on: bool) -> tuple[Problem, ...]:
+        if is_on:
+            return (Problem("so-already", f"{name} is already in storage maintenance mode."),)
+        if not cluster.nodes[self.node].is_up:
+            return (Problem("node-down", f"{name} is {cluster.nodes[self.node].state_text}."),)
+        offline = (replace(one, severity=Severity.BLOCKER) for one in offline_warnings(cluster, (self.node,)))
+        return unhealthy_problems(cluster) or tuple(offline)
+
+
+class DisableStorageMaintenance(StorageMaintenanceRequest, frozen=True, tag="disable-storage-maintenance"):
+    """Turn off storage maintenance mode for a node. Its drives catch up with what was written meanwhile."""
+
+    acts_over_time = True
+    title_text = "Turn off storage maintenance mode for {node}"
+    cmdlet = "Disable-StorageMaintenanceMode"
+
+    def mode_problems(self, cluster: Cluster, name: str, *, is_on: bool) -> tuple[Problem, ...]:
+        return () if is_on else (Problem("so-already", f"{name} isn't in storage maintenance mode."),)
