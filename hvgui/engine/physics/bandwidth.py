@@ -139,7 +139,7 @@ class Sharing:
             return len(self.capacities)
         return links[1] if links[0] == link else links[0]
 
-    # Solving
+    # Solving. These are the engine's innermost loops, where `min` would take twice as long as a comparison.
 
     def settle(self) -> dict[int, float]:
         """Update all speeds, and return the flows whose speed has changed."""
@@ -148,9 +148,10 @@ class Sharing:
         levels, caps, rates, links_of = self.levels, self.caps, self.rates, self.links_of
         changed: dict[int, float] = {}
         for flow in self._moved:
-            rate = caps[flow]
-            for link in links_of[flow]:
-                rate = min(rate, levels[link])
+            links, rate = links_of[flow], caps[flow]
+            one, other = levels[links[0]], levels[links[-1]]
+            level = one if one < other else other
+            rate = level if level < rate else rate
             if rate != rates[flow]:
                 rates[flow] = changed[flow] = rate
         self._changed, self._moved = {}, {}
@@ -200,7 +201,7 @@ class Sharing:
         levels, caps, limits = self.levels, self.caps, []
         for flow, other in flows.items():
             level, cap = levels[other], caps[flow]
-            limits.append(level if level < cap else cap)  # This is the innermost loop, and `min` takes twice as long.
+            limits.append(level if level < cap else cap)
         limits.sort()
         left, count = self.capacities[link], float(len(limits))
         for limit in limits:
