@@ -144,9 +144,13 @@ class Guests:
 
     def follow(self, vm: VirtualMachine, *, stands_still: bool = False) -> None:
         """Take a changed VM into account. `stands_still`: it doesn't work, whatever its state."""
-        row, active = vm.id, float(vm.state in _RUNS and not stands_still)
-        self._assigned[row] = vm.assigned_bytes
+        self._assigned[vm.id] = vm.assigned_bytes
         self._follow_claims(vm)
+        self.follow_motion(vm, stands_still=stands_still)
+
+    def follow_motion(self, vm: VirtualMachine, *, stands_still: bool) -> None:
+        """Take into account only whether and where a VM runs."""
+        row, active = vm.id, float(vm.state in _RUNS and not stands_still)
         if self._owner[row] == vm.owner and self._active[row] == active and self._vcpus[row] == vm.vcpus:
             return
         self._before_change()
@@ -224,8 +228,8 @@ class Guests:
 
     def idle_processors(self, node: NodeId) -> float:
         """Return how many processors of a node are idle in the present second."""
-        mine = self._owner == node
-        used = float((self.delivered + self.emulation)[mine].sum()) + float(self._burden[node])
+        (mine,) = (self._owner == node).nonzero()
+        used = float((self.delivered[mine] + self._emulated[mine] * self._active[mine]).sum() + self._burden[node])
         return max(0.0, float(self._capacities[node]) - used)
 
     @property
@@ -295,7 +299,7 @@ class Guests:
     def work_seconds(self, vm: VmId, now_ns: int) -> float:
         """Return how much a VM has worked since work has been counted, in seconds of its usual load."""
         since = now_ns - self.tick * NANOSECONDS
-        return float(self.work[vm]) + float(self.pace[vm]) * (since / NANOSECONDS)
+        return self.work.item(vm) + self.pace.item(vm) * (since / NANOSECONDS)
 
     def _share(self) -> None:
         """Calculate the shares of the present second, unless that has been done."""
@@ -337,6 +341,9 @@ class Guests:
     def wanted_at(self, use: Use, ticks: list[int], cluster: Cluster, seed: int) -> Column:
         """Return the needs of all VMs in some seconds, also past ones. A row is a second, a column a VM."""
         curves = self._curves_for(use, cluster)
+        apart = ticks[0] - ticks[1] if len(ticks) > 1 else 0
+        if apart > 0 and ticks == list(range(ticks[0], ticks[-1] - 1, -apart)):
+            return curves.values(seed, ticks[-1], len(ticks), apart)[::-1].copy()
         return np.array([curves.values(seed, tick, 1)[0] for tick in ticks])
 
     def wanted_in(self, use: Use, ticks: range, cluster: Cluster, seed: int) -> Column:

@@ -180,7 +180,7 @@ def _runs_alike(before: VirtualMachine, vm: VirtualMachine) -> bool:
 
 def _follow_motion(world: World, vm: VirtualMachine) -> None:
     """Bring the tables up to date with a VM that has only stopped, continued or moved."""
-    world.guests.follow(vm, stands_still=vm.id in world.halted)
+    world.guests.follow_motion(vm, stands_still=vm.id in world.halted)
     if vm.memory.settings.dynamic:
         _follow_memory(world, vm)
 

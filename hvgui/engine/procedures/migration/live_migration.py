@@ -296,8 +296,8 @@ def _copy(world: World, procedure: LiveMigration) -> None:
 def _writer_phases(world: World, vm: VirtualMachine) -> tuple[float, ...]:
     """Return the guest's position in each memory region, which starts at random and advances with time."""
     writers = dirty_pages.place_writers(vm.memory.regions, vm.assigned_bytes / PAGE_BYTES)
-    if not writers:
-        return ()
+    if not any(writer.cyclic for writer in writers):
+        return (0.0,) * len(writers)  # A guest that writes anywhere has no position.
     first = [uniform(world.seed, RandomStream.WRITER_PHASE, vm.id, number) for number in range(len(writers))]
     return dirty_pages.phases_after(writers, first, in_seconds(world.now_ns))
 
