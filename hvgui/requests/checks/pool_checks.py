@@ -17,13 +17,14 @@ from hvgui.cluster.rules.pool_health import (
     why_unhealthy,
 )
 from hvgui.cluster.values.ids import LunId, NodeId, SanId
+from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_bytes, format_seconds
-from hvgui.requests.core.problems import Problem, listed_names, san_name, vm_names, warning
+from hvgui.requests.core.problems import Problem, san_name, vm_names, warning
 
 
 def volume_names(cluster: Cluster, luns: Iterable[LunId]) -> str:
     """Return the names of volumes of the pool as `A`, `A and B`, or `A, B, C and 5 more`."""
-    return listed_names([pool_volume_name(cluster, lun) for lun in luns])
+    return list_names([pool_volume_name(cluster, lun) for lun in luns])
 
 
 def san_only_problems(cluster: Cluster, san: SanId) -> tuple[Problem, ...]:
