@@ -50,6 +50,13 @@ def parse_bytes(text: str | float) -> int:
     return _whole(number * _SIZE[match[1]], text)
 
 
+def parse_drive_bytes(text: str) -> int:
+    """Parse the size of a physical drive as it is sold: `3.84 TB` is 3.84e12 bytes, unlike `TiB`. Raises ValueError."""
+    number, unit = _split(text, "a size such as '3.84 TB' or '960 GB'")
+    match = re.fullmatch(r"([kmgt])b?", unit.lower())
+    return parse_bytes(text) if match is None else _whole(number * _RATE[match[1]], text)
+
+
 def parse_rate(text: str | float) -> float:
     """Bytes per second from `1 Gbit/s`, `125 MB/s`, `64 MiB/s` or a plain number of bytes per second.
 

@@ -6,6 +6,7 @@ nodes and VMs, or has a `[generate]` table and is generated.
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from functools import cache
 from random import Random
 
@@ -16,6 +17,8 @@ from hvgui.cluster.records.balancing import LoadWatch, WatchMode
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.network import LabSurroundings, Link, MachineRole, Network, NetworkRole, OutsideMachine
 from hvgui.cluster.records.nodes import Node
+from hvgui.cluster.records.pool import Drive, lun_name_of
+from hvgui.cluster.records.quorum import QuorumModel, QuorumSettings
 from hvgui.cluster.records.storage import Controller, DiskKind, LunUse, San, VirtualDisk
 from hvgui.cluster.records.vm_settings import (
     Clients,
@@ -31,9 +34,10 @@ from hvgui.cluster.records.vm_settings import (
 from hvgui.cluster.records.vms import Priority, VirtualMachine, VmState
 from hvgui.cluster.releases.processors import Processor
 from hvgui.cluster.releases.profiles import profile_named
+from hvgui.cluster.rules.pool_capacity import node_drives
 from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, SanId, VmId, VolumeId
-from hvgui.cluster.values.units import GIB, PAGE_BYTES, parse_bytes, parse_duration, parse_rate
-from hvgui.exchange.building.cluster_builder import ClusterBuilder, random_guid
+from hvgui.cluster.values.units import GIB, PAGE_BYTES, parse_bytes, parse_drive_bytes, parse_duration, parse_rate
+from hvgui.exchange.building.cluster_builder import WITNESS_SHARE, ClusterBuilder, random_guid
 from hvgui.exchange.building.generated import generate_cluster
 from hvgui.exchange.building.hardware import PROCESSORS
 from hvgui.exchange.building.workloads import Workload, regions_of, workload_named
@@ -154,6 +158,20 @@ class SanTable(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     """The site that it fails with. Empty: it survives the loss of any site."""
 
 
+class PoolTable(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
+    """Storage Spaces Direct in place of a SAN, with the same SSDs and NVMe cache drives in every node."""
+
+    drives: int
+    drive_size: str
+    cache_drives: int
+    cache_size: str
+
+    def drives_of(self, node: NodeId) -> tuple[Drive, ...]:
+        """Return the drives of a node."""
+        size, cache = parse_drive_bytes(self.drive_size), parse_drive_bytes(self.cache_size)
+        return node_drives(node, self.drives, size, cache_count=self.cache_drives, cache_bytes=cache)
+
+
 class VolumeTable(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     """A Cluster Shared Volume and the LUN under it."""
 
@@ -244,6 +262,8 @@ class VmTable(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     priority: str = ""
     notes: str = ""
     tags: tuple[str, ...] = ()
+    count: int = 0
+    """This many VMs, with numbers after the name. Each is on the next node and on the next volume."""
 
 
 class SampleDefinition(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
@@ -268,6 +288,8 @@ class SampleDefinition(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     load_watch: LoadBalancingTable | None = None
     witness: bool = False
     vm: tuple[VmTable, ...] = ()
+    pool: PoolTable | None = None
+    """With a pool, the witness is a file share."""
 
 
 def build_sample(definition: SampleDefinition, seed: int) -> ClusterRecord:
@@ -275,7 +297,21 @@ def build_sample(definition: SampleDefinition, seed: int) -> ClusterRecord:
 
     Raises ValueError if the definition contradicts itself.
     """
-    return _Listed(definition, seed).record() if definition.generate is None else _generated(definition, seed)
+    if definition.generate is not None:
+        return _generated(definition, seed)
+    return _Listed(replace(definition, vm=tuple(_single_vms(definition))), seed).record()
+
+
+def _single_vms(definition: SampleDefinition) -> Iterator[VmTable]:
+    """Return a table for each VM, also for those that are only counted."""
+    nodes, volumes = [one.name for one in definition.node], [one.name for one in definition.volume]
+    for table in definition.vm:
+        if not table.count:
+            yield table
+        for row in range(table.count):
+            owner = nodes[(nodes.index(table.owner) + row) % len(nodes)]
+            volume = volumes[(volumes.index(table.volume) + row) % len(volumes)]
+            yield replace(table, name=f"{table.name}{row + 1:02d}", owner=owner, volume=volume)
 
 
 def _generated(definition: SampleDefinition, seed: int) -> ClusterRecord:
@@ -321,6 +357,8 @@ class _Listed:
             surroundings=self._surroundings(),
             load_watch=_load_watch(definition.load_watch),
         )
+        if definition.pool is not None and definition.witness:
+            base = replace(base, quorum=QuorumSettings(QuorumModel.NODE_AND_SHARE, witness_share=WITNESS_SHARE))
         self._cluster = ClusterBuilder(base, (table.address for table in definition.node))
         self._platform = self._cluster.platform
 
@@ -384,16 +422,20 @@ class _Listed:
 
     def _add_storage(self) -> None:
         cluster, used = self._cluster, self._cluster.disk_bytes()[1]
+        pool = self._definition.pool
         for row, table in enumerate(self._definition.volume):
             size, node = parse_bytes(table.size), self._owner(table.coordinator, table.name)
-            cluster.add_volume(table.name, f"LUN{row + 1}", size, node, san=self._san_of(table), used_bytes=used[row])
+            lun = f"LUN{row + 1}" if pool is None else lun_name_of(table.name)
+            cluster.add_volume(table.name, lun, size, node, san=self._san_of(table), used_bytes=used[row])
         for vm in self._definition.vm:
             if vm.own_lun:
                 size = sum(parse_bytes(one) for one in (vm.system_disk, vm.data_disk) if one) + _SPARE_BYTES
                 cluster.add_lun(f"LUN {vm.name}", size, LunUse.VM, self._owner(vm.owner, vm.name))
         for spare in self._definition.lun:
             cluster.add_lun(spare.name, parse_bytes(spare.size), LunUse.AVAILABLE, NodeId(0))
-        if self._definition.witness:
+        if pool is not None:
+            cluster.add_pool(drive for node in self._node_ids.values() for drive in pool.drives_of(node))
+        elif self._definition.witness:
             cluster.add_witness()
 
     def _links(self) -> tuple[Link, ...]:

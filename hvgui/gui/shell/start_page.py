@@ -55,6 +55,7 @@ SHOWN_AT_START = "welcome/at start"
 """The setting for whether hvgui starts with this page or with the last lab."""
 _TO_TRY = {
     "todays-business": "Migrate a VM, fail a node, undo it.",
+    "hyperconverged": "Fail a drive, and watch the repair.",
     "article-lab": "A video keeps playing while its server moves.",
     "small-business": "See why a busy database is hard to move.",
     "todays-maximum": "Drain one node of 64.",

@@ -12,10 +12,12 @@ from hypothesis import strategies as st
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.network import GIGABIT, GOODPUT_SHARE, MachineRole
+from hvgui.cluster.records.pool import Resiliency
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.releases.processors import seen_with_compatibility
 from hvgui.cluster.releases.profiles import PROFILES, profile_named
 from hvgui.cluster.rules.consistency import beyond_limits, inconsistencies
+from hvgui.cluster.rules.pool_capacity import capacity
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.engine import run
@@ -27,7 +29,7 @@ from hvgui.requests.checks.migration_checks import migration_network
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.migration.live_migration import LiveMigrate
 
-NAMES = ("article-lab", "small-business", "todays-business", "r2-maximum", "todays-maximum")
+NAMES = ("article-lab", "small-business", "todays-business", "hyperconverged", "r2-maximum", "todays-maximum")
 
 
 @pytest.fixture(scope="module", params=NAMES)
@@ -101,6 +103,15 @@ def test_maximum_samples_have_the_expected_sizes() -> None:
     for record in (r2, today):
         on_coordinators = [sum(volume.coordinator == node.id for volume in record.volumes) for node in record.nodes]
         assert max(on_coordinators) - min(on_coordinators) <= 1
+
+
+def test_hyperconverged_sample_spreads_its_vms_over_a_pool_that_keeps_its_reserve() -> None:
+    cluster = Cluster(sample("hyperconverged"))
+    assert [len(cluster.vms_on(node)) for node in cluster.nodes] == [25] * 4
+    assert [len(cluster.vms_on_volume(volume)) for volume in cluster.volumes] == [25] * 4
+    assert {volume.resiliency for volume in cluster.pool.volumes} == {Resiliency.THREE_WAY}
+    found = capacity(cluster.pool)
+    assert (found.raw_bytes, found.reserve_left_bytes) == (24 * 3_840 * 10**9, 4 * 3_840 * 10**9)
 
 
 def test_a_large_cluster_survives_the_loss_of_a_node() -> None:
