@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from functools import cache
+from itertools import chain
 from typing import TYPE_CHECKING
 
 from hvgui.cluster.labels import label
@@ -14,7 +15,8 @@ if TYPE_CHECKING:
     from jinja2 import Environment
 
 _PIECES_PER_CHUNK = 50
-"""Jinja2 yields every tag and value separately. This many are a few rows of a table."""
+"""Jinja2 yields every tag and value separately. This many take less than a millisecond."""
+_ROWS_PER_PIECE = 25
 
 
 def render(template: str, /, **values: object) -> Iterator[str]:
@@ -42,8 +44,25 @@ def _environment() -> Environment:
         lstrip_blocks=True,
         keep_trailing_newline=True,
     )
-    environment.filters.update(label=label, clock=format_clock, duration=format_seconds)
+    environment.filters.update(label=label, clock=format_clock, duration=format_seconds, table_rows=_table_rows)
     return environment
+
+
+def _table_rows(rows: Sequence[Sequence[str]]) -> Iterator[str]:
+    """Generate the `<tr>` elements for rows of plain text, several at a time.
+
+    Escaping each cell separately is many times slower. So the cells are joined with tabs and line breaks, which
+    printable text can't contain, and these separators become tags after escaping.
+    """
+    from markupsafe import Markup, escape  # noqa: PLC0415  loaded together with Jinja2
+
+    for start in range(0, len(rows), _ROWS_PER_PIECE):
+        batch = rows[start : start + _ROWS_PER_PIECE]
+        if not "".join(chain.from_iterable(batch)).isprintable():
+            batch = [[one_line(cell) for cell in row] for row in batch]
+        escaped = escape("\n".join(map("\t".join, batch)))
+        cells = escaped.replace("\t", Markup("</td><td>")).replace("\n", Markup("</td></tr>\n<tr><td>"))
+        yield Markup("<tr><td>{}</td></tr>").format(cells)
 
 
 def _printable(value: object) -> object:

@@ -12,6 +12,7 @@ from msgspec.structs import replace
 
 from html_page import HtmlPage
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.results.validation import Listing
 from hvgui.cluster.results.what_if import WhatIfReport
 from hvgui.engine.new_world import new_world
 from hvgui.exchange.reports.cluster_report import cluster_html
@@ -56,6 +57,17 @@ def test_what_if_report_has_the_matrix_and_details_of_failed_trials(study: Study
     text = "".join(what_if_html(*study))
     assert re.findall(r'<td class="(\w+)">', text)[:3] == ["some", "lost", "lost"]
     assert "#trial0" in HtmlPage(text).links
+
+
+def test_long_listing_keeps_every_cell_as_text(study: Study) -> None:
+    report = validate(study[1], ValidationPlan())
+    rows = tuple((f"<i>{number}", "a\tb\nc" if number == 30 else "", "&") for number in range(60))
+    result = replace(report.results[0], listing=Listing(("A", "B", "C"), rows))
+    expected = "".join(
+        f"<tr><td>&lt;i&gt;{number}</td><td>{'a?b?c' if number == 30 else ''}</td><td>&amp;</td></tr>\n"
+        for number in range(60)
+    )
+    assert f"<tbody>\n{expected}</tbody>" in validation_html(replace(report, results=(result,)))
 
 
 def test_no_template_loads_other_files_or_turns_off_escaping() -> None:
