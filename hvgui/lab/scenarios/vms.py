@@ -182,7 +182,9 @@ class _Draft:
         if not vm.state.holds_memory:
             return vm
         stayed = before is not None and before.state.holds_memory and before.owner == vm.owner
-        if stayed and set(vm.seen_features) <= set(node.processor.features):
+        # The features that a guest saw with processor compatibility are too few once that is turned off.
+        sees_more = before is not None and before.processor_compatibility and not vm.processor_compatibility
+        if stayed and not sees_more and set(vm.seen_features) <= set(node.processor.features):
             return vm
         return msgspec.structs.replace(vm, seen_features=node.processor.features, booted_vendor=node.processor.vendor)
 

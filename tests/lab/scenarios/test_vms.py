@@ -8,6 +8,7 @@ import pytest
 
 from hvgui.cluster.records.vm_settings import Scheduling
 from hvgui.cluster.values.units import GIB
+from hvgui.exchange.building.samples import sample
 from hvgui.lab.scenarios.scenario import read_scenario
 from hvgui.requests.nodes.servers import ReplaceProcessors
 from hvgui.requests.vms.memory_and_processors import SetMemory, SetProcessors
@@ -89,3 +90,15 @@ def test_catalog_entries_are_found_by_name(tmp_path: Path) -> None:
 def test_mistakes_give_clear_errors(tmp_path: Path, text: str, sentence: str) -> None:
     with pytest.raises(Exception, match=sentence):
         _requests(tmp_path, f"[[request]]\n{text}\n")
+
+
+def test_vm_sees_all_processor_features_when_a_scenario_turns_compatibility_off(tmp_path: Path) -> None:
+    """With the reduced features from the sample, it could still live migrate to older processors."""
+    before = next(vm for vm in sample("article-lab").vms if vm.processor_compatibility and vm.state.holds_memory)
+    path = tmp_path / "story.toml"
+    text = f'sample = "article-lab"\n[[vm]]\nname = "{before.name}"\nprocessor_compatibility = false\n'
+    path.write_text(text, encoding="utf-8")
+    record = read_scenario(path).record
+    features = record.nodes[before.owner].processor.features
+    assert before.seen_features != features
+    assert record.vms[before.id].seen_features == features
