@@ -5,7 +5,7 @@ from __future__ import annotations
 from hvgui.cli.window import draw_off_screen
 
 
-def test_windows_is_told_where_its_fonts_are() -> None:
+def test_font_folder_is_set_on_windows() -> None:
     variables = {"SYSTEMROOT": "D:\\Windows"}
     draw_off_screen(variables, "win32")
     assert variables["QT_QPA_PLATFORM"] == "offscreen"

@@ -97,7 +97,7 @@ def add_rehearse_arguments(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("--strict", action="store_true", help="exit with 1 unless all requests succeed")
     which = parser.add_mutually_exclusive_group()
     which.add_argument(
-        "--platform", metavar="RELEASE", help="the platform, instead of the scenario's: '2012 R2', '2019' ..."
+        "--platform", metavar="RELEASE", help="override the scenario's platform, such as '2012 R2' or '2019'"
     )
     which.add_argument(
         "--each-platform", action="store_true", help="run the scenario on every platform, and compare the results"

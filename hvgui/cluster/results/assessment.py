@@ -15,7 +15,7 @@ import msgspec
 from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
 
 Answer = Literal["yes", "no", "unknown"]
-UNKNOWN_MEMORY_NOTE = "The table that this VM comes from doesn't tell how much memory it needs."
+UNKNOWN_MEMORY_NOTE = "The imported table doesn't specify this VM's memory."
 """In the notes of a planned VM. No verdict promises N-1 capacity until the note is removed."""
 _MAX_TOLD = 3
 

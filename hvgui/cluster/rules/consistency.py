@@ -333,7 +333,7 @@ def _node_limits(node: Node, here: list[VirtualMachine], limits: Limits) -> Iter
     yield from _above(f"{node.name}: virtual processors", vcpus, limits.vcpus_per_node)
     if limits.vcpus_per_logical_processor:
         most = limits.vcpus_per_logical_processor * limits.used_logical_processors(node.processor.logical)
-        yield from _above(f"{node.name}: virtual processors for its logical ones", vcpus, most)
+        yield from _above(f"{node.name}: virtual processors, given its logical processors", vcpus, most)
 
 
 def vm_beyond_limits(vm: VirtualMachine, limits: Limits) -> Iterator[str]:

@@ -77,7 +77,7 @@ def _tell_lost(world: World, node: NodeId, vms: list[VirtualMachine], staying: l
 
 
 def _is_cut_off(world: World, vm: VirtualMachine) -> bool:
-    """Return whether a VM runs without a protected network on a node that is in the cluster, and isn't leaving."""
+    """Return whether a VM has lost a protected network on a member node and isn't already being moved."""
     is_there = world.cluster.nodes[vm.owner].is_up and vm.owner not in world.missing and vm.owner not in world.drains
     return is_there and vm.is_running and vm.task is None and bool(lost_networks(world.cluster, vm, vm.owner))
 
@@ -94,7 +94,7 @@ def _targets(world: World, vm: VirtualMachine) -> set[NodeId]:
 
 
 def move_disconnected_vms(world: World) -> None:
-    """Move the VMs whose turn it is. A VM without a suitable node is retried at the next check."""
+    """Move the VMs that are due. A VM without a suitable node is retried at the next check."""
     cluster = world.cluster
     places = {node: free_places(cluster, node) for node in cluster.nodes}
     for vm_id in list(world.cut_off):

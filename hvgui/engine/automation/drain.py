@@ -96,7 +96,7 @@ def go_on(world: World, freed: Container[NodeId], *, anywhere: bool) -> None:
 
 
 def _start_elsewhere(world: World, node: NodeId) -> None:
-    """Let the cluster start VMs on other nodes if they are waiting here for earlier sets, which can take a day."""
+    """Fail over the VMs that are waiting here for earlier sets, because that wait can last a day."""
     for task in list(world.cluster.tasks_on(node)):
         procedure = world.procedures.get(task.id)
         if procedure is not None and procedure.waits_in_turn:
@@ -187,10 +187,10 @@ def _set_aside(world: World, vm: VirtualMachine) -> None:
 
 
 def _save(world: World, node: NodeId, stuck: list[VirtualMachine]) -> bool:
-    """Save the VMs that can't leave a node whose Cluster service is about to stop.
+    """Save the VMs that can't leave a node whose Cluster service is about to stop, as a cluster does with any VM that
+    it takes offline.
 
-    A cluster does the same with any VM that it takes offline. Each VM is tried once. Returns whether any save was
-    started.
+    Each VM is tried once. Returns whether any save was started.
     """
     cluster, drain = world.cluster, world.drains[node]
     saves = _uses_network(cluster, drain) or node in world.shutdowns
@@ -251,7 +251,7 @@ def _way(world: World, vm: VirtualMachine, drain: Drain) -> Way | bool:
 
 
 def _draws_others(cluster: Cluster, vm: VirtualMachine, node: NodeId) -> bool:
-    """Return whether VMs of other nodes would have to follow it to another site or rack."""
+    """Return whether moving it would force VMs on other nodes into another site or rack."""
     return bool(cluster.affinity.rules) and affinity_conflict(cluster, vm, node, alone=True) is not None
 
 
@@ -261,7 +261,7 @@ def _uses_network(cluster: Cluster, drain: Drain) -> bool:
 
 
 def _kinds(cluster: Cluster, vm: VirtualMachine, drain: Drain) -> tuple[type[Way], ...]:
-    """Return the ways in which a VM can leave, the preferred one first."""
+    """Return the available migration types for a VM, in order of preference."""
     kind = drain.kind
     if kind is DrainKind.STOP_SERVICE and _uses_network(cluster, drain):
         kind = DrainKind.PAUSE
@@ -342,7 +342,7 @@ def _end(world: World, node: NodeId, stuck: list[VirtualMachine]) -> None:
 
 
 def _saved(cluster: Cluster, drain: Drain, node: NodeId) -> str:
-    """Return which VMs were saved because no other node could host them, as a sentence. Empty: none."""
+    """Return a sentence that lists the VMs saved for lack of a target node, or an empty string."""
     there = [vm for vm, _tries in drain.tries if vm in cluster.vms and cluster.vms[vm].owner == node]
     saved = [vm for vm in there if cluster.vms[vm].state is VmState.SAVED]
     return f"{vm_names(cluster, saved)} {'was' if len(saved) == 1 else 'were'} saved." if saved else ""
@@ -378,7 +378,7 @@ def _networks_used(world: World, drain: Drain, left: NodeId) -> str:
 
 
 def _whereabouts(cluster: Cluster, drain: Drain, left: NodeId) -> str:
-    """Return where the VMs have moved, as a sentence for each node."""
+    """Return one sentence per target node that lists the VMs moved there."""
     found: dict[NodeId, list[VmId]] = {}
     for vm, _tries in drain.tries:
         if vm in cluster.vms and cluster.vms[vm].owner != left:

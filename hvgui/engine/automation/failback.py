@@ -48,7 +48,7 @@ _PASSING = {"node-busy", "busy"}
 
 @handles(FailbackDue)
 def failback_due(world: World, _entry: FailbackDue) -> None:
-    """Move the VMs back that can return, by priority. The others are checked again later."""
+    """Fail back the VMs that can return, in priority order. The others are checked again later."""
     world.failback_ns = -1
     waits: list[float] = []
     away = [vm for vm in world.cluster.vms.values() if vm.fails_back_to is not None]
@@ -113,9 +113,9 @@ def _go(world: World, vm: VirtualMachine, home: NodeId) -> bool:
 def ways_back(
     world: World, vm: VirtualMachine, home: NodeId, *, is_quick: bool
 ) -> tuple[LiveMigrate | QuickMigrate, ...]:
-    """Return the ways in which a running VM can return, the preferred one first.
+    """Return the failback methods for a running VM, in order of preference.
 
-    If it would lose its network, only the way that is refused for that reason is returned.
+    If it would lose its network, only the method refused for that reason is returned.
     """
     live, quick = LiveMigrate(vm.id, home), QuickMigrate(vm.id, home)
     if loses_networks(world.cluster, vm, home):
@@ -124,7 +124,7 @@ def ways_back(
 
 
 def seconds_to_window(policy: FailoverPolicy, now_ns: int) -> float:
-    """Return how long it takes until a VM may return. 0: it may at once."""
+    """Return the seconds until the VM's failback window opens, or 0 if it's open."""
     if policy.failback is Failback.IMMEDIATELY or policy.from_hour == policy.to_hour:
         return 0.0
     since_midnight = now_ns / NANOSECONDS % _DAY_SECONDS
@@ -134,7 +134,7 @@ def seconds_to_window(policy: FailoverPolicy, now_ns: int) -> float:
 
 
 def return_drained_vms(world: World) -> None:
-    """Move the VMs whose turn it is, and finish the nodes to which no more VMs can return."""
+    """Move back the VMs that are due, and finish failback on nodes to which no more VMs can return."""
     for home, going in sorted(world.returns.items()):
         node = world.cluster.nodes.get(home)
         if node is None or not node.takes_vms or home in world.missing:

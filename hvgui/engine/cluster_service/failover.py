@@ -85,9 +85,11 @@ WAITS_FOR_NODE = -1
 
 
 def place_lost(world: World, freed: Iterable[NodeId] = (), *, anywhere: bool = False) -> None:
-    """Start failed VMs for which there is a node, and let the others wait. `freed`: nodes on which something has become
-    free; unless something else has changed, only VMs that it could help are examined. `anywhere`: nodes or storage have
-    changed, so that VMs that were off on a failed node may find another one."""
+    """Restart the failed VMs that a node can host. The others wait.
+
+    `freed` lists the nodes that have gained capacity. Unless something else has changed, only VMs that could use it are
+    checked. `anywhere` means that nodes or storage have changed, so VMs that were off on a failed node are checked too.
+    """
     cluster = world.cluster
     if world.preempted:
         take_up(world)
@@ -113,7 +115,7 @@ def place_lost(world: World, freed: Iterable[NodeId] = (), *, anywhere: bool = F
 
 
 def _place_in_turn(world: World, concerned: list[VmId], rooms: Rooms, preemption: Preemption) -> None:
-    """Examine failed VMs by the order of their sets, then by priority."""
+    """Check failed VMs in group set order, then by priority."""
     cluster = world.cluster
     has_quorum, seen, set_out = bool(quorum_status(cluster).active), set[VmId](), 0
     order = group_sets.StartOrder(world)
@@ -165,7 +167,7 @@ def _unknown_yet(world: World, vm: VirtualMachine) -> bool:
 def _bring_back(
     world: World, vm: VirtualMachine, rooms: Rooms, order: group_sets.StartOrder, preemption: Preemption
 ) -> tuple[VmId, ...]:
-    """Place a VM together with all others that have to move with it. Returns the IDs of all of them."""
+    """Place a VM and the VMs that must move with it, and return their IDs."""
     group = moving_group(world.cluster, vm)
     if any(_unknown_yet(world, one) for one in group):
         return ()
@@ -230,7 +232,7 @@ def _stays_off(vm: VirtualMachine) -> bool:
 
 
 def wait(world: World, vm: VirtualMachine, why: str) -> None:
-    """Let a VM wait and record the reason. An event reports each new reason."""
+    """Mark a VM as waiting and record the reason. Each new reason is logged as an event."""
     world.homeless.pop(vm.id, None)
     if vm.pending == why or _is_put_aside(world, vm):
         return
@@ -281,7 +283,7 @@ def _has_failed(world: World, vm: VirtualMachine, to: NodeId) -> bool:
 
 
 class RetryDue(AgendaEntry, frozen=True, gc=False, tag="retry"):
-    """Time to restart a failed group. It only counts if the group hasn't changed since."""
+    """Timer for restarting a failed group. It is ignored if the group has changed since."""
 
     vm: VmId
     since_ns: int
@@ -361,7 +363,7 @@ class FailoverStep(enum.Enum):
 
 
 class Failover(Procedure, frozen=True, kw_only=True, tag="failover"):
-    """The restart of a failed VM, on another node or its own one."""
+    """The restart of a failed VM, on the same node or on another one."""
 
     step: FailoverStep = FailoverStep.MOVING
     flow: int | None = None
@@ -445,7 +447,7 @@ def _first_phase(vm: VirtualMachine, to: NodeId) -> Phase:
 
 
 def _delay_seconds(vm: VirtualMachine) -> float:
-    """Return the delay before the VM starts. For a VM that isn't clustered, it's that of its automatic start."""
+    """Return the VM's start delay. A VM that isn't clustered uses its automatic start delay."""
     return vm.start_delay_seconds + (0.0 if vm.highly_available else vm.automatic.delay_seconds)
 
 
@@ -471,7 +473,7 @@ def _look_for_room(world: World, procedure: Failover) -> None:
 
 
 def start_queued(world: World, nodes: Iterable[NodeId]) -> None:
-    """Start the VMs that are next on these nodes, because something has become free there."""
+    """Start the next queued VMs on these nodes, which now have a free start slot."""
     if not world.boots_on:
         return
     for node in nodes:
@@ -546,9 +548,9 @@ def _title(world: World, procedure: Failover) -> str:
 
 
 class Preemption:
-    """Saves VMs of a lower priority to make room for others, while many are placed at the same moment.
+    """Saves lower-priority VMs to make room for others during one round of placement.
 
-    It keeps `world.preempted` sorted by node, so that the work for one VM doesn't grow with the number of the others.
+    It indexes `world.preempted` by node, so the cost per VM doesn't grow with the number of VMs.
     """
 
     def __init__(self, world: World, rooms: Rooms) -> None:
@@ -563,18 +565,20 @@ class Preemption:
             self._note(one, to)
 
     def is_for(self, vm: VmId) -> bool:
-        """Return whether others are being saved for a VM."""
+        """Return whether other VMs are being preempted for this one."""
         return vm in self._awaited_on
 
     def follow(self, vm: VmId) -> None:
-        """Take into account that a VM may no longer wait."""
+        """Update the reservations, because a VM may have stopped waiting."""
         if vm in self._awaited_on and not _still_waits(self._world, vm):
             for node in self._awaited_on[vm]:
                 self._promised.pop(node, None)
 
     def hold_room(self) -> None:
-        """Reserve the free memory of nodes for the VMs that others are being saved for, so that no less important VM
-        takes it in the meantime. Memory that isn't free yet can't be assigned anyway."""
+        """Reserve free memory for the VMs that are preempting others, so that a lower-priority VM can't take it first.
+
+        Memory that is still in use needs no reservation.
+        """
         self._rooms.hold({node: max(0, self._promised_on(node)[0]) for node in self._giving})
 
     def make_room(self, vm: VirtualMachine) -> bool:
@@ -608,8 +612,8 @@ class Preemption:
         self._promised.pop(node, None)
 
     def _promised_on(self, node: NodeId) -> tuple[int, list[VmId]]:
-        """Return how much free memory of a node others are already waiting for, and the VMs that are being saved there
-        for others that have found room meanwhile."""
+        """Return the node's free memory that is promised to waiting VMs, and the VMs being preempted there for VMs
+        that have since been placed elsewhere."""
         if node not in self._promised:
             world, vms = self._world, self._world.cluster.vms
             giving = {one: world.preempted[one] for one in self._giving.get(node, ())}
@@ -619,7 +623,7 @@ class Preemption:
         return self._promised[node]
 
     def _best_node(self, vm: VirtualMachine) -> tuple[NodeId, list[VirtualMachine]] | None:
-        """Return the first node on which only VMs of the lowest possible priority have to give way, and those VMs."""
+        """Return the first node that requires preempting only the lowest-priority VMs possible, and those VMs."""
         cluster, rooms = self._world.cluster, self._rooms
         best, best_priority = None, int(vm.priority)
         for node in rooms.in_order(vm, rooms.takers):
@@ -640,7 +644,7 @@ class Preemption:
         return best
 
     def _able_on(self, node: NodeId) -> list[VirtualMachine]:
-        """Return the VMs of a node that could give way, in the order in which they do."""
+        """Return the VMs of a node that can be preempted, in preemption order."""
         if node not in self._able:
             there = map(self._world.cluster.vms.__getitem__, self._world.cluster.vms_on(node))
             able = [one for one in there if one.highly_available and one.is_running and one.task is None]
@@ -660,7 +664,7 @@ def _still_waits(world: World, vm_id: VmId) -> bool:
 def _who_gives_way(
     cluster: Cluster, vm: VirtualMachine, able: Iterable[VirtualMachine], lacks_bytes: int
 ) -> list[VirtualMachine]:
-    """Return the first of these VMs that make enough room for a VM. Empty: not even all of them would."""
+    """Return the first of these VMs that together free enough memory, or an empty list if even all of them wouldn't."""
     # Without the sets that start before its own, it would have to wait for them again.
     first = {one for before in cluster.group_sets.before(vm.id) for one in before.vms}
     giving: list[VirtualMachine] = []
@@ -674,7 +678,7 @@ def _who_gives_way(
 
 
 def take_up(world: World) -> None:
-    """Let a VM that was saved to make room wait for a node."""
+    """Queue a preempted VM for placement."""
     for one in list(world.preempted):
         vm = world.cluster.vms.get(one)
         if vm is None or vm.task is None:
@@ -720,7 +724,7 @@ def lose_vms(
 
 
 class FollowDue(AgendaEntry, frozen=True, gc=False, tag="follow-storage"):
-    """The moment when a VM tries to follow its storage. Only the last one that was set counts."""
+    """Timer for moving a VM to the site of its storage. Only the latest timer applies."""
 
     vm: VmId
     due_ns: int
@@ -740,7 +744,7 @@ def is_away_from_storage(world: World, vm_id: VmId) -> bool:
 
 
 def check_storage_site(world: World, vm: VmId) -> None:
-    """Let a VM follow its storage in a minute if it has started in another site, or its disks have moved there."""
+    """Schedule a VM's move to the site of its storage in a minute, if they are now in different sites."""
     if is_away_from_storage(world, vm):
         check_storage_site_later(world, vm)
     elif world.cluster.vms[vm].follows_storage_ns is not None:
@@ -748,7 +752,7 @@ def check_storage_site(world: World, vm: VmId) -> None:
 
 
 def check_storage_site_later(world: World, vm: VmId) -> None:
-    """Let the VM try to follow its storage in a minute."""
+    """Schedule another attempt, in a minute, to move the VM to the site of its storage."""
     due_ns = world.now_ns + nanoseconds(FOLLOWS_AFTER_SECONDS)
     register.keep_vm(world, replace(world.cluster.vms[vm], follows_storage_ns=due_ns))
     world.agenda.add(due_ns, Class.SETTLED, FollowDue(vm, due_ns))

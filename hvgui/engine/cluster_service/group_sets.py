@@ -75,7 +75,7 @@ def look_soon(world: World) -> None:
 
 
 def holds_up(world: World, vm: VirtualMachine) -> bool:
-    """Return whether a VM has to wait for the sets before its own, even though a user starts it."""
+    """Return whether a VM must wait for earlier sets even when a user starts it."""
     return vm.highly_available and not all(_has_started(world, one) for one in world.cluster.group_sets.before(vm.id))
 
 
@@ -105,7 +105,7 @@ def _is_to_start(world: World, vm: VirtualMachine) -> bool:
 
 
 def _finds_no_node(world: World, vm: VirtualMachine) -> bool:
-    """Return whether a VM lacks a node, so that the following sets don't wait for it."""
+    """Return whether no node can host a VM. Later sets don't wait for such a VM."""
     return vm.id in world.homeless and vm.task is None
 
 

@@ -48,7 +48,7 @@ if TYPE_CHECKING:
 
 
 class IsolationDue(AgendaEntry, frozen=True, gc=False, tag="isolation"):
-    """Time when VMs have been on an isolated node for as long as allowed. It only counts for the same isolation."""
+    """Timer for the end of the VMs' resiliency period. It is ignored if that isolation has ended."""
 
     node: NodeId
     since_ns: int
@@ -68,15 +68,17 @@ def applies(cluster: Cluster, node: NodeId, *, cause_is_known: bool) -> bool:
 
 
 def _periods(cluster: Cluster, node: NodeId) -> list[float]:
-    """How long the clustered VMs of a node may stay with it while it is isolated, the shortest first. 0: not at all."""
+    """Return the resiliency periods of the node's clustered VMs, shortest first. 0 means immediate failover."""
     vms = (cluster.vms[vm] for vm in cluster.vms_on(node))
     own = {vm.resiliency_seconds for vm in vms if vm.highly_available}
     return sorted({isolation_seconds(cluster.profile, cluster.resiliency, one, cause_is_known=True) for one in own})
 
 
 def resumes_paused(world: World, node: NodeId) -> bool:
-    """Return whether a node that leaves the cluster is paused when it joins again. One that the cluster itself has
-    paused, to stop its service or to save power, isn't."""
+    """Return whether a node that leaves the cluster will rejoin as paused.
+
+    It won't if the cluster paused it, to stop its service or to save power.
+    """
     record, drain = world.cluster.nodes[node], world.drains.get(node)
     is_by_cluster = drain is not None and drain.kind is not DrainKind.PAUSE
     return record.resumes_paused or (record.state is NodeState.PAUSED and not is_by_cluster)
@@ -129,7 +131,7 @@ def _plan(world: World, node: NodeId, from_ns: int) -> None:
 
 
 def _ends(cluster: Cluster, node: NodeId, since_ns: int) -> list[int]:
-    """The moments at which the periods of its VMs are over, the earliest first."""
+    """Return the times at which the resiliency periods of the node's VMs expire, earliest first."""
     return [isolation_end_ns(cluster.profile, since_ns, seconds) for seconds in _periods(cluster, node)]
 
 
@@ -200,7 +202,7 @@ def end(world: World, node: NodeId) -> None:
 
 
 class QuarantineDue(AgendaEntry, frozen=True, gc=False, tag="quarantine"):
-    """Time when a quarantine ends. It only counts for the same quarantine."""
+    """Timer for the end of a quarantine. It is ignored if that quarantine has already ended."""
 
     node: NodeId
     until_ns: int
@@ -222,7 +224,7 @@ def resume_quarantines(world: World) -> None:
 
 
 def count_isolation(world: World, node: NodeId) -> None:
-    """Count a loss of communication with a node, isolated or not. Too many of them put it in quarantine."""
+    """Count a loss of communication with a node, whether or not it is isolated. Too many losses quarantine the node."""
     cluster, settings, record = world.cluster, world.cluster.resiliency, world.cluster.nodes[node]
     if not cluster.profile.failures.isolates:
         return
@@ -245,7 +247,7 @@ def count_isolation(world: World, node: NodeId) -> None:
 
 
 def quarantine_applies(cluster: Cluster, node: NodeId) -> bool:
-    """Return whether quarantine keeps a node out of the cluster. Where no other node could host VMs, it doesn't."""
+    """Return whether quarantine keeps a node out of the cluster. It doesn't if no other node could host VMs."""
     is_quarantined = cluster.nodes[node].quarantined_until_ns is not None
     return is_quarantined and any(one.takes_vms for one in cluster.nodes.values() if one.id != node)
 
@@ -266,7 +268,7 @@ def refuse_quarantined(world: World, node: NodeId) -> None:
 
 
 def drain_quarantined(world: World, node: NodeId) -> None:
-    """Let a quarantined node that communicates again join for as long as its VMs need to leave it."""
+    """Let a quarantined node that is reachable again join until its VMs have been drained."""
     _tell_tried(world, node, ". Its VMs move to other nodes")
     record = world.cluster.nodes[node]
     was_paused = record.state is NodeState.PAUSED

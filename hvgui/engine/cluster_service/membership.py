@@ -77,7 +77,7 @@ class NodeDue(AgendaEntry, frozen=True, gc=False, tag="node"):
 
 
 class SilenceDue(AgendaEntry, frozen=True, gc=False, tag="silence"):
-    """Time to remove nodes whose heartbeats were missed too often. It only counts if some still are."""
+    """Timer for removing nodes that have missed too many heartbeats. It is ignored if they have resumed."""
 
     since_ns: int
 
@@ -86,7 +86,7 @@ class SilenceDue(AgendaEntry, frozen=True, gc=False, tag="silence"):
 
 
 class WitnessDue(AgendaEntry, frozen=True, gc=False, tag="witness"):
-    """Time to try the witness again. It only counts for the same failure."""
+    """Timer for retrying the witness. It is ignored if that failure has ended."""
 
     since_ns: int
 
@@ -95,8 +95,7 @@ class WitnessDue(AgendaEntry, frozen=True, gc=False, tag="witness"):
 
 
 class HeartbeatsLost(AgendaEntry, frozen=True, gc=False, tag="heartbeats-lost"):
-    """Time when a node has lost too many heartbeats in a row by chance. It only counts while the probability is the
-    same."""
+    """Timer for a node's random loss of too many consecutive heartbeats. It is ignored if the loss rate has changed."""
 
     node: NodeId
     drawn_ns: int
@@ -125,7 +124,7 @@ def settle_in(world: World) -> None:
 
 
 def look(world: World) -> None:
-    """Find out whose heartbeats are missed and whose aren't anymore, after communication has changed."""
+    """Update which nodes are missing heartbeats after connectivity has changed."""
     cluster = world.cluster
     alive = [node for node in cluster.nodes if connectivity.is_alive(cluster, node)]
     dead = [node.id for node in cluster.nodes.values() if node.is_unnoticed]
@@ -236,7 +235,7 @@ def _is_half_heard(cluster: Cluster, node: NodeId, active: Collection[NodeId]) -
 
 
 def leave_out(world: World, node: NodeId, *, cause_is_known: bool) -> None:
-    """Continue immediately without a node that still has power. It is isolated, or its clustered VMs stop."""
+    """Remove a node that still has power from the cluster immediately. It is isolated, or its clustered VMs stop."""
     cluster = world.cluster
     isolates = isolation.applies(cluster, node, cause_is_known=cause_is_known)
     if not isolates:
@@ -319,7 +318,7 @@ def leave_storage(world: World, node: NodeId) -> None:
 
 
 def _let_join(world: World, alive: list[NodeId], now: QuorumStatus) -> None:
-    """Let nodes join that can communicate with the cluster, or could form one together."""
+    """Join the nodes that can communicate with the cluster, or that can form one together."""
     cluster = world.cluster
     isolated = _isolated(cluster)
     if not isolated:
@@ -335,7 +334,7 @@ def _let_join(world: World, alive: list[NodeId], now: QuorumStatus) -> None:
 
 
 def _isolated(cluster: Cluster) -> list[NodeId]:
-    """Nodes outside the cluster whose service looks for the others."""
+    """Return the nodes outside the cluster whose Cluster service is trying to join."""
     nodes = (node for node in cluster.nodes.values() if node.state is NodeState.ISOLATED and node.is_member)
     return [node.id for node in nodes if node.service is not ServiceState.CRASHED]
 
@@ -429,8 +428,10 @@ def _join(world: World, node: NodeId) -> None:
 
 
 def _draw_losses(world: World, now: QuorumStatus) -> None:
-    """Draw when each node will have lost too many heartbeats in a row. It's drawn again only if the probability
-    changes."""
+    """Draw a random time at which each node loses too many consecutive heartbeats.
+
+    It is redrawn only if the loss rate changes.
+    """
     shares = _loss_shares(world, now)
     for node in [one for one in world.lossy if one not in shares]:
         del world.lossy[node]
@@ -455,8 +456,10 @@ def _distance_of_losses(cluster: Cluster, node: NodeId) -> Distance:
 
 
 def _loss_shares(world: World, now: QuorumStatus) -> dict[NodeId, float]:
-    """Return the probability that a heartbeat of each node is lost. Of two nodes, the one with the worse links counts,
-    because it is removed."""
+    """Return each node's heartbeat loss rate.
+
+    Loss between two nodes is attributed to the one with the worse links, because that one is removed.
+    """
     cluster = world.cluster
     has_losses = any(link.heartbeat_loss for link in cluster.links.values())
     if not has_losses and not any(network.heartbeat_loss for network in cluster.networks.values()):
@@ -491,26 +494,29 @@ def heartbeats_lost(world: World, entry: HeartbeatsLost) -> None:
 
 
 def begin_silence(world: World, node: NodeId) -> None:
-    """Remember that the heartbeats of a node are missed from this moment on."""
+    """Record that a node is missing heartbeats from now on."""
     world.missing[node] = world.now_ns
     world.cluster.put(replace(world.cluster.nodes[node], silent_since_ns=world.now_ns))
 
 
 def end_silence(world: World, node: NodeId) -> None:
-    """Forget that a node was silent: it communicates again, or was removed."""
+    """Clear a node's missed heartbeats, because it is reachable again or was removed."""
     if world.missing.pop(node, None) is not None:
         world.cluster.put(replace(world.cluster.nodes[node], silent_since_ns=None))
 
 
 def with_silence(cluster: ClusterRecord, missing: dict[NodeId, int]) -> ClusterRecord:
-    """Return an older saved cluster with the silence of its nodes in their records."""
+    """Return an older saved cluster with the missed heartbeats added to its node records."""
     nodes = tuple(replace(node, silent_since_ns=missing.get(node.id)) for node in cluster.nodes)
     return replace(cluster, nodes=nodes) if nodes != cluster.nodes else cluster
 
 
 def settle_votes(world: World) -> None:
-    """Distribute the votes with dynamic quorum among the members, as long as they have quorum, and note who has the
-    latest configuration. Nodes that were forced to start count like others once all of them have a majority."""
+    """Reassign the members' votes under dynamic quorum while they have quorum, and record which nodes have the latest
+    configuration.
+
+    Force-started nodes are treated like the others once they have a majority together.
+    """
     cluster = world.cluster
     now = quorum_status(cluster)
     if not now.active:
@@ -528,7 +534,7 @@ def settle_votes(world: World) -> None:
 
 
 def hand_over_votes(world: World, node: NodeId) -> None:
-    """Distribute the votes before a node leaves in an orderly way."""
+    """Reassign the votes before a node leaves gracefully."""
     active = quorum_status(world.cluster).active
     if node in active:
         for record in assigned_votes(world.cluster, [one for one in active if one != node]):

@@ -107,7 +107,7 @@ def _average_one_by_one(found: Column, at_once: NDArray[np.bool_]) -> None:
         found[:, vm] = values
 
 
-class Guest(NamedTuple):
+class GuestState(NamedTuple):
     """The memory of one guest at the end of a second, with its settings. See `MemoryColumns`."""
 
     average: float
@@ -120,7 +120,7 @@ class Guest(NamedTuple):
     high: float
 
 
-def course(guest: Guest, demands: list[float]) -> tuple[list[float], list[tuple[int, int]]]:
+def course(guest: GuestState, demands: list[float]) -> tuple[list[float], list[tuple[int, int]]]:
     """Return the demand that the node uses in each second, and the changes (second, bytes) of the guest's memory.
 
     These are `heard`, `wanted` and `steps` for one guest on a node that has enough memory, bit for bit. A change

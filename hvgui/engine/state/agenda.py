@@ -38,7 +38,7 @@ class AgendaEntry(msgspec.Struct, frozen=True, gc=False):
     """A planned event. `handles` registers the function for each kind."""
 
     def counts(self, world: World) -> bool:
-        """Return whether the event still matters, because things may have changed since it was planned."""
+        """Return whether the event still applies. The state may have changed since it was scheduled."""
         del world
         return True
 
@@ -61,7 +61,7 @@ class Agenda:
         return Agenda(self.heap.copy(), self.serial)
 
     def add(self, time_ns: int, order: Class, entry: AgendaEntry) -> None:
-        """Plan an event."""
+        """Schedule an event."""
         self.serial += 1
         heapq.heappush(self.heap, (time_ns, int(order), self.serial, entry))
 

@@ -87,7 +87,7 @@ class MemoryColumns:
             getattr(self, name)[vm] = 1.0 if name in _ONES else 0
 
     def follow(self, cluster: Cluster, vm: VirtualMachine, *, stands_still: bool = False) -> None:
-        """Take the settings of a VM into account, and whether its memory can change."""
+        """Update a VM's settings, and whether its memory can change."""
         row, settings = vm.id, vm.memory.settings
         part = settings.dynamic and not stands_still and takes_part(cluster, vm)
         if self._is_as_known(vm, takes_part=part):
@@ -104,7 +104,7 @@ class MemoryColumns:
             self.moving[row] = False
 
     def _is_as_known(self, vm: VirtualMachine, *, takes_part: bool) -> bool:
-        """Return whether nothing that matters here has changed in a VM since `outlook` was calculated."""
+        """Return whether the VM's relevant settings are unchanged since `outlook` was calculated."""
         row, settings, outlook = vm.id, vm.memory.settings, self.outlook
         return (
             outlook is not None
@@ -119,7 +119,7 @@ class MemoryColumns:
         )
 
     def _look_again(self) -> None:
-        """Discard what was calculated ahead."""
+        """Discard the precomputed values."""
         self.outlook = self._is_dynamic = self._dynamic_vms = None
 
     @property
@@ -159,7 +159,7 @@ class MemoryColumns:
 
     @property
     def band(self) -> Column:
-        """Return by how much a fluctuating demand may differ from each VM's memory before that changes."""
+        """Return how far a fluctuating demand may deviate from each VM's memory without triggering a change."""
         return np.maximum(balloon.BAND_SHARE * self.visible, balloon.BAND_BYTES)
 
     @property
@@ -186,11 +186,11 @@ class MemoryColumns:
         """Return the memory that some VMs should have for these demands, if their memory can change."""
         return balloon.wanted(average, self._factor[vms], self._low[vms], self._high[vms])
 
-    def guest(self, vm: int, assigned: Column) -> balloon.Guest:
+    def guest(self, vm: int, assigned: Column) -> balloon.GuestState:
         """Return the values of one VM."""
         average, before, has, visible = (one.item(vm) for one in (self.average, self.before, assigned, self.visible))
         factor, low, high = (one.item(vm) for one in (self._factor, self._low, self._high))
-        return balloon.Guest(average, before, has, visible, self.moving.item(vm), factor, low, high)
+        return balloon.GuestState(average, before, has, visible, self.moving.item(vm), factor, low, high)
 
     def balloons(self, assigned: Column) -> Column:
         """Return how much memory each guest sees but can't use."""
@@ -227,7 +227,7 @@ class MemoryAhead:
 
     @property
     def end_tick(self) -> int:
-        """Return the first second that it knows nothing about."""
+        """Return the first second that isn't covered."""
         return self.first_tick + len(self.demand)
 
     def reaches(self, tick: int) -> bool:
@@ -235,7 +235,7 @@ class MemoryAhead:
         return tick <= self._last_tick
 
     def follow(self, before: MemoryAhead | None) -> None:
-        """Look further ahead than the last time if all of that has come true."""
+        """Extend the look-ahead if the previous one was used up without being invalidated."""
         if before is not None and before.end_tick == self.first_tick:
             self.span = max(before.span, _LONGER * len(before.demand))
 
@@ -244,7 +244,10 @@ class MemoryAhead:
         return self.changes[: bisect_left(self.changes, (tick,))]
 
     def look(self, memory: MemoryColumns, demand: Column, free: dict[NodeId, int]) -> None:
-        """Work out these seconds, up to the first in which a node is short. `free`: the memory left on each node."""
+        """Precompute these seconds, up to the first in which a node runs out of memory.
+
+        `free` is each node's free memory.
+        """
         vms = memory.dynamic_vms
         assigned, parts = self.assigned[vms], memory.parts[vms]
         at_once = balloon.heard_at_once(memory.before[vms], demand, assigned)
@@ -357,7 +360,7 @@ class LoadColumns:
         return means
 
     def start_anew(self, nodes: list[int]) -> None:
-        """Discard the samples of nodes on which something has changed."""
+        """Discard the samples of nodes that have changed."""
         self.filled, self.held = self.filled.copy(), self.held.copy()
         self.filled[nodes] = 0
         self.held[:, nodes] = 0

@@ -112,7 +112,7 @@ class Flows:
     # Sending
 
     def carry(self, row: int, size_bytes: float, from_ns: int) -> None:
-        """Give a flow something to send."""
+        """Assign data to a flow."""
         self.remaining[row], self.since_ns[row] = float(size_bytes), from_ns
         self._set_end(row, _end(size_bytes, self.rate[row], from_ns))
 
@@ -127,7 +127,7 @@ class Flows:
         return max(0.0, self.remaining[row] - self.rate[row] * elapsed)
 
     def settle(self, now_ns: int) -> dict[int, float]:
-        """Update the speeds if anything has changed, and return the flows with another speed."""
+        """Recalculate the rates if anything has changed, and return the flows whose rate changed."""
         if self.sharing.is_settled:
             return {}
         changed = self.sharing.settle()
@@ -136,7 +136,7 @@ class Flows:
         return changed
 
     def _move(self, rates: dict[int, float], now_ns: int) -> None:
-        """Count what these flows have sent at their old speeds, and let them continue at the new ones."""
+        """Account for what these flows have sent at their old rates, and apply the new rates."""
         remaining, rate, since_ns, end_ns = self.remaining, self.rate, self.since_ns, self.end_ns
         for row, new_rate in rates.items():
             left, from_ns = remaining[row], since_ns[row]
@@ -179,22 +179,22 @@ def _end(size_bytes: float, rate: float, from_ns: int) -> int:
 
 
 def stream_owner(vm: VmId) -> int:
-    """Return the number that stands for a VM's video stream as the owner of a flow."""
+    """Return the flow owner ID of a VM's video stream."""
     return ~int(vm)
 
 
 def redirection_owner(node: NodeId, volume: VolumeId) -> int:
-    """Return the number that stands for a node's redirected access to a volume as the owner of a flow."""
+    """Return the flow owner ID of a node's redirected access to a volume."""
     return -_REDIRECTIONS - _VOLUMES * int(node) - int(volume)
 
 
 def task_of(owner: int) -> TaskId | None:
-    """Return the task of a flow. None: it's a video stream or redirected access."""
+    """Return the task that owns a flow, or None for a video stream or redirected access."""
     return TaskId(owner) if owner >= 0 else None
 
 
 def stream_of(owner: int) -> VmId | None:
-    """Return the VM whose video stream a flow is. None: it's something else."""
+    """Return the VM whose video stream owns a flow, or None for other flows."""
     return VmId(~owner) if -_REDIRECTIONS < owner < 0 else None
 
 
@@ -234,7 +234,10 @@ class LinkRows:
         return self._path[(node, san)]
 
     def places_in(self, other: LinkRows) -> list[int | None]:
-        """Return the new number of each link among others. None: it doesn't exist there. The order stays the same."""
+        """Map each link number to its number in another layout, or to None if it's missing there.
+
+        The order is preserved.
+        """
         ways: tuple[tuple[dict[Any, int], dict[Any, int]], ...] = (
             (self._up, other._up),
             (self._down, other._down),

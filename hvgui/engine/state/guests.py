@@ -43,14 +43,14 @@ _RUNS = (VmState.RUNNING, VmState.STARTING, VmState.STOPPING)
 
 
 class _Block(NamedTuple):
-    """Demands that were calculated ahead. A row is a second, a column a VM."""
+    """Precomputed demands, with one row per second and one column per VM."""
 
     ticks: range
     values: Column
 
 
 class _Terms(NamedTuple):
-    """What the sharing of processors depends on, apart from the demand."""
+    """The inputs to processor sharing, other than demand."""
 
     running_vcpus: Column
     left_for_guests: Column
@@ -138,12 +138,12 @@ class Guests:
     # External changes
 
     def _before_change(self) -> None:
-        """Calculate the shares of the present second while everything is as it was at its beginning."""
+        """Calculate the current second's shares before a change takes effect."""
         self._share()
         self._terms = None
 
     def follow(self, vm: VirtualMachine, *, stands_still: bool = False) -> None:
-        """Take a changed VM into account. `stands_still`: it doesn't work, whatever its state."""
+        """Update a changed VM. With `stands_still`, it does no work regardless of its state."""
         self._assigned[vm.id] = vm.assigned_bytes
         self._follow_claims(vm)
         self.follow_motion(vm, stands_still=stands_still)
@@ -195,7 +195,7 @@ class Guests:
         self._assigned[vm] = assigned_bytes
 
     def follow_nodes(self, cluster: Cluster) -> None:
-        """Take added or removed servers into account."""
+        """Update the tables after servers were added or removed."""
         self._before_change()
         nodes = max(cluster.nodes, default=-1) + 1
         # IDs that aren't nodes get any nonzero value, to allow division.
@@ -208,7 +208,7 @@ class Guests:
             self._build(node.id, node.processor, cluster.profile.limits)
 
     def rebuild(self, node: NodeId, processor: Processor, limits: Limits) -> None:
-        """Take the new processors of a node into account."""
+        """Update the tables after a node's processors were replaced."""
         self._before_change()
         self._capacities, self._logical = self._capacities.copy(), self._logical.copy()
         self._translation = self._translation.copy()
@@ -280,7 +280,10 @@ class Guests:
     # Time
 
     def reach(self, tick: int, cluster: Cluster, seed: int, *, counts_work: bool = True) -> None:
-        """Continue to a later whole second. With `counts_work` it must be the next one. Without, work starts from 0."""
+        """Advance to a later whole second.
+
+        With `counts_work`, it must be the next second; otherwise work restarts at 0.
+        """
         self.work = self.work + self.pace if counts_work else np.zeros(len(self._owner))
         self.tick, self._unshared = tick, (self._curves_for(Use.CPU, cluster), seed)
 
@@ -297,7 +300,7 @@ class Guests:
         return self._pace
 
     def work_seconds(self, vm: VmId, now_ns: int) -> float:
-        """Return how much a VM has worked since work has been counted, in seconds of its usual load."""
+        """Return the work that a VM has done since counting began, in seconds of its usual load."""
         since = now_ns - self.tick * NANOSECONDS
         return self.work.item(vm) + self.pace.item(vm) * (since / NANOSECONDS)
 
@@ -315,7 +318,7 @@ class Guests:
         self._pace = np.divide(self._delivered, usual, out=self._active.copy(), where=usual > 0.0)
 
     def _left_for_guests(self) -> Column:
-        """Return what each node has left besides emulating devices."""
+        """Return each node's processor capacity that is left after device emulation."""
         left = self._capacities
         if self._burden.any():
             # Hyper-V gives VMs priority on the processors. Its own work gets at most half of them.
@@ -334,12 +337,13 @@ class Guests:
     # Demand
 
     def wanted_now(self, use: Use, cluster: Cluster, seed: int) -> Column:
-        """Return the needs of all VMs in the present second. Don't change the result."""
+        """Return the demand of all VMs in the current second. Don't change the result."""
         row: Column = self._from(max(0, self.tick), self._curves_for(use, cluster), seed)[0]
         return row
 
     def wanted_at(self, use: Use, ticks: list[int], cluster: Cluster, seed: int) -> Column:
-        """Return the needs of all VMs in some seconds, also past ones. A row is a second, a column a VM."""
+        """Return the demand of all VMs at the given seconds, which may be past, with one row per second and one
+        column per VM."""
         curves = self._curves_for(use, cluster)
         apart = ticks[0] - ticks[1] if len(ticks) > 1 else 0
         if apart > 0 and ticks == list(range(ticks[0], ticks[-1] - 1, -apart)):
@@ -347,11 +351,12 @@ class Guests:
         return np.array([curves.values(seed, tick, 1)[0] for tick in ticks])
 
     def wanted_in(self, use: Use, ticks: range, cluster: Cluster, seed: int) -> Column:
-        """Return the needs of all VMs in some seconds, as `wanted_now` will then. A row is a second, a column a VM."""
+        """Return the demand that `wanted_now` will return at the given seconds, with one row per second and one
+        column per VM."""
         return _values(self._curves_for(use, cluster), seed, ticks)
 
     def memory_wanted_from(self, tick: int, vms: NDArray[np.int64], cluster: Cluster, seed: int) -> Column:
-        """Return the memory needs of some VMs in this second and some after it. Don't change the result."""
+        """Return the memory demand of the given VMs from this second on. Don't change the result."""
         curves = self._of_some
         if curves is None or not (curves.vms is vms or np.array_equal(curves.vms, vms)):
             self._blocks = {known: block for known, block in self._blocks.items() if known is not curves}

@@ -78,7 +78,7 @@ _MAX_NS = 2**62
 
 
 def begin(world: World, request: Request) -> TaskId | None:
-    """Follow the operation that a request has begun without a task. None: it's already finished."""
+    """Track an operation that a request started without a task. Returns None if it has already finished."""
     name = str(request.__struct_config__.tag)
     if (name not in ENDINGS and name not in AT_ONCE) or (isinstance(request, ResumeNode) and not request.failback):
         return None
@@ -127,7 +127,7 @@ def look(world: World) -> None:
 
 
 def end(world: World, operation: Operation, state: TaskState, message: str) -> None:
-    """Finish an operation with its result as sentences."""
+    """Finish an operation and record its result text."""
     ended = replace(operation, state=state, message=message, ended_ns=world.now_ns)
     world.cluster.put(world.cluster.operations.with_end(ended))
 
@@ -300,7 +300,7 @@ def _merged(world: World, operation: Operation) -> End | None:
 
 
 def waits_for(cluster: Cluster, operation: Operation) -> str:
-    """Return what an operation is waiting for, as sentences. Empty: it's working."""
+    """Describe what an operation is waiting for. The result is empty if it isn't waiting."""
     vm = cluster.vms.get(operation.vm) if operation.vm is not None else None
     if vm is not None and vm.task is None:
         pending = why_pending(cluster, vm)

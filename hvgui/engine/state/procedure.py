@@ -47,11 +47,11 @@ class Procedure(msgspec.Struct, frozen=True, kw_only=True, gc=False):
 
     @property
     def new_files(self) -> tuple[VirtualDisk, ...]:
-        """Return the files that it makes, and that the VM doesn't use yet."""
+        """Return the files being created that the VM doesn't use yet."""
         return ()
 
     def new_files_lost(self, world: World, cause: str) -> None:
-        """The location of its new files is being repurposed."""
+        """Called when the location of the new files is repurposed."""
         self.storage_lost(world, cause)
 
     def elsewhere_lost(self, world: World) -> str:
@@ -60,32 +60,34 @@ class Procedure(msgspec.Struct, frozen=True, kw_only=True, gc=False):
         return ""
 
     def timer(self, world: World) -> None:
-        """Its timer has ended."""
+        """Called when the timer expires."""
 
     def flow_ended(self, world: World) -> None:
-        """Its data has been sent."""
+        """Called when the data has been sent."""
 
     def cancel(self, world: World) -> None:
-        """It was canceled, at a step that allows it."""
+        """Called when the task is canceled at a step that allows it."""
 
     def room_made(self, world: World) -> None:
-        """The memory that it was waiting for is available."""
+        """Called when the memory that the procedure was waiting for is available."""
 
     def link_lost(self, world: World, key: LinkKey) -> None:
-        """A network link of a node has failed."""
+        """Called when a node's network link fails."""
 
     def node_lost(self, world: World, node: NodeId) -> None:
-        """Its source or target has failed. The procedure decides what happens to the VM there."""
+        """Called when the source or target fails. The procedure decides what happens to the VM there."""
 
     def storage_lost(self, world: World, cause: str) -> None:
-        """The owner has lost access to a disk of the VM. `cause` says why. A VM that is still running afterwards is
-        paused."""
+        """Called when the owner loses access to one of the VM's disks.
+
+        `cause` says why. If the VM is still running afterwards, it is paused.
+        """
 
     def guest_gave_up(self, world: World) -> None:
-        """The VM has failed before the procedure began with it, because it was without its disks for too long."""
+        """Called when the VM fails from a disk timeout before the procedure has started working on it."""
 
     def storage_changed(self, world: World) -> None:
-        """The VM's disks are accessible, but maybe over another path."""
+        """Called when the VM's disks are accessible, possibly over a different path."""
 
     @property
     def waits_to_start(self) -> bool:
@@ -98,7 +100,7 @@ class Procedure(msgspec.Struct, frozen=True, kw_only=True, gc=False):
         return False
 
     def turn_to_start(self, world: World) -> None:
-        """Its VM can start."""
+        """Called when the VM may start."""
 
     @property
     def waits_for_group(self) -> bool:
@@ -106,20 +108,20 @@ class Procedure(msgspec.Struct, frozen=True, kw_only=True, gc=False):
         return False
 
     def group_ready(self, world: World) -> None:
-        """All VMs that share its LUN are stopped."""
+        """Called when all VMs that share the LUN have stopped."""
 
     def group_broken(self, world: World, why: str) -> None:
-        """A VM that shares its LUN can't move."""
+        """Called when a VM that shares the LUN can't move."""
 
     def turned_off(self, world: World) -> None:
-        """The VM was turned off in between."""
+        """Called when the VM is turned off during the procedure."""
 
 
 P = TypeVar("P", bound=Procedure)
 
 
 class ProcedureDue(AgendaEntry, frozen=True, gc=False, tag="procedure"):
-    """The timer of a procedure has ended."""
+    """A procedure's timer has expired."""
 
     task: TaskId
     stamp: int
@@ -139,7 +141,7 @@ def keep(world: World, procedure: P) -> P:
 
 
 def keep_until(world: World, procedure: P, seconds: float, order: Class = Class.STEP) -> P:
-    """Save the new state of a procedure and set its timer. An earlier timer doesn't count anymore."""
+    """Save the new state of a procedure and set its timer, replacing any earlier timer."""
     procedure = keep(world, replace(procedure, stamp=procedure.stamp + 1))
     due_ns = world.now_ns + nanoseconds(seconds)
     world.agenda.add(due_ns, order, ProcedureDue(procedure.task, procedure.stamp))
@@ -152,7 +154,7 @@ def seconds_since(world: World, moment_ns: int) -> float:
 
 
 def announce_new_port(world: World, procedure: Procedure) -> None:
-    """Report the ARP packet with which a VM that runs on another node now corrects the table of the switch."""
+    """Log the ARP packet that a moved VM sends to update the switch's address table."""
     cluster = world.cluster
     if not cluster.surroundings.switch:
         return

@@ -153,8 +153,10 @@ def reach(world: World, vm: VmId) -> None:
 
 
 def _follow(world: World, vm: VirtualMachine, before: VirtualMachine | None = None) -> None:
-    """Bring the tables of processors and memory, and the video stream, up to date with a VM. Those are skipped that
-    its last record, `before`, shows to be unaffected."""
+    """Update the processor and memory tables and the video stream for a VM.
+
+    Parts that are unchanged since `before` are skipped.
+    """
     if before is None or not _runs_alike(before, vm):
         world.guests.follow(vm, stands_still=vm.id in world.halted)
         _follow_memory(world, vm)
@@ -166,7 +168,7 @@ def _follow(world: World, vm: VirtualMachine, before: VirtualMachine | None = No
 
 
 def _runs_alike(before: VirtualMachine, vm: VirtualMachine) -> bool:
-    """Return whether the tables of processors and memory see no change in a VM, apart from its owner and its task."""
+    """Return whether a VM is unchanged for the processor and memory tables, apart from its owner and task."""
     return (
         before.state is vm.state
         and before.assigned_bytes == vm.assigned_bytes
@@ -262,8 +264,11 @@ def power_on(world: World, vm: VirtualMachine, state: VmState) -> VirtualMachine
 
 
 def _with_new_macs(world: World, vm: VirtualMachine) -> tuple[NetworkAdapter, ...]:
-    """Return the adapters of a VM that starts. If it has come from another node, those with a dynamic MAC address get
-    one of this node, as long as it has any left."""
+    """Return the adapters of a starting VM.
+
+    If it has moved from another node, dynamic MAC addresses are reassigned from this node's pool, unless that is
+    exhausted.
+    """
     if world.macs_from.pop(vm.id, vm.owner) == vm.owner:
         return vm.adapters
     foreign = [one for one in vm.adapters if one.mac and not one.static_mac]
@@ -449,7 +454,7 @@ def _luns_of(world: World, vm: VirtualMachine) -> list[LunId]:
 
 
 def follow_memory_file(world: World, before: VirtualMachine | None, after: VirtualMachine | None) -> None:
-    """Count the memory file of a VM whose record has changed. None: there was no such VM, or there is none anymore."""
+    """Update the space used by a changed VM's memory file. None stands for a VM that was just added or removed."""
     profile, vm = world.cluster.profile, after or before
     if vm is None or (before is not None and after is not None and _has_same_memory_file(before, after)):
         return
@@ -499,7 +504,7 @@ def _count(world: World, volume_id: VolumeId | None, more_bytes: int, *, may_hel
 
 
 def _watch_lun(world: World, lun_id: LunId | None, more_bytes: int, *, may_help: bool) -> None:
-    """Follow up on a changed memory file on a dedicated LUN, whose used space follows from the records."""
+    """Handle a changed memory file on a dedicated LUN, whose used space is derived from the records."""
     lun = None if lun_id is None else world.cluster.luns.get(lun_id)
     if lun is None:
         return

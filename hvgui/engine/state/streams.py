@@ -126,7 +126,7 @@ def _disconnect(world: World, vm: VmId, stream: Stream) -> Stream:
 
 
 def _another_film(player: Player, wanted: VideoStream, now_ns: int) -> Player:
-    """Return the client with other stream settings. The buffer is kept as far as possible."""
+    """Return the client with new stream settings, keeping as much of its buffer as possible."""
     kept = min(clients.buffer_at(player, now_ns), wanted.buffer_seconds)
     return msgspec.structs.replace(player, video=wanted, since_ns=now_ns, buffer_seconds=kept)
 

@@ -156,7 +156,7 @@ class World(PlainState, kw_only=True, eq=False):
         return fork
 
     def drop_caches(self) -> None:
-        """Release what was calculated ahead, for a copy that is put aside. It changes no result."""
+        """Release the precomputed values of a copy that is being stored. Results aren't affected."""
         self.guests.forget_values()
         self.memory.outlook = self.watch.ahead = None
 
@@ -205,7 +205,7 @@ class Sink(Protocol):
     """
 
     def event(self, event: Event) -> None:
-        """Something has happened."""
+        """Called for each event."""
 
     def task_ended(self, task: Task) -> None:
         """A task has finished. Its record has the result.

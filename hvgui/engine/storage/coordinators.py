@@ -44,7 +44,7 @@ This is an estimate, based on the observed duration of event 5120 ("paused state
 
 
 class VolumeDue(AgendaEntry, frozen=True, gc=False, tag="volume"):
-    """Time when a volume has its new coordinator. Only the latest change counts."""
+    """Timer for the end of a coordinator move. Only the latest move applies."""
 
     volume: VolumeId
     asked_ns: int
@@ -54,7 +54,7 @@ class VolumeDue(AgendaEntry, frozen=True, gc=False, tag="volume"):
 
 
 class LunDue(AgendaEntry, frozen=True, gc=False, tag="lun"):
-    """Time when a LUN has its new owner. Only the latest move counts."""
+    """Timer for the end of a LUN move. Only the latest move applies."""
 
     lun: LunId
     asked_ns: int
@@ -73,7 +73,7 @@ def change_coordinator(world: World, volume: Volume, to: NodeId, seconds: float)
 
 @handles(VolumeDue)
 def volume_due(world: World, entry: VolumeDue) -> None:
-    """Finish moving a coordinator, if the new node still can be one."""
+    """Finish moving a coordinator, if the new node is still eligible."""
     del world.volume_moves[entry.volume]
     volume = world.cluster.volumes.get(entry.volume)
     if volume is None or volume.moving_to is None:
@@ -92,7 +92,7 @@ def volume_due(world: World, entry: VolumeDue) -> None:
 
 
 def take_over(world: World, lun: LunId) -> None:
-    """Give a volume another coordinator if it has lost its own."""
+    """Assign a new coordinator to a volume that has lost its coordinator."""
     cluster = world.cluster
     volume = next((one for one in cluster.volumes.values() if one.lun == lun), None)
     if volume is None or volume.share or volume.state is VolumeState.OFFLINE:
@@ -153,8 +153,10 @@ def spread_soon(world: World) -> None:
 
 @handles(SpreadDue)
 def spread(world: World, _entry: SpreadDue) -> None:
-    """Move coordinators until no node has two more than another that could have them. They stay in the site of their
-    storage, and keep affinity rules."""
+    """Move coordinators until no node has two more than another eligible node.
+
+    They stay in the site of their storage and respect affinity rules.
+    """
     cluster = world.cluster
     count = {node.id: 0 for node in cluster.nodes.values() if node.takes_vms and node.id not in world.missing}
     resting: list[Volume] = []

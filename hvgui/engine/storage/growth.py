@@ -56,7 +56,7 @@ def _running(world: World, turn: int = 0, turns: int = 1) -> list[VirtualMachine
 
 
 def _rewrites(vm: VirtualMachine) -> bool:
-    """Return whether a VM writes above a snapshot. Its files then also grow when it replaces old data."""
+    """Return whether a VM writes to a snapshot's differencing disk, which also grows when data is overwritten."""
     return bool(vm.current_snapshot) and vm.state is VmState.RUNNING and vm.load.disk_iops.usual > 0.0
 
 
@@ -65,8 +65,10 @@ def _growing(vm: VirtualMachine) -> list[VirtualDisk]:
 
 
 def pass_over(world: World, latest: int) -> int:
-    """Let disks grow for the minutes before `latest` at once, as far as that has no consequences. Returns the next
-    second that has to be calculated, which is `latest` at most."""
+    """Apply the disk growth of the minutes before `latest` in one step, as long as it triggers nothing.
+
+    Returns the next second that must be simulated, at most `latest`.
+    """
     first = world.next_multiple(BOOKED_EVERY_SECONDS)
     due = min(latest, first + _MINUTES_AT_ONCE * BOOKED_EVERY_SECONDS)
     minutes = range(first, due, BOOKED_EVERY_SECONDS)
@@ -137,7 +139,7 @@ def _grow(world: World, vm: VirtualMachine, new_bytes_per_second: float, seconds
 
 
 def tell_sharers(world: World, vm: VirtualMachine, disk: VirtualDisk) -> None:
-    """Give the other VMs that share a disk the size of its file."""
+    """Update the file size of a shared disk in the other VMs that use it."""
     for other in others_with(world.cluster, disk, vm.id):
         same = tuple(replace(one, file_bytes=disk.file_bytes) if one.key == disk.key else one for one in other.disks)
         register.keep_vm(world, replace(other, disks=same))
@@ -223,7 +225,7 @@ def relocated(world: World, vm: VirtualMachine, going: Relocation) -> VirtualMac
 
 
 def follow_luns(world: World, before: VirtualMachine, vm: VirtualMachine) -> None:
-    """Make unused LUNs available storage, and give new ones to the VM's owner."""
+    """Move unused LUNs to Available Storage, and assign new ones to the VM's owner."""
     cluster = world.cluster
     for lun in {disk.lun for disk in before.disks if disk.lun is not None}:
         if not cluster.vms_on_lun(lun):

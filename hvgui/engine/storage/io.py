@@ -266,9 +266,9 @@ def _served(world: World, layout: StorageLayout, want: Wanted) -> Served:
 
 
 def _on_shared_link(world: World, node: NodeId, san: SanId, path_bytes_per_second: float) -> float:
-    """Return how much of a node's path to a SAN other transfers take on the network that iSCSI shares with them.
+    """Return how much of a node's SAN path is used by other transfers on the network shared with iSCSI.
 
-    The network may be faster than the path, and it carries what is read and what is written in different directions.
+    The network may be faster than the path, and reads and writes travel in opposite directions.
     """
     network, sharing = world.cluster.sans[san].network, world.flows.sharing
     if network is None:
@@ -412,7 +412,7 @@ def _ways(cluster: Cluster, carried: dict[LunId, Volume], rows: int) -> NDArray[
 
 
 def _volume_ways(cluster: Cluster, lun: Lun, volume: Volume, table: NDArray[np.int8]) -> None:
-    """Enter how nodes access a volume. They are only examined one by one if something has failed."""
+    """Record how each node accesses a volume. Nodes are only checked individually after a failure."""
     plain = volume.state is VolumeState.DIRECT and volume.moving_to is None and lun.paths is None and not volume.share
     amiss = any(not path.up for path in cluster.paths.values() if path.san == lun.san)
     coordinator = volume.coordinator

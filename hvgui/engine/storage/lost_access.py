@@ -55,7 +55,7 @@ LOOKED_FOR_EVERY_SECONDS = 600.0
 
 
 def look_again(world: World) -> None:
-    """Examine the VMs whose storage has changed at this moment."""
+    """Recheck the VMs whose storage has just changed."""
     luns, world.storage_changed = world.storage_changed, {}
     vms, world.suspects = world.suspects, {}
     if luns:
@@ -77,7 +77,7 @@ def look_again(world: World) -> None:
 
 
 class DiskDue(AgendaEntry, frozen=True, gc=False, tag="disk"):
-    """Time when a VM has been without its disks for too long. It only counts if nothing has changed since."""
+    """Timer for a VM's disk timeout. It is ignored if anything has changed since."""
 
     vm: VmId
     since_ns: int
@@ -105,7 +105,7 @@ def waited_long_enough(world: World, entry: DiskDue) -> None:
 
 
 def _end_ns(world: World, vm: VirtualMachine) -> int:
-    """Until when a VM that has lost its disks stays paused."""
+    """Return the time until which a VM that has lost its disks stays paused."""
     return world.stopped[vm.id] + nanoseconds(storage_pause_seconds(world.cluster, vm))
 
 
@@ -152,7 +152,7 @@ def _look_at(world: World, vm_id: VmId, known: dict[_Home, str]) -> None:
 
 
 def _lost(cluster: Cluster, vm: VirtualMachine, known: dict[_Home, str]) -> str:
-    """Return why a disk that the VM can't do without isn't accessible. Empty: all are."""
+    """Return why one of the VM's required disks is inaccessible, or an empty string."""
     for disk in needed_disks(cluster, vm):
         home = (vm.owner, disk.volume, disk.lun)
         if home not in known:
@@ -163,7 +163,7 @@ def _lost(cluster: Cluster, vm: VirtualMachine, known: dict[_Home, str]) -> str:
 
 
 class SharedDisksDue(AgendaEntry, frozen=True, gc=False, tag="shared-disks"):
-    """Time to look whether the detached shared disks of a VM are available again."""
+    """Timer for checking whether a VM's detached shared disks are available again."""
 
     vm: VmId
 

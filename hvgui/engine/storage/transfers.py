@@ -53,7 +53,7 @@ class FileWriting(Procedure, frozen=True, kw_only=True):
         return float(disk.file_bytes)
 
     def saying(self, disk: VirtualDisk) -> str:
-        """Return the task's message in the meantime."""
+        """Return the task's progress message."""
         return f"{disk.name} is being written"
 
     def way(self, world: World, disk: VirtualDisk) -> tuple[int, int] | None:
@@ -71,11 +71,11 @@ class FileWriting(Procedure, frozen=True, kw_only=True):
         return (disk,)
 
     def cap(self, world: World, disk: VirtualDisk) -> float:
-        """Return the maximum speed, also for the latency of the storage."""
+        """Return the maximum speed, taking storage latency into account."""
         return min(self.most_rate(world, disk), max_bytes_per_second(world.cluster, self.touched(world, disk)))
 
     def file_written(self, world: World, disk: VirtualDisk) -> None:
-        """One of the files is finished."""
+        """Called when a file has been written."""
 
     def complete(self, world: World) -> None:
         """Continue after all files have been written."""
@@ -114,7 +114,7 @@ class FileWriting(Procedure, frozen=True, kw_only=True):
 
 
 def stop_writing(world: World, cause: str, *, volume: VolumeId | None = None, lun: LunId | None = None) -> None:
-    """Fail the tasks that make files on a volume or directly on a LUN, before it's put to another use."""
+    """Fail the tasks that are creating files on a volume or LUN, before it's repurposed."""
 
     def is_there(file: VirtualDisk) -> bool:
         return file.volume == volume if volume is not None else file.lun == lun
@@ -178,7 +178,7 @@ def way_to(world: World, node: NodeId, disk: VirtualDisk) -> tuple[int, int] | N
 
 
 def saved_state_plan(cluster: Cluster, vm: VirtualMachine) -> QuickPlan:
-    """Return what saving a VM and restoring it takes."""
+    """Return the cost of saving and restoring a VM."""
     return plan_quick(vm.memory_bytes, cluster.profile.timings, moves_owner=bool(own_luns(cluster, vm)))
 
 

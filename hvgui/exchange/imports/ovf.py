@@ -419,7 +419,7 @@ class Envelope:
 
 
 def find_sections(parent: Element, name: str) -> list[Element]:
-    """Return the sections with a name, in the notation of any OVF version."""
+    """Return the sections with the given name, in any OVF version's syntax."""
     return [one for one in parent if _is(one, name)]
 
 

@@ -147,8 +147,7 @@ def _of_2016(path: Path, folder: Path, *, alone: bool) -> ScanResult:
             "Hyper-V can read it unless it is damaged."
         )
     how = (
-        "On a computer with Hyper-V, run these commands in PowerShell in the folder of the file, and open the "
-        "export again:"
+        "On a computer with Hyper-V, run these commands in PowerShell in the file's folder, and open the export again:"
     )
     raise ImportRefusedError(f"{text} {how}", vmcx_to_json_commands(one_line(path.name)))
 

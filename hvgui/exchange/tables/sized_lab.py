@@ -84,9 +84,7 @@ class _PlannedCluster:
                 "Its capacity isn't specified, so it wasn't checked. It was assumed to be large enough for the disks.",
             )
         if self._sizing.is_use_estimated:
-            self._findings.note(
-                "disks", "Where the table doesn't specify the used space, disks were assumed to be half full."
-            )
+            self._findings.note("disks", "Disks whose used space isn't specified were assumed to be half full.")
         self._findings.note(
             "guests",
             "Tables don't contain memory activity or clients of VMs. They were estimated from the memory and "

@@ -269,7 +269,7 @@ class VmLimit:
         return len(self._seen)
 
     def count(self, vm: Hashable, cluster: str, *, is_on: bool) -> None:
-        """Count a VM that isn't a template, once however often it's listed. Raises TableError."""
+        """Count a non-template VM once, even if it's listed repeatedly. Raises TableError."""
         if (is_on or self._with_off) and (self._is_chosen is None or self._is_chosen(cluster)):
             self._seen.add(vm)
         most = self.max_vms

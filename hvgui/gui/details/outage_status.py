@@ -387,7 +387,7 @@ def outage_result(view: ClusterView, ref: Ref) -> Status | None:
     is_good = is_good and not troubles
     return Status(
         title,
-        joined(told, cause.still, coming, troubles) or tr("The failure is over."),
+        joined(told, cause.still, coming, troubles) or tr("The failure has been resolved."),
         "good" if is_good else "warning",
         "circle-check" if is_good else ALERT,
         ways=(*([] if back_ns is None else [skip_way()]), *cause.ways[:_MAX_REPAIRS]),

@@ -150,7 +150,7 @@ def read_measured(path: Path) -> tuple[MeasuredRun, ...]:
 def _read_text(path: Path) -> str:
     try:
         if path.is_dir():
-            raise MeasuredError(f"{path} is a folder, not a file of measurements.")
+            raise MeasuredError(f"{path} is a folder, not a measurement file.")
         if path.exists() and not path.is_file():
             raise MeasuredError(f"{path} isn't a regular file.")
         size = path.stat().st_size

@@ -174,7 +174,7 @@ def _parts(connection: sqlite3.Connection, line: branches.Line) -> list[_Part]:
             commands = [one for one in commands_of(connection, line, behind, world.now_ns) if one.number <= last]
             parts.append(_Part(world, commands, is_older=bool(older) and not parts))
     if not parts:
-        raise LabError("it doesn't contain a state of the cluster.")
+        raise LabError("it doesn't contain a saved cluster state.")
     return parts
 
 

@@ -212,7 +212,7 @@ class _Replay:
             (self._own.branch,),
         ).fetchone()
         if row is None:
-            raise LabError("it doesn't contain a state of the cluster.")
+            raise LabError("it doesn't contain a saved cluster state.")
         self._is_other = int(row[0]) <= self._older
         return saved_world.restore(decompress_state(row[3], int(row[2]))), int(row[1])
 

@@ -217,7 +217,7 @@ def _newest_saved_state(connection: sqlite3.Connection, line: Line) -> tuple[int
         if row is not None:
             number, time_ns, command, size_bytes, packed = row
             return int(number), int(time_ns), int(command), decompress_state(packed, int(size_bytes))
-    raise LabError("it doesn't contain a state of the cluster.")
+    raise LabError("it doesn't contain a saved cluster state.")
 
 
 def commands_of(connection: sqlite3.Connection, line: Line, behind: int, from_ns: int) -> Iterator[LoggedRequest]:

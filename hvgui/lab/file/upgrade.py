@@ -158,7 +158,7 @@ def _titled(old: sqlite3.Connection) -> Iterator[tuple[Any, ...]]:
 def _first_world(old: sqlite3.Connection) -> World:
     row = old.execute("SELECT world, size_bytes FROM checkpoint ORDER BY number LIMIT 1").fetchone()
     if row is None:
-        raise LabError("it doesn't contain a state of the cluster.")
+        raise LabError("it doesn't contain a saved cluster state.")
     return saved_world.restore(decompress_state(row[0], int(row[1])))
 
 

@@ -265,7 +265,7 @@ class Receipt(msgspec.Struct, frozen=True):
 
 
 class Milestones(msgspec.Struct, frozen=True):
-    """When what is in progress will end. What the forecast didn't reach is left out."""
+    """The predicted end times of work in progress. Anything beyond the forecast's horizon is omitted."""
 
     nodes: dict[tuple[str, NodeId], int]
     """The time of the next event with this code about this node."""

@@ -109,7 +109,10 @@ class HostRatings:
         return [node for node in self.order_for(vm) if node != vm.owner]
 
     def order_for(self, machine: VirtualMachine) -> list[NodeId]:
-        """Return all nodes by the stars for their memory, processors and anti-affinity classes, without checks."""
+        """Return all nodes, best first, rated only by memory, processors and anti-affinity classes.
+
+        No checks are run.
+        """
 
         def rank(node: NodeId) -> tuple[float, float, NodeId]:
             left = min(one.share for one in self._main(machine, node))

@@ -91,7 +91,7 @@ def _beyond(watch: LoadWatch) -> Iterator[Problem]:
         yield Problem("aggressiveness", text, "Enter 1 (very conservative) to 5 (very aggressive).")
     if not MIN_WINDOW_SECONDS <= watch.window_seconds <= MAX_WINDOW_SECONDS:
         text = f"The load can't be averaged over {watch.window_seconds} seconds."
-        yield Problem("window", text, "Enter one minute to one day.")
+        yield Problem("window", text, "Enter a value between 1 minute and 1 day.")
     hours = (watch.quiet_from_hour, watch.quiet_until_hour)
     if (hours[0] is None) != (hours[1] is None) or not all(hour is None or 0.0 <= hour <= 24.0 for hour in hours):
         yield Problem(
@@ -118,7 +118,7 @@ def _power_problems(watch: LoadWatch) -> Iterator[Problem]:
         yield Problem("least-nodes", text, "Enter at least 2, or 0 to use the default of System Center.")
     if not MIN_REST_SECONDS <= power.rest_seconds <= MAX_WINDOW_SECONDS:
         text = f"The delay before nodes are turned off can't be {power.rest_seconds} seconds."
-        yield Problem("rest", text, "Enter 5 minutes to one day.")
+        yield Problem("rest", text, "Enter a value between 5 minutes and 1 day.")
     if not 0.0 <= power.node_watts <= MAX_WATTS:
         text = f"The power consumption of an idle node can't be {power.node_watts:g} W."
         yield Problem("watts", text, f"Enter 0 to {MAX_WATTS:,.0f} W.")

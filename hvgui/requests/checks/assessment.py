@@ -102,7 +102,7 @@ def _assumed(cluster: Cluster) -> Iterator[str]:
     if doubt := memory_doubt(cluster):
         yield f"VMs need no more memory than they have in the lab, although {doubt}"
     if any(volume.is_use_estimated for volume in cluster.volumes.values()):
-        yield "disks are half full where the imported table doesn't give the used space"
+        yield "disks are half full if the imported table doesn't specify their used space"
     if any(volume.is_size_assumed for volume in cluster.volumes.values()):
         yield "the storage is as large as the disks need"
     parted = [one for one in cluster.networks.values() if one.partition]

@@ -310,8 +310,8 @@ def _in_order(
 
 
 def _sites_for(cluster: Cluster, vm: VirtualMachine) -> dict[str, int]:
-    """Return the sites whose nodes are tried first, numbered in that order: that of its storage, the VM's own, the
-    cluster's, and the one that it is in."""
+    """Return the rank of each preferred site: the storage's site, the VM's preferred site, the cluster's preferred
+    site, then the VM's current site."""
     if not cluster.profile.failures.preferred_site:
         return {}
     wanted = (

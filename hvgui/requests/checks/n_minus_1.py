@@ -57,7 +57,7 @@ _SUSTAINED = LossResult("yes")
 def memory_doubt(cluster: Cluster) -> str:
     """Return why no loss can be called sustained, as a clause. Empty: the memory of all VMs is known."""
     vms = [vm.id for vm in cluster.vms.values() if UNKNOWN_MEMORY_NOTE in vm.notes]
-    return f"the imported table doesn't give the memory of {vm_names(cluster, vms)}" if vms else ""
+    return f"the imported table doesn't specify the memory of {vm_names(cluster, vms)}" if vms else ""
 
 
 def surely_fit(needs: _Numbers, room: _Numbers) -> bool:

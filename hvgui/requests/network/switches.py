@@ -267,7 +267,7 @@ def _shape_problems(cluster: Cluster, made: VirtualSwitch) -> Iterator[Problem]:
     elif len(made.team) > 1 and not cluster.profile.features.balancing:
         # Both came with 2016.
         text = f"On Windows Server {cluster.profile.title}, a virtual switch can only use one adapter."
-        yield Problem("team", text, "Enter one adapter. It can be that of an existing team.")
+        yield Problem("team", text, "Enter one adapter. It can be an existing team's adapter.")
 
 
 def _adapter_problems(

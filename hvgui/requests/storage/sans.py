@@ -225,7 +225,7 @@ class SetSanNetwork(SanRequest, frozen=True, tag="set-san-network"):
 class SetReservations(SanRequest, frozen=True, tag="set-reservations"):
     """Set whether a storage system supports SCSI-3 persistent reservations, which a cluster needs."""
 
-    cmdlet = "# In the management of {san}, set SCSI-3 persistent reservations."
+    cmdlet = "# In the management tool for {san}, set SCSI-3 persistent reservations."
 
     supported: bool
 
@@ -247,7 +247,7 @@ class SetReservations(SanRequest, frozen=True, tag="set-reservations"):
 class PresentLun(LunRequest, frozen=True, tag="present-lun"):
     """Set the nodes to which a storage system presents a LUN (LUN masking)."""
 
-    cmdlet = "# In the management of the SAN, present {lun} to the nodes. Then run Update-HostStorageCache on each."
+    cmdlet = "# In the SAN's management tool, present {lun} to the nodes. Then run Update-HostStorageCache on each."
 
     nodes: tuple[NodeId, ...] | None = None
     """None: all nodes, including future ones."""

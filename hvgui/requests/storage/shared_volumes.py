@@ -266,7 +266,7 @@ class CreateLun(Request, frozen=True, tag="create-lun"):
     """Create a LUN on a SAN and present it to every node as available storage. On a real cluster, the SAN's own tools
     do this."""
 
-    cmdlet = "# Create the LUN in the management of {san}. Then run: Get-ClusterAvailableDisk | Add-ClusterDisk"
+    cmdlet = "# Create the LUN on {san}. Then run: Get-ClusterAvailableDisk | Add-ClusterDisk"
 
     san: SanId
     name: str

@@ -395,7 +395,7 @@ class InstallIntegrationServices(FreeVmRequest, frozen=True, tag="install-integr
         """See Request.powershell. From 2016 on the host has no set-up disk: Windows Update brings the services."""
         name = vm_name(cluster, self.vm)
         if is_2016(cluster):
-            return comment(f"Install Windows updates in {name}. They bring its integration services.")
+            return comment(f"Install Windows updates in {name}. They include its integration services.")
         by_hand = "Connect to it, select Action > Insert Integration Services Setup Disk, and run the setup in it."
         disc = "Get-VMDvdDrive | Set-VMDvdDrive -Path 'C:\\Windows\\System32\\vmguest.iso'"
         insert = on_vm(cluster, self.vm, disc, by_hand)

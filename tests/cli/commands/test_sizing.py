@@ -97,9 +97,9 @@ def test_omissions_and_assumptions_are_reported_also_by_what_if(
     assert cli.main(["inventory", str(table), "-o", str(out)]) == 0
     said = capsys.readouterr().out
     assert "VMs that are off aren't counted: OLD." in said
-    assert "disks were assumed to be half full" in said
+    assert "used space isn't specified were assumed to be half full" in said
     assert cli.main(["whatif", str(out), "--crashes-only", "--workers", "1"]) == 0
     said = capsys.readouterr().out
-    assert "can sustain the failure of a node: the imported table doesn't give the memory of RDS." in said
-    assert "disks are half full where the imported table doesn't give the used space" in said
+    assert "can sustain the failure of a node: the imported table doesn't specify the memory of RDS." in said
+    assert "disks are half full if the imported table doesn't specify their used space" in said
     assert "the storage is as large as the disks need" in said

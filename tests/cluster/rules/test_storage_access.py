@@ -284,7 +284,7 @@ def test_mirror_follows_single_or_merged_changes(steps: list[tuple[str, int]]) -
     assert not made.drain_changes()
 
 
-def test_the_id_of_a_volume_that_was_removed_is_not_forgotten() -> None:
+def test_id_of_a_removed_volume_is_retained() -> None:
     made = cluster()
     made.put(RECORDS[2])
     made.remove_volume(VolumeId(1))

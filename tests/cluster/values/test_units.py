@@ -38,7 +38,7 @@ def test_sizes_are_powers_of_1024(text: str | int, size_bytes: int) -> None:
         ("300", 300.0),
     ],
 )
-def test_rates_tell_bits_from_bytes(text: str | float, bytes_per_second: float) -> None:
+def test_rates_distinguish_bits_from_bytes(text: str | float, bytes_per_second: float) -> None:
     assert units.parse_rate(text) == pytest.approx(bytes_per_second)
 
 

@@ -100,7 +100,7 @@ def test_validation_accepts_a_mixed_cluster_and_says_what_must_wait() -> None:
     assert create.check(lab().world.cluster) == ()
 
 
-def test_an_upgrade_says_beforehand_which_vms_the_next_release_cannot_run() -> None:
+def test_upgrade_preview_lists_vms_that_the_next_release_cannot_run() -> None:
     """2022 supports configuration versions from 8.0 on, so the last 2019 node couldn't be drained."""
     one = lab("2019")
     record = one.world.cluster.record()

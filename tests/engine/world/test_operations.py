@@ -206,7 +206,7 @@ def test_snapshot_deletion_ends_when_files_are_merged_or_need_manual_action() ->
     assert "Its files haven't been merged yet" in ended.message
 
 
-def test_operations_are_kept_in_checkpoints_and_the_oldest_are_forgotten() -> None:
+def test_operations_are_kept_in_checkpoints_and_the_oldest_are_dropped() -> None:
     lab = failover_lab(guest(0))
     drain = start_operation(lab, DrainNode(NODE1))
     again = saved_world.restore(saved_world.snapshot(lab.world))

@@ -142,7 +142,7 @@ def test_only_watched_vms_are_recorded_per_frame_in_a_storm() -> None:
     recordings.unwatch(VmId(7))
 
 
-def test_ended_migrations_are_kept_within_bounds_and_forgotten_on_a_rewind() -> None:
+def test_finished_migrations_are_capped_and_cleared_on_rewind() -> None:
     recordings = MigrationRecordings()
     ended = Script(live_task()).ended_task()
     many = tuple(

@@ -36,7 +36,7 @@ PAGES = guide_pages()
 README = Path(__file__).resolve().parents[3] / "README.md"
 SEARCHED = {
     "report": "Validate a cluster",
-    "N-1": "What a verdict checks",
+    "N-1": "What if a node fails?",
     "quorum": "Quorum",
     "drain": "Nodes and maintenance",
     "snapshot": "Checkpoints (snapshots)",

@@ -144,7 +144,7 @@ def test_cluster_events_show_the_unread_count(
     assert _state(inventory, Ref(Kind.EVENTS)) == ("1 error", "bad")
 
 
-def test_tree_without_a_cluster_says_so_and_offers_to_begin(qtbot: QtBot, qapp: QApplication) -> None:
+def test_tree_without_a_cluster_shows_a_getting_started_hint(qtbot: QtBot, qapp: QApplication) -> None:
     window = MainWindow(Theme(qapp))
     qtbot.addWidget(window)
     bridge = Bridge(StandInSession(ClusterRecord()))  # type: ignore[arg-type]  # same interface

@@ -189,7 +189,7 @@ def test_scenario_ends_when_idle_or_at_a_set_time(tmp_path: Path) -> None:
     assert late.requests == idle.requests
 
 
-def test_unlimited_pass_rule_gives_up_when_told_to(tmp_path: Path) -> None:
+def test_unlimited_pass_rule_gives_up_on_request(tmp_path: Path) -> None:
     text = """
     at_most = "5 min"
     sample = "article-lab"

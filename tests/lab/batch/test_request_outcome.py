@@ -179,7 +179,7 @@ def test_older_processor_accepts_only_vms_that_do_not_need_newer_features() -> N
     assert all(vm.owner == NodeId(0) for vm in rehearsal.world.cluster.vms.values())
 
 
-def test_drain_saves_vms_of_low_priority_and_says_so_beforehand() -> None:
+def test_drain_warns_and_saves_low_priority_vms() -> None:
     rehearsal = played("drain-and-low-priority")
     drain = asked(rehearsal, "drain-node")
     assert drain.result == "succeeded"

@@ -269,7 +269,7 @@ def _not_sustained(cluster: Cluster) -> set[NodeId]:
     return {node.id for node in cluster.nodes.values() if node.is_up and spare.without((node.id,)).answer == "no"}
 
 
-def test_stars_tell_of_n_minus_1_what_the_assessment_tells_afterwards() -> None:
+def test_host_rating_agrees_with_the_later_assessment_on_n_minus_1() -> None:
     costs = []
     for record in (*map(_with_obstacles, range(24)), *map(random_cluster, range(12))):
         cluster = Cluster(record)

@@ -192,7 +192,7 @@ def test_read_only_lab_can_show_the_past(session: Session, path: Path) -> None:
 
 
 @pytest.mark.skipif(sys.platform == "win32", reason="Windows does not let an open file be deleted")
-def test_a_lab_whose_file_vanished_keeps_its_past_and_saves_it(
+def test_history_is_kept_and_saved_when_the_lab_file_is_deleted(
     session: Session, path: Path, expect_log: Callable[[str], AbstractContextManager[list[str]]]
 ) -> None:
     session.submit(PauseVm(VmId(1))).result(PATIENCE_SECONDS)

@@ -194,7 +194,7 @@ def test_the_clusters_order_of_networks_leaves_others_out(cluster: Cluster) -> N
     assert problem.code == "no-such-network"
 
 
-def test_hosts_that_disagree_with_the_cluster_migrate_over_the_management_network(cluster: Cluster) -> None:
+def test_migration_falls_back_to_the_management_network_when_host_settings_differ(cluster: Cluster) -> None:
     """Measured on a real cluster: Windows gives no warning."""
     preferred, managing = MIGRATION, CLIENTS
     cluster.put(msgspec.structs.replace(cluster.networks[managing], has_gateway=True))
@@ -361,7 +361,7 @@ def test_wrong_state_gives_a_clear_error(cluster: Cluster) -> None:
         ),
     ],
 )
-def test_refusal_says_what_brings_the_vm_into_the_right_state(
+def test_refusal_explains_how_to_reach_the_required_vm_state(
     cluster: Cluster, request_type: type[StartVm], state: VmState, said: str
 ) -> None:
     _changed_vm(cluster, state=state)

@@ -107,7 +107,7 @@ def test_a_new_vm_is_made_on_its_node_and_its_files_beside_its_disk() -> None:
     ]
 
 
-def test_tokenizer_tells_code_from_text() -> None:
+def test_tokenizer_distinguishes_code_from_text() -> None:
     assert tokens("Get-VM 'a''b' # c") == [Token("code", "Get-VM"), Token("string", "a'b"), Token("comment", "# c")]
     assert tokens("x#y 'a\u2019; z") == [
         Token("code", "x#y"),

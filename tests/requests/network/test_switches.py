@@ -78,7 +78,7 @@ def test_node_without_the_switch_gets_no_stars() -> None:
         assert by_node[NODE2].resource == "no-switch"
 
 
-def test_drain_says_beforehand_which_switch_keeps_a_vm() -> None:
+def test_drain_preview_names_the_switch_that_blocks_a_vm() -> None:
     assert DrainNode(NODE1).check(cluster_of()) == ()
     (problem,) = DrainNode(NODE1).check(cluster_of(ON_NODE1))
     assert "VM00 can't leave NODE1 because NODE2 doesn't have its virtual switch" in problem.message

@@ -107,7 +107,7 @@ def test_owners_that_exclude_the_current_node_are_refused(qtbot: QtBot, furnishe
     assert main_button(page).isEnabled(), "a warning does not hinder"
 
 
-def test_a_vm_that_finds_no_node_waits_and_says_so_everywhere(qtbot: QtBot, furnished: Furnish) -> None:
+def test_unplaceable_vm_is_shown_as_waiting_in_every_view(qtbot: QtBot, furnished: Furnish) -> None:
     record = _record()
     bound = replace(record.vms[0], possible_owners=(NodeId(0),))
     app = furnished(replace(record, vms=(bound, *record.vms[1:])))

@@ -64,7 +64,7 @@ def _without_volumes() -> ClusterRecord:
     return replace(record, volumes=(), luns=luns, shared_volumes_enabled=False)
 
 
-def test_volumes_are_enabled_once_their_notice_is_read(qtbot: QtBot, furnished: Furnish) -> None:
+def test_enabling_shared_volumes_requires_accepting_the_notice(qtbot: QtBot, furnished: Furnish) -> None:
     made = furnished(_without_volumes())
     registry, panes = made.window.registry, made.window.panes
     assert panes is not None

@@ -165,7 +165,7 @@ def test_storage_is_not_called_enough_without_disks(qtbot: QtBot, app_without_la
     wizard.reject()
 
 
-def test_answer_is_green_only_with_a_storage_capacity_and_a_confirmed_answer(
+def test_sizing_result_is_green_only_when_confirmed_and_storage_capacity_is_set(
     qtbot: QtBot, app_without_lab: Application, tmp_path: Path
 ) -> None:
     path = tmp_path / "servers.csv"

@@ -102,7 +102,9 @@ def test_panes_are_remembered_when_closed_on_the_first_page(qtbot: QtBot, start:
     assert panes.activity.isVisible()
 
 
-def test_a_recent_lab_is_one_click_away_and_a_lost_one_says_so(qtbot: QtBot, start: Start, tmp_path: Path) -> None:
+def test_recent_lab_opens_with_one_click_and_a_missing_one_is_reported(
+    qtbot: QtBot, start: Start, tmp_path: Path
+) -> None:
     kept, lost = tmp_path / "kept.hvlab", tmp_path / "lost.hvlab"
     Session.new(sample("small-business"), path=kept, name="small-business").close()
     for path in (kept, lost):

@@ -120,7 +120,7 @@ def next_due(world: World, latest: int) -> int:
 
 
 def pass_over(world: World, due: int) -> None:
-    """Record the samples of all seconds before one that `next_due` has allowed."""
+    """Record the samples for the seconds that `next_due` allowed to be skipped."""
     watch = world.cluster.load_watch
     ticks = range(world.next_multiple(watch.sample_seconds), due, watch.sample_seconds)
     if ticks and watch.mode is not WatchMode.OFF:
@@ -160,7 +160,7 @@ def _forget_what_has_ended(world: World) -> None:
 
 
 def _why_over(world: World, tip: Tip) -> str:
-    """Return a text on why a recommendation no longer applies, or an empty text if it still does."""
+    """Return why a recommendation no longer applies, or an empty string if it still does."""
     cluster = world.cluster
     node, vm = cluster.nodes.get(tip.node), cluster.vms.get(tip.vm) if tip.vm is not None else None
     if node is None or not node.is_up:
@@ -447,7 +447,8 @@ def tick_auto_balancer(world: World) -> None:
 
 
 def auto_balancer_due(world: World, latest: int) -> int:
-    """Return the next second, up to `latest`, in which the cluster notices another set of nodes or balances them."""
+    """Return the next second, up to `latest`, in which the cluster detects a membership change or balances the
+    nodes."""
     cluster, looks = world.cluster, world.next_multiple(_LOOKS_EVERY)
     if looks >= latest or not cluster.profile.features.auto_balancing:
         return latest

@@ -187,7 +187,7 @@ def _finish(world: World, node: NodeId) -> None:
 
 
 def _cancel_emptying(world: World, node: NodeId, why: str) -> None:
-    """Resume a node instead of turning it off, and wait for a while."""
+    """Resume a node instead of turning it off, and delay the next attempt."""
     _end(world, node, why)
     if world.cluster.nodes[node].state is NodeState.PAUSED:
         pause_and_drain.resume(world, node)
@@ -382,8 +382,8 @@ def _can_be_given_up(world: World, node: NodeId) -> bool:
 
 
 def _swell(world: World, watch: LoadWatch, serving: list[NodeId]) -> Column | None:
-    """Return by how much the total load of each resource has exceeded its average lately. None: a node was or will be
-    too busy."""
+    """Return how far the total load of each resource has recently exceeded its average, or None if a node was or
+    will be overloaded."""
     columns = world.watch
     if any(node >= len(columns.filled) or columns.filled[node] < WINDOW_SAMPLES for node in serving):
         return None
@@ -454,7 +454,7 @@ def quorum_need(world: World, off: tuple[NodeId, ...]) -> Need:
 
 
 def _is_lost(cluster: Cluster, node: NodeId) -> bool:
-    """Return whether a node is missing for another reason than power optimization."""
+    """Return whether a node is unavailable for a reason other than power optimization."""
     record = cluster.nodes[node]
     return not record.is_up and record.is_member and not record.saves_power and not record.is_unnoticed
 
@@ -491,7 +491,7 @@ def _is_covered(cluster: Cluster) -> bool:
 
 
 def load_need(world: World, off: tuple[NodeId, ...]) -> Need:
-    """Return a node for each one that is overloaded or soon will be."""
+    """Return one additional node for each node that is overloaded or soon will be."""
     hot = hottest(world, world.cluster.load_watch)
     if not hot:
         return NOTHING
@@ -544,8 +544,10 @@ def near(watch: LoadWatch) -> Column:
 
 
 def ceilings(watch: LoadWatch) -> Column:
-    """Return for each resource how full a node may become when another one is turned off. It's low enough that the node
-    isn't needed again at once."""
+    """Return the maximum load per resource on the remaining nodes when one is turned off.
+
+    It's low enough that the node isn't needed again immediately.
+    """
     margin = PATIENCE[watch.aggressiveness].margin
     found = [max(0.05, one - margin - watch.hysteresis) for one in watch.limits]
     return np.array(found)

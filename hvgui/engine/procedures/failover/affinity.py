@@ -36,13 +36,13 @@ def take_along(world: World, request: LiveMigrate | QuickMigrate | MoveVm, task:
 
 
 def can_follow(world: World, request: LiveMigrate) -> bool:
-    """Return whether the VMs that belong there with a VM could be live migrated as well, so that no rule is broken."""
+    """Return whether the VMs that must stay with a VM can be live migrated too, so that no rule is broken."""
     others = (LiveMigrate(other, request.to, queue=True) for other in _companions(world, request))
     return not any(blockers(one.check(world.cluster)) for one in others)
 
 
 def _companions(world: World, request: LiveMigrate | QuickMigrate | MoveVm) -> list[VmId]:
-    """Running VMs that are still where the VM is, or in its fault domain, and must not stay there."""
+    """Return the running VMs that must follow the VM from its node or fault domain."""
     cluster = world.cluster
     vm, domains = cluster.vms[request.vm], fault_domains(cluster)
     by_node = cluster.affinity.of(vm.id, AffinityKind.SAME_NODE)
@@ -98,7 +98,7 @@ def _remove_rule(world: World, request: RemoveAffinityRule) -> None:
 
 
 def _keep(world: World, rules: tuple[AffinityRule, ...]) -> None:
-    """Apply new rules. A VM that an old rule kept off may now find a node, and coordinators follow."""
+    """Apply new rules. VMs that an old rule kept offline may now be placed, and coordinators are moved as needed."""
     world.cluster.put(replace(world.cluster.affinity, rules=rules))
     world.unplaced = bool(world.lost)
     for rule in rules:

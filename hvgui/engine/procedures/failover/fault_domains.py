@@ -59,7 +59,7 @@ def _set_preferred_site(world: World, request: SetPreferredSite) -> None:
 
 
 def _all_parts(world: World, request: PlaceRequest) -> None:
-    """Let everything in the place fail, or start, at the same moment."""
+    """Fail or start everything in the fault domain at the same time."""
     for part in request.parts(world.cluster):
         HANDLERS[type(part)](world, part)
 

@@ -77,7 +77,7 @@ handles(ForceQuorum)(lambda world, one: force_quorum(world, one.node))
 
 @handles(SetNodeVote)
 def _set_vote(world: World, request: SetNodeVote) -> None:
-    """Remove a node's vote or give it back, and distribute the votes again."""
+    """Remove or restore a node's vote, and reassign the votes."""
     record = world.cluster.nodes[request.node]
     record = replace(record, may_vote=request.votes)
     if not world.cluster.profile.features.dynamic_quorum:

@@ -232,7 +232,7 @@ def set_up(world: World, procedure: LiveMigration) -> None:
 
 
 def _turn_ns(world: World, procedure: LiveMigration, apart_ns: int) -> int:
-    """Return when the source can begin with this VM, because it sets up only one at a time."""
+    """Return when the source can start on this VM. It sets up one migration at a time."""
     last_ns, setting_up = -apart_ns, Phase.SETUP
     for task in world.cluster.tasks_on(procedure.source):
         if task.phase is setting_up and task.source == procedure.source:
@@ -426,7 +426,7 @@ def _resume_on_target(world: World, procedure: LiveMigration) -> None:
 
 
 def _gone(world: World, node: NodeId) -> str:
-    """Return what happened to a node, as a part of a sentence."""
+    """Return a sentence fragment that describes what happened to a node."""
     return f"{world.cluster.nodes[node].name} {world.cluster.nodes[node].fate}"
 
 
@@ -514,7 +514,7 @@ def _live_migrate(world: World, request: LiveMigrate) -> TaskId:
 
 
 def make_optional(world: World, task: TaskId | None) -> None:
-    """Mark a migration that wasn't requested by a person. It's canceled instead of waiting."""
+    """Mark a migration as automatic, so that it's canceled instead of queued."""
     procedure = world.procedures.get(task) if task is not None else None
     if isinstance(procedure, LiveMigration):
         keep(world, replace(procedure, is_optional=True))
@@ -591,7 +591,7 @@ def follow_smb_limit(world: World, nodes: Iterable[NodeId]) -> None:
 
 
 def left(world: World, now: LiveMigration, before: LiveMigration) -> None:
-    """Release what a migration used of limits and processors."""
+    """Release a migration's share of bandwidth limits and processors."""
     share_limits(world, now)
     if before.cores:
         follow_processors(world, now.source)
@@ -632,7 +632,7 @@ def fail(
     *,
     lost: bool = False,
 ) -> None:
-    """End a migration without success. A paused VM resumes on the source."""
+    """Fail a migration. A paused VM resumes on the source."""
     halted = procedure.vm in world.halted
     dark = seconds_since(world, procedure.halted_ns) if halted else 0.0
     result = _result(world, procedure, dark, 0)

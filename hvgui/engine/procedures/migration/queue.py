@@ -34,7 +34,7 @@ if TYPE_CHECKING:
 
 
 def start_waiting(world: World, nodes: Iterable[NodeId]) -> None:
-    """Start waiting migrations, because something has become free on these nodes."""
+    """Start queued migrations, because these nodes have free capacity."""
     if not world.waiting:
         return
     freed = dict.fromkeys(nodes)

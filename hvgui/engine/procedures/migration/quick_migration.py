@@ -277,7 +277,7 @@ def _saved(world: World, procedure: QuickMigration) -> str:
 
 
 def _result(world: World, procedure: QuickMigration) -> MigrationResult:
-    """Return the measurements of a quick migration. The VM is unavailable all the time."""
+    """Return the measurements of a quick migration. The VM is unavailable throughout."""
     vm, seconds = world.cluster.vms[procedure.vm], seconds_since(world, procedure.started_ns)
     return MigrationResult(
         duration_seconds=seconds,
@@ -468,7 +468,7 @@ def _fail_move_for(world: World, procedure: Move, why: str) -> None:
 
 
 def _result_of_move(world: World, procedure: Move) -> MigrationResult:
-    """Return the measurements of a move. The VM is unavailable all the time, and clients are disconnected."""
+    """Return the measurements of a move. The VM is unavailable throughout, and clients are disconnected."""
     vm, seconds = world.cluster.vms[procedure.vm], seconds_since(world, procedure.started_ns)
     dark = seconds if procedure.ran else 0.0
     lost = max(connections_lost(vm.clients, dark, world.cluster.profile), vm.clients.connections * procedure.ran)

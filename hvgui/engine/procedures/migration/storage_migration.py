@@ -128,7 +128,7 @@ class StorageMigration(FileWriting, frozen=True, kw_only=True, tag="storage-migr
 
 
 def _narrow_place(world: World, rows: tuple[int, int]) -> int:
-    """Return the slower of a path and its SAN. Where they are equally fast, the SAN counts: other nodes share it."""
+    """Return the bottleneck: the path or its SAN. In a tie it's the SAN, because other nodes share it."""
     capacities = world.flows.sharing.capacities
     return min(reversed(rows), key=lambda row: capacities[row])
 
@@ -207,7 +207,7 @@ def _follow(world: World, procedure: StorageMigration) -> None:
 
 
 def _fail(world: World, procedure: StorageMigration, how: str, state: TaskState = TaskState.FAILED) -> None:
-    """End without success. The VM keeps its files where they were."""
+    """Fail the migration. The VM's files stay in their original location."""
     growth.reserve_relocation(world, procedure.going, -1)
     _end(world, procedure, state, how)
 

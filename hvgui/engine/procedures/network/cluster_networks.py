@@ -78,7 +78,7 @@ def set_link_latency(world: World, request: SetLinkLatency) -> None:
 
 
 def cut_link(world: World, key: LinkKey) -> None:
-    """Fail a link. The procedures that use it are told, oldest first."""
+    """Fail a link, and notify the procedures that use it, oldest first."""
     _set_link(world, replace(world.cluster.links[key], up=False))
     world.tell("link-cut", f"The link from {_place(world, key)} is down", Level.ERROR, node=key[0])
     if any(lost_networks(world.cluster, world.cluster.vms[vm], key[0]) for vm in world.cluster.vms_on(key[0])):

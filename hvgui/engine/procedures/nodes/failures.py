@@ -107,7 +107,7 @@ def _hang(world: World, request: HangClusterService) -> None:
 
 
 class HangDue(AgendaEntry, frozen=True, gc=False, tag="hang"):
-    """Time when a Cluster service has hung for as long as the kernel allows. It only counts for the same hang."""
+    """Timer for the kernel's watchdog on a hung Cluster service. It is ignored if that hang has ended."""
 
     node: NodeId
     since_ns: int
@@ -149,7 +149,7 @@ def _crash(world: World, request: CrashClusterService) -> None:
 
 
 class RestartDue(AgendaEntry, frozen=True, gc=False, tag="service-restart"):
-    """Time for Windows to restart a crashed Cluster service. It only counts for the same crash."""
+    """Timer for restarting a crashed Cluster service. It only applies to the crash that set it."""
 
     node: NodeId
     since_ns: int

@@ -188,8 +188,11 @@ def _end(world: World, plan: MaintenancePlan, state: PlanState, text: str) -> No
 
 @handles(UpdateFunctionalLevel)
 def _update_functional_level(world: World, _request: UpdateFunctionalLevel) -> None:
-    """Update the functional level. VMs keep their configuration version, evicted servers their release, and settings
-    with default values get the new defaults."""
+    """Update the functional level.
+
+    VMs keep their configuration version and evicted servers keep their release. Settings at their default values get
+    the new defaults.
+    """
     cluster = world.cluster
     before = capabilities(cluster.profile)
     after = next_release(before)

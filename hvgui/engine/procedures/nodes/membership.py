@@ -100,7 +100,7 @@ handles(AddNode)(lambda world, one: add(world, one.node))
 
 
 def count_power_saved(world: World, node: NodeId) -> None:
-    """Remove the mark that a node is off to save power, and count the saved time."""
+    """Clear a node's power optimization flag, and record how long it was off."""
     cluster = world.cluster
     record = cluster.nodes[node]
     if record.saving_since_ns is not None:
@@ -109,7 +109,7 @@ def count_power_saved(world: World, node: NodeId) -> None:
 
 
 def keep_powered_on(world: World, node: NodeId) -> None:
-    """Mark a node that a person has turned on, so that it stays on until the next hours for power optimization."""
+    """Keep a manually started node on until the next power optimization window."""
     cluster = world.cluster
     if cluster.nodes[node].saves_power and node not in cluster.power.kept_on:
         kept = tuple(sorted((*cluster.power.kept_on, node)))

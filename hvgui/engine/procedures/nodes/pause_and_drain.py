@@ -62,8 +62,7 @@ def drain(world: World, node: NodeId, kind: DrainKind, targets: tuple[tuple[VmId
 
 
 def _own_vms(world: World, node: NodeId) -> tuple[VmId, ...]:
-    """Return the clustered VMs of a node, with those that have left it already, and without those that are only there
-    until another node is resumed."""
+    """Return a node's clustered VMs, including those already drained from it and excluding those drained to it."""
     cluster = world.cluster
     paused = [one for one in cluster.nodes.values() if one.state is NodeState.PAUSED or one.resumes_paused]
     guests = {vm for one in paused if one.id != node for vm in one.drained_vms}

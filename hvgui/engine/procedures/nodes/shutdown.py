@@ -161,7 +161,7 @@ def _stop_vms(world: World, shutdown: Shutdown) -> None:
 
 
 def _fate_of_vms(world: World, shutdown: Shutdown) -> str:
-    """Return which VMs were saved, which are off, and which couldn't be stopped, as sentences."""
+    """Return sentences that list the VMs that were saved, were turned off, or couldn't be stopped."""
     cluster = world.cluster
     stopped = [cluster.vms[vm] for vm in shutdown.stopped if vm in cluster.vms]
     there = (cluster.vms[vm] for node in _nodes(world, shutdown) for vm in cluster.vms_on(node))
@@ -195,7 +195,7 @@ def _stop_cluster(world: World, shutdown: Shutdown) -> None:
 
 
 class WindowsDue(AgendaEntry, frozen=True, gc=False, tag="windows-down"):
-    """Time when Windows has shut down. It only counts for the same shutdown."""
+    """Timer for the end of a Windows shutdown. It only applies to the shutdown that set it."""
 
     key: int
     began_ns: int
@@ -271,8 +271,10 @@ def save_rest(world: World, node: NodeId) -> bool:
 
 
 def stop_of(cluster: Cluster, vm: VirtualMachine, action: StopAction) -> Request | None:
-    """Return how a VM is stopped before its node: by that action, or saved if that isn't possible. None: it can't be
-    stopped."""
+    """Return how to stop a VM before its node stops: with the given action, or else by saving it.
+
+    Returns None if it can't be stopped.
+    """
     wanted: tuple[Request, ...] = (SaveVm(vm.id),)
     action = StopAction.SHUT_DOWN if action is StopAction.SAVE and restarts_to_move(vm) else action
     if action is StopAction.TURN_OFF:
@@ -283,7 +285,7 @@ def stop_of(cluster: Cluster, vm: VirtualMachine, action: StopAction) -> Request
 
 
 def _stop_action(vm: VirtualMachine) -> StopAction:
-    """Return what happens to a VM when its node stops. One with a device of its node can't be saved."""
+    """Return what happens to a VM when its node stops. A VM with a host device can't be saved."""
     stop = vm.automatic.stop
     return StopAction.SHUT_DOWN if stop is StopAction.SAVE and restarts_to_move(vm) else stop
 

@@ -121,7 +121,7 @@ def _on_part(number: int, change: Callable[[Partition], Partition]) -> Callable[
 
 
 def _rewrite(world: World, vm_id: VmId, slot: Slot, change: Callable[[DiskContents], DiskContents], how: str) -> None:
-    """Change what is on a disk itself. Other VMs that share it find the same there, with drive letters of their own."""
+    """Change a disk's contents. Other VMs that share it see the same contents, with their own drive letters."""
     _change(world, vm_id, slot, change, how)
     disk = _disk(world, vm_id, slot)
     for other in map(guests.with_known_disks, others_with(world.cluster, disk, vm_id)):

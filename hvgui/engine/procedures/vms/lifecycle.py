@@ -60,7 +60,7 @@ MAX_WAIT_SECONDS = 120.0
 
 
 def start(world: World, vm_id: VmId) -> TaskId:
-    """Start a VM, or restore its saved state. Those of sets before its own are started first."""
+    """Start a VM, or restore its saved state. VMs in earlier sets are started first."""
     for other in starts_first(world.cluster, world.cluster.vms[vm_id]):
         if world.cluster.vms[other].task is None and not blockers(StartVm(other).check(world.cluster)):
             start(world, other)
@@ -257,8 +257,10 @@ def _again(world: World, procedure: Start) -> None:
 
 
 def begin_start(world: World, procedure: Start, vm: VirtualMachine) -> None:
-    """Start a VM, or restore its saved state. It waits first if sets before its own haven't started, if memory is short
-    or if many others are starting."""
+    """Start a VM, or restore its saved state.
+
+    It waits if earlier sets haven't started, memory is low, or too many VMs are starting.
+    """
     if procedure.step is StartStep.IN_TURN:
         _tell(world, procedure, "start-in-turn", f"{vm.name} is waiting for virtual machines that start before it")
         keep(world, procedure)
@@ -291,7 +293,7 @@ def _in_turn(world: World, procedure: Start) -> None:
 
 
 def _give_up_waiting(world: World, procedure: Start) -> None:
-    """Stop waiting for memory, because no VM releases any."""
+    """Stop waiting for memory, because no VM is releasing any."""
     vm = world.cluster.vms[procedure.vm]
     free = max(0, world.cluster.free_bytes_on(vm.owner))
     node = world.cluster.nodes[vm.owner].name

@@ -45,8 +45,10 @@ def set_memory(world: World, request: SetMemory) -> None:
 
 
 def resized(vm: VirtualMachine, settings: MemorySettings) -> VirtualMachine:
-    """Return a VM with other memory settings. Its guest needs as many bytes as before, and regions that don't fit
-    anymore are cut off."""
+    """Return a VM with new memory settings.
+
+    The guest's demand is unchanged, and regions that no longer fit are truncated.
+    """
     before = vm.memory.settings.startup_bytes
     left, regions = max(settings.startup_bytes, vm.assigned_bytes), []
     for region in vm.memory.regions:

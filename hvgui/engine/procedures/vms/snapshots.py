@@ -418,7 +418,7 @@ class MergeProcedure(Procedure, frozen=True, kw_only=True, tag="merge-snapshots"
 
 
 def interrupt_merge(world: World, request: Request) -> None:
-    """Cancel merging because of another request on the VM, unless that doesn't concern the files."""
+    """Cancel a merge because of another request on the VM, unless that request doesn't affect the files."""
     vm = world.cluster.vms.get(getattr(request, "vm", VmId(-1)))
     if vm is None or not vm.snapshots:
         return
@@ -450,7 +450,7 @@ def _mark(world: World, vm_id: VmId, snapshot: int, **marks: bool) -> None:
 
 
 def vms_to_merge(world: World) -> tuple[VmId, ...]:
-    """Return the VMs with snapshots for which something has changed at this moment."""
+    """Return the VMs with snapshots whose state has just changed."""
     if not world.cluster.has_snapshots:
         return ()
     found = dict.fromkeys(world.suspects)
@@ -463,7 +463,7 @@ def vms_to_merge(world: World) -> tuple[VmId, ...]:
 
 
 def start_merges(world: World, vms: tuple[VmId, ...]) -> None:
-    """Begin to merge where that has become possible, or report that space is missing."""
+    """Start the merges that have become possible, or report insufficient space."""
     for vm_id in vms:
         vm = world.cluster.vms.get(vm_id)
         if vm is None or vm.task is not None or any(one.is_put_off for one in vm.snapshots):
@@ -481,14 +481,14 @@ def start_merges(world: World, vms: tuple[VmId, ...]) -> None:
 
 
 def _waits(world: World, vm: VirtualMachine, merging: Merging) -> bool:
-    """Return whether the storage of a file is just moving to another node."""
+    """Return whether a file's storage is currently moving to another node."""
     disks = (*merging.lower.disks, *(upper for upper, _ in merging.pairs))
     return any(disk_access(world.cluster, vm.owner, disk) is Access.WAITING for disk in disks)
 
 
 @handles(MergeSnapshots)
 def merge_now(world: World, request: MergeSnapshots) -> TaskId | None:
-    """Begin to merge on request, also after it was canceled."""
+    """Start a merge on request, even if it was canceled before."""
     vm = world.cluster.vms[request.vm]
     vm = replace(vm, snapshots=taken_up_again(vm.snapshots))
     register.keep_vm(world, vm)
@@ -522,7 +522,7 @@ def _begin(world: World, vm: VirtualMachine, merging: Merging) -> TaskId:
 
 
 def _merged(world: World, procedure: MergeProcedure) -> None:
-    """Replace the two files by the merged one, if there still is enough space."""
+    """Replace the two files with the merged one, if there is still enough space."""
     vm = world.cluster.vms[procedure.vm]
     lower = by_id(vm.snapshots)[procedure.snapshot]
     merging = merging_of(vm, lower)
@@ -591,7 +591,7 @@ def disks_above_snapshot(disk: VirtualDisk, number: int) -> VirtualDisk:
 
 
 def _stem(path: str) -> str:
-    """Return a file's path without its ending and the number of a snapshot."""
+    """Return a file's path without its extension and snapshot number."""
     stem, dot, ending = path.rpartition(".")
     if not dot or "\\" in ending:
         return path

@@ -132,9 +132,7 @@ def anti_affinity(context: CommandContext) -> RequestPage:
         name="anti-affinity",
         verb=tr("Save"),
         shows_commands=True,
-        about=tr(
-            "VMs with the same anti-affinity class run on different nodes. The classes of a VM are in its properties."
-        ),
+        about=tr("VMs with the same anti-affinity class run on different nodes. Set a VM's classes in its properties."),
     )
 
 

@@ -97,7 +97,7 @@ def open_task_details(view: ClusterView, row: TaskRow, events: Iterable[Event], 
 
 
 def _as_high_as_its_rows(tree: QTreeWidget) -> None:
-    """Fit the table to its rows up to a maximum. Beyond that it scrolls."""
+    """Fit the table's height to its rows, up to a maximum above which it scrolls."""
     rows = min(_MAX_ROWS, tree.topLevelItemCount())
     tree.setFixedHeight(tree.header().sizeHint().height() + rows * tree.sizeHintForRow(0) + 8)
 

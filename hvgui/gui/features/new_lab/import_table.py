@@ -56,7 +56,7 @@ class TableWizard(Wizard):
         self.columns = ColumnsPage(opened)
         self.machines = VmSelectionPage(self._listed)
         self.target = TargetPage(self._listed, self.machines)
-        self.accepted.connect(self._tell)
+        self.accepted.connect(self._emit_plan)
         self.resize(1080, 640)
         self.begin((self.columns, self.machines, self.target))
         if not self.columns.needs_a_look:
@@ -65,7 +65,7 @@ class TableWizard(Wizard):
     def _listed(self) -> ListedInventory | None:
         return self.columns.listed
 
-    def _tell(self) -> None:
+    def _emit_plan(self) -> None:
         self.columns.keep()
         listed = self._listed()
         if listed is not None:
@@ -380,8 +380,8 @@ def _verdict(sizing: Sizing) -> str:
     if sizing.unknown:
         return counted(
             len(sizing.unknown),
-            "It isn't known whether the VMs fit: the table doesn't tell the memory of {count} VM.",
-            "It isn't known whether the VMs fit: the table doesn't tell the memory of {count} VMs.",
+            "It isn't known whether the VMs fit: the table doesn't specify the memory of {count} VM.",
+            "It isn't known whether the VMs fit: the table doesn't specify the memory of {count} VMs.",
         )
     if sizing.survives_one:
         fit = tr("All VMs fit, even if any one node fails.")
@@ -430,7 +430,7 @@ def _assumptions(sizing: Sizing, *, is_new: bool) -> Iterator[str]:
     if sizing.storage_doubt and (sizing.homeless or sizing.unknown):  # otherwise the verdict says it
         yield _storage_doubt(sizing)
     if sizing.is_use_estimated:
-        yield tr("Where the table doesn't give the used space, disks count as half full.")
+        yield tr("Disks whose used space isn't specified are assumed to be half full.")
     yield tr("The load of processors, disks and networks isn't checked.")
 
 

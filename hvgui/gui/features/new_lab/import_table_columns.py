@@ -33,7 +33,7 @@ _Kept = dict[str, dict[str, str]]
 
 
 class ColumnsPage(FormPage):
-    """Has a field for each column meaning and for each open question, with the resulting interpretation beside them.
+    """The page for mapping columns and resolving ambiguities, with a preview of the result.
 
     An RVTools export has known column names, so it needs no fields.
     """

@@ -322,7 +322,7 @@ def _disks(plan: LabPlan) -> str:
 def _sites(plan: LabPlan) -> str:
     names = ", ".join(plan.site_names)
     if plan.storage_per_site:
-        return tr("{names}, each with its storage system", names=names)
+        return tr("{names}, each with its own storage system", names=names)
     return tr("{names}, with mirrored storage", names=names)
 
 

@@ -64,7 +64,7 @@ def volume_rule_rows(cluster: Cluster, volume: VolumeId) -> tuple[tuple[str, str
 
 
 def set_rows(cluster: Cluster) -> tuple[tuple[str, str], ...]:
-    """Return the sets of a cluster for its page."""
+    """Return the table rows for the cluster's group sets."""
     sets = cluster.group_sets.sets
     return _first([(one.name, f"{set_text(cluster, one)}\n{next_text(one)}") for one in sets[:_MAX_ROWS]], len(sets))
 

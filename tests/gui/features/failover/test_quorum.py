@@ -255,7 +255,7 @@ def test_models_show_the_votes_that_dynamic_quorum_leaves(
     assert shared.without_witness == lost_witness
 
 
-def test_models_speak_of_the_other_node_only_in_a_cluster_of_two() -> None:
+def test_quorum_models_mention_the_other_node_only_in_two_node_clusters() -> None:
     """Nodes in a recovery site often have no vote."""
     record = small_record(nodes=4, profile=PROFILES["2022"])
     nodes = tuple(replace(node, has_vote=node.id < 2, may_vote=node.id < 2) for node in record.nodes)

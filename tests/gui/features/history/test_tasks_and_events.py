@@ -335,7 +335,7 @@ def test_events_are_found_by_what_their_explanation_says(
     assert [event.serial for event in pane.model.rows] == [2, 0]
 
 
-def test_explanations_are_searched_in_the_terms_of_the_platform() -> None:
+def test_explanation_search_uses_the_platform_terminology() -> None:
     try:
         use_terms_of(PROFILES["2022"])
         assert "snapshot-taken" in _explained_with("checkpoint was taken")

@@ -266,7 +266,7 @@ class RemainingCapacityLine(QWidget):
         self.answer = WrappedLabel(parent=self, name="room")
         self.answer.setTextFormat(Qt.TextFormat.RichText)
         self.why = WrappedLabel(parent=self, role="muted", name="room why")
-        label = QLabel(tr("Capacity for more &like"), self)
+        label = QLabel(tr("Capacity for more VMs &like"), self)
         label.setBuddy(self.vms)
         words = vbox(self.answer, self.why, spacing=1)
         self.setLayout(hbox(label, self.vms, (words, 1), margins=0, spacing=8))

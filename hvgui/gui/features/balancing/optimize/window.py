@@ -395,7 +395,7 @@ class PlanOptionsForm(FormPage):
             0,
             (0, _MAX_MOVES),
             least=tr("No limit"),
-            tip=tr("Uses the most effective migrations, and fewer if possible."),
+            tip=tr("Limits the plan to this many migrations. The most effective ones are used."),
             disabled_reason=not_spread,
         )
         self.worth = decimal(

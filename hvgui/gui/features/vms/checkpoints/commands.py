@@ -52,19 +52,19 @@ def _chosen(context: CommandContext) -> int:
 
 def _choices(context: CommandContext) -> tuple[MenuEntry, ...]:
     """Return the commands for the checkpoint that is selected on the VM's tab."""
-    from hvgui.gui.features.vms.checkpoints.tab import OF_ONE, reason  # noqa: PLC0415  not before it is wanted
+    from hvgui.gui.features.vms.checkpoints.tab import SELECTION_ACTIONS, reason  # noqa: PLC0415  not before it is wanted
 
     vm, number = context.cluster.vms[context.vms()[0]], _chosen(context)
     one = by_id(vm.snapshots).get(number)
     name = f" '{one.name}'" if one is not None else ""
     return tuple(
         MenuEntry(
-            f"{tr(doing.title).rstrip('.')}{name}...",
-            partial(_open, doing.id),
-            reason=reason(context.cluster, vm, doing.id, number),
-            explanation=tr(doing.explanation),
+            f"{tr(command.title).rstrip('.')}{name}...",
+            partial(_open, command.id),
+            reason=reason(context.cluster, vm, command.id, number),
+            explanation=tr(command.explanation),
         )
-        for doing in OF_ONE
+        for command in SELECTION_ACTIONS
     )
 
 

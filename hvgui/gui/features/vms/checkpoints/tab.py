@@ -59,12 +59,12 @@ class SnapshotsTab(QWidget):
 
     def _build(self) -> None:
         row = ButtonRow(self)
-        for doing in DOINGS:
-            button = with_name(QToolButton(self), f"snapshot {doing.id}")
-            button.setText(tr(doing.title).rstrip("."))
-            button.setIcon(icon(doing.icon))
-            button.clicked.connect(self._pressed(doing.id))
-            self.buttons[doing.id] = button
+        for command in CHECKPOINT_ACTIONS:
+            button = with_name(QToolButton(self), f"snapshot {command.id}")
+            button.setText(tr(command.title).rstrip("."))
+            button.setIcon(icon(command.icon))
+            button.clicked.connect(self._pressed(command.id))
+            self.buttons[command.id] = button
             row.add(button)
         self.parts.setChildrenCollapsible(False)
         for part in (self.tree, self.chain):
@@ -102,8 +102,8 @@ class SnapshotsTab(QWidget):
 
     def redraw(self) -> None:
         """Redraw in the colors of the new scheme."""
-        for doing in DOINGS:
-            self.buttons[doing.id].setIcon(icon(doing.icon))
+        for command in CHECKPOINT_ACTIONS:
+            self.buttons[command.id].setIcon(icon(command.icon))
         self._shown = None
         self.refresh()
 
@@ -119,11 +119,11 @@ class SnapshotsTab(QWidget):
     def _update_buttons(self, vm: VirtualMachine) -> None:
         self.empty.setVisible(not vm.snapshots)
         self.parts.setVisible(bool(vm.snapshots))
-        for doing in DOINGS:
-            why = reason(self._cluster_view.cluster, vm, doing.id, self.tree.chosen if vm.snapshots else NOW)
-            key = f" ({doing.key_name})" if doing.key_name else ""
-            self.buttons[doing.id].setEnabled(not why)
-            self.buttons[doing.id].setToolTip(why or f"{tr(doing.explanation)}{key}")
+        for command in CHECKPOINT_ACTIONS:
+            why = reason(self._cluster_view.cluster, vm, command.id, self.tree.chosen if vm.snapshots else NOW)
+            key = f" ({command.key_name})" if command.key_name else ""
+            self.buttons[command.id].setEnabled(not why)
+            self.buttons[command.id].setToolTip(why or f"{tr(command.explanation)}{key}")
 
     def _want(self, what: str) -> None:
         if self._ref is not None and self.buttons[what].isEnabled():
@@ -134,19 +134,19 @@ class SnapshotsTab(QWidget):
         menu.setObjectName("snapshot menu")
         menu.setAttribute(Qt.WidgetAttribute.WA_DeleteOnClose)
         menu.setToolTipsVisible(True)
-        for doing in DOINGS:
-            button = self.buttons[doing.id]
-            words = f"{tr(doing.title)}\t{doing.key_name}" if doing.key_name else tr(doing.title)
-            action = menu.addAction(icon(doing.icon), words)
+        for command in CHECKPOINT_ACTIONS:
+            button = self.buttons[command.id]
+            words = f"{tr(command.title)}\t{command.key_name}" if command.key_name else tr(command.title)
+            action = menu.addAction(icon(command.icon), words)
             action.setEnabled(button.isEnabled())
             action.setToolTip(button.toolTip())
-            action.triggered.connect(self._pressed(doing.id))
+            action.triggered.connect(self._pressed(command.id))
         menu.popup(self.tree.viewport().mapToGlobal(place))
 
     def keyPressEvent(self, event: QKeyEvent) -> None:
         """Run commands for the selected checkpoint with Enter, F2 and Delete."""
         pressed = Qt.Key.Key_Return if event.key() == Qt.Key.Key_Enter else Qt.Key(event.key())
-        what = next((doing.id for doing in DOINGS if doing.key == pressed), None)
+        what = next((command.id for command in CHECKPOINT_ACTIONS if command.key == pressed), None)
         if what is not None:
             self._want(what)
         else:
@@ -203,7 +203,7 @@ class CheckpointAction:
     key_name: str = ""
 
 
-DOINGS = (
+CHECKPOINT_ACTIONS = (
     CheckpointAction(
         "take", "Take...", "file-plus", "Saves the state of the virtual machine so that you can return to it."
     ),
@@ -233,7 +233,7 @@ DOINGS = (
         "Deletes the selected snapshot and all snapshots that depend on it.",
     ),
 )
-OF_ONE = tuple(one for one in DOINGS if one.id not in ("take", "revert"))
+SELECTION_ACTIONS = tuple(one for one in CHECKPOINT_ACTIONS if one.id not in ("take", "revert"))
 """Commands for the selected checkpoint."""
 
 
