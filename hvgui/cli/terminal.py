@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import errno
 import io
-import json
 import os
 import sys
 import time
@@ -91,6 +90,8 @@ def _escaped(text: str, encoding: str) -> str:
     try:
         text.encode(encoding)
     except UnicodeEncodeError:
+        import json
+
         return "".join(one if one < "\x80" else json.dumps(one)[1:-1] for one in text)
     return text
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-import difflib
+import gc
 import os
 import sys
 from collections.abc import MutableMapping
@@ -28,9 +28,14 @@ def open_window(opened: str | None) -> int:
             "'hvgui rehearse SCENARIO.toml' works without one; see 'hvgui --help'."
         )
     check_windows_version()
-    from hvgui.gui.shell.application import run_window
+    # Importing creates many objects and no garbage. The window then collects by itself.
+    gc.disable()
+    try:
+        from hvgui.gui.shell.application import run_window
 
-    return run_window(opened)
+        return run_window(opened)
+    finally:
+        gc.enable()
 
 
 def check_windows_version() -> None:
@@ -50,6 +55,8 @@ def check_opened(opened: str) -> None:
             return
     except OSError as error:
         raise BadInputError(f"Can't open {opened}: {(error.strerror or str(error)).lower()}.") from None
+    import difflib
+
     from hvgui.exchange.building.samples import sample_names
 
     names = sample_names()

@@ -157,7 +157,7 @@ def choose(hands: Hands) -> None:
 def menus(hands: Hands) -> None:
     """Menus, submenus and the palette over all VMs."""
     hands.rows().selectAll()
-    hands.does("context menu", lambda: hands.window._show_menu(QPoint(400, 300)))
+    hands.does("context menu", lambda: hands.panes.menu_wanted.emit(QPoint(400, 300)))
     hands.close_dialogs()
     if ChoiceMenu is None:
         menu = next(one for one in hands.window.registry._menus if one.command.id == "vm.live-migrate")

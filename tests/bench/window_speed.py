@@ -11,7 +11,6 @@ platform.
 from __future__ import annotations
 
 import os
-import statistics
 import subprocess
 import sys
 import tempfile
@@ -86,11 +85,14 @@ class Start(NamedTuple):
 
 
 def start_seconds(source: Path = _SOURCE, runs: int = _RUNS) -> Start:
-    """Start the three in turns and return the medians. `source` is the folder that contains the package `hvgui`."""
+    """Start the three in turns and return the best times, because other programs only ever add to them.
+
+    `source` is the folder that contains the package `hvgui`.
+    """
     starts = ((_BARE,), (_HVGUI,), (_HVGUI, "todays-business"))
     # The first round only writes the bytecode, which an installed program has.
     rounds = [[_painted_after(source, *start) for start in starts] for _ in range(runs + 1)][1:]
-    return Start(*map(statistics.median, zip(*rounds, strict=True)))
+    return Start(*map(min, zip(*rounds, strict=True)))
 
 
 def _painted_after(source: Path, code: str, *arguments: str) -> float:

@@ -13,19 +13,10 @@ from PySide6.QtWidgets import QButtonGroup, QFrame, QPushButton, QScrollArea, QS
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.gui.cards.card_style import LEFT, RAMP_SHADES, text_width, write
 from hvgui.gui.cards.layout import CardsLayout, lay_out
 from hvgui.gui.cards.painting import paint_tile
-from hvgui.gui.cards.picture import (
-    LEFT,
-    RAMP_SHADES,
-    CardGroup,
-    ClusterPicture,
-    MigrationLine,
-    NodeCard,
-    VmTile,
-    text_width,
-    write,
-)
+from hvgui.gui.cards.picture import CardGroup, ClusterPicture, MigrationLine, NodeCard, VmTile
 from hvgui.gui.cards.view import CardsView
 from hvgui.gui.model.labels.nodes import grouped_nodes, node_look, short_node_state
 from hvgui.gui.model.objects import Kind, Ref, vm_ref

@@ -9,6 +9,7 @@ from PySide6.QtCore import QEvent, QPointF, QRectF, QSizeF, Qt, QTimer
 from PySide6.QtGui import QColor, QHideEvent, QPainter, QPaintEvent, QPixmap, QResizeEvent, QShowEvent
 from PySide6.QtWidgets import QSizePolicy, QWidget
 
+from hvgui.gui.cards.card_style import CardStyle, box, faded
 from hvgui.gui.cards.layout import CardsLayout, PlacedCard, lay_out
 from hvgui.gui.cards.painting import (
     MAX_BOLD,
@@ -21,7 +22,7 @@ from hvgui.gui.cards.painting import (
     routes_of,
     tile_face,
 )
-from hvgui.gui.cards.picture import CardStyle, ClusterPicture, VmTile, box, faded
+from hvgui.gui.cards.picture import ClusterPicture, VmTile
 from hvgui.gui.style.reduced_motion import wants_less_motion
 from hvgui.gui.style.theme import colors
 

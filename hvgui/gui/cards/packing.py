@@ -13,7 +13,8 @@ from PySide6.QtCore import QRectF
 from PySide6.QtGui import QPainter
 
 from hvgui.cluster.records.changes import ClusterRecord
-from hvgui.gui.cards.picture import RAMP_SHADES, CardStyle, NodeCard, VmTile, box
+from hvgui.gui.cards.card_style import RAMP_SHADES, CardStyle, box
+from hvgui.gui.cards.picture import NodeCard, VmTile
 
 Rows = tuple[tuple[int, ...], ...]
 """The VMs of each row."""

@@ -10,23 +10,9 @@ from PySide6.QtCore import QLineF, QPointF, QRectF, Qt
 from PySide6.QtGui import QBrush, QColor, QFontMetrics, QPainter, QPainterPath, QPainterPathStroker, QPen
 
 from hvgui.cluster.values.units import format_bytes
+from hvgui.gui.cards.card_style import CENTER, LEFT, NO_SHADE, RIGHT, CardStyle, box, faded, text_width, write
 from hvgui.gui.cards.layout import GAP, PADDING, CardsLayout, PlacedCard
-from hvgui.gui.cards.picture import (
-    CENTER,
-    LEFT,
-    NO_SHADE,
-    RIGHT,
-    CardStyle,
-    DropOffer,
-    MigrationLine,
-    NodeCard,
-    VmTile,
-    VolumeCard,
-    box,
-    faded,
-    text_width,
-    write,
-)
+from hvgui.gui.cards.picture import DropOffer, MigrationLine, NodeCard, VmTile, VolumeCard
 from hvgui.gui.style.icons import pixmap
 from hvgui.gui.style.translate import tr
 

@@ -25,8 +25,8 @@ from PySide6.QtWidgets import QApplication, QToolTip, QWidget
 
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.cards.canvas import CardsCanvas
+from hvgui.gui.cards.card_style import box, faded
 from hvgui.gui.cards.painting import paint_offer, route_at, tile_face
-from hvgui.gui.cards.picture import box, faded
 from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
 from hvgui.gui.style.accessibility import set_accessible_role
 from hvgui.gui.style.translate import tr

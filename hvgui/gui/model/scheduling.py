@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import contextlib
+import importlib
+import sys
 import threading
 import time
 from collections.abc import Callable, Iterator
@@ -147,6 +149,14 @@ class SleepingTimer(QObject):
             self._is_awake, self._is_wanted = self._is_wanted, False
             if not self._is_awake:
                 self._timer.stop()
+
+
+def importing(*modules: str) -> Iterator[None]:
+    """Import one module per step. List what takes long before the modules that import it."""
+    for module in modules:
+        if module not in sys.modules:
+            importlib.import_module(module)
+            yield
 
 
 def soon(name: str, parent: QObject, work: Callable[[], object]) -> QTimer:

@@ -16,7 +16,6 @@ from PySide6.QtGui import QFileOpenEvent
 from PySide6.QtWidgets import QApplication, QMessageBox
 
 from hvgui.cluster.values.units import format_clock
-from hvgui.exchange.files.atomic_write import with_extension
 from hvgui.gui.shell.error_handling import ErrorReporter, GarbageCollector, Log
 from hvgui.gui.shell.main_window import MainWindow
 from hvgui.gui.shell.opening import LAB_SUFFIX, Opened, Opener, OpeningFailure, WhatToOpen, remember_size, what_to_open
@@ -117,28 +116,38 @@ class Application(QObject):
         self._opener.table_found.connect(self._plan_for_table)
         self._opener.reads.connect(self.window.opening_page.show_part)
         self._opener.failed.connect(self._show_failure)
-        self.window.services.open_requested.connect(self.open)
-        self.window.services.save_requested.connect(self._save_as)
+        self.window.equipped.connect(self._follow_services)
         self.window.opening_page.cancelled.connect(self._cancel)
         self._follow_first_page(self.window.opening_page.first)
         self.window.closed.connect(self._window_closed)
         self.window.engine_crashed.connect(self._show_engine_crash)
-        self.window.services.report_requested.connect(self.show_report)
         self.faults.told.connect(self._show_error)
         application.screenAdded.connect(forget_icons)
         application.aboutToQuit.connect(forget_icons)
         if isinstance(application, QtApplication):
-            application.file_wanted.connect(self.window.services.open_path)
+            application.file_wanted.connect(self._open_path)
+
+    def _follow_services(self) -> None:
+        services = self.window.services
+        services.open_requested.connect(self.open)
+        services.save_requested.connect(self._save_as)
+        services.report_requested.connect(self.show_report)
 
     def _follow_first_page(self, page: StartPage) -> None:
-        services = self.window.services
-        page.open_wanted.connect(services.open_dialog)
-        page.sample_wanted.connect(services.open_sample)
-        page.create_wanted.connect(services.create_lab)
-        page.table_wanted.connect(services.table_dialog)
-        page.cluster_wanted.connect(services.read_cluster)
-        page.recent_wanted.connect(services.open_path)
-        page.guide_wanted.connect(services.show_guide)
+        page.sample_wanted.connect(self._open_sample)
+        page.recent_wanted.connect(self._open_path)
+        # The services don't exist before the first paint, so they are looked up at the click.
+        page.open_wanted.connect(lambda: self.window.services.open_dialog())  # noqa: PLW0108
+        page.create_wanted.connect(lambda: self.window.services.create_lab())  # noqa: PLW0108
+        page.table_wanted.connect(lambda: self.window.services.table_dialog())  # noqa: PLW0108
+        page.cluster_wanted.connect(lambda: self.window.services.read_cluster())  # noqa: PLW0108
+        page.guide_wanted.connect(lambda: self.window.services.show_guide())  # noqa: PLW0108
+
+    def _open_sample(self, name: str) -> None:
+        self.window.services.open_sample(name)
+
+    def _open_path(self, path: str) -> None:
+        self.window.services.open_path(path)
 
     def open_first(self, argument: str | None) -> None:
         """Open what the command line names after the window was painted. Otherwise show the start page, or the last
@@ -270,6 +279,8 @@ class Application(QObject):
             self.window.show_welcome()
 
     def _save_as(self, path: Path) -> None:
+        from hvgui.exchange.files.atomic_write import with_extension  # noqa: PLC0415  not before the first paint
+
         if self.session is not None and self.bridge is not None:
             self.bridge.follow(self.session.save_as(with_extension(path, LAB_SUFFIX)), self._saved)
 
@@ -280,7 +291,7 @@ class Application(QObject):
             return
         remember_file(str(future.result()))
         self._remember_size()
-        self.window.show_keeping()
+        self.window.controls.show_keeping()
         self.window.show_message(tr("The lab was saved as {path}.", path=future.result()))
 
     def _remember_size(self) -> None:

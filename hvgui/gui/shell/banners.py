@@ -1,4 +1,4 @@
-"""Banners of the main window: notices, conditions of the whole lab, and things to try in a sample.
+"""Banners of the main window: conditions of the whole lab, and things to try in a sample.
 
 Unlike a notice, the banner of a condition (read-only, not saved, random failures) stays as long as it lasts.
 """
@@ -7,9 +7,9 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from PySide6.QtCore import QEvent, QObject, QSize, Qt, QTimer, Signal
+from PySide6.QtCore import Qt, Signal
 from PySide6.QtGui import QAction
-from PySide6.QtWidgets import QFrame, QLabel, QPushButton, QSizePolicy, QToolButton, QWidget
+from PySide6.QtWidgets import QFrame, QLabel, QPushButton, QSizePolicy, QWidget
 
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.tasks import TaskKind
@@ -17,10 +17,11 @@ from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.model.objects import node_ref
+from hvgui.gui.shell.start_page import SHOWN_IN_SAMPLES
 from hvgui.gui.style.icons import icon, pixmap
 from hvgui.gui.style.plain_text import escape_mnemonic
 from hvgui.gui.style.settings import remember, remembered_flag
-from hvgui.gui.style.translate import counted, tr
+from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Label, hbox, push_button, spring, tool_button, vbox
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.nodes.failures import CrashNode
@@ -28,104 +29,6 @@ from hvgui.requests.nodes.failures import CrashNode
 if TYPE_CHECKING:
     from hvgui.gui.model.bridge import Submission
     from hvgui.lab.messages.frames import Timeline
-
-_ICONS = {
-    "warning": ("alert-triangle", "warning"),
-    "bad": ("circle-x", "bad"),
-    "info": ("info-circle", "accent"),
-}
-_MAX_LINES = 4
-_INFO_MS = 6000
-_WIDEST, _AIR = 720, 12
-
-SHOWN_IN_SAMPLES = "welcome/things to try"
-"""The setting for whether samples have the strip. Closing the strip clears it."""
-
-
-class NoticeBar(QFrame):
-    """Shows the newest notices. Information disappears by itself; errors stay until they are closed."""
-
-    def __init__(self, over: QWidget, above: QWidget) -> None:
-        """`over`: the widget over whose lower right corner it floats; `above`: the widget that it must not cover."""
-        super().__init__(over)
-        self._over, self._above = over, above
-        over.installEventFilter(self)
-        self.setObjectName("notice")
-        self.setProperty("role", "notice")
-        self._lines: list[str] = []
-        self._sign = QLabel(self)
-        self._text = QLabel(self)
-        self._text.setObjectName("notice text")
-        self._text.setWordWrap(True)
-        self._text.setTextFormat(Qt.TextFormat.PlainText)
-        self._text.setTextInteractionFlags(Qt.TextInteractionFlag.TextSelectableByMouse)
-        self._text.setSizePolicy(QSizePolicy.Policy.Ignored, QSizePolicy.Policy.Preferred)
-        self._close = QToolButton(self)
-        self._close.setObjectName("notice close")
-        self._close.setToolTip(tr("Close"))
-        self._close.setAccessibleName(tr("Close notice"))
-        self._close.clicked.connect(self.dismiss)
-        self._timer = QTimer(self)
-        self._timer.setObjectName("notice")
-        self._timer.setSingleShot(True)
-        self._timer.setInterval(_INFO_MS)
-        self._timer.timeout.connect(self.dismiss)
-        side = vbox(self._close, spring(0))
-        self.setLayout(
-            hbox((self._sign, 0, Qt.AlignmentFlag.AlignTop), (self._text, 1), side, margins=(12, 8, 8, 8), spacing=10)
-        )
-        self.hide()
-
-    @property
-    def text(self) -> str:
-        """The text of the notice, or empty if it is closed."""
-        return "" if self.isHidden() else self._text.text()
-
-    def show_message(self, text: str, tone: str = "info") -> None:
-        """Show a notice: `info`, `warning` or `bad`. Simultaneous notices are listed below each other."""
-        if tone == "info" or not self.isVisible():
-            self._lines = []
-        if text not in self._lines:
-            self._lines.append(text)
-        shown = self._lines[:_MAX_LINES]
-        more = len(self._lines) - len(shown)
-        if more:
-            shown = [*shown, counted(more, "and {count} similar message", "and {count} similar messages")]
-        self._text.setText("\n".join(shown))
-        self._dress(tone)
-        self._place()
-        self.show()
-        self.raise_()
-        if tone == "info":
-            self._timer.start()
-        else:
-            self._timer.stop()
-
-    def eventFilter(self, watched: QObject, event: QEvent) -> bool:
-        """Keep the notice in its corner."""
-        if event.type() is QEvent.Type.Resize and not self.isHidden():
-            self._place()
-        return super().eventFilter(watched, event)
-
-    def _place(self) -> None:
-        room = self._over.size()
-        width = min(_WIDEST, room.width() - 2 * _AIR)
-        size = QSize(width, self.heightForWidth(width))
-        below = room.height() if self._above.isHidden() else self._above.y()
-        self.setGeometry(room.width() - width - _AIR, below - size.height() - _AIR, width, size.height())
-
-    def dismiss(self) -> None:
-        """Close the notice."""
-        self._timer.stop()
-        self._lines = []
-        self.hide()
-
-    def _dress(self, tone: str) -> None:
-        self._sign.setPixmap(pixmap(*_ICONS[tone], 20))
-        self._close.setIcon(icon("x", "muted"))
-        self.setProperty("tone", tone)
-        self.style().unpolish(self)
-        self.style().polish(self)
 
 
 class BandRow(QFrame):

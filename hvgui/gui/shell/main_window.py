@@ -1,51 +1,95 @@
-"""The main window: the menu bar, the panes of the open lab, and the time row."""
+"""The main window: the menu bar, the start page or the panes of a lab, and notices.
+
+It is painted before the commands and the records of a cluster are imported, so it imports none of them. They come with
+`lab_controls`, in short steps after the first paint, or at once if a key, a click or a lab needs them earlier.
+"""
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
-from PySide6.QtCore import QPoint, QSize, Qt, Signal
-from PySide6.QtGui import QCloseEvent, QDragEnterEvent, QDropEvent
-from PySide6.QtWidgets import QDialog, QMainWindow, QStackedWidget, QToolBar, QWidget
+from PySide6.QtCore import QEvent, QObject, QSize, Qt, QTimer, Signal
+from PySide6.QtGui import QCloseEvent, QDragEnterEvent, QDropEvent, QKeySequence, QShowEvent
+from PySide6.QtWidgets import (
+    QFrame,
+    QLabel,
+    QMainWindow,
+    QMenu,
+    QMenuBar,
+    QPushButton,
+    QSizePolicy,
+    QStackedWidget,
+    QToolBar,
+    QToolButton,
+    QWidget,
+)
 
-from hvgui.cluster.records.events import Event, Level
-from hvgui.cluster.records.tasks import TaskKind
-from hvgui.cluster.values.ids import NodeId, VmId
-from hvgui.cluster.values.units import format_clock
-from hvgui.gui.commands.command import Command
-from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.features.history.task_commands import CANCELLED_BY
-from hvgui.gui.features.nodes.random_failure_commands import band_text
-from hvgui.gui.model.objects import Ref, existing_refs
-from hvgui.gui.model.scheduling import soon
-from hvgui.gui.model.undo import UndoController
-from hvgui.gui.shell.banners import NoticeBar, TryStrip, WindowBand
-from hvgui.gui.shell.menus.all_commands import BY_ID
-from hvgui.gui.shell.menus.command_registry import CommandRegistry, MenuTools
-from hvgui.gui.shell.menus.time_commands import set_speed
-from hvgui.gui.shell.start_page import OpeningPage
-from hvgui.gui.shell.time_row import TimeRow
-from hvgui.gui.shell.window_services import WindowServices, describes_vms, dropped_file
+from hvgui.gui.model.scheduling import Slices, importing
+from hvgui.gui.shell.start_page import RECORD_MODULES, OpeningPage
+from hvgui.gui.style.accessibility import keep_space
 from hvgui.gui.style.application_style import fit_on_screen
+from hvgui.gui.style.icons import icon, pixmap
 from hvgui.gui.style.settings import remember, remembered_bytes
-from hvgui.gui.style.theme import Colors, Theme
-from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import vbox
+from hvgui.gui.style.theme import Theme
+from hvgui.gui.style.translate import counted, tr
+from hvgui.gui.widgets.controls import hbox, spring, vbox
 
 if TYPE_CHECKING:
-    from hvgui.cluster.records.changes import Changes
-    from hvgui.gui.details.status import StatusAction
-    from hvgui.gui.features.vms.checkpoints.tab import Asked
-    from hvgui.gui.model.bridge import Bridge, Refusal, Submission
-    from hvgui.gui.model.cluster_view import Refresh
+    from hvgui.gui.commands.context import CommandContext
+    from hvgui.gui.model.bridge import Bridge
+    from hvgui.gui.shell.banners import TryStrip, WindowBand
+    from hvgui.gui.shell.lab_controls import LabControls
+    from hvgui.gui.shell.menus.command_registry import CommandRegistry
     from hvgui.gui.shell.panes.lab_panes import LabPanes
-    from hvgui.lab.messages.frames import Frame, Pace
+    from hvgui.gui.shell.time_row import TimeRow
+    from hvgui.gui.shell.window_services import WindowServices
 
 _FIRST_SIZE, _LARGEST, _SMALLEST = QSize(1240, 760), QSize(1800, 1100), QSize(1024, 640)
 
-_CLOSED = ("console", "branches dialog", "import dialog", "maintenance progress")
-_ENDED = ("validation wizard", "plan window", "what-if", "add node wizard")
-"""These windows ask or report something when the user closes them, but not when their lab is closed."""
+_MENU_TITLES = (
+    "&File",
+    "&Edit",
+    "V&iew",
+    "&Virtual machine",
+    "&Cluster",
+    "&Node",
+    "&Storage",
+    "Net&work",
+    "&Time",
+    "&Help",
+)
+"""Shown until the menus of `menu_layout` replace them."""
+_COMMAND_MODULES = (
+    "hvgui.gui.commands.command",
+    "hvgui.gui.shell.banners",
+    "hvgui.gui.widgets.dialogs",
+    "hvgui.gui.features.failover.quorum.commands",
+    "hvgui.gui.features.nodes.commands",
+    "hvgui.gui.features.storage.commands",
+    "hvgui.gui.features.vms.commands",
+    "hvgui.gui.features.network.commands",
+    "hvgui.gui.features.balancing.commands",
+    "hvgui.gui.features.migration.commands",
+    "hvgui.gui.shell.menus.window_commands",
+    "hvgui.gui.shell.menus.all_commands",
+    "hvgui.gui.shell.lab_controls",
+)
+_COMMANDS_PER_STEP = 30
+_INPUT = (QEvent.Type.ShortcutOverride, QEvent.Type.MouseButtonPress)
+
+_FIND_WIDTH = 280
+_AROUND = 32
+"""Margins, and the space between text and shortcut."""
+
+_ICONS = {
+    "warning": ("alert-triangle", "warning"),
+    "bad": ("circle-x", "bad"),
+    "info": ("info-circle", "accent"),
+}
+_MAX_LINES = 4
+_INFO_MS = 6000
+_WIDEST, _AIR = 720, 12
 
 
 class MainWindow(QMainWindow):
@@ -56,32 +100,117 @@ class MainWindow(QMainWindow):
     engine_crashed = Signal(str)
     """Emitted with a message when the simulation thread has crashed."""
 
+    equipped = Signal()
+    """Emitted when `controls` have been created."""
+
     def __init__(self, theme: Theme) -> None:
         super().__init__()
         self.setObjectName("main window")
         self.setWindowTitle("hvgui")
         self.setAcceptDrops(True)
         self.panes: LabPanes | None = None
-        self.services = WindowServices(self, theme)
-        self.context = CommandContext(self.services, self)
-        self.registry = CommandRegistry(self.context, self)
-        self.registry.build_menu_bar(self.menuBar())
-        self.tools = MenuTools(self.registry, self)
-        self.tools.find_wanted.connect(self.registry.actions["edit.palette"].trigger)
-        actions = self.registry.actions
-        self.band = WindowBand((actions["file.save-as"],), (actions["cluster.chaos-stop"],), self)
-        self.things_to_try = TryStrip(self.context, self)
-        self.things_to_try.command_wanted.connect(self._try)
-        self.opening_page = OpeningPage(self)
-        self.time_row = TimeRow(self.registry, self)
-        self._stack = QStackedWidget(self)
-        self._stack.addWidget(self.opening_page)
+        self._theme = theme
+        self._controls: LabControls | None = None
+        self._loading = Slices("load commands", self, steps=1)
+        centre = self._centre = QWidget(self)
+        self.stack = QStackedWidget(centre)
+        self.opening_page = OpeningPage(self.stack)
+        self.stack.addWidget(self.opening_page)
+        self._column = vbox((self.stack, 1), margins=0, spacing=0)
+        centre.setLayout(self._column)
+        self.setCentralWidget(centre)
+        self.notice = NoticeBar(centre)
+        for title in _MENU_TITLES:
+            # macOS hides an empty menu.
+            self.menuBar().addMenu(tr(title)).addAction(tr(title)).setEnabled(False)
+        self.tools = MenuTools(self.menuBar())
+        self.tools.find_wanted.connect(self._find)
         self._lay_out()
-        self._update_commands_soon = soon("update commands", self, self._update_commands)
-        self._checked_pace = (False, 1.0)
-        self.time_row.speed_wanted.connect(self._set_speed)
-        theme.changed.connect(self._redress)
-        self._redress(theme.colours)
+        theme.changed.connect(self.opening_page.first.redraw)
+        self.installEventFilter(self)
+        self.menuBar().installEventFilter(self)
+
+    # What isn't needed for the first paint
+
+    @property
+    def controls(self) -> LabControls:
+        """The commands, the banners and the time row. They are created now if they don't exist yet."""
+        return self._controls or self._equip()
+
+    @property
+    def services(self) -> WindowServices:
+        """What commands ask of the window."""
+        return self.controls.services
+
+    @property
+    def context(self) -> CommandContext:
+        """The lab and the selection that commands act on."""
+        return self.controls.context
+
+    @property
+    def registry(self) -> CommandRegistry:
+        """The actions of all commands."""
+        return self.controls.registry
+
+    @property
+    def band(self) -> WindowBand:
+        """The banner for conditions of the whole lab."""
+        return self.controls.band
+
+    @property
+    def things_to_try(self) -> TryStrip:
+        """The suggestions in a sample."""
+        return self.controls.things_to_try
+
+    @property
+    def time_row(self) -> TimeRow:
+        """The clock, the speed and the timeline."""
+        return self.controls.time_row
+
+    def eventFilter(self, watched: QObject, event: QEvent) -> bool:
+        """Start loading the commands at the first paint. Finish before Qt looks up a shortcut or opens a menu."""
+        if event.type() is QEvent.Type.Paint and not self._loading.is_busy:
+            self._loading.begin(self._load(), at_once=False)
+        elif event.type() in _INPUT:
+            self._equip()
+        return super().eventFilter(watched, event)
+
+    def _load(self) -> Iterator[None]:
+        yield from importing(*RECORD_MODULES, *_COMMAND_MODULES)
+        from hvgui.gui.shell.menus.all_commands import COMMANDS  # noqa: PLC0415  not before the first paint
+
+        for number, command in enumerate(COMMANDS):
+            if command.icon:
+                icon(command.icon)  # It stays in the cache.
+            if number % _COMMANDS_PER_STEP == 0:
+                yield
+        self._equip()
+
+    def _equip(self) -> LabControls:
+        from hvgui.gui.shell.lab_controls import LabControls  # noqa: PLC0415  not before the first paint
+
+        bar = self.menuBar()
+        self._loading.stop()
+        self.removeEventFilter(self)
+        bar.removeEventFilter(self)
+        controls = self._controls = LabControls(self, self._centre, self._theme)
+        controls.time_row.hide()
+        self._column.insertWidget(0, controls.things_to_try)
+        self._column.insertWidget(1, controls.band)
+        self._column.addWidget(controls.time_row)
+        self.notice.above = controls.time_row
+        for menu in bar.findChildren(QMenu, options=Qt.FindChildOption.FindDirectChildrenOnly):
+            bar.removeAction(menu.menuAction())
+            menu.deleteLater()
+        controls.registry.build_menu_bar(bar)
+        for command, button in self.tools.buttons.items():
+            button.setDefaultAction(controls.registry.actions[command])
+        controls.start()
+        self.equipped.emit()
+        return controls
+
+    def _find(self) -> None:
+        self.registry.actions["edit.palette"].trigger()
 
     # The lab
 
@@ -103,69 +232,12 @@ class MainWindow(QMainWindow):
 
     def show_lab(self, bridge: Bridge) -> None:
         """Show a lab in place of the previous one."""
-        # The views import numpy, which the first paint must not wait for.
-        from hvgui.gui.model.cluster_view import ClusterView, Refresh  # noqa: PLC0415
-        from hvgui.gui.shell.panes.lab_panes import LabPanes  # noqa: PLC0415
-
-        self.drop_lab()
-        context = self.context
-        context.bridge, context.cluster_view = bridge, ClusterView(bridge, self)
-        past = context.past = UndoController(bridge, self)
-        self.registry.rename()
-        context.sent_powershell.clear()
-        panes = self.panes = LabPanes(context, context.cluster_view, self._stack, self)
-        self.time_row.begin(past)
-        past.changed.connect(self._show_past)
-        past.failed.connect(self._warn)
-        past.told.connect(self.show_message)
-        panes.inventory.offer(self.registry.actions)
-        self._stack.addWidget(panes.area)
-        self.tools.hold(panes.badge)
-        self.show_panes()
-        panes.chosen.connect(self._take_chosen)
-        panes.menu_wanted.connect(self._show_menu)
-        panes.snapshot_wanted.connect(self._ask_snapshot)
-        panes.tip_asked.connect(self.services.answer_tip)
-        panes.dropped.connect(self._ask_dropped)
-        panes.cancel_wanted.connect(self._cancel)
-        panes.time_wanted.connect(self._go_to)
-        panes.command_wanted.connect(self.registry.give)
-        panes.way_chosen.connect(self._take_way)
-        panes.said.connect(self.show_message)
-        panes.cluster_view.refreshed.connect(self._follow)
-        bridge.frame_arrived.connect(self._show_frame)
-        bridge.pace_changed.connect(self._show_pace)
-        bridge.request_refused.connect(self._show_refusal)
-        bridge.request_accepted.connect(self._note_sent)
-        bridge.events_arrived.connect(self._look_for_crash)
-        bridge.cluster_changed.connect(self._forget_gone)
-        panes.start()
-        panes.inventory.tree.setFocus()
-        self._show_past()
-        self._show_pace(bridge.pace)
-        self.show_keeping()
-        self.time_row.show_clock(bridge.time_ns)
-        self._follow(Refresh(nodes=set(bridge.cluster.nodes), things=True))
+        self.controls.show_lab(bridge)
 
     def drop_lab(self) -> None:
         """Stop showing the lab."""
-        panes, self.panes = self.panes, None
-        if panes is None:
-            return
-        panes.keep_settings()
-        close_lab_windows(self)
-        self.time_row.end()
-        self.band.clear_all()
-        self.things_to_try.hide()
-        self._stack.removeWidget(panes.area)
-        past = self.context.past
-        panes.dispose()
-        if past is not None:
-            past.deleteLater()
-        self.context.bridge = self.context.cluster_view = self.context.past = None
-        self.context.refs = ()
-        self.setWindowTitle("hvgui")
-        self._update_commands_soon.start()
+        if self.panes is not None:
+            self.controls.drop_lab()
 
     # Messages
 
@@ -173,31 +245,7 @@ class MainWindow(QMainWindow):
         """Show a notice: `info`, `warning` or `bad`."""
         self.notice.show_message(text, tone)
 
-    def _warn(self, text: str) -> None:
-        self.show_message(text, "warning")
-
-    def show_keeping(self) -> None:
-        """Show whether the lab is read-only, or can be saved again."""
-        bridge = self.context.bridge
-        if bridge is not None:
-            self.band.show_read_only(bridge.session.is_read_only)
-            if bridge.session.notice:
-                self.show_message(bridge.session.notice, "warning")
-            self.band.show_save_error("")
-        if self.panes is not None:
-            # The cluster's Summary tab shows the lab's file.
-            self.panes.details.refresh()
-
-    def next_pane(self, step: int = 1) -> None:
-        """Focus the next or previous visible pane."""
-        if self.panes is None:
-            return
-        stops = [*self.panes.stops(), *([] if self.time_row.strip is None else [(self.time_row, self.time_row.strip)])]
-        shown = [(pane, target) for pane, target in stops if pane.isVisible() and target is not None]
-        focus = self.focusWidget()
-        here = [number for number, (pane, _) in enumerate(shown) if pane is focus or pane.isAncestorOf(focus)]
-        if shown:
-            shown[(here[0] + step) % len(shown) if here else 0][1].setFocus(Qt.FocusReason.TabFocusReason)
+    # Events
 
     def dragEnterEvent(self, event: QDragEnterEvent) -> None:
         """Accept files anywhere on the window."""
@@ -209,14 +257,13 @@ class MainWindow(QMainWindow):
         path = dropped_file(event)
         if path:
             event.acceptProposedAction()
-            if describes_vms(path):
-                self.services.import_vm(path, None)
-            else:
-                self.services.open_path(path)
+            self.services.take_dropped(path)
 
     def closeEvent(self, event: QCloseEvent) -> None:
         """Save the state of the window."""
-        self._update_commands_soon.stop()
+        self._loading.stop()
+        if self._controls is not None:
+            self._controls.stop()
         remember("window/geometry", self.saveGeometry())
         if self.panes is not None:
             self.panes.keep_settings()
@@ -226,11 +273,6 @@ class MainWindow(QMainWindow):
     # Layout
 
     def _lay_out(self) -> None:
-        centre = QWidget(self)
-        centre.setLayout(vbox(self.things_to_try, self.band, (self._stack, 1), self.time_row, margins=0, spacing=0))
-        self.setCentralWidget(centre)
-        self.notice = NoticeBar(centre, self.time_row)
-        self.time_row.hide()
         if self.menuBar().isNativeMenuBar():
             # On macOS the menus are at the top of the screen and have no corner.
             bar = QToolBar(tr("Undo, redo and find"), self)
@@ -249,8 +291,9 @@ class MainWindow(QMainWindow):
 
     def _show_in_centre(self, shown: QWidget) -> None:
         """Show a page. The time row is hidden without a lab."""
-        self._stack.setCurrentWidget(shown)
-        self.time_row.setVisible(shown is not self.opening_page)
+        self.stack.setCurrentWidget(shown)
+        if self._controls is not None:
+            self._controls.time_row.setVisible(shown is not self.opening_page)
 
     def _first_size(self) -> QSize:
         """Return the initial size: 90 % of the screen, within limits."""
@@ -259,155 +302,168 @@ class MainWindow(QMainWindow):
             QSize(round(there.width() * 0.9), round(there.height() * 0.9)).expandedTo(_FIRST_SIZE).boundedTo(_LARGEST)
         )
 
-    # Updates
 
-    def _take_chosen(self, refs: tuple[Ref, ...]) -> None:
-        self.context.refs = refs
-        # Immediately, because a shortcut may follow before the next turn of the event loop.
-        self.registry.refresh()
-        if self.panes is not None:
-            self.panes.details.disks.update_buttons(self.context, self.panes.details.ref)
+class NoticeBar(QFrame):
+    """Shows the newest notices. Information disappears by itself; errors stay until they are closed."""
 
-    def _follow(self, refresh: Refresh) -> None:
-        bridge, panes = self.context.bridge, self.panes
-        if bridge is None or panes is None:
-            return
-        self._choose_what_is_there()
-        if refresh.vms or refresh.nodes or refresh.things or refresh.ended_tasks:
-            self.registry.checker.look_at(refresh.vms)
-            self._update_commands_soon.start()
-        if refresh.things or refresh.replaced:
-            self.band.show_random_failures(band_text(bridge.cluster))
+    def __init__(self, over: QWidget) -> None:
+        """`over` is the widget over whose lower right corner it floats."""
+        super().__init__(over)
+        self._over = over
+        self.above: QWidget | None = None
+        """The widget that it must not cover."""
+        over.installEventFilter(self)
+        self.setObjectName("notice")
+        self.setProperty("role", "notice")
+        self._lines: list[str] = []
+        self._sign = QLabel(self)
+        self._text = QLabel(self)
+        self._text.setObjectName("notice text")
+        self._text.setWordWrap(True)
+        self._text.setTextFormat(Qt.TextFormat.PlainText)
+        self._text.setTextInteractionFlags(Qt.TextInteractionFlag.TextSelectableByMouse)
+        self._text.setSizePolicy(QSizePolicy.Policy.Ignored, QSizePolicy.Policy.Preferred)
+        self._close = QToolButton(self)
+        self._close.setObjectName("notice close")
+        self._close.setToolTip(tr("Close"))
+        self._close.setAccessibleName(tr("Close notice"))
+        self._close.clicked.connect(self.dismiss)
+        self._timer = QTimer(self)
+        self._timer.setObjectName("notice")
+        self._timer.setSingleShot(True)
+        self._timer.setInterval(_INFO_MS)
+        self._timer.timeout.connect(self.dismiss)
+        side = vbox(self._close, spring(0))
+        self.setLayout(
+            hbox((self._sign, 0, Qt.AlignmentFlag.AlignTop), (self._text, 1), side, margins=(12, 8, 8, 8), spacing=10)
+        )
+        self.hide()
 
-    def _forget_gone(self, changes: Changes) -> None:
-        """Forget deleted VMs and disks immediately, so that no command is checked for them."""
-        if changes.removed_vms or changes.removed_disks or changes.removed_volumes or changes.removed_nodes:
-            self._choose_what_is_there()
+    @property
+    def text(self) -> str:
+        """The text of the notice, or empty if it is closed."""
+        return "" if self.isHidden() else self._text.text()
 
-    def _choose_what_is_there(self) -> None:
-        context = self.context
-        there = existing_refs(context.cluster, context.refs)
-        if len(there) != len(context.refs):
-            context.refs = there
-            self._update_commands_soon.start()
-
-    def _update_commands(self) -> None:
-        self.registry.refresh()
-        self.things_to_try.refresh()
-        if self.panes is not None:
-            self.panes.page.update_commands_soon(self.context)
-            self.panes.details.disks.update_buttons(self.context, self.panes.details.ref)
-
-    def _show_frame(self, frame: Frame) -> None:
-        self.time_row.show_clock(frame.time_ns)
-
-    def _show_pace(self, pace: Pace) -> None:
-        self.time_row.show_pace(pace)
-        # The measured speed changes with every frame. Commands only depend on the selected one.
-        if (pace.playing, pace.wanted_speed) != self._checked_pace:
-            self._checked_pace = (pace.playing, pace.wanted_speed)
-            self._update_commands_soon.start()
-
-    def _set_speed(self, speed: float) -> None:
-        set_speed(self.context, speed)
-
-    def _show_refusal(self, refusal: Refusal) -> None:
-        self._warn(f"{refusal.submission.title}: {' '.join(refusal.sentences)}")
-
-    def _note_sent(self, submission: Submission) -> None:
-        self.context.sent_powershell.append(submission.powershell)
-        self._update_commands_soon.start()
-
-    def _look_for_crash(self, events: tuple[Event, ...]) -> None:
-        for event in events:
-            if event.level is Level.ERROR and event.code == "engine-crash":
-                self.show_message(event.message, "bad")
-                self.engine_crashed.emit(event.message)
-            elif event.level is Level.ERROR and event.code == "lab-file":
-                self.band.show_save_error(event.message)
-
-    def _show_past(self) -> None:
-        """Show in the title and the time row whether the past is shown."""
-        bridge, past = self.context.bridge, self.context.past
-        if bridge is None or past is None:
-            return
-        timeline = past.timeline
-        moment = timeline.looking_at_ns if timeline is not None else None
-        title = tr("{lab} - hvgui", lab=bridge.name)
-        if moment is not None:
-            title = tr("{lab} at {moment} (the past) - hvgui", lab=bridge.name, moment=format_clock(moment))
-        self.setWindowTitle(title)
-        self.time_row.enable(moment is None, past.reason)
-        self._update_commands_soon.start()
-
-    # Commands
-
-    def _ask_snapshot(self, asked: Asked) -> None:
-        from hvgui.gui.features.vms.checkpoints.dialogs import open_snapshot_dialog  # noqa: PLC0415  not before it is wanted
-
-        what, vm, snapshot = asked
-        if what == "choose":
-            self.context.snapshot = (vm, snapshot)
-            self._update_commands()
+    def show_message(self, text: str, tone: str = "info") -> None:
+        """Show a notice: `info`, `warning` or `bad`. Simultaneous notices are listed below each other."""
+        if tone == "info" or not self.isVisible():
+            self._lines = []
+        if text not in self._lines:
+            self._lines.append(text)
+        shown = self._lines[:_MAX_LINES]
+        more = len(self._lines) - len(shown)
+        if more:
+            shown = [*shown, counted(more, "and {count} similar message", "and {count} similar messages")]
+        self._text.setText("\n".join(shown))
+        self._dress(tone)
+        self._place()
+        self.show()
+        self.raise_()
+        if tone == "info":
+            self._timer.start()
         else:
-            open_snapshot_dialog(what, vm, snapshot, self.context)
+            self._timer.stop()
 
-    def _show_menu(self, place: QPoint) -> None:
-        menu = self.registry.context_menu(self)
-        if menu is not None:
-            menu.popup(place)
+    def eventFilter(self, watched: QObject, event: QEvent) -> bool:
+        """Keep the notice in its corner."""
+        if event.type() is QEvent.Type.Resize and not self.isHidden():
+            self._place()
+        return super().eventFilter(watched, event)
 
-    def _ask_dropped(self, vms: tuple[VmId, ...], node: NodeId) -> None:
-        if self.context.past_reason:
-            self._warn(self.context.past_reason)
-            return
-        self.services.ask_migration(vms, TaskKind.LIVE_MIGRATION, node)
+    def _place(self) -> None:
+        room = self._over.size()
+        width = min(_WIDEST, room.width() - 2 * _AIR)
+        size = QSize(width, self.heightForWidth(width))
+        below = room.height() if self.above is None or self.above.isHidden() else self.above.y()
+        self.setGeometry(room.width() - width - _AIR, below - size.height() - _AIR, width, size.height())
 
-    def _cancel(self, ref: Ref) -> None:
-        task = self.context.cluster.tasks.get(ref.task) if self.context.has_lab else None
-        kind = task.kind if task is not None else TaskKind.LIVE_MIGRATION
-        self._give_on(BY_ID[CANCELLED_BY.get(kind, "vm.cancel-migration")], (ref,))
+    def dismiss(self) -> None:
+        """Close the notice."""
+        self._timer.stop()
+        self._lines = []
+        self.hide()
 
-    def _go_to(self, time_ns: int) -> None:
-        if self.time_row.strip is not None:
-            self.time_row.strip.go_to(time_ns)
-
-    def _take_way(self, way: StatusAction) -> None:
-        if way.requests:
-            self.context.submit(way.requests)
-        else:
-            self._give_on(BY_ID[way.command], way.refs)
-
-    def _try(self, command: str, refs: tuple[Ref, ...]) -> None:
-        self._give_on(BY_ID[command], refs)
-
-    def _give_on(self, command: Command, refs: tuple[Ref, ...]) -> None:
-        """Run a command on objects that aren't selected."""
-        before, self.context.refs = self.context.refs, refs
-        self.registry.checker.renew()
-        said = self.registry.checker.verdict(command)
-        if said.enabled:
-            self.registry.give(command)
-        else:
-            self.show_message(said.reason, "warning")
-        self.context.refs = before
-        self._update_commands_soon.start()
-
-    def _redress(self, _colours: Colors) -> None:
-        self.registry.dress()
-        self.time_row.redraw()
-        self.band.redraw()
-        self.opening_page.first.redraw()
-        self._update_commands()
-        if self.panes is not None:
-            self.panes.redraw()
+    def _dress(self, tone: str) -> None:
+        self._sign.setPixmap(pixmap(*_ICONS[tone], 20))
+        self._close.setIcon(icon("x", "muted"))
+        self.setProperty("tone", tone)
+        self.style().unpolish(self)
+        self.style().polish(self)
 
 
-def close_lab_windows(parent: QWidget) -> None:
-    """Close all of them."""
-    for name in _CLOSED:
-        for dialog in parent.findChildren(QDialog, name):
-            dialog.close()
-    for name in _ENDED:
-        for dialog in parent.findChildren(QDialog, name):
-            dialog.done(QDialog.DialogCode.Rejected)
+class FindBox(QPushButton):
+    """Looks like a text field and opens the command palette."""
+
+    def __init__(self, parent: QWidget) -> None:
+        super().__init__(tr("Find a command or an object"), parent)
+        self.setObjectName("find")
+        self.setProperty("role", "find")
+        self.setAccessibleName(tr("Find a command or an object"))
+        self._keys = keys = QLabel(QKeySequence("Ctrl+K").toString(QKeySequence.SequenceFormat.NativeText), self)
+        keys.setProperty("role", "muted")
+        self.setLayout(hbox(spring(), keys, margins=(10, 0, 10, 0)))
+        self.setMinimumWidth(_FIND_WIDTH)
+        keep_space(self)
+
+    def showEvent(self, event: QShowEvent) -> None:
+        """Compute the width when the font is known."""
+        super().showEvent(event)
+        self._update_text()
+
+    def changeEvent(self, event: QEvent) -> None:
+        super().changeEvent(event)
+        if event.type() in (QEvent.Type.FontChange, QEvent.Type.StyleChange):
+            self._update_text()
+
+    def _update_text(self) -> None:
+        """Use a shorter text if the font is large, because the menus need the space."""
+        whole = tr("Find a command or an object")
+        needed = self.fontMetrics().horizontalAdvance(whole) + self._keys.sizeHint().width() + _AROUND
+        words = whole if needed <= _FIND_WIDTH else tr("Find")
+        if words != self.text():
+            self.setText(words)
+
+
+class MenuTools(QWidget):
+    """A corner of the menu bar, or a row at the top of the window if the system has a global menu bar."""
+
+    find_wanted = Signal()
+    """Emitted when the search is opened."""
+
+    def __init__(self, parent: QWidget) -> None:
+        super().__init__(parent)
+        self.setObjectName("menu tools")
+        self._row = row = hbox(margins=(0, 2, 8, 2), spacing=2)
+        self.setLayout(row)
+        self.buttons: dict[str, QToolButton] = {}
+        """By the ID of their command. They are disabled until they get its action."""
+        for command, drawing in (("edit.undo", "undo"), ("edit.redo", "redo")):
+            button = self.buttons[command] = QToolButton(self)
+            button.setObjectName(f"tool {command}")
+            button.setIcon(icon(drawing))
+            button.setEnabled(False)
+            button.setToolButtonStyle(Qt.ToolButtonStyle.ToolButtonIconOnly)
+            button.setIconSize(QSize(16, 16))
+            keep_space(button)
+            row.addWidget(button)
+        row.addSpacing(6)
+        self.find_box = FindBox(self)
+        self.find_box.clicked.connect(self.find_wanted)
+        row.addWidget(self.find_box)
+
+    def event(self, event: QEvent) -> bool:
+        """Update the width, which a menu bar doesn't do by itself."""
+        bar = self.parentWidget()
+        if event.type() is QEvent.Type.LayoutRequest and isinstance(bar, QMenuBar):
+            bar.setCornerWidget(self)
+        return super().event(event)
+
+    def hold(self, badge: QWidget) -> None:
+        """Add a widget of the open lab at the left."""
+        self._row.insertWidget(0, badge)
+
+
+def dropped_file(event: QDropEvent) -> str:
+    """Return the file or folder that is being dragged, or an empty string for anything else."""
+    files = [url.toLocalFile() for url in event.mimeData().urls() if url.isLocalFile()]
+    return files[0] if files else ""

@@ -11,7 +11,6 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from PySide6.QtCore import QObject, Signal
 
-from hvgui.exchange.findings import Finding
 from hvgui.gui.style.settings import recent_files, remember, remembered_list
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.background_work import BackgroundWork
@@ -19,6 +18,7 @@ from hvgui.gui.widgets.background_work import BackgroundWork
 if TYPE_CHECKING:
     from hvgui.cluster.records.changes import ClusterRecord
     from hvgui.exchange.building.lab_plan import LabPlan
+    from hvgui.exchange.findings import Finding
     from hvgui.exchange.tables.opening import OpenedTable
     from hvgui.exchange.tables.sizing import SizingPlan
     from hvgui.exchange.tables.table import ListedInventory

@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import time
+from collections.abc import Iterator
 from functools import partial
+from typing import TYPE_CHECKING
 
 from PySide6.QtCore import (
     QEvent,
@@ -39,11 +41,8 @@ from PySide6.QtWidgets import (
 )
 
 from hvgui.cluster.values.units import format_seconds
-from hvgui.exchange.building.samples import SampleInfo, sample, sample_infos
-from hvgui.gui.cards.packing import miniature_of, paint_miniature
-from hvgui.gui.cards.picture import LEFT, CardStyle, NodeCard, box, write
-from hvgui.gui.model.scheduling import soon
-from hvgui.gui.shell.banners import SHOWN_IN_SAMPLES
+from hvgui.gui.cards.card_style import LEFT, CardStyle, box, write
+from hvgui.gui.model.scheduling import Slices, importing
 from hvgui.gui.shell.opening import RecentLab, recent_labs, size_text
 from hvgui.gui.style.icons import pixmap, program_picture
 from hvgui.gui.style.settings import remember, remembered_flag
@@ -51,17 +50,24 @@ from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Button, Label, WrappedLabel, hbox, push_button, spring, vbox, with_name
 
+if TYPE_CHECKING:
+    from hvgui.gui.cards.picture import NodeCard
+
+SHOWN_IN_SAMPLES = "welcome/things to try"
+"""The setting for whether samples have a strip with things to try. Closing the strip clears it."""
 SHOWN_AT_START = "welcome/at start"
 """The setting for whether hvgui starts with this page or with the last lab."""
-_TO_TRY = {
-    "todays-business": "Migrate a VM, fail a node, undo it.",
-    "hyperconverged": "Fail a drive, and watch the repair.",
-    "article-lab": "A video keeps playing while its server moves.",
-    "small-business": "See why a busy database is hard to move.",
-    "todays-maximum": "Drain one node of 64.",
-    "r2-maximum": "See what happens if any two nodes fail.",
+_SAMPLES = {
+    "todays-business": ("Medium business", "Migrate a VM, fail a node, undo it."),
+    "hyperconverged": ("Hyperconverged cluster", "Fail a drive, and watch the repair."),
+    "article-lab": ("Two-node test lab", "A video keeps playing while its server moves."),
+    "small-business": ("Small business", "See why a busy database is hard to move."),
+    "todays-maximum": ("Maximum cluster", "Drain one node of 64."),
+    "r2-maximum": ("Maximum cluster (2008 R2)", "See what happens if any two nodes fail."),
 }
-"""The samples in the order of their cards."""
+"""The cards in their order, with a title and a thing to try. Reading the samples would delay the first paint."""
+RECORD_MODULES = ("msgspec", "hvgui.cluster.records.vms", "hvgui.cluster.cluster", "hvgui.exchange.building.samples")
+"""What a sample needs, in portions that don't hold the window."""
 _COLUMNS, _GAP, _LOGO = 3, 16, 52
 _WIDTH_IN_LINES = 70
 
@@ -94,7 +100,7 @@ class StartPage(QScrollArea):
         self.setObjectName("welcome page")
         self.setWidgetResizable(True)
         self.setFrameShape(QFrame.Shape.NoFrame)
-        self._fill = soon("welcome page", self, self._load_sample)
+        self._fill = Slices("welcome page", self, steps=1)
         self._column = QWidget(self)
         self._column.setMaximumWidth(_WIDTH_IN_LINES * self.fontMetrics().height())
         parts = (self._heading(), self._samples(), self._own_and_recent(), self._foot())
@@ -114,8 +120,13 @@ class StartPage(QScrollArea):
 
     def eventFilter(self, watched: QObject, event: QEvent) -> bool:
         """Load samples only when their cards have been painted."""
-        if event.type() is QEvent.Type.Paint and watched is self._column and self._unloaded() is not None:
-            self._fill.start()
+        if (
+            event.type() is QEvent.Type.Paint
+            and watched is self._column
+            and not self._fill.is_busy
+            and self._unloaded() is not None
+        ):
+            self._fill.begin(self._load_samples(), at_once=False)
         return super().eventFilter(watched, event)
 
     def rest(self) -> None:
@@ -138,9 +149,7 @@ class StartPage(QScrollArea):
     def _samples(self) -> QGridLayout:
         grid = _grid()
         grid.addWidget(Label(tr("Try a sample"), self, role="section"), 0, 0)
-        order = {name: number for number, name in enumerate(_TO_TRY)}
-        infos = sorted(sample_infos(), key=lambda one: order.get(one.name, len(order)))
-        self.cards = tuple(SampleCard(one, tr(_TO_TRY.get(one.name, one.description)), self) for one in infos)
+        self.cards = tuple(SampleCard(name, tr(title), tr(to_try), self) for name, (title, to_try) in _SAMPLES.items())
         for number, card in enumerate(self.cards):
             grid.addWidget(card, 1 + number // _COLUMNS, number % _COLUMNS)
             card.setHidden(number >= _COLUMNS)
@@ -208,12 +217,12 @@ class StartPage(QScrollArea):
     def _unloaded(self) -> SampleCard | None:
         return next((card for card in self.cards if card.isVisible() and not card.nodes), None)
 
-    def _load_sample(self) -> None:
-        """Load one sample per turn of the event loop."""
-        card = self._unloaded()
-        if card is not None:
+    def _load_samples(self) -> Iterator[None]:
+        """Load one sample per step."""
+        yield from importing(*RECORD_MODULES, "hvgui.gui.cards.packing")
+        while (card := self._unloaded()) is not None:
             card.load()
-            self._fill.start()
+            yield
 
     def _toggle_more(self) -> None:
         shows = self.cards[-1].isHidden()
@@ -312,16 +321,19 @@ class OfferCard(StartCard):
 class SampleCard(StartCard):
     """A sample's picture, title, release and size, and one thing to try. `load` adds the sample's own data."""
 
-    def __init__(self, info: SampleInfo, to_try: str, parent: QWidget) -> None:
-        super().__init__(tr(info.title), f"welcome {info.name}", parent)
-        self.sample, self._to_try = info.name, to_try
+    def __init__(self, name: str, title: str, to_try: str, parent: QWidget) -> None:
+        super().__init__(title, f"welcome {name}", parent)
+        self.sample, self._to_try = name, to_try
         self.nodes: tuple[NodeCard, ...] = ()
         self.facts = ""
         self._picture: tuple[object, QPixmap] | None = None
-        self.setToolTip(tr(info.description))
 
     def load(self) -> None:
         """Build the sample, for its picture and its size."""
+        from hvgui.exchange.building.samples import sample, sample_infos  # noqa: PLC0415  not before the first paint
+        from hvgui.gui.cards.packing import miniature_of  # noqa: PLC0415
+
+        self.setToolTip(next(tr(one.description) for one in sample_infos() if one.name == self.sample))
         record = sample(self.sample)
         release = record.profile.title.partition(" (")[0].removesuffix(" SP1")
         size = size_text(len(record.nodes), len(record.vms))
@@ -346,6 +358,8 @@ class SampleCard(StartCard):
 
     def _drawn(self, inks: CardStyle) -> QPixmap:
         """Return the picture. It is cached, because it may have 8,000 tiles."""
+        from hvgui.gui.cards.packing import paint_miniature  # noqa: PLC0415  not before the first paint
+
         size, ratio = QSize(self.width() - 2 * _PADDING, _PICTURE_HEIGHT), self.devicePixelRatioF()
         key = (size, ratio, inks.scheme)
         if self._picture is None or self._picture[0] != key:

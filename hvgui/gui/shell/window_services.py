@@ -7,7 +7,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from PySide6.QtCore import QObject, Qt, Signal
-from PySide6.QtGui import QContextMenuEvent, QDropEvent, QGuiApplication
+from PySide6.QtGui import QContextMenuEvent, QGuiApplication
 from PySide6.QtWidgets import QApplication, QWidget
 
 from hvgui.cluster.records.tasks import TaskKind
@@ -68,6 +68,13 @@ class WindowServices(QObject):
             return
         remember("folder", str(Path(path).parent))
         self.open_requested.emit(WhatToOpen(path=Path(path)))
+
+    def take_dropped(self, path: str) -> None:
+        """Import a dropped description of VMs, or open any other file."""
+        if describes_vms(path):
+            self.import_vm(path, None)
+        else:
+            self.open_path(path)
 
     def open_newer(self, path: str, lab: ClusterRecord) -> None:
         """Create a lab from an inventory, with the given lab's policies and notes and the open lab's folders."""
@@ -162,7 +169,7 @@ class WindowServices(QObject):
 
     def next_pane(self, step: int = 1) -> None:
         """Focus the next or previous pane."""
-        self._window.next_pane(step)
+        self._window.controls.next_pane(step)
 
     def open_menu(self) -> None:
         """Open the context menu of the focused widget. On Linux, Qt ignores Shift+F10."""
@@ -343,12 +350,6 @@ class WindowServices(QObject):
 def _table_files() -> str:
     """Return the file dialog filter for VM tables."""
     return tr("RVTools exports and other tables (*.xlsx *.xlsm *.xls *.csv *.txt)")
-
-
-def dropped_file(event: QDropEvent) -> str:
-    """Return the file or folder that is being dragged, or an empty string for anything else."""
-    files = [url.toLocalFile() for url in event.mimeData().urls() if url.isLocalFile()]
-    return files[0] if files else ""
 
 
 def describes_vms(path: str) -> bool:

@@ -6,8 +6,6 @@ arrow keys move within it.
 
 from __future__ import annotations
 
-import ctypes
-
 from PySide6.QtCore import QEvent, QObject, QRect, Qt
 from PySide6.QtGui import QAccessible, QAccessibleInterface, QAction, QColor, QKeyEvent, QPainter, QPen
 from PySide6.QtWidgets import QAbstractButton, QAbstractItemView, QAccessibleWidget, QMenu, QWidget
@@ -142,6 +140,8 @@ def set_accessible_role(widget: QWidget, role: QAccessible.Role) -> None:
 def _interface(_kind: str, what: QObject) -> QAccessibleInterface | None:
     if not isinstance(what, QWidget) or what.property(_ROLE) is None:
         return None
+    import ctypes  # noqa: PLC0415  not before the first paint
+
     made: QAccessibleInterface = QAccessibleWidget(what, QAccessible.Role(what.property(_ROLE)))
     # Qt deletes it with the widget, so Python must keep its reference forever to avoid a double delete.
     ctypes.pythonapi.Py_IncRef(ctypes.py_object(made))

@@ -2,20 +2,28 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
+from functools import partial
+from typing import TYPE_CHECKING
+
 from PySide6.QtCore import QCoreApplication
 
-from hvgui.cluster.releases.profiles import DEFAULT_PROFILE, Profile, in_terms_of
+if TYPE_CHECKING:
+    from hvgui.cluster.releases.profiles import Profile
 
 
 class _Platform:
     """The platform of the open lab, whose terms the window uses."""
 
-    profile: Profile = DEFAULT_PROFILE
+    in_its_terms: Callable[[str], str] = str
+    """Without a lab, texts stay as they are written."""
 
 
 def use_terms_of(profile: Profile) -> None:
     """Use the terms of a platform from now on: snapshots or checkpoints, for example."""
-    _Platform.profile = profile
+    from hvgui.cluster.releases.profiles import in_terms_of  # noqa: PLC0415  not before the first paint
+
+    _Platform.in_its_terms = partial(in_terms_of, profile)
 
 
 def tr(text: str, **values: object) -> str:
@@ -23,7 +31,7 @@ def tr(text: str, **values: object) -> str:
 
     The text is translated first and filled in afterwards: a translator sees `{count} VMs`, not `25 VMs`.
     """
-    translated = in_terms_of(_Platform.profile, QCoreApplication.translate("hvgui", text))
+    translated = _Platform.in_its_terms(QCoreApplication.translate("hvgui", text))
     return translated.format(**values) if values else translated
 
 

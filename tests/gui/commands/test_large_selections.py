@@ -122,7 +122,7 @@ def test_select_all_and_its_menus_run_few_checks_per_turn(qtbot: QtBot, window: 
     settle(qtbot, window)
     assert 0 < turns.most <= MAX_CHECKS
     for act in (
-        lambda: window._show_menu(QPoint(9, 9)),
+        lambda: window.controls._show_menu(QPoint(9, 9)),
         window.services.show_palette,
         window.registry.refresh,
         lambda: ChoiceMenu(BY_ID["vm.live-migrate"], window.registry, window).fill(),

@@ -1,25 +1,112 @@
-"""The first paint needs no slow imports: no numpy, no pyqtgraph and no engine."""
+"""The start page is painted before the cluster's records and the commands are imported, and is usable at once."""
 
 from __future__ import annotations
 
+import os
 import subprocess
 import sys
+from collections.abc import Iterator
+from pathlib import Path
 
-_HEAVY = (
-    "jinja2",
-    "numpy",
-    "pyqtgraph",
-    "sqlite3",
-    "hvgui.engine",
-    "hvgui.exchange.inventory.reading",
-    "hvgui.lab.running.session",
-)
+import pytest
+from PySide6.QtCore import Qt
+from PySide6.QtWidgets import QApplication, QFileDialog
+from pytestqt.qtbot import QtBot
+
+from hvgui.exchange.building.samples import sample_infos
+from hvgui.gui.model.scheduling import Slices
+from hvgui.gui.shell.main_window import MainWindow
+from hvgui.gui.style.theme import Theme
+
+_HEAVY = {"jinja2", "msgspec", "numpy", "pyqtgraph", "sqlite3", "tomllib"}
+_MAX_OWN_MODULES = 45
+_MAX_IN_A_TURN = 45
+_START = """
+import sys
+from PySide6.QtCore import QTimer
+from PySide6.QtWidgets import QApplication, QMainWindow
+from hvgui.cli import main
+from hvgui.gui.model.scheduling import Slices
+from hvgui.gui.shell.start_page import StartCard
+
+def own():
+    return sum(name.startswith("hvgui") for name in sys.modules)
+
+def paint(card, event, paint=StartCard.paintEvent):
+    if not steps:
+        print(*sys.modules)
+        steps.append(0)
+        card.window().equipped.connect(lambda: QTimer.singleShot(0, QApplication.quit))
+    paint(card, event)
+
+def step(slices, step=Slices._go_on):
+    before = own()
+    step(slices)
+    steps.append(own() - before)
+
+steps = []
+StartCard.paintEvent, Slices._go_on = paint, step
+main([])
+print(max(steps), "numpy" in sys.modules)
+"""
 
 
-def test_the_window_can_be_built_without_anything_heavy() -> None:
-    code = f"import sys, hvgui.gui.shell.application; print([name for name in {_HEAVY!r} if name in sys.modules])"
-    child = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, check=True)
-    assert child.stdout.strip() == "[]"
+def test_few_modules_are_imported_before_the_first_paint_and_in_each_step_after_it(tmp_path: Path) -> None:
+    home = {name: str(tmp_path) for name in ("XDG_DATA_HOME", "XDG_CONFIG_HOME", "XDG_STATE_HOME", "HOME")}
+    child = subprocess.run(
+        [sys.executable, "-c", _START], env=os.environ | home, capture_output=True, text=True, check=True, timeout=120
+    )
+    painted, (in_a_turn, has_numpy) = (line.split() for line in child.stdout.splitlines())
+    own = [name for name in painted if name.startswith("hvgui")]
+    assert not _HEAVY.intersection(painted)
+    assert len(own) <= _MAX_OWN_MODULES, own
+    assert 0 < int(in_a_turn) <= _MAX_IN_A_TURN
+    assert has_numpy == "False"
+
+
+@pytest.fixture
+def early(qtbot: QtBot, qapp: QApplication, monkeypatch: pytest.MonkeyPatch) -> Iterator[MainWindow]:
+    """A painted window whose steps after the first paint never get their turn."""
+    monkeypatch.setattr(Slices, "begin", lambda *_, **__: None)
+    theme = Theme(qapp)
+    theme.apply("light")
+    window = MainWindow(theme)
+    qtbot.addWidget(window)
+    with qtbot.waitActive(window):
+        window.show()
+        window.activateWindow()
+    assert window._controls is None
+    yield window
+    window.close()
+
+
+def test_window_looks_the_same_before_and_after_the_commands_are_loaded(early: MainWindow) -> None:
+    before = early.grab().toImage()
+    assert early.registry.actions
+    QApplication.processEvents()
+    assert early.grab().toImage() == before
+
+
+def test_shortcut_works_before_the_commands_are_loaded(qtbot: QtBot, early: MainWindow) -> None:
+    qtbot.keyClick(early.focusWidget(), Qt.Key.Key_O, Qt.KeyboardModifier.ControlModifier)
+    early.findChild(QFileDialog).reject()
+
+
+@pytest.mark.parametrize("by_mouse", [True, False])
+def test_menu_opens_before_the_commands_are_loaded(qtbot: QtBot, early: MainWindow, by_mouse: bool) -> None:
+    bar = early.menuBar()
+    if by_mouse:
+        qtbot.mouseClick(bar, Qt.MouseButton.LeftButton, pos=bar.actionGeometry(bar.actions()[0]).center())
+    else:
+        qtbot.keyClick(early.focusWidget(), Qt.Key.Key_F, Qt.KeyboardModifier.AltModifier)
+    menu = QApplication.activePopupWidget()
+    assert early.registry.actions["file.open"] in menu.actions()
+    menu.close()
+
+
+def test_start_page_has_every_sample_with_its_title(early: MainWindow) -> None:
+    cards = early.opening_page.first.cards
+    assert {card.sample: card.text() for card in cards} == {one.name: one.title for one in sample_infos()}
 
 
 def test_the_overview_does_not_wait_for_pyqtgraph() -> None:

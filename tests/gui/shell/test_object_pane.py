@@ -206,7 +206,7 @@ def test_f6_goes_through_every_pane_and_back(qtbot: QtBot, window: MainWindow, o
     window.panes.inventory.line.setFocus()
     there: list[QWidget | None] = [window.focusWidget()]
     for _ in range(20):
-        window.next_pane()
+        window.controls.next_pane()
         if window.focusWidget() is there[0]:
             break
         there.append(window.focusWidget())
@@ -214,7 +214,7 @@ def test_f6_goes_through_every_pane_and_back(qtbot: QtBot, window: MainWindow, o
     assert there[1] is window.panes.inventory.tree
     assert there[-1] is window.time_row.strip
     assert len(set(there)) == len(there) >= 6
-    window.next_pane(-1)
+    window.controls.next_pane(-1)
     assert window.focusWidget() is there[-1]
 
 

@@ -9,6 +9,8 @@ import sys
 import tempfile
 from pathlib import Path
 
+from hvgui.cluster.releases.profiles import DEFAULT_PROFILE
+
 _XDG_FOLDERS = ("XDG_CONFIG_HOME", "XDG_DATA_HOME", "XDG_STATE_HOME", "XDG_CACHE_HOME", "XDG_RUNTIME_DIR")
 _WINDOWS_FOLDERS = ("APPDATA", "LOCALAPPDATA", "WIN_PD_OVERRIDE_ROAMING_APPDATA", "WIN_PD_OVERRIDE_LOCAL_APPDATA")
 _KEPT_BETWEEN_TESTS = ("XDG_CACHE_HOME", "XDG_RUNTIME_DIR")  # fontconfig's cache is slow to build, sockets may be open
@@ -38,7 +40,7 @@ class PrivateHome:
                 _remove(Path(path))
         translate = sys.modules.get("hvgui.gui.style.translate")
         if translate is not None:
-            translate.use_terms_of(translate.DEFAULT_PROFILE)
+            translate.use_terms_of(DEFAULT_PROFILE)
 
     def remove(self) -> None:
         """Restore the environment and delete everything that the session wrote."""

@@ -19,7 +19,7 @@ from hvgui.cluster.records.storage import Volume
 from hvgui.cluster.records.vms import Priority, VirtualMachine
 from hvgui.cluster.results.assessment import Aspect, Assessment, Rating, Statement
 from hvgui.cluster.results.metrics import MetricsSample
-from hvgui.gui.cards.picture import (
+from hvgui.gui.cards.card_style import (
     CATEGORIES,
     FIRST_CATEGORY,
     LEFT,

@@ -1,12 +1,12 @@
-"""Creates one QAction per command and keeps it up to date, and the tools at the right end of the menu bar."""
+"""Creates one QAction per command and keeps it up to date."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator
 
-from PySide6.QtCore import QEvent, QObject, QSize, Qt, Signal
-from PySide6.QtGui import QAction, QKeySequence, QShowEvent
-from PySide6.QtWidgets import QLabel, QMenu, QMenuBar, QPushButton, QToolButton, QWidget
+from PySide6.QtCore import QObject
+from PySide6.QtGui import QAction, QKeySequence
+from PySide6.QtWidgets import QMenu, QMenuBar, QWidget
 
 from hvgui.gui.commands.availability import AvailabilityChecker
 from hvgui.gui.commands.command import Command, CommandPlan, Planning, chosen
@@ -16,16 +16,10 @@ from hvgui.gui.model.scheduling import Slices
 from hvgui.gui.shell.menus.all_commands import COMMANDS
 from hvgui.gui.shell.menus.command_menus import LaidOutMenu
 from hvgui.gui.shell.menus.menu_layout import CONTEXT_MENUS, MENU_BAR
-from hvgui.gui.style.accessibility import keep_space
 from hvgui.gui.style.icons import icon
 from hvgui.gui.style.plain_text import escape_mnemonic
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import hbox, spring
 from hvgui.gui.widgets.dialogs import ConfirmDialog
-
-_FIND_WIDTH = 280
-_AROUND = 32
-"""Margins, and the space between text and shortcut."""
 
 
 class CommandAction(QAction):
@@ -155,72 +149,3 @@ class CommandRegistry(QObject):
             dialog.open()
         else:
             self.context.submit(requests)
-
-
-class FindBox(QPushButton):
-    """Looks like a text field and opens the command palette."""
-
-    def __init__(self, parent: QWidget) -> None:
-        super().__init__(tr("Find a command or an object"), parent)
-        self.setObjectName("find")
-        self.setProperty("role", "find")
-        self.setAccessibleName(tr("Find a command or an object"))
-        self._keys = keys = QLabel(QKeySequence("Ctrl+K").toString(QKeySequence.SequenceFormat.NativeText), self)
-        keys.setProperty("role", "muted")
-        self.setLayout(hbox(spring(), keys, margins=(10, 0, 10, 0)))
-        self.setMinimumWidth(_FIND_WIDTH)
-        keep_space(self)
-
-    def showEvent(self, event: QShowEvent) -> None:
-        """Compute the width when the font is known."""
-        super().showEvent(event)
-        self._update_text()
-
-    def changeEvent(self, event: QEvent) -> None:
-        super().changeEvent(event)
-        if event.type() in (QEvent.Type.FontChange, QEvent.Type.StyleChange):
-            self._update_text()
-
-    def _update_text(self) -> None:
-        """Use a shorter text if the font is large, because the menus need the space."""
-        whole = tr("Find a command or an object")
-        needed = self.fontMetrics().horizontalAdvance(whole) + self._keys.sizeHint().width() + _AROUND
-        words = whole if needed <= _FIND_WIDTH else tr("Find")
-        if words != self.text():
-            self.setText(words)
-
-
-class MenuTools(QWidget):
-    """A corner of the menu bar, or a row at the top of the window if the system has a global menu bar."""
-
-    find_wanted = Signal()
-    """Emitted when the search is opened."""
-
-    def __init__(self, registry: CommandRegistry, parent: QWidget) -> None:
-        super().__init__(parent)
-        self.setObjectName("menu tools")
-        self._row = row = hbox(margins=(0, 2, 8, 2), spacing=2)
-        self.setLayout(row)
-        for command in ("edit.undo", "edit.redo"):
-            button = QToolButton(self)
-            button.setObjectName(f"tool {command}")
-            button.setDefaultAction(registry.actions[command])
-            button.setToolButtonStyle(Qt.ToolButtonStyle.ToolButtonIconOnly)
-            button.setIconSize(QSize(16, 16))
-            keep_space(button)
-            row.addWidget(button)
-        row.addSpacing(6)
-        self.find_box = FindBox(self)
-        self.find_box.clicked.connect(self.find_wanted)
-        row.addWidget(self.find_box)
-
-    def event(self, event: QEvent) -> bool:
-        """Update the width, which a menu bar doesn't do by itself."""
-        bar = self.parentWidget()
-        if event.type() is QEvent.Type.LayoutRequest and isinstance(bar, QMenuBar):
-            bar.setCornerWidget(self)
-        return super().event(event)
-
-    def hold(self, badge: QWidget) -> None:
-        """Add a widget of the open lab at the left."""
-        self._row.insertWidget(0, badge)

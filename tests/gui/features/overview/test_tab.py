@@ -15,7 +15,7 @@ from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
 from hvgui.cluster.values.units import GIB
-from hvgui.gui.cards.picture import FIRST_CATEGORY, NO_SHADE
+from hvgui.gui.cards.card_style import FIRST_CATEGORY, NO_SHADE
 from hvgui.gui.features.overview.lab_cards import plan_drop
 from hvgui.gui.features.overview.tab import OverviewTab
 from hvgui.gui.features.overview.top_line import TileColoring, assess, shades_of

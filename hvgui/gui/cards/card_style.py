@@ -1,0 +1,124 @@
+"""The colors and fonts of cards, and how their boxes and texts are drawn."""
+
+from __future__ import annotations
+
+from PySide6.QtCore import QRectF, Qt
+from PySide6.QtGui import QColor, QFont, QFontMetrics, QPainter, QPen
+
+from hvgui.gui.style.theme import Colors
+
+RAMP_SHADES = 5
+"""Shades 0 to 4 stand for a value, from low to high."""
+NO_SHADE = 5
+"""The shade of a tile whose value is unknown, or that is in no category."""
+FIRST_CATEGORY, CATEGORIES = 6, 8
+"""The shades that follow stand for categories, such as volumes."""
+
+LEFT = Qt.AlignmentFlag.AlignLeft | Qt.AlignmentFlag.AlignVCenter
+RIGHT = Qt.AlignmentFlag.AlignRight | Qt.AlignmentFlag.AlignVCenter
+CENTER = Qt.AlignmentFlag.AlignCenter
+
+_SHADES = {
+    "light": "#dfeafb #bcd4f6 #8db5ee #3873cc #174a9c #dde1e7",
+    "dark": "#243146 #294069 #2f5793 #3f72c0 #8ab8ff #343a44",
+    "contrast": "#000000 #002f5e #0055aa #7fc0ff #ffffff #000000",
+}
+"""The five shades of a value, and the one for none: see `picture`."""
+_SQUARES = {
+    "light": "#c6daf7 #9fc1f1 #6b9fe6 #3873cc #174a9c",
+    "dark": "#2c4165 #33568f #4373bb #5f95e4 #a3c8ff",
+    "contrast": "#3d6fb0 #4f8fe0 #7fc0ff #c4e2ff #ffffff",
+}
+"""Squares of a few pixels need stronger shades to be seen."""
+_CATEGORIES = {
+    "light": "#9cc4f5 #f7c98b #9edcc0 #e7b5dc #f0e58f #a5e0ea #c6bcf2 #d5c3ae",
+    "dark": "#2c5690 #7d5316 #1d6549 #7a3f6d #655f1a #1b616e #52449a #5f5040",
+    "contrast": "#7fc0ff #ffb454 #5fe8a8 #ff9fe5 #fff36b #6ff0ff #c4b5ff #d9c3a5",
+}
+_TONES = {
+    "light": {"muted": "#e4e7ec", "warning": "#f6dcae", "bad": "#f5c6c3"},
+    "dark": {"muted": "#2e333b", "warning": "#57421c", "bad": "#5e2b28"},
+    "contrast": {"muted": "#000000", "warning": "#000000", "bad": "#000000"},
+}
+_MOVING = {"light": "#8a4fa8", "dark": "#cf9be8", "contrast": "#ff9fe5"}
+
+
+class CardStyle:
+    """The colors of a scheme and the sizes of a font."""
+
+    def __init__(self, scheme: Colors, font: QFont) -> None:
+        self.scheme = scheme
+        self.is_contrast = scheme.name == "contrast"
+        # Cards are lighter than the page in dark mode too.
+        self.page = QColor(scheme.base if scheme.is_dark else scheme.window)
+        self.card = QColor(scheme.window if scheme.is_dark else scheme.base)
+        self.border, self.text, self.muted = QColor(scheme.border), QColor(scheme.text), QColor(scheme.muted)
+        self.accent, self.on_accent = QColor(scheme.accent), QColor(scheme.on_accent)
+        self.migration = QColor(_MOVING[scheme.name])
+        """For the blackout, and the graph of live migrations."""
+        self.shades = [QColor(one) for one in (*_SHADES[scheme.name].split(), *_CATEGORIES[scheme.name].split())]
+        self.squares = [*(QColor(one) for one in _SQUARES[scheme.name].split()), *self.shades[RAMP_SHADES:]]
+        self.on_shades = [self._readable_on(one) for one in self.shades]
+        self.grounds = {tone: QColor(one) for tone, one in _TONES[scheme.name].items()}
+        self.body = QFont(font)
+        self.bold, self.title = _changed(font, 1.0, bold=True), _changed(font, 1.08, bold=True)
+        self.small, self.small_bold = _changed(font, 0.88), _changed(font, 0.88, bold=True)
+        self.tiny = _changed(font, 0.76)
+        self.line = max(16, QFontMetrics(font).height() + 1)
+
+    def tone(self, name: str) -> QColor:
+        """Return the color of a tone such as `warning`, or that of muted text for none."""
+        return QColor(getattr(self.scheme, name or "muted"))
+
+    def band(self, tone: str) -> QColor:
+        """Return the background color for text with this tone."""
+        scheme = self.scheme
+        return QColor({"good": scheme.green_band, "warning": scheme.amber_band}.get(tone, scheme.red_band))
+
+    def _readable_on(self, ground: QColor) -> QColor:
+        luminance = 0.2126 * ground.redF() ** 2.2 + 0.7152 * ground.greenF() ** 2.2 + 0.0722 * ground.blueF() ** 2.2
+        if luminance > 0.22:
+            return self.on_accent if self.scheme.is_dark else self.text
+        return QColor("#ffffff") if luminance > 0.1 or not self.scheme.is_dark else self.text
+
+
+def _changed(font: QFont, factor: float, *, bold: bool = False) -> QFont:
+    made = QFont(font)
+    if font.pointSizeF() > 0:
+        made.setPointSizeF(font.pointSizeF() * factor)
+    else:
+        made.setPixelSize(round(font.pixelSize() * factor))
+    made.setWeight(QFont.Weight.DemiBold if bold else QFont.Weight.Normal)
+    return made
+
+
+def faded(colour: QColor, opacity: float) -> QColor:
+    """Return a color with an opacity, 0..1."""
+    made = QColor(colour)
+    made.setAlphaF(opacity)
+    return made
+
+
+def text_width(font: QFont, text: str) -> int:
+    """Return the width of a text in pixels."""
+    return QFontMetrics(font).horizontalAdvance(text)
+
+
+def write(painter: QPainter, rect: QRectF, text: str, font: QFont, colour: QColor, align: Qt.AlignmentFlag) -> None:
+    """Write one line, shortened in the middle if it doesn't fit."""
+    painter.setFont(font)
+    painter.setPen(colour)
+    metrics = painter.fontMetrics()
+    if metrics.horizontalAdvance(text) > rect.width():
+        text = metrics.elidedText(text, Qt.TextElideMode.ElideMiddle, int(rect.width()))
+    painter.drawText(rect, int(align) | int(Qt.TextFlag.TextSingleLine) | int(Qt.TextFlag.TextDontClip), text)
+
+
+def box(
+    painter: QPainter, rect: QRectF, radius: float, ground: QColor | None, edge: QColor | None = None, width: float = 1
+) -> None:
+    """Paint a rounded rectangle with its border on the inside."""
+    painter.setPen(Qt.PenStyle.NoPen if edge is None else QPen(edge, width))
+    painter.setBrush(Qt.BrushStyle.NoBrush if ground is None else ground)
+    half = 0 if edge is None else width / 2
+    painter.drawRoundedRect(rect.adjusted(half, half, -half, -half), radius, radius)

@@ -1,0 +1,319 @@
+"""The commands, banners and time row of the main window, and how they follow the open lab."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from PySide6.QtCore import QObject, QPoint, Qt
+from PySide6.QtWidgets import QDialog, QWidget
+
+from hvgui.cluster.records.events import Event, Level
+from hvgui.cluster.records.tasks import TaskKind
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.values.units import format_clock
+from hvgui.gui.commands.command import Command
+from hvgui.gui.commands.context import CommandContext
+from hvgui.gui.features.history.task_commands import CANCELLED_BY
+from hvgui.gui.features.nodes.random_failure_commands import band_text
+from hvgui.gui.model.objects import Ref, existing_refs
+from hvgui.gui.model.scheduling import soon
+from hvgui.gui.model.undo import UndoController
+from hvgui.gui.shell.banners import TryStrip, WindowBand
+from hvgui.gui.shell.menus.all_commands import BY_ID
+from hvgui.gui.shell.menus.command_registry import CommandRegistry
+from hvgui.gui.shell.menus.time_commands import set_speed
+from hvgui.gui.shell.time_row import TimeRow
+from hvgui.gui.shell.window_services import WindowServices
+from hvgui.gui.style.theme import Colors, Theme
+from hvgui.gui.style.translate import tr
+
+if TYPE_CHECKING:
+    from hvgui.cluster.records.changes import Changes
+    from hvgui.gui.details.status import StatusAction
+    from hvgui.gui.features.vms.checkpoints.tab import Asked
+    from hvgui.gui.model.bridge import Bridge, Refusal, Submission
+    from hvgui.gui.model.cluster_view import Refresh
+    from hvgui.gui.shell.main_window import MainWindow
+    from hvgui.lab.messages.frames import Frame, Pace
+
+_CLOSED = ("console", "branches dialog", "import dialog", "maintenance progress")
+_ENDED = ("validation wizard", "plan window", "what-if", "add node wizard")
+"""These windows ask or report something when the user closes them, but not when their lab is closed."""
+
+
+class LabControls(QObject):
+    """Belongs to the main window, which creates it after its first paint, or when something needs it."""
+
+    def __init__(self, window: MainWindow, centre: QWidget, theme: Theme) -> None:
+        """`centre` is the widget that will hold the banners and the time row."""
+        super().__init__(window)
+        self._window, self._theme = window, theme
+        self.services = WindowServices(window, theme)
+        self.context = CommandContext(self.services, window)
+        self.registry = CommandRegistry(self.context, window)
+        actions = self.registry.actions
+        self.band = WindowBand((actions["file.save-as"],), (actions["cluster.chaos-stop"],), centre)
+        self.things_to_try = TryStrip(self.context, centre)
+        self.things_to_try.command_wanted.connect(self._try)
+        self.time_row = TimeRow(self.registry, centre)
+        self.time_row.speed_wanted.connect(self._set_speed)
+        self._update_commands_soon = soon("update commands", self, self._update_commands)
+        self._checked_pace = (False, 1.0)
+
+    def start(self) -> None:
+        """Give the commands their icons and states, for which they ask the window."""
+        self._theme.changed.connect(self._redress)
+        self._redress(self._theme.colours)
+
+    def stop(self) -> None:
+        """Cancel pending updates, because the window closes."""
+        self._update_commands_soon.stop()
+
+    # The lab
+
+    def show_lab(self, bridge: Bridge) -> None:
+        """Show a lab in place of the previous one."""
+        # The views import numpy, which the start page doesn't need.
+        from hvgui.gui.model.cluster_view import ClusterView, Refresh  # noqa: PLC0415
+        from hvgui.gui.shell.panes.lab_panes import LabPanes  # noqa: PLC0415
+
+        self.drop_lab()
+        context = self.context
+        context.bridge, context.cluster_view = bridge, ClusterView(bridge, self._window)
+        past = context.past = UndoController(bridge, self._window)
+        self.registry.rename()
+        context.sent_powershell.clear()
+        panes = self._window.panes = LabPanes(context, context.cluster_view, self._window.stack, self._window)
+        self.time_row.begin(past)
+        past.changed.connect(self._show_past)
+        past.failed.connect(self._warn)
+        past.told.connect(self._window.show_message)
+        panes.inventory.offer(self.registry.actions)
+        self._window.stack.addWidget(panes.area)
+        self._window.tools.hold(panes.badge)
+        self._window.show_panes()
+        panes.chosen.connect(self._take_chosen)
+        panes.menu_wanted.connect(self._show_menu)
+        panes.snapshot_wanted.connect(self._ask_snapshot)
+        panes.tip_asked.connect(self.services.answer_tip)
+        panes.dropped.connect(self._ask_dropped)
+        panes.cancel_wanted.connect(self._cancel)
+        panes.time_wanted.connect(self._go_to)
+        panes.command_wanted.connect(self.registry.give)
+        panes.way_chosen.connect(self._take_way)
+        panes.said.connect(self._window.show_message)
+        panes.cluster_view.refreshed.connect(self._follow)
+        bridge.frame_arrived.connect(self._show_frame)
+        bridge.pace_changed.connect(self._show_pace)
+        bridge.request_refused.connect(self._show_refusal)
+        bridge.request_accepted.connect(self._note_sent)
+        bridge.events_arrived.connect(self._look_for_crash)
+        bridge.cluster_changed.connect(self._forget_gone)
+        panes.start()
+        panes.inventory.tree.setFocus()
+        self._show_past()
+        self._show_pace(bridge.pace)
+        self.show_keeping()
+        self.time_row.show_clock(bridge.time_ns)
+        self._follow(Refresh(nodes=set(bridge.cluster.nodes), things=True))
+
+    def drop_lab(self) -> None:
+        """Stop showing the lab."""
+        panes, self._window.panes = self._window.panes, None
+        if panes is None:
+            return
+        panes.keep_settings()
+        close_lab_windows(self._window)
+        self.time_row.end()
+        self.band.clear_all()
+        self.things_to_try.hide()
+        self._window.stack.removeWidget(panes.area)
+        past = self.context.past
+        panes.dispose()
+        if past is not None:
+            past.deleteLater()
+        self.context.bridge = self.context.cluster_view = self.context.past = None
+        self.context.refs = ()
+        self._window.setWindowTitle("hvgui")
+        self._update_commands_soon.start()
+
+    def show_keeping(self) -> None:
+        """Show whether the lab is read-only, or can be saved again."""
+        bridge = self.context.bridge
+        if bridge is not None:
+            self.band.show_read_only(bridge.session.is_read_only)
+            if bridge.session.notice:
+                self._window.show_message(bridge.session.notice, "warning")
+            self.band.show_save_error("")
+        if self._window.panes is not None:
+            # The cluster's Summary tab shows the lab's file.
+            self._window.panes.details.refresh()
+
+    def next_pane(self, step: int = 1) -> None:
+        """Focus the next or previous visible pane."""
+        if self._window.panes is None:
+            return
+        stops = [
+            *self._window.panes.stops(),
+            *([] if self.time_row.strip is None else [(self.time_row, self.time_row.strip)]),
+        ]
+        shown = [(pane, target) for pane, target in stops if pane.isVisible() and target is not None]
+        focus = self._window.focusWidget()
+        here = [number for number, (pane, _) in enumerate(shown) if pane is focus or pane.isAncestorOf(focus)]
+        if shown:
+            shown[(here[0] + step) % len(shown) if here else 0][1].setFocus(Qt.FocusReason.TabFocusReason)
+
+    def _warn(self, text: str) -> None:
+        self._window.show_message(text, "warning")
+
+    # Updates
+
+    def _take_chosen(self, refs: tuple[Ref, ...]) -> None:
+        self.context.refs = refs
+        # Immediately, because a shortcut may follow before the next turn of the event loop.
+        self.registry.refresh()
+        if self._window.panes is not None:
+            self._window.panes.details.disks.update_buttons(self.context, self._window.panes.details.ref)
+
+    def _follow(self, refresh: Refresh) -> None:
+        bridge, panes = self.context.bridge, self._window.panes
+        if bridge is None or panes is None:
+            return
+        self._choose_what_is_there()
+        if refresh.vms or refresh.nodes or refresh.things or refresh.ended_tasks:
+            self.registry.checker.look_at(refresh.vms)
+            self._update_commands_soon.start()
+        if refresh.things or refresh.replaced:
+            self.band.show_random_failures(band_text(bridge.cluster))
+
+    def _forget_gone(self, changes: Changes) -> None:
+        """Forget deleted VMs and disks immediately, so that no command is checked for them."""
+        if changes.removed_vms or changes.removed_disks or changes.removed_volumes or changes.removed_nodes:
+            self._choose_what_is_there()
+
+    def _choose_what_is_there(self) -> None:
+        context = self.context
+        there = existing_refs(context.cluster, context.refs)
+        if len(there) != len(context.refs):
+            context.refs = there
+            self._update_commands_soon.start()
+
+    def _update_commands(self) -> None:
+        self.registry.refresh()
+        self.things_to_try.refresh()
+        if self._window.panes is not None:
+            self._window.panes.page.update_commands_soon(self.context)
+            self._window.panes.details.disks.update_buttons(self.context, self._window.panes.details.ref)
+
+    def _show_frame(self, frame: Frame) -> None:
+        self.time_row.show_clock(frame.time_ns)
+
+    def _show_pace(self, pace: Pace) -> None:
+        self.time_row.show_pace(pace)
+        # The measured speed changes with every frame. Commands only depend on the selected one.
+        if (pace.playing, pace.wanted_speed) != self._checked_pace:
+            self._checked_pace = (pace.playing, pace.wanted_speed)
+            self._update_commands_soon.start()
+
+    def _set_speed(self, speed: float) -> None:
+        set_speed(self.context, speed)
+
+    def _show_refusal(self, refusal: Refusal) -> None:
+        self._warn(f"{refusal.submission.title}: {' '.join(refusal.sentences)}")
+
+    def _note_sent(self, submission: Submission) -> None:
+        self.context.sent_powershell.append(submission.powershell)
+        self._update_commands_soon.start()
+
+    def _look_for_crash(self, events: tuple[Event, ...]) -> None:
+        for event in events:
+            if event.level is Level.ERROR and event.code == "engine-crash":
+                self._window.show_message(event.message, "bad")
+                self._window.engine_crashed.emit(event.message)
+            elif event.level is Level.ERROR and event.code == "lab-file":
+                self.band.show_save_error(event.message)
+
+    def _show_past(self) -> None:
+        """Show in the title and the time row whether the past is shown."""
+        bridge, past = self.context.bridge, self.context.past
+        if bridge is None or past is None:
+            return
+        timeline = past.timeline
+        moment = timeline.looking_at_ns if timeline is not None else None
+        title = tr("{lab} - hvgui", lab=bridge.name)
+        if moment is not None:
+            title = tr("{lab} at {moment} (the past) - hvgui", lab=bridge.name, moment=format_clock(moment))
+        self._window.setWindowTitle(title)
+        self.time_row.enable(moment is None, past.reason)
+        self._update_commands_soon.start()
+
+    # Commands
+
+    def _ask_snapshot(self, asked: Asked) -> None:
+        from hvgui.gui.features.vms.checkpoints.dialogs import open_snapshot_dialog  # noqa: PLC0415  not before it is wanted
+
+        what, vm, snapshot = asked
+        if what == "choose":
+            self.context.snapshot = (vm, snapshot)
+            self._update_commands()
+        else:
+            open_snapshot_dialog(what, vm, snapshot, self.context)
+
+    def _show_menu(self, place: QPoint) -> None:
+        menu = self.registry.context_menu(self._window)
+        if menu is not None:
+            menu.popup(place)
+
+    def _ask_dropped(self, vms: tuple[VmId, ...], node: NodeId) -> None:
+        if self.context.past_reason:
+            self._warn(self.context.past_reason)
+            return
+        self.services.ask_migration(vms, TaskKind.LIVE_MIGRATION, node)
+
+    def _cancel(self, ref: Ref) -> None:
+        task = self.context.cluster.tasks.get(ref.task) if self.context.has_lab else None
+        kind = task.kind if task is not None else TaskKind.LIVE_MIGRATION
+        self._give_on(BY_ID[CANCELLED_BY.get(kind, "vm.cancel-migration")], (ref,))
+
+    def _go_to(self, time_ns: int) -> None:
+        if self.time_row.strip is not None:
+            self.time_row.strip.go_to(time_ns)
+
+    def _take_way(self, way: StatusAction) -> None:
+        if way.requests:
+            self.context.submit(way.requests)
+        else:
+            self._give_on(BY_ID[way.command], way.refs)
+
+    def _try(self, command: str, refs: tuple[Ref, ...]) -> None:
+        self._give_on(BY_ID[command], refs)
+
+    def _give_on(self, command: Command, refs: tuple[Ref, ...]) -> None:
+        """Run a command on objects that aren't selected."""
+        before, self.context.refs = self.context.refs, refs
+        self.registry.checker.renew()
+        said = self.registry.checker.verdict(command)
+        if said.enabled:
+            self.registry.give(command)
+        else:
+            self._window.show_message(said.reason, "warning")
+        self.context.refs = before
+        self._update_commands_soon.start()
+
+    def _redress(self, _colours: Colors) -> None:
+        self.registry.dress()
+        self.time_row.redraw()
+        self.band.redraw()
+        self._update_commands()
+        if self._window.panes is not None:
+            self._window.panes.redraw()
+
+
+def close_lab_windows(parent: QWidget) -> None:
+    """Close the windows that belong to the lab."""
+    for name in _CLOSED:
+        for dialog in parent.findChildren(QDialog, name):
+            dialog.close()
+    for name in _ENDED:
+        for dialog in parent.findChildren(QDialog, name):
+            dialog.done(QDialog.DialogCode.Rejected)
