@@ -148,8 +148,8 @@ def _link_rates(world: World) -> tuple[Column, Column]:
 
 
 def _add_disk_traffic(world: World, link_sent: Column, link_received: Column, sent: Column, received: Column) -> None:
-    """Add the disk traffic of guests to the links that iSCSI shares with the cluster."""
-    if all(san.network is None for san in world.cluster.sans.values()):
+    """Add the disk traffic of guests to the links that iSCSI or a pool shares with the cluster."""
+    if not world.cluster.pool.exists and all(san.network is None for san in world.cluster.sans.values()):
         return
     for key, (written, read) in storage_io.disk_traffic(world).items():
         row = world.rows.up(key)

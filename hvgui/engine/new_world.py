@@ -22,6 +22,7 @@ from hvgui.engine.state.guests import Guests
 from hvgui.engine.state.streams import first_stream
 from hvgui.engine.state.world import World
 from hvgui.engine.storage import io as storage_io
+from hvgui.engine.storage import pool
 
 _RESTING = {
     VmState.STARTING: VmState.RUNNING,
@@ -70,6 +71,8 @@ def new_world(record: ClusterRecord, seed: int = 0) -> World:
             world.streams[vm.id] = first_stream(world, vm, vm.clients.video)
     world.flows.settle(0)
     membership.settle_in(world)
+    if cluster.pool.exists:
+        pool.settle_in(world)
     for vm in vms:
         if vm.follows_storage_ns is not None:
             failover.check_storage_site(world, vm.id)

@@ -38,7 +38,7 @@ from hvgui.engine.state.agenda import HANDLERS, AgendaEntry, Class, Item
 from hvgui.engine.state.flows import NEVER, stream_of, task_of
 from hvgui.engine.state.procedure import ProcedureDue
 from hvgui.engine.state.world import Silent, Sink, World
-from hvgui.engine.storage import coordinators, growth, lost_access
+from hvgui.engine.storage import coordinators, growth, lost_access, pool
 from hvgui.engine.storage import io as storage_io
 from hvgui.requests.checks.storage_checks import vms_above
 from hvgui.requests.core.problems import Problem, blockers
@@ -150,9 +150,9 @@ def step(world: World, sink: Sink) -> int:
 
 def is_quiet(world: World) -> bool:
     """Return whether nothing is in progress: no tasks, missed heartbeats, isolated nodes, drains, waiting VMs,
-    shutdowns or maintenance."""
+    shutdowns, repairs or maintenance."""
     busy = world.procedures or world.recoveries or world.missing or world.drains
-    if busy or world.returns or world.unplugged or world.shutdowns:
+    if busy or world.returns or world.unplugged or world.shutdowns or pool.is_busy(world):
         return False
     starts = any(one.request == "start-cluster" for one in world.cluster.operations.running)
     if starts or starts_in_order(world) or world.cluster.maintenance.present is not None:
@@ -169,6 +169,8 @@ def _settle(world: World) -> None:
     """Update the speeds of all data transfers at this moment."""
     while not world.flows.sharing.is_settled:
         changed = world.flows.settle(world.now_ns)
+        if world.repair_flows and not changed.keys().isdisjoint(world.repair_flows):
+            pool.rates_changed(world)
         for row, rate in changed.items() if world.streams else ():
             vm = stream_of(world.flows.owners[row])
             if vm is not None:
@@ -259,6 +261,8 @@ def _finish_entry(world: World, sink: Sink, should_stop: Callable[[], bool] | No
         if world.regroup:
             world.regroup = False
             membership.look(world)
+            if world.cluster.pool.exists:
+                pool.look(world)
         concerned = snapshots.vms_to_merge(world)
         if world.lost and not world.unplaced:
             above = (vm for lun in world.storage_changed for vm in vms_above(world.cluster, lun))

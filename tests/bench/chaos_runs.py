@@ -27,7 +27,7 @@ TOLD = ("chaos", "node-removed", "quorum-lost", "failover-began", "failover-succ
 def guarded(number: int, course: RunSettings) -> Outcome:
     """A run, whatever comes of it."""
     try:
-        return run(number, course)
+        return run(number, course, has_pool=number % 4 == 3)
     except Exception as error:  # noqa: BLE001 - whatever it is, it is what the bench looks for
         return Outcome(number, (f"{type(error).__name__}: {error}",), {}, 0, 0)
 

@@ -19,6 +19,7 @@ from hvgui.cluster.records.failover import (
 )
 from hvgui.cluster.records.network import NetworkRole
 from hvgui.cluster.records.nodes import NodeState
+from hvgui.cluster.records.pool import Health, Resiliency
 from hvgui.cluster.records.storage import Controller, DiskKind, Lun, LunUse, VirtualDisk, VolumeState
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vm_settings import LoadCurve, MemorySettings
@@ -27,12 +28,15 @@ from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.rules import connectivity
 from hvgui.cluster.rules.consistency import inconsistencies
 from hvgui.cluster.rules.misconfigurations import Misconfiguration
+from hvgui.cluster.rules.pool_capacity import node_drives, why_not_on
+from hvgui.cluster.rules.pool_health import health, repair_progress
 from hvgui.cluster.rules.quorum import quorum_status
 from hvgui.cluster.rules.storage_access import is_unmonitored
 from hvgui.cluster.values.ids import LunId, NodeId, SanId, VolumeId
 from hvgui.cluster.values.units import GIB, NANOSECONDS
 from hvgui.engine.run import advance_to, apply
 from hvgui.engine.state.world import Recorder, World
+from hvgui.exchange.building.cluster_builder import with_pool
 from hvgui.requests.balancing.load_balancing import SetLoadWatch
 from hvgui.requests.checks.failover_placement import moving_group, place, refusal
 from hvgui.requests.checks.storage_checks import CRITICAL_FREE_BYTES
@@ -46,8 +50,10 @@ from hvgui.requests.nodes.maintenance import CancelMaintenance
 from hvgui.requests.nodes.membership import AddNode, StartClusterService
 from hvgui.requests.nodes.pause_and_drain import ResumeNode
 from hvgui.requests.nodes.random_failures import StopChaos
+from hvgui.requests.storage.pool import DisableStorageMaintenance, ReplaceDrive, RestoreDrive
 from hvgui.requests.storage.sans import PresentLun, RestoreLun, RestorePath, RestoreSan, SetSanLatency
 from hvgui.requests.vms.lifecycle import ResumeVm
+from pool_labs import should_be_online
 
 AFTERMATH_SECONDS = 3_600
 """The time that nodes need after a repair to boot, form the cluster and start all VMs."""
@@ -75,6 +81,19 @@ def chaos_record(seed: int) -> ClusterRecord:
     luns = [replace(lun, owner=owners.get(lun.id, lun.owner)) for lun in luns]
     record = _with_2016_features(replace(record, vms=_turn_off_excess(vms, nodes), luns=(*record.luns, *luns)), seed)
     return _with_files(_uneven(record, Random(f"uneven {seed}")))
+
+
+def pool_chaos_record(seed: int) -> ClusterRecord:
+    """Return such a cluster on 2022 with Storage Spaces Direct: few small drives, and any resiliency for each LUN."""
+    record, random = replace(chaos_record(seed), profile=PROFILES["2022"]), Random(f"pool {seed}")
+    count, cache = random.randint(3, 4), random.choice([0, 0, 2])
+    size = 2 * sum(lun.size_bytes for lun in record.luns) * 4 // count // len(record.nodes)
+    drives = [
+        one for node in record.nodes for one in node_drives(node.id, count, size, cache_count=cache, cache_bytes=size)
+    ]
+    possible = [one for one in Resiliency if not why_not_on(record.profile, [("", "")] * len(record.nodes), one)]
+    record = replace(record, volumes=tuple(replace(volume, share="") for volume in record.volumes))
+    return with_pool(record, drives, {lun.id: random.choice(possible) for lun in record.luns})
 
 
 def _uneven(record: ClusterRecord, random: Random) -> ClusterRecord:
@@ -207,6 +226,11 @@ def violations(world: World) -> list[str]:
     if alive and len(connectivity.sides(cluster, alive)) > 1:
         found.append(f"two partitions have quorum: {connectivity.sides(cluster, alive)}")
     said = {node.id: node.silent_since_ns for node in cluster.nodes.values() if node.silent_since_ns is not None}
+    wrong = (one.lun for one in cluster.pool.volumes if cluster.luns[one.lun].up != should_be_online(cluster, one))
+    found += [
+        f"{cluster.luns[lun].name} is {'online' if cluster.luns[lun].up else 'offline'} against the rules"
+        for lun in wrong
+    ]
     if said != world.missing:
         found.append(f"heartbeats are missed since {world.missing}, and the nodes' records say {said}")
     return found
@@ -246,6 +270,8 @@ def repair_everything(world: World, sink: Recorder) -> None:
     asked += [SetSanLatency(san, 0.0005) for san in cluster.sans]
     asked += [RestoreLun(lun) for lun in cluster.luns]
     asked += [RestorePath(*key) for key in cluster.paths]
+    asked += [kind(*drive.key) for kind in (ReplaceDrive, RestoreDrive) for drive in cluster.pool.drives]
+    asked += [DisableStorageMaintenance(node) for node in cluster.pool.in_maintenance]
     for node in cluster.nodes:
         asked += [ClearQuarantine(node), PowerOnNode(node), StartClusterService(node)]
     asked += [ResumeVm(vm.id) for vm in cluster.vms.values() if vm.lacks_room]
@@ -274,6 +300,11 @@ def settle(world: World, sink: Recorder, seconds: int = AFTERMATH_SECONDS) -> li
     # Nodes that were paused when they left are still paused when they return.
     _ask_all(world, sink, [ResumeNode(node) for node in world.cluster.nodes])
     advance_to(world, world.now_ns + seconds // 2 * NANOSECONDS, sink)
+    if world.cluster.pool.is_repairing:
+        # The estimate must hold, give or take a minute.
+        advance_to(
+            world, world.now_ns + round(repair_progress(world.cluster.pool).seconds_left + 60) * NANOSECONDS, sink
+        )
     for _ in range(MAX_RETRIES):
         if any(vm.is_failed for vm in world.cluster.vms.values()):
             advance_to(world, world.now_ns + (AFTERMATH_SECONDS + 120) * NANOSECONDS, sink)
@@ -283,6 +314,7 @@ def settle(world: World, sink: Recorder, seconds: int = AFTERMATH_SECONDS) -> li
     cluster = world.cluster
     found = [*violations(world), *_still_broken(cluster)]
     found += [f"{node.name} is {node.state.value}" for node in cluster.nodes.values() if node.state is not NodeState.UP]
+    found += [f"LUN {lun} is {state.value}" for lun, state in health(cluster).items() if state is not Health.HEALTHY]
     if not quorum_status(cluster).active:
         found.append("there is no quorum")
     found += [f"{task.kind.value} of VM {task.vm} is still {task.phase.value}" for task in cluster.tasks.values()]

@@ -7,8 +7,9 @@ from random import Random
 
 import msgspec
 
-from chaos_labs import SAN, chaos_record, settle, violations
+from chaos_labs import SAN, chaos_record, pool_chaos_record, settle, violations
 from expected_running import ExpectedRunning, waits_for_room
+from hvgui.cluster.records.pool import RepairSpeed
 from hvgui.cluster.records.quorum import QuorumModel
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vm_settings import MoveType, StopAction
@@ -34,6 +35,7 @@ from hvgui.requests.nodes.membership import StopClusterService
 from hvgui.requests.nodes.pause_and_drain import DrainNode, ResumeNode
 from hvgui.requests.nodes.random_failures import StartChaos
 from hvgui.requests.nodes.shutdown import ShutDownCluster, ShutDownNode, StartCluster
+from hvgui.requests.storage.pool import DisableStorageMaintenance, EnableStorageMaintenance, FailDrive, SetRepairSpeed
 from hvgui.requests.storage.sans import SetSanLatency
 from hvgui.requests.vms.lifecycle import SaveVm, ShutDownVm, StartVm, TurnOffVm
 from hvgui.requests.vms.settings import SetAutomaticActions
@@ -71,10 +73,10 @@ class Outcome(msgspec.Struct, frozen=True):
     """Those that no node has room for, because other VMs were started in the meantime."""
 
 
-def run(number: int, course: RunSettings) -> Outcome:
+def run(number: int, course: RunSettings, *, has_pool: bool = False) -> Outcome:
     """Run the cluster and the failures that are generated from the number."""
     random, sink = Random(f"requests of {number}"), Recorder()
-    world = new_world(chaos_record(number), number)
+    world = new_world((pool_chaos_record if has_pool else chaos_record)(number), number)
     who = ExpectedRunning(world, sink)
     chaos = StartChaos(course.faults_an_hour, chaos_seed=number, mended_after_seconds=course.mended_after_seconds)
     apply(world, chaos, sink)
@@ -86,7 +88,7 @@ def run(number: int, course: RunSettings) -> Outcome:
             world = restore(snapshot(world))
         advance_to(world, nanoseconds((look + 1) * course.look_seconds), sink)
         who.look(world)
-        request = _random_request(random, world)
+        request = _on_the_pool(random, world) or _random_request(random, world)
         if not blockers(request.check(world.cluster)):
             who.asked(world, request)
             apply(world, request, sink)
@@ -169,3 +171,13 @@ def _random_request(random: Random, world: World) -> Request:
     if random.random() < 0.15:
         return random.choice([DrainNode, StopClusterService, ResumeNode])(node)
     return kind(vm, node) if kind in (LiveMigrate, QuickMigrate, MoveVm) else kind(vm)
+
+
+def _on_the_pool(random: Random, world: World) -> Request | None:
+    """Sometimes, a request on the pool, if there is one."""
+    pool = world.cluster.pool
+    if not pool.exists or random.random() >= 0.15:
+        return None
+    drive, speed = random.choice(pool.drives), SetRepairSpeed(random.choice(list(RepairSpeed)))
+    modes = (EnableStorageMaintenance(drive.node), *map(DisableStorageMaintenance, pool.in_maintenance))
+    return random.choice([FailDrive(*drive.key), FailDrive(*drive.key), speed, *modes])

@@ -49,6 +49,8 @@ class PlanState(enum.Enum):
 class PlanStep(enum.Enum):
     """What the plan is doing with its present node."""
 
+    WAITING = "waiting"
+    """Volumes of the pool are being repaired, so it can't be drained yet."""
     DRAINING = "draining"
     RESTARTING = "restarting"
     """It is being patched and boots."""
@@ -111,6 +113,8 @@ class FaultKind(enum.Enum):
     """The server of the file share witness goes down."""
     SERVICE = "service"
     """A cluster service crashes, and Windows starts it again."""
+    DRIVE = "drive"
+    """A drive of the pool fails, and is replaced later."""
 
 
 class Chaos(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
@@ -130,5 +134,9 @@ class Chaos(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
 
     @property
     def all_kinds(self) -> tuple[FaultKind, ...]:
-        """Return the kinds of failures that can happen."""
-        return self.kinds or tuple(FaultKind)
+        """Return the kinds of failures that can happen in a cluster without a pool."""
+        return self.kinds_with(has_pool=False)
+
+    def kinds_with(self, *, has_pool: bool) -> tuple[FaultKind, ...]:
+        """Return the kinds of failures that can happen. Unless they were chosen, drives only fail in a pool."""
+        return self.kinds or tuple(kind for kind in FaultKind if has_pool or kind is not FaultKind.DRIVE)

@@ -30,7 +30,7 @@ from math import inf
 
 from msgspec.structs import replace
 
-from hvgui.cluster.cluster import Cluster, remembered
+from hvgui.cluster.cluster import Cluster, LinkKey, remembered
 from hvgui.cluster.records.network import NetworkRole
 from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.storage import DiskKey, Lun, LunUse, San, VirtualDisk, Volume, VolumeState
@@ -98,6 +98,17 @@ def storage_networks(cluster: Cluster, node: NodeId | None = None) -> tuple[Netw
 def storage_link_bytes_per_second(cluster: Cluster, node: NodeId) -> float:
     """Return the speed of a node's links to the storage networks together."""
     return sum(cluster.links[(node, one)].goodput_bytes_per_second for one in storage_networks(cluster, node))
+
+
+@remembered
+def storage_links(cluster: Cluster) -> dict[LinkKey, float]:
+    """Return the links of running nodes to the storage networks, each with its share of its node's traffic."""
+    found: dict[LinkKey, float] = {}
+    for node in (one.id for one in cluster.nodes.values() if one.is_up):
+        together = storage_link_bytes_per_second(cluster, node)
+        for network in storage_networks(cluster, node) if together else ():
+            found[(node, network)] = cluster.links[(node, network)].goodput_bytes_per_second / together
+    return found
 
 
 def reaches_lun(cluster: Cluster, node: NodeId, lun: Lun) -> bool:

@@ -243,6 +243,10 @@ def check_storage(cluster: ClusterRecord, plain: PlainState, redirected: Iterabl
     # A Counter treats missing keys as 0, and either side may omit them.
     if on_nodes != Counter(plain.boots_on) or from_sans != Counter(plain.boots_from):
         raise ContradictionError("the VMs that boot are counted wrongly")
+    _all_in("a node that brings drives", plain.bringing_drives, nodes)
+    _all_in("a volume of the pool that is written", plain.pool_writes, {volume.lun for volume in cluster.pool.volumes})
+    if not all(0 <= figure < _MAX_FIGURE for written in plain.pool_writes.values() for figure in written):
+        raise ContradictionError("what is written to its pool is out of range")
     _all_in("a volume that moves", plain.volume_moves, volumes)
     _all_in("a LUN that moves", [*plain.lun_moves, *plain.storage_changed], luns)
     ways = list(redirected)

@@ -31,7 +31,7 @@ from hvgui.engine.saving import loading
 from hvgui.engine.state import operations
 from hvgui.engine.state.agenda import Agenda, AgendaEntry
 from hvgui.engine.state.columns import RESOURCES, LoadColumns, MemoryColumns
-from hvgui.engine.state.flows import Flows, LinkRows, redirection_owner
+from hvgui.engine.state.flows import Flows, LinkRows, redirection_owner, repair_owner
 from hvgui.engine.state.guests import Guests
 from hvgui.engine.state.procedure import Procedure
 from hvgui.engine.state.world import PlainState, World
@@ -246,6 +246,7 @@ def _check(record: _Columns, plain: PlainState) -> None:
     loading.check_snapshots(cluster)
     loading.check_figures(cluster)
     owners = {(row, redirection_owner(node, volume)) for node, volume, row in record.redirected}
+    owners |= {(row, repair_owner(node)) for row, node in plain.repair_flows.items()}
     for one in record.procedures:
         _check_snapshot_procedure(cluster, one)
     loading.check_under_way(cluster, record.procedures, plain, record.flows, owners)

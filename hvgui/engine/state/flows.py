@@ -29,6 +29,7 @@ _FIRST_ROWS = 16
 
 _REDIRECTIONS = 2**40
 _VOLUMES = 2**20
+_REPAIRS = 2**60
 
 
 class Flows:
@@ -188,8 +189,13 @@ def redirection_owner(node: NodeId, volume: VolumeId) -> int:
     return -_REDIRECTIONS - _VOLUMES * int(node) - int(volume)
 
 
+def repair_owner(node: NodeId) -> int:
+    """Return the number that stands for a pool's repairs for a node as the owner of a flow."""
+    return -_REPAIRS - int(node)
+
+
 def task_of(owner: int) -> TaskId | None:
-    """Return the task that owns a flow, or None for a video stream or redirected access."""
+    """Return the task of a flow, or None for a video stream, redirected access or a repair."""
     return TaskId(owner) if owner >= 0 else None
 
 
@@ -260,7 +266,9 @@ class LinkRows:
         return range(first, first + len(self._san) + len(self._path))
 
     def shared_with_storage(self, cluster: Cluster) -> frozenset[int]:
-        """Return both sides of every link that iSCSI shares with cluster traffic."""
+        """Return both sides of every link that iSCSI or a pool shares with cluster traffic."""
+        if cluster.pool.exists:
+            return frozenset(range(len(self._nodes)))
         networks = {san.network for san in cluster.sans.values() if san.network is not None}
         if not networks:
             return frozenset()

@@ -15,6 +15,7 @@ move-coordinator, move-lun               the new owner has it, or it stays
 power-on-node, start-cluster-service,    the node has joined the cluster, or is on without belonging to it. One that
 add-node, force-quorum                   waits for the others is still at it
 delete-snapshot                          its files are merged, or wait for what only a person can do
+repair-volume (the pool begins it)       its bytes are copied, or it can't continue for now
 =======================================  ==============================================================================
 
 Operations are checked at the end of every instant. `automation.drain` reports why a drain has failed.
@@ -33,13 +34,14 @@ from msgspec.structs import replace
 
 from hvgui.cluster.records.events import Event, Level
 from hvgui.cluster.records.nodes import DrainState, Node, NodeState, ServiceState
-from hvgui.cluster.records.settings import PlanState
+from hvgui.cluster.records.settings import PlanState, PlanStep
 from hvgui.cluster.records.storage import VolumeState
 from hvgui.cluster.records.tasks import EndedTask, Operation, Task, TaskKind, TaskState
 from hvgui.cluster.releases.profiles import in_terms_of
 from hvgui.cluster.values.ids import NodeId, TaskId, VmId
 from hvgui.cluster.values.units import format_seconds, in_seconds
 from hvgui.requests.checks.drain_checks import still_there
+from hvgui.requests.checks.pool_checks import unhealthy_problems
 from hvgui.requests.core.problems import lun_name, vm_names, volume_name
 from hvgui.requests.core.request import Request, node_name, node_names
 from hvgui.requests.nodes.membership import why_node_waits
@@ -169,8 +171,8 @@ def _failed_back(world: World, operation: Operation) -> End | None:
     return None if node.id in world.returns else (TaskState.SUCCEEDED, f"{node.name} was resumed.")
 
 
-def _shut_down(_world: World, _operation: Operation) -> End | None:
-    """Leave the operation running. `procedures.nodes.shutdown` ends it, because it knows the result."""
+def _ended_elsewhere(_world: World, _operation: Operation) -> End | None:
+    """Leave the operation running. `procedures.nodes.shutdown` or `storage.pool` knows the result, and ends it."""
     return None
 
 
@@ -309,6 +311,8 @@ def waits_for(cluster: Cluster, operation: Operation) -> str:
     node = cluster.nodes.get(about) if about is not None else None
     if node is None:
         return ""
+    if operation.node is None and cluster.maintenance.step is PlanStep.WAITING:
+        return " ".join(map(str, unhealthy_problems(cluster)))
     if node.drain is DrainState.IN_PROGRESS:
         left = [vm.id for vm in still_there(cluster, node.id)]
         verb = "is" if len(left) == 1 else "are"
@@ -322,8 +326,8 @@ ENDINGS: dict[str, Callable[[World, Operation], End | None]] = {
     "drain-node": _drained,
     "stop-cluster-service": _stopped,
     "resume-node": _failed_back,
-    "shut-down-node": _shut_down,
-    "shut-down-cluster": _shut_down,
+    "shut-down-node": _ended_elsewhere,
+    "shut-down-cluster": _ended_elsewhere,
     "start-cluster": _cluster_started,
     "patch-nodes": _maintained,
     "upgrade-nodes": _maintained,
@@ -336,6 +340,7 @@ ENDINGS: dict[str, Callable[[World, Operation], End | None]] = {
     "move-coordinator": _coordinator_moved,
     "move-lun": _lun_moved,
     "delete-snapshot": _merged,
+    "repair-volume": _ended_elsewhere,
 }
 """By request name: a function that returns the result, or None if the operation isn't finished."""
 

@@ -93,6 +93,18 @@ class PlainState(msgspec.Struct, kw_only=True, eq=False):
     """VMs that wait for their turn to leave such a node."""
     shutdowns: dict[int, Shutdown] = {}
     """By node, or -1 for the whole cluster; see `shutdowns`."""
+    repair_flows: dict[int, NodeId] = {}
+    """The data transfers of a pool's repairs, each with the node that it's for; see `storage.pool`."""
+    pool_writes: dict[LunId, tuple[float, int]] = {}
+    """Volumes that are written without a node or drive: how fast (bytes per second), and their used bytes so far."""
+    pool_paths: dict[NodeId, float] = {}
+    """The speed with which each node reaches the pool (bytes per second), as of the last change."""
+    pool_due_ns: int = -1
+    """When the pool is looked at next. -1: not until something changes."""
+    retires_drive: bool = False
+    """Whether a failed drive will be retired if nothing changes."""
+    bringing_drives: dict[NodeId, None] = {}
+    """New nodes whose drives are added to the pool when they have joined."""
 
 
 class World(PlainState, kw_only=True, eq=False):

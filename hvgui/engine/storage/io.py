@@ -8,6 +8,7 @@ links with migrations and streams like any other flow.
 
 from __future__ import annotations
 
+from collections.abc import Collection
 from typing import TYPE_CHECKING
 
 import msgspec
@@ -25,6 +26,7 @@ from hvgui.cluster.rules.storage_access import (
     path_bytes_per_second,
     reaches_lun,
     redirection_network,
+    storage_links,
     volume_access,
 )
 from hvgui.cluster.values.ids import LunId, NodeId, SanId, VmId, VolumeId
@@ -64,22 +66,33 @@ def next_due(world: World, latest: int) -> int:
     return world.guests.tick + 1 if meets else latest
 
 
-def _busy_sans(world: World) -> list[SanId]:
+def _used_rows(world: World, *, with_repairs: bool) -> Collection[int]:
+    """Return the links that transfers use. Repairs last for hours, so they don't follow the guests each second."""
+    members, repairs = world.flows.sharing.members, world.repair_flows
+    if with_repairs or not repairs:
+        return members
+    return {row for row, flows in members.items() if not flows.keys() <= repairs.keys()}
+
+
+def _busy_sans(world: World, *, with_repairs: bool = False) -> list[SanId]:
     """Return the SANs that transfers use besides the guests."""
-    return [san for san in sorted(world.cluster.sans) if world.rows.san(san) in world.flows.sharing.members]
+    used = _used_rows(world, with_repairs=with_repairs)
+    return [san for san in sorted(world.cluster.sans) if world.rows.san(san) in used]
 
 
-def _shares_network(world: World) -> bool:
-    """Return whether a transfer uses a network that iSCSI uses too."""
+def _shares_network(world: World, *, with_repairs: bool = False) -> bool:
+    """Return whether a transfer uses a network that iSCSI or a pool uses too."""
     networks = {san.network for san in world.cluster.sans.values() if san.network is not None}
-    used = map(world.rows.link_of, world.flows.sharing.members) if networks else ()
+    if world.cluster.pool.exists and world.flows.sharing.members:
+        networks.update(network for _, network in storage_links(world.cluster))
+    used = map(world.rows.link_of, _used_rows(world, with_repairs=with_repairs)) if networks else ()
     return any(key is not None and key[1] in networks for key in used)
 
 
-def share(world: World) -> None:
+def share(world: World, *, with_repairs: bool = False) -> None:
     """Share the storage between guests and other transfers."""
     members, rows = world.flows.sharing.members, world.rows
-    busy = _busy_sans(world)
+    busy = _busy_sans(world, with_repairs=with_repairs)
     if not busy:
         return
     layout = layout_of(world)
@@ -100,9 +113,9 @@ def share(world: World) -> None:
                 _lessen(world, row, float(layout.path_bytes_per_second[index]), float(on_paths[index]))
 
 
-def share_networks(world: World) -> None:
-    """Share networks that iSCSI uses between guests and other transfers."""
-    if not _shares_network(world):
+def share_networks(world: World, *, with_repairs: bool = False) -> None:
+    """Share networks that iSCSI or a pool uses between guests and other transfers."""
+    if not _shares_network(world, with_repairs=with_repairs):
         return
     for key, (sent, received) in disk_traffic(world).items():
         capacity = world.cluster.links[key].goodput_bytes_per_second
@@ -112,7 +125,7 @@ def share_networks(world: World) -> None:
 
 
 def disk_traffic(world: World) -> dict[LinkKey, tuple[float, float]]:
-    """Return the disk traffic on each link that iSCSI shares with the cluster, in bytes per second."""
+    """Return the disk traffic on each link that iSCSI or a pool shares with the cluster, in bytes per second."""
     found: dict[LinkKey, tuple[float, float]] = {}
     shared = {number: world.cluster.sans[san].network for number, san in enumerate(sorted(world.cluster.sans))}
     layout = layout_of(world)
@@ -124,7 +137,22 @@ def disk_traffic(world: World) -> dict[LinkKey, tuple[float, float]]:
                 taken = float(on_paths[node * len(shared) + number])
                 sent, received = found.get((node, network), (0.0, 0.0))
                 found[(node, network)] = (sent + taken * (1.0 - _READ_SHARE), received + taken * _READ_SHARE)
+    if world.cluster.pool.exists:
+        _add_pool_traffic(world.cluster, on_paths[world.cluster.pool.san :: len(shared)].tolist(), found)
     return found
+
+
+def _add_pool_traffic(cluster: Cluster, by_node: list[float], found: dict[LinkKey, tuple[float, float]]) -> None:
+    """Add what the guests of each node read from the drives of the others, and the copies that they write there."""
+    links, volumes = storage_links(cluster), cluster.pool.volumes
+    nodes, everything = len({node for node, _ in links}), sum(by_node)
+    size = sum(cluster.luns[volume.lun].size_bytes for volume in volumes)
+    writes = (1.0 - _READ_SHARE) * sum(volume.footprint_bytes for volume in volumes) / max(1, size)
+    for key, part in links.items():
+        own, others = by_node[key[0]] * (1.0 - 1.0 / nodes), (everything - by_node[key[0]]) / nodes
+        sent, received = found.get(key, (0.0, 0.0))
+        sent += part * (own * writes + others * _READ_SHARE)
+        found[key] = (sent, received + part * (own * _READ_SHARE + others * writes))
 
 
 def _lessen(world: World, row: int, capacity: float, taken: float) -> None:
@@ -271,6 +299,8 @@ def _on_shared_link(world: World, node: NodeId, san: SanId, path_bytes_per_secon
     The network may be faster than the path, and reads and writes travel in opposite directions.
     """
     network, sharing = world.cluster.sans[san].network, world.flows.sharing
+    if world.cluster.pool.is_san(san):
+        return _on_storage_links(world, node, path_bytes_per_second)
     if network is None:
         return 0.0
     link = world.cluster.links.get((node, network))
@@ -281,6 +311,18 @@ def _on_shared_link(world: World, node: NodeId, san: SanId, path_bytes_per_secon
             others = sum(sharing.rates[flow] for flow in sharing.members.get(row, ()))
             left = min(left, max(0.0, link.goodput_bytes_per_second - others) / share_of_disks)
     return path_bytes_per_second - left
+
+
+def _on_storage_links(world: World, node: NodeId, path_bytes_per_second: float) -> float:
+    """Return how much of a node's path to the pool migrations and repairs take on its storage networks."""
+    sharing, cluster = world.flows.sharing, world.cluster
+    free = 0.0
+    for key in ((node, network) for network in cluster.networks if (node, network) in storage_links(cluster)):
+        sides = (sharing.members.get(row, ()) for row in (world.rows.up(key), world.rows.down(key)) if row is not None)
+        free += cluster.links[key].goodput_bytes_per_second - max(
+            sum(map(sharing.rates.__getitem__, one)) for one in sides
+        )
+    return max(0.0, path_bytes_per_second - free) if free > 0.0 else 0.0
 
 
 def _network_part(world: World, layout: StorageLayout, want: Wanted) -> Column:

@@ -11,8 +11,9 @@ from hvgui.cluster.records.settings import PlanStep
 from hvgui.cluster.records.tasks import Task, TaskState
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.assessment import Aspect
+from hvgui.cluster.rules.pool_health import repair_progress
 from hvgui.cluster.values.ids import NodeId
-from hvgui.cluster.values.units import format_seconds
+from hvgui.cluster.values.units import format_seconds, nanoseconds
 from hvgui.gui.details.status import (
     ALERT,
     Status,
@@ -41,6 +42,8 @@ _AFTER_MAINTENANCE = (Aspect.QUORUM, Aspect.NODE_STATE, Aspect.UNAVAILABLE, Aspe
 _MAX_STEPS = 8
 """A plan with more nodes shows a single bar instead of one step per node."""
 _PLAN_TITLES = {
+    (False, PlanStep.WAITING): "Rolling maintenance: {node} waits for repairs. {done} of {all} nodes are done.",
+    (True, PlanStep.WAITING): "Upgrade: {node} waits for repairs. {done} of {all} nodes are done.",
     (False, PlanStep.DRAINING): "Rolling maintenance: {node} is draining. {done} of {all} nodes are done.",
     (False, PlanStep.RESTARTING): "Rolling maintenance: {node} is restarting. {done} of {all} nodes are done.",
     (False, PlanStep.RETURNING): "Rolling maintenance: VMs are failing back to {node}. {done} of {all} nodes are done.",
@@ -194,6 +197,10 @@ def _plan(view: ClusterView, node: Node) -> Status:
         progress = DrainProgress(view, [node])
         end_ns, share = progress.end_ns, progress.share / (2 if plan.restarts else 1)
         text, then = progress.words(cluster), "The drain ends in about {span}."
+    elif plan.step is PlanStep.WAITING:
+        seconds = repair_progress(cluster.pool, view.time_ns).seconds_left
+        end_ns, share = view.time_ns + nanoseconds(seconds) if seconds < float("inf") else None, 0.0
+        text, then = tr("A node can only be drained while every volume is healthy."), "That takes about {span}."
     elif plan.step is PlanStep.RETURNING:
         end_ns, share, then = None, 1.0, ""
         back = len(cluster.vms_on(node.id))

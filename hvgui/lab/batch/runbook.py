@@ -103,7 +103,7 @@ class _Witness(Recorder):
             self._watcher(world.now_ns, self._until_ns, format_clock(world.now_ns))
         self._each_second()
         plan = world.cluster.maintenance
-        if plan.present is not None:
+        if plan.present is not None and plan.step is not PlanStep.WAITING:
             part = {PlanStep.DRAINING: DRAIN, PlanStep.RESTARTING: RESTART, PlanStep.RETURNING: RETURN}[plan.step]
             self.parts.setdefault((plan.present, part), plan.step_since_ns)
 

@@ -49,8 +49,11 @@ class SetLoadWatch(Request, frozen=True, tag="set-load-watch"):
         return f"Set load balancing of {cluster.name} to {label(now.mode)}"
 
     def check(self, cluster: Cluster) -> tuple[Problem, ...]:
-        del cluster
-        return (*impossible(self.load_watch), *_doubtful(self.load_watch))
+        found = (*impossible(self.load_watch), *_doubtful(self.load_watch))
+        if not (self.load_watch.power.is_on and cluster.pool.exists):
+            return found
+        text = "Power optimization turns no nodes off, because Storage Spaces Direct needs their drives."
+        return (*found, warning("power-with-pool", text))
 
     def powershell(self, cluster: Cluster) -> str:
         """See Request.powershell. The cluster's own balancing is another setting: `SetAutoBalancer`."""

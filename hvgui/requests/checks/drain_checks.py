@@ -295,7 +295,11 @@ def _move_instead(cluster: Cluster, vm: VirtualMachine, found: dict[str, list[No
 def pool_problems(cluster: Cluster) -> tuple[Problem, ...]:
     """Return the warning that the lab can't tell what a pool does without a node, if the cluster has one."""
     remedy = "On the real cluster, wait until every virtual disk is healthy before you take out a node."
-    return (warning("pool-not-simulated", POOL_NOT_SIMULATED, remedy),) if cluster.has_pool else ()
+    return (
+        (warning("pool-not-simulated", POOL_NOT_SIMULATED, remedy),)
+        if cluster.has_pool and not cluster.pool.exists
+        else ()
+    )
 
 
 def bound_vm_problems(

@@ -6,9 +6,11 @@ from collections.abc import Collection, Iterable
 from math import inf
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.pool import DriveKey, DriveState, Health
+from hvgui.cluster.records.pool import MAX_POOL_NODES, DriveKey, DriveState, Health
 from hvgui.cluster.rules.pool_capacity import has_room_for_repair
 from hvgui.cluster.rules.pool_health import (
+    Outage,
+    has_data,
     health,
     offline_without,
     pool_volume_name,
@@ -35,13 +37,10 @@ def san_only_problems(cluster: Cluster, san: SanId) -> tuple[Problem, ...]:
     return (Problem("is-pool", text, "Create a volume, or simulate failure of a drive, a node or a network."),)
 
 
-def unhealthy_problems(cluster: Cluster, node: NodeId | None = None) -> tuple[Problem, ...]:
-    """Refuse to take a node out while a volume isn't healthy, and say what to wait for.
-
-    The drives of `node` may be in storage maintenance mode already, because taking it out changes nothing then.
-    """
+def unhealthy_problems(cluster: Cluster) -> tuple[Problem, ...]:
+    """Refuse to take a node out while a volume isn't healthy, and say what to wait for."""
     unhealthy = [lun for lun, state in health(cluster).items() if state is not Health.HEALTHY]
-    if not unhealthy or node in cluster.pool.in_maintenance:
+    if not unhealthy:
         return ()
     verb = "isn't" if len(unhealthy) == 1 else "aren't"
     text = f"{volume_names(cluster, unhealthy)} {verb} healthy because {why_unhealthy(cluster, unhealthy[0])}."
@@ -95,3 +94,49 @@ def offline_warnings(
             f" {vm_names(cluster, sorted(above))} will lose access to {'its' if len(above) == 1 else 'their'} disks."
         )
     return (warning("volumes-go-offline", text, _remedy(cluster) if lacks else ""),)
+
+
+def leaving_warnings(cluster: Cluster, nodes: Collection[NodeId]) -> tuple[Problem, ...]:
+    """Warn of what becomes of the volumes without these nodes, if they go offline or aren't healthy already."""
+    offline = offline_warnings(cluster, nodes)
+    if offline or not cluster.pool.exists or present_outage(cluster).nodes.issuperset(nodes):
+        return offline
+    return tuple(warning(one.code, one.message, one.remedy) for one in unhealthy_problems(cluster))
+
+
+def eviction_warnings(cluster: Cluster, node: NodeId) -> tuple[Problem, ...]:
+    """Warn that the pool keeps waiting for the drives of an evicted node."""
+    if node not in cluster.pool.nodes:
+        return ()
+    text = f"The volumes of the pool stay degraded without the drives of {cluster.nodes[node].name}."
+    remedy = "Add the node again, or remove its server so that its data is rebuilt on the others."
+    return (*offline_warnings(cluster, (node,)), warning("drives-missing", text, remedy))
+
+
+def removal_problems(cluster: Cluster, node: NodeId) -> tuple[Problem, ...]:
+    """Check that the other nodes have all data of a server's drives, and room to rebuild it."""
+    pool, refusal = cluster.pool, f"Can't remove {cluster.nodes[node].name} because"
+    if node not in pool.nodes:
+        return ()
+    needing = [volume.lun for volume in pool.volumes if not has_data(cluster, volume, Outage().plus((node,)))]
+    if needing:
+        text = f"{refusal} it has the last current copy of data of {volume_names(cluster, needing)}."
+        return (Problem("last-copy", text, "Add it to the cluster again, and wait for the repair."),)
+    if len(pool.nodes) <= 2 or not has_room_for_repair(pool, without=[drive.key for drive in pool.drives_of(node)]):
+        text = f"{refusal} the other nodes can't hold all copies of the pool's volumes."
+        return (Problem("no-room-for-repair", text, "Add another node first, or add this one again."),)
+    return ()
+
+
+def addition_problems(cluster: Cluster, node: NodeId) -> tuple[Problem, ...]:
+    """Check that the pool can take the drives of a new node."""
+    pool = cluster.pool
+    if not pool.exists or node in pool.nodes:
+        return ()
+    if len({*pool.nodes, *(one.id for one in cluster.nodes.values() if one.is_member)}) >= MAX_POOL_NODES:
+        text = f"Storage Spaces Direct supports up to {MAX_POOL_NODES} nodes."
+        return (Problem("too-many-nodes", text, "Evict a node and remove its server first."),)
+    if nested := [volume.lun for volume in pool.volumes if volume.resiliency.is_nested]:
+        text = f"Can't add a third node because the nested resiliency of {volume_names(cluster, nested)} requires two."
+        return (Problem("nested", text),)
+    return ()

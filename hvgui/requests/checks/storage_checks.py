@@ -169,6 +169,8 @@ def _lost_lun(cluster: Cluster, node: NodeId, lun_id: LunId, name: str) -> str:
         return f"{where} is isolated and can't access {name}"
     if not cluster.sans[lun.san].up:
         return f"{cluster.sans[lun.san].name}, which contains {name}, has failed"
+    if not lun.up and cluster.pool.is_san(lun.san):
+        return f"{name} is offline"
     if not lun.up:
         return f"{lun.name} has failed" if name == lun.name else f"{lun.name}, which contains {name}, has failed"
     if not path_is_up(cluster, node, lun.san):

@@ -12,6 +12,7 @@ from hvgui.cluster.records.storage import San
 from hvgui.cluster.rules.quorum import FaultDomain, has_witness, has_witness_without_site, nodes_in, places, sans_in
 from hvgui.cluster.values.ids import VmId
 from hvgui.requests.checks.failover_placement import fault_domain_release_problems, place_name_problems, sites_of
+from hvgui.requests.checks.pool_checks import offline_warnings
 from hvgui.requests.checks.storage_checks import loss_warnings, vms_on_san
 from hvgui.requests.core.powershell import comment, get, get_role, quoted, steps
 from hvgui.requests.core.problems import Problem, blockers, san_name, warning
@@ -205,7 +206,7 @@ class FailPlace(PlaceRequest, frozen=True, tag="fail-fault-domain"):
             found = (warning("vms-die", f"{count} in {name} will fail."),)
         above = sorted({vm for san in sans for vm in vms_on_san(cluster, san.id)} - inside)
         found += loss_warnings(cluster, tuple(above), *(replace(san, up=False) for san in sans))
-        return (*found, *self._witness_problems(cluster, name))
+        return (*found, *offline_warnings(cluster, nodes), *self._witness_problems(cluster, name))
 
     def _witness_problems(self, cluster: Cluster, name: str) -> Iterator[Problem]:
         """Warn that the file share witness fails as well, or that it's only assumed to survive."""

@@ -106,6 +106,10 @@ class SetQuorum(Request, frozen=True, tag="set-quorum"):
             yield Problem("no-disk", f"{label(self.quorum_model)} requires a disk witness.", "Select an available LUN.")
             return
         lun = cluster.luns[lun_id]
+        if cluster.pool.is_san(lun.san):
+            text = "A disk witness can't be in the pool of Storage Spaces Direct."
+            yield Problem("witness-in-pool", text, "Use a file share witness or a cloud witness.")
+            return
         if lun.use not in (LunUse.AVAILABLE, LunUse.WITNESS) or cluster.vms_on_lun(lun_id):
             text = f"{lun_name(cluster, lun_id)} is already used as {label(lun.use)}."
             yield Problem("lun-in-use", text, "Select a LUN that isn't in use. Half a gigabyte is enough.")

@@ -23,6 +23,7 @@ from hvgui.cluster.rules.misconfigurations import (
 )
 from hvgui.cluster.rules.storage_access import keeps_storage
 from hvgui.requests.checks.drain_checks import pool_problems
+from hvgui.requests.checks.pool_checks import leaving_warnings
 from hvgui.requests.core.powershell import comment, is_2012, quoted
 from hvgui.requests.core.problems import Problem, vm_names, warning
 from hvgui.requests.core.request import NodeRequest, node_name
@@ -42,8 +43,9 @@ class CrashNode(NodeRequest, frozen=True, tag="crash-node"):
         if state is NodeState.DOWN and not cluster.nodes[self.node].has_power:
             return (Problem("down-already", f"{name} is already down."),)
         running = sum(cluster.vms[vm].state.holds_memory for vm in cluster.vms_on(self.node))
+        of_pool = (*leaving_warnings(cluster, (self.node,)), *pool_problems(cluster))
         if not running:
-            return pool_problems(cluster)
+            return of_pool
         return (
             warning(
                 "vms-die",
@@ -51,7 +53,7 @@ class CrashNode(NodeRequest, frozen=True, tag="crash-node"):
                 if running > 1
                 else f"One virtual machine on {name} will fail.",
             ),
-            *pool_problems(cluster),
+            *of_pool,
         )
 
 

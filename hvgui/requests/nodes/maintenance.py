@@ -13,6 +13,7 @@ from hvgui.cluster.rules.versions import has_next, needs_slat, next_release, run
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import format_bytes
 from hvgui.requests.checks.drain_checks import bound_vms, is_saved_by_drains, pool_problems, saved_problems, still_there
+from hvgui.requests.checks.pool_checks import heals_by_itself, unhealthy_problems
 from hvgui.requests.core.powershell import comment, is_2012, is_2016, on_node, quoted_list, steps
 from hvgui.requests.core.problems import Problem, blockers, vm_names, warning
 from hvgui.requests.core.request import Request, node_name, node_names
@@ -69,8 +70,12 @@ class PatchNodes(Request, frozen=True, tag="patch-nodes"):
         return tuple(self._node_problems(cluster))
 
     def _node_problems(self, cluster: Cluster) -> Iterator[Problem]:
+        unhealthy = unhealthy_problems(cluster)
+        for one in unhealthy:
+            waits = heals_by_itself(cluster)
+            yield warning(one.code, one.message, "Maintenance waits for the repair.") if waits else one
         for number, node in enumerate(self.meant(cluster)):
-            found = DrainNode(node).check(cluster)
+            found = tuple(one for one in DrainNode(node).check(cluster) if one not in unhealthy)
             yield from (one for one in blockers(found) if one.code != "no-other" or not number)
             yield from (problem for problem in found if problem.code in _PER_NODE)
         yield from saved_problems(cluster, self._saved(cluster))

@@ -23,6 +23,7 @@ from hvgui.requests.checks.drain_checks import (
     still_there,
 )
 from hvgui.requests.checks.host_rules import restarts_to_move
+from hvgui.requests.checks.pool_checks import addition_problems, eviction_warnings, leaving_warnings
 from hvgui.requests.core.powershell import is_2012, quoted
 from hvgui.requests.core.problems import Problem, vm_names, warning
 from hvgui.requests.core.request import NodeRequest, node_name, node_names
@@ -72,6 +73,7 @@ class StopClusterService(NodeRequest, frozen=True, tag="stop-cluster-service"):
 
 def _leaving_problems(cluster: Cluster, request: NodeRequest) -> Iterator[Problem]:
     """Warn of what stops when the node leaves."""
+    yield from leaving_warnings(cluster, (request.node,))
     now = quorum_status(cluster)
     left = [node for node in now.active if node != request.node]
     votes = tally_of(cluster, left, with_witness=now.has_witness)
@@ -135,7 +137,7 @@ class EvictNode(NodeRequest, frozen=True, tag="evict-node"):
         if not [one for one in quorum_status(cluster).active if one != self.node]:
             text = f"Can't evict {node.name} because no other node of {cluster.name} is up."
             return (Problem("no-quorum", text, "Bring another node up first."),)
-        return tuple(self._bound(cluster))
+        return (*self._bound(cluster), *eviction_warnings(cluster, self.node))
 
     def _bound(self, cluster: Cluster) -> Iterator[Problem]:
         name = node_name(cluster, self.node)
@@ -176,7 +178,9 @@ class AddNode(NodeRequest, frozen=True, tag="add-node"):
         if len(members(cluster)) >= most:
             text = f"{cluster.name} already has {most} nodes, the maximum on Windows Server {cluster.profile.title}."
             return (Problem("too-many-nodes", text, "Evict a node first."),)
-        found = _domain_problems(cluster, node) or _release_problems(cluster, node)
+        found = (
+            _domain_problems(cluster, node) or _release_problems(cluster, node) or addition_problems(cluster, node.id)
+        )
         return found or tuple(_hardware_problems(cluster, node))
 
     def powershell(self, cluster: Cluster) -> str:

@@ -26,6 +26,7 @@ from hvgui.cluster.releases.processors import PROCESSOR_MODELS, Processor
 from hvgui.cluster.rules.quorum import members
 from hvgui.cluster.values.ids import NetworkId, NodeId, SanId
 from hvgui.cluster.values.units import format_bytes, format_link_speed, one_line
+from hvgui.requests.checks.pool_checks import removal_problems
 from hvgui.requests.core.powershell import comment, is_2012, quoted, steps
 from hvgui.requests.core.problems import Problem, lun_name, vm_names, warning
 from hvgui.requests.core.request import NodeRequest, Request, node_name
@@ -171,7 +172,7 @@ class NewServer(Request, frozen=True, tag="new-server"):
         """Return the records of the storage paths. A path at the speed of its SAN needs none, and a missing cable is a
         path that is down."""
         wanted = {one.san: one.bytes_per_second for one in self.all_paths(cluster)}
-        for san in cluster.sans.values():
+        for san in (one for one in cluster.sans.values() if not cluster.pool.is_san(one.id)):
             if san.id not in wanted:
                 yield StoragePath(node, san.id, san.bytes_per_second, up=False)
             elif wanted[san.id]:
@@ -373,7 +374,7 @@ class RemoveServer(NodeRequest, frozen=True, tag="remove-server"):
                 ),
             )
         found = (*self._machines(cluster), *self._storage(cluster), *self._plans(cluster))
-        return (*shutdown_problems(cluster, self.node), *found)
+        return (*shutdown_problems(cluster, self.node), *found, *removal_problems(cluster, self.node))
 
     def _machines(self, cluster: Cluster) -> Iterator[Problem]:
         name, here = node_name(cluster, self.node), cluster.vms_on(self.node)

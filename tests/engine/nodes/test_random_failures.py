@@ -16,7 +16,7 @@ from hvgui.cluster.records.balancing import LoadWatch, PowerSaving, WatchMode
 from hvgui.cluster.records.events import EVENT_NUMBERS, Event, Level
 from hvgui.cluster.records.network import NetworkRole
 from hvgui.cluster.records.nodes import NodeState
-from hvgui.cluster.records.settings import FaultKind
+from hvgui.cluster.records.settings import Chaos, FaultKind
 from hvgui.cluster.rules.misconfigurations import Misconfiguration
 from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, SanId, VmId
 from hvgui.engine.new_world import new_world
@@ -74,7 +74,7 @@ def test_faults_occur_at_the_requested_rate() -> None:
     assert lab.world.cluster.chaos.last_fault == pytest.approx(1200, rel=0.1)
 
 
-@pytest.mark.parametrize("kind", list(FaultKind), ids=lambda kind: kind.value)
+@pytest.mark.parametrize("kind", Chaos().all_kinds, ids=lambda kind: kind.value)
 def test_every_fault_kind_occurs_alone_and_is_repaired(kind: FaultKind) -> None:
     lab = failover_lab(nodes=4)
     lab.ask(StartChaos(10.0, (kind,), mended_after_seconds=60.0))

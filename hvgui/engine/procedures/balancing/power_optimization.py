@@ -314,7 +314,8 @@ def is_time_to_save(world: World) -> bool:
     """Return whether a node may be turned off at the moment."""
     watch, course = world.cluster.load_watch, world.cluster.power
     settings = watch.power
-    if not settings.may_act_at(world.now_ns):
+    # A pool needs the drives of every node.
+    if not settings.may_act_at(world.now_ns) or world.cluster.pool.exists:
         return False
     # A node should stay off for a while, or the migrations aren't worth it.
     if settings.seconds_left(world.now_ns) < settings.rest_seconds + AHEAD_SECONDS:

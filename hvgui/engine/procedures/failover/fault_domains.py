@@ -32,6 +32,7 @@ def _set_fault_domain(world: World, request: SetFaultDomain) -> None:
     text = f"{node.name} is in {where}" if where else f"{node.name} was removed from its site"
     world.tell("fault-domain-set", text, node=node.id)
     settle_votes(world)
+    world.regroup = world.regroup or world.cluster.pool.exists
 
 
 @handles(SetSanFaultDomain)

@@ -3,6 +3,7 @@
 ==========  ===================================  ==================================================================
 Step        What happens                         The node crashes, or can't be drained; a user resumes it
 ==========  ===================================  ==================================================================
+WAITING     the pool's volumes are repaired      the plan fails, as whenever the pool can't get healthy by itself
 DRAINING    its VMs move to other nodes, those   the plan fails, a node that works is resumed; the plan fails
             that are not clustered are saved
 RESTARTING  it is off, boots, joins, starts      continues as soon as it is up again; continues
@@ -30,6 +31,7 @@ from hvgui.engine.state import register
 from hvgui.engine.state.agenda import AgendaEntry, Class, handles
 from hvgui.engine.state.in_progress import DrainKind
 from hvgui.requests.checks.drain_checks import stay_texts, still_there
+from hvgui.requests.checks.pool_checks import heals_by_itself, unhealthy_problems
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.core.request import node_names
 from hvgui.requests.nodes.maintenance import CancelMaintenance, PatchNodes, UpdateFunctionalLevel, UpgradeNodes
@@ -73,6 +75,12 @@ def cancel(world: World, _request: CancelMaintenance) -> None:
 
 def _begin_node(world: World, plan: MaintenancePlan) -> None:
     cluster, node = world.cluster, plan.nodes[0]
+    if (unhealthy := unhealthy_problems(cluster)) and heals_by_itself(cluster):
+        if plan.step is not PlanStep.WAITING:
+            cluster.put(replace(plan, step=PlanStep.WAITING, step_since_ns=world.now_ns))
+            text = f"{plan.title()} waits before it drains {cluster.nodes[node].name}. {unhealthy[0].message}"
+            world.tell("maintenance-waits", text, node=node)
+        return
     cluster.put(replace(plan, step=PlanStep.DRAINING, step_since_ns=world.now_ns))
     problems = blockers(DrainNode(node).check(cluster))
     if problems:
@@ -89,15 +97,22 @@ def go_on(world: World) -> None:
     node = plan.present
     if node is None:
         return
-    record = world.cluster.nodes[node]
-    if plan.step is PlanStep.RETURNING:
+    if plan.step is PlanStep.WAITING:
+        _begin_node(world, plan)
+        world.unplaced = world.unplaced or world.cluster.maintenance.step is PlanStep.DRAINING
+    elif plan.step is PlanStep.RETURNING:
         if node not in world.returns:
             _next(world, plan, node)
-        return
-    if plan.step is PlanStep.RESTARTING:
-        if record.is_up and not shutdown.is_coming_back(world, node):
+    elif plan.step is PlanStep.RESTARTING:
+        if world.cluster.nodes[node].is_up and not shutdown.is_coming_back(world, node):
             _next(world, plan, node)
-        return
+    else:
+        _after_drain(world, plan, node)
+
+
+def _after_drain(world: World, plan: MaintenancePlan, node: NodeId) -> None:
+    """Continue the plan if the drain of its node has ended."""
+    record = world.cluster.nodes[node]
     match record.drain:
         case DrainState.COMPLETED if record.state is NodeState.PAUSED:
             if plan.restarts:
@@ -178,7 +193,7 @@ def _end(world: World, plan: MaintenancePlan, state: PlanState, text: str) -> No
     if node is None:
         return
     record = world.cluster.nodes[node]
-    if plan.step is PlanStep.RETURNING:
+    if plan.step in (PlanStep.WAITING, PlanStep.RETURNING):
         return
     if record.state is NodeState.PAUSED:
         pause_and_drain.resume(world, node)

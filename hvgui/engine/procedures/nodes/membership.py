@@ -89,6 +89,8 @@ def add(world: World, node: NodeId) -> None:
     """Add a server to the cluster as a node."""
     record = world.cluster.nodes[node]
     world.cluster.put(replace(record, is_member=True, has_vote=record.may_vote))
+    if world.cluster.pool.exists and node not in world.cluster.pool.nodes:
+        world.bringing_drives[node] = None
     world.tell("node-added", f"{world.cluster.nodes[node].name} was added to {world.cluster.name}", node=node)
     start_service(world, node)
 

@@ -29,6 +29,7 @@ from hvgui.requests.network.cluster_networks import (
 )
 from hvgui.requests.nodes.failures import CrashClusterService, CrashNode, HangClusterService, PowerOnNode
 from hvgui.requests.nodes.random_failures import StartChaos, StopChaos
+from hvgui.requests.storage.pool import FailDrive, ReplaceDrive, RestoreDrive
 from hvgui.requests.storage.sans import FailLun, FailPath, FailSan, RestoreLun, RestorePath, RestoreSan
 
 if TYPE_CHECKING:
@@ -103,7 +104,7 @@ def due(world: World, _entry: ChaosDue) -> None:
         counter += 1
         return min(below - 1, int(uniform(chaos.seed, RandomStream.CHAOS, chaos.last_fault, counter) * below))
 
-    kinds = chaos.all_kinds
+    kinds = chaos.kinds_with(has_pool=world.cluster.pool.exists)
     fault = _FAULTS[kinds[draw(len(kinds))]](world.cluster, draw)
     luck = uniform(chaos.seed, RandomStream.CHAOS_MENDING, chaos.last_fault, 0)
     if fault is not None and not blockers(fault[0].check(world.cluster)):
@@ -118,8 +119,11 @@ def due(world: World, _entry: ChaosDue) -> None:
 @handles(MendDue)
 def end_failure(world: World, entry: MendDue) -> None:
     """End a random failure, unless that was already done."""
-    if not blockers(entry.request.check(world.cluster)):
-        dispatch.begin(world, entry.request)
+    request = entry.request
+    if isinstance(request, ReplaceDrive) and blockers(request.check(world.cluster)):
+        request = RestoreDrive(request.node, request.drive)  # a volume can't do without its data
+    if not blockers(request.check(world.cluster)):
+        dispatch.begin(world, request)
 
 
 def _node(cluster: Cluster, draw: Draw) -> NodeId:
@@ -179,6 +183,12 @@ def _path(cluster: Cluster, draw: Draw) -> Fault | None:
     return None if san is None else (FailPath(node, san), RestorePath(node, san))
 
 
+def _drive(cluster: Cluster, draw: Draw) -> Fault | None:
+    drives = cluster.pool.drives
+    key = drives[draw(len(drives))].key if drives else None
+    return None if key is None else (FailDrive(*key), ReplaceDrive(*key))
+
+
 def _witness(_cluster: Cluster, _draw: Draw) -> Fault:
     return FailWitnessShare(), RestoreWitnessShare()
 
@@ -194,4 +204,5 @@ _FAULTS: dict[FaultKind, Callable[[Cluster, Draw], Fault | None]] = {
     FaultKind.PATH: _path,
     FaultKind.WITNESS: _witness,
     FaultKind.SERVICE: _service,
+    FaultKind.DRIVE: _drive,
 }

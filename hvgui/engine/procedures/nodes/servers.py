@@ -17,6 +17,7 @@ from hvgui.engine.procedures.nodes import membership
 from hvgui.engine.state import register
 from hvgui.engine.state.agenda import handles
 from hvgui.engine.state.flows import LinkRows
+from hvgui.engine.storage import pool
 from hvgui.requests.nodes.servers import NewServer, RemoveServer, ReplaceProcessors
 
 if TYPE_CHECKING:
@@ -47,6 +48,7 @@ def remove_server(world: World, request: RemoveServer) -> None:
     for lun in list(world.cluster.luns.values()):
         if lun.paths is not None and node in lun.paths:
             world.cluster.put(replace(lun, paths=tuple(one for one in lun.paths if one != node)))
+    pool.remove_drives(world, node)
     world.cluster.remove_node(node)
     for moments in (world.joining, world.missing, world.lossy, world.hung, world.drains, world.freed):
         moments.pop(node, None)

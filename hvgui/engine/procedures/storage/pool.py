@@ -11,6 +11,7 @@ from hvgui.cluster.records.pool import Drive, DriveState
 from hvgui.cluster.rules.pool_health import drive_name
 from hvgui.cluster.values.units import format_bytes
 from hvgui.engine.state.agenda import handles
+from hvgui.engine.storage.pool import lose_data
 from hvgui.requests.core.problems import capitalized
 from hvgui.requests.storage.pool import (
     CreateVolume,
@@ -67,6 +68,8 @@ def restore_drive(world: World, request: RestoreDrive) -> None:
 def replace_drive(world: World, request: ReplaceDrive) -> None:
     """Put an empty drive in the place of a failed one."""
     drive = _drive(world, request)
+    if drive.state is DriveState.FAILED:
+        lose_data(world, drive)
     _put(world, replace(drive, state=DriveState.OK, failed_ns=None, serial=""), "drive-replaced", "was replaced")
 
 

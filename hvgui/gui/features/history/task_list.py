@@ -59,6 +59,7 @@ KINDS = {
     "take-volume-offline": "Take offline",
     "move-coordinator": "Move coordinator",
     "move-lun": "Move LUN",
+    "repair-volume": "Repair",
     "delete-snapshot": "Delete snapshot",
     "take-snapshot": "Take snapshot",
     "apply-snapshot": "Apply snapshot",

@@ -35,11 +35,17 @@ from hvgui.requests.nodes.maintenance import (
 _MINUTE = 60.0
 
 _STEPS = {
+    PlanStep.WAITING: "Waiting for repairs for {span}",
     PlanStep.DRAINING: "Draining for {span}",
     PlanStep.RESTARTING: "Restarting for {span}",
     PlanStep.RETURNING: "Failing roles back for {span}",
 }
-_ICONS = {PlanStep.DRAINING: "stairs-down", PlanStep.RESTARTING: "power", PlanStep.RETURNING: "undo"}
+_ICONS = {
+    PlanStep.WAITING: "hourglass",
+    PlanStep.DRAINING: "stairs-down",
+    PlanStep.RESTARTING: "power",
+    PlanStep.RETURNING: "undo",
+}
 
 
 def maintenance_plan(context: CommandContext) -> RequestPage:

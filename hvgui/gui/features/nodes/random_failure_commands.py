@@ -50,6 +50,7 @@ KINDS = {
     FaultKind.PATH: ("Storage path failures", "A node loses its path to a SAN until the path is restored."),
     FaultKind.WITNESS: ("Witness share failures", "The server with the file share witness goes down."),
     FaultKind.SERVICE: ("Cluster service crashes", "A Cluster service ends unexpectedly and restarts by itself."),
+    FaultKind.DRIVE: ("Drive failures", "A drive of the pool fails and is replaced later."),
 }
 
 

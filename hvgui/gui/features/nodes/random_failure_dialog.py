@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import secrets
 
-from hvgui.cluster.records.settings import FaultKind
+from hvgui.cluster.records.settings import Chaos
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.features.nodes.random_failure_commands import KINDS, gap_text
 from hvgui.gui.style.translate import tr
@@ -22,8 +22,10 @@ _USUAL_RATE, _HOUR_SECONDS, _MINUTE = 12.0, 3600.0, 60.0
 def chaos_mode(context: CommandContext) -> RequestPage:
     """Return the dialog. The same seed produces the same failures in every branch and every replay."""
     chaos = context.cluster.chaos
-    listed = {kind: ListedRow((tr(title), tr(explanation))) for kind, (title, explanation) in KINDS.items()}
-    kinds = row_checks("chaos kinds", tr("Failures"), (tr("Failure"), tr("Description")), listed, chaos.all_kinds)
+    has_pool = context.cluster.pool.exists
+    listed = {kind: ListedRow(tuple(map(tr, KINDS[kind]))) for kind in Chaos().kinds_with(has_pool=has_pool)}
+    checked = tuple(kind for kind in chaos.kinds_with(has_pool=has_pool) if kind in listed)
+    kinds = row_checks("chaos kinds", tr("Failures"), (tr("Failure"), tr("Description")), listed, checked)
     rate = decimal(
         "chaos rate", tr("&Rate"), chaos.faults_per_hour or _USUAL_RATE, (0.1, MAX_AN_HOUR), unit=tr("per hour")
     )
@@ -44,7 +46,7 @@ def chaos_mode(context: CommandContext) -> RequestPage:
         chosen = kinds.value
         if not chosen:
             raise ValueError(tr("Select at least one type of failure"))
-        return (StartChaos(rate.value, () if len(chosen) == len(FaultKind) else chosen, seed.value, mended.value),)
+        return (StartChaos(rate.value, () if len(chosen) == len(listed) else chosen, seed.value, mended.value),)
 
     def meaning() -> str:
         at_once = rate.value * mended.value / _HOUR_SECONDS

@@ -1,0 +1,505 @@
+"""A Storage Spaces Direct pool over time: which volumes are online, what they miss, and their repairs.
+
+=====================================  ============================================================================
+What happens                           What follows
+=====================================  ============================================================================
+a node is away, or a drive fails       volumes that stay online track what is written meanwhile; the LUNs of the
+                                       others are unavailable, and their VMs pause as on a failed SAN
+it is back                             what it has missed is copied to it (resync)
+a drive is lost for 15 minutes, or     all of its data is rebuilt: on the other drives if they have room, or else on
+is replaced                            its replacement
+a cache drive fails                    it is retired at once, and the writes that only it had are rebuilt
+a node is evicted                      it is away until it's added again, or until its server is removed
+a server is removed                    all of its data is rebuilt on the other nodes
+a new node has joined                  it brings drives like those of the first node
+=====================================  ============================================================================
+
+An offline volume isn't written, so it misses nothing, and is back as soon as enough nodes and drives are.
+
+The repairs for one node share one data transfer per storage network, which competes with migrations for the node's
+links and with guests for the drives. Nothing is calculated each second: bytes are counted when something changes, and
+at intervals while a volume isn't healthy.
+
+Guests rewrite the same hot part of a volume (`records.storage`), so what a node misses grows ever more slowly: after W
+bytes of writes, H (1 - exp(-W / H)) of the H hot bytes differ. New data, such as a new disk, counts in full.
+"""
+
+from __future__ import annotations
+
+import math
+from collections import Counter
+from collections.abc import Iterable
+from typing import TYPE_CHECKING
+
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.events import Level
+from hvgui.cluster.records.pool import RETIRED_AFTER_SECONDS, Drive, DriveState, PoolVolume, Repair, StoragePool
+from hvgui.cluster.records.storage import HOT_SHARE
+from hvgui.cluster.records.tasks import Operation, TaskState
+from hvgui.cluster.rules.connectivity import are_joined
+from hvgui.cluster.rules.pool_capacity import READ_SHARE, SPEEDS, as_san, capacity, has_room_for_repair
+from hvgui.cluster.rules.pool_health import (
+    Outage,
+    drive_name,
+    follow_pool,
+    pool_quorum,
+    pool_volume_name,
+    present_outage,
+    repair_progress,
+    why_offline,
+    why_unhealthy,
+)
+from hvgui.cluster.rules.storage_access import (
+    path_bytes_per_second,
+    redirection_networks,
+    storage_link_bytes_per_second,
+    storage_networks,
+)
+from hvgui.cluster.values.ids import LunId, NodeId, TaskId
+from hvgui.cluster.values.portable_math import expm1
+from hvgui.cluster.values.units import MIB, NANOSECONDS, format_bytes, format_seconds, in_seconds, nanoseconds
+from hvgui.engine.physics import storage
+from hvgui.engine.physics.bandwidth import FlowLinks
+from hvgui.engine.state import operations
+from hvgui.engine.state.agenda import AgendaEntry, Class, handles
+from hvgui.engine.state.flows import repair_owner
+from hvgui.engine.storage import io as storage_io
+from hvgui.requests.checks.pool_checks import rounded, volume_names
+from hvgui.requests.core.problems import capitalized
+
+if TYPE_CHECKING:
+    from hvgui.engine.state.world import World
+
+REPAIR = "repair-volume"
+"""The name of a repair among the cluster's operations."""
+COUNTED_WHILE_REPAIRING_SECONDS = 10.0
+COUNTED_WHILE_WAITING_SECONDS = 60.0
+MIN_RESYNC_BYTES = 256.0 * MIB
+"""What a node misses of a volume even if no guest writes: an estimate for the file system's own changes."""
+UNWRITTEN_CACHE_SHARE = 0.1
+"""The share of a cache drive with writes that aren't on the capacity drives yet: an estimate."""
+_MEDIUM_QUEUE_DEPTH = 4
+
+_Key = tuple[LunId, NodeId, int]
+"""A repair: its volume, its node and its drive."""
+
+
+class PoolDue(AgendaEntry, frozen=True, gc=False, tag="pool"):
+    """Time to count the bytes of repairs, or to retire a drive. Only the latest plan counts."""
+
+    due_ns: int
+
+    def counts(self, world: World) -> bool:
+        return world.pool_due_ns == self.due_ns
+
+
+class RepairSpeedDue(AgendaEntry, frozen=True, gc=False, tag="repair-speed"):
+    """Time to take over the speeds of the repairs' data transfers, once those of this moment are known."""
+
+
+def settle_in(world: World) -> None:
+    """Begin a simulation: repairs continue where they were, and failed drives have just failed."""
+    pool = world.cluster.pool
+    drives = tuple(one if one.state is DriveState.OK else replace(one, failed_ns=world.now_ns) for one in pool.drives)
+    world.cluster.put(replace(pool, drives=drives, counted_ns=world.now_ns))
+    look(world)
+
+
+def is_busy(world: World) -> bool:
+    """Return whether repairs are running, or will begin by themselves."""
+    return bool(world.repair_flows) or world.retires_drive
+
+
+@handles(PoolDue)
+def _pool_due(world: World, _entry: PoolDue) -> None:
+    look(world)
+
+
+def look(world: World) -> None:
+    """Work out what follows from the present nodes, drives and networks."""
+    cluster = world.cluster
+    before = cluster.pool
+    count_bytes(world)
+    _add_drives(world)
+    outage = present_outage(cluster)
+    _follow_volumes(world)
+    _track(world, outage)
+    retire_ns = _retire_drives(world, outage)
+    outage = present_outage(cluster)
+    _follow_speed(world, outage)
+    running = _running(cluster, outage)
+    _follow_flows(world, running, outage)
+    _set_rates(world, running)
+    _report(world, before)
+    _sample_writes(world)
+    world.retires_drive = retire_ns is not None
+    _plan(world, retire_ns)
+
+
+# Volumes
+
+
+def _follow_volumes(world: World) -> None:
+    """Take volumes offline and bring them online."""
+    cluster = world.cluster
+    changed = follow_pool(cluster)
+    if not changed:
+        return
+    world.storage_changed.update(dict.fromkeys(changed))
+    world.layout = None
+    if back := [lun for lun in changed if cluster.luns[lun].up]:
+        world.tell("pool-volume-online", f"{_names_are(cluster, back)} online again")
+    gone = [lun for lun in changed if not cluster.luns[lun].up]
+    if gone and any(node.is_up for node in cluster.nodes.values()):
+        code = "pool-volume-offline" if pool_quorum(cluster).has_quorum else "pool-quorum-lost"
+        world.tell(code, f"{_names_are(cluster, gone)} offline because {why_offline(cluster, gone[0])}", Level.ERROR)
+
+
+def _track(world: World, outage: Outage) -> None:
+    """Note that the volumes that are online are written without the nodes and drives that are missing."""
+    missing = sorted((*((node, 0) for node in outage.nodes), *outage.drives))
+
+    def tracked(volume: PoolVolume) -> Iterable[Repair]:
+        known = {(one.node, one.drive) for one in volume.repairs}
+        new = (key for key in missing if key not in known and world.cluster.luns[volume.lun].up)
+        return (*volume.repairs, *(Repair(*key, False, MIN_RESYNC_BYTES, MIN_RESYNC_BYTES) for key in new))
+
+    if missing:
+        _put_repairs(world, {volume.lun: tracked(volume) for volume in world.cluster.pool.volumes})
+
+
+def _put_repairs(world: World, repairs: dict[LunId, Iterable[Repair]], pool: StoragePool | None = None) -> None:
+    """Change the repairs of all volumes. Their bytes must have been counted up to this moment."""
+    pool = world.cluster.pool if pool is None else pool
+    volumes = tuple(replace(volume, repairs=tuple(repairs[volume.lun])) for volume in pool.volumes)
+    changed = replace(pool, volumes=volumes, counted_ns=world.now_ns)
+    if changed != world.cluster.pool:
+        world.cluster.put(changed)
+
+
+def count_bytes(world: World) -> None:
+    """Count what has been copied and what has been missed since the last count. Finished repairs are removed."""
+    pool = world.cluster.pool
+    if pool.counted_ns == world.now_ns or not any(volume.repairs for volume in pool.volumes):
+        return
+    seconds, used = in_seconds(world.now_ns - pool.counted_ns), _used_bytes(world.cluster)
+    raw = Counter[tuple[NodeId, int]]()
+    for drive in pool.drives:
+        if not drive.is_cache:
+            raw[drive.key] = drive.size_bytes
+            raw[(drive.node, 0)] += drive.size_bytes
+    whole = raw.total() / 2
+
+    def counted(volume: PoolVolume, repair: Repair) -> Repair:
+        if repair.bytes_per_second:
+            return replace(repair, left_bytes=max(0.0, repair.left_bytes - repair.bytes_per_second * seconds))
+        if repair.is_rebuild or volume.lun not in world.pool_writes:
+            return repair
+        written_per_second, used_before = world.pool_writes[volume.lun]
+        there = volume.footprint_bytes * raw[(repair.node, repair.drive)] / whole
+        share, hot = there / world.cluster.luns[volume.lun].size_bytes, HOT_SHARE * used[volume.lun]
+        rewritten = -expm1(-written_per_second * seconds / hot) if hot else 0.0
+        more = max(0.0, hot * share - repair.left_bytes) * rewritten + max(0, used[volume.lun] - used_before) * share
+        more = min(more, max(0.0, there - repair.left_bytes))
+        return replace(repair, total_bytes=repair.total_bytes + more, left_bytes=repair.left_bytes + more)
+
+    def unfinished(volume: PoolVolume) -> list[Repair]:
+        repairs = (counted(volume, repair) for repair in volume.repairs)
+        return [repair for repair in repairs if repair.left_bytes >= 1.0 or not repair.bytes_per_second]
+
+    _put_repairs(world, {volume.lun: unfinished(volume) for volume in pool.volumes})
+    world.pool_writes = {lun: (rate, used[lun]) for lun, (rate, _) in world.pool_writes.items()}
+
+
+def _used_bytes(cluster: Cluster) -> dict[LunId, int]:
+    used = {volume.lun: volume.used_bytes for volume in cluster.volumes.values()}
+    return {
+        one.lun: used[one.lun] if one.lun in used else cluster.lun_used_bytes(one.lun) for one in cluster.pool.volumes
+    }
+
+
+def _sample_writes(world: World) -> None:
+    """Note how fast the guests write to the volumes that a node or drive is missing from."""
+    cluster = world.cluster
+    waiting = (
+        one for one in cluster.pool.volumes if not all(it.bytes_per_second or it.is_rebuild for it in one.repairs)
+    )
+    luns = [volume.lun for volume in waiting if cluster.luns[volume.lun].up]
+    world.pool_writes = {}
+    if luns:
+        layout, used = storage_io.layout_of(world), _used_bytes(cluster)
+        by_lun = storage.summed(layout.lun, storage_io.wanted_now(world, layout).bytes_per_second, len(cluster.luns))
+        world.pool_writes = {lun: (float(by_lun[lun]) * (1.0 - READ_SHARE), used[lun]) for lun in luns}
+
+
+# Drives and nodes
+
+
+def _retire_drives(world: World, outage: Outage) -> int | None:
+    """Retire the drives that have been lost for long enough, and return when the next one is.
+
+    A drive isn't given up while a volume is offline, because it may be what that volume needs.
+    """
+    cluster, later = world.cluster, list[int]()
+    if not outage.drives or not all(cluster.luns[volume.lun].up for volume in cluster.pool.volumes):
+        return None
+    for drive in [one for one in cluster.pool.drives if one.key in outage.drives and one.node not in outage.nodes]:
+        due_ns = (drive.failed_ns or 0) + (0 if drive.is_cache else nanoseconds(RETIRED_AFTER_SECONDS))
+        if due_ns > world.now_ns:
+            later.append(due_ns)
+            continue
+        lose_data(world, drive)
+        cluster.put(cluster.pool.with_drive(replace(drive, state=DriveState.RETIRED)))
+        name = drive_name(cluster, drive.key)
+        world.tell("drive-retired", f"{capitalized(name)} was retired", Level.WARNING, node=drive.node)
+        if not drive.is_cache and not has_room_for_repair(cluster.pool):
+            text = f"The pool has no room to rebuild the data of {name}. Its volumes stay degraded until it's replaced"
+            world.tell("repair-no-room", text, Level.ERROR, node=drive.node)
+    return min(later, default=None)
+
+
+def lose_data(world: World, drive: Drive) -> None:
+    """Let every volume rebuild what it had on a drive."""
+    count_bytes(world)
+    pool = world.cluster.pool
+    found = capacity(pool)
+    share = drive.size_bytes / max(drive.size_bytes, found.raw_bytes)
+    if drive.is_cache:
+        share = min(1.0 / len(pool.nodes), UNWRITTEN_CACHE_SHARE * drive.size_bytes / max(1, found.footprint_bytes))
+    repairs: dict[LunId, Iterable[Repair]] = {}
+    for volume in pool.volumes:
+        others = (one for one in volume.repairs if (one.node, one.drive) != drive.key)
+        lost = share * volume.footprint_bytes
+        repairs[volume.lun] = (*others, Repair(drive.node, drive.number, True, lost, lost))
+    _put_repairs(world, repairs)
+
+
+def remove_drives(world: World, node: NodeId) -> None:
+    """Take the drives of a server out of the pool for good, and let every volume rebuild what it had there."""
+    world.bringing_drives.pop(node, None)
+    if node not in world.cluster.pool.nodes:
+        return
+    count_bytes(world)
+    pool = world.cluster.pool
+    sizes = [(drive.node, drive.size_bytes) for drive in pool.drives if not drive.is_cache]
+    share = sum(size for owner, size in sizes if owner == node) / sum(size for _, size in sizes)
+    repairs: dict[LunId, Iterable[Repair]] = {}
+    for volume in pool.volumes:
+        lost = share * volume.footprint_bytes
+        repairs[volume.lun] = (*(one for one in volume.repairs if one.node != node), Repair(node, 0, True, lost, lost))
+    drives = tuple(drive for drive in pool.drives if drive.node != node)
+    in_maintenance = tuple(one for one in pool.in_maintenance if one != node)
+    _put_repairs(world, repairs, replace(pool, drives=drives, in_maintenance=in_maintenance))
+    # The transfers are opened again over the links that remain.
+    for row in sorted(world.repair_flows):
+        world.flows.close(row)
+    world.repair_flows = {}
+    world.regroup = True
+
+
+def _add_drives(world: World) -> None:
+    """Add the drives of new nodes that have joined."""
+    cluster = world.cluster
+    for node in [one for one in world.bringing_drives if cluster.nodes[one].is_up and pool_quorum(cluster).has_quorum]:
+        del world.bringing_drives[node]
+        pool = cluster.pool
+        like = pool.drives_of(pool.nodes[0])
+        new = tuple(replace(one, node=node, state=DriveState.OK, failed_ns=None, serial="") for one in like)
+        cluster.put(replace(pool, drives=(*pool.drives, *new)))
+        world.tell("drives-added", f"{len(new)} drives of {cluster.nodes[node].name} were added to the pool", node=node)
+
+
+def _follow_speed(world: World, outage: Outage) -> None:
+    """Give the pool and the paths to it the speed of the drives and links that are left."""
+    cluster, san = world.cluster, as_san(world.cluster, outage.nodes)
+    paths = {node: min(san.bytes_per_second, storage_link_bytes_per_second(cluster, node)) for node in cluster.nodes}
+    if san == cluster.sans[san.id] and paths == world.pool_paths:
+        return
+    if san != cluster.sans[san.id]:
+        cluster.put(san)
+    world.layout, world.pool_paths = None, paths
+    world.flows.sharing.set_capacity(world.rows.san(san.id), san.bytes_per_second)
+    for node in cluster.nodes:
+        world.flows.sharing.set_capacity(world.rows.path(node, san.id), path_bytes_per_second(cluster, node, san.id))
+
+
+# Repairs
+
+
+def _running(cluster: Cluster, outage: Outage) -> set[_Key]:
+    """Return the repairs that can copy now."""
+    pool, found = cluster.pool, set[_Key]()
+    if not any(volume.repairs for volume in pool.volumes):
+        return found
+    homes = {(node, 0) for node in pool.nodes}
+    homes.update(drive.key for drive in pool.drives if drive.is_cache or drive.state is DriveState.OK)
+    has_room = has_room_for_repair(pool)
+    for volume in pool.volumes:
+        for repair in volume.repairs if cluster.luns[volume.lun].up else ():
+            key = (repair.node, repair.drive)
+            if repair.node not in outage.nodes and key not in outage.drives and (has_room or key in homes):
+                found.add((volume.lun, *key))
+    return found
+
+
+def _follow_flows(world: World, running: set[_Key], outage: Outage) -> None:
+    """Open and close the data transfers of repairs."""
+    wanted: dict[tuple[NodeId, FlowLinks], float] = {}
+    for node in sorted({key[1] for key in running}):
+        drives = {key[2] for key in running if key[1] == node}
+        wanted.update(((node, links), cap) for links, cap in _ways(world, node, drives, outage))
+    flows = world.flows
+    for row, node in sorted(world.repair_flows.items()):
+        cap = wanted.pop((node, flows.sharing.links_of[row]), None)
+        if cap is None:
+            flows.close(row)
+            del world.repair_flows[row]
+        else:
+            flows.sharing.set_cap(row, cap)
+    for (node, links), cap in wanted.items():
+        world.repair_flows[flows.open(repair_owner(node), links, cap)] = node
+    if world.repair_flows:
+        storage_io.share(world, with_repairs=True)
+        storage_io.share_networks(world, with_repairs=True)
+
+
+def _ways(world: World, node: NodeId, drives: set[int], outage: Outage) -> list[tuple[FlowLinks, float]]:
+    """Return the links and the maximum speed of each data transfer for the repairs of a node."""
+    cluster, pool = world.cluster, world.cluster.pool
+    present = [one for one in pool.nodes if one not in outage.nodes]
+    target = node if node in present else present[0]
+    others = [one for one in present if one != target]
+    most = _drive_bytes_per_second(pool, target, drives)
+    speeds: dict[int, float] = {}
+    for networks in (storage_networks(cluster, target), redirection_networks(cluster)):
+        for network in () if speeds else networks:
+            sources = [one for one in others if are_joined(cluster, network, one, target)]
+            row = world.rows.down((target, network))
+            if sources and row is not None:
+                sent = sum(cluster.links[(one, network)].goodput_bytes_per_second for one in sources)
+                speeds[row] = min(sent, cluster.links[(target, network)].goodput_bytes_per_second)
+    san, together = world.rows.san(pool.san), sum(speeds.values())
+    return [((row, san), min(speed, most * speed / together)) for row, speed in speeds.items()] or [((san,), most)]
+
+
+def _drive_bytes_per_second(pool: StoragePool, node: NodeId, repaired: set[int]) -> float:
+    """Return how fast the drives of a node take repairs of these of its drives (0: all)."""
+    drives = [drive for drive in pool.drives_of(node) if not drive.is_cache] or pool.drives
+    working = [drive for drive in drives if drive.state is DriveState.OK]
+    factor = pool.repair_speed.queue_depth / _MEDIUM_QUEUE_DEPTH
+    speeds = [SPEEDS[drive.media] for drive in working or drives]
+    most = sum(min(one.bytes_per_second, factor * one.repair_bytes_per_second) for one in speeds)
+    new = [drive for drive in working if drive.number in repaired]
+    if len(new) == len(repaired) and not has_room_for_repair(pool, without=[drive.key for drive in new]):
+        # Without a reserve, everything has to go onto the replacements.
+        return min(most, sum(SPEEDS[drive.media].bytes_per_second for drive in new))
+    return most
+
+
+def _set_rates(world: World, running: set[_Key]) -> None:
+    """Share the speed of each node's transfers evenly among its repairs. A new transfer counts with its maximum until
+    its speed is known, which is at the same instant."""
+    pool, sharing = world.cluster.pool, world.flows.sharing
+    if not running and not pool.is_repairing:
+        return
+    rates, counts = dict.fromkeys(world.repair_flows.values(), 0.0), Counter(key[1] for key in running)
+    for row, node in sorted(world.repair_flows.items()):
+        rates[node] += sharing.rates[row] or sharing.caps[row]
+
+    def paced(lun: LunId, repair: Repair) -> Repair:
+        runs = (lun, repair.node, repair.drive) in running
+        return replace(repair, bytes_per_second=rates[repair.node] / counts[repair.node] if runs else 0.0)
+
+    _put_repairs(world, {volume.lun: [paced(volume.lun, one) for one in volume.repairs] for volume in pool.volumes})
+
+
+def rates_changed(world: World) -> None:
+    """Take over the speeds of the repairs' transfers, which other transfers have changed at this moment."""
+    world.agenda.add(world.now_ns, Class.SETTLED, RepairSpeedDue())
+
+
+@handles(RepairSpeedDue)
+def _repair_speed_due(world: World, _entry: RepairSpeedDue) -> None:
+    before = world.cluster.pool
+    count_bytes(world)
+    volumes = world.cluster.pool.volumes
+    if sum(len(one.repairs) for one in volumes) < sum(len(one.repairs) for one in before.volumes):
+        _report(world, before)
+        look(world)
+        return
+    _set_rates(world, {(one.lun, it.node, it.drive) for one in volumes for it in one.repairs if it.bytes_per_second})
+    _plan(world, world.pool_due_ns if world.pool_due_ns >= world.now_ns else None)
+
+
+def _plan(world: World, latest_ns: int | None) -> None:
+    """Plan the next look: when a repair ends, at `latest_ns`, or to count the bytes."""
+    moments = [] if latest_ns is None else [latest_ns]
+    repairs = [one for volume in world.cluster.pool.volumes for one in volume.repairs if one.bytes_per_second]
+    if repairs:
+        seconds = min(COUNTED_WHILE_REPAIRING_SECONDS, *(one.left_bytes / one.bytes_per_second for one in repairs))
+        moments.append(world.now_ns + max(1, math.ceil(seconds * NANOSECONDS)))
+    elif world.pool_writes:
+        moments.append(world.now_ns + nanoseconds(COUNTED_WHILE_WAITING_SECONDS))
+    due_ns = min(moments, default=-1)
+    if due_ns != world.pool_due_ns and moments:
+        world.agenda.add(due_ns, Class.NODE, PoolDue(due_ns))
+    world.pool_due_ns = due_ns
+
+
+# Events and operations
+
+
+def _report(world: World, before: StoragePool) -> None:
+    """Report the volumes that aren't healthy anymore, and keep one operation for each volume that is being repaired."""
+    cluster, pool = world.cluster, world.cluster.pool
+    were = {volume.lun: volume for volume in before.volumes}
+    degraded = [one.lun for one in pool.volumes if one.repairs and not (one.lun in were and were[one.lun].repairs)]
+    if degraded:
+        text = f"{_names_are(cluster, degraded)} degraded because {why_unhealthy(cluster, degraded[0])}"
+        world.tell("pool-volume-degraded", text, Level.WARNING)
+    going = {one.lun: one for one in cluster.operations.running if one.request == REPAIR}
+    began, healed = list[LunId](), list[LunId]()
+    for volume in pool.volumes:
+        if volume.is_repairing and volume.lun not in going:
+            began.append(volume.lun)
+            _begin(world, volume.lun)
+        elif not volume.is_repairing and volume.lun in going:
+            _end(world, going[volume.lun], volume, were[volume.lun])
+            healed += [] if volume.repairs else [volume.lun]
+    if began:
+        parts = [repair_progress(pool, lun=lun) for lun in began]
+        left = format_bytes(sum(one.total_bytes - one.done_bytes for one in parts))
+        seconds = max(one.seconds_left for one in parts)
+        takes = f", which takes about {format_seconds(rounded(seconds))}" if math.isfinite(seconds) else ""
+        world.tell("repair-began", f"The repair of {volume_names(cluster, began)} began: {left} to copy{takes}")
+    if healed:
+        world.tell("repair-ended", f"{_names_are(cluster, healed)} healthy again")
+    # Rolling maintenance may be waiting for this.
+    world.unplaced = world.unplaced or (bool(going) and not pool.is_repairing)
+
+
+def _begin(world: World, lun: LunId) -> None:
+    cluster = world.cluster
+    world.last_task += 1
+    volume = next((one.id for one in cluster.volumes.values() if one.lun == lun), None)
+    name = pool_volume_name(cluster, lun)
+    operation = Operation(TaskId(world.last_task), REPAIR, name, world.now_ns, volume=volume, lun=lun)
+    cluster.put(cluster.operations.begun(operation))
+
+
+def _end(world: World, operation: Operation, volume: PoolVolume, before: PoolVolume) -> None:
+    left = {(one.node, one.drive) for one in volume.repairs}
+    lacks = why_unhealthy(world.cluster, volume.lun)
+    if any(one.bytes_per_second and (one.node, one.drive) in left for one in before.repairs):
+        text = f"The repair of {operation.subject} was suspended because {lacks}. It continues as soon as it can."
+        operations.end(world, operation, TaskState.CANCELLED, text)
+        return
+    text = f"{operation.subject} was repaired in {format_seconds(in_seconds(world.now_ns - operation.asked_ns))}."
+    still = f" It's still degraded because {lacks}." if lacks else ""
+    operations.end(world, operation, TaskState.SUCCEEDED, text + still)
+
+
+def _names_are(cluster: Cluster, luns: list[LunId]) -> str:
+    return f"{volume_names(cluster, luns)} {'is' if len(luns) == 1 else 'are'}"
