@@ -71,9 +71,10 @@ class PatchNodes(Request, frozen=True, tag="patch-nodes"):
 
     def _node_problems(self, cluster: Cluster) -> Iterator[Problem]:
         unhealthy = unhealthy_problems(cluster)
-        for one in unhealthy:
-            waits = heals_by_itself(cluster)
-            yield warning(one.code, one.message, "Maintenance waits for the repair.") if waits else one
+        if unhealthy and heals_by_itself(cluster):
+            yield warning(unhealthy[0].code, unhealthy[0].message, "Maintenance waits for the repair.")
+        else:
+            yield from unhealthy
         for number, node in enumerate(self.meant(cluster)):
             found = tuple(one for one in DrainNode(node).check(cluster) if one not in unhealthy)
             yield from (one for one in blockers(found) if one.code != "no-other" or not number)
