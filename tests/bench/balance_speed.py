@@ -14,6 +14,8 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).parents[1] / "harness"))
 
+from measuring import say, sized
+
 from hbal_text import hbal_cluster, population_of, run_hbal
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.releases.profiles import PROFILES
@@ -25,15 +27,9 @@ from hvgui.exchange.building.generated import generate_cluster
 DRAWN = ((64, 320, 1, None), (64, 320, 2, None), (200, 400, 1, None), (64, 1280, 1, 25))
 
 
-def say(line: str) -> None:
-    """One line to the terminal."""
-    sys.stdout.write(line + "\n")
-    sys.stdout.flush()
-
-
 def plans() -> None:
     """Whole plans of generated clusters, and bare descents of drawn, very uneven ones."""
-    for nodes, vms in ((64, 1280), (1000, 20_000)):
+    for nodes, vms in sized(((64, 1280), (1000, 20_000)), ((4, 12),)):
         cluster = Cluster(generate_cluster(nodes, vms, PROFILES["2022"]))
         took = []
         for _ in range(3):

@@ -18,6 +18,7 @@ from pathlib import Path
 os.environ.setdefault("QT_QPA_PLATFORM", "offscreen")
 sys.path[:0] = [str(Path(__file__).parents[2]), str(Path(__file__).parents[1] / "harness")]
 
+from measuring import sized  # noqa: E402
 from PySide6.QtWidgets import QApplication  # noqa: E402  the paths come first
 
 from hvgui.cluster.values.ids import NodeId, VmId  # noqa: E402
@@ -35,7 +36,7 @@ def timed(work: Callable[[], object], seconds: float) -> tuple[float, float]:
     """Mean and greatest time of one call in milliseconds, repeated for so long."""
     spans = []
     end = time.perf_counter() + seconds
-    while time.perf_counter() < end:
+    while not spans or time.perf_counter() < end:
         begin = time.perf_counter()
         work()
         spans.append((time.perf_counter() - begin) * 1000)
@@ -55,11 +56,11 @@ def redraw(panel: GraphPanel) -> Callable[[], None]:
 
 def panels(seconds: float) -> None:
     """Each panel at 1000 x 700 with an hour of figures behind it."""
-    session = ScriptedSession()
+    session, past = ScriptedSession(), sized(3600, 5)
     bridge = Bridge(session)
     history_of(bridge)
-    play(bridge, session, (Frame(n * NANOSECONDS, Pace(), samples=(sample(n * NANOSECONDS),)) for n in range(3600)))
-    play(bridge, session, Script(live_task(), begin_ns=3600 * NANOSECONDS, frames_a_second=30).frames())
+    play(bridge, session, (Frame(n * NANOSECONDS, Pace(), samples=(sample(n * NANOSECONDS),)) for n in range(past)))
+    play(bridge, session, Script(live_task(), begin_ns=past * NANOSECONDS, frames_a_second=sized(30, 1)).frames())
     made = {
         "migration": LiveMigrationPanel(bridge, VmId(0)),
         "node": NodePanel(bridge, NodeId(0)),
@@ -68,7 +69,7 @@ def panels(seconds: float) -> None:
     for name, panel in made.items():
         panel.resize(1000, 700)
         panel.show()
-        for _ in range(20):
+        for _ in range(sized(20, 2)):
             QApplication.processEvents()
         mean, most = timed(redraw(panel), seconds)
         share = mean / REFRESH_MS

@@ -18,6 +18,7 @@ import tempfile
 import time
 from pathlib import Path
 
+from measuring import sized
 from msgspec.structs import replace
 
 from hvgui.cluster.records.vms import VmState
@@ -37,7 +38,7 @@ from hvgui.lab.running.session import Session
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.migration.live_migration import LiveMigrate
 
-LOOKS = 60
+LOOKS = sized(60, 1)
 PIECE_SECONDS = 0.05
 
 

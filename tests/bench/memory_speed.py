@@ -13,6 +13,7 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).parents[1] / "harness"))
 
+from measuring import sized
 from msgspec.structs import replace
 
 from hvgui.cluster.records.changes import ClusterRecord
@@ -42,7 +43,7 @@ def balance(name: str, record: ClusterRecord) -> None:
     world, sink = new_world(record), Silent()
     advance_to(world, 180 * NANOSECONDS, sink)
     times = []
-    for second in range(181, 281):
+    for second in range(181, sized(281, 183)):
         world.now_ns = second * NANOSECONDS
         world.guests.reach(second, world.cluster, world.seed)
         dynamic_memory.demand_of(world)
@@ -57,7 +58,7 @@ def balance(name: str, record: ClusterRecord) -> None:
 
 def large() -> None:
     """8,000 breathing VMs."""
-    world, sink = new_world(host(8000, 500, 0.03, nodes=64)), Silent()
+    world, sink = new_world(host(sized(8000, 8), 500, 0.03, nodes=sized(64, 2))), Silent()
     advance_to(world, 300 * NANOSECONDS, sink)
     began = time.perf_counter()
     advance_to(world, 900 * NANOSECONDS, sink)
@@ -65,8 +66,9 @@ def large() -> None:
 
 
 if __name__ == "__main__":
-    balance("384 VMs, constant demand, room enough", host(384, 1000, 0.0))
-    balance("384 VMs, fluctuating, room enough   ", host(384, 1000, 0.03))
-    balance("384 VMs, constant, short             ", host(384, 450, 0.0))
-    balance("384 VMs, fluctuating, short          ", host(384, 450, 0.03))
+    vms = sized(384, 4)
+    balance("384 VMs, constant demand, room enough", host(vms, 1000, 0.0))
+    balance("384 VMs, fluctuating, room enough   ", host(vms, 1000, 0.03))
+    balance("384 VMs, constant, short             ", host(vms, 450, 0.0))
+    balance("384 VMs, fluctuating, short          ", host(vms, 450, 0.03))
     large()

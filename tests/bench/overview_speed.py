@@ -14,10 +14,11 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parent))
 
+from measuring import IS_TINY, say, sized
 from PySide6.QtCore import QEventLoop, Qt, QTimer
 from PySide6.QtGui import QPaintEvent
 from shiboken6 import isValid
-from window_speed import Opened, say
+from window_speed import Opened
 
 from hvgui.gui.cards.canvas import CardsCanvas
 from hvgui.gui.features.overview.top_line import TileColoring
@@ -26,11 +27,11 @@ from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.settings import SetMigrationSettings
 from hvgui.requests.storage.sans import FailSan
 
-_MIGRATIONS = 100
+_MIGRATIONS = sized(100, 2)
 _FRAME_MS, _HELD_MS = 16.0, 100.0
 _IDLE_SHARE = 0.0005
 """The measurement itself has to wake up once."""
-_SECONDS = 8.0
+_SECONDS = sized(8.0, 0.1)
 _frames: list[float] = []
 
 
@@ -54,7 +55,7 @@ def _longest_hold(seconds: float) -> float:
     QTimer.singleShot(round(1000 * seconds), loop.quit)
     loop.exec()
     timer.stop()
-    return 1000 * max(marks[one + 1] - marks[one] for one in range(len(marks) - 1))
+    return 1000 * max((marks[one + 1] - marks[one] for one in range(len(marks) - 1)), default=0.0)
 
 
 def _migrate(app: Opened) -> None:
@@ -98,7 +99,7 @@ def _pause(app: Opened) -> bool:
 def main() -> int:
     """See the top of the file."""
     _time_frames()
-    with Opened("todays-maximum") as app:
+    with Opened(sized("todays-maximum", "todays-business")) as app:
         app.window.resize(1280, 800)
         panes, session = app.window.panes, app.bridge.session
         panes.activity.note_task()
@@ -111,6 +112,8 @@ def main() -> int:
         _frames.clear()
         lines = len(cards.routes)
         held = _longest_hold(_SECONDS)
+        if not _frames:
+            cards.grab()
         lines, frames = min(lines, len(cards.routes)), sorted(_frames)
         say(f"{len(app.bridge.cluster.vms):,} VMs, {lines} migrations, {len(frames)} frames")
         median, p99 = frames[len(frames) // 2], frames[len(frames) * 99 // 100]
@@ -137,7 +140,7 @@ def main() -> int:
         say(f"{down:,} VMs unavailable, with the band: main thread held for max {held_down:.0f} ms")
         is_idle = _pause(app) and is_idle
     is_met = lines >= _MIGRATIONS and p99 < _FRAME_MS and max(held, held_down, *acts) < _HELD_MS
-    return 0 if is_met and is_idle else 1
+    return 0 if IS_TINY or (is_met and is_idle) else 1
 
 
 if __name__ == "__main__":

@@ -14,10 +14,11 @@ import time
 from collections.abc import Callable, Iterable
 from functools import partial
 
+from measuring import say
 from PySide6.QtCore import QObject, QPoint, Qt, QTimer
 from PySide6.QtGui import QDrag
 from PySide6.QtWidgets import QApplication, QDialog
-from window_speed import Opened, say
+from window_speed import Opened
 
 from hvgui.gui.model.objects import Kind, Ref, node_ref, tree_key, vm_ref
 
@@ -207,7 +208,8 @@ def migrate(hands: Hands) -> None:
         targets, last = dialog.page.form.targets, max(hands.panes.cluster_view.cluster.nodes)
         hands.does(f"another target, {len(vms)} VMs", partial(targets.target_chosen.emit, last), 8.0)
         if count == _CHOSEN:
-            hands.does(f"{count} migrations begun", dialog.accept, 10.0)
+            # Earlier versions start the migrations with `begin`.
+            hands.does(f"{count} migrations begun", getattr(dialog, "begin", dialog.accept), 10.0)
         hands.close_dialogs()
 
 

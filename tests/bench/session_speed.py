@@ -15,6 +15,8 @@ import time
 from collections.abc import Callable
 from pathlib import Path
 
+from measuring import say, sized
+
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.values.ids import NodeId
@@ -24,7 +26,7 @@ from hvgui.lab.running.session import Session
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.migration.live_migration import LiveMigrate
 
-SECONDS = float(os.environ.get("SECONDS_A_PART", "15"))
+SECONDS = float(os.environ.get("SECONDS_A_PART", sized("15", "0.05")))
 
 
 class Lateness(threading.Thread):
@@ -41,7 +43,7 @@ class Lateness(threading.Thread):
     def run(self) -> None:
         end = time.perf_counter() + self.seconds
         wakes = 0
-        while (before := time.perf_counter()) < end:
+        while (before := time.perf_counter()) < end or not self.drain_ms:
             time.sleep(0.010)
             self.late_ms.append((time.perf_counter() - before - 0.010) * 1000)
             wakes += 1
@@ -55,12 +57,6 @@ class Lateness(threading.Thread):
         for frame in frames:
             self.speeds.append(frame.pace.effective_speed)
             self.ended += len(frame.ended_tasks)
-
-
-def say(text: str) -> None:
-    """A line of the figures."""
-    sys.stdout.write(text + "\n")
-    sys.stdout.flush()
 
 
 def told(name: str, values: list[float], unit: str = "ms") -> None:
@@ -91,7 +87,7 @@ def speed(session: Session, _: Path) -> None:
 
 def storm(session: Session, _: Path) -> None:
     """Many migrations, most of them waiting their turn."""
-    answers = [session.submit(request) for request in migrations(session, 300)]
+    answers = [session.submit(request) for request in migrations(session, sized(300, 2))]
     before = time.perf_counter()
     accepted = sum(answer.result().accepted for answer in answers)
     say(f"storm: {accepted} migrations acknowledged in {time.perf_counter() - before:.2f} s")
@@ -116,7 +112,7 @@ def forecast(session: Session, _: Path) -> None:
     """From the asking to the answer, with the process warm and not."""
     request = migrations(session, 1)[0]
     spans = []
-    for _number in range(12):
+    for _number in range(sized(12, 2)):
         before = time.perf_counter()
         found = session.forecast(request).result()
         spans.append((time.perf_counter() - before) * 1000)

@@ -12,6 +12,7 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).parents[1] / "harness"))
 
+from measuring import say, sized
 from msgspec.structs import replace
 from PySide6.QtCore import Qt
 from PySide6.QtWidgets import QApplication, QMainWindow
@@ -40,7 +41,7 @@ from hvgui.requests.storage.disks import AddDisks, RemoveDisk
 from small_cluster import small_record, small_vm
 from stand_in import StandInSession
 
-VMS, DISKS = 40, 250
+VMS, DISKS = sized((40, 250), (2, 20))
 
 
 def record() -> ClusterRecord:
@@ -71,15 +72,10 @@ def _disk(vm: int, place: int) -> VirtualDisk:
     )
 
 
-def say(line: str) -> None:
-    """A line of the result."""
-    sys.stdout.write(f"{line}\n")
-
-
 def timed(what: str, run: Callable[[], object], times: int = 20) -> None:
     """Median and worst of several runs."""
     spans = []
-    for _ in range(times):
+    for _ in range(sized(times, 1)):
         began = time.perf_counter()
         run()
         spans.append(1000 * (time.perf_counter() - began))

@@ -12,6 +12,8 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).parents[1] / "harness"))
 
+from measuring import sized
+
 from hvgui.exchange.tables.opening import open_table
 from hvgui.exchange.tables.sized_lab import build_sized_lab
 from hvgui.exchange.tables.sizing import SizingPlan, calculate_sizing
@@ -28,7 +30,7 @@ def say(what: str, began: float) -> None:
 def main() -> None:
     """Writes the export, reads it, works the plan out, makes the cluster."""
     with tempfile.TemporaryDirectory() as folder:
-        path = write_workbook(Path(folder) / "export.xlsx", rvtools_sheets(8_000, 64, wide=True))
+        path = write_workbook(Path(folder) / "export.xlsx", rvtools_sheets(*sized((8_000, 64), (20, 2)), wide=True))
         began = time.process_time()
         listed = open_table(path).machines
         assert listed is not None

@@ -18,6 +18,7 @@ if not any(os.environ.get(name) for name in ("DISPLAY", "WAYLAND_DISPLAY", "QT_Q
     os.environ["QT_QPA_PLATFORM"] = "offscreen"
 sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 
+from measuring import say, sized
 from PySide6.QtCore import QEventLoop, QTimer
 from PySide6.QtGui import QPixmap
 from PySide6.QtWidgets import QApplication
@@ -27,23 +28,17 @@ from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.shell.application import Application, prepare
 
-_PLAYED_SECONDS = 600
-_LOOKS = 9
-_EVENTS = 50_000
-_PAINTS = 50
+_PLAYED_SECONDS = sized(600, 5)
+_LOOKS = sized(9, 1)
+_EVENTS = sized(50_000, 50)
+_PAINTS = sized(50, 1)
 
 
 def wait(seconds: float) -> None:
     """Lets the event loop run."""
     loop = QEventLoop()
-    QTimer.singleShot(round(seconds * 1000), loop.quit)
+    QTimer.singleShot(sized(round(seconds * 1000), 20), loop.quit)
     loop.exec()
-
-
-def say(line: str) -> None:
-    """One figure."""
-    sys.stdout.write(f"{line}\n")
-    sys.stdout.flush()
 
 
 def middle(values: list[float]) -> float:
@@ -123,7 +118,7 @@ def main() -> None:
     bridge = app.bridge
     assert bridge is not None
     app.window.panes.reveal(Ref(Kind.SERVICES))
-    bridge.session.set_speed(float("inf"))
+    bridge.session.set_speed(sized(float("inf"), 100.0))
     bridge.session.play()
     while bridge.time_ns < _PLAYED_SECONDS * NANOSECONDS:
         wait(0.1)

@@ -16,6 +16,7 @@ from pathlib import Path
 os.environ.setdefault("QT_QPA_PLATFORM", "offscreen")
 sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 
+from measuring import say, sized
 from PySide6.QtCore import QCoreApplication, QObject, QTimer
 
 from hvgui.cluster.cluster import Cluster
@@ -25,7 +26,7 @@ from hvgui.gui.widgets.validation_page import FinishedValidation, ValidationWork
 from hvgui.lab.validation.running import PacedProgress, ValidationPlan, validate
 
 _BEAT_MS = 10
-_ROUNDS = 20
+_ROUNDS = sized(20, 1)
 
 
 class Beat(QObject):
@@ -63,12 +64,7 @@ def beside_the_window(cluster: Cluster, folder: Path) -> list[float]:
     QTimer.singleShot(0, again)
     application.exec()
     work.close()
-    return sorted(beat.late_ms)
-
-
-def say(text: str) -> None:
-    """One line."""
-    sys.stdout.write(f"{text}\n")
+    return sorted(beat.late_ms) or [0.0]
 
 
 def main() -> None:

@@ -23,6 +23,7 @@ if not any(os.environ.get(name) for name in ("DISPLAY", "WAYLAND_DISPLAY", "QT_Q
     os.environ["QT_QPA_PLATFORM"] = "offscreen"
 sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 
+from measuring import say, sized
 from PySide6.QtCore import QEventLoop, QObject, Qt, QTimer
 from PySide6.QtWidgets import QApplication
 
@@ -31,7 +32,7 @@ from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.shell.application import Application, prepare
 from hvgui.lab.messages.frames import AS_FAST_AS_POSSIBLE
 
-_RUNS = 7
+_RUNS = sized(7, 1)
 _BEAT_MS = 10
 _SPAN_SECONDS = 15.0
 _SOURCE = Path(__file__).resolve().parents[2]
@@ -91,7 +92,7 @@ def start_seconds(source: Path = _SOURCE, runs: int = _RUNS) -> Start:
     """
     starts = ((_BARE,), (_HVGUI,), (_HVGUI, "todays-business"))
     # The first round only writes the bytecode, which an installed program has.
-    rounds = [[_painted_after(source, *start) for start in starts] for _ in range(runs + 1)][1:]
+    rounds = [[_painted_after(source, *start) for start in starts] for _ in range(sized(runs + 1, 1))][-runs:]
     return Start(*map(min, zip(*rounds, strict=True)))
 
 
@@ -142,7 +143,8 @@ def gaps(sample: str) -> None:
             (app.bridge.session.play if playing else app.bridge.session.pause)()
             app.wait(2.0)
             beat.late.clear()
-            app.wait(_SPAN_SECONDS)
+            while not beat.late:
+                app.wait(_SPAN_SECONDS)
             late = sorted(beat.late)
             speed = app.bridge.pace.effective_speed
             say(
@@ -207,7 +209,7 @@ class Opened:
     def wait(self, seconds: float) -> None:
         """Lets the event loop run."""
         loop = QEventLoop()
-        QTimer.singleShot(round(seconds * 1000), loop.quit)
+        QTimer.singleShot(sized(round(seconds * 1000), 1), loop.quit)
         loop.exec()
 
 
@@ -219,12 +221,6 @@ def timed(opened: Opened, words: str, act: Callable[[], object]) -> None:
     wall, work = time.perf_counter() - wall, time.thread_time() - work
     say(f"{words}: {wall * 1000:.0f} ms, of these {work * 1000:.0f} ms of the main thread's own")
     opened.wait(0.3)
-
-
-def say(line: str) -> None:
-    """One figure."""
-    sys.stdout.write(f"{line}\n")
-    sys.stdout.flush()
 
 
 def main() -> None:

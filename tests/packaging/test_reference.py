@@ -24,7 +24,7 @@ def test_generated_tables_are_up_to_date(path):
 def test_every_table_is_on_one_page():
     found = list(MARKED.finditer(TEXT))
     assert {one["name"] for one in found} == TABLES.keys()
-    assert len({one["mark"] for one in found}) == len(found) == TEXT.count("<!-- end of ")
+    assert len({one["mark"] for one in found}) == len(found) == len(re.findall("<!-- end of (?!speed)", TEXT))
 
 
 def test_every_command_and_request_is_described_once():

@@ -1,0 +1,90 @@
+"""Run every benchmark once at a tiny size, on Linux: `python tests/bench/run_tiny.py [SCRIPT ...]`.
+
+The exit code is 1 if one of them fails. Importing hvgui and Qt costs more than most of these runs, so it's done once,
+and each benchmark runs in a fork of this process.
+"""
+
+from __future__ import annotations
+
+import importlib
+import multiprocessing
+import os
+import sys
+import tempfile
+from pathlib import Path
+from types import ModuleType
+
+BENCH = Path(__file__).resolve().parent
+RUNS = {
+    "balance_speed.py": "uneven",
+    "chaos_runs.py --runs 1 --hours 0.05 --processes 1": "0 went wrong",
+    "graph_speed.py --seconds 0.01 --vms 8 --nodes 2": "once full",
+    "growth.py drain --vms 8 16": "x)",
+    "lab_size.py --days 0.042 --sample article-lab --an-hour 1": "undo",
+    "memory_speed.py": "real time",
+    "mutated_imports.py --files 2": "0 faults",
+    "overview_speed.py": "unavailable",
+    "selection_speed.py article-lab pages choose menus dialogs migrate": "migrations begun",
+    "session_speed.py": "file: open",
+    "speed.py --alone maintenance": "migrations)",
+    "storage_speed.py": "scrolled",
+    "table_limits.py . 8": "Cluster0",
+    "table_speed.py": "with the lab of",
+    "timeline_speed.py article-lab": "handles moved",
+    "validation_speed.py article-lab": "timer late",
+    "window_speed.py gaps article-lab": "all VMs",
+    "window_speed.py tree article-lab": "every VM changed",
+    "workloads.py {source} start 1": '"bare"',
+    "workloads.py {source} clicks article-lab give": '"note"',
+}
+"""Each command, and words that it prints late in its run."""
+_PATIENCE_SECONDS = 120
+
+
+def _run(command: str, output: Path) -> None:
+    os.chdir(output.parent)
+    with output.open("w") as file:
+        os.dup2(file.fileno(), sys.stdout.fileno())
+        os.dup2(file.fileno(), sys.stderr.fileno())
+    script, *arguments = (word.format(source=BENCH.parents[1]) for word in command.split())
+    sys.argv[:] = [str(BENCH / script), *arguments]
+    # Results from worker processes name their classes by the second name, so runpy wouldn't do.
+    module = sys.modules["__main__"] = sys.modules["__mp_main__"] = ModuleType("__main__")
+    module.__file__ = sys.argv[0]
+    exec(compile((BENCH / script).read_bytes(), module.__file__, "exec"), vars(module))
+
+
+def failure(command: str, folder: Path) -> str:
+    """Run a command. If it fails, return its exit code and what it printed."""
+    output = folder / "output.txt"
+    process = multiprocessing.get_context("fork").Process(target=_run, args=(command, output))
+    process.start()
+    process.join(_PATIENCE_SECONDS)
+    process.kill()
+    process.join()
+    printed = output.read_text(encoding="utf-8")
+    # Qt prints an exception in a slot and continues.
+    is_fine = process.exitcode == 0 and "Traceback" not in printed and RUNS[command] in printed
+    return "" if is_fine else f"exit code {process.exitcode}\n{printed}"
+
+
+def main(scripts: list[str]) -> int:
+    """Run the scripts that are named, or all."""
+    failed = 0
+    with tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as folder:
+        os.environ.update({f"XDG_{name}_HOME": folder for name in ("CONFIG", "DATA", "STATE")})
+        os.environ.update(BENCH_TINY="1", SAMPLE="article-lab", PYTHONPATH=str(BENCH.parents[1]))
+        os.environ["QT_QPA_PLATFORM"] = "offscreen"
+        sys.path.insert(0, str(BENCH.parents[1]))
+        importlib.import_module("selection_speed")
+        importlib.import_module("overview_speed")
+        for command in RUNS:
+            if not scripts or command.split()[0] in scripts:
+                problem = failure(command, Path(folder))
+                failed += bool(problem)
+                print(f"{command}: {problem or 'ran'}", flush=True)  # noqa: T201
+    return 1 if failed else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main(sys.argv[1:]))

@@ -1,0 +1,315 @@
+"""Print the table of hvgui's speed, beside that of an earlier commit: `python tests/bench/speed.py [ROW ...]`.
+
+Each measurement has a process of its own. The two sources take turns, and the lowest processor time of each counts.
+The whole table takes about six minutes. The work itself is in `workloads.py`.
+"""
+
+from __future__ import annotations
+
+import argparse
+import io
+import json
+import math
+import os
+import platform
+import re
+import subprocess
+import sys
+import tempfile
+import textwrap
+import zipfile
+from collections.abc import Callable, Iterator, Sequence
+from pathlib import Path
+from typing import NamedTuple
+
+from measuring import say, sized
+from workloads import WINDOW_WORKLOADS, Figures
+
+TOP = Path(__file__).resolve().parents[2]
+PAGE = TOP / "resources" / "guide" / "9-about-hvgui" / "3-figures.md"
+BASELINE, STORM_BASELINE = "e82f3c26", "8b4551a"
+"""The commits that the aims refer to."""
+SIZES = ("full", "short", "tiny")
+_MARKED = re.compile(r"(?<=<!-- speed -->\n).*(?=<!-- end of speed -->)", re.DOTALL)
+
+Job = tuple[str | float, ...]
+"""The name of a workload, and its arguments."""
+Results = dict[Job, list[Figures]]
+"""The figures of one source, from each turn."""
+
+
+class Line(NamedTuple):
+    """A line of the table."""
+
+    words: str
+    job: Job
+    figure: str = "value"
+    per: tuple[Job, str] | None = None
+    """A job and its figure. The line then shows the quotient of the two figures."""
+    times_as_fast: float | None = None
+    """An aim that refers to the baseline."""
+    limit: float | None = None
+    """An aim that needs no baseline."""
+
+
+class Row(NamedTuple):
+    """The lines that are selected and measured together."""
+
+    lines: Sequence[Line]
+    turns: int = 3
+    baseline: str = BASELINE
+
+
+def table_rows(size: str) -> dict[str, Row]:
+    """Return the rows by name. The aims hold for the full size only."""
+
+    def pick(*values):
+        return values[SIZES.index(size)]
+
+    def cluster(nodes: int, vms: int) -> str:
+        return f"{nodes} nodes with {vms:,} VMs"
+
+    day, hour = pick(24, 2, 0.01), pick(1, 0.2, 0.01)
+    samples = (("article-lab", 7), ("small-business", 25), ("todays-business", 80))
+    large, large_vms = pick(("todays-maximum", "8,000"), ("todays-maximum", "8,000"), ("article-lab", "7"))
+    patched, stormy = pick((16, 400), (8, 160), (3, 6)), pick((100, 1000), (30, 300), (3, 6))
+    small_site, large_site = pick(((8, 800), (64, 8000)), ((4, 200), (20, 2000)), ((4, 4), (4, 40)))
+    analyzed, copied = pick((16, 1000), (8, 400), (3, 6)), pick((64, 8000), (16, 1000), (3, 6))
+    small_failure, large_failure = ("site_failure", *small_site), ("site_failure", *large_site)
+    start, clicks = ("start", pick(2, 1, 1)), ("clicks", large, *pick((), ("choose",), ()))
+    return {
+        "day": Row(
+            [
+                Line(f"{day:g} h of `{name}`, {vms} VMs", ("sample_hours", name, day), times_as_fast=10)
+                for name, vms in samples
+            ],
+            turns=2,
+        ),
+        "hour": Row(
+            [Line(f"{hour:g} h of `{large}`, {large_vms} VMs", ("sample_hours", large, hour), times_as_fast=3)]
+        ),
+        "maintenance": Row(
+            [Line(f"Rolling maintenance, {cluster(*patched)}", ("rolling_maintenance", *patched), times_as_fast=4)]
+        ),
+        "storm": Row(
+            [
+                Line(f"{stormy[1]:,} live migrations at once, {words}", ("storm", *stormy, transport), times_as_fast=2)
+                for transport, words in (("tcp_ip", "TCP/IP"), ("compression", "compression"), ("smb", "SMB"))
+            ],
+            baseline=STORM_BASELINE,
+        ),
+        "site": Row(
+            [
+                Line(f"A site fails, {cluster(*small_site)}", small_failure),
+                Line(f"A site fails, {cluster(*large_site)}", large_failure),
+                Line("Its growth for 10 times the VMs", large_failure, per=(small_failure, "value"), limit=10),
+            ],
+            turns=2,
+        ),
+        "start": Row(
+            [
+                Line("Start until the window is painted", start),
+                Line("The same, relative to a bare Qt window", start, per=(start, "bare"), limit=2),
+                Line("Start until a lab with 80 VMs is painted", start, "lab"),
+            ],
+            turns=2,
+        ),
+        "click": Row(
+            [
+                Line(f"Longest hold of the main thread by a click, {large_vms} VMs", clicks, limit=0.05),
+                # Only in this size do all commits have the same clicks.
+                *pick((), [Line("All these holds together", clicks, "sum")], ()),
+            ],
+            turns=1,
+        ),
+        "what-if": Row([Line(f"What if each node fails, {cluster(*analyzed)}", ("what_if", *analyzed))], turns=2),
+        "validation": Row([Line(f"Validation, {large_vms} VMs", ("validation", large))], turns=2),
+        "copy": Row([Line(f"100 copies for forecasts, {cluster(*copied)}", ("copies", *copied, 100))], turns=2),
+    }
+
+
+def unpack(commit: str, folder: Path, repository: Path = TOP) -> Path:
+    """Write the program as it was in a commit to a new folder inside `folder`, and return that."""
+    command = ["git", "archive", "--format=zip", "-0", "--end-of-options", commit, "hvgui", "resources"]
+    try:
+        archive = subprocess.run(command, cwd=repository, capture_output=True, check=True).stdout
+    except (OSError, subprocess.CalledProcessError):
+        raise SystemExit(
+            f"Can't read commit {commit} with git. Fetch the whole history, name another commit, or use --alone."
+        ) from None
+    source = Path(tempfile.mkdtemp(dir=folder))
+    with zipfile.ZipFile(io.BytesIO(archive)) as file:
+        file.extractall(source)
+    return source
+
+
+def _python(source: Path, *arguments: str) -> str:
+    """Run Python on a source, in a home of its own and without a screen, and return what it prints."""
+    with tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as home:
+        variables = os.environ | {f"XDG_{name}_HOME": home for name in ("CONFIG", "DATA", "STATE")}
+        variables |= {"PYTHONPATH": str(source), "PYTHONHASHSEED": "0", "QT_QPA_PLATFORM": "offscreen"}
+        command = [sys.executable, *arguments]
+        done = subprocess.run(command, cwd=home, env=variables, capture_output=True, text=True, check=False)
+    if done.returncode:
+        raise SystemExit(f"{done.stdout}{done.stderr}This failed: {' '.join(command)}")
+    return done.stdout
+
+
+def run_job(source: Path, job: Job, *, counts_calls: bool = False) -> Figures:
+    """Measure a job in a process of its own."""
+    script, options = Path(__file__).resolve().with_name("workloads.py"), ["--calls"] if counts_calls else []
+    return json.loads(_python(source, str(script), str(source), *options, *map(str, job)).splitlines()[-1])
+
+
+def measure_in_turns(
+    row: Row, sources: Sequence[Path], turns: int, run: Callable[[Path, Job], Figures]
+) -> list[Results]:
+    """Return the results of each source. The order of the sources is reversed in every other turn."""
+    jobs = dict.fromkeys(line.job for line in row.lines)
+    results: list[Results] = [{job: [] for job in jobs} for _ in sources]
+    for turn in range(turns):
+        for job in jobs:
+            for source, found in list(zip(sources, results, strict=True))[:: -1 if turn % 2 else 1]:
+                found[job].append(run(source, job))
+    return results
+
+
+def _best(results: Results, job: Job, figure: str) -> Figures:
+    return min(results[job], key=lambda figures: figures[figure])
+
+
+def _quotient(dividend: float, divisor: float) -> float:
+    """Return NaN, which meets no aim, for work that was too short for the clock."""
+    return dividend / divisor if divisor else math.nan
+
+
+def _value(line: Line, results: Results) -> float:
+    value = _best(results, line.job, line.figure)[line.figure]
+    return value if line.per is None else _quotient(value, _best(results, *line.per)[line.per[1]])
+
+
+def _text(line: Line, value: float) -> str:
+    if line.per is not None:
+        return f"{value:.2f} times"
+    if isinstance(value, int):
+        return f"{value:,} calls"
+    return f"{value:.2f} s" if value >= 1 else f"{value * 1000:.0f} ms"
+
+
+def line_cells(line: Line, before: Results | None, after: Results, *, has_aim: bool) -> list[str]:
+    """Return the cells of a line: work, before, after, ratio, aim, and whether it's met."""
+
+    def cell(results: Results) -> str:
+        note = _best(results, line.job, line.figure).get("note")
+        return _text(line, _value(line, results)) + (f" ({note})" if note else "")
+
+    ratio = None
+    if before is not None and line.per is None:
+        # Two sources may need different numbers of migrations for a job. They're compared per migration.
+        old, new = (_value(line, one) / one[line.job][0].get("count", 1) for one in (before, after))
+        ratio = _quotient(old, new)
+    aim, is_met = "", None
+    if has_aim and line.limit is not None:
+        aim, is_met = f"at most {_text(line, float(line.limit))}", _value(line, after) <= line.limit
+    elif has_aim and line.times_as_fast is not None and ratio is not None:
+        aim, is_met = f"{line.times_as_fast:g} times as fast", ratio >= line.times_as_fast
+    return [
+        line.words,
+        "" if before is None else cell(before),
+        cell(after),
+        "" if ratio is None else f"{ratio:.2f}",
+        aim,
+        {None: "", True: "yes", False: "no"}[is_met],
+    ]
+
+
+def table_lines(rows: dict[str, Row], asked: argparse.Namespace, folder: Path) -> Iterator[str]:
+    """Yield the table in Markdown, each row as soon as it has been measured."""
+    baselines = {name: [] if asked.alone else [asked.against or row.baseline] for name, row in rows.items()}
+    sources = {}
+    for commit in dict.fromkeys([*(one for commits in baselines.values() for one in commits), asked.commit]):
+        sources[commit] = TOP if commit is None else unpack(commit, folder)
+        # An installed program has its bytecode, so compiling must not be measured.
+        _python(sources[commit], "-m", "compileall", "-q", str(sources[commit] / "hvgui"))
+
+    def run(source: Path, job: Job) -> Figures:
+        return run_job(source, job, counts_calls=asked.calls)
+
+    yield "| Work | Before | After | Times as fast | Aim | Met |"
+    yield "| --- | --- | --- | --- | --- | --- |"
+    for name, row in rows.items():
+        turns = asked.turns or (1 if asked.calls else row.turns)
+        *before, after = measure_in_turns(row, [sources[one] for one in (*baselines[name], asked.commit)], turns, run)
+        for line in row.lines:
+            is_comparable = line.limit is not None or asked.against in (None, row.baseline)
+            has_aim = asked.size == "full" and not asked.calls and is_comparable
+            yield f"| {' | '.join(line_cells(line, before[0] if before else None, after, has_aim=has_aim))} |"
+
+
+def hardware() -> str:
+    """Return the processor, the system and the version of Python."""
+    about = Path("/proc/cpuinfo")
+    named = re.search(r"^model name\s*: (.+)", about.read_text(encoding="utf-8"), re.M) if about.exists() else None
+    processor = named[1] if named else platform.processor() or platform.machine()
+    return f"{processor} with {os.cpu_count()} cores, {platform.system()}, Python {platform.python_version()}"
+
+
+def caption(asked: argparse.Namespace) -> str:
+    """Return the sentences that say what was compared, and on which hardware."""
+    before = f"`{asked.against}`" if asked.against else f"`{BASELINE}` (`{STORM_BASELINE}` for live migrations at once)"
+    after = f"commit `{asked.commit}`" if asked.commit else "this version"
+    compared = f"*After* is {after}." if asked.alone else f"*Before* is commit {before}, and *After* is {after}."
+    return textwrap.fill(f"{compared} Measured on {hardware()}.", 120)
+
+
+def write_page(page: Path, text: str) -> None:
+    """Replace the text between the page's marks."""
+    written, count = _MARKED.subn(lambda _: f"{text}\n", page.read_text(encoding="utf-8"))
+    if not count:
+        raise SystemExit(f"Can't write {page.name} without the marks <!-- speed --> and <!-- end of speed -->.")
+    page.write_text(written, encoding="utf-8", newline="\n")
+
+
+def _arguments(words: Sequence[str] | None) -> argparse.Namespace:
+    names = list(table_rows("full"))
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("rows", nargs="*", metavar="ROW", help=f"of {', '.join(names)}; all by default")
+    before = parser.add_mutually_exclusive_group()
+    before.add_argument("--against", metavar="COMMIT", help=f"instead of {BASELINE}, and {STORM_BASELINE} for storm")
+    before.add_argument("--alone", action="store_true", help="compare with nothing")
+    parser.add_argument("--commit", help="measure this commit instead of the working tree")
+    parser.add_argument("--size", choices=SIZES, default=sized("full", "tiny"), help="aims are for the full size")
+    parser.add_argument("--turns", type=int, help="measurements of each source; 1 to 3 by default, by row")
+    parser.add_argument("--calls", action="store_true", help="count function calls instead; not for start and click")
+    parser.add_argument("--write", action="store_true", help="also write the table to the guide's page of figures")
+    asked = parser.parse_args(words)
+    if unknown := [name for name in asked.rows if name not in names]:
+        parser.error(f"Row {unknown[0]} wasn't found. Choose from {', '.join(names)}.")
+    if asked.turns is not None and asked.turns < 1:
+        parser.error("--turns must be at least 1.")
+    if asked.write and (asked.rows or asked.alone or asked.commit or asked.calls or asked.size != "full"):
+        parser.error("The guide shows the whole table. With --write, use only --against and --turns.")
+    if asked.calls:
+        countable = [name for name, row in table_rows("full").items() if row.lines[0].job[0] not in WINDOW_WORKLOADS]
+        if others := [name for name in asked.rows if name not in countable]:
+            parser.error(f"Can't count the calls of {others[0]}. Measure it without --calls.")
+        names = countable
+    asked.rows = asked.rows or names
+    return asked
+
+
+def main(words: Sequence[str] | None = None) -> None:
+    """Measure the rows, and print the table."""
+    asked, lines = _arguments(words), []
+    rows = {name: row for name, row in table_rows(asked.size).items() if name in asked.rows}
+    with tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as folder:
+        for line in table_lines(rows, asked, Path(folder)):
+            say(line)
+            lines.append(line)
+    say(f"\n{caption(asked)}")
+    if asked.write:
+        write_page(PAGE, "\n".join(["", *lines, "", caption(asked), ""]))
+
+
+if __name__ == "__main__":
+    main()

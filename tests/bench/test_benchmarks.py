@@ -1,0 +1,125 @@
+"""Every benchmark still runs, and the table of `speed.py` judges its figures correctly. No test compares times."""
+
+from __future__ import annotations
+
+import importlib
+import runpy
+import shutil
+import subprocess
+import sys
+from pathlib import Path
+from types import ModuleType
+
+import pytest
+
+BENCH = Path(__file__).resolve().parent
+RUN_ELSEWHERE = {"kills.py", "mutated_labs.py"}
+"""By `test_fuzz_harnesses_find_nothing`."""
+
+
+@pytest.fixture
+def speed(monkeypatch: pytest.MonkeyPatch) -> ModuleType:
+    monkeypatch.syspath_prepend(BENCH)
+    return importlib.import_module("speed")
+
+
+def test_no_benchmark_is_left_out() -> None:
+    scripts = {path.name for path in BENCH.glob("*.py") if "\nif __name__ ==" in path.read_text(encoding="utf-8")}
+    listed = {command.split()[0] for command in runpy.run_path(str(BENCH / "run_tiny.py"))["RUNS"]}
+    assert scripts == listed | RUN_ELSEWHERE | {"run_tiny.py"}
+
+
+@pytest.mark.skipif(sys.platform != "linux", reason="the benchmarks run in forks of one process")
+def test_every_benchmark_runs_at_a_tiny_size() -> None:
+    done = subprocess.run([sys.executable, str(BENCH / "run_tiny.py")], capture_output=True, text=True, check=False)
+    assert done.returncode == 0, done.stdout + done.stderr
+    assert "migrate: ran" in done.stdout
+
+
+def test_every_workload_of_the_engine_does_work(speed: ModuleType) -> None:
+    """They share this process, which saves a start for each."""
+    workloads = importlib.import_module("workloads")
+    jobs = {line.job for row in speed.table_rows("tiny").values() for line in row.lines}
+    assert {job[0] for job in jobs} == {*workloads.ENGINE_WORKLOADS, *workloads.WINDOW_WORKLOADS}
+    for name, *arguments in jobs:
+        if name in workloads.ENGINE_WORKLOADS:
+            assert workloads.measure(workloads.ENGINE_WORKLOADS[name](*arguments), counts_calls=True)["value"] > 100
+
+
+def test_sources_take_turns(speed: ModuleType) -> None:
+    order = []
+
+    def run(source: str, job: tuple[object, ...]) -> dict[str, float]:
+        order.append(f"{source} {job[-1]}")
+        return {"value": len(order)}
+
+    row = speed.table_rows("full")["site"]
+    before, after = speed.measure_in_turns(row, ["old", "new"], 2, run)
+    assert order == ["old 800", "new 800", "old 8000", "new 8000", "new 800", "old 800", "new 8000", "old 8000"]
+    job = row.lines[0].job
+    assert (before[job], after[job]) == ([{"value": 1}, {"value": 6}], [{"value": 2}, {"value": 5}])
+
+
+@pytest.mark.parametrize(
+    ("row", "after", "cells"),
+    [
+        ("hour", {"value": 2.0}, ["2.00 s", "3.00", "3 times as fast", "yes"]),
+        ("hour", {"value": 2.1}, ["2.10 s", "2.86", "3 times as fast", "no"]),
+        ("maintenance", {"value": 1.0, "count": 100}, ["1.00 s", "6.00", "4 times as fast", "yes"]),
+        ("maintenance", {"value": 1.0, "count": 50}, ["1.00 s", "3.00", "4 times as fast", "no"]),
+        ("click", {"value": 0.05}, ["50 ms", "120.00", "at most 50 ms", "yes"]),
+        ("click", {"value": 0.06, "note": "palette"}, ["60 ms (palette)", "100.00", "at most 50 ms", "no"]),
+        ("copy", {"value": 3.0}, ["3.00 s", "2.00", "", ""]),
+    ],
+)
+def test_line_is_judged_by_its_lowest_times(speed: ModuleType, row: str, after: dict, cells: list[str]) -> None:
+    line = speed.table_rows("full")[row].lines[0]
+    count = {"count": 100} if "count" in after else {}
+    old, new = [{"value": 9.0} | count, {"value": 6.0} | count], [after, after | {"value": 8.0}]
+    assert speed.line_cells(line, {line.job: old}, {line.job: new}, has_aim=True)[1:] == ["6.00 s", *cells]
+
+
+@pytest.mark.parametrize(("small", "verdict"), [(0.5, "yes"), (0.4, "no"), (0.0, "no")])
+def test_growth_is_judged_without_a_baseline(speed: ModuleType, small: float, verdict: str) -> None:
+    first, second, growth = speed.table_rows("full")["site"].lines
+    results = {first.job: [{"value": small}], second.job: [{"value": 5.0}]}
+    assert speed.line_cells(growth, None, results, has_aim=True)[-1] == verdict
+
+
+def test_whole_table_replaces_the_one_in_the_guide(
+    speed: ModuleType, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    page, old = Path(shutil.copy(speed.PAGE, tmp_path)), speed.PAGE.read_text(encoding="utf-8")
+    seconds = {Path(speed.BASELINE): 7.0, Path(speed.STORM_BASELINE): 3.0, speed.TOP: 1.0}
+    monkeypatch.setattr(speed, "PAGE", page)
+    monkeypatch.setattr(speed, "unpack", lambda commit, _: Path(commit))
+    monkeypatch.setattr(speed, "_python", lambda *_: "")
+    monkeypatch.setattr(speed, "run_job", lambda one, *_, **__: dict.fromkeys(("value", "bare", "lab"), seconds[one]))
+    speed.main(["--write", "--size", "full"])
+    printed = capsys.readouterr().out
+    assert "| 24 h of `article-lab`, 7 VMs | 7.00 s | 1.00 s | 7.00 | 10 times as fast | no |" in printed
+    assert "| 1,000 live migrations at once, SMB | 3.00 s | 1.00 s | 3.00 | 2 times as fast | yes |" in printed
+    head, tail = old.partition("<!-- speed -->")[0], old.partition("<!-- end of speed -->")[2]
+    assert page.read_text(encoding="utf-8") == f"{head}<!-- speed -->\n\n{printed}\n<!-- end of speed -->{tail}"
+
+    speed.main(["day", "--against", speed.STORM_BASELINE, "--size", "full"])
+    assert "7 VMs | 3.00 s | 1.00 s | 3.00 |  |  |" in capsys.readouterr().out, "the aim refers to another commit"
+
+
+@pytest.mark.parametrize("words", ["days", "--turns 0", "--write day", "--write --size short", "--calls click"])
+def test_wrong_arguments_are_refused_before_measuring(speed: ModuleType, words: str) -> None:
+    with pytest.raises(SystemExit, match="2"):
+        speed.main(words.split())
+
+
+@pytest.mark.skipif(shutil.which("git") is None, reason="git isn't installed")
+def test_commit_is_unpacked_without_later_changes(speed: ModuleType, tmp_path: Path) -> None:
+    for folder in ("hvgui", "resources"):
+        (tmp_path / folder).mkdir()
+        (tmp_path / folder / "file").write_text("committed")
+    for words in ("init", "add .", "-c user.name=Test -c user.email=test@lab.example commit -m First"):
+        subprocess.run(["git", *words.split()], cwd=tmp_path, capture_output=True, check=True)
+    (tmp_path / "hvgui" / "file").write_text("changed")
+    assert (speed.unpack("HEAD", tmp_path, tmp_path) / "hvgui" / "file").read_text() == "committed"
+    with pytest.raises(SystemExit, match="Can't read commit missing"):
+        speed.unpack("missing", tmp_path, tmp_path)

@@ -1,0 +1,261 @@
+"""The work that `speed.py` measures: `python tests/bench/workloads.py SOURCE [--calls] WORKLOAD [ARGUMENT ...]`.
+
+`SOURCE` is the folder that contains the package `hvgui`, of today or of an earlier commit. The last line printed is a
+JSON object of figures. So that earlier commits can run it, this file uses the module paths of release 0.2, which
+`hvgui.moved` still finds, and each workload imports only what it needs.
+"""
+
+# ruff: noqa: PLC0415
+
+from __future__ import annotations
+
+import cProfile
+import json
+import sys
+import time
+from collections.abc import Callable, Iterator
+from pathlib import Path
+from typing import Any
+
+from measuring import say
+
+Figures = dict[str, Any]
+"""`value` is processor time in seconds, or a number of calls. `note` says what was done, or what took longest."""
+Work = Callable[[], Figures | None]
+
+_MIB, _SECOND_NS, _TEN_GIGABIT = 2**20, 10**9, 1.25e9
+
+
+def sample_hours(name: str, hours: float) -> Work:
+    """Let time pass in a sample, through the Python API."""
+    from hvgui.simulation import Lab
+
+    lab = Lab.sample(name)
+    return lambda: lab.run(hours=hours)
+
+
+def rolling_maintenance(nodes: int, vms: int) -> Work:
+    """Drain, restart and resume every node. VMs don't fail back, because earlier commits can't do that."""
+    from hvgui.requests.maintenance import PatchNodes
+
+    request = PatchNodes(failback=False) if "failback" in PatchNodes.__struct_fields__ else PatchNodes()
+    run = _Run(_generated(nodes, vms))
+
+    def work() -> Figures:
+        run.ask(request)
+        run.finish()
+        count = sum(task.kind.name == "LIVE_MIGRATION" for task in run.recorder.tasks)
+        assert count >= vms // 2, f"only {count} VMs were migrated"
+        return {"count": count, "note": f"{count:,} migrations"}
+
+    return work
+
+
+def storm(nodes: int, vms: int, transport: str) -> Work:
+    """Start a live migration of every VM within a minute, each to a random node, and wait for all of them.
+
+    VMs have 1 to 32 GB and write 13 MB/s, and links have 10 Gbit/s. Early commits have only one transport.
+    """
+    from hvgui.cluster import profiles
+    from hvgui.cluster.cluster import ClusterRecord
+    from hvgui.cluster.networks import Link, Network
+    from hvgui.cluster.nodes import Node
+    from hvgui.cluster.storage import San
+    from hvgui.requests.migration import LiveMigrate
+
+    numbers = _c_random_numbers()
+    machines = tuple(_busy_vm(vm, vm % nodes, 1024 + next(numbers) % (31 * 1024)) for vm in range(vms))
+    starts = []
+    for vm in machines:
+        target = (vm.owner + 1 + next(numbers) % (nodes - 1)) % nodes
+        starts.append((next(numbers) % 60_000 * 10**6, vm.id, target))
+    settings = {}
+    if "migration" in ClusterRecord.__struct_fields__:
+        from hvgui.cluster.migration_settings import MigrationSettings
+
+        chosen = profiles.Transport[transport.upper()]
+        settings["migration"] = MigrationSettings(transport=chosen, simultaneous=vms, smb_limit_share=0.0)
+    run = _Run(
+        ClusterRecord(
+            profile=profiles.PROFILES["2022"],
+            nodes=tuple(Node(one, f"N{one}", memory_bytes=4 << 40, live_migrations=vms) for one in range(nodes)),
+            networks=(Network(0, "Cluster"), Network(1, "Client", has_gateway=True)),
+            links=tuple(Link(node, network, _TEN_GIGABIT) for node in range(nodes) for network in range(2)),
+            sans=(San(0, "SAN", 1.2e9),),
+            vms=machines,
+            **settings,
+        )
+    )
+
+    def work() -> None:
+        for start_ns, vm, target in sorted(starts):
+            run.advance_to(start_ns)
+            run.ask(LiveMigrate(vm, target))
+        run.finish()
+        assert all(run.world.cluster.vms[vm].owner == target for _, vm, target in starts), "a migration failed"
+
+    return work
+
+
+def site_failure(nodes: int, vms: int) -> Work:
+    """Half of the nodes lose power. For ten minutes, the other site restarts the VMs that it has room for."""
+    from msgspec.structs import replace
+
+    from hvgui.requests.place_faults import FailPlace
+
+    record = _generated(nodes, vms)
+    sited = tuple(replace(node, site="North" if 2 * row < nodes else "South") for row, node in enumerate(record.nodes))
+    run = _Run(replace(record, nodes=sited))
+    run.advance_to(10 * _SECOND_NS)
+
+    def work() -> None:
+        run.ask(FailPlace("South"))
+        run.advance_to(610 * _SECOND_NS)
+
+    return work
+
+
+def what_if(nodes: int, vms: int) -> Work:
+    """Analyze the failure of each node, without worker processes."""
+    from hvgui.lab.what_if.study import cases_of, study
+
+    world = _Run(_generated(nodes, vms)).world
+    cases = cases_of(world.cluster, 1, drains=False, load=False)
+
+    def work() -> None:
+        study(world, cases)
+
+    return work
+
+
+def validation(name: str) -> Work:
+    """Run all validation tests on a sample."""
+    from hvgui.lab.validation.running import Plan, validate
+    from hvgui.simulation import Lab
+
+    cluster = Lab.sample(name).world.cluster
+
+    def work() -> None:
+        validate(cluster, Plan())
+
+    return work
+
+
+def copies(nodes: int, vms: int, count: int) -> Work:
+    """Copy a simulation, as each forecast does."""
+    run = _Run(_generated(nodes, vms))
+    run.advance_to(10 * _SECOND_NS)
+
+    def work() -> None:
+        for _ in range(count):
+            run.world.fork()
+
+    return work
+
+
+def start(source: Path, runs: int) -> Figures:
+    """Measure the start of the program and of a bare Qt window."""
+    from window_speed import start_seconds
+
+    found = start_seconds(source, runs)
+    return {"value": found.window_seconds, "bare": found.bare_seconds, "lab": found.lab_seconds}
+
+
+def clicks(source: Path, name: str, *parts: str) -> Figures:
+    """Measure the longest hold of the main thread, among the clicks of `selection_speed.py`."""
+    from selection_speed import PARTS, hold_seconds
+
+    # That import has put today's source first, and worker processes inherit the path.
+    sys.path.insert(0, str(source))
+    holds = hold_seconds(name, parts or PARTS)
+    longest = max(holds, key=holds.__getitem__)
+    return {"value": holds[longest], "note": longest, "sum": sum(holds.values())}
+
+
+ENGINE_WORKLOADS = {
+    one.__name__: one for one in (sample_hours, rolling_maintenance, storm, site_failure, what_if, validation, copies)
+}
+"""Each builds its lab, which isn't measured, and returns the work."""
+WINDOW_WORKLOADS = {one.__name__: one for one in (start, clicks)}
+"""Each measures itself."""
+
+
+class _Run:
+    """A simulation that is driven directly."""
+
+    def __init__(self, record: Any) -> None:
+        from hvgui.engine import run
+        from hvgui.engine.settling import settled
+        from hvgui.engine.sink import Recorder
+
+        self._engine, self.world, self.recorder = run, settled(record, 1), Recorder()
+
+    def ask(self, request: Any) -> None:
+        outcome = self._engine.apply(self.world, request, self.recorder)
+        assert outcome.accepted, outcome.problems
+
+    def advance_to(self, time_ns: int) -> None:
+        self._engine.advance_to(self.world, time_ns, self.recorder)
+
+    def finish(self) -> None:
+        while not self._engine.is_quiet(self.world):
+            self.advance_to(self.world.now_ns + 10 * _SECOND_NS)
+
+
+def _generated(nodes: int, vms: int) -> Any:
+    from hvgui.cluster.profiles import PROFILES
+    from hvgui.exchange.generated import generated
+
+    return generated(nodes, vms, PROFILES["2022"], link_bytes_per_second=_TEN_GIGABIT)
+
+
+def _busy_vm(number: int, node: int, mebibytes: int) -> Any:
+    from hvgui.cluster.load import Load, LoadCurve
+    from hvgui.cluster.machines import VirtualMachine, VmState
+    from hvgui.cluster.memory import GuestMemory, MemoryRegion, MemorySettings
+
+    written = MemoryRegion("working set", int(0.9 * mebibytes) * _MIB, 13.1e6)
+    memory, load = GuestMemory(MemorySettings(mebibytes * _MIB), (written,), 0.0), Load(cpu=LoadCurve(level=1.0))
+    return VirtualMachine(number, f"VM{number:05}", f"{number:032x}", node, VmState.RUNNING, 1, memory, load=load)
+
+
+def _c_random_numbers() -> Iterator[int]:
+    """Yield what `rand()` of the GNU C library returns after `srand(1)`, so a C program can draw the same storm."""
+    state = [pow(16_807, power, 2**31 - 1) for power in range(31)]
+    state += state[:3]
+    while True:
+        state.append((state[-31] + state[-3]) % 2**32)
+        if len(state) > 344:
+            yield state[-1] >> 1
+
+
+def measure(work: Work, *, counts_calls: bool = False) -> Figures:
+    """Do the work, and return its figures with its processor time or its number of function calls."""
+    if counts_calls:
+        with cProfile.Profile() as profile:
+            figures = work() or {}
+        return figures | {"value": sum(entry.callcount for entry in profile.getstats())}
+    began = time.process_time()
+    figures = work() or {}
+    return figures | {"value": time.process_time() - began}
+
+
+def main(folder: str, *words: str) -> None:
+    """Measure one workload, and print its figures."""
+    source = Path(folder).resolve()
+    sys.path.insert(0, str(source))
+    import hvgui
+
+    if Path(hvgui.__file__).parents[1] != source:
+        raise SystemExit(f"Can't measure {source} because it has no package hvgui.")
+    name, *texts = (word for word in words if word != "--calls")
+    arguments = [json.loads(text) if text[0].isdigit() else text for text in texts]
+    if name in WINDOW_WORKLOADS:
+        figures = WINDOW_WORKLOADS[name](source, *arguments)
+    else:
+        figures = measure(ENGINE_WORKLOADS[name](*arguments), counts_calls="--calls" in words)
+    say(json.dumps(figures))
+
+
+if __name__ == "__main__":
+    main(*sys.argv[1:])
