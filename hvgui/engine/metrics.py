@@ -173,13 +173,12 @@ def _spread_talk(world: World, sent: Column, traffic: Column) -> None:
     """Add the network traffic of guests to the links of their nodes, starting with networks for clients."""
     if not traffic.any():
         return
-    room = np.maximum(_line_rates(world) - sent, 0.0)
-    left = traffic.copy()
+    room, left = np.maximum(_line_rates(world) - sent, 0.0).tolist(), traffic.tolist()
+    nodes, parts = world.rows.link_nodes.tolist(), [0.0] * len(room)
     for link in world.rows.client_links_first(world.cluster):
-        node = world.rows.link_nodes[link]
-        part = min(left[node], room[link])
-        sent[link] += part
-        left[node] -= part
+        parts[link] = min(left[nodes[link]], room[link])
+        left[nodes[link]] -= parts[link]
+    sent += parts
 
 
 def stream_progress(world: World, vm: VmId | None = None) -> tuple[StreamProgress, ...]:

@@ -112,8 +112,9 @@ def serve(
     with np.errstate(divide="ignore", invalid="ignore"):
         by_bytes = (on_san * san_part + taken_on_sans) / layout.san_bytes_per_second
         by_operations = operations * san_part / layout.san_iops
-    utilisation = np.nan_to_num(np.maximum(by_bytes, by_operations), nan=0.0, posinf=1.0)
-    return Served(np.where(want.way == NO_WAY, 0.0, part), np.clip(utilisation, 0.0, 1.0))
+    # A SAN that is down has NaN, which `fmax` turns into 0.
+    utilisation = np.minimum(np.fmax(np.maximum(by_bytes, by_operations), 0.0), 1.0)
+    return Served(np.where(want.way == NO_WAY, 0.0, part), utilisation)
 
 
 def latency_seconds(base_seconds: Column | float, utilisation: Column | float) -> Column:
@@ -123,14 +124,14 @@ def latency_seconds(base_seconds: Column | float, utilisation: Column | float) -
 
 def summed(rows: Rows, figures: Column, size: int) -> Column:
     """Return the sum for each row."""
-    return np.bincount(rows, weights=figures, minlength=size).astype(np.float64)
+    return np.bincount(rows, weights=figures, minlength=size).astype(np.float64, copy=False)
 
 
 def _part(capacity: Column, wanted_there: Column) -> Column:
     """Return the share of the demand that a capacity allows."""
-    with np.errstate(divide="ignore", invalid="ignore", over="ignore"):
-        part = np.maximum(capacity, 0.0) / wanted_there
-    return np.where(wanted_there > 0.0, np.minimum(part, 1.0), 1.0)
+    left = np.maximum(capacity, 0.0)
+    part: Column = np.divide(left, wanted_there, out=np.ones(len(left)), where=wanted_there > left)
+    return part
 
 
 def differencing_growth_bytes(rewritten_bytes: float, hot_bytes: float, writes: float) -> float:

@@ -32,7 +32,7 @@ from hvgui.lab.batch.request_outcome import (
 )
 from hvgui.lab.file.autosave import Autosave
 from hvgui.lab.file.lab_file import LabFile
-from hvgui.lab.file.metric_chunks import is_due
+from hvgui.lab.file.metric_chunks import FINE_SECONDS, is_due
 from hvgui.lab.forecasts.consequences import InterruptionWatch
 from hvgui.lab.messages.errors import LabError
 from hvgui.lab.scenarios.requests import TimedRequest, request_at_this_moment, why_without_target, with_present_ids
@@ -99,11 +99,16 @@ _ALSO_TOLD = frozenset({"tip-carried-out", "tip-withdrawn", "vm-balanced"})
 """Automatic actions of load balancing. No request causes them, so they appear in no other row."""
 
 
+_PROGRESS_SECONDS = 3_600
+"""The longest time on the lab's clock between two reports of progress."""
+
+
 class _Sink(Recorder):
     """Keeps the events that are reported at the end. A long rehearsal has millions of others."""
 
-    def __init__(self, watcher: Callable[[World], None], autosave: Autosave) -> None:
+    def __init__(self, watcher: Callable[[World], None], is_calm: Callable[[], bool], autosave: Autosave) -> None:
         super().__init__()
+        self._is_calm = is_calm
         self._watcher = watcher
         self._autosave = autosave
         self.waiting: dict[TaskId, SubmittedRequest] = {}
@@ -121,6 +126,12 @@ class _Sink(Recorder):
         else:
             self.ended[task.id] = task
 
+    @property
+    def every_seconds(self) -> int:
+        if not self._is_calm():
+            return 1
+        return FINE_SECONDS if self._autosave.keeps else _PROGRESS_SECONDS
+
     def tick(self, world: World) -> None:
         if self._autosave.keeps and is_due(world.now_ns):
             self._autosave.sample(metrics_sample(world))
@@ -136,7 +147,7 @@ class _Rehearsing:
         self._scenario = scenario
         self._watcher = watcher
         self._world = new_world(scenario.record, scenario.seed)
-        self._sink = _Sink(self._tick, autosave)
+        self._sink = _Sink(self._tick, self._is_calm, autosave)
         self._interruptions = InterruptionWatch(self._world.cluster.record())
         self._asked: list[SubmittedRequest] = []
         self._followed: list[SubmittedRequest] = []
@@ -278,6 +289,11 @@ class _Rehearsing:
             world=self._world,
             interruptions=self._interruptions.found(self._world),
         )
+
+    def _is_calm(self) -> bool:
+        """Return whether seconds may pass unseen: no downtime is being counted, and no end is being awaited."""
+        awaits_end = self._followed or (self._makes_no_more and self._scenario.end is not End.TIME)
+        return not awaits_end and self._interruptions.is_idle(self._world)
 
     def _tick(self, world: World) -> None:
         self._interruptions.look(world)

@@ -327,6 +327,12 @@ def restore_world(
     return world
 
 
+class _Unwatched(Silent):
+    """Needs no particular second, although a replay can be stopped."""
+
+    every_seconds = 0
+
+
 def replay(
     world: World,
     commands: Sequence[LoggedRequest],
@@ -341,7 +347,7 @@ def replay(
     The instant is settled before and after each command, as in the engine's loop, so that the order within one instant
     is the same.
     """
-    sink = Silent()
+    sink = _Unwatched()
 
     from_ns = world.now_ns
 

@@ -87,7 +87,7 @@ def _at(moment: str, one: Statement) -> Statement:
 
 
 class InterruptionWatch:
-    """Checks a world for interruptions once a second."""
+    """Checks a world for interruptions once a second, or less often while it `is_idle`."""
 
     def __init__(self, record: ClusterRecord, now_ns: int = 0) -> None:
         ran = [int(vm.id) for vm in record.vms if vm.state is VmState.RUNNING]
@@ -98,7 +98,7 @@ class InterruptionWatch:
 
     def look(self, world: World) -> None:
         """Check the world after some time has passed."""
-        passed, self._seen_ns = in_seconds(world.now_ns - self._seen_ns), world.now_ns
+        passed, self._seen_ns = min(1.0, in_seconds(world.now_ns - self._seen_ns)), world.now_ns
         runs = world.guests.assignment()[1][self._rows] > 0.0
         # Its processors are active again while it boots, but its clients are still waiting.
         for place in np.flatnonzero((self._down_seconds > 0.0) & runs).tolist():
@@ -115,6 +115,10 @@ class InterruptionWatch:
     def all_run(self) -> bool:
         """Return whether all VMs that were running at the beginning were running at the last check."""
         return not self._down_seconds.any()
+
+    def is_idle(self, world: World) -> bool:
+        """Return whether these VMs all ran at the last check, and still do."""
+        return self.all_run and bool(world.guests.assignment()[1][self._rows].all())
 
     def found(self, world: World) -> Interruptions:
         """Return the interruptions found so far."""

@@ -8,16 +8,18 @@ from pathlib import Path
 import pytest
 from hypothesis import example, given, settings
 from hypothesis import strategies as st
+from msgspec.structs import replace
 
 from hvgui.cluster.records.balancing import saved_kilowatt_hours
 from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.settings import PlanState
 from hvgui.cluster.records.vms import VmState
-from hvgui.cluster.values.units import GIB
+from hvgui.cluster.values.units import GIB, NANOSECONDS
 from hvgui.engine.procedures.balancing.load_balancing import balancing_metrics
 from hvgui.lab.batch.rehearsal import Rehearsal, rehearse
 from hvgui.lab.batch.request_outcome import RequestOutcome
-from hvgui.lab.scenarios.scenario import read_scenario
+from hvgui.lab.forecasts.consequences import InterruptionWatch
+from hvgui.lab.scenarios.scenario import End, read_scenario
 from hvgui.shipped import shipped_folder
 
 pytestmark = pytest.mark.usefixtures("first_sample")
@@ -349,3 +351,15 @@ def test_new_lun_can_be_named_by_later_requests(tmp_path: Path) -> None:
     assert (asked.requests[-3].node, asked.requests[-3].message) == ("Slow", "Slow wasn't found in this cluster.")
     cluster = asked.world.cluster
     assert "Fast" in [cluster.luns[volume.lun].name for volume in cluster.volumes.values()]
+
+
+def test_rehearsal_counts_the_same_downtime_when_it_skips_seconds(monkeypatch: pytest.MonkeyPatch) -> None:
+    """In this scenario a VM is paused in the first second after a jump, when its volume is full."""
+    scenario, looks = read_scenario(Path(__file__).parents[2] / "data" / "outcomes" / "volume-that-fills.toml"), []
+    scenario = replace(scenario, end=End.TIME, end_ns=7_200 * NANOSECONDS)
+    quick = rehearse(scenario, lambda now_ns, _ended: looks.append(now_ns))
+    monkeypatch.setattr(InterruptionWatch, "is_idle", lambda *_: False)
+    slow = rehearse(scenario)
+    assert quick.interruptions.count
+    assert len(looks) < 7_000
+    assert (quick.interruptions, quick.requests, quick.incidents) == (slow.interruptions, slow.requests, slow.incidents)
