@@ -245,7 +245,7 @@ class RepairProgress(msgspec.Struct, frozen=True):
 
 def repair_progress(pool: StoragePool, now_ns: int | None = None, lun: LunId | None = None) -> RepairProgress:
     """Return the progress of one volume's repairs, or of all that aren't finished. Without `now_ns`, it's that of the
-    last count, which is ten seconds old at most."""
+    last count, which is a little behind."""
     passed = 0.0 if now_ns is None else max(0.0, in_seconds(now_ns - pool.counted_ns))
     running: dict[NodeId, list[tuple[float, float]]] = {}
     asked: list[tuple[Repair, float]] = []

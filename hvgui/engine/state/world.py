@@ -101,8 +101,8 @@ class PlainState(msgspec.Struct, kw_only=True, eq=False):
     """The speed with which each node reaches the pool (bytes per second), as of the last change."""
     pool_due_ns: int = -1
     """When the pool is looked at next. -1: not until something changes."""
-    retires_drive: bool = False
-    """Whether a failed drive will be retired if nothing changes."""
+    retire_ns: int = -1
+    """When the next failed drive is retired, if nothing changes. -1: none is."""
     bringing_drives: dict[NodeId, None] = {}
     """New nodes whose drives are added to the pool when they have joined."""
 

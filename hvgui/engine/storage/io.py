@@ -138,7 +138,12 @@ def disk_traffic(world: World) -> dict[LinkKey, tuple[float, float]]:
                 sent, received = found.get((node, network), (0.0, 0.0))
                 found[(node, network)] = (sent + taken * (1.0 - _READ_SHARE), received + taken * _READ_SHARE)
     if world.cluster.pool.exists:
-        _add_pool_traffic(world.cluster, on_paths[world.cluster.pool.san :: len(shared)].tolist(), found)
+        san, sharing = world.cluster.pool.san, world.flows.sharing
+        by_node = on_paths[san :: len(shared)].tolist()
+        for node in world.cluster.nodes:
+            # Saved states, new disks and moved files count like the traffic of guests.
+            by_node[node] += sum(map(sharing.rates.__getitem__, sharing.members.get(world.rows.path(node, san), ())))
+        _add_pool_traffic(world.cluster, by_node, found)
     return found
 
 

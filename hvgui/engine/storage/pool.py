@@ -74,8 +74,9 @@ if TYPE_CHECKING:
 
 REPAIR = "repair-volume"
 """The name of a repair among the cluster's operations."""
-COUNTED_WHILE_REPAIRING_SECONDS = 10.0
-COUNTED_WHILE_WAITING_SECONDS = 60.0
+COUNT_SHARE, MIN_COUNT_SECONDS = 0.05, 10.0
+"""A repair's bytes are counted after this share of its remaining time, for checks, which have no clock."""
+WRITES_SAMPLED_SECONDS = 180.0
 MIN_RESYNC_BYTES = 256.0 * MIB
 """What a node misses of a volume even if no guest writes: an estimate for the file system's own changes."""
 UNWRITTEN_CACHE_SHARE = 0.1
@@ -109,24 +110,19 @@ def settle_in(world: World) -> None:
 
 def is_busy(world: World) -> bool:
     """Return whether repairs are running, or will begin by themselves."""
-    return bool(world.repair_flows) or world.retires_drive
+    return bool(world.repair_flows) or world.retire_ns >= 0
 
 
-@handles(PoolDue)
-def _pool_due(world: World, _entry: PoolDue) -> None:
-    look(world)
-
-
-def look(world: World) -> None:
-    """Work out what follows from the present nodes, drives and networks."""
+def look(world: World, before: StoragePool | None = None) -> None:
+    """Work out what follows from the present nodes, drives and networks. `before`: the pool before a count just now."""
     cluster = world.cluster
-    before = cluster.pool
+    before = cluster.pool if before is None else before
     count_bytes(world)
     _add_drives(world)
     outage = present_outage(cluster)
     _follow_volumes(world)
     _track(world, outage)
-    retire_ns = _retire_drives(world, outage)
+    world.retire_ns = _retire_drives(world, outage)
     outage = present_outage(cluster)
     _follow_speed(world, outage)
     running = _running(cluster, outage)
@@ -134,8 +130,7 @@ def look(world: World) -> None:
     _set_rates(world, running)
     _report(world, before)
     _sample_writes(world)
-    world.retires_drive = retire_ns is not None
-    _plan(world, retire_ns)
+    _plan(world)
 
 
 # Volumes
@@ -237,14 +232,14 @@ def _sample_writes(world: World) -> None:
 # Drives and nodes
 
 
-def _retire_drives(world: World, outage: Outage) -> int | None:
-    """Retire the drives that have been lost for long enough, and return when the next one is.
+def _retire_drives(world: World, outage: Outage) -> int:
+    """Retire the drives that have been lost for long enough, and return when the next one is (-1: none).
 
     A drive isn't given up while a volume is offline, because it may be what that volume needs.
     """
     cluster, later = world.cluster, list[int]()
     if not outage.drives or not all(cluster.luns[volume.lun].up for volume in cluster.pool.volumes):
-        return None
+        return -1
     for drive in [one for one in cluster.pool.drives if one.key in outage.drives and one.node not in outage.nodes]:
         due_ns = (drive.failed_ns or 0) + (0 if drive.is_cache else nanoseconds(RETIRED_AFTER_SECONDS))
         if due_ns > world.now_ns:
@@ -257,7 +252,7 @@ def _retire_drives(world: World, outage: Outage) -> int | None:
         if not drive.is_cache and not has_room_for_repair(cluster.pool):
             text = f"The pool has no room to rebuild the data of {name}. Its volumes stay degraded until it's replaced"
             world.tell("repair-no-room", text, Level.ERROR, node=drive.node)
-    return min(later, default=None)
+    return min(later, default=-1)
 
 
 def lose_data(world: World, drive: Drive) -> None:
@@ -360,9 +355,7 @@ def _follow_flows(world: World, running: set[_Key], outage: Outage) -> None:
             flows.sharing.set_cap(row, cap)
     for (node, links), cap in wanted.items():
         world.repair_flows[flows.open(repair_owner(node), links, cap)] = node
-    if world.repair_flows:
-        storage_io.share(world, with_repairs=True)
-        storage_io.share_networks(world, with_repairs=True)
+    _share_with_guests(world)
 
 
 def _ways(world: World, node: NodeId, drives: set[int], outage: Outage) -> list[tuple[FlowLinks, float]]:
@@ -422,26 +415,46 @@ def rates_changed(world: World) -> None:
 
 @handles(RepairSpeedDue)
 def _repair_speed_due(world: World, _entry: RepairSpeedDue) -> None:
+    if _only_count(world):
+        volumes = world.cluster.pool.volumes
+        _set_rates(world, {(one.lun, it.node, it.drive) for one in volumes for it in one.repairs if it.bytes_per_second})
+        _plan(world)
+
+
+@handles(PoolDue)
+def _pool_due(world: World, _entry: PoolDue) -> None:
+    if _only_count(world):
+        _share_with_guests(world)
+        _plan(world)
+
+
+def _only_count(world: World) -> bool:
+    """Count the bytes. If a repair has finished or a drive is to be retired, look at everything and return False."""
     before = world.cluster.pool
     count_bytes(world)
-    volumes = world.cluster.pool.volumes
-    if sum(len(one.repairs) for one in volumes) < sum(len(one.repairs) for one in before.volumes):
-        _report(world, before)
-        look(world)
-        return
-    _set_rates(world, {(one.lun, it.node, it.drive) for one in volumes for it in one.repairs if it.bytes_per_second})
-    _plan(world, world.pool_due_ns if world.pool_due_ns >= world.now_ns else None)
+    counts = [sum(len(volume.repairs) for volume in pool.volumes) for pool in (before, world.cluster.pool)]
+    if counts[0] == counts[1] and world.retire_ns != world.now_ns:
+        _sample_writes(world)
+        return True
+    look(world, before)
+    return False
 
 
-def _plan(world: World, latest_ns: int | None) -> None:
-    """Plan the next look: when a repair ends, at `latest_ns`, or to count the bytes."""
-    moments = [] if latest_ns is None else [latest_ns]
-    repairs = [one for volume in world.cluster.pool.volumes for one in volume.repairs if one.bytes_per_second]
-    if repairs:
-        seconds = min(COUNTED_WHILE_REPAIRING_SECONDS, *(one.left_bytes / one.bytes_per_second for one in repairs))
+def _share_with_guests(world: World) -> None:
+    if world.repair_flows:
+        storage_io.share(world, with_repairs=True)
+        storage_io.share_networks(world, with_repairs=True)
+
+
+def _plan(world: World) -> None:
+    """Plan the next look: when a repair ends or a drive is retired, or to count the bytes."""
+    moments = [] if world.retire_ns < 0 else [world.retire_ns]
+    repairs = (one for volume in world.cluster.pool.volumes for one in volume.repairs if one.bytes_per_second)
+    if left := [one.left_bytes / one.bytes_per_second for one in repairs]:
+        seconds = min(max(MIN_COUNT_SECONDS, COUNT_SHARE * max(left)), *left)
         moments.append(world.now_ns + max(1, math.ceil(seconds * NANOSECONDS)))
-    elif world.pool_writes:
-        moments.append(world.now_ns + nanoseconds(COUNTED_WHILE_WAITING_SECONDS))
+    if world.pool_writes:
+        moments.append(world.now_ns + nanoseconds(WRITES_SAMPLED_SECONDS))
     due_ns = min(moments, default=-1)
     if due_ns != world.pool_due_ns and moments:
         world.agenda.add(due_ns, Class.NODE, PoolDue(due_ns))

@@ -278,6 +278,20 @@ def test_the_copies_of_guests_cross_the_storage_networks() -> None:
     assert all(sent > 0.0 for (_, network), sent in by_link.items() if network)
 
 
+def test_saving_a_vm_to_the_pool_slows_a_migration_down() -> None:
+    seconds = []
+    for saves in (False, True):
+        lab = lab_of()
+        moved, saved = lab.vms_on("NODE1")[0], lab.vms_on("NODE2")[0]
+        if saves:
+            lab.ask("save", vm=saved.name)
+        lab.ask("live-migrate", vm=moved.name, to="NODE2")
+        while lab.vms[moved.name].owner == moved.owner:
+            lab.step()
+        seconds.append(lab.now_seconds)
+    assert seconds[1] > seconds[0]
+
+
 @pytest.mark.parametrize("seed", range(8))
 def test_a_repair_never_ends_before_its_bytes_fit_through_links_and_drives(seed: int) -> None:
     random = Random(seed)

@@ -10,6 +10,7 @@ from typing import Any, TypeVar
 
 import pytest
 
+from hvgui.lab.file.opening import last_saved_world
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.values.ids import NodeId, VmId
@@ -24,7 +25,9 @@ from hvgui.requests.core.request import Request
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.nodes.membership import AddNode, EvictNode
 from hvgui.requests.nodes.servers import NewServer, RemoveServer
+from hvgui.requests.storage.pool import FailDrive, ReplaceDrive
 from hvgui.requests.vms.lifecycle import PauseVm, ResumeVm, TurnOffVm
+from pool_labs import pool_record
 
 Bench = Any
 _T = TypeVar("_T")
@@ -459,3 +462,22 @@ def test_undo_restores_a_removed_server(lab: Lab) -> None:
     assert sorted(lab.mirror.nodes) == [0, 1]
     lab.undo()
     assert lab.mirror.nodes[NodeId(2)].name == "NODE3"
+
+
+def test_the_repairs_of_a_pool_are_undone_saved_and_replayed(bench: Callable[..., Bench], path: Path) -> None:
+    lab = Lab(bench(pool_record(3, vms=3), path=path))
+    lab.submit(FailDrive(NodeId(0), 1))
+    lab.play_until(5.0)
+    lab.submit(ReplaceDrive(NodeId(0), 1))
+    lab.play_until(30.0)
+    assert lab.loop.world.cluster.pool.is_repairing
+    lab.undo()
+    assert not lab.mirror.pool.is_repairing
+    lab.redo()
+    lab.play_until(60.0)
+    pool = lab.loop.world.cluster.pool
+    assert lab.mirror.pool == pool
+    lab.loop.close()
+    assert pool.is_repairing
+    assert last_saved_world(path).cluster.pool == pool
+    assert verify(path).agrees
