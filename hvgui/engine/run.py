@@ -148,11 +148,11 @@ def step(world: World, sink: Sink) -> int:
     return world.now_ns
 
 
-def is_quiet(world: World) -> bool:
+def is_quiet(world: World, *, with_repairs: bool = True) -> bool:
     """Return whether nothing is in progress: no tasks, missed heartbeats, isolated nodes, drains, waiting VMs,
     shutdowns, repairs or maintenance."""
     busy = world.procedures or world.recoveries or world.missing or world.drains
-    if busy or world.returns or world.unplugged or world.shutdowns or pool.is_busy(world):
+    if busy or world.returns or world.unplugged or world.shutdowns or (with_repairs and pool.is_busy(world)):
         return False
     starts = any(one.request == "start-cluster" for one in world.cluster.operations.running)
     if starts or starts_in_order(world) or world.cluster.maintenance.present is not None:

@@ -417,7 +417,9 @@ def rates_changed(world: World) -> None:
 def _repair_speed_due(world: World, _entry: RepairSpeedDue) -> None:
     if _only_count(world):
         volumes = world.cluster.pool.volumes
-        _set_rates(world, {(one.lun, it.node, it.drive) for one in volumes for it in one.repairs if it.bytes_per_second})
+        _set_rates(
+            world, {(one.lun, it.node, it.drive) for one in volumes for it in one.repairs if it.bytes_per_second}
+        )
         _plan(world)
 
 

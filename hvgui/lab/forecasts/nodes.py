@@ -156,7 +156,7 @@ def is_over(world: World, request: Request) -> bool:
         return world.cluster.maintenance.present is None
     if isinstance(request, _SHUTDOWNS):
         return not world.shutdowns
-    return run.is_quiet(world) and not world.hung
+    return run.is_quiet(world, with_repairs=False) and not world.hung
 
 
 def cluster_forecast_text(world: World, request: Request, since_ns: int, ended: Sequence[Task]) -> ClusterForecast:

@@ -282,6 +282,8 @@ def test_saving_a_vm_to_the_pool_slows_a_migration_down() -> None:
     seconds = []
     for saves in (False, True):
         lab = lab_of()
+        for node, network in lab.world.cluster.links:
+            lab.ask(SetLinkSpeed(node, network, 125e6))
         moved, saved = lab.vms_on("NODE1")[0], lab.vms_on("NODE2")[0]
         if saves:
             lab.ask("save", vm=saved.name)

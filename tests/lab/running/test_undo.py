@@ -10,13 +10,13 @@ from typing import Any, TypeVar
 
 import pytest
 
-from hvgui.lab.file.opening import last_saved_world
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.engine.saving import saved_world
 from hvgui.lab.batch.verification import verify
+from hvgui.lab.file.opening import last_saved_world
 from hvgui.lab.file.reading import read_lab, restore_world
 from hvgui.lab.messages.errors import LabError
 from hvgui.lab.messages.frames import BranchComparison, Receipt, Timeline
