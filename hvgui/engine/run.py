@@ -221,7 +221,7 @@ def _tick(world: World, tick_ns: int, sink: Sink) -> None:
     load_balancing.tick_auto_balancer(world)
     power_optimization.tick(world)
     automatic_moves.tick(world)
-    if world.news or _is_unsettled(world):
+    if world.news or world.transfers_began or _is_unsettled(world):
         _finish_entry(world, sink)
     sink.tick(world)
 

@@ -31,7 +31,7 @@ from hvgui.cluster.values.ids import NodeId, VolumeId
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.engine.cluster_service.membership import NodeDue
 from hvgui.engine.physics.clients import Player
-from hvgui.engine.physics.precopy import Blackout
+from hvgui.engine.physics.precopy import Blackout, Precopy
 from hvgui.engine.state.agenda import AgendaEntry, Item
 from hvgui.engine.state.procedure import Procedure, ProcedureDue
 from hvgui.engine.state.streams import StreamDue
@@ -214,6 +214,12 @@ def check_under_way(
     spans = [span for one in blackouts for span in (one.storage_handover_seconds, one.resume_seconds, one.arp_seconds)]
     if not all(0 <= span < _MAX_FIGURE for span in spans):
         raise ContradictionError("the blackout of a migration is out of range")
+    copies = (one for procedure in procedures if isinstance(one := getattr(procedure, "copy", None), Precopy))
+    sizes = [size for one in copies for size in (one.planned_bytes, one.sent_before_bytes, one.course.zero_pages)]
+    if not all(abs(size) < 2.0**80 for size in sizes):
+        raise ContradictionError("the data that a migration has sent is out of range")
+    networks = (one for procedure in procedures if (one := getattr(procedure, "network", None)) is not None)
+    _all_in("the network of a migration", networks, (network.id for network in cluster.networks))
     rows = {(_flow_of(procedure), int(task)) for task, procedure in by_task.items()}
     rows |= {(stream.flow, ~int(vm)) for vm, stream in plain.streams.items()} | redirected
     if {one for one in rows if one[0] is not None} != {(flow.row, flow.owner) for flow in flows}:

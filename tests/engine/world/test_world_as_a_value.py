@@ -322,6 +322,20 @@ def test_an_endless_blackout_is_refused() -> None:
         restore(msgspec.msgpack.encode(tree))
 
 
+def test_a_migration_over_a_missing_network_is_refused() -> None:
+    tree = msgspec.msgpack.decode(_busy_checkpoint())
+    next(one for one in tree["procedures"] if one.get("copy"))["network"] = 99
+    with pytest.raises(ValueError, match="the network of a migration"):
+        restore(msgspec.msgpack.encode(tree))
+
+
+def test_a_migration_that_has_sent_endless_data_is_refused() -> None:
+    tree = msgspec.msgpack.decode(_busy_checkpoint())
+    next(one["copy"] for one in tree["procedures"] if one.get("copy"))["sent_before_bytes"] = float("inf")
+    with pytest.raises(ValueError, match="has sent is out of range"):
+        restore(msgspec.msgpack.encode(tree))
+
+
 def test_random_bytes_are_not_a_checkpoint() -> None:
     with pytest.raises(ValueError, match="saved state"):
         restore(b"\x00" * 1000)
