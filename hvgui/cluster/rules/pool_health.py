@@ -41,7 +41,7 @@ from hvgui.cluster.values.ids import LunId, NodeId
 from hvgui.cluster.values.units import in_seconds
 
 
-class Outage(msgspec.Struct, frozen=True):
+class PoolOutage(msgspec.Struct, frozen=True):
     """Nodes and drives that the pool has to do without."""
 
     nodes: frozenset[NodeId] = frozenset()
@@ -50,24 +50,24 @@ class Outage(msgspec.Struct, frozen=True):
     def __bool__(self) -> bool:
         return bool(self.nodes or self.drives)
 
-    def plus(self, nodes: Iterable[NodeId] = (), drives: Iterable[DriveKey] = ()) -> Outage:
+    def plus(self, nodes: Iterable[NodeId] = (), drives: Iterable[DriveKey] = ()) -> PoolOutage:
         """Return the outage with further nodes and drives."""
-        return Outage(self.nodes.union(nodes), self.drives.union(drives))
+        return PoolOutage(self.nodes.union(nodes), self.drives.union(drives))
 
 
-def present_outage(cluster: Cluster) -> Outage:
+def present_outage(cluster: Cluster) -> PoolOutage:
     """Return the nodes that are away, and the drives that have failed and aren't retired yet."""
     pool = cluster.pool
     nodes = (cluster.nodes[node] for node in pool.nodes)
     away = {node.id for node in nodes if not (node.is_member and node.is_up and node.silent_since_ns is None)}
     failed = (drive.key for drive in pool.drives if drive.state is DriveState.FAILED)
-    return Outage(frozenset(away.union(pool.in_maintenance)), frozenset(failed))
+    return PoolOutage(frozenset(away.union(pool.in_maintenance)), frozenset(failed))
 
 
 # The two rules
 
 
-def has_data(cluster: Cluster, volume: PoolVolume, outage: Outage) -> bool:
+def has_data(cluster: Cluster, volume: PoolVolume, outage: PoolOutage) -> bool:
     """Return whether every piece of a volume can be read. The table at the top has the rule."""
     nodes = outage.nodes.union(one.node for one in volume.repairs if not one.drive)
     drives = outage.drives.union((one.node, one.drive) for one in volume.repairs if one.drive)
@@ -85,7 +85,7 @@ def has_data(cluster: Cluster, volume: PoolVolume, outage: Outage) -> bool:
     return len(affected) <= (1 if volume.resiliency is Resiliency.TWO_WAY else 2)
 
 
-def pool_quorum(cluster: Cluster, outage: Outage | None = None) -> Tally:
+def pool_quorum(cluster: Cluster, outage: PoolOutage | None = None) -> Tally:
     """Return the votes of the pool, at present or in an outage."""
     pool, outage = cluster.pool, present_outage(cluster) if outage is None else outage
     has_witness = model_of(cluster).has_witness
@@ -100,7 +100,7 @@ def pool_quorum(cluster: Cluster, outage: Outage | None = None) -> Tally:
     return next((one for one in tallies if one.has_quorum), whole)
 
 
-def _votes(pool: StoragePool, among: frozenset[NodeId], outage: Outage, *, has_witness: bool) -> Tally:
+def _votes(pool: StoragePool, among: frozenset[NodeId], outage: PoolOutage, *, has_witness: bool) -> Tally:
     drives = [drive for drive in pool.drives if drive.node in among]
     there = (drive for drive in drives if drive.node not in outage.nodes and drive.state is not DriveState.RETIRED)
     present = sum((drive.node, drive.number) not in outage.drives for drive in there)
@@ -114,13 +114,13 @@ def _racks(cluster: Cluster) -> list[frozenset[NodeId]]:
     return [frozenset(nodes) for nodes in racks.values()]
 
 
-def is_online(cluster: Cluster, volume: PoolVolume, outage: Outage | None = None) -> bool:
+def is_online(cluster: Cluster, volume: PoolVolume, outage: PoolOutage | None = None) -> bool:
     """Return whether a volume has its data and the pool has quorum, at present or in an outage."""
     outage = present_outage(cluster) if outage is None else outage
     return has_data(cluster, volume, outage) and pool_quorum(cluster, outage).has_quorum
 
 
-def online_volumes(cluster: Cluster, outage: Outage) -> set[LunId]:
+def online_volumes(cluster: Cluster, outage: PoolOutage) -> set[LunId]:
     """Return the LUNs of the volumes that are online in an outage."""
     if not pool_quorum(cluster, outage).has_quorum:
         return set()
@@ -180,17 +180,17 @@ def losses_of(cluster: Cluster) -> tuple[Loss, ...]:
     return tuple(loss for loss in Loss if has_racks or loss is not Loss.RACK)
 
 
-def outlook(cluster: Cluster, loss: Loss) -> dict[LunId, Outage | None]:
+def outlook(cluster: Cluster, loss: Loss) -> dict[LunId, PoolOutage | None]:
     """Return for every volume one further failure of this kind that takes it offline. None: it stays online, whichever
     fails. For a volume that is offline already, the failure is empty."""
     outage = present_outage(cluster)
     alike: dict[object, list[PoolVolume]] = {}
     for volume in cluster.pool.volumes:
         alike.setdefault((volume.resiliency, *((one.node, one.drive) for one in volume.repairs)), []).append(volume)
-    found: dict[LunId, Outage | None] = dict.fromkeys(volume.lun for volume in cluster.pool.volumes)
+    found: dict[LunId, PoolOutage | None] = dict.fromkeys(volume.lun for volume in cluster.pool.volumes)
     up = [node.id for node in cluster.nodes.values() if node.is_member and node.is_up]
     runs: dict[frozenset[NodeId], bool] = {}
-    for further in (Outage(), *_cases(cluster, loss, outage)):
+    for further in (PoolOutage(), *_cases(cluster, loss, outage)):
         if not alike:
             break
         if further.nodes not in runs:
@@ -203,7 +203,7 @@ def outlook(cluster: Cluster, loss: Loss) -> dict[LunId, Outage | None]:
     return found
 
 
-def _cases(cluster: Cluster, loss: Loss, outage: Outage) -> Iterator[Outage]:
+def _cases(cluster: Cluster, loss: Loss, outage: PoolOutage) -> Iterator[PoolOutage]:
     """Return every failure of a kind. Of the drives of a node that are alike, one stands for all."""
     nodes = [node for node in cluster.pool.nodes if node not in outage.nodes]
     repaired = {(one.node, one.drive) for volume in cluster.pool.volumes for one in volume.repairs}
@@ -211,15 +211,15 @@ def _cases(cluster: Cluster, loss: Loss, outage: Outage) -> Iterator[Outage]:
     drives = sorted({(one.node, one.is_cache, one.key in repaired): one.key for one in reversed([*working])}.values())
     match loss:
         case Loss.DRIVE:
-            yield from (Outage().plus(drives=(key,)) for key in drives)
+            yield from (PoolOutage().plus(drives=(key,)) for key in drives)
         case Loss.RACK:
-            yield from (Outage(rack - outage.nodes) for rack in _racks(cluster))
+            yield from (PoolOutage(rack - outage.nodes) for rack in _racks(cluster))
         case Loss.TWO_NODES:
-            yield from (Outage(frozenset(pair)) for pair in combinations(nodes, min(2, len(nodes))))
+            yield from (PoolOutage(frozenset(pair)) for pair in combinations(nodes, min(2, len(nodes))))
         case _:
-            yield from (Outage().plus((node,)) for node in nodes)
+            yield from (PoolOutage().plus((node,)) for node in nodes)
             if loss is Loss.NODE_AND_DRIVE:
-                yield from (Outage().plus((node,), (key,)) for node in nodes for key in drives if key[0] != node)
+                yield from (PoolOutage().plus((node,), (key,)) for node in nodes for key in drives if key[0] != node)
 
 
 def would_survive(cluster: Cluster, resiliency: Resiliency, loss: Loss) -> bool:

@@ -41,7 +41,7 @@ from hvgui.cluster.records.tasks import Operation, TaskState
 from hvgui.cluster.rules.connectivity import are_joined
 from hvgui.cluster.rules.pool_capacity import READ_SHARE, SPEEDS, as_san, capacity, has_room_for_repair
 from hvgui.cluster.rules.pool_health import (
-    Outage,
+    PoolOutage,
     drive_name,
     follow_pool,
     pool_quorum,
@@ -152,7 +152,7 @@ def _follow_volumes(world: World) -> None:
         world.tell(code, f"{_names_are(cluster, gone)} offline because {why_offline(cluster, gone[0])}", Level.ERROR)
 
 
-def _track(world: World, outage: Outage) -> None:
+def _track(world: World, outage: PoolOutage) -> None:
     """Note that the volumes that are online are written without the nodes and drives that are missing."""
     missing = sorted((*((node, 0) for node in outage.nodes), *outage.drives))
 
@@ -232,7 +232,7 @@ def _sample_writes(world: World) -> None:
 # Drives and nodes
 
 
-def _retire_drives(world: World, outage: Outage) -> int:
+def _retire_drives(world: World, outage: PoolOutage) -> int:
     """Retire the drives that have been lost for long enough, and return when the next one is (-1: none).
 
     A drive isn't given up while a volume is offline, because it may be what that volume needs.
@@ -306,7 +306,7 @@ def _add_drives(world: World) -> None:
         world.tell("drives-added", f"{len(new)} drives of {cluster.nodes[node].name} were added to the pool", node=node)
 
 
-def _follow_speed(world: World, outage: Outage) -> None:
+def _follow_speed(world: World, outage: PoolOutage) -> None:
     """Give the pool and the paths to it the speed of the drives and links that are left."""
     cluster, san = world.cluster, as_san(world.cluster, outage.nodes)
     paths = {node: min(san.bytes_per_second, storage_link_bytes_per_second(cluster, node)) for node in cluster.nodes}
@@ -323,7 +323,7 @@ def _follow_speed(world: World, outage: Outage) -> None:
 # Repairs
 
 
-def _running(cluster: Cluster, outage: Outage) -> set[_Key]:
+def _running(cluster: Cluster, outage: PoolOutage) -> set[_Key]:
     """Return the repairs that can copy now."""
     pool, found = cluster.pool, set[_Key]()
     if not any(volume.repairs for volume in pool.volumes):
@@ -339,7 +339,7 @@ def _running(cluster: Cluster, outage: Outage) -> set[_Key]:
     return found
 
 
-def _follow_flows(world: World, running: set[_Key], outage: Outage) -> None:
+def _follow_flows(world: World, running: set[_Key], outage: PoolOutage) -> None:
     """Open and close the data transfers of repairs."""
     wanted: dict[tuple[NodeId, FlowLinks], float] = {}
     for node in sorted({key[1] for key in running}):
@@ -358,7 +358,7 @@ def _follow_flows(world: World, running: set[_Key], outage: Outage) -> None:
     _share_with_guests(world)
 
 
-def _ways(world: World, node: NodeId, drives: set[int], outage: Outage) -> list[tuple[FlowLinks, float]]:
+def _ways(world: World, node: NodeId, drives: set[int], outage: PoolOutage) -> list[tuple[FlowLinks, float]]:
     """Return the links and the maximum speed of each data transfer for the repairs of a node."""
     cluster, pool = world.cluster, world.cluster.pool
     present = [one for one in pool.nodes if one not in outage.nodes]

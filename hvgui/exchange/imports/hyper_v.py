@@ -153,7 +153,7 @@ class _Gathering:
                     real[drive.path] = one
         return _Frozen(tuple(disks), real)
 
-    def _disk(self, drive: Drive, one: RealDisk | None) -> VirtualDisk:
+    def _disk(self, drive: AttachedDrive, one: RealDisk | None) -> VirtualDisk:
         bus, number, location = drive.slot
         name = short_file_name(drive.path)
         self.found[drive.path.lower()] = _told(drive.path, name, one)
@@ -169,7 +169,7 @@ class _Gathering:
             origin="" if one is None else f"vhd {one.unique_id}",
         )
 
-    def _look(self, drive: Drive) -> RealDisk | None:
+    def _look(self, drive: AttachedDrive) -> RealDisk | None:
         what = f"{short_file_name(drive.path)} of {self.name}"
         assumed = "An empty dynamic disk of 127 GB is used instead."
         try:
@@ -261,7 +261,7 @@ def _standing_on(disks: tuple[VirtualDisk, ...], tree: tuple[Snapshot, ...]) -> 
     return next((one.id for one in reversed(tree) if any(disk.path in parents for disk in one.disks)), 0)
 
 
-class Drive(msgspec.Struct, frozen=True):
+class AttachedDrive(msgspec.Struct, frozen=True):
     """A location on a controller that a disk or drive uses."""
 
     slot: Slot
@@ -396,7 +396,7 @@ def _guest(root: Element, notes: ImportNotes, name: str, generation: int) -> Gue
     return guest if components is None else msgspec.structs.replace(guest, integration_components=components)
 
 
-def drives_of(root: Element) -> list[Drive]:
+def drives_of(root: Element) -> list[AttachedDrive]:
     """Return everything that is attached to the controllers, in order."""
     found = []
     counts = {Controller.IDE: 0, Controller.SCSI: 0}
@@ -409,7 +409,7 @@ def drives_of(root: Element) -> list[Drive]:
                 if number is not None and location is not None and path:
                     kind = (element_text(drive, "type") or "vhd").lower()
                     place = (bus, first + number, location)
-                    found.append(Drive(place, path, "iso" if path.lower().endswith(".iso") else kind))
+                    found.append(AttachedDrive(place, path, "iso" if path.lower().endswith(".iso") else kind))
             counts[bus] = max(counts[bus], first + (number or 0) + 1)
     return found
 

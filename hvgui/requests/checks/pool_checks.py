@@ -9,7 +9,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.pool import MAX_POOL_NODES, DriveKey, DriveState, Health
 from hvgui.cluster.rules.pool_capacity import has_room_for_repair
 from hvgui.cluster.rules.pool_health import (
-    Outage,
+    PoolOutage,
     has_data,
     health,
     offline_without,
@@ -118,7 +118,7 @@ def removal_problems(cluster: Cluster, node: NodeId) -> tuple[Problem, ...]:
     pool, refusal = cluster.pool, f"Can't remove {cluster.nodes[node].name} because"
     if node not in pool.nodes:
         return ()
-    needing = [volume.lun for volume in pool.volumes if not has_data(cluster, volume, Outage().plus((node,)))]
+    needing = [volume.lun for volume in pool.volumes if not has_data(cluster, volume, PoolOutage().plus((node,)))]
     if needing:
         text = f"{refusal} it has the last current copy of data of {volume_names(cluster, needing)}."
         return (Problem("last-copy", text, "Add it to the cluster again, and wait for the repair."),)

@@ -27,7 +27,7 @@ from hvgui.cluster.rules.pool_capacity import (
     usual_resiliency,
     why_unavailable,
 )
-from hvgui.cluster.rules.pool_health import Outage, drive_name, has_data, pool_quorum, present_outage
+from hvgui.cluster.rules.pool_health import PoolOutage, drive_name, has_data, pool_quorum, present_outage
 from hvgui.cluster.values.ids import LunId, NodeId, VolumeId
 from hvgui.cluster.values.units import GIB, TIB, format_bytes
 from hvgui.requests.checks.pool_checks import offline_warnings, unhealthy_problems, volume_names
@@ -243,7 +243,7 @@ class ReplaceDrive(DriveRequest, frozen=True, tag="replace-drive"):
     def drive_problems(self, cluster: Cluster, drive: Drive, name: str) -> tuple[Problem, ...]:
         if drive.state is DriveState.OK:
             return (Problem("drive-works", f"{name} hasn't failed.", "Simulate its failure first."),)
-        alone = Outage().plus(drives=(drive.key,) if drive.state is DriveState.FAILED else ())
+        alone = PoolOutage().plus(drives=(drive.key,) if drive.state is DriveState.FAILED else ())
         needing = [volume.lun for volume in cluster.pool.volumes if not has_data(cluster, volume, alone)]
         if needing:
             text = f"{name} has the last current copy of data of {volume_names(cluster, needing)}."

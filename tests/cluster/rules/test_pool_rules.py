@@ -17,7 +17,7 @@ from hvgui.cluster.rules import pool_capacity as room
 from hvgui.cluster.rules.consistency import inconsistencies
 from hvgui.cluster.rules.pool_health import (
     Loss,
-    Outage,
+    PoolOutage,
     health,
     is_online,
     losses_of,
@@ -88,35 +88,35 @@ def test_a_three_way_mirror_survives_two_nodes_only_from_four_nodes_on(nodes: in
 def test_drives_of_one_node_count_as_one_failure() -> None:
     cluster = Cluster(pool_record(6))
     volume = cluster.pool.volumes[0]
-    assert is_online(cluster, volume, Outage().plus(drives=[(node, one) for node in (A, B) for one in range(1, 7)]))
-    assert not is_online(cluster, volume, Outage().plus(drives=[(A, 1), (B, 1), (C, 1)]))
+    assert is_online(cluster, volume, PoolOutage().plus(drives=[(node, one) for node in (A, B) for one in range(1, 7)]))
+    assert not is_online(cluster, volume, PoolOutage().plus(drives=[(A, 1), (B, 1), (C, 1)]))
 
 
 def test_nested_volumes_survive_any_two_drives() -> None:
     cluster = Cluster(pool_record(2, Resiliency.NESTED_MIRROR))
     volume, keys = cluster.pool.volumes[0], [drive.key for drive in cluster.pool.drives]
-    assert all(is_online(cluster, volume, Outage().plus(drives=pair)) for pair in combinations(keys, 2))
-    assert not is_online(cluster, volume, Outage().plus([A], [(B, 1), (B, 2)]))
+    assert all(is_online(cluster, volume, PoolOutage().plus(drives=pair)) for pair in combinations(keys, 2))
+    assert not is_online(cluster, volume, PoolOutage().plus([A], [(B, 1), (B, 2)]))
 
 
 def test_four_copies_survive_a_rack_and_a_node() -> None:
     cluster = Cluster(pool_record(6, Resiliency.FOUR_COPIES))
     volume = cluster.pool.volumes[0]
-    assert is_online(cluster, volume, Outage().plus([A, B, C, D]))
-    assert not is_online(cluster, volume, Outage().plus([A, B, C, D], [(NodeId(4), 1)]))
+    assert is_online(cluster, volume, PoolOutage().plus([A, B, C, D]))
+    assert not is_online(cluster, volume, PoolOutage().plus([A, B, C, D], [(NodeId(4), 1)]))
 
 
 def test_the_pool_needs_more_than_half_of_its_votes() -> None:
     cluster = Cluster(pool_record(4, drives=4))
-    assert pool_quorum(cluster, Outage().plus([A, B])) == Tally(8 + 1, 17)
-    assert pool_quorum(cluster, Outage().plus([A, B])).has_quorum
-    assert not pool_quorum(cluster, Outage().plus([A, B], [(C, 1)])).has_quorum
+    assert pool_quorum(cluster, PoolOutage().plus([A, B])) == Tally(8 + 1, 17)
+    assert pool_quorum(cluster, PoolOutage().plus([A, B])).has_quorum
+    assert not pool_quorum(cluster, PoolOutage().plus([A, B], [(C, 1)])).has_quorum
 
 
 @pytest.mark.parametrize(("nodes", "survived"), [(2, 0), (3, 1), (4, 1), (5, 2)])
 def test_without_a_witness_half_of_the_drives_are_not_enough(nodes: int, survived: int) -> None:
     cluster = Cluster(pool_record(nodes, witness=False))
-    lost = [Outage().plus(map(NodeId, range(count))) for count in (survived, survived + 1)]
+    lost = [PoolOutage().plus(map(NodeId, range(count))) for count in (survived, survived + 1)]
     assert [pool_quorum(cluster, one).has_quorum for one in lost] == [True, False]
 
 
@@ -157,7 +157,7 @@ def test_a_volume_that_is_being_repaired_survives_less() -> None:
     cluster.put(cluster.pool.with_volume(replace(cluster.pool.volumes[0], repairs=repairs)))
     assert list(health(cluster).values()) == [Health.REPAIRING, Health.HEALTHY]
     assert list(outlook(cluster, Loss.NODE).values()) == [None, None]
-    assert list(outlook(cluster, Loss.TWO_NODES).values()) == [Outage().plus([A, C]), None]
+    assert list(outlook(cluster, Loss.TWO_NODES).values()) == [PoolOutage().plus([A, C]), None]
     progress = repair_progress(cluster.pool, 5 * 10**9)
     assert (progress.done_bytes, progress.total_bytes, progress.seconds_left) == (150.0, 300.0, 15.0)
     cluster.put(cluster.pool.with_volume(replace(cluster.pool.volumes[1], repairs=(Repair(C),))))

@@ -139,7 +139,7 @@ def test_every_branch_command_event_and_state_can_be_read(name: str) -> None:
     assert (found.agrees, found.difference, found.other_engine) == (True, None, True)
     read = [
         sum(getattr(branch, counted) for branch in found.branches)
-        for counted in ("older_commands", "older_events", "last_older_state")
+        for counted in ("older_commands", "older_events", "older_checkpoints")
     ]
     assert read == [facts[counted] for counted in ("commands", "events", "checkpoints")]
 
