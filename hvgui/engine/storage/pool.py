@@ -454,7 +454,8 @@ def _plan(world: World) -> None:
     repairs = (one for volume in world.cluster.pool.volumes for one in volume.repairs if one.bytes_per_second)
     if left := [one.left_bytes / one.bytes_per_second for one in repairs]:
         seconds = min(max(MIN_COUNT_SECONDS, COUNT_SHARE * max(left)), *left)
-        moments.append(world.now_ns + max(1, math.ceil(seconds * NANOSECONDS)))
+        # Dozens of volumes finish at almost the same moment. Those within a second are ended together.
+        moments.append(world.now_ns + math.ceil(max(1.0, seconds) * NANOSECONDS))
     if world.pool_writes:
         moments.append(world.now_ns + nanoseconds(WRITES_SAMPLED_SECONDS))
     due_ns = min(moments, default=-1)
