@@ -98,6 +98,8 @@ class Command:
     request: RequestOf | None = None
     run: Callable[[CommandContext], None] | None = None
     choices: Callable[[CommandContext], tuple[MenuEntry, ...]] | None = None
+    choices_in_steps: Callable[[CommandContext], Iterator[MenuEntry | None]] | None = None
+    """Yields the same choices, and None between the steps of the work, if that takes long in a large cluster."""
     reason: Callable[[CommandContext], str] | None = None
     """Returns why the command is unavailable apart from its requests, or an empty text. This is called often; checks
     of single objects belong in `objections`."""

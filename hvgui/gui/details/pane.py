@@ -181,8 +181,14 @@ class DetailsPane(QWidget):
 
     def _build_tabs(self) -> None:
         self.tabs.blockSignals(True)
-        while self.tabs.count():
-            self.tabs.removeTab(0)
+        # The current tab goes last. Otherwise Qt would show each of the others in its place.
+        current = self.tabs.currentIndex()
+        for number in reversed(range(self.tabs.count())):
+            if number != current:
+                self.tabs.removeTab(number)
+        self.tabs.removeTab(0)
+        for model in self._models.values():
+            model.set_shown(False)
         page = PAGES[self._ref.kind]
         if page.overview:
             self.tabs.addTab(self.overview, tr("Overview"))

@@ -87,6 +87,8 @@ class Bridge(QObject):
         self.session = session
         self.name: str = opening.name
         self.cluster = Cluster(opening.record)
+        self.revision = 0
+        """Increases whenever `cluster` changes or is replaced, so that results about it can be kept until then."""
         self.latest: MetricsSample | None = None
         self.time_ns: int = opening.time_ns
         self.pace = Pace()
@@ -193,6 +195,7 @@ class Bridge(QObject):
         if frame.changes:
             self.cluster.apply(frame.changes)
             self.cluster.drain_changes()
+            self.revision += 1
         if frame.events or frame.ended_tasks:
             self.incidents.take(self.cluster, frame.events, frame.ended_tasks)
         pace_differs, self.pace = frame.pace != self.pace, frame.pace
@@ -213,6 +216,7 @@ class Bridge(QObject):
         self.frame_arrived.emit(frame)
 
     def _begin_anew(self, opening: Opening) -> None:
+        self.revision += 1
         self.cluster = Cluster(opening.record)
         self.latest = None
         self.opening_events, self.opening_ended = opening.events, opening.ended

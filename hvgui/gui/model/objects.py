@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import enum
 import zlib
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from operator import attrgetter
 from typing import Any, NamedTuple
 
@@ -159,6 +159,17 @@ def ref_of(key: int) -> Ref:
     """Return the object with this tree key."""
     key &= _OBJECT_MASK
     return Ref(_KINDS[key >> _KIND_SHIFT], key & _NUMBER_MASK)
+
+
+def kind_of(key: int) -> Kind:
+    """Return the kind of the object with this tree key, without creating its Ref."""
+    return _KINDS[(key & _OBJECT_MASK) >> _KIND_SHIFT]
+
+
+def vm_keys(vms: Iterable[int], *, on_node: bool = False) -> list[int]:
+    """Return the tree keys of VMs. There may be thousands."""
+    first = tree_key(vm_ref(0), on_node=on_node)
+    return [first | vm for vm in vms]
 
 
 def is_on_node(key: int) -> bool:

@@ -26,6 +26,7 @@ from hvgui.gui.model.objects import (
     ref_of,
     switch_ref,
     tree_key,
+    vm_keys,
     vm_ref,
 )
 
@@ -204,14 +205,14 @@ class Inventory:
         shown = [vm for vm in order if self._passing[vm]] if self._wanted else order
         below: dict[NodeId, list[int]] = {node: [] for node in cluster.nodes}
         for vm in shown:
-            below[self._owners[vm]].append(tree_key(vm_ref(vm), on_node=True))
+            below[self._owners[vm]].append(vm)
         nodes = sorted(cluster.nodes.values(), key=lambda node: (name_key(node.name), node.id))
         if self._wanted:
             nodes = [node for node in nodes if below[node.id] or self._node_passes(node.id)]
         self.vms_shown = len(shown)
         self._add_services(children, shown)
         for node in nodes:
-            children[tree_key(node_ref(node.id))] = below[node.id]
+            children[tree_key(node_ref(node.id))] = vm_keys(below[node.id], on_node=True)
         self._add_nodes(children, nodes)
 
     def _add_nodes(self, children: dict[int, list[int]], nodes: list[Node]) -> None:
@@ -241,7 +242,7 @@ class Inventory:
         services, folders = tree_key(Ref(Kind.SERVICES)), self._cluster_view.folders
         self._found_by = {}
         if not folders:
-            children[services] = [tree_key(vm_ref(vm)) for vm in shown]
+            children[services] = vm_keys(shown)
             return
         vms = self._cluster_view.cluster.vms
         inside: dict[int, list[int]] = {0: [], **{number: [] for number in folders.folders}}

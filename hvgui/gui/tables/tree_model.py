@@ -31,6 +31,7 @@ from hvgui.gui.model.objects import (
     exists,
     is_on_node,
     key_in_search,
+    kind_of,
     node_ref,
     place_ref,
     ref_of,
@@ -220,9 +221,8 @@ class TreeModel(QAbstractItemModel):
 
     def flags(self, index: Index) -> Qt.ItemFlag:
         """VMs and folders can be dragged to nodes and folders."""
-        if not index.isValid():
-            return _NO_FLAGS
-        return _FLAGS_BY_KIND.get(ref_of(index.internalId()).kind, _FLAGS)
+        key = index.internalId()  # An invalid index has 0.
+        return _FLAGS_BY_KIND.get(kind_of(key), _FLAGS) if key or index.isValid() else _NO_FLAGS
 
     # Drag and drop
 

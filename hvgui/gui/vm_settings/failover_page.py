@@ -40,6 +40,7 @@ class FailoverPage(SettingsPage):
     def __init__(self, subject: SelectedVms) -> None:
         super().__init__(subject, tr("Failover"), "vm properties")
         self._everybody = tuple(subject.cluster.nodes)
+        self._lone_of: tuple[object, VirtualMachine | None] = (None, None)
         self._general()
         self._failures()
         self._failback()
@@ -47,7 +48,10 @@ class FailoverPage(SettingsPage):
 
     def _lone(self) -> str:
         """Explain why the cluster does nothing for a VM that isn't clustered."""
-        lone = next((vm for vm in self.subject.records if not vm.highly_available), None)
+        records = self.subject.records
+        if self._lone_of[0] is not records:  # Every field asks, for what may be thousands of VMs.
+            self._lone_of = (records, next((vm for vm in records if not vm.highly_available), None))
+        lone = self._lone_of[1]
         if lone is None:
             return ""
         return tr("{vm} isn't clustered, so the cluster doesn't move or restart it.", vm=lone.name)

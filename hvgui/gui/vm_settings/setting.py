@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Sequence
+from itertools import repeat
+from operator import ne
 from typing import Generic, TypeVar
 
 from PySide6.QtCore import Qt
@@ -92,7 +94,7 @@ class Setting(Generic[T]):
     def follow(self, vms: Sequence[VirtualMachine]) -> None:
         """Update from the new state of the cluster, unless the user has changed the value."""
         first = self.read(vms[0])
-        differs = any(self.read(vm) != first for vm in vms[1:])
+        differs = any(map(ne, map(self.read, vms), repeat(first)))
         if self._is_shown and (first, differs) == (self._was, self._differs):
             return
         is_changed = self.is_changed
@@ -139,6 +141,8 @@ class SelectedVms:
         self.vms, self.context = vms, context
         self.shut_down: set[VmId] = set()
         """VMs that were shut down from this window to change settings that are fixed while they run."""
+        self._records: tuple[VirtualMachine, ...] = ()
+        self._read_at: object = None
 
     @property
     def cluster(self) -> Cluster:
@@ -148,10 +152,14 @@ class SelectedVms:
     @property
     def records(self) -> tuple[VirtualMachine, ...]:
         """The current records of the VMs. Empty after the lab is closed."""
-        if not self.context.has_lab:
+        bridge = self.context.bridge
+        if bridge is None:
             return ()
-        known = self.cluster.vms  # looked up once: there can be 8,000 VMs, and pages ask often
-        return tuple(known[vm] for vm in self.vms if vm in known)
+        # There can be 8,000 VMs, and every field of a page asks.
+        if self._read_at != (bridge, bridge.revision):
+            self._read_at = (bridge, bridge.revision)
+            self._records = tuple(filter(None, map(bridge.cluster.vms.get, self.vms)))
+        return self._records
 
     @property
     def first(self) -> VirtualMachine:
@@ -166,16 +174,6 @@ class SelectedVms:
     def fixed(self) -> str:
         """Return why hardware settings can't be changed now, or an empty string if they can."""
         return next((reason for vm in self.records if (reason := why_fixed(self.context, vm.id))), "")
-
-    def common(self, line: Callable[[VirtualMachine], str]) -> str:
-        """Return a line about the VM, or the line that all VMs have in common."""
-        return one_of(map(line, self.records))
-
-
-def one_of(lines: Iterable[str]) -> str:
-    """Return the line that all VMs have in common, or an empty string if they differ."""
-    found = set(lines)
-    return found.pop() if len(found) == 1 else ""
 
 
 def leave_open(field: Field) -> None:  # type: ignore[type-arg]  # of any value

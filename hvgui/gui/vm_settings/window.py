@@ -56,6 +56,7 @@ GROUPS = {"hardware": "Hardware", "management": "Management"}
 """The headings of the list."""
 
 _WIDTH = 400
+_LINES_PER_STEP, _STEPS_PER_SLICE = 50, 8
 
 
 class SettingsWindow(SecondaryWindow):
@@ -78,6 +79,10 @@ class SettingsWindow(SecondaryWindow):
         self.buttons.put_left(self.starts_again)
         self._lay_out()
         self._checking = Slices("check settings", self)
+        self._comparing = Slices("compare settings", self, steps=_STEPS_PER_SLICE)
+        self._lines: dict[str, str] = {}
+        """The summary of each page."""
+        self._are_lines_old = True
         self.rows.chosen.connect(self._show_page)
         if context.cluster_view is not None:
             context.cluster_view.refreshed.connect(self._follow)
@@ -130,15 +135,40 @@ class SettingsWindow(SecondaryWindow):
         records = self.subject.records
         if not records:
             return
-        cluster = self.subject.cluster
-        for kind in self.kinds.values():
-            page = self.pages.get(kind.id)
-            line = self.subject.common(lambda vm, kind=kind: kind.line(cluster, vm))  # type: ignore[misc]
-            is_changed = page is not None and bool(page.changes())
-            self.rows.show_message(kind.id, line or tr("Different values"), is_changed=is_changed)
+        self._are_lines_old = True
+        if not self._comparing.is_busy:  # in a constantly changing cluster, comparing would never finish
+            self._comparing.begin(self._compare_lines())
+        if self._comparing.is_busy:
+            self._show_lines()
         name = self.subject.first.name
         many = counted(len(records), "{count} virtual machine", "{count} virtual machines")
         self.setWindowTitle(tr("Settings - {name}", name=name if self.subject.is_one else many))
+
+    def _compare_lines(self) -> Iterator[None]:
+        """Find the line that all VMs have in common for each page. A few VMs take a single step."""
+        while self._are_lines_old:
+            self._are_lines_old = False
+            for kind in self.kinds.values():
+                found: set[str] = set()
+                for start in range(0, len(self.subject.vms), _LINES_PER_STEP):
+                    if start:
+                        yield
+                    if not self._context.has_lab:
+                        return
+                    cluster = self.subject.cluster
+                    records = filter(None, map(cluster.vms.get, self.subject.vms[start : start + _LINES_PER_STEP]))
+                    found.update(kind.line(cluster, vm) for vm in records)
+                    if len(found) > 1:
+                        break
+                self._lines[kind.id] = (found.pop() if len(found) == 1 else "") or tr("Different values")
+            self._show_lines()
+
+    def _show_lines(self) -> None:
+        for name in self.kinds:
+            page = self.pages.get(name)
+            self.rows.show_message(
+                name, self._lines.get(name, ""), is_changed=page is not None and bool(page.changes())
+            )
 
     def _follow(self, refresh: Refresh) -> None:
         """Update all values that the user hasn't changed."""

@@ -6,6 +6,7 @@ The reasons are available as a table for the tooltip, and as sentences for keybo
 from __future__ import annotations
 
 import math
+from collections.abc import Iterator
 from dataclasses import dataclass
 from functools import partial
 from html import escape
@@ -46,7 +47,7 @@ from hvgui.gui.style.accessibility import paint_focus_line
 from hvgui.gui.style.rich_tooltip import RichTip
 from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import counted, tr
-from hvgui.requests.balancing.host_rating import HostRatings, Left, Resource, Target, rate_targets
+from hvgui.requests.balancing.host_rating import HostRatings, Left, Resource, Target, best_first
 from hvgui.requests.core.problems import Problem, Severity, blockers
 from hvgui.requests.core.request import Request
 from hvgui.requests.migration.live_migration import LiveMigrate
@@ -444,32 +445,46 @@ def stars(number: float) -> str:
     return "★" * whole + half + "☆" * (5 - whole - len(half))
 
 
-def migrate_choices(context: CommandContext) -> tuple[MenuEntry, ...]:
-    """Return the possible target nodes for the selected VMs, the best for the first VM first."""
+def migrate_choices(context: CommandContext) -> Iterator[MenuEntry | None]:
+    """Yield the possible target nodes for the selected VMs, the best for the first VM first.
+
+    Before that, yield None after each node that was rated. The lab may go on in between.
+    """
     vms = context.vms()
     if not vms or not context.has_lab or vms[0] not in context.cluster.vms:
-        return ()
-    targets = rate_targets(context.cluster, vms[0], LiveMigrate, _node_loads(context))
-    return tuple(_target_choice(context, vms, target) for target in targets)
+        return
+    # A copy, because it must not change between the steps.
+    cluster, vm = context.cluster.fork(), context.cluster.vms[vms[0]]
+    ratings = HostRatings(cluster, _node_loads(context))
+    if len(vms) > 1:
+        # Several VMs get no stars, so the quick order is enough.
+        choices = (_target_choice(cluster, vms, node, None) for node in ratings.ranked(vm))
+        yield from sorted(choices, key=lambda choice: bool(choice.reason))
+        return
+    targets, entries = [], {}
+    for target in ratings.each_target(vm, partial(LiveMigrate, vm.id)):
+        targets.append(target)
+        entries[target.node] = _target_choice(cluster, vms, target.node, target)
+        yield None
+    yield from (entries[target.node] for target in best_first(targets))
 
 
-def _target_choice(context: CommandContext, vms: tuple[VmId, ...], target: Target) -> MenuEntry:
-    """Return the entry for a node, which is available if any of the VMs can migrate there."""
-    node = context.cluster.nodes[target.node]
-    are_counted = len(vms) * len(context.cluster.nodes) <= _MAX_CHECKED
+def _target_choice(cluster: Cluster, vms: tuple[VmId, ...], to: NodeId, target: Target | None) -> MenuEntry:
+    """Return the entry for a node, available if any of the VMs can migrate there. `target` rates it for one VM."""
+    node = cluster.nodes[to]
+    are_counted = len(vms) * len(cluster.nodes) <= _MAX_CHECKED
     able, reason = 0, ""
     for vm in vms[:_MAX_ASKED]:
-        blocking = blockers(LiveMigrate(vm=vm, to=target.node, queue=True).check(context.cluster))
+        blocking = blockers(LiveMigrate(vm=vm, to=to, queue=True).check(cluster))
         able += not blocking
         reason = reason or (str(blocking[0]) if blocking else "")
         if able and not are_counted:
             break
-    title = tr("{node}    {stars}", node=node.name, stars=stars(target.stars)) if len(vms) == 1 else node.name
-    explanation = why_text(context.cluster, target)
-    run = partial(_migrate_now, vms=vms, node=target.node)
+    title = tr("{node}    {stars}", node=node.name, stars=stars(target.stars)) if target is not None else node.name
+    run = partial(_migrate_now, vms=vms, node=to)
     if able:
         several = _able(able, len(vms)) if are_counted else ""
-        return MenuEntry(title, run, explanation=explanation if len(vms) == 1 else several)
+        return MenuEntry(title, run, explanation=several if target is None else why_text(cluster, target))
     return MenuEntry(title, run, reason=reason)
 
 

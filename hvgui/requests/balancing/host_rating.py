@@ -14,7 +14,7 @@ from __future__ import annotations
 import enum
 import math
 from collections import Counter
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
 
 import msgspec
 from msgspec.structs import replace
@@ -81,9 +81,13 @@ class HostRatings:
 
     def for_migration(self, vm: VirtualMachine, asked: PlacementQuestion) -> tuple[Target, ...]:
         """Return all nodes except the VM's owner as targets of a migration, best first."""
-        nodes = (node for node in self._cluster.nodes if node != vm.owner)
-        leaves = vm.state.holds_memory
-        return best_first([self._rated(vm, node, asked(node).check(self._cluster), leaves=leaves) for node in nodes])
+        return best_first(list(self.each_target(vm, asked)))
+
+    def each_target(self, vm: VirtualMachine, asked: PlacementQuestion) -> Iterator[Target]:
+        """Yield the targets of `for_migration` one by one, unsorted."""
+        for node in self._cluster.nodes:
+            if node != vm.owner:
+                yield self._rated(vm, node, asked(node).check(self._cluster), leaves=vm.state.holds_memory)
 
     def for_start(self, vm: VirtualMachine) -> tuple[Target, ...]:
         """Return all nodes on which a VM that isn't running could be started, its own included."""
@@ -187,7 +191,7 @@ class HostRatings:
             carried = self._carried[node] = _carried(cluster, node)
         guests = [vm for vm in carried.guests if vm.id != machine.id]
         most = max_vcpus(cluster, cluster.nodes[node], [*guests, machine])
-        vcpus = most - sum(vm.vcpus for vm in guests) - machine.vcpus
+        vcpus = most - sum([vm.vcpus for vm in guests]) - machine.vcpus
         found.append(Left(Resource.VIRTUAL_PROCESSORS, vcpus, most))
         is_there = len(guests) < len(carried.guests)
         talks, writes = (0.0, 0.0) if is_there else _usual(machine)
@@ -300,8 +304,8 @@ class _Carried(msgspec.Struct, frozen=True):
 
 
 def _carried(cluster: Cluster, node: NodeId) -> _Carried:
-    vms = (cluster.vms[vm] for vm in cluster.vms_on(node))
-    guests = tuple(vm for vm in vms if vm.state.holds_memory)
+    vms = map(cluster.vms.__getitem__, cluster.vms_on(node))
+    guests = tuple([vm for vm in vms if vm.state.holds_memory])
     usual = [_usual(vm) for vm in guests]
     lines = (cluster.links.get((node, network)) for network in cluster.networks)
     ways = (
@@ -313,8 +317,8 @@ def _carried(cluster: Cluster, node: NodeId) -> _Carried:
         guests,
         sum(line.goodput_bytes_per_second for line in lines if line is not None),
         sum(ways),
-        sum(one[0] for one in usual),
-        sum(one[1] for one in usual),
+        sum([one[0] for one in usual]),
+        sum([one[1] for one in usual]),
     )
 
 

@@ -11,6 +11,7 @@ of target and failing node would take too long, so its own sums first sort out t
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Hashable, Iterable, Sequence
+from functools import cached_property
 
 import msgspec
 import numpy as np
@@ -27,7 +28,7 @@ from hvgui.cluster.rules.connectivity import is_alive
 from hvgui.cluster.rules.quorum import quorum_status_among, witness_host
 from hvgui.cluster.rules.storage_access import reaches_lun
 from hvgui.cluster.rules.switches import NetworkOutages
-from hvgui.cluster.values.ids import LunId, NodeId, SanId, VmId
+from hvgui.cluster.values.ids import LunId, NodeId, SanId, VmId, VolumeId
 from hvgui.requests.checks.failover_placement import Rooms, moving_group, place, refusal
 from hvgui.requests.checks.start_checks import min_vcpus
 from hvgui.requests.core.problems import vm_names
@@ -194,24 +195,25 @@ class SpareCapacity:
         if is_ruled or vm.devices or vm.scheduling.reserve_percent:
             return 0
         # The cluster may restart it on a node where it has no network, although another one has room.
-        if any(node != vm.owner and self._outages.network(vm, node) for node in self._cut_off):
+        if self._cut_off and any(node != vm.owner and self._outages.network(vm, node) for node in self._cut_off):
             return 0
-
-        def accepts(node: NodeId) -> bool:
+        # Thousands of VMs are asked for, and most of them are alike.
+        key = (vm.version, vm.vcpus, vm.possible_owners, vm.dvd, *[(one.switch, one.network) for one in vm.adapters])
+        mask = self._masks.get(key)
+        if mask is None:
             bare = replace(vm, disks=(), assigned_bytes=0, state=VmState.CRITICAL)
-            return not refusal(cluster, (bare,), node, _PLENTY_BYTES)
-
-        switches = tuple([(one.switch, one.network) for one in vm.adapters])
-        mask = self._mask((vm.version, vm.vcpus, vm.possible_owners, vm.dvd, switches), accepts)
+            mask = self._mask(key, lambda node: not refusal(cluster, (bare,), node, _PLENTY_BYTES))
         for disk in vm.disks:
-            mask &= self._hosts_with(disk)
+            mask &= self._hosts_with(disk) if disk.volume is None else self._hosts_by_volume[disk.volume]
         return mask
+
+    @cached_property
+    def _hosts_by_volume(self) -> dict[VolumeId, int]:
+        volumes = self.cluster.volumes.values()
+        return {one.id: self._hosts_at(one.lun) if one.state is VolumeState.DIRECT else 0 for one in volumes}
 
     def _hosts_with(self, disk: VirtualDisk) -> int:
         cluster = self.cluster
-        if disk.volume is not None:
-            volume = cluster.volumes[disk.volume]
-            return 0 if volume.state is not VolumeState.DIRECT else self._hosts_at(volume.lun)
         if disk.lun is not None:
             return 0 if len(cluster.vms_on_lun(disk.lun)) > 1 else self._hosts_at(disk.lun)
         return -1 if disk.local_node is None else 0
@@ -227,7 +229,7 @@ class SpareCapacity:
 
 
 def _running(cluster: Cluster, vms: Iterable[VmId]) -> list[VirtualMachine]:
-    records = (cluster.vms[vm] for vm in vms)
+    records = map(cluster.vms.__getitem__, vms)
     return [vm for vm in records if vm.highly_available and vm.state.holds_memory]
 
 

@@ -6,16 +6,19 @@ The tests count request checks per turn of the event loop, so they don't depend 
 from __future__ import annotations
 
 import random
+import sys
 from collections.abc import Callable, Iterator
+from functools import partial
 from typing import Any
 
 import pytest
 from msgspec.structs import replace
-from PySide6.QtCore import QAbstractEventDispatcher, QObject, QPoint
-from PySide6.QtWidgets import QApplication, QDialog
+from PySide6.QtCore import QAbstractEventDispatcher, QEvent, QObject, QPoint
+from PySide6.QtWidgets import QApplication, QDialog, QLineEdit
 from pytestqt.qtbot import QtBot
 
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.releases.profiles import PROFILES
@@ -30,7 +33,8 @@ from hvgui.gui.model.objects import Kind, Ref, vm_ref
 from hvgui.gui.model.scheduling import Slices
 from hvgui.gui.shell.main_window import MainWindow
 from hvgui.gui.shell.menus.all_commands import BY_ID, COMMANDS
-from hvgui.gui.shell.menus.command_menus import ChoiceMenu
+from hvgui.gui.shell.menus.command_menus import ChoiceAction, ChoiceMenu
+from hvgui.gui.shell.menus.command_palette import CommandPalette
 from hvgui.gui.style.theme import Theme
 from hvgui.requests.catalogue import REQUEST_TYPES
 from hvgui.requests.core.request import Request
@@ -39,6 +43,18 @@ from stand_in import StandInSession
 
 MAX_CHECKS = 1_000
 """Per turn of the event loop, which may run a slice of several jobs."""
+_MAX_CALLS_PER_VM = {
+    "all VMs": 6,
+    "select all": 7,
+    "submenu": 0.5,
+    "palette": 0.5,
+    "load": 2,
+    "settings": 8,
+    "failover settings": 18,
+    "migrate": 4,
+    "cluster": 3,
+}
+"""Calls of Python functions that each further VM may add to a click. 8,000 VMs with one call each take about 2 ms."""
 _LONG_MS = 60_000
 _AT_REST = (VmState.OFF, VmState.SAVED, VmState.PAUSED)
 
@@ -223,3 +239,97 @@ def test_change_is_noticed_while_other_vms_keep_changing(
 
 def cluster_vm(window: MainWindow, vm: VmId) -> VirtualMachine:
     return window.context.cluster.vms[vm]
+
+
+def _calls(act: Callable[[], object]) -> int:
+    """Count the calls of Python functions during a click."""
+    count = 0
+
+    def note(_frame: object, event: str, _value: object) -> None:
+        nonlocal count
+        count += event == "call"
+
+    before = sys.getprofile()
+    sys.setprofile(note)
+    try:
+        act()
+    finally:
+        sys.setprofile(before)
+    return count
+
+
+def _calls_per_click(qtbot: QtBot, qapp: QApplication, record: ClusterRecord) -> dict[str, int]:
+    bridge = Bridge(StandInSession(record))  # type: ignore[arg-type]  # the same interface
+    window = MainWindow(Theme(qapp))
+    qtbot.addWidget(window)
+    window.show_lab(bridge)
+    window.show()
+    panes, registry = window.panes, window.registry
+    submenu = ChoiceMenu(BY_ID["vm.live-migrate"], registry, window)
+    clicks = {
+        "all VMs": lambda: panes.reveal(Ref(Kind.SERVICES)),
+        "select all": lambda: panes.details.tables["vms"].selectAll(),  # noqa: PLW0108  the table is created above
+        "submenu": submenu.fill,
+        "palette": window.services.show_palette,
+        "load": partial(registry.give, BY_ID["vm.load"]),
+        "settings": partial(registry.give, BY_ID["vm.clients"]),
+        "failover settings": partial(registry.give, BY_ID["vm.properties"]),
+        "migrate": lambda: window.services.ask_migration(window.context.vms(), TaskKind.LIVE_MIGRATION, None),
+        "cluster": lambda: panes.reveal(Ref(Kind.CLUSTER)),
+    }
+    counts = {}
+    for name, click in clicks.items():
+        counts[name] = _calls(click)
+        for opened in (*window.findChildren(QDialog), *window.findChildren(CommandPalette)):
+            opened.close()
+        QApplication.sendPostedEvents(None, QEvent.Type.DeferredDelete.value)
+    window.close()
+    window.drop_lab()
+    bridge.stop()
+    return counts
+
+
+def test_clicks_make_few_calls_for_each_further_vm(qtbot: QtBot, qapp: QApplication) -> None:
+    record = on_release(sample("r2-maximum"), PROFILES["2025"])
+    # The first round also imports the dialogs and fills caches.
+    _, large, small = (_calls_per_click(qtbot, qapp, replace(record, vms=record.vms[:n])) for n in (1000, 1000, 500))
+    per_vm = {name: round((large[name] - small[name]) / 500, 1) for name in large}
+    assert {name: calls for name, calls in per_vm.items() if calls > _MAX_CALLS_PER_VM[name]} == {}
+
+
+def test_submenu_and_palette_of_a_large_cluster_get_their_choices_in_steps(qtbot: QtBot, window: MainWindow) -> None:
+    command = BY_ID["vm.live-migrate"]
+    running = next(vm for vm in window.context.cluster.vms.values() if vm.is_running)
+    window.panes.details.tables["vms"].choose([Ref(Kind.VM, running.id)])
+    titles = [choice.title for choice in command.choices(window.context)]
+    assert len(titles) == 15
+    menu = ChoiceMenu(command, window.registry, window)
+    menu.popup(window.screen().availableGeometry().bottomRight())
+    assert [action.isEnabled() for action in menu.actions()] == [False]
+    settle(qtbot, window)
+    assert [action.text() for action in menu.actions() if isinstance(action, ChoiceAction)] == titles[:13]
+    assert window.screen().availableGeometry().contains(menu.geometry())
+    menu.close()
+    window.services.show_palette()
+    palette = window.findChild(CommandPalette)
+    qtbot.keyClicks(palette.findChild(QLineEdit), "migrate now")
+    settle(qtbot, window)
+    listed = map(palette._model.entry, range(palette._model.rowCount()))
+    assert {one.choice.title for one in listed if getattr(one, "command", None) is command} == set(titles)
+    palette.close()
+
+
+def test_dialogs_of_many_vms_are_complete_after_their_steps(qtbot: QtBot, window: MainWindow) -> None:
+    choose_all(window)
+    window.services.ask_migration(window.context.vms(), TaskKind.LIVE_MIGRATION, None)
+    dialog = window.findChild(QDialog, "migrate dialog")
+    qtbot.waitUntil(lambda: dialog.page.list.model().rowCount() == 1000)
+    assert dialog.page.list.chosen_rows() == dialog.page.list.model().rows[:1]
+    dialog.close()
+    window.registry.give(BY_ID["vm.properties"])
+    settings, cluster = window.findChild(QDialog, "vm settings dialog"), window.context.cluster
+    settle(qtbot, window)
+    for name, kind in settings.kinds.items():
+        lines = {kind.line(cluster, vm) for vm in cluster.vms.values()}
+        assert settings._lines[name] == (lines.pop() if len(lines) == 1 else "Different values")
+    settings.close()

@@ -39,6 +39,10 @@ def _show_graph(context: CommandContext) -> None:
 
 def _migrate_choices(context: CommandContext) -> tuple[MenuEntry, ...]:
     """Return the target nodes, best first."""
+    return tuple(filter(None, _rate_nodes(context)))
+
+
+def _rate_nodes(context: CommandContext) -> Iterator[MenuEntry | None]:
     from hvgui.gui.widgets.host_rating import migrate_choices  # noqa: PLC0415  brings numpy along
 
     return migrate_choices(context)
@@ -132,6 +136,7 @@ COMMANDS = (
         VM,
         "transfer",
         choices=_migrate_choices,
+        choices_in_steps=_rate_nodes,
         objections=partial(_to_any_node, LiveMigrate),
         explanation="Live migrates the VM to a node immediately, without a forecast.",
     ),

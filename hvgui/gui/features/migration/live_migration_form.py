@@ -16,6 +16,7 @@ from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.values.ids import NetworkId, NodeId, VmId
 from hvgui.cluster.values.units import NANOSECONDS, format_bytes, format_link_speed
+from hvgui.gui.commands.availability import FEW
 from hvgui.gui.features.migration.results import MigrationRun, ResultCard, RowTextOf, VmList, VmRowText
 from hvgui.gui.graphs.bar_chart import CapacityBar
 from hvgui.gui.model.migration import (
@@ -203,7 +204,7 @@ class DraftPage(Page):
             self._ask()
 
     def _plan(self) -> None:
-        self._planning.begin(self._plan_all())
+        self._planning.begin(self._plan_all(), at_once=len(self._ours) <= FEW)
 
     def _plan_all(self) -> Iterator[None]:
         """Run one check per step. The previous plan stays in use until the new one is complete."""
@@ -409,7 +410,7 @@ class MigrateForm(FormPage):
             "ignore rules",
             tr("&Ignore affinity rules for this move"),
             False,
-            shown=lambda: any(bridge.cluster.affinity.naming(vm) for vm in vms),
+            shown=lambda: bool(bridge.cluster.affinity.rules) and any(map(bridge.cluster.affinity.naming, vms)),
             tip=tr("Breaks rules that keep virtual machines together or apart. The rules remain enabled."),
         )
         if target is None and len(vms) == 1:

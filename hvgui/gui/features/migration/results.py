@@ -16,6 +16,7 @@ from hvgui.cluster.values.units import format_bytes, format_seconds, in_seconds
 from hvgui.gui.graphs.history import history_of
 from hvgui.gui.model.labels.states import PHASES, TASK_STATES
 from hvgui.gui.model.request_tracking import RequestTracker, TrackedRequest
+from hvgui.gui.model.scheduling import soon
 from hvgui.gui.style.theme import set_tone
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.tables.table_model import Column, TableKind, TableModel
@@ -358,6 +359,8 @@ MIGRATION_TABLE = TableKind(
     is_filled=True,
 )
 
+_FIRST_ROWS = 200
+
 
 class VmList(TableView):
     """A list with one row per VM."""
@@ -367,7 +370,12 @@ class VmList(TableView):
 
     def __init__(self, vms: tuple[_Row, ...], text_of: RowTextOf, parent: QWidget) -> None:
         super().__init__(TableModel(MIGRATION_TABLE, text_of, parent), parent)
-        self._model.show_rows(vms)
+        # Qt lays out all rows again whenever the list gets a new parent, so the rest follow when the dialog is open.
+        self._model.show_rows(vms[:_FIRST_ROWS])
+        self._vms = vms
+        self._rest = soon("list all VMs", self, self._show_rest)
+        if len(vms) > _FIRST_ROWS:
+            self._rest.start()
         self.setMinimumHeight(110)
         self.choose((vms[0][0],))
         self.chosen.connect(self._emit_vm)
@@ -381,6 +389,10 @@ class VmList(TableView):
     def refresh(self) -> None:
         """Update the rows after their texts have changed."""
         self._model.notify_all(1)
+
+    def _show_rest(self) -> None:
+        self._model.put(self._vms[_FIRST_ROWS:])
+        self._model.rearrange()
 
     def _emit_vm(self, rows: tuple[_Row, ...]) -> None:
         for vm, _ in rows:

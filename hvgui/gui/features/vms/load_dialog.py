@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 from dataclasses import dataclass
+from typing import Any
 
 from msgspec.structs import replace
 
-from hvgui.cluster.records.vm_settings import CurveKind, Load, LoadCurve
+from hvgui.cluster.records.vm_settings import CurveKind, LoadCurve
 from hvgui.cluster.values.ids import VmId
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.model.labels.states import LOAD_CURVES
@@ -79,10 +80,10 @@ class CurveFields:
             disabled_reason=lambda: tr("This pattern doesn't use this value.") if self.shape.value in without else "",
         )
 
-    def applied_to(self, own: LoadCurve) -> LoadCurve:
-        """Return the curve of one VM with the values that the user has changed."""
-        kind, level, swing = self.shape.or_own(own.kind), self.level.or_own(own.level), self.swing.or_own(own.swing)
-        return replace(own, kind=kind, level=level, swing=swing)
+    def edits(self) -> dict[str, Any]:
+        """Return the values that the user has changed, by their names in a curve."""
+        fields: dict[str, Field[Any]] = {"kind": self.shape, "level": self.level, "swing": self.swing}
+        return {name: field.value for name, field in fields.items() if field.is_edited}
 
 
 def vm_load(vms: tuple[VmId, ...], context: CommandContext) -> RequestPage:
@@ -90,13 +91,16 @@ def vm_load(vms: tuple[VmId, ...], context: CommandContext) -> RequestPage:
     first = context.cluster.vms[vms[0]]
     curves = {one.id: CurveFields(one, getattr(first.load, one.id)) for one in QUANTITIES}
 
-    def changed(own: Load) -> Load:
-        # Values without a field (operation size, share of reads) are kept.
-        return replace(own, **{name: fields.applied_to(getattr(own, name)) for name, fields in curves.items()})
-
     def requests() -> tuple[SetLoad, ...]:
-        records = (context.cluster.vms[vm] for vm in vms if vm in context.cluster.vms)
-        return tuple(SetLoad(vm.id, changed(vm.load)) for vm in records)
+        # The fields are read once, for what may be thousands of VMs. Values that weren't edited are kept.
+        edited = [(name, edits) for name, fields in curves.items() if (edits := fields.edits())]
+        made = []
+        for vm in filter(None, map(context.cluster.vms.get, vms)):
+            load = vm.load
+            for name, edits in edited:
+                load = replace(load, **{name: replace(getattr(load, name), **edits)})
+            made.append(SetLoad(vm.id, load))
+        return tuple(made)
 
     about = tr(
         "Sets the simulated load of {name}. The rate of memory writes depends on the processor time that it gets.",

@@ -10,7 +10,7 @@ which one is shown with its reason.
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from functools import partial
 from itertools import groupby
 from typing import TYPE_CHECKING
@@ -24,9 +24,11 @@ from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.vms import VmState
 from hvgui.gui.commands.command import Command, MenuEntry, missing_feature_reason
 from hvgui.gui.model.objects import Kind, Ref
+from hvgui.gui.model.scheduling import Slices
 from hvgui.gui.shell.menus.all_commands import BY_ID
 from hvgui.gui.shell.menus.menu_layout import LINE, MAX_ENTRIES, FirstOf, Layout, Submenu
 from hvgui.gui.style.accessibility import CommandMenu
+from hvgui.gui.style.application_style import grow_on_screen
 from hvgui.gui.style.icons import icon, pixmap
 from hvgui.gui.style.plain_text import escape_mnemonic
 from hvgui.gui.style.translate import tr
@@ -44,6 +46,8 @@ _WIDEST = 340
 _BELOW_TITLE = 30
 """Indentation of the command titles, after their icons."""
 _SEVERAL = 3
+_FEW_VMS = 200
+_STEPS_PER_SLICE = 4
 
 OPPOSITES: dict[str, str] = {
     "vm.start": "vm.shut-down",
@@ -92,6 +96,11 @@ _TAKES_BACK: dict[str, Callable[[Cluster, Ref], bool]] = {
 """Returns whether an object is in the state that the command ends."""
 
 
+def is_large(context: CommandContext) -> bool:
+    """Return whether the cluster has so many VMs that finding the choices of commands would hold the window."""
+    return context.has_lab and len(context.cluster.vms) > _FEW_VMS
+
+
 class ChoiceAction(QAction):
     """One entry of a command's submenu."""
 
@@ -131,14 +140,35 @@ class ChoiceMenu(CommandMenu):
         self.command = command
         self._registry = registry
         self.setObjectName(f"menu {command.id}")
+        self._finding = Slices("find choices", self, steps=_STEPS_PER_SLICE)
         self.aboutToShow.connect(self.fill)
+        self.aboutToHide.connect(self._finding.stop)
 
     def fill(self) -> None:
         """Fill the submenu again. If there are too many choices, the last entry lists all of them."""
         self.clear()
         if self.command.choices is None or not self._registry.checker.verdict(self.command).enabled:
             return
-        choices = self.command.choices(self._registry.context)
+        context = self._registry.context
+        if self.command.choices_in_steps is not None and is_large(context):
+            self.addAction(tr("Please wait...")).setEnabled(False)
+            self._finding.begin(self._find(self.command.choices_in_steps(context)), at_once=False)
+        else:
+            self._list(self.command.choices(context))
+
+    def _find(self, steps: Iterator[MenuEntry | None]) -> Iterator[None]:
+        choices = []
+        for choice in steps:
+            if choice is None:
+                yield
+            else:
+                choices.append(choice)
+        self.clear()
+        self._list(tuple(choices))
+        # The menu has grown where it was opened, perhaps beyond the edge of the screen.
+        grow_on_screen(self, self.sizeHint())
+
+    def _list(self, choices: tuple[MenuEntry, ...]) -> None:
         shown = choices if len(choices) <= MAX_ENTRIES else choices[: MAX_ENTRIES - 1]
         actions = [ChoiceAction(choice, self._registry, self) for choice in shown]
         self.addActions(actions)

@@ -7,13 +7,14 @@ from __future__ import annotations
 
 import enum
 import re
+from collections.abc import Iterator
 from dataclasses import dataclass, replace
-from functools import partial
+from functools import cached_property, partial
 from operator import itemgetter
 from typing import TYPE_CHECKING
 
 from PySide6.QtCore import QAbstractListModel, QEvent, QModelIndex, QObject, QPersistentModelIndex, QSize, Qt
-from PySide6.QtGui import QColor, QIcon, QKeyEvent
+from PySide6.QtGui import QColor, QHideEvent, QIcon, QKeyEvent
 from PySide6.QtWidgets import QFrame, QLabel, QLineEdit, QListView, QMessageBox, QWidget
 
 from hvgui.cluster.rules.quorum import places
@@ -22,8 +23,10 @@ from hvgui.gui.commands.command import Command, MenuEntry, chosen, missing_featu
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.objects import Kind, Ref, exists, node_ref, place_ref, switch_ref, vm_ref
+from hvgui.gui.model.scheduling import Slices
 from hvgui.gui.model.tree_text import cell_icon
 from hvgui.gui.shell.menus.all_commands import COMMANDS
+from hvgui.gui.shell.menus.command_menus import is_large
 from hvgui.gui.shell.menus.command_registry import CommandRegistry
 from hvgui.gui.style.icons import icon
 from hvgui.gui.style.plain_text import without_mnemonic
@@ -138,10 +141,7 @@ class PaletteModel(QAbstractListModel):
         super().__init__(parent)
         self._view = view
         self._finder = ObjectFinder(view.cluster, view.folders) if view is not None else None
-        kinds = self._finder.kinds if self._finder is not None else frozenset()
-        self._all = tuple(
-            replace(one, reason="") if one.lacks_object and one.command.on & kinds else one for one in entries
-        )
+        self.offer(entries)
         self.asks_for: Entry | None = None
         """The command whose object is being searched for."""
         self._shown: list[Entry | ObjectEntry] = []
@@ -161,7 +161,10 @@ class PaletteModel(QAbstractListModel):
 
     def offer(self, entries: tuple[Entry, ...]) -> None:
         """Search only these entries from now on."""
-        self._all = entries
+        kinds = self._finder.kinds if self._finder is not None else frozenset()
+        self._all = tuple(
+            replace(one, reason="") if one.lacks_object and one.command.on & kinds else one for one in entries
+        )
 
     def _show(self, shown: list[Entry | ObjectEntry]) -> None:
         self.beginResetModel()
@@ -249,10 +252,15 @@ class CommandPalette(QFrame):
         self.setAttribute(Qt.WidgetAttribute.WA_DeleteOnClose)
         self.setAccessibleName(tr("Command palette"))
         self._is_list = bool(only)
+        self._listing = Slices("list choices", self, steps=1)
+        context = registry.context
         if only:
             self._model = PaletteModel(_listed(only, registry), None, self)
+        elif is_large(context):
+            self._model = PaletteModel(entries(registry, with_choices=False), context.cluster_view, self)
+            self._listing.begin(self._add_choices(), at_once=False)
         else:
-            self._model = PaletteModel(entries(registry), registry.context.cluster_view, self)
+            self._model = PaletteModel(entries(registry), context.cluster_view, self)
         self._question = tr(only[0].title) if len(only) == 1 else tr("Find a command")
         self._line = QLineEdit(self)
         self._line.setObjectName("palette line")
@@ -292,6 +300,11 @@ class CommandPalette(QFrame):
         self.show()
         self._line.setFocus()
 
+    def hideEvent(self, event: QHideEvent) -> None:
+        """Stop listing."""
+        self._listing.stop()
+        super().hideEvent(event)
+
     def eventFilter(self, watched: QObject, event: QEvent) -> bool:
         """Move through the list with the arrow keys while the focus is in the search box."""
         if event.type() is QEvent.Type.KeyPress and isinstance(event, QKeyEvent):
@@ -304,6 +317,28 @@ class CommandPalette(QFrame):
             if event.key() == Qt.Key.Key_Backspace and not self._line.text():
                 self._ask_for(None)
         return super().eventFilter(watched, event)
+
+    def _add_choices(self) -> Iterator[None]:
+        """List one submenu per step, because rating the nodes of a large cluster takes a while."""
+        found: list[Entry] = []
+        for command in COMMANDS:
+            choices = None
+            if command.choices_in_steps is not None and self._registry.checker.verdict(command).enabled:
+                choices = []
+                for choice in command.choices_in_steps(self._registry.context):
+                    if choice is None:
+                        yield
+                    else:
+                        choices.append(choice)
+            found += _entries(command, self._registry, choices)
+            if command.choices is not None:
+                yield
+        self._model.offer(tuple(found))
+        if self._model.asks_for is None:
+            row = self._list.currentIndex().row()
+            selected = self._model.entry(row) if row > 0 else None
+            self._search(self._line.text())
+            self._select(next((n for n in range(self._model.rowCount()) if self._model.entry(n) == selected), 0))
 
     def _search(self, wanted: str) -> None:
         self._model.search(wanted)
@@ -358,6 +393,7 @@ class CommandPalette(QFrame):
     def _run_on(self, command: Command, ref: Ref) -> None:
         """Select an object, and run the command, list its submenu, or say why the object doesn't allow it."""
         registry = self._registry
+        self._listing.stop()
         registry.context.window.reveal(ref)
         # The tree reports its selection only in the next turn of the event loop.
         registry.context.refs = (ref,)
@@ -409,10 +445,11 @@ def _run_choice(choice: MenuEntry, context: CommandContext, _is_checked: bool = 
     choice.run(context)
 
 
-def entries(registry: CommandRegistry) -> tuple[Entry, ...]:
+def entries(registry: CommandRegistry, *, with_choices: bool = True) -> tuple[Entry, ...]:
     """Return all commands with the reason if unavailable, and the submenu entries of the available ones."""
     registry.checker.renew()
-    return tuple(entry for command in COMMANDS for entry in _entries(command, registry))
+    commands = (command for command in COMMANDS if with_choices or command.choices is None)
+    return tuple(entry for command in commands for entry in _entries(command, registry))
 
 
 def _listed(commands: tuple[Command, ...], registry: CommandRegistry) -> tuple[Entry, ...]:
@@ -421,7 +458,8 @@ def _listed(commands: tuple[Command, ...], registry: CommandRegistry) -> tuple[E
     return tuple(replace(one, title=one.name if len(commands) == 1 else one.title.partition(": ")[2]) for one in found)
 
 
-def _entries(command: Command, registry: CommandRegistry) -> tuple[Entry, ...]:
+def _entries(command: Command, registry: CommandRegistry, choices: list[MenuEntry] | None = None) -> tuple[Entry, ...]:
+    """Return the entry of a command, or those of its choices, which are found now unless they are given."""
     said = registry.checker.verdict(command)
     name = command.named(registry.context).rstrip(".")
     title = f"{without_mnemonic(tr(command.menu))}: {name}"
@@ -434,7 +472,7 @@ def _entries(command: Command, registry: CommandRegistry) -> tuple[Entry, ...]:
         return (Entry(title, command, None, said.reason, command.shortcut.partition(";")[0], name, lacks_object),)
     return tuple(
         Entry(f"{title}: {choice.title.rstrip('.')}", command, choice, choice.reason, "", choice.title.rstrip("."))
-        for choice in command.choices(registry.context)
+        for choice in (command.choices(registry.context) if choices is None else choices)
     )
 
 
@@ -516,7 +554,6 @@ class ObjectFinder:
 
     def __init__(self, cluster: Cluster, folders: Folders) -> None:
         tables = (
-            (cluster.vms, vm_ref),
             (cluster.nodes, node_ref),
             (cluster.volumes, lambda number: Ref(Kind.VOLUME, number)),
             (cluster.luns, lambda number: Ref(Kind.LUN, number)),
@@ -534,8 +571,14 @@ class ObjectFinder:
         self._names += [(one.name.casefold(), one.name, switch_ref(one.name)) for one in every_switch(cluster)]
         self._names += [(name.casefold(), name, ref) for ref, name in arranged]
         self._names += [(place.name.casefold(), place.name, place_ref(place)) for place in places(cluster)]
-        self.kinds = frozenset(ref.kind for _, _, ref in self._names)
+        self._vms = cluster.vms
+        self.kinds = frozenset(ref.kind for _, _, ref in self._names) | frozenset((Kind.VM,) if cluster.vms else ())
         """The kinds that have at least one object."""
+
+    @cached_property
+    def _vm_names(self) -> list[tuple[str, str, Ref]]:
+        """Read at the first search, so that the palette opens without them."""
+        return [(vm.name.casefold(), vm.name, vm_ref(vm.id)) for vm in self._vms.values()]
 
     def find(self, wanted: str) -> list[tuple[str, Ref]]:
         """Return objects whose name contains the text: exact matches first, then those that begin with it."""
@@ -544,6 +587,6 @@ class ObjectFinder:
     def of_kinds(self, kinds: frozenset[Kind], wanted: str = "") -> list[tuple[str, Ref]]:
         """Return the first objects of these kinds whose name contains the text, in the order of `find`."""
         wanted = wanted.strip().casefold()
-        found = [one for one in self._names if one[2].kind in kinds and wanted in one[0]]
+        found = [one for one in (*self._vm_names, *self._names) if one[2].kind in kinds and wanted in one[0]]
         found.sort(key=lambda one: (one[0] != wanted, not one[0].startswith(wanted), one[0]))
         return [(name, ref) for _, name, ref in found[:_MAX_LISTED]]

@@ -5,6 +5,7 @@ A row is a single cell, so that long names can use the space that the state does
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from functools import partial
 from itertools import takewhile
 from operator import itemgetter
@@ -21,6 +22,7 @@ from PySide6.QtCore import (
     Signal,
 )
 from PySide6.QtGui import (
+    QAccessible,
     QColor,
     QContextMenuEvent,
     QDragLeaveEvent,
@@ -63,6 +65,7 @@ from hvgui.requests.migration.quick_migration import MoveVm
 _NOBODY: tuple[tuple[VmId, ...], NodeId | None] = ((), None)
 _INSET = 3
 """Space in pixels before the first arrow."""
+_MANY_ROWS = 200
 _MODIFIERS = Qt.KeyboardModifier.AltModifier | Qt.KeyboardModifier.ControlModifier
 
 _LEFT = int(Qt.AlignmentFlag.AlignLeft | Qt.AlignmentFlag.AlignVCenter | Qt.TextFlag.TextSingleLine)
@@ -135,6 +138,18 @@ class Tree(QTreeView):
         if index.isValid():
             self.setCurrentIndex(index)
             self.scrollTo(index)
+
+    def dataChanged(
+        self,
+        first: QModelIndex | QPersistentModelIndex,
+        last: QModelIndex | QPersistentModelIndex,
+        roles: Sequence[int] = (),
+    ) -> None:
+        """Only repaint after a change of many rows. Qt would ask each of them whether it now has children."""
+        if last.row() - first.row() > _MANY_ROWS and not QAccessible.isActive():
+            self.viewport().update()
+        else:
+            super().dataChanged(first, last, list(roles))
 
     def selectionCommand(
         self, index: QModelIndex | QPersistentModelIndex, event: QEvent | None = None

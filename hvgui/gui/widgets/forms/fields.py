@@ -109,6 +109,11 @@ class Field(QWidget, Generic[T]):
         self.control.setParent(None)
         self._row.insertWidget(0, self.control)
 
+    @property
+    def is_edited(self) -> bool:
+        """Whether `or_own` returns the field's value."""
+        return self._was_changed
+
     def or_own(self, own: T) -> T:
         """Return the value for one of several objects, which keeps its own value until the field is edited."""
         return self.value if self._was_changed else own
