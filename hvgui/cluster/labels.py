@@ -7,6 +7,7 @@ import enum
 from hvgui.cluster.records.balancing import BalancerLevel, BalancerMode, Policy, WatchedResource, WatchMode
 from hvgui.cluster.records.network import SwitchKind
 from hvgui.cluster.records.nodes import STATE_WORDS, NodeState
+from hvgui.cluster.records.pool import DriveState, Health
 from hvgui.cluster.records.quorum import QuorumModel
 from hvgui.cluster.records.storage import Controller, DiskKind, LunUse, PartitionStyle, VolumeState
 from hvgui.cluster.records.tasks import Phase, TaskState
@@ -39,6 +40,13 @@ _LABELS: dict[enum.Enum, str] = {
     VmState.PAUSED_CRITICAL: "paused because of a storage problem",
     VmState.CRITICAL: "in a critical state",
     **STATE_WORDS,
+    DriveState.OK: "working",
+    DriveState.FAILED: "failed",
+    DriveState.RETIRED: "retired",
+    Health.HEALTHY: "healthy",
+    Health.DEGRADED: "degraded",
+    Health.REPAIRING: "being repaired",
+    Health.OFFLINE: "offline",
     DiskKind.FIXED: "fixed size",
     DiskKind.DYNAMIC: "dynamically expanding",
     DiskKind.DIFFERENCING: "differencing",
@@ -151,6 +159,8 @@ Labeled = (
     | Verdict
     | BalancerMode
     | BalancerLevel
+    | DriveState
+    | Health
 )
 
 

@@ -13,10 +13,10 @@ from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.events import Event
 from hvgui.cluster.records.network import Network, VirtualSwitch
 from hvgui.cluster.records.nodes import Node
-from hvgui.cluster.records.pool import StoragePool
 from hvgui.cluster.records.storage import San
 from hvgui.cluster.records.tasks import Task
 from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.rules.pool_health import health
 from hvgui.cluster.rules.switches import every_switch
 from hvgui.cluster.values.ids import TaskId
 from hvgui.cluster.values.units import format_bytes, format_clock, in_seconds, nanoseconds, parse_bytes
@@ -36,7 +36,18 @@ from hvgui.requests.core.problems import Problem
 from hvgui.requests.core.request import Request
 from hvgui.simulation.errors import RefusedError, WrongRequestError
 from hvgui.simulation.figures import Figures, MetricsRecorder
-from hvgui.simulation.linked_records import LabNode, LabVm, LabVolume, lab_node, lab_vm, lab_volume
+from hvgui.simulation.linked_records import (
+    LabDrive,
+    LabNode,
+    LabPool,
+    LabVm,
+    LabVolume,
+    lab_drive,
+    lab_node,
+    lab_pool,
+    lab_vm,
+    lab_volume,
+)
 from hvgui.simulation.named_requests import requests_named
 from hvgui.simulation.operations import LabOperation
 from hvgui.simulation.questions import Questions
@@ -82,7 +93,7 @@ class Lab(Verbs, Questions):
 
     @classmethod
     def sample(cls, name: str, seed: int = 1) -> Lab:
-        """Return a sample that comes with hvgui: article-lab, small-business, todays-business, and more."""
+        """Return a sample that comes with hvgui: article-lab, todays-business, hyperconverged, and more."""
         return cls(sample(name, seed), seed)
 
     @classmethod
@@ -259,12 +270,18 @@ class Lab(Verbs, Questions):
 
     @property
     def volumes(self) -> Records[LabVolume]:
-        """The Cluster Shared Volumes."""
+        """The Cluster Shared Volumes. Those in a pool have a `health` and a `resiliency`."""
         cluster = self.world.cluster
-        volumes = (lab_volume(one, cluster.nodes[one.coordinator]) for one in cluster.volumes.values())
-        return Records(
-            "volume", volumes, {"name": lambda one: one.name, "coordinator": lambda one: one.coordinator.name}
+        states, kinds = health(cluster), {one.lun: one.resiliency for one in cluster.pool.volumes}
+        volumes = (
+            lab_volume(one, cluster.nodes[one.coordinator], states.get(one.lun), kinds.get(one.lun))
+            for one in cluster.volumes.values()
         )
+        columns = {"name": lambda one: one.name, "coordinator": lambda one: one.coordinator.name}
+        if cluster.pool.exists:
+            columns["resiliency"] = lambda one: one.resiliency.value if one.resiliency else ""
+            columns["health"] = lambda one: one.health.value if one.health else ""
+        return Records("volume", volumes, columns)
 
     @property
     def networks(self) -> Records[Network]:
@@ -284,9 +301,22 @@ class Lab(Verbs, Questions):
         return Records("SAN", self.world.cluster.sans.values(), {"name": lambda one: one.name})
 
     @property
-    def pool(self) -> StoragePool:
-        """The pool of Storage Spaces Direct with its drives and repairs. Without one, `exists` is False."""
-        return self.world.cluster.pool
+    def pool(self) -> LabPool:
+        """The pool of Storage Spaces Direct with its `capacity` and `repair`. Without one, `exists` is False."""
+        return lab_pool(self.world.cluster, self.world.now_ns)
+
+    @property
+    def drives(self) -> Records[LabDrive]:
+        """The drives of the pool, with names such as "HCI01 drive 3"."""
+        cluster = self.world.cluster
+        columns = {
+            "name": lambda one: one.name,
+            "type": lambda one: one.media.value,
+            "size": lambda one: format_bytes(one.size_bytes),
+            "use": lambda one: "cache" if one.is_cache else "capacity",
+            "state": lambda one: one.state.value,
+        }
+        return Records("drive", (lab_drive(one, cluster.nodes[one.node]) for one in cluster.pool.drives), columns)
 
     def vms_on(self, node: str | Node) -> Records[LabVm]:
         """The VMs of one node."""

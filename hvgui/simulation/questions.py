@@ -75,6 +75,7 @@ class Questions:
         watch: Watcher | None = None,
     ) -> LabWhatIf:
         """Return what the failure of each node would do (with `nodes=2` of each pair, too), each drain, and more load.
+        In a pool, drives fail too.
 
         `like`: the report says how many more VMs like this one fit. `processes`: 0 works in this process, and None uses
         one per processor. `scheduler`: the address of a Dask scheduler whose workers run the trials. `watch`: called

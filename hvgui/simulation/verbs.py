@@ -145,3 +145,28 @@ class Verbs(ABC):
     def restore_san(self, san: str) -> None:
         """Restore a failed SAN."""
         self.ask("restore-san", san=san)
+
+    # Storage Spaces Direct
+
+    def fail_drive(self, node: OneNode, drive: int) -> None:
+        """Simulate the failure of a drive, by its number in the node. After 15 minutes, its data is rebuilt.
+
+        >>> from hvgui import Lab
+        >>> lab = Lab.sample("hyperconverged")
+        >>> lab.fail_drive("HCI01", 3)
+        >>> lab.volumes["Volume1"].health == "degraded"
+        True
+        """
+        self.ask("fail-drive", node=node, drive=drive)
+
+    def restore_drive(self, node: OneNode, drive: int) -> None:
+        """Bring a failed drive back with the data that it had."""
+        self.ask("restore-drive", node=node, drive=drive)
+
+    def replace_drive(self, node: OneNode, drive: int) -> None:
+        """Replace a failed drive with an empty one."""
+        self.ask("replace-drive", node=node, drive=drive)
+
+    def create_volume(self, name: str, size: str | int, resiliency: str | None = None) -> None:
+        """Create a Cluster Shared Volume in the pool: `lab.create_volume("Archive", "4 TB", "dual parity")`."""
+        self.ask("create-volume", name=name, size=size, resiliency=resiliency)

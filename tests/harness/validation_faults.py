@@ -8,8 +8,9 @@ from dataclasses import dataclass
 from msgspec.structs import replace
 
 from hvgui.cluster.records.changes import ClusterRecord
-from hvgui.cluster.records.network import Link, NetworkRole, SwitchKind, VirtualSwitch
+from hvgui.cluster.records.network import GIGABIT, Link, NetworkRole, SwitchKind, VirtualSwitch
 from hvgui.cluster.records.nodes import InstallationOption, Node, NodeState, ServiceState
+from hvgui.cluster.records.pool import Drive, DriveState
 from hvgui.cluster.records.quorum import QuorumModel, QuorumSettings
 from hvgui.cluster.records.storage import Lun, LunUse, StoragePath, Volume, VolumeState
 from hvgui.cluster.records.vm_settings import DvdImage
@@ -18,6 +19,7 @@ from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, SanId
 from hvgui.cluster.values.units import GIB, MIB
 from hvgui.exchange.building.generated import generate_cluster
+from pool_labs import pool_record
 
 LAST = NodeId(3)
 """The node that most faults affect."""
@@ -202,6 +204,29 @@ def _on_2022(fault: Fault) -> Fault:
 def quorum_fault(says: str, change: Change = lambda record: record, **settings: object) -> Fault:
     """Change the quorum settings."""
     return Fault(lambda record: replace(change(record), quorum=QuorumSettings(**settings)), says)  # type: ignore[arg-type]  # named by the caller
+
+
+def on_pool(fault: Fault, nodes: int = 4) -> Fault:
+    """The same fault in a cluster with Storage Spaces Direct."""
+    return Fault(lambda _: fault.change(pool_record(nodes)), fault.says)
+
+
+def drives_fault(says: str, change: Callable[[Drive], Drive], nodes: tuple[int, ...] = (LAST,)) -> Fault:
+    """Change the first drive of some nodes of a pool."""
+
+    def apply(record: ClusterRecord) -> ClusterRecord:
+        drives = tuple(change(one) if one.node in nodes and one.number == 1 else one for one in record.pool.drives)
+        return replace(record, pool=replace(record.pool, drives=drives))
+
+    return on_pool(Fault(apply, says))
+
+
+def _failed(drive: Drive) -> Drive:
+    return replace(drive, state=DriveState.FAILED)
+
+
+def _without_reserve(record: ClusterRecord) -> ClusterRecord:
+    return replace(record, pool=record.pool.with_volume(replace(record.pool.volumes[0], footprint_bytes=85 * 10**12)))
 
 
 DOWN = node_fault("couldn't be tested", state=NodeState.DOWN)
@@ -390,6 +415,28 @@ FAULTS: dict[str, tuple[Fault, ...]] = {
             "Integration services aren't installed",
             lambda vm: replace(vm, guest=replace(vm.guest, integration_components=False)),
         ),
+    ),
+    "storage.pool-drives": (
+        drives_fault(
+            "NODE4 has 1 × 1.82 TB SSD and 5 × 3.49 TB SSD, but", lambda one: replace(one, size_bytes=2 * 10**12)
+        ),
+        drives_fault("Drive 1 of NODE4 has failed", _failed),
+    ),
+    "storage.pool-volumes": (
+        drives_fault("degraded because drive 1 of NODE4 has failed", _failed),
+        drives_fault("offline because too many of its copies are missing", _failed, (1, 2, 3)),
+    ),
+    "storage.pool-reserve": (on_pool(Fault(_without_reserve, "no room to rebuild")),),
+    "storage.pool-networks": (
+        on_pool(links_fault("Storage 1 is the only storage network of NODE4", of_last(lambda _: None, 2))),
+        on_pool(
+            links_fault("has 10 Gbit/s on NODE4", of_last(lambda one: replace(one, bytes_per_second=10 * GIGABIT)))
+        ),
+    ),
+    "storage.pool-witness": (
+        on_pool(quorum_fault("Two nodes have no witness", model=QuorumModel.NODE_MAJORITY), 2),
+        on_pool(quorum_fault("Four nodes have no witness", model=QuorumModel.NODE_MAJORITY)),
+        on_pool(quorum_fault("doesn't support a disk witness", model=QuorumModel.NODE_AND_DISK)),
     ),
     "cluster.spare-memory": (Fault(too_full, "don't have enough memory for"),),
 }

@@ -33,6 +33,8 @@ def arguments(lab: Lab, chance: random.Random, folder: Path) -> dict[str, Callab
         "san": lambda: lab.sans[0].name,
         "name": lambda: f"N{chance.randrange(1000)}",
         "snapshot": lambda: next((one.name for vm in lab.vms for one in vm.snapshots), "none"),
+        "drive": lambda: chance.randint(1, 6),
+        "size": lambda: "100 GB",
         "speed": lambda: "10 Gbit/s",
         "request": lambda: chance.choice(("save", "start", "shut-down", "reset")),
         "clock": lambda: "{:02}:{:02}:{:02}".format(*_clock(int(lab.now_seconds) + 5)),

@@ -59,3 +59,10 @@ def test_docstrings_have_examples() -> None:
     finder = doctest.DocTestFinder()
     tests = [test for name in MODULES for test in finder.find(importlib.import_module(name)) if test.examples]
     assert len(tests) >= 4
+
+
+def test_repair_of_a_drive_is_timed(capsys: pytest.CaptureFixture[str]) -> None:
+    exec(EXAMPLES[4], {})
+    said = capsys.readouterr().out
+    assert "repairing" in said
+    assert re.search(r"An estimated [1-9]\d* minutes are left", said)

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import argparse
 from collections.abc import Callable
+from enum import Enum
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -12,10 +14,33 @@ from msgspec.structs import replace
 from hvgui.cli.files import check_output, write_lab
 from hvgui.cli.terminal import EXIT_CODES, SUCCESS, BadInputError, print_line
 from hvgui.cluster.records.network import NetworkRole
-from hvgui.cluster.values.units import format_bytes, parse_bytes, parse_duration, parse_rate
+from hvgui.cluster.records.pool import Media, Resiliency
+from hvgui.cluster.rules.pool_capacity import usable_bytes, usual_resiliency
+from hvgui.cluster.values.units import format_bytes, parse_bytes, parse_drive_bytes, parse_duration, parse_rate
 from hvgui.exchange.building.hardware import PROCESSORS
-from hvgui.exchange.building.lab_plan import ARTICLE, LARGER, ROLES, LabPlan, NetworkPlan, VmGroup, typical_vm_mix
+from hvgui.exchange.building.lab_plan import (
+    ARTICLE,
+    DIRECT,
+    HYPERCONVERGED,
+    LARGER,
+    POOL_OPTIONS,
+    ROLES,
+    SAN_OPTIONS,
+    STORAGE_KINDS,
+    LabPlan,
+    NetworkPlan,
+    VmGroup,
+    typical_vm_mix,
+)
 from hvgui.exchange.building.new_lab import build_lab_cluster
+
+
+def _parse_choice(kind: type[Enum], text: str) -> Enum:
+    choices = {str(one.value).lower(): one for one in kind}
+    if text.lower() not in choices:
+        raise ValueError(f"'{text[:60]}' isn't valid. Available: {', '.join(str(one.value) for one in kind)}")
+    return choices[text.lower()]
+
 
 _VALUE_OPTIONS = (
     ("--name", "cluster_name", "NAME", "name of the cluster"),
@@ -30,6 +55,12 @@ _VALUE_OPTIONS = (
     ("--san-speed", "san_speed", "RATE", "its speed, such as '1 Gbit/s' or '400 MB/s'"),
     ("--san-iops", "san_iops", "N", "its operations per second"),
     ("--san-latency", "san_latency", "TIME", "its latency, such as 1ms"),
+    ("--drives", "drives", "N", "capacity drives per server in the pool (default: 6)"),
+    ("--drive-size", "drive_size", "SIZE", "size of each, as drives are sold (default: 3.84TB)"),
+    ("--drive-type", "drive_type", "TYPE", "their type: NVMe, SSD (default) or HDD"),
+    ("--cache-drives", "cache_drives", "N", "NVMe cache drives per server (default: 0)"),
+    ("--cache-size", "cache_size", "SIZE", "size of each (default: 1.6TB)"),
+    ("--resiliency", "resiliency", "KIND", "resiliency of the pool's volumes: 'three-way mirror', 'dual parity' ..."),
     ("--volumes", "volumes", "N", "number of Cluster Shared Volumes"),
     ("--volume-size", "volume_size", "SIZE", "size of each; 0 to fit the disks on it"),
     ("--vms", "vms", "N", "number of virtual machines in a typical mix"),
@@ -40,7 +71,7 @@ _OMIT_OPTIONS = (
     ("--no-domain-controller", "no domain controller in the lab"),
     ("--no-hardware-virtualisation", "hardware virtualization disabled, so that virtual machines can't start"),
     ("--no-csv", "no Cluster Shared Volumes: a dedicated LUN for each virtual machine"),
-    ("--no-witness", "no disk witness"),
+    ("--no-witness", "no witness"),
     ("--no-video", "no client with a video stream"),
 )
 _VALUE_FIELDS: dict[str, tuple[str, Callable[[str], Any]]] = {
@@ -55,6 +86,12 @@ _VALUE_FIELDS: dict[str, tuple[str, Callable[[str], Any]]] = {
     "san_speed": ("san_bytes_per_second", parse_rate),
     "san_iops": ("san_iops", float),
     "san_latency": ("san_latency_seconds", parse_duration),
+    "drives": ("drives", int),
+    "drive_size": ("drive_bytes", parse_drive_bytes),
+    "drive_type": ("drive_media", partial(_parse_choice, Media)),
+    "cache_drives": ("cache_drives", int),
+    "cache_size": ("cache_bytes", parse_drive_bytes),
+    "resiliency": ("resiliency", partial(_parse_choice, Resiliency)),
     "volumes": ("volumes", int),
     "volume_size": ("volume_bytes", parse_bytes),
     "sites": ("sites", int),
@@ -79,6 +116,12 @@ def add_new_arguments(parser: argparse.ArgumentParser) -> None:
     parser.epilog = EXIT_CODES
     parser.add_argument("lab", type=Path, metavar="LAB.hvlab", help="the lab to create")
     parser.add_argument("--larger", action="store_true", help="start with four nodes from 2021 and no virtual machines")
+    parser.add_argument(
+        "--storage",
+        choices=STORAGE_KINDS,
+        default="san",
+        help="direct: Storage Spaces Direct instead of a SAN; starts with four nodes, 2025, and no virtual machines",
+    )
     for option, name, metavar, meaning in _VALUE_OPTIONS:
         parser.add_argument(option, dest=name, metavar=metavar, help=meaning)
     parser.add_argument(
@@ -128,18 +171,24 @@ def run_new(options: argparse.Namespace) -> int:
         f"{record.name} ({record.profile.name}): {len(record.nodes):,} nodes with "
         f"{format_bytes(plan.memory_bytes)} each, {vms}, {volumes}."
     )
+    if record.pool.exists:
+        resiliency = plan.resiliency or usual_resiliency(plan.nodes)
+        room = format_bytes(usable_bytes(record.pool, resiliency))
+        print_line(f"The pool has {len(record.pool.drives):,} drives, and room for {room} more as {resiliency.value}.")
     print_line(f"The lab was saved as {options.lab}.")
     return SUCCESS
 
 
 def plan_of(options: argparse.Namespace) -> LabPlan:
     """Return the plan of the lab that the options describe. Raises ValueError."""
-    plan = LARGER if options.larger else ARTICLE
+    usual, larger = (DIRECT, HYPERCONVERGED) if options.storage == "direct" else (ARTICLE, LARGER)
+    plan = larger if options.larger else usual
     changes: dict[str, Any] = {}
     for name, (field, read) in _VALUE_FIELDS.items():
         text = getattr(options, name)
         if text is not None:
             changes[field] = _parse_value(name, text, read)
+    _check_storage_options(plan, changes)
     for name, field in _OMIT_FIELDS.items():
         if getattr(options, name):
             changes[field] = False
@@ -160,6 +209,14 @@ def plan_of(options: argparse.Namespace) -> LabPlan:
     if plan.storage_per_site and plan.sites == 1:
         raise ValueError("--storage-per-site needs at least two sites. Enter their number with --sites")
     return plan
+
+
+def _check_storage_options(plan: LabPlan, changes: dict[str, Any]) -> None:
+    """Raise ValueError for an option of the other kind of storage, which would have no effect."""
+    for option, field in (SAN_OPTIONS if plan.is_direct else POOL_OPTIONS).items():
+        if field in changes:
+            verb = "can't be used with" if plan.is_direct else "needs"
+            raise ValueError(f"{option} {verb} --storage direct")
 
 
 def _parse_value(name: str, text: str, read: Callable[[str], Any]) -> Any:

@@ -315,7 +315,7 @@ def run_on_each_platform(path: Path) -> list[Run]:
 
     Raises ScenarioError if one doesn't support its cluster.
     """
-    releases = compared_releases()
+    releases = compared_releases(read_scenario(path, compared_releases()[-1]).record)
     scenarios = [(profile, read_scenario(path, profile)) for profile in releases]
     found: list[Run] = []
     with progress(scenarios[0][1].title) as shown:

@@ -24,11 +24,12 @@ from hvgui.cli.terminal import (
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.assessment import statement_for_programs
 from hvgui.cluster.results.what_if import WhatIfKind, WhatIfOutcome, WhatIfReport
+from hvgui.cluster.rules.pool_health import pool_volume_name
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import format_bytes
 from hvgui.exchange.files.atomic_write import atomic_write
 from hvgui.exchange.inventory.powershell_json import InventoryError
-from hvgui.exchange.reports.what_if_report import case_title, what_if_html
+from hvgui.exchange.reports.what_if_report import case_title, pool_sentences, what_if_html
 from hvgui.lab.messages.errors import LabError
 from hvgui.lab.what_if.analysis import failure_matrix
 from hvgui.simulation import Lab
@@ -42,7 +43,7 @@ def add_what_if_arguments(parser: argparse.ArgumentParser) -> None:
     """Declare the help and the arguments of `hvgui whatif`."""
     parser.description = (
         "Simulates the failure of each node or pair of nodes and of each site and rack, draining each node, and 10 "
-        "percent\nhigher load. The lab itself isn't changed."
+        "percent\nhigher load. With Storage Spaces Direct, drives fail too. The lab itself isn't changed."
     )
     parser.epilog = (
         textwrap.dedent(
@@ -55,7 +56,8 @@ def add_what_if_arguments(parser: argparse.ArgumentParser) -> None:
                 fates (vm, node, down_seconds: null if it stays offline, why, connections_lost, streams_stalled,
                 is_clustered: false if it waits for its own node, which doesn't affect N-1 capacity;
                 is_cut_off: true if it has no connection to a network on its new node, which costs N-1 capacity;
-                is_storage_lost: true if it is stored on one of the sans that fail)
+                is_storage_lost: true if it is stored on one of the sans that fail),
+                drive (node, number), offline_volumes, has_room_for_repair, repair_seconds (an estimate)
 
             """
         )
@@ -153,7 +155,11 @@ def _json_value(report: WhatIfReport, cluster: Cluster) -> dict[str, object]:
             "load_factor": one.case.load_factor,
             "place": one.case.place,
             "sans": [cluster.sans[san].name for san in one.case.sans],
+            "drive": one.case.drive and {"node": names[one.case.drive[0]], "number": one.case.drive[1]},
             "has_quorum": one.has_quorum,
+            "offline_volumes": [pool_volume_name(cluster, lun) for lun in one.offline_volumes],
+            "has_room_for_repair": one.has_room_for_repair,
+            "repair_seconds": one.repair_seconds,
             "overloaded": [names[node] for node in one.overloaded],
             "troubles": [statement_for_programs(trouble) for trouble in one.troubles],
             "seconds": one.seconds,
@@ -191,13 +197,15 @@ def _text_lines(report: WhatIfReport, cluster: Cluster) -> Iterator[str]:
 def _pair_table(report: WhatIfReport, cluster: Cluster) -> Iterator[str]:
     """Return a table with the VMs that stay offline for each pair of failed nodes."""
     nodes = [NodeId(node) for node in sorted({node for one in report.outcomes for node in one.case.nodes})]
-    yield "VMs that stay offline if both nodes fail (diagonal: if only that node fails; !: no quorum):"
+    marks = "!: no quorum" + ("; *: volumes go offline" if cluster.pool.exists else "")
+    yield f"VMs that stay offline if both nodes fail (diagonal: if only that node fails; {marks}):"
     rows = []
     for first, cells in zip(nodes, failure_matrix(report, nodes), strict=True):
         row = [cluster.nodes[first].name]
         for second, cell in zip(nodes, cells, strict=True):
             found = report.of_nodes(WhatIfKind.CRASH, (first,) if first == second else (first, second))
-            row.append(("" if cell is None else str(cell)) + ("" if found is None or found.has_quorum else "!"))
+            mark = "" if found is None else "!" if not found.has_quorum else "*" if found.offline_volumes else ""
+            row.append(("" if cell is None else str(cell)) + mark)
         rows.append(tuple(row))
     yield from format_table(("", *(cluster.nodes[node].name for node in nodes)), rows)
     yield ""
@@ -207,6 +215,8 @@ def _problem_lines(one: WhatIfOutcome, cluster: Cluster) -> Iterator[str]:
     troubles = [*one.stays_down, *one.left_behind]
     if one.refused:
         yield f"{case_title(one, cluster)}: {one.refused}"
+    if one.offline_volumes or not one.has_room_for_repair:
+        yield from (f"{case_title(one, cluster)}: {sentence}" for sentence in pool_sentences(one, cluster))
     for fate in troubles[:_MAX_LISTED_VMS]:
         yield f"{case_title(one, cluster)}: {fate.why or cluster.vms[fate.vm].name + ' stays down.'}"
     if len(troubles) > _MAX_LISTED_VMS:

@@ -59,6 +59,9 @@ class Aspect(enum.Enum):
     STORAGE = "storage state"
     SPACE = "free space"
     POOL = "storage spaces direct"
+    POOL_HEALTH = "pool health"
+    POOL_FAILURES = "pool resiliency"
+    POOL_RESERVE = "pool reserve"
     BALANCER = "load balancing"
 
 

@@ -1,4 +1,4 @@
-"""Results of what-if analyses: failed or drained nodes, more load, other releases, and side-by-side comparisons."""
+"""Results of what-if analyses: failed nodes and drives, drains, more load, other releases, and comparisons."""
 
 from __future__ import annotations
 
@@ -6,8 +6,9 @@ import enum
 
 import msgspec
 
+from hvgui.cluster.records.pool import DriveKey
 from hvgui.cluster.results.assessment import Aspect, Assessment, Statement
-from hvgui.cluster.values.ids import NodeId, SanId, VmId
+from hvgui.cluster.values.ids import LunId, NodeId, SanId, VmId
 
 _MAX_OF_A_KIND = 2
 
@@ -21,11 +22,13 @@ class WhatIfKind(enum.Enum):
     SITE = "site fails"
     RACK = "rack fails"
     CHASSIS = "chassis fails"
+    DRIVE = "drive fails"
+    NODE_AND_DRIVE = "node and drive fail"
 
     @property
     def is_loss(self) -> bool:
         """Return whether nodes or SANs fail in this kind of case."""
-        return self is WhatIfKind.CRASH or self.is_place
+        return self in (WhatIfKind.CRASH, WhatIfKind.NODE_AND_DRIVE) or self.is_place
 
     @property
     def is_place(self) -> bool:
@@ -42,7 +45,7 @@ class WhatIfCase(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
 
     kind: WhatIfKind
     nodes: tuple[NodeId, ...] = ()
-    """The nodes that crash at the same instant, or the one that is drained."""
+    """The nodes that crash at the same instant, or the one that is drained. DRIVE: the drive's node."""
     load_factor: float = 1.0
     """For LOAD: the factor for every guest's load."""
     place: str = ""
@@ -51,6 +54,8 @@ class WhatIfCase(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     """The SANs that fail at the same instant."""
     witness: bool = False
     """Whether the file share witness fails as well."""
+    drive: DriveKey | None = None
+    """The drive of the pool that fails."""
 
 
 class VmFate(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
@@ -93,6 +98,12 @@ class WhatIfOutcome(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     """Why it could not be tried."""
     troubles: tuple[Statement, ...] = ()
     """Overload, broken rules, VMs without a network and full volumes that are new afterwards, or worse."""
+    offline_volumes: tuple[LunId, ...] = ()
+    """The volumes of the pool that go offline."""
+    has_room_for_repair: bool = True
+    """Whether the pool can rebuild the failed drive without a replacement."""
+    repair_seconds: float | None = None
+    """DRIVE: an estimate of the time from the failure until all volumes are healthy. None: they stay degraded."""
 
     @property
     def stays_down(self) -> tuple[VmFate, ...]:
@@ -126,8 +137,9 @@ class WhatIfOutcome(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
 
     @property
     def is_survived(self) -> bool:
-        """Return whether the cluster and its clustered VMs run again, with their networks. That is N-1 capacity."""
-        return not self.clustered_down and not self.cut_off and self.has_quorum and not self.refused
+        """Return whether the cluster and its clustered VMs run again, with their networks, and no volume of a pool goes
+        offline. That is N-1 capacity."""
+        return self.has_quorum and not (self.clustered_down or self.cut_off or self.offline_volumes or self.refused)
 
     @property
     def clustered_down(self) -> tuple[VmFate, ...]:

@@ -38,16 +38,27 @@ _VALUES = {
     "--processor": "processor",
     "--sockets": "sockets",
     "--memory": "memory_bytes",
-    "--san": "san",
-    "--san-speed": "san_bytes_per_second",
-    "--san-iops": "san_iops",
-    "--san-latency": "san_latency_seconds",
     "--volumes": "volumes",
     "--volume-size": "volume_bytes",
     "--sites": "sites",
     "--seed": "seed",
 }
 """Options that take a value, and the plan's field that each sets. Sizes, rates and durations are in plain units."""
+SAN_OPTIONS = {
+    "--san": "san",
+    "--san-speed": "san_bytes_per_second",
+    "--san-iops": "san_iops",
+    "--san-latency": "san_latency_seconds",
+}
+POOL_OPTIONS = {
+    "--drives": "drives",
+    "--drive-size": "drive_bytes",
+    "--drive-type": "drive_media",
+    "--cache-drives": "cache_drives",
+    "--cache-size": "cache_bytes",
+    "--resiliency": "resiliency",
+}
+"""The same for the options that only apply to one kind of storage."""
 _SWITCHED_OFF = {
     "--no-domain-controller": "domain_controller",
     "--no-hardware-virtualisation": "hardware_virtualisation",
@@ -213,6 +224,9 @@ HYPERCONVERGED = msgspec.structs.replace(
 )
 """The same with Storage Spaces Direct, and the two fast storage networks that it should have."""
 
+DIRECT = msgspec.structs.replace(HYPERCONVERGED, domain_controller=True)
+"""What `hvgui new --storage direct` starts with. As in the test lab, an option leaves out the domain controller."""
+
 
 def typical_vm_mix(vms: int) -> tuple[VmGroup, ...]:
     """Return this many VMs in a typical mix: each kind as often as its `frequency` says."""
@@ -231,9 +245,12 @@ def new_lab_command(plan: LabPlan, file: str = "lab.hvlab") -> str:
 
 
 def _options(plan: LabPlan) -> Iterator[str]:
-    for option, field in _VALUES.items():
+    usual = DIRECT if plan.is_direct else ARTICLE
+    if plan.is_direct:
+        yield from ("--storage", plan.storage)
+    for option, field in (_VALUES | (POOL_OPTIONS if plan.is_direct else SAN_OPTIONS)).items():
         value = getattr(plan, field)
-        if value != getattr(ARTICLE, field):
+        if value != getattr(usual, field):
             yield from (option, _written(field, value))
     for option, field in _SWITCHED_OFF.items():
         if not getattr(plan, field):
@@ -242,16 +259,20 @@ def _options(plan: LabPlan) -> Iterator[str]:
         yield "--domain-controller-vm"
     if plan.storage_systems > 1:
         yield "--storage-per-site"
-    if plan.networks != ARTICLE.networks:
+    if plan.networks != usual.networks:
         yield "--network"
         yield from (_network(one) for one in plan.networks)
-    if plan.machines != ARTICLE.machines:
+    if plan.machines != usual.machines:
         yield "--vm"
         yield from (f"{group.kind}={group.count}" for group in plan.machines or (VmGroup("file server", 0),))
 
 
 def _written(field: str, value: object) -> str:
     """Format a value with a readable unit if that is exact, and otherwise in plain units."""
+    if isinstance(value, enum.Enum):
+        return str(value.value)
+    if field in POOL_OPTIONS.values() and isinstance(value, int) and value and value % 10**9 == 0:
+        return f"{value // 10**9}GB"
     if field.endswith("_bytes") and isinstance(value, int) and value and value % GIB == 0:
         return f"{value // GIB}GiB"
     if field.endswith("_per_second") and isinstance(value, float) and value % 1e6 == 0.0:

@@ -426,7 +426,7 @@ def _storage(plan: LabPlan) -> Iterator[str]:
     if plan.storage not in STORAGE_KINDS:
         yield f"There is no kind of storage '{plan.storage[:40]}'. Available: {', '.join(STORAGE_KINDS)}."
     if plan.is_direct and plan.profile in PROFILES:
-        yield from _pool(plan, PROFILES[plan.profile])
+        yield from pool_plan_problems(plan, PROFILES[plan.profile])
     if not plan.san.strip() or len(plan.san) > 40:
         yield "The storage system needs a name of up to 40 characters."
     if not 1e6 <= plan.san_bytes_per_second <= 1e12:
@@ -443,7 +443,8 @@ def _storage(plan: LabPlan) -> Iterator[str]:
         yield "Enter a volume size between 1 GB and 1 PB."
 
 
-def _pool(plan: LabPlan, profile: Profile) -> Iterator[str]:
+def pool_plan_problems(plan: LabPlan, profile: Profile) -> Iterator[str]:
+    """Return why the planned nodes and drives can't be a pool on that platform."""
     if why := pool_capacity.why_no_pool(profile, plan.nodes):
         yield why
         return

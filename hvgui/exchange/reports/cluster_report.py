@@ -2,15 +2,20 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
+from typing import NamedTuple
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.labels import label
 from hvgui.cluster.records.events import Event, Level, help_for
+from hvgui.cluster.records.pool import Drive, DriveState, Health
 from hvgui.cluster.records.storage import Volume
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.assessment import Assessment, Rating
 from hvgui.cluster.results.what_if import WhatIfReport
+from hvgui.cluster.rules.pool_capacity import capacity, has_room_for_repair
+from hvgui.cluster.rules.pool_health import health, losses_of, outlook, pool_volume_name, present_outage
 from hvgui.cluster.rules.quorum import quorum_status
 from hvgui.cluster.values.units import format_bytes, format_clock
 from hvgui.exchange.reports.rendering import render
@@ -50,6 +55,7 @@ def cluster_html(
         trials=trial_rows(cluster, outcomes),
         nodes=list(_nodes(cluster)),
         volumes=list(_volumes(cluster)),
+        pool=_pool(cluster) if cluster.pool.exists else None,
         vms=list(_vms(cluster)),
         tasks=list(tasks)[:MAX_TASKS],
         events=_events(events),
@@ -93,6 +99,60 @@ def _volumes(cluster: Cluster) -> Iterator[Cells]:
     for volume in cluster.volumes.values():
         sizes = (free_bytes_of(volume), volume.size_bytes)
         yield (volume.name, node_name(cluster, volume.coordinator), *map(format_bytes, sizes))
+
+
+class PoolSection(NamedTuple):
+    """What the report shows of Storage Spaces Direct."""
+
+    facts: Sequence[tuple[str, str]]
+    losses: Cells
+    """The headings of the last columns of `volumes`."""
+    volumes: Sequence[Cells]
+    drives: Sequence[Cells]
+
+
+def _pool(cluster: Cluster) -> PoolSection:
+    pool, found, losses = cluster.pool, capacity(cluster.pool), losses_of(cluster)
+    if has_room_for_repair(pool, one_more=True):
+        room = (
+            "Yes, also if another drive fails" if any(one.state is not DriveState.OK for one in pool.drives) else "Yes"
+        )
+    else:
+        is_lost = any(one.state is not DriveState.OK and not one.is_cache for one in pool.drives)
+        room = "Yes, but not if another drive fails" if is_lost and has_room_for_repair(pool) else "No"
+    facts = (
+        ("Pool", cluster.sans[pool.san].name),
+        ("Raw capacity", format_bytes(found.raw_bytes)),
+        ("Volumes with their copies", format_bytes(found.footprint_bytes)),
+        ("Reserve", f"{format_bytes(found.reserve_left_bytes)} of {format_bytes(found.reserve_bytes)} free"),
+        ("Free beyond the reserve", format_bytes(found.free_bytes)),
+        ("Room for a repair", room),
+    )
+    states, outlooks = health(cluster), [outlook(cluster, loss) for loss in losses]
+    volumes = []
+    for one in pool.volumes:
+        state = states[one.lun]
+        at_risk = "Offline" if state is Health.OFFLINE else "Can go offline"
+        cells = ("Stays online" if each[one.lun] is None else at_risk for each in outlooks)
+        volumes.append((pool_volume_name(cluster, one.lun), one.resiliency.title, capitalized(label(state)), *cells))
+    return PoolSection(facts, [f"Without {loss.value}" for loss in losses], volumes, list(_drives(cluster)))
+
+
+def _drives(cluster: Cluster) -> Iterator[Cells]:
+    def kinds(drives: Iterable[Drive]) -> str:
+        counts = Counter(f"{format_bytes(one.size_bytes)} {one.media.value}" for one in drives)
+        return ", ".join(f"{count} × {kind}" for kind, count in counts.items()) or "None"
+
+    away = present_outage(cluster).nodes
+    for node in cluster.pool.nodes:
+        drives = cluster.pool.drives_of(node)
+        lost = [f"Drive {one.number}: {label(one.state)}" for one in drives if one.state is not DriveState.OK]
+        yield (
+            node_name(cluster, node),
+            kinds(one for one in drives if not one.is_cache),
+            kinds(one for one in drives if one.is_cache),
+            ". ".join(["Unavailable with the node"] * (node in away) + lost) or "All working",
+        )
 
 
 def _vms(cluster: Cluster) -> Iterator[Cells]:

@@ -7,11 +7,14 @@ from typing import NamedTuple
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.assessment import Aspect
-from hvgui.cluster.results.what_if import WhatIfKind, WhatIfOutcome, WhatIfReport
+from hvgui.cluster.results.what_if import WhatIfCase, WhatIfKind, WhatIfOutcome, WhatIfReport
+from hvgui.cluster.rules.pool_health import drive_name
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_bytes, format_seconds
 from hvgui.exchange.reports.rendering import render
-from hvgui.requests.core.problems import vm_names
+from hvgui.requests.checks.n_minus_1 import volumes_go_offline
+from hvgui.requests.checks.pool_checks import rounded
+from hvgui.requests.core.problems import capitalized, vm_names
 from hvgui.requests.core.request import node_name, vm_name
 
 _MAX_DRAINS_TOLD = 4
@@ -46,6 +49,9 @@ def case_title(outcome: WhatIfOutcome, cluster: Cluster) -> str:
     names = " and ".join(node_name(cluster, node) for node in case.nodes)
     if case.kind.is_place:
         return f"The {case.kind.value.removesuffix(' fails')} {case.place} fails"
+    if case.drive is not None:
+        failed = failed_names(case, cluster)
+        return f"{failed} fail" if case.kind.is_loss else f"{capitalized(failed)} fails"
     if case.kind is WhatIfKind.CRASH:
         return f"{names} {'fail' if len(case.nodes) > 1 else 'fails'}"
     if case.kind is WhatIfKind.DRAIN:
@@ -53,10 +59,39 @@ def case_title(outcome: WhatIfOutcome, cluster: Cluster) -> str:
     return f"{case.load_factor - 1.0:.0%} higher load"
 
 
+def failed_names(case: WhatIfCase, cluster: Cluster) -> str:
+    """Return the nodes and the drive that fail in a trial: `NODE1 and drive 3 of NODE2`."""
+    nodes = [node_name(cluster, node) for node in case.nodes if case.kind.is_loss]
+    return " and ".join([*nodes, drive_name(cluster, case.drive)] if case.drive else nodes)
+
+
+def repair_text(outcome: WhatIfOutcome) -> str:
+    """Return whether there is room to rebuild a failed drive, and how long that takes."""
+    if not outcome.has_room_for_repair:
+        return "The pool has no room to rebuild the drive, so its volumes stay degraded until it's replaced."
+    if outcome.repair_seconds is None:
+        return "The pool has room to rebuild the drive, but its volumes stay degraded while a node is away."
+    time = format_seconds(rounded(outcome.repair_seconds))
+    return f"The pool has room to rebuild the drive, and is healthy again after an estimated {time}."
+
+
+def pool_sentences(outcome: WhatIfOutcome, cluster: Cluster) -> list[str]:
+    """Return what a trial does to the pool: the volumes that go offline, or else the repair of its drive."""
+    if outcome.refused or not outcome.has_quorum:
+        return []
+    if outcome.offline_volumes:
+        return [f"{volumes_go_offline(cluster, outcome.offline_volumes)}."]
+    return [] if outcome.case.drive is None else [repair_text(outcome)]
+
+
 def _shortfalls(cluster: Cluster, outcomes: Sequence[WhatIfOutcome]) -> Iterator[str]:
     """Return a sentence for each drain that doesn't empty its node, one for drains that interrupt clients, and one
     for VMs that a higher load starves."""
     drains = [one for one in outcomes if one.case.kind is WhatIfKind.DRAIN and (one.left_behind or one.refused)]
+    if len(drains) > 1 and len(reasons := {one.refused for one in drains}) == 1 and drains[0].refused:
+        names = list_names([cluster.nodes[one.case.nodes[0]].name for one in drains])
+        yield f"{names} can't be drained. {reasons.pop()}"
+        drains = []
     for one in drains[:_MAX_DRAINS_TOLD]:
         name, vms = cluster.nodes[one.case.nodes[0]].name, [fate.vm for fate in one.left_behind]
         if one.refused:
@@ -77,7 +112,7 @@ def _shortfalls(cluster: Cluster, outcomes: Sequence[WhatIfOutcome]) -> Iterator
 def trial_warnings(cluster: Cluster, outcomes: Sequence[WhatIfOutcome]) -> Iterator[str]:
     """Return a sentence for each kind of problem caused by the failure or drain of one node, or by higher load."""
     yield from _shortfalls(cluster, outcomes)
-    usual = [one for one in outcomes if len(one.case.nodes) <= 1 and not one.case.kind.is_place]
+    usual = [one for one in outcomes if len(one.case.nodes) <= 1 and not one.case.kind.is_place and not one.case.drive]
     for aspect in Aspect:
         found = [(trouble, one) for one in usual for trouble in one.troubles if trouble.aspect is aspect]
         if found:
@@ -132,7 +167,7 @@ def _cells(outcome: WhatIfOutcome, cluster: Cluster) -> tuple[str, ...]:
 
 def _details(outcome: WhatIfOutcome, cluster: Cluster) -> list[str]:
     fates = (*outcome.stays_down, *outcome.left_behind)
-    lines = [outcome.refused] if outcome.refused else []
+    lines = [outcome.refused] if outcome.refused else pool_sentences(outcome, cluster)
     lines += [fate.why or f"{vm_name(cluster, fate.vm)} stays offline." for fate in fates[:MAX_FATES]]
     if len(fates) > MAX_FATES:
         lines.append(f"and {len(fates) - MAX_FATES} more")

@@ -37,7 +37,14 @@ from hvgui.lab.messages.incidents import DrainIncident, Ending, Maintenance
 from hvgui.requests.nodes.pause_and_drain import drained_vms
 
 _EVERYWHERE = (Kind.CLUSTER, Kind.NODES)
-_AFTER_MAINTENANCE = (Aspect.QUORUM, Aspect.NODE_STATE, Aspect.UNAVAILABLE, Aspect.N_MINUS_1, Aspect.POOL)
+_AFTER_MAINTENANCE = (
+    Aspect.QUORUM,
+    Aspect.NODE_STATE,
+    Aspect.UNAVAILABLE,
+    Aspect.N_MINUS_1,
+    Aspect.POOL,
+    Aspect.POOL_HEALTH,
+)
 """What should be in order again when all nodes are back, besides the load and the rules of each node."""
 _MAX_STEPS = 8
 """A plan with more nodes shows a single bar instead of one step per node."""

@@ -18,6 +18,7 @@ from hvgui.cluster.results.assessment import Aspect
 from hvgui.cluster.results.what_if import WhatIfCase, WhatIfKind, WhatIfOutcome
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import format_seconds, nanoseconds
+from hvgui.exchange.reports.what_if_report import pool_sentences
 from hvgui.gui.details.graphs_tab import GraphsTab, GraphTopic
 from hvgui.gui.details.properties import Section, properties
 from hvgui.gui.details.tiles import TileRow, tiles, trends
@@ -179,7 +180,9 @@ def failure_forecast_of(cluster: Cluster, vm: VirtualMachine, outcome: WhatIfOut
     overloaded = tr("{node} is overloaded afterwards.", node=target) if fate.node in outcome.overloaded else ""
     rules = (one.forecast for one in outcome.troubles if one.aspect is Aspect.RULES and vm.id in one.vms)
     cut_off = tr("It has no network there.") if fate.is_cut_off else ""
-    troubles = " ".join(filter(None, (cut_off, overloaded, *rules, tr(POOL_NOT_SIMULATED) if cluster.has_pool else "")))
+    unchecked = tr(POOL_NOT_SIMULATED) if cluster.has_pool and not cluster.pool.exists else ""
+    offline = pool_sentences(outcome, cluster)
+    troubles = " ".join(filter(None, (cut_off, overloaded, *rules, *offline, unchecked)))
     why = " ".join(
         filter(None, (troubles, lost if fate.connections_lost else "", tr("Simulated on a copy of the lab.")))
     )

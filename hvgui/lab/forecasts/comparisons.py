@@ -22,6 +22,7 @@ from hvgui.cluster.results.what_if import (
     SideQuestion,
     SideSubject,
 )
+from hvgui.cluster.rules.pool_capacity import POOL_FROM
 from hvgui.cluster.rules.versions import on_release
 from hvgui.cluster.values.units import NANOSECONDS, nanoseconds
 from hvgui.engine import run
@@ -52,9 +53,10 @@ BUSY_BYTES_PER_SECOND = 40e6
 """The traffic of a guest whose drivers are compared. It exceeds what emulated devices can handle."""
 
 
-def compared_releases() -> tuple[Profile, ...]:
-    """Return the releases that are compared."""
-    return tuple(profile for profile in PROFILES.values() if profile.name != TEST_LAB)
+def compared_releases(record: ClusterRecord | None = None) -> tuple[Profile, ...]:
+    """Return the releases that are compared. For a cluster with a pool, those that have Storage Spaces Direct."""
+    least = POOL_FROM if record is not None and record.pool.exists else 0
+    return tuple(one for one in PROFILES.values() if one.name != TEST_LAB and one.functional_level >= least)
 
 
 def releases_from(
@@ -69,7 +71,8 @@ def releases_from(
     why = _why_impossible(world, question)
     if why:
         raise LabError(why)
-    record, releases = world.cluster.record(), compared_releases()
+    record = world.cluster.record()
+    releases = compared_releases(record)
     found: list[ReleaseCourse] = []
     for profile in releases:
         on_progress(len(found) / len(releases))

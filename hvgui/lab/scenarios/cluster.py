@@ -28,6 +28,7 @@ from hvgui.cluster.rules.versions import on_release
 from hvgui.cluster.values.ids import NetworkId, NodeId, SanId
 from hvgui.exchange.building.hardware import PROCESSORS
 from hvgui.lab.scenarios.fields import key_of, with_given_fields
+from hvgui.lab.scenarios.pool import PoolReader
 from hvgui.lab.scenarios.toml_tables import Named, Table, find_matching, is_pattern, printable_name
 from hvgui.lab.scenarios.vms import read_vms
 from hvgui.requests.checks.host_rules import gpu_problems
@@ -58,12 +59,13 @@ def read_cluster(root: Table, base: ClusterRecord | None, seed: int, platform: P
     networks = _read_records(root, "network", record.networks, _network, adding=adding)
     if adding and not networks:
         networks = (Network(NetworkId(0), "LAN"),)
-    sans = _read_records(root, "SAN", record.sans, _san, adding=adding)
+    pool = PoolReader(root, base)
+    sans = _read_records(root, "SAN", pool.sans(record), _san, adding=adding)
     if adding and not sans:
         sans = (San(SanId(0), "SAN", 400e6),)
     record = msgspec.structs.replace(record, nodes=nodes, networks=networks, sans=sans)
     record = msgspec.structs.replace(record, links=_read_links(root, record))
-    record = read_vms(root, record, adding=adding, seed=seed)
+    record = read_vms(root, pool.with_volumes(record), adding=adding, seed=seed)
     if platform is not None:
         record = on_release(record, read_profile(root, record.profile, platform))
     elif any(volume.share for volume in record.volumes) and not record.profile.failures.file_shares:
@@ -71,6 +73,7 @@ def read_cluster(root: Table, base: ClusterRecord | None, seed: int, platform: P
         raise root.error(f"{text} Use 'storage = \"shared volume\"', or another platform.")
     if not record.nodes:
         raise root.error("the cluster has no nodes. Use a 'sample' or an 'inventory', or add a [[node]].")
+    record = pool.with_pool(record)
     for sentence in (*inconsistencies(record), *_on_dead_nodes(record), *_without_gpus(record)):
         raise root.error(f"the cluster isn't consistent: {sentence}")
     return record
@@ -164,6 +167,10 @@ def _network(table: Table, number: int, before: Network | None) -> Network:
 
 
 def _san(table: Table, number: int, before: San | None) -> San:
+    if before is not None and before.is_pool:
+        raise table.error(
+            f"{before.name} is a pool, whose speed follows from its drives. Change it with [pool].", "name"
+        )
     san = before or San(SanId(number), table.needed("name", table.text("name")), 400e6)
     san = with_given_fields(table, san, "bytes_per_second", "iops", "latency_seconds", "up", "persistent_reservations")
     san = with_given_fields(table, san, "site", "rack")

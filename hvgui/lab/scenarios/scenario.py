@@ -151,7 +151,7 @@ inventory, it adds one. All but `name` (and, for a new one, `node` and `memory`)
   and takes nothing from migrations; a `video` does
 - `connections` TCP clients; `guest_cluster`; `video` true, false or `{ rate, buffer }`
 - new ones only: `disk` its size, `storage` "shared volume" (default), "share" (SMB 3), "lun" (one of its own) or
-  "local"; `san` the name of the SAN that it is on
+  "local"; `san` the name of the SAN that it is on, or `volume` that of its volume
 
 **[[node]]** `name`, `memory`, `root_reserve`, `live_migrations` (simultaneous), `site`, `rack`, `chassis`, `state` up,
 paused or down, `vote` false (an administrator has removed it), `processor` a name from the catalog ("2 x xeon-e5540",
@@ -174,6 +174,10 @@ than that per round trip), `up`, `address`.
 All three tables add an object with `new = true`, or without sample and inventory. A cluster that is defined from
 scratch has, unless it says otherwise, one network "LAN" at one gigabit and a SAN of 400 MB/s with one Cluster Shared
 Volume.
+
+**[pool]** or `storage = "direct"`: Storage Spaces Direct instead of the first SAN. Per node `drives`, `drive_size`,
+`media`, `cache_drives` and `cache_size`; `resiliency`, `repair_speed`. **[[pool.node]]** `name`, and other drives for
+it. **[[pool.volume]]** `name`, `size`, `resiliency`, `mirror_share`, `coordinator`; `new = true` adds one.
 
 **[profile]** `base` a platform ("2012 R2"; default: the cluster's own), and overrides of its values:
 

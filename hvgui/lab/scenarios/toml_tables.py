@@ -16,7 +16,14 @@ from typing import Protocol, TypeVar
 
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.values.names import list_names
-from hvgui.cluster.values.units import format_bytes, one_line, parse_bytes, parse_duration, parse_rate
+from hvgui.cluster.values.units import (
+    format_bytes,
+    one_line,
+    parse_bytes,
+    parse_drive_bytes,
+    parse_duration,
+    parse_rate,
+)
 from hvgui.exchange.files.text_encoding import DamagedTextError, as_utf8
 from hvgui.lab.messages.errors import LabError
 
@@ -242,6 +249,11 @@ class Table:
     def size(self, key: str) -> int | None:
         """Return a size in bytes, such as "4 GB"."""
         return self._quantity(key, parse_bytes, "a size such as '4 GB' or '512 MB'")
+
+    def drive_size(self, key: str, usual_bytes: int) -> int:
+        """Return the size of a physical drive as it is sold, such as "3.84 TB", or `usual_bytes` if it isn't given."""
+        size = self._quantity(key, lambda value: parse_drive_bytes(str(value)), "a size such as '3.84 TB' or '960 GB'")
+        return usual_bytes if size is None else size
 
     def rate(self, key: str) -> float | None:
         """Return a speed in bytes per second, such as "1 Gbit/s"."""

@@ -211,7 +211,10 @@ class _Draft:
         if storage == "lun":
             lun = self._cluster.add_lun(f"LUN-{name}", size + memory_bytes, LunUse.VM, owner.id, self._or_first(san))
             return msgspec.structs.replace(disk, path=f"E:\\{name}\\{disk.name}", lun=lun)
-        volume = self._volume(owner, san, is_share=storage == "share")
+        if storage == "volume" and (named := table.text("volume")) is not None:
+            volume = find_one(table, "volume", named, "Cluster Shared Volume", self._cluster.volumes).id
+        else:
+            volume = self._volume(owner, san, is_share=storage == "share")
         self._cluster.volumes[volume] = self._filled(self._cluster.volumes[volume], size)
         path = f"{self._cluster.volumes[volume].path}\\{name}\\{disk.name}"
         return msgspec.structs.replace(disk, path=path, volume=volume)

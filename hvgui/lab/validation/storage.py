@@ -96,7 +96,7 @@ def _all_listed(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     for san in subject.cluster.sans.values():
         if not san.up:
             yield _silent(san)
-        if san.is_pool:
+        if san.is_pool and not subject.cluster.pool.exists:
             yield warning_finding(san.name, POOL_NOT_SIMULATED, "Run Test-Cluster on the real cluster.")
 
 
@@ -133,7 +133,7 @@ def _paths(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
                 yield failure_finding(f"{node.name} – {san.name}", text, "Restore the path.")
         yield from _uneven(subject, san)
     for lun in subject.each(cluster.luns.values()):
-        if not lun.up:
+        if not lun.up and not cluster.pool.is_san(lun.san):
             yield failure_finding(lun.name, f"{lun.name} has failed and can't be accessed.", "Restore the LUN.")
 
 

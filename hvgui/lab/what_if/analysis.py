@@ -13,19 +13,21 @@ from concurrent.futures import Executor, Future, as_completed
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.pool import Drive, DriveKey, DriveState
 from hvgui.cluster.records.storage import POOL_NOT_SIMULATED
 from hvgui.cluster.results.assessment import Aspect, Assessment
 from hvgui.cluster.results.what_if import PLACE_KINDS, RoomLeft, WhatIfCase, WhatIfKind, WhatIfOutcome, WhatIfReport
+from hvgui.cluster.rules.pool_health import offline_without
 from hvgui.cluster.rules.quorum import has_witness, nodes_in, places, sans_in
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import list_names
 from hvgui.engine.saving import saved_world
 from hvgui.engine.state.world import World
-from hvgui.exchange.reports.what_if_report import trial_warnings
+from hvgui.exchange.reports.what_if_report import failed_names, repair_text, trial_warnings
 from hvgui.lab.forecasts.consequences import assess_world
 from hvgui.lab.what_if.trial import remaining_capacity, run_trials
 from hvgui.requests.checks.assessment import FURTHER_OVERLOAD, assess, n_minus_1_of, place_statements, with_statements
-from hvgui.requests.checks.n_minus_1 import LossResult, memory_doubt
+from hvgui.requests.checks.n_minus_1 import LossResult, memory_doubt, volumes_go_offline
 from hvgui.requests.core.problems import vm_names
 
 MORE_LOAD = 1.1
@@ -46,10 +48,10 @@ def cases_of(
     cluster: Cluster, most_nodes: int = 1, *, drains: bool = True, load: bool = True
 ) -> tuple[WhatIfCase, ...]:
     """Return the usual cases: each node fails, or is drained, or the load is 10% higher. `most_nodes`: how many fail
-    together at most. Sites, racks and chassis are included."""
+    together at most. Sites, racks, chassis and the drives of a pool are included."""
     up = up_nodes(cluster)
     cases = [case for count in range(1, most_nodes + 1) for case in crashes_of(up, count)]
-    cases += fault_domain_cases(cluster)
+    cases += (*fault_domain_cases(cluster), *drive_cases(cluster, with_nodes=most_nodes > 1))
     if drains:
         cases += [WhatIfCase(WhatIfKind.DRAIN, (node,)) for node in up]
     if load:
@@ -77,6 +79,30 @@ def fault_domain_cases(cluster: Cluster) -> tuple[WhatIfCase, ...]:
         if nodes or sans or witness:
             cases.append(WhatIfCase(_KINDS[place.kind], nodes, place=place.name, sans=sans, witness=witness))
     return tuple(cases)
+
+
+def drive_cases(cluster: Cluster, *, with_nodes: bool) -> tuple[WhatIfCase, ...]:
+    """Return the failure of the most important drive of each node. `with_nodes`: also that of each node together with
+    the most important drive of the others."""
+    up = up_nodes(cluster)
+    repaired = {(one.node, one.drive) for volume in cluster.pool.volumes for one in volume.repairs}
+    working = [drive for drive in cluster.pool.drives if drive.state is DriveState.OK and drive.node in up]
+    # Of the drives of a node that are alike, the first stands for all.
+    alike = {(one.node, one.is_cache, one.size_bytes, one.key in repaired): one for one in reversed(working)}
+    drives = sorted(alike.values(), key=lambda drive: drive.key)
+
+    def worst(among: Sequence[Drive], nodes: tuple[NodeId, ...] = ()) -> DriveKey:
+        def harm(one: Drive) -> tuple[int, bool, int]:
+            return len(offline_without(cluster, nodes, (one.key,))), not one.is_cache, one.size_bytes
+
+        return max(among, key=harm).key
+
+    own = {node: [drive for drive in drives if drive.node == node] for node in up}
+    others = {node: [drive for drive in drives if drive.node != node] for node in up if with_nodes}
+    return (
+        *(WhatIfCase(WhatIfKind.DRIVE, (node,), drive=worst(some)) for node, some in own.items() if some),
+        *(WhatIfCase(WhatIfKind.NODE_AND_DRIVE, (n,), drive=worst(some, (n,))) for n, some in others.items() if some),
+    )
 
 
 def run_study(
@@ -144,7 +170,8 @@ def report_of(
     assessment = with_trials(cluster, assess(cluster) if present is None else present, outcomes)
     up, names = len(up_nodes(cluster)), {node.id: node.name for node in cluster.nodes.values()}
     doubt = memory_doubt(cluster)
-    of_failures = _of_failures(cluster.name, names, up, outcomes, _of_places(cluster, outcomes, doubt))
+    others = _of_places(cluster, outcomes, doubt) + _of_drives(cluster, outcomes, doubt)
+    of_failures = _of_failures(cluster.name, names, up, outcomes, others)
     crashes = [one for one in outcomes if one.case.kind is WhatIfKind.CRASH]
     if not all(one.is_survived for one in _losses(crashes, 1)):
         doubt = ""  # With more memory it would fail as well.
@@ -162,7 +189,7 @@ def report_of(
         conclusion=of_failures
         + _of_unclustered(cluster, outcomes)
         + _of_saving(cluster)
-        + (f" {POOL_NOT_SIMULATED}" if cluster.has_pool else ""),
+        + (f" {POOL_NOT_SIMULATED}" if cluster.has_pool and not cluster.pool.exists else ""),
         doubt=doubt,
     )
 
@@ -175,13 +202,13 @@ def _in_doubt(cluster: Cluster, outcomes: Sequence[WhatIfOutcome], doubt: str) -
         worst = max(bad, key=_badness)
         lost = " and ".join(cluster.nodes[node].name for node in worst.case.nodes)
         told += f" It can't sustain the simultaneous failure of {lost}, which {_damage(worst)}."
-    return told + _of_places(cluster, outcomes, doubt)
+    return told + _of_places(cluster, outcomes, doubt) + _of_drives(cluster, outcomes, doubt)
 
 
 def _of_failures(
     name: str, names: Mapping[NodeId, str], up: int, outcomes: Sequence[WhatIfOutcome], places: str
 ) -> str:
-    """Return what failures of nodes, sites and racks mean. `places`: the sentences on sites and racks."""
+    """Return what failures of nodes, sites and racks mean. `places`: the sentences on sites, racks and drives."""
     if places and not any(one.case.kind is WhatIfKind.CRASH for one in outcomes):
         return f"{name}{places.removeprefix(' It')}"
     return f"{conclusion(name, names, up, outcomes)}{places}"
@@ -208,6 +235,24 @@ def _of_places(cluster: Cluster, outcomes: Sequence[WhatIfOutcome], doubt: str) 
     for place in dict.fromkeys(stored.values()):
         vms = [vm for vm, where in stored.items() if where == place]
         told += f" {vm_names(cluster, vms)} {'is' if len(vms) == 1 else 'are'} stored in {place} only."
+    return told
+
+
+def _of_drives(cluster: Cluster, outcomes: Sequence[WhatIfOutcome], doubt: str) -> str:
+    """Describe whether the cluster survives the failure of a drive, also together with a node, and its repair."""
+    told = ""
+    for kind, what in ((WhatIfKind.DRIVE, "drive"), (WhatIfKind.NODE_AND_DRIVE, "node together with a drive")):
+        tried = [one for one in outcomes if one.case.kind is kind]
+        if bad := [one for one in tried if not one.is_survived]:
+            worst = max(bad, key=_badness)
+            told += f" It can't sustain the failure of {failed_names(worst.case, cluster)}, which {_damage(worst)}."
+        elif tried and (kind is WhatIfKind.DRIVE or not doubt):
+            are_all = len(tried) == len(up_nodes(cluster))
+            which = f"any {what}" if are_all else f"a {what} in the simulated scenarios"
+            told += f" It can sustain the failure of {which}."
+            if kind is WhatIfKind.DRIVE:
+                slowest = max(tried, key=lambda one: (not one.has_room_for_repair, one.repair_seconds or math.inf))
+                told += f" {repair_text(slowest)}"
     return told
 
 
@@ -269,6 +314,8 @@ def _result(cluster: Cluster, outcome: WhatIfOutcome) -> LossResult:
         return LossResult("unknown", "it can't be simulated")
     if not outcome.has_quorum:
         return LossResult("no", "the cluster loses quorum")
+    if outcome.offline_volumes:
+        return LossResult("no", volumes_go_offline(cluster, outcome.offline_volumes))
     down = [fate.vm for fate in outcome.clustered_down]
     if down:
         return LossResult("no", f"no other node restarts {vm_names(cluster, down)}")
@@ -344,13 +391,16 @@ def _all_well(cluster: str, good: str, crashes: Sequence[WhatIfOutcome], survive
     return f"{begins}. Only {tried} of {whole} possible failures of {_nodes(more)} {were} simulated."
 
 
-def _badness(one: WhatIfOutcome) -> tuple[bool, int, int]:
-    return not one.has_quorum, len(one.clustered_down), len(one.cut_off)
+def _badness(one: WhatIfOutcome) -> tuple[bool, int, int, int]:
+    return not one.has_quorum, len(one.clustered_down), len(one.offline_volumes), len(one.cut_off)
 
 
 def _damage(one: WhatIfOutcome) -> str:
     if one.refused:
         return f"couldn't be simulated ({one.refused.rstrip('.')})"
+    if one.has_quorum and (count := len(one.offline_volumes)):
+        vms = f" and {_vms(len(one.clustered_down))}" if one.clustered_down else ""
+        return f"takes {'one volume' if count == 1 else f'{count} volumes'}{vms} offline"
     if one.has_quorum and not one.clustered_down:
         return f"leaves {_vms(len(one.cut_off))} without a network"
     return "costs the quorum" if not one.has_quorum else f"leaves {_vms(len(one.clustered_down))} offline"

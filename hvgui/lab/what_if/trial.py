@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from functools import lru_cache
+from math import inf
 
 from msgspec.structs import replace
 
@@ -11,15 +12,18 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.labels import label
 from hvgui.cluster.records.balancing import Tips
 from hvgui.cluster.records.nodes import DrainState, NodeState
+from hvgui.cluster.records.pool import RETIRED_AFTER_SECONDS
 from hvgui.cluster.records.storage import San
 from hvgui.cluster.records.tasks import Task, TaskKind, TaskState
 from hvgui.cluster.records.vm_settings import Load, LoadCurve
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.results.assessment import Aspect
 from hvgui.cluster.results.what_if import RoomLeft, VmFate, WhatIfCase, WhatIfKind, WhatIfOutcome
+from hvgui.cluster.rules.pool_capacity import has_room_for_repair
+from hvgui.cluster.rules.pool_health import present_outage, repair_progress
 from hvgui.cluster.rules.quorum import quorum_status, sans_of
 from hvgui.cluster.rules.switches import NetworkOutages
-from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.values.ids import LunId, NodeId, VmId
 from hvgui.cluster.values.units import NANOSECONDS, format_bytes, nanoseconds
 from hvgui.engine import run
 from hvgui.engine.balancing.n_minus_1 import MOST, Headroom, Scarce, more_like
@@ -29,12 +33,15 @@ from hvgui.engine.saving import saved_world
 from hvgui.engine.state.world import Silent, World
 from hvgui.requests.checks.assessment import assess, worsened
 from hvgui.requests.checks.n_minus_1 import memory_doubt
+from hvgui.requests.checks.pool_checks import volume_names
+from hvgui.requests.checks.storage_checks import vms_above
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.core.request import Request
 from hvgui.requests.failover.quorum import FailWitnessShare
 from hvgui.requests.nodes.failures import CrashNode
 from hvgui.requests.nodes.pause_and_drain import DrainNode
 from hvgui.requests.nodes.random_failures import StopChaos
+from hvgui.requests.storage.pool import FailDrive
 from hvgui.requests.storage.sans import FailSan
 from hvgui.requests.vms.memory_and_processors import SetLoad
 
@@ -77,7 +84,7 @@ def run_trial(world: World, case: WhatIfCase, pause: Pause = _on) -> WhatIfOutco
     fork.cluster.put(world.cluster.load_watch.only_limits)
     fork.cluster.put(Tips())
     run.apply(fork, StopChaos(), Silent())
-    trial = _crash if case.kind.is_loss else _drain if case.kind is WhatIfKind.DRAIN else _load
+    trial = {WhatIfKind.DRAIN: _drain, WhatIfKind.LOAD: _load, WhatIfKind.DRIVE: _drive}.get(case.kind, _crash)
     outcome = trial(fork, case, pause)
     return outcome if outcome.refused else _assessed(outcome, world.cluster, fork)
 
@@ -135,7 +142,8 @@ class _Losses(Silent):
         self.is_over = False
         self._awaits_memory = False
         self._began_ns, self._sans = world.now_ns, frozenset(case.sans)
-        for node in case.nodes:
+        self._online = [one.lun for one in world.cluster.pool.volumes if world.cluster.luns[one.lun].up]
+        for node in case.nodes if case.kind.is_loss else ():
             for vm in world.cluster.vms_on(node):
                 if world.cluster.vms[vm].state.holds_memory:
                     self.since[vm] = world.now_ns
@@ -159,14 +167,24 @@ class _Losses(Silent):
         # without its disks and will fail.
         waits = waits and not (world.joining and world.lost)
         self.is_over = not works and waits
-        if self.is_over and self._sans and world.stopped:
+        if self.is_over and world.stopped and (self._sans or self.offline(world.cluster)):
             # Checked only once, because thousands of VMs may wait for half an hour.
             self._awaits_memory = self._awaits_memory or self._may_start(world.cluster)
             self.is_over = not self._awaits_memory
 
     def _may_start(self, cluster: Cluster) -> bool:
         """Return whether a VM waits for memory although its storage is there."""
-        return any(self.lost_san(cluster, vm) is None for vm in self.since if cluster.vms[vm].pending)
+        waiting = (vm for vm in self.since if cluster.vms[vm].pending)
+        on_offline = self.on_offline(cluster)
+        return any(self.lost_san(cluster, vm) is None and vm not in on_offline for vm in waiting)
+
+    def offline(self, cluster: Cluster) -> tuple[LunId, ...]:
+        """Return the volumes of the pool that have gone offline in this trial."""
+        return tuple(lun for lun in self._online if not cluster.luns[lun].up)
+
+    def on_offline(self, cluster: Cluster) -> dict[VmId, LunId]:
+        """Return the VMs with disks on those volumes, each with one of them."""
+        return {vm: lun for lun in self.offline(cluster) for vm in vms_above(cluster, lun)}
 
     def lost_san(self, cluster: Cluster, vm: VmId) -> San | None:
         """Return the SAN with disks of the VM that has failed in this trial, if any."""
@@ -177,21 +195,52 @@ def _crash(world: World, case: WhatIfCase, pause: Pause) -> WhatIfOutcome:
     before, began_ns = world.cluster.fork(), world.now_ns
     sink = _Losses(world, case)
     witness = (FailWitnessShare(),) if case.witness else ()
-    for request in (*map(CrashNode, case.nodes), *map(FailSan, case.sans), *witness):
+    drive = (FailDrive(*case.drive),) if case.drive else ()
+    crashes = map(CrashNode, case.nodes if case.kind.is_loss else ())
+    for request in (*drive, *crashes, *map(FailSan, case.sans), *witness):
         why = _begun(world, request, sink)
         if why:
             return WhatIfOutcome(case, refused=why)
     _follow(world, MAX_SECONDS, sink, pause, lambda: sink.is_over)
-    if case.sans:
+    if case.sans or sink.offline(world.cluster):
         sink.since.update({vm: since_ns for vm, since_ns in world.stopped.items() if vm not in sink.since})
     fates = [_fate(before, world.cluster, vm, sink) for vm in sorted(sink.since) if vm in world.cluster.vms]
+    has_quorum = bool(quorum_status(world.cluster).active)
+    on_offline = sink.on_offline(world.cluster) if has_quorum else {}
+    fates = [_without_volume(world.cluster, fate, on_offline.get(fate.vm)) for fate in fates]
     ended_ns = max([*sink.back.values(), began_ns])
     return WhatIfOutcome(
         case,
         tuple(fates),
         (ended_ns - began_ns) / NANOSECONDS,
-        has_quorum=bool(quorum_status(world.cluster).active),
+        has_quorum=has_quorum,
+        offline_volumes=sink.offline(world.cluster),
+        has_room_for_repair=case.drive is None or has_room_for_repair(world.cluster.pool),
     )
+
+
+def _without_volume(cluster: Cluster, fate: VmFate, lun: LunId | None) -> VmFate:
+    """Return the fate of a VM, with the volume of the pool as the reason if that is offline."""
+    if lun is None or fate.down_seconds is not None:
+        return fate
+    return replace(
+        fate, why=f"{cluster.vms[fate.vm].name} can't run because {volume_names(cluster, [lun])} is offline."
+    )
+
+
+def _drive(world: World, case: WhatIfCase, pause: Pause) -> WhatIfOutcome:
+    """Fail a drive and follow it until its repair has begun. The rest is calculated from the repair's speed."""
+    began_ns, outcome = world.now_ns, _crash(world, case, pause)
+    if not outcome.is_survived or not outcome.has_room_for_repair:
+        return outcome
+    sink = Silent()
+    _follow(world, RETIRED_AFTER_SECONDS, sink, pause, lambda: not present_outage(world.cluster).drives)
+    _follow(world, MIN_SECONDS, sink, pause, lambda: False)
+    left_seconds = repair_progress(world.cluster.pool, world.now_ns).seconds_left
+    if left_seconds == inf:
+        return outcome
+    seconds = (world.now_ns - began_ns) / NANOSECONDS + left_seconds
+    return replace(outcome, seconds=seconds, repair_seconds=seconds)
 
 
 def _fate(before: Cluster, after: Cluster, vm: VmId, sink: _Losses) -> VmFate:

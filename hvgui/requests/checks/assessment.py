@@ -1,4 +1,4 @@
-"""Assesses the state of a cluster: overload, broken rules, N-1 capacity, quorum, free space and lost clients.
+"""Assesses the state of a cluster: overload, broken rules, N-1 capacity, quorum, storage and lost clients.
 
 Every verdict of hvgui comes from here. `assess` judges a state, and `worsened` says what a change makes worse.
 """
@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
+from math import inf
 
 from msgspec.structs import replace
 
@@ -14,6 +15,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.labels import label
 from hvgui.cluster.records.failover import AffinityRule
 from hvgui.cluster.records.nodes import DrainState, Node, NodeState, ServiceState
+from hvgui.cluster.records.pool import DriveState, Health
 from hvgui.cluster.records.storage import POOL_NOT_SIMULATED, Volume, VolumeState
 from hvgui.cluster.records.tasks import Task, TaskKind
 from hvgui.cluster.records.vms import VmState
@@ -26,6 +28,17 @@ from hvgui.cluster.results.assessment import (
     most_serious_first,
 )
 from hvgui.cluster.results.metrics import MetricsSample
+from hvgui.cluster.rules.pool_capacity import has_room_for_repair
+from hvgui.cluster.rules.pool_health import (
+    Loss,
+    PoolOutage,
+    drive_name,
+    health,
+    outlook,
+    repair_progress,
+    why_offline,
+    why_unhealthy,
+)
 from hvgui.cluster.rules.quorum import (
     fault_domains,
     has_witness,
@@ -37,10 +50,11 @@ from hvgui.cluster.rules.quorum import (
 )
 from hvgui.cluster.rules.storage_access import volume_state
 from hvgui.cluster.rules.switches import NetworkOutages
-from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.values.ids import LunId, NodeId, VmId
 from hvgui.cluster.values.names import list_names
-from hvgui.cluster.values.units import format_bytes
+from hvgui.cluster.values.units import format_bytes, format_seconds
 from hvgui.requests.checks.n_minus_1 import LossResult, SpareCapacity, memory_doubt
+from hvgui.requests.checks.pool_checks import rounded, volume_names
 from hvgui.requests.core.problems import member_names, vm_names
 from hvgui.requests.core.request import node_name
 
@@ -70,6 +84,8 @@ def assess(cluster: Cluster, cpu_shares: CpuShares | None = None, *, failures: b
         *(one for rule in cluster.affinity.in_force for one in _broken_rule(cluster, rule)),
         *_of_networks(cluster),
         *_of_storage(cluster),
+        *_pool_health(cluster),
+        *_pool_reserve(cluster),
     ]
     assumed = [
         "guests have their average load" if cpu_shares is None else "guests keep their current load",
@@ -79,7 +95,7 @@ def assess(cluster: Cluster, cpu_shares: CpuShares | None = None, *, failures: b
     n_minus_1: Answer = "unknown"
     if failures:
         n_minus_1, found = _of_failures(cluster)
-        statements += found
+        statements += (*found, *_pool_failures(cluster))
         assumed.append("VMs that are off stay off")
         if any(vm.memory.settings.dynamic for vm in cluster.vms.values()):
             assumed.append("after a failure, VMs restart with their startup memory")
@@ -90,7 +106,7 @@ def assess(cluster: Cluster, cpu_shares: CpuShares | None = None, *, failures: b
         not_checked.append(FURTHER_OVERLOAD)
     else:
         not_checked.append("N-1 capacity")
-    if cluster.has_pool:
+    if cluster.has_pool and not cluster.pool.exists:
         title = "Storage pool isn't checked"
         statements.append(Statement(Aspect.POOL, Rating.WARNING, title, POOL_NOT_SIMULATED, POOL_NOT_SIMULATED))
         not_checked.append("Storage Spaces Direct")
@@ -105,6 +121,8 @@ def _assumed(cluster: Cluster) -> Iterator[str]:
         yield "disks are half full if the imported table doesn't specify their used space"
     if any(volume.is_size_assumed for volume in cluster.volumes.values()):
         yield "the storage is as large as the disks need"
+    if cluster.pool.exists:
+        yield "every volume of the pool has data on all of its drives"
     parted = [one for one in cluster.networks.values() if one.partition]
     used = {adapter.network for vm in cluster.vms.values() for adapter in vm.adapters} if parted else ()
     if names := [one.name for one in parted if one.id in used]:
@@ -123,7 +141,7 @@ def worsened(
     found = [one for one in now.troubles if one.forecast]
     if not found:
         return replace(now, statements=())
-    needs_failures = any(one.aspect in (Aspect.N_MINUS_1, Aspect.SITES) for one in found)
+    needs_failures = any(one.aspect in (Aspect.N_MINUS_1, Aspect.SITES, Aspect.POOL_FAILURES) for one in found)
     usual = usual_cpu_shares(before)
     known = {(one.aspect, one.subject): one for one in assess(before, usual, failures=needs_failures).troubles}
     usual_after = usual_cpu_shares(after)
@@ -402,7 +420,10 @@ def fullness(volume: Volume) -> Rating:
 
 def _of_storage(cluster: Cluster) -> Iterator[Statement]:
     sans = [san.name for san in cluster.sans.values() if not san.up]
-    for name in (*sans, *(lun.name for lun in cluster.luns.values() if not lun.up)):
+    # Volumes of the pool have one statement together, with the reason.
+    down = {lun.id: lun for lun in cluster.luns.values() if not lun.up}
+    of_pool = {lun.id for lun in down.values() if cluster.pool.is_san(lun.san)}
+    for name in (*sans, *(lun.name for lun in down.values() if lun.id not in of_pool)):
         yield Statement(Aspect.STORAGE, Rating.BAD, f"{name} is unavailable", f"{name} is unavailable.", subject=name)
     for path in cluster.paths.values():
         node, san = cluster.nodes[path.node], cluster.sans[path.san]
@@ -410,7 +431,8 @@ def _of_storage(cluster: Cluster) -> Iterator[Statement]:
             title = f"{node.name} can't access {san.name}"
             yield Statement(Aspect.STORAGE, Rating.WARNING, title, f"{title}.", subject=title, node=node.id)
     for volume in cluster.volumes.values():
-        yield from (replace(one, subject=volume.name, volume=volume.id) for one in _of_volume(cluster, volume))
+        found = (one for one in _of_volume(cluster, volume) if volume.lun not in of_pool or one.aspect is Aspect.SPACE)
+        yield from (replace(one, subject=volume.name, volume=volume.id) for one in found)
 
 
 def _of_volume(cluster: Cluster, volume: Volume) -> Iterator[Statement]:
@@ -431,6 +453,106 @@ def _of_volume(cluster: Cluster, volume: Volume) -> Iterator[Statement]:
             free=format_bytes(max(0, volume.size_bytes - volume.used_bytes)),
         )
         yield replace(found, amount=share)
+
+
+# Storage Spaces Direct
+
+
+def _pool_health(cluster: Cluster) -> Iterator[Statement]:
+    """Return a statement on the volumes that are offline, and one on the others that aren't healthy."""
+    states = health(cluster)
+    offline = [lun for lun, state in states.items() if state is Health.OFFLINE]
+    if offline:
+        found = _stated(
+            Aspect.POOL_HEALTH,
+            Rating.BAD,
+            f"{_volumes_are(cluster, offline)} offline",
+            f"{{volumes}} [{_are(offline)}|will be] offline because {{why}}.",
+            volumes=volume_names(cluster, offline),
+            why=why_offline(cluster, offline[0]),
+        )
+        yield replace(found, subject="offline", amount=len(offline))
+    degraded = [lun for lun, state in states.items() if state in (Health.DEGRADED, Health.REPAIRING)]
+    if not degraded:
+        return
+    title, progress = f"{_volumes_are(cluster, degraded)} degraded", repair_progress(cluster.pool)
+    worst = max(degraded, key=lambda lun: len(why_unhealthy(cluster, lun)))
+    sentence = f"{volume_names(cluster, degraded)} {_are(degraded)} degraded because {why_unhealthy(cluster, worst)}."
+    if cluster.pool.is_repairing and progress.seconds_left < inf:
+        title = f"{_volumes_are(cluster, degraded)} being repaired"
+        left, time = progress.total_bytes - progress.done_bytes, format_seconds(rounded(progress.seconds_left))
+        sentence += f" The repair has {format_bytes(left)} left, which takes an estimated {time}."
+    # Forecasts don't mention it, because it follows from any node or drive that is taken out.
+    yield Statement(Aspect.POOL_HEALTH, Rating.WARNING, title, sentence, subject="degraded", amount=len(degraded))
+
+
+def _are(luns: Sequence[LunId]) -> str:
+    return "is" if len(luns) == 1 else "are"
+
+
+def _volumes_are(cluster: Cluster, luns: Sequence[LunId]) -> str:
+    return f"{volume_names(cluster, luns)} is" if len(luns) == 1 else f"{len(luns):,} volumes are"
+
+
+def _pool_reserve(cluster: Cluster) -> Iterator[Statement]:
+    """Return the statement that there is no room to rebuild the drives that are lost, or the next one."""
+    pool = cluster.pool
+    if not pool.volumes or has_room_for_repair(pool, one_more=True):
+        return
+    lost = [drive_name(cluster, one.key) for one in pool.drives if one.state is not DriveState.OK and not one.is_cache]
+    if lost and not has_room_for_repair(pool):
+        words = "The pool [has|will have] no room to rebuild the data of {drives} without a replacement."
+        yield _stated(Aspect.POOL_RESERVE, Rating.BAD, "No room for the repair", words, drives=list_names(lost))
+    else:
+        words = "The pool [has|will have] too little reserve: if {which} drive fails, there is no room to rebuild it."
+        yield _stated(
+            Aspect.POOL_RESERVE, Rating.WARNING, "Too little reserve", words, which="another" if lost else "a"
+        )
+
+
+def _pool_failures(cluster: Cluster) -> Iterator[Statement]:
+    """Return the statement on what else may fail while the pool's volumes stay online."""
+    states = health(cluster)
+    online = [lun for lun, state in states.items() if state is not Health.OFFLINE]
+    if not online:
+        return
+
+    def at_risk(loss: Loss) -> dict[LunId, PoolOutage]:
+        found = outlook(cluster, loss)
+        return {lun: outage for lun in online if (outage := found[lun]) is not None}
+
+    for loss in (Loss.DRIVE, Loss.NODE):
+        if risks := at_risk(loss):
+            first = next(iter(risks.values()))
+            failed = [
+                *(node_name(cluster, one) for one in first.nodes),
+                *(drive_name(cluster, k) for k in first.drives),
+            ]
+            if not failed:
+                return  # The cluster has lost quorum, which has its own statement.
+            luns = [lun for lun, outage in risks.items() if outage == first]
+            found = _stated(
+                Aspect.POOL_FAILURES,
+                Rating.WARNING,
+                f"Losing {loss.value} takes volumes offline",
+                f"{{volumes}} [{'goes' if len(luns) == 1 else 'go'}|will go] offline if {{failed}} fails.",
+                volumes=volume_names(cluster, luns),
+                failed=failed[0],
+            )
+            # In a forecast, the statement on N-1 capacity covers the loss of a node.
+            yield replace(found, amount=len(risks), forecast=found.forecast if loss is Loss.DRIVE else "")
+            return
+    if len(online) < len(states):
+        return
+    if not at_risk(Loss.TWO_NODES):
+        most, limit = "two nodes", "any two nodes fail"
+    elif not at_risk(Loss.NODE_AND_DRIVE):
+        most, limit = "a node and a drive", "a node and a drive fail, but not if two nodes fail"
+    else:
+        most, limit = "a node or a drive", "one node or one drive fails, but not if a node and a drive fail"
+    room = " The pool has room to rebuild a drive." if has_room_for_repair(cluster.pool, one_more=True) else ""
+    sentence = f"All volumes of the pool stay online if {limit}.{room}"
+    yield Statement(Aspect.POOL_FAILURES, Rating.GOOD, f"Volumes can lose {most}", sentence)
 
 
 # Failures

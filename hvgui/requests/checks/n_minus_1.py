@@ -25,11 +25,13 @@ from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vms import Priority, VirtualMachine, VmState
 from hvgui.cluster.results.assessment import UNKNOWN_MEMORY_NOTE, Answer
 from hvgui.cluster.rules.connectivity import is_alive
+from hvgui.cluster.rules.pool_health import offline_without
 from hvgui.cluster.rules.quorum import quorum_status_among, witness_host
 from hvgui.cluster.rules.storage_access import reaches_lun
 from hvgui.cluster.rules.switches import NetworkOutages
 from hvgui.cluster.values.ids import LunId, NodeId, SanId, VmId, VolumeId
 from hvgui.requests.checks.failover_placement import Rooms, moving_group, place, refusal
+from hvgui.requests.checks.pool_checks import volume_names
 from hvgui.requests.checks.start_checks import min_vcpus
 from hvgui.requests.core.problems import vm_names
 
@@ -43,7 +45,8 @@ MAX_LOOKED_AT = 200
 
 
 class LossResult(msgspec.Struct, frozen=True):
-    """Whether all running clustered VMs would run again after a loss, with their networks."""
+    """Whether all running clustered VMs would run again after a loss, with their networks, and all volumes of a
+    pool would stay online."""
 
     answer: Answer
     why: str = ""
@@ -59,6 +62,11 @@ def memory_doubt(cluster: Cluster) -> str:
     """Return why no loss can be called sustained, as a clause. Empty: the memory of all VMs is known."""
     vms = [vm.id for vm in cluster.vms.values() if UNKNOWN_MEMORY_NOTE in vm.notes]
     return f"the imported table doesn't specify the memory of {vm_names(cluster, vms)}" if vms else ""
+
+
+def volumes_go_offline(cluster: Cluster, luns: Collection[LunId]) -> str:
+    """Return a clause such as `Volume1 and Volume2 go offline`."""
+    return f"{volume_names(cluster, luns)} {'goes' if len(luns) == 1 else 'go'} offline"
 
 
 def surely_fit(needs: _Numbers, room: _Numbers) -> bool:
@@ -129,6 +137,8 @@ class SpareCapacity:
             left.put(replace(cluster.sans[san], up=False))
         if not quorum_status_among(left, (node for node in self._alive if node not in nodes)).active:
             return LossResult("no", "the cluster loses quorum")
+        if offline := offline_without(cluster, nodes):
+            return LossResult("no", volumes_go_offline(cluster, offline))
         stored = self._stored_on(sans)
         if stored:
             return LossResult("no", f"the storage of {vm_names(cluster, stored)} is lost")

@@ -38,7 +38,7 @@ from hvgui.requests.core.request import Request, node_name, node_names
 MAX_ADVISED_VOLUMES = 64
 MAX_ADVISED_BYTES = 64 * TIB
 MIRROR_SHARES = (0.05, 0.95)
-_FOLDER_NAME = re.compile(r"[^\\/:*?\"<>|\x00-\x1f\x7f-\x9f\u2028\u2029]{1,80}(?<!\.)")
+FOLDER_NAME = re.compile(r"[^\\/:*?\"<>|\x00-\x1f\x7f-\x9f\u2028\u2029]{1,80}(?<!\.)")
 _IN_POOL = "-StoragePoolFriendlyName 'S2D*'"
 _SETTINGS = {
     Resiliency.TWO_WAY: "-ResiliencySettingName Mirror -PhysicalDiskRedundancy 1",
@@ -141,7 +141,7 @@ class CreateVolume(PoolRequest, frozen=True, tag="create-volume"):
 
     def _name_problems(self, cluster: Cluster) -> tuple[Problem, ...]:
         name = self.name.strip()
-        if _FOLDER_NAME.fullmatch(name) is None:
+        if FOLDER_NAME.fullmatch(name) is None:
             return (Problem("name", "The name of a volume must be a valid folder name of 1 to 80 characters."),)
         taken = (*(one.name for one in cluster.volumes.values()), *(one.name for one in cluster.luns.values()))
         if not {name.lower(), lun_name_of(name).lower()}.isdisjoint(map(str.lower, taken)):

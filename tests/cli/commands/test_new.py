@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import shlex
 from pathlib import Path
+from typing import Any
 
 import pytest
 from hypothesis import given
@@ -15,11 +16,13 @@ from hvgui.cli.arguments import parse
 from hvgui.cli.commands.new import plan_of
 from hvgui.cli.terminal import BAD_INPUT
 from hvgui.cluster.records.network import GIGABIT, NetworkRole
+from hvgui.cluster.records.pool import Media, Resiliency
 from hvgui.cluster.releases.processors import PROCESSOR_MODELS
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.values.units import GIB, TIB
 from hvgui.exchange.building.lab_plan import (
     ARTICLE,
+    HYPERCONVERGED,
     LARGER,
     LabPlan,
     NetworkPlan,
@@ -70,6 +73,27 @@ def test_generated_command_reproduces_its_plan(plan: LabPlan) -> None:
     words = shlex.split(new_lab_command(plan))
     assert words[:3] == ["hvgui", "new", "lab.hvlab"]
     assert plan_of(parse(words[1:])) == plan
+
+
+@pytest.mark.parametrize("changes", [{}, {"drive_media": Media.HDD, "cache_drives": 2, "drive_bytes": 8 * 10**12 + 1}])
+def test_generated_command_reproduces_a_plan_with_a_pool(changes: dict[str, Any]) -> None:
+    plan = replace(HYPERCONVERGED, resiliency=Resiliency.DUAL_PARITY, cache_bytes=960 * 10**9, **changes)
+    assert plan_of(parse(shlex.split(new_lab_command(plan))[1:])) == plan
+
+
+def test_storage_direct_creates_a_pool(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+    lab = tmp_path / "hci.hvlab"
+    for wrong, says in (
+        (["--drives", "4"], "--drives needs --storage direct"),
+        (["--storage", "direct", "--san-iops", "5"], "--san-iops can't be used with"),
+        (["--storage", "direct", "--resiliency", "raid"], "Available: two-way mirror"),
+    ):
+        assert cli.main(["new", str(lab), *wrong]) == 2
+        assert says in capsys.readouterr().err
+    assert cli.main(["new", str(lab), "--storage", "direct", "--nodes", "2", "--drive-size", "1.92TB"]) == 0
+    pool = restore_world(read_lab(lab), lab).cluster.pool
+    assert [one.size_bytes for one in pool.drives] == [1_920 * 10**9] * 12
+    assert {one.resiliency for one in pool.volumes} == {Resiliency.TWO_WAY}
 
 
 def test_a_lab_is_written_and_opens(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:

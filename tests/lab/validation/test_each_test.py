@@ -8,7 +8,9 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.results.validation import ValidationResult, Verdict
 from hvgui.cluster.rules.consistency import inconsistencies
+from hvgui.lab.validation import pool
 from hvgui.lab.validation.running import ALL_TESTS, BY_ID, ValidationPlan, validate
+from pool_labs import pool_record
 from validation_faults import FAULTS, Fault, healthy_record
 
 CASES = [(name, number) for name, faults in FAULTS.items() for number in range(len(faults))]
@@ -28,9 +30,16 @@ def test_a_healthy_cluster_passes_every_test() -> None:
     record = healthy_record()
     assert inconsistencies(record) == ()
     report = validate(Cluster(record), _all_offline(record))
-    assert {result.id: result.findings for result in report.results if result.verdict is not Verdict.SUCCESS} == {}
+    others = {result.id: result.verdict for result in report.results if result.verdict is not Verdict.SUCCESS}
+    assert others == {test.id: Verdict.NOT_APPLICABLE for test in pool.TESTS}
     assert report.verdict is Verdict.SUCCESS
     assert [result.id for result in report.results] == [test.id for test in ALL_TESTS]
+
+
+@pytest.mark.parametrize("nodes", [2, 3, 4])
+def test_a_healthy_pool_passes_its_tests(nodes: int) -> None:
+    report = validate(Cluster(pool_record(nodes)), ValidationPlan(pool.TESTS))
+    assert [(result.verdict, result.findings) for result in report.results] == [(Verdict.SUCCESS, ())] * 5
 
 
 def test_there_is_a_fault_for_every_test() -> None:

@@ -19,6 +19,7 @@ from pytestqt.qtbot import QtBot
 
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.nodes import NodeState
+from hvgui.cluster.records.pool import Resiliency
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.values.ids import NodeId
 from hvgui.exchange.building.generated import generate_cluster
@@ -29,6 +30,8 @@ from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
 from hvgui.gui.shell.application import Application
 from hvgui.gui.style.theme import LIGHT
 from hvgui.requests.nodes.failures import CrashNode
+from hvgui.requests.storage.pool import FailDrive
+from pool_labs import pool_record
 from small_cluster import small_record, small_vm
 
 _LONG_MS = 60_000
@@ -83,6 +86,24 @@ def _try(qtbot: QtBot, window: WhatIfWindow) -> None:
     assert window.start.isEnabled()
     assert window.start.text() == "Run a&gain"
     assert not window.cancel.isEnabled()
+
+
+def test_drives_of_a_pool_fail_and_their_cells_show_the_repair(qtbot: QtBot, furnished: Furnish) -> None:
+    app = furnished(pool_record(3, Resiliency.TWO_WAY, 6))
+    window = _right_click(app, Ref(Kind.CLUSTER), "cluster.what-if")
+    _try(qtbot, window)
+    assert "It can sustain the failure of any drive." in window.banner.sentence.text()
+    picture = window.matrix.picture
+    qtbot.mouseClick(picture, Qt.MouseButton.LeftButton, pos=picture.places.place(3, 1).center().toPoint())
+    assert window.page.title.text() == "Drive 1 of NODE2 fails: No effect"
+    assert "is healthy again after an estimated" in window.page.words.text()
+    assert window.page.picture.cards.placed.cards[1].card.state == "Drive failed"
+    qtbot.keyClick(picture, Qt.Key.Key_Down)
+    assert window.page.title.text() == "NODE2 and drive 1 of NODE1 fail: VMs stay offline"
+    assert "Volume1 and Volume2 go offline." in window.page.words.text()
+    app.bridge.submit(FailDrive(NodeId(0), 1))
+    qtbot.waitUntil(lambda: "the pool" in window.banner.moment.text())
+    window.reject()
 
 
 def test_all_cases_are_tried_and_a_cell_leads_to_the_vm(qtbot: QtBot, furnished: Furnish) -> None:

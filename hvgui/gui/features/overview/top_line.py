@@ -51,9 +51,9 @@ _SWATCH = 20
 
 _ORDER = (Rating.BAD, Rating.WARNING, Rating.IN_PROGRESS, Rating.GOOD, Rating.UNKNOWN)
 """The end of the line may be collapsed, so good news must never come before bad news."""
-_FIRST_OF_EQUALS = (Aspect.POOL, Aspect.QUORUM, Aspect.UNAVAILABLE, Aspect.N_MINUS_1)
+_FIRST_OF_EQUALS = (Aspect.POOL, Aspect.QUORUM, Aspect.POOL_HEALTH, Aspect.UNAVAILABLE, Aspect.N_MINUS_1)
 _FIRST_OF_GOOD = (Aspect.N_MINUS_1, Aspect.QUORUM)
-_TABS = {Aspect.N_MINUS_1: "what if", Aspect.SITES: "what if", Aspect.QUORUM: "quorum"}
+_TABS = {Aspect.N_MINUS_1: "what if", Aspect.SITES: "what if", Aspect.POOL_FAILURES: "what if", Aspect.QUORUM: "quorum"}
 
 Shades = NDArray[np.uint8]
 """The shade of each VM, by its ID."""
@@ -337,6 +337,8 @@ def _verdict(cluster: Cluster, one: Statement, whole: Assessment) -> ClusterVerd
             why = tr("State of {name}: {state}.", name=node.name, state=node_state(node))
     elif one.volume is not None:
         ref = Ref(Kind.VOLUME, one.volume)
+    elif one.aspect in (Aspect.POOL_HEALTH, Aspect.POOL_RESERVE):
+        ref = Ref(Kind.SAN, cluster.pool.san)
     elif one.aspect is Aspect.UNAVAILABLE:
         ref = Ref(Kind.SERVICES)
     elif one.aspect is Aspect.N_MINUS_1:

@@ -48,7 +48,7 @@ def _of_node(context: CommandContext) -> None:
 def _of_places(context: CommandContext) -> None:
     from hvgui.gui.features.analysis.what_if.form import FailureChoice  # noqa: PLC0415  not before it is wanted
 
-    _open(context, FailureChoice(crashes=False, pairs=False, drains=False, load_percent=None))
+    _open(context, FailureChoice(crashes=False, pairs=False, drains=False, load_percent=None, drives=False))
 
 
 def _no_places(context: CommandContext) -> str:

@@ -18,7 +18,7 @@ from hvgui.cluster.values.units import format_seconds
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.forms.fields import Field, check_box, choice, number
 from hvgui.gui.widgets.forms.form_page import FieldRow, FormPage
-from hvgui.lab.what_if.analysis import crashes_of, fault_domain_cases, up_nodes
+from hvgui.lab.what_if.analysis import crashes_of, drive_cases, fault_domain_cases, up_nodes
 from hvgui.lab.what_if.background import MAX_WORKERS
 
 _MIN_PERCENT, _MAX_PERCENT = 1, 900
@@ -54,6 +54,8 @@ class ChoiceForm(FormPage):
         self.places = check_box(
             "places", tr("Failure of &sites and racks"), wanted.places, tip=tip, disabled_reason=self._lacks_places
         )
+        tip = tr("Simulates the failure of a drive of each node. With pairs, also that of a node and a drive.")
+        self.drives = check_box("drives", tr("Dri&ves"), wanted.drives, tip=tip, disabled_reason=lambda: self._lacks(1))
         tip = tr("Simulates draining each node.")
         alone = tr("No other node is up to host the virtual machines.")
         self.drains = check_box(
@@ -70,7 +72,8 @@ class ChoiceForm(FormPage):
             spoken=tr("Additional load"),
             disabled_reason=lambda: "" if self._is_wanted(self.load) else tr("Select Higher load first."),
         )
-        ticks = (self.crashes, self.pairs, self.places, self.drains, self.load, self.percent)
+        of_pool = (self.drives,) if cluster.pool.exists else ()
+        ticks = (self.crashes, self.pairs, self.places, *of_pool, self.drains, self.load, self.percent)
         super().__init__(tr("What if"), "", "what is tried", (FieldRow(self.nodes, *ticks),))
 
     def _lacks(self, needed: int, why: str = "") -> str:
@@ -89,7 +92,7 @@ class ChoiceForm(FormPage):
         """Select other options."""
         with self.filling():
             self.crashes.value, self.pairs.value, self.drains.value = wanted.crashes, wanted.pairs, wanted.drains
-            self.places.value = wanted.places
+            self.places.value, self.drives.value = wanted.places, wanted.drives
             self.load.value = wanted.load_percent is not None
             self.percent.value = wanted.load_percent or self.percent.value
             self.nodes.value = wanted.node
@@ -105,6 +108,7 @@ class ChoiceForm(FormPage):
             self.percent.value if self._is_wanted(self.load) else None,
             self.nodes.value,
             self._is_wanted(self.places),
+            self._is_wanted(self.drives),
         )
 
     def _is_wanted(self, box: Field[bool]) -> bool:
@@ -158,6 +162,8 @@ class FailureChoice:
     """The node that scenarios must involve, or None for all nodes."""
     places: bool = True
     """Whether sites and racks fail, if the cluster has any."""
+    drives: bool = True
+    """Whether drives fail, if the cluster has a pool."""
 
     def cases(self, cluster: Cluster) -> tuple[WhatIfCase, ...]:
         """Return the scenarios for nodes that are up."""
@@ -169,6 +175,8 @@ class FailureChoice:
             found += crashes_of(nodes, 2)
         if self.places:
             found += fault_domain_cases(cluster)
+        if self.drives:
+            found += drive_cases(cluster, with_nodes=self.pairs)
         if self.drains:
             found += [WhatIfCase(WhatIfKind.DRAIN, (node,)) for node in nodes]
         if self.node is not None:
@@ -189,9 +197,9 @@ def rough_duration(seconds: float) -> str:
 def _pace_of(case: WhatIfCase) -> WhatIfKind:
     """Return the kind whose speed factor applies to a trial.
 
-    Losing a site or rack counts as a crash of several nodes.
+    Losing a site, a rack or a drive counts as a crash.
     """
-    return WhatIfKind.CRASH if case.kind.is_loss else case.kind
+    return WhatIfKind.CRASH if case.kind.is_loss or case.drive else case.kind
 
 
 def trial_seconds(case: WhatIfCase, cluster: Cluster) -> float:

@@ -36,7 +36,11 @@ Cell = tuple[int, int]
 
 _FILLED = (None, Grade.ALL_UP, Grade.FALLS_SHORT)
 
-_PLACES = {
+_ROW_TITLES = {
+    WhatIfKind.CRASH: "Failure",
+    WhatIfKind.DRAIN: "Drain",
+    WhatIfKind.DRIVE: "One of its drives",
+    WhatIfKind.NODE_AND_DRIVE: "It and a drive",
     WhatIfKind.SITE: "Its site fails",
     WhatIfKind.RACK: "Its rack fails",
     WhatIfKind.CHASSIS: "Its chassis fails",
@@ -264,9 +268,7 @@ def row_text(layout: MatrixLayout, row: int, cluster: Cluster, rows: Sequence[Ca
         return node_name(cluster, one.node)
     if one.is_whole:
         return rows[layout.numbers[row, 0]].title
-    if one.kind.is_place:
-        return tr(_PLACES[one.kind])
-    return tr("Failure") if one.kind is WhatIfKind.CRASH else tr("Drain")
+    return tr(_ROW_TITLES[one.kind])
 
 
 @dataclass(frozen=True)
@@ -396,7 +398,8 @@ def _rows(cases: Sequence[WhatIfCase], nodes: tuple[NodeId, ...]) -> tuple[Row, 
         if any(case.kind is kind and case.nodes for case in cases):
             rows.append(Row(kind))
         rows += [Row(kind, alone=number) for number, case in enumerate(cases) if case.kind is kind and not case.nodes]
-    rows += [Row(kind) for kind in (WhatIfKind.DRAIN, WhatIfKind.LOAD) if kind in kinds]
+    last = (WhatIfKind.DRIVE, WhatIfKind.NODE_AND_DRIVE, WhatIfKind.DRAIN, WhatIfKind.LOAD)
+    rows += [Row(kind) for kind in last if kind in kinds]
     return tuple(rows)
 
 

@@ -9,10 +9,14 @@ from math import inf
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.what_if import VmFate, WhatIfCase, WhatIfKind, WhatIfOutcome
+from hvgui.cluster.rules.pool_health import drive_name
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_seconds
+from hvgui.exchange.reports.what_if_report import pool_sentences
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.tables.table_model import Column, Number, TableKind
+from hvgui.requests.checks.pool_checks import rounded
+from hvgui.requests.core.problems import capitalized
 from hvgui.requests.core.request import node_name, vm_name
 
 _PLACES = {
@@ -61,11 +65,17 @@ LOOKS = {
     ),
     Grade.FALLS_SHORT: GradeStyle(
         "Needs attention",
-        "Virtual machines can't be moved or have no network, a node is overloaded, or a placement rule is broken.",
+        "Virtual machines can't be moved or have no network, a node is overloaded, a placement rule is broken, or the "
+        "pool has no room for a repair.",
         "hand-stop",
         "warning",
     ),
-    Grade.DOWN: GradeStyle("VMs stay offline", "Some virtual machines don't restart automatically.", "circle-x", "bad"),
+    Grade.DOWN: GradeStyle(
+        "VMs stay offline",
+        "Some virtual machines don't restart automatically, or volumes go offline.",
+        "circle-x",
+        "bad",
+    ),
     Grade.NO_QUORUM: GradeStyle(
         "Quorum lost", "The cluster stops, together with all clustered virtual machines.", "plug-off", "bad"
     ),
@@ -79,9 +89,9 @@ def grade_of(outcome: WhatIfOutcome) -> Grade:
         return Grade.REFUSED
     if not outcome.has_quorum:
         return Grade.NO_QUORUM
-    if outcome.stays_down:
+    if outcome.stays_down or outcome.offline_volumes:
         return Grade.DOWN
-    if outcome.left_behind or outcome.troubles or outcome.cut_off:
+    if outcome.left_behind or outcome.troubles or outcome.cut_off or not outcome.has_room_for_repair:
         return Grade.FALLS_SHORT
     return _grade_of_vms(outcome)
 
@@ -102,6 +112,10 @@ def case_text(case: WhatIfCase, cluster: Cluster) -> str:
         return tr("{node} is drained", node=names[0])
     if case.kind.is_place:
         return tr(_PLACES[case.kind], name=case.place)
+    if case.kind is WhatIfKind.DRIVE and case.drive is not None:
+        return tr("{drive} fails", drive=capitalized(drive_name(cluster, case.drive)))
+    if case.drive is not None:
+        names.append(drive_name(cluster, case.drive))
     if len(names) == 1:
         return tr("{node} fails", node=names[0])
     return tr("{nodes} and {last} fail", nodes=", ".join(names[:-1]), last=names[-1])
@@ -110,7 +124,7 @@ def case_text(case: WhatIfCase, cluster: Cluster) -> str:
 def outcome_text(outcome: WhatIfOutcome, cluster: Cluster) -> str:
     """Describe the result in one or two sentences."""
     grade = grade_of(outcome)
-    said = [_first_text(outcome, grade)]
+    said = [_first_text(outcome, grade), *pool_sentences(outcome, cluster)]
     back = sum(fate.down_seconds is not None and not fate.why for fate in outcome.fates)
     if grade in (Grade.DOWN, Grade.NO_QUORUM) and back:
         said.append(counted(back, "{count} other has restarted.", "{count} others have restarted."))
@@ -138,7 +152,7 @@ def _first_text(outcome: WhatIfOutcome, grade: Grade) -> str:
     if grade is Grade.NO_QUORUM:
         return f"{tr('The cluster loses quorum.')} {_stay_down(outcome)}"
     if grade is Grade.DOWN:
-        return _stay_down(outcome)
+        return _stay_down(outcome) if outcome.stays_down else tr("All virtual machines run.")
     return _short_text(outcome) if outcome.left_behind else _good_text(outcome, _grade_of_vms(outcome))
 
 
@@ -157,6 +171,8 @@ def _good_text(outcome: WhatIfOutcome, grade: Grade) -> str:
         return tr(
             words if vms == 1 else "{count} virtual machines restart within {time}.", count=f"{vms:,}", time=longest
         )
+    if outcome.case.kind is WhatIfKind.DRIVE:
+        return tr("All virtual machines keep running.")
     if outcome.case.kind is WhatIfKind.DRAIN and vms:
         words = "{count} virtual machine is moved, with an interruption of up to {time}."
         if vms != 1:
@@ -187,10 +203,14 @@ def _short_text(outcome: WhatIfOutcome) -> str:
 
 
 def short_text(outcome: WhatIfOutcome) -> str:
-    """Return a value for a cell of the picture: affected VMs, or the longest downtime."""
+    """Return a value for a cell of the picture: affected VMs, the longest downtime, or the time of a repair."""
     grade = grade_of(outcome)
     if grade in (Grade.DOWN, Grade.NO_QUORUM):
-        return f"{len(outcome.stays_down):,}"
+        return f"{len(outcome.stays_down):,}" if outcome.stays_down or not outcome.has_quorum else tr("Volumes")
+    if not outcome.has_room_for_repair:
+        return tr("No room")
+    if outcome.repair_seconds is not None:
+        return format_seconds(rounded(outcome.repair_seconds))
     if outcome.left_behind:
         return f"{len(outcome.left_behind):,}"
     if outcome.fates and _grade_of_vms(outcome) is not Grade.ALL_UP:

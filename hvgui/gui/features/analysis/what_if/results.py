@@ -72,6 +72,9 @@ def _of_losses(report: WhatIfReport) -> tuple[str, str]:
 def _of_places(report: WhatIfReport) -> tuple[str, str]:
     """Return the result if no failure of single nodes was simulated."""
     places = [one.is_survived for one in report.outcomes if one.case.kind.is_place]
+    drives = [one.is_survived for one in report.outcomes if one.case.kind is WhatIfKind.DRIVE]
+    if not all(drives):
+        return tr("Not every drive can fail"), "bad"
     if not places:
         return tr("N-1 capacity not determined"), "muted"
     return (tr("Any site or rack can fail"), "good") if all(places) else (tr("Not every site or rack can fail"), "bad")
@@ -233,13 +236,13 @@ def _dress(outcome: WhatIfOutcome, targets: dict[VmId, NodeId], card: NodeCard, 
     card = replace(card, remark=", ".join(filter(None, parts)))
     if card.node in outcome.case.nodes and outcome.case.kind.is_loss:
         return replace(card, icon=("server-off", "bad"), state=tr("Down"), tone="bad")
-    if card.node in outcome.case.nodes:
+    if card.node in outcome.case.nodes and outcome.case.kind is WhatIfKind.DRAIN:
         return replace(card, icon=("stairs-down", "accent"), state=tr("Paused"), tone="accent")
     if not outcome.has_quorum:
         return replace(card, icon=("alert-triangle", "bad"), state=tr("No quorum"), tone="bad")
-    if card.node in outcome.overloaded:
-        return replace(card, icon=("alert-triangle", "warning"), state=tr("Overloaded"), tone="warning")
-    return card
+    has_lost_drive = outcome.case.drive is not None and card.node == outcome.case.drive[0]
+    state = tr("Overloaded") if card.node in outcome.overloaded else tr("Drive failed") if has_lost_drive else ""
+    return replace(card, icon=("alert-triangle", "warning"), state=state, tone="warning") if state else card
 
 
 class RemainingCapacityLine(QWidget):

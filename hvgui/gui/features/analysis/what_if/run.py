@@ -11,6 +11,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import Changes
 from hvgui.cluster.records.network import Link
 from hvgui.cluster.records.nodes import Node
+from hvgui.cluster.records.pool import StoragePool
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.what_if import WhatIfCase, WhatIfKind
 from hvgui.cluster.values.ids import NodeId, VmId
@@ -158,7 +159,7 @@ class ClusterChanges:
         self._nodes: set[NodeId] = set()
         self._vms: set[VmId] = set()
         self._links: set[tuple[int, int]] = set()
-        self._is_another = False
+        self._is_another = self._has_other_pool = False
 
     def another_world(self) -> None:
         """Note that another moment or branch is shown."""
@@ -174,6 +175,8 @@ class ClusterChanges:
                 _note(self._nodes, record.id, _differs(_of_node, record, self._tried.nodes.get(record.id)))
             elif isinstance(record, Link):
                 _note(self._links, record.key, self._tried.links.get(record.key) != record)
+            elif isinstance(record, StoragePool):
+                self._has_other_pool = _of_pool(record) != _of_pool(self._tried.pool)
 
     @property
     def words(self) -> str:
@@ -189,7 +192,14 @@ class ClusterChanges:
             )
             if changed
         ]
+        parts += [tr("the pool")] * self._has_other_pool
         return tr("The lab has changed since this analysis: {what}.", what=", ".join(parts)) if parts else ""
+
+
+def _of_pool(pool: StoragePool) -> object:
+    """Return what matters of a pool: which repairs are left, but not how far they are."""
+    volumes = [(one.lun, [(repair.node, repair.drive) for repair in one.repairs]) for one in pool.volumes]
+    return pool.drives, pool.in_maintenance, pool.repair_speed, volumes
 
 
 def _note(into: set[Any], key: object, differs: bool) -> None:
