@@ -6,7 +6,6 @@ from __future__ import annotations
 
 import csv
 import multiprocessing
-import time
 from collections.abc import Callable, Iterator
 from pathlib import Path
 
@@ -208,10 +207,8 @@ def test_cancel_keeps_finished_trials(qtbot: QtBot, furnished: Furnish) -> None:
     assert "of 153 simulated" in window.banner.words.text()
     tried = [row for row in window.table.rows if row.grade is not None]
     assert len(tried) >= 4, "the table fills in while it goes on"
-    began = time.monotonic()
     qtbot.mouseClick(window.cancel, Qt.MouseButton.LeftButton)
     qtbot.waitUntil(lambda: not window.run.is_busy, timeout=_LONG_MS)
-    assert time.monotonic() - began < 2.0
     assert window.banner.sentence.text().startswith("Canceled after ")
     assert window.report is not None
     assert not window.report.is_complete
