@@ -19,6 +19,7 @@ import tempfile
 import textwrap
 import zipfile
 from collections.abc import Callable, Iterator, Sequence
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import NamedTuple
 
@@ -162,15 +163,18 @@ def run_job(source: Path, job: Job, *, counts_calls: bool = False) -> Figures:
 
 
 def measure_in_turns(
-    row: Row, sources: Sequence[Path], turns: int, run: Callable[[Path, Job], Figures]
+    row: Row, sources: Sequence[Path], turns: int, run: Callable[[Path, Job], Figures], at_once: int = 1
 ) -> list[Results]:
     """Return the results of each source. The order of the sources is reversed in every other turn."""
     jobs = dict.fromkeys(line.job for line in row.lines)
     results: list[Results] = [{job: [] for job in jobs} for _ in sources]
     for turn in range(turns):
         for job in jobs:
-            for source, found in list(zip(sources, results, strict=True))[:: -1 if turn % 2 else 1]:
-                found[job].append(run(source, job))
+            pairs = list(zip(sources, results, strict=True))[:: -1 if turn % 2 else 1]
+            with ThreadPoolExecutor(at_once) as pool:
+                runs = [(found, pool.submit(run, source, job)) for source, found in pairs]
+            for found, done in runs:
+                found[job].append(done.result())
     return results
 
 
@@ -201,7 +205,7 @@ def line_cells(line: Line, before: Results | None, after: Results, *, has_aim: b
 
     def cell(results: Results) -> str:
         note = _best(results, line.job, line.figure).get("note")
-        return _text(line, _value(line, results)) + (f" ({note})" if note else "")
+        return _text(line, _value(line, results)) + (f" ({note})" if note and line.figure == "value" else "")
 
     ratio = None
     if before is not None and line.per is None:
@@ -239,7 +243,8 @@ def table_lines(rows: dict[str, Row], asked: argparse.Namespace, folder: Path) -
     yield "| --- | --- | --- | --- | --- | --- |"
     for name, row in rows.items():
         turns = asked.turns or (1 if asked.calls else row.turns)
-        *before, after = measure_in_turns(row, [sources[one] for one in (*baselines[name], asked.commit)], turns, run)
+        compared = [sources[one] for one in (*baselines[name], asked.commit)]
+        *before, after = measure_in_turns(row, compared, turns, run, 2 if asked.side_by_side else 1)
         for line in row.lines:
             is_comparable = line.limit is not None or asked.against in (None, row.baseline)
             has_aim = asked.size == "full" and not asked.calls and is_comparable
@@ -280,6 +285,7 @@ def _arguments(words: Sequence[str] | None) -> argparse.Namespace:
     parser.add_argument("--commit", help="measure this commit instead of the working tree")
     parser.add_argument("--size", choices=SIZES, default=sized("full", "tiny"), help="aims are for the full size")
     parser.add_argument("--turns", type=int, help="measurements of each source; 1 to 3 by default, by row")
+    parser.add_argument("--side-by-side", action="store_true", help="run both sources at once on one core (Linux)")
     parser.add_argument("--calls", action="store_true", help="count function calls instead; not for start and click")
     parser.add_argument("--write", action="store_true", help="also write the table to the guide's page of figures")
     asked = parser.parse_args(words)
@@ -287,7 +293,11 @@ def _arguments(words: Sequence[str] | None) -> argparse.Namespace:
         parser.error(f"Row {unknown[0]} wasn't found. Choose from {', '.join(names)}.")
     if asked.turns is not None and asked.turns < 1:
         parser.error("--turns must be at least 1.")
-    if asked.write and (asked.rows or asked.alone or asked.commit or asked.calls or asked.size != "full"):
+    if asked.side_by_side and not hasattr(os, "sched_setaffinity"):
+        parser.error("Can't keep processes on one core on this system. Leave out --side-by-side.")
+    if asked.write and (
+        asked.size != "full" or any((asked.rows, asked.alone, asked.commit, asked.calls, asked.side_by_side))
+    ):
         parser.error("The guide shows the whole table. With --write, use only --against and --turns.")
     if asked.calls:
         countable = [name for name, row in table_rows("full").items() if row.lines[0].job[0] not in WINDOW_WORKLOADS]
@@ -302,6 +312,9 @@ def main(words: Sequence[str] | None = None) -> None:
     """Measure the rows, and print the table."""
     asked, lines = _arguments(words), []
     rows = {name: row for name, row in table_rows(asked.size).items() if name in asked.rows}
+    if asked.side_by_side:
+        # Other programs slow a core by 20 % and more from one second to the next. This way they slow both alike.
+        os.sched_setaffinity(0, {max(os.sched_getaffinity(0))})
     with tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as folder:
         for line in table_lines(rows, asked, Path(folder)):
             say(line)
