@@ -29,6 +29,7 @@ _FIRST = {
     Kind.VOLUME: "Select a Cluster Shared Volume first.",
     Kind.LUN: "Select a LUN first (in the tree, below Storage).",
     Kind.SAN: "Select a storage system first (in the tree, below Storage).",
+    Kind.DRIVE: "Select a drive first (on the page of the pool, below Storage).",
     Kind.SWITCH: "Select a virtual switch first (in the tree, below Virtual switches).",
     Kind.CLUSTER: "Select the cluster first.",
     Kind.DISK: "Select a disk first (on the Disks tab of a virtual machine).",
@@ -116,6 +117,8 @@ class Command:
 
     If not, menus omit it and the palette names the first release that does.
     """
+    not_applicable: Callable[[CommandContext], str] | None = None
+    """Returns why it doesn't apply to the open lab's kind of storage, or an empty string. Menus then omit it."""
     naming: Callable[[CommandContext], str] | None = None
     """Returns the current title if it has more detail than `title`: `Undo Live migrate SQL01 to NODE2`."""
 
@@ -177,7 +180,9 @@ def first_verdict(command: Command, context: CommandContext) -> Availability | N
 
 
 def missing_feature_reason(command: Command, context: CommandContext) -> str:
-    """Return which release supports the command if the open lab's release doesn't, otherwise an empty string."""
+    """Return why the open lab's release or kind of storage doesn't support the command, or an empty string."""
+    if command.not_applicable is not None and context.has_lab and (why := command.not_applicable(context)):
+        return why
     if command.needs is None or not context.has_lab or command.needs(capabilities(context.cluster.profile)):
         return ""
     first = next(one for one in PROFILES.values() if one.name != TEST_LAB and command.needs(one))

@@ -11,11 +11,13 @@ from hvgui.cluster.records.nodes import Node, NodeState
 from hvgui.cluster.records.storage import Volume, VolumeState
 from hvgui.cluster.records.tasks import Phase, Task, TaskKind, TaskState
 from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.rules.pool_health import present_outage
 from hvgui.cluster.rules.storage_access import Access, needed_disks, volume_access, volume_state
 from hvgui.cluster.values.ids import LunId, SanId, VolumeId
 from hvgui.cluster.values.units import format_bytes, format_clock, format_seconds
 from hvgui.gui.details.maintenance_status import failback_result, maintenance_in_progress, maintenance_result, shut_down
 from hvgui.gui.details.outage_status import outage_in_progress, outage_result
+from hvgui.gui.details.pool_status import in_storage_maintenance, pool_status
 from hvgui.gui.details.status import ALERT, Status, StatusAction, listed, sentence
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.labels.balancing import RESOURCES, move_text
@@ -39,6 +41,7 @@ def status_of(cluster_view: ClusterView, ref: Ref, ended: Task | None = None) ->
         return _about_vm(cluster_view, ref, ended)
     stopped = shut_down(cluster_view) if ref.kind in (Kind.CLUSTER, Kind.NODES, Kind.NODE) else None
     in_progress = stopped or outage_in_progress(cluster_view, ref) or maintenance_in_progress(cluster_view, ref)
+    in_progress = in_progress or _of_pool(cluster_view, ref)
     if in_progress is not None:
         return in_progress
     results = filter(
@@ -53,13 +56,32 @@ def status_of(cluster_view: ClusterView, ref: Ref, ended: Task | None = None) ->
     return result if ref.kind is Kind.CLUSTER or any(way.command in repairs for way in own.ways) else own
 
 
+def _of_pool(cluster_view: ClusterView, ref: Ref) -> Status | None:
+    """Return the trouble of the pool if it matters more than the result of what has caused it."""
+    cluster = cluster_view.cluster
+    if not cluster.pool.exists:
+        return None
+    if ref.kind in (Kind.POOL, Kind.STORAGE, Kind.VOLUMES):
+        return pool_status(cluster_view)
+    if ref.kind in (Kind.VOLUME, Kind.LUN):
+        volume = cluster.volumes[VolumeId(ref.number)] if ref.kind is Kind.VOLUME else None
+        # A volume that was taken offline, for example, says so itself.
+        if volume is not None and volume.state is not VolumeState.DIRECT:
+            return None
+        return pool_status(cluster_view, LunId(ref.number) if volume is None else volume.lun)
+    # While a node is away, the result of its failure or drain says more, and offers to bring it back.
+    is_whole = ref.kind in (Kind.CLUSTER, Kind.NODES) and not present_outage(cluster).nodes
+    return pool_status(cluster_view) if is_whole else None
+
+
 def _own(cluster_view: ClusterView, ref: Ref) -> Status | None:
     """Return the state of an object or its tasks, apart from outages and maintenance."""
     match ref.kind:
         case Kind.NODE:
-            return _of_node(cluster_view.cluster, ref) or _tasks_on(cluster_view, ref)
+            own = in_storage_maintenance(cluster_view.cluster, ref.node) or _of_node(cluster_view.cluster, ref)
+            return own or _tasks_on(cluster_view, ref) or pool_status(cluster_view)
         case Kind.CLUSTER:
-            return _tasks_on(cluster_view, ref)
+            return _tasks_on(cluster_view, ref) or pool_status(cluster_view)
         case Kind.VOLUME | Kind.LUN | Kind.SAN:
             return _of_storage(cluster_view.cluster, ref)
         case Kind.LINK:

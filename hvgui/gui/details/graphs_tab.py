@@ -98,6 +98,7 @@ class GraphsTab(QWidget):
             Kind.VOLUME: lambda: metric_panels.VolumePanel(self._bridge, VolumeId(ref.number)),
             Kind.LUN: lambda: metric_panels.LunPanel(self._bridge, LunId(ref.number)),
             Kind.SAN: lambda: metric_panels.SanPanel(self._bridge, SanId(ref.number)),
+            Kind.POOL: lambda: metric_panels.SanPanel(self._bridge, SanId(ref.number)),
         }
         return made.get(ref.kind, lambda: metric_panels.VmPanel(self._bridge, ref.vm))()
 

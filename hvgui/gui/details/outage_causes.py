@@ -14,7 +14,7 @@ from hvgui.cluster.rules.quorum import nodes_in, places, sans_in
 from hvgui.cluster.values.ids import NodeId
 from hvgui.gui.details.status import StatusAction, clock, joined, listed, sentence
 from hvgui.gui.model.labels.vms import node_name
-from hvgui.gui.model.objects import Kind, Ref, link_ref, node_ref, place_ref
+from hvgui.gui.model.objects import Kind, Ref, link_ref, node_ref, place_ref, san_ref
 from hvgui.gui.style.translate import counted, tr
 from hvgui.lab.messages.incidents import Outage
 from hvgui.requests.storage.sans import RestorePath
@@ -170,7 +170,7 @@ def _stored_on(cluster: Cluster, luns: list[Lun]) -> Iterator[Ref]:
 
 
 def _of_san(cluster: Cluster, san: int) -> Iterator[Ref]:
-    yield Ref(Kind.SAN, san)
+    yield san_ref(cluster, san)
     yield from _stored_on(cluster, [lun for lun in cluster.luns.values() if lun.san == san])
 
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass
 from functools import partial
+from typing import TYPE_CHECKING
 
 from PySide6.QtCore import Signal
 from PySide6.QtWidgets import QTabWidget, QWidget
@@ -29,6 +30,7 @@ from hvgui.gui.model.objects import (
     Kind,
     Ref,
     disk_ref,
+    drive_ref,
     exists,
     file_ref,
     link_ref,
@@ -43,12 +45,22 @@ from hvgui.gui.style.translate import tr
 from hvgui.gui.tables.network_columns import CONNECTED_VM_TABLE, LINK_TABLE, NETWORK_TABLE, SWITCH_TABLE
 from hvgui.gui.tables.node_columns import NODE_TABLE
 from hvgui.gui.tables.record_table import RecordTable
-from hvgui.gui.tables.storage_columns import DISK_TABLE, FILE_TABLE, LUN_TABLE, VOLUME_TABLE
+from hvgui.gui.tables.storage_columns import (
+    DISK_TABLE,
+    DRIVE_TABLE,
+    FILE_TABLE,
+    LUN_TABLE,
+    POOL_VOLUME_TABLE,
+    VOLUME_TABLE,
+)
 from hvgui.gui.tables.table_model import TableKind
 from hvgui.gui.tables.table_view import TableView
 from hvgui.gui.tables.vm_columns import VM_TABLE
 from hvgui.gui.widgets.controls import vbox
 from hvgui.requests.checks.storage_checks import vms_above
+
+if TYPE_CHECKING:
+    from hvgui.gui.features.storage.pool.tab import PoolTab
 
 Rows = Callable[[Ref, ClusterView], Iterable[Ref]]
 
@@ -92,6 +104,8 @@ class DetailsPane(QWidget):
         self.overview.what_if_wanted.connect(self.what_if_wanted)
         # A lab opens on the overview, whichever tab of the cluster was used last.
         remember(f"details/tab/{Kind.CLUSTER.name}", self.overview.objectName())
+        self.pool: PoolTab | None = None
+        """Built when a pool is first shown."""
         self._summary = SummaryTab(self)
         self._graphs = GraphsTab(bridge, GraphTopic.FIGURES, self)
         self._migration = GraphsTab(bridge, GraphTopic.MIGRATION, self)
@@ -164,6 +178,8 @@ class DetailsPane(QWidget):
             self._quorum.refresh()
         if self._tips.isVisible() and refresh:
             self._tips.refresh(refresh)
+        if self.pool is not None and self.pool.isVisible() and (refresh.things or refresh.nodes):
+            self.pool.refresh()
         self._count_on_tabs()
         if self._snapshots.isVisible() and self._ref.kind is Kind.VM and refresh:
             self._snapshots.refresh()
@@ -173,6 +189,8 @@ class DetailsPane(QWidget):
         self.overview.redraw()
         self._snapshots.redraw()
         self._tips.redraw()
+        if self.pool is not None:
+            self.pool.redraw()
 
     def keep_settings(self) -> None:
         """Save the columns of the tables."""
@@ -192,6 +210,8 @@ class DetailsPane(QWidget):
         page = PAGES[self._ref.kind]
         if page.overview:
             self.tabs.addTab(self.overview, tr("Overview"))
+        if page.pool:
+            self.tabs.addTab(self._pool_tab(), tr("Overview"))
         if page.summary:
             self.tabs.addTab(self._summary, tr("Summary"))
         for kind, _ in page.tables:
@@ -255,6 +275,26 @@ class DetailsPane(QWidget):
             view.menu_wanted.connect(self.menu_wanted)
         return self.tables[kind.id]
 
+    def _pool_tab(self) -> PoolTab:
+        if self.pool is None:
+            from hvgui.gui.features.storage.pool.tab import PoolTab  # noqa: PLC0415  most labs have no pool
+
+            self.pool = PoolTab(self._cluster_view, self)
+            self.pool.cards.chosen.connect(self.chosen)
+            self.pool.cards.opened.connect(self._open_card)
+            self.pool.cards.menu_wanted.connect(self.menu_wanted)
+        return self.pool
+
+    def _open_card(self, ref: Ref) -> None:
+        """Open a node of the pool, or show a drive in its table."""
+        if ref.kind is not Kind.DRIVE:
+            self.opened.emit(ref)
+            return
+        table = self._table(DRIVE_TABLE)
+        self.tabs.setCurrentWidget(table)
+        table.choose((ref,))
+        table.setFocus()
+
     def _tab_changed(self) -> None:
         current = self.tabs.currentWidget()
         if current is not None:
@@ -269,6 +309,8 @@ class DetailsPane(QWidget):
             self._models[one].set_shown(view is (self.disks.table if current is self.disks else current))
         if current is self._summary:
             self._summary.show_ref(self._cluster_view, self._ref)
+        elif self.pool is not None and current is self.pool:
+            self.pool.refresh()
         elif current is self._map:
             self._map.show_ref(self._ref)
         elif current is self._quorum:
@@ -285,6 +327,8 @@ class ObjectTabs:
     own_tables: tuple[tuple[TableKind, Rows], ...] = ()
     """Tables of objects that belong to this one. They follow the graphs."""
     overview: bool = False
+    pool: bool = False
+    """Whether the first tab is the overview of the pool."""
     summary: bool = False
     properties: bool = False
     """Whether the summary is the last tab instead, named Properties."""
@@ -346,6 +390,15 @@ def _volumes(ref: Ref, cluster_view: ClusterView) -> Iterable[Ref]:
     return (Ref(Kind.VOLUME, volume) for volume in cluster_view.cluster.volumes)
 
 
+def _drives(ref: Ref, cluster_view: ClusterView) -> Iterable[Ref]:
+    return (drive_ref(drive.key) for drive in cluster_view.cluster.pool.drives)
+
+
+def _pool_volumes(ref: Ref, cluster_view: ClusterView) -> Iterable[Ref]:
+    cluster = cluster_view.cluster
+    return (Ref(Kind.VOLUME, one.id) for one in cluster.volumes.values() if cluster.luns[one.lun].san == ref.number)
+
+
 def _networks(ref: Ref, cluster_view: ClusterView) -> Iterable[Ref]:
     return (Ref(Kind.NETWORK, network) for network in cluster_view.cluster.networks)
 
@@ -402,6 +455,7 @@ PAGES: dict[Kind, ObjectTabs] = {
     Kind.PLACE: ObjectTabs(((NODE_TABLE, _nodes_in), (VM_TABLE, _vms_in_place), (LUN_TABLE, _luns_in))),
     Kind.STORAGE: ObjectTabs(((LUN_TABLE, _luns), (FILE_TABLE, _files))),
     Kind.SAN: ObjectTabs(((LUN_TABLE, _luns),), summary=True, graphs=True),
+    Kind.POOL: ObjectTabs(((DRIVE_TABLE, _drives), (POOL_VOLUME_TABLE, _pool_volumes)), pool=True, graphs=True),
     Kind.LUN: ObjectTabs(((VM_TABLE, _vms_on_lun),), ((FILE_TABLE, _files),), summary=True, graphs=True),
     Kind.VOLUMES: ObjectTabs(((VOLUME_TABLE, _volumes),)),
     Kind.VOLUME: ObjectTabs(((VM_TABLE, _vms_on_volume),), ((FILE_TABLE, _files),), summary=True, graphs=True),

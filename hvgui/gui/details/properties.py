@@ -236,7 +236,7 @@ def _ties(cluster: Cluster, node: Node) -> tuple[Section, ...]:
             tuple((one.name, tr(KIND_TEXTS[one.kind])) for one in every_switch(cluster) if one.is_on(node.id)),
         ),
         (
-            tr("Storage paths"),
+            tr("Storage" if cluster.pool.exists else "Storage paths"),
             tuple((san.name, path_text(cluster, node.id, san)) for san in cluster.sans.values()),
         ),
     )

@@ -7,6 +7,7 @@ from typing import NamedTuple
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.rules.pool_capacity import capacity
 from hvgui.cluster.rules.quorum import members
 from hvgui.cluster.values.ids import LunId, SanId, VolumeId
 from hvgui.cluster.values.units import format_bytes, format_link_speed, in_seconds
@@ -22,6 +23,7 @@ from hvgui.gui.model.labels.network import (
     switch_of,
     switch_state,
 )
+from hvgui.gui.model.labels.pool import pool_text
 from hvgui.gui.model.labels.releases import upgrade_text
 from hvgui.gui.model.labels.storage import coordinator_text, lun_text, use_text, volume_text
 from hvgui.gui.model.labels.vms import is_pending, node_name, shows_unmonitored, vm_status
@@ -54,7 +56,19 @@ def state_line(cluster_view: ClusterView, ref: Ref) -> StateLine:
         case Kind.FOLDER | Kind.SEARCH:
             return StateLine(_gathered(cluster_view, ref))
         case _:
-            return _thing(cluster_view, ref)
+            return _pool(cluster_view) if ref.kind is Kind.POOL else _thing(cluster_view, ref)
+
+
+def _pool(cluster_view: ClusterView) -> StateLine:
+    pool = cluster_view.cluster.pool
+    rest = tr(
+        "Storage Spaces Direct. {nodes}, {drives}, {raw} raw.",
+        nodes=counted(len(pool.nodes), "{count} node", "{count} nodes"),
+        drives=counted(len(pool.drives), "{count} drive", "{count} drives"),
+        raw=format_bytes(capacity(pool).raw_bytes),
+    )
+    state, tone = cluster_view.of_hardware(pool_text)
+    return StateLine(rest) if tone == "good" else StateLine(rest, f"{state}.", tone)
 
 
 def _cluster(cluster_view: ClusterView) -> StateLine:

@@ -137,8 +137,10 @@ def _thing(cluster_view: ClusterView, ref: Ref) -> tuple[ValueTile, ...]:
     match ref.kind:
         case Kind.VOLUME:
             volume = cluster.volumes[VolumeId(ref.number)]
+            in_pool = cluster.pool.volume(volume.lun)
             return (
                 ValueTile(tr("State"), *volume_text(cluster, volume)),
+                *([ValueTile(tr("Resiliency"), tr(in_pool.resiliency.title))] if in_pool else []),
                 ValueTile(tr("Coordinator"), coordinator_text(cluster, volume)),
                 ValueTile(tr("Capacity"), format_bytes(volume.size_bytes)),
                 ValueTile(tr("Free"), format_bytes(max(0, volume.size_bytes - volume.used_bytes))),

@@ -22,6 +22,7 @@ from hvgui.cluster.records.balancing import Tips
 from hvgui.cluster.records.changes import Changes
 from hvgui.cluster.records.network import Link, Network
 from hvgui.cluster.records.nodes import DrainState, Node
+from hvgui.cluster.records.pool import StoragePool
 from hvgui.cluster.records.quorum import HeartbeatSettings, QuorumSettings
 from hvgui.cluster.records.storage import Lun, San, StoragePath, Volume
 from hvgui.cluster.records.tasks import Task, TaskKind
@@ -46,8 +47,8 @@ REFRESH_MS = 200
 _TURNS_A_FIGURE = 3
 _ON_HEARING = (Node, Link, Network, QuorumSettings, HeartbeatSettings)
 """Records that determine which nodes can communicate."""
-_ON_VOTES = (*_ON_HEARING, Lun, San, StoragePath)
-"""Records that determine which nodes have quorum."""
+_ON_VOTES = (*_ON_HEARING, Lun, San, StoragePath, StoragePool)
+"""Records that determine which nodes have quorum, and the state of the storage."""
 
 _CLOSED_KEY, _MAX_CLOSED = "band/closed", 200
 _SLOW_SECONDS, _REST_FOR_WORK = 0.02, 10

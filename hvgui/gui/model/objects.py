@@ -10,10 +10,11 @@ from typing import Any, NamedTuple
 
 from hvgui.cluster.cluster import Cluster, LinkKey
 from hvgui.cluster.records.changes import Record
+from hvgui.cluster.records.pool import DriveKey
 from hvgui.cluster.records.storage import Controller, DiskKey, Slot
 from hvgui.cluster.rules.quorum import FaultDomain, places
 from hvgui.cluster.rules.switches import possible_switches
-from hvgui.cluster.values.ids import NetworkId, NodeId, TaskId, VmId
+from hvgui.cluster.values.ids import NetworkId, NodeId, SanId, TaskId, VmId
 
 
 class Kind(enum.IntEnum):
@@ -43,6 +44,10 @@ class Kind(enum.IntEnum):
     SWITCH = 19
     PLACE = 20
     """A site, rack or chassis: a group of nodes in the tree."""
+    POOL = 21
+    """A Storage Spaces Direct pool. Its number is that of the SAN record that stands for it."""
+    DRIVE = 22
+    """A drive of the pool."""
     FOLDER = 30
     """A folder: see `folders`."""
     SEARCH = 31
@@ -80,6 +85,11 @@ class Ref(NamedTuple):
         """A disk's VM and its controller slot."""
         controller = _CONTROLLERS[self.number >> 16 & 0xF]
         return VmId(self.number >> 20), (controller, self.number >> 8 & 0xFF, self.number & 0xFF)
+
+    @property
+    def drive(self) -> DriveKey:
+        """A drive's node, and its number there."""
+        return (NodeId(self.number >> _LINK_BITS), self.number & _LINK_MASK)
 
     @property
     def link(self) -> LinkKey:
@@ -121,6 +131,16 @@ def disk_ref(vm: int, slot: Slot) -> Ref:
     """Return the Ref of a VM's disk in a controller slot."""
     controller, number, location = slot
     return Ref(Kind.DISK, vm << 20 | _CONTROLLERS.index(controller) << 16 | number << 8 | location)
+
+
+def san_ref(cluster: Cluster, san: int) -> Ref:
+    """Return the Ref of a storage system, which is a SAN or the pool."""
+    return Ref(Kind.POOL if cluster.pool.is_san(SanId(san)) else Kind.SAN, san)
+
+
+def drive_ref(drive: DriveKey) -> Ref:
+    """Return the Ref of a drive of the pool."""
+    return Ref(Kind.DRIVE, drive[0] << _LINK_BITS | drive[1])
 
 
 def file_ref(key: DiskKey) -> Ref:
@@ -201,6 +221,7 @@ _RECORDS: dict[Kind, Callable[[Cluster], Mapping[Any, Record]]] = {
     Kind.VOLUME: attrgetter("volumes"),
     Kind.LUN: attrgetter("luns"),
     Kind.SAN: attrgetter("sans"),
+    Kind.POOL: attrgetter("sans"),
 }
 
 
@@ -212,6 +233,8 @@ def exists(cluster: Cluster, ref: Ref) -> bool:
     """Return whether the object still exists. Groups always do, and folders don't depend on the cluster."""
     if ref.kind is Kind.PLACE:
         return place_at(cluster, ref) is not None
+    if ref.kind is Kind.DRIVE:
+        return cluster.pool.drive(*ref.drive) is not None
     return is_branch(ref.kind) or ref.kind in OF_PEOPLE or record_of(cluster, ref) is not None
 
 

@@ -24,6 +24,7 @@ from hvgui.gui.model.objects import (
     node_ref,
     place_ref,
     ref_of,
+    san_ref,
     switch_ref,
     tree_key,
     vm_keys,
@@ -290,7 +291,7 @@ class Inventory:
             luns = sorted((lun for lun in cluster.luns.values() if lun.san == san.id), key=lambda o: name_key(o.name))
             keys = [tree_key(Ref(Kind.LUN, lun.id)) for lun in luns if self._named(lun.name)]
             if keys or self._named(san.name):
-                sans.append(tree_key(Ref(Kind.SAN, san.id)))
+                sans.append(tree_key(san_ref(cluster, san.id)))
                 children[sans[-1]] = keys
         volumes = sorted(cluster.volumes.values(), key=lambda one: name_key(one.name))
         children[tree_key(Ref(Kind.STORAGE))] = sans

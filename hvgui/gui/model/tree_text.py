@@ -13,6 +13,7 @@ from hvgui.gui.model.labels.balancing import OVERLOADED_ICON, badge_text, is_ove
 from hvgui.gui.model.labels.failover import place_contents, place_state, place_tint, place_title
 from hvgui.gui.model.labels.network import link_look, link_state, network_state, network_tint, switch_state, switch_tint
 from hvgui.gui.model.labels.nodes import node_look
+from hvgui.gui.model.labels.pool import pool_text
 from hvgui.gui.model.labels.states import percent
 from hvgui.gui.model.labels.storage import coordinator_text, lun_text, use_text, volume_text, volumes_text
 from hvgui.gui.model.labels.vms import (
@@ -79,10 +80,18 @@ def _thing_text(cluster_view: ClusterView, ref: Ref) -> str:
         return format_bytes(lun.size_bytes) if tone == "good" else words
     if ref.kind in (Kind.NETWORK, Kind.SWITCH):
         return network_state(cluster, ref.network) if ref.kind is Kind.NETWORK else switch_state(cluster, ref)
-    if ref.kind is Kind.SAN:
-        return "" if cluster.sans[SanId(ref.number)].up else tr("Failed")
+    if ref.kind in (Kind.SAN, Kind.POOL):
+        words, tone = _system_text(cluster_view, ref)
+        return "" if tone == "good" else words
     place = place_at(cluster, ref) if ref.kind is Kind.PLACE else None
     return "" if place is None else place_state(cluster, place)
+
+
+def _system_text(cluster_view: ClusterView, ref: Ref) -> tuple[str, str]:
+    """Return the state of a SAN or the pool, with its tone."""
+    if ref.kind is Kind.POOL:
+        return cluster_view.of_hardware(pool_text)
+    return (tr("Up"), "good") if cluster_view.cluster.sans[SanId(ref.number)].up else (tr("Failed"), "bad")
 
 
 def cell_icon(cluster_view: ClusterView, ref: Ref) -> tuple[str, str]:
@@ -111,7 +120,7 @@ def _thing_icon(cluster_view: ClusterView, ref: Ref) -> tuple[str, str]:
         return ("network", network_tint(cluster, ref.network))
     if ref.kind is Kind.SWITCH:
         return ("switch", switch_tint(cluster, ref))
-    if ref.kind in (Kind.VOLUME, Kind.LUN, Kind.SAN):
+    if ref.kind in (Kind.VOLUME, Kind.LUN, Kind.SAN, Kind.POOL):
         return _storage_icon(cluster_view, ref)
     if ref.kind is Kind.PLACE:
         place = place_at(cluster, ref)
@@ -127,7 +136,8 @@ def _storage_icon(cluster_view: ClusterView, ref: Ref) -> tuple[str, str]:
     if ref.kind is Kind.LUN:
         tone = lun_text(cluster, cluster.luns[LunId(ref.number)])[1]
         return ("device-sd-card", "text" if tone == "good" else tone)
-    return ("database", "text" if cluster.sans[SanId(ref.number)].up else "bad")
+    tone = _system_text(cluster_view, ref)[1]
+    return ("database", "text" if tone == "good" else tone)
 
 
 def in_place_of_state(cluster_view: ClusterView, ref: Ref) -> tuple[str, str] | None:
@@ -234,7 +244,8 @@ def branch_tint(cluster_view: ClusterView, kind: Kind) -> str:
                 for node in cluster.nodes.values()
             )
         case Kind.STORAGE:
-            return worst_tint(lun_text(cluster, lun)[1] for lun in cluster.luns.values())
+            pool = cluster_view.of_hardware(pool_text)[1] if cluster.pool.exists else ""
+            return worst_tint((pool, *(lun_text(cluster, lun)[1] for lun in cluster.luns.values())))
         case Kind.VOLUMES:
             return worst_tint(tone for _, tone in cluster_view.of_hardware(volumes_text).values())
         case Kind.NETWORKS:

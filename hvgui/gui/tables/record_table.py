@@ -47,6 +47,8 @@ class RecordTable(TableModel):
         """Return a row's record. For a disk, this is its VM and the disk itself."""
         if row[0] is _VM:  # There are thousands of them.
             return self._cluster_view.cluster.vms.get(row.vm)
+        if row.kind is Kind.DRIVE:
+            return self._cluster_view.cluster.pool.drive(*row.drive)
         if row.kind is not Kind.DISK:
             return record_of(self._cluster_view.cluster, row)
         vm, slot = self._cluster_view.cluster.vms.get(row.disk[0]), row.disk[1]

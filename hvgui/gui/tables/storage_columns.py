@@ -1,14 +1,22 @@
-"""The columns of the tables of LUNs, Cluster Shared Volumes, a VM's disks and detached disks."""
+"""The columns of the tables of LUNs, Cluster Shared Volumes, a pool's drives, a VM's disks and detached disks."""
 
 from __future__ import annotations
 
+from collections.abc import Callable
+from dataclasses import replace
+from typing import TypeVar
+
 from hvgui.cluster.labels import label
+from hvgui.cluster.records.pool import Drive, PoolVolume
 from hvgui.cluster.records.storage import Lun, VirtualDisk, Volume
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.guests import bus_order, disk_at
+from hvgui.cluster.rules.pool_capacity import drive_used_bytes
+from hvgui.cluster.rules.pool_health import repair_progress
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.labels.failover import place_of
+from hvgui.gui.model.labels.pool import MEDIA_TITLES, drives_text, repair_share, repair_text, resiliency_text
 from hvgui.gui.model.labels.states import count_or_dash, metric_value, percent
 from hvgui.gui.model.labels.storage import (
     coordinator_text,
@@ -41,6 +49,7 @@ FILE_TABLE = TableKind(
     empty="No detached disks. All virtual disk files are attached to virtual machines.",
 )
 
+_T = TypeVar("_T")
 _Attached = tuple[VirtualMachine, VirtualDisk]
 
 
@@ -125,6 +134,83 @@ VOLUME_TABLE = TableKind(
         Column("path", "Path", lambda _, volume: volume.path, 30),
     ),
     empty="This cluster has no Cluster Shared Volumes.",
+)
+
+
+def _of_pool(ask: Callable[[ClusterView, PoolVolume], _T]) -> Callable[[ClusterView, Volume], _T | None]:
+    """Return a column's function that asks about the pool's record of a volume."""
+    return lambda view, volume: None if (found := view.cluster.pool.volume(volume.lun)) is None else ask(view, found)
+
+
+def _repair(view: ClusterView, volume: PoolVolume) -> str | None:
+    return repair_text(repair_progress(view.cluster.pool, view.time_ns, volume.lun)) if volume.repairs else None
+
+
+def _repair_bar(view: ClusterView, volume: PoolVolume) -> int | None:
+    if not volume.is_repairing:
+        return None
+    return round(1000 * repair_share(repair_progress(view.cluster.pool, view.time_ns, volume.lun)))
+
+
+_OF_VOLUME = {column.id: column for column in VOLUME_TABLE.columns}
+POOL_VOLUME_TABLE = TableKind(
+    id="pool volumes",
+    rows="Volumes",
+    columns=(
+        _OF_VOLUME["name"],
+        replace(_OF_VOLUME["state"], width=11),
+        Column(
+            "resiliency", "Resiliency", _of_pool(lambda _, one: resiliency_text(one.resiliency, one.mirror_share)), 18
+        ),
+        _OF_VOLUME["size"],
+        Number(
+            "footprint",
+            "Footprint",
+            _of_pool(lambda _, one: one.footprint_bytes),
+            10,
+            format_bytes,
+            explanation="What the volume takes of the pool, with all copies",
+        ),
+        _OF_VOLUME["free"],
+        Column("repair", "Repair", _of_pool(_repair), 30, live=True, per_mille=_of_pool(_repair_bar), takes_rest=True),
+        *(replace(_OF_VOLUME[one], shown=False) for one in ("coordinator", "iops", "path")),
+    ),
+    empty="The pool has no volumes.",
+)
+
+
+def _drive_tint(view: ClusterView, drive: Drive) -> str:
+    tone = view.of_hardware(drives_text)[drive.key][1]
+    return "" if tone == "good" else tone
+
+
+def _drive_used(view: ClusterView, drive: Drive) -> int | None:
+    return None if drive.is_cache else drive_used_bytes(view.cluster.pool, drive)
+
+
+DRIVE_TABLE = TableKind(
+    id="drives",
+    rows="Drives",
+    columns=(
+        Column(
+            "name",
+            "Name",
+            lambda view, drive: tr(
+                "{node}, drive {number}", node=node_name(view.cluster, drive.node), number=drive.number
+            ),
+            22,
+            order=name_key,
+            icon=lambda view, drive: ("device-sd-card", _drive_tint(view, drive) or "text"),
+        ),
+        Column("state", "State", lambda view, drive: view.of_hardware(drives_text)[drive.key][0], 20, tint=_drive_tint),
+        Column("media", "Type", lambda _, drive: MEDIA_TITLES[drive.media], 8),
+        Column("use", "Used for", lambda _, drive: tr("Cache" if drive.is_cache else "Capacity"), 11),
+        Number("size", "Size", lambda _, drive: drive.size_bytes, 10, format_bytes),
+        Number("used", "Used", _drive_used, 10, format_bytes, explanation="An estimate: volumes are spread evenly"),
+        Column("model", "Model", lambda _, drive: drive.model, 22),
+        Column("serial", "Serial number", lambda _, drive: drive.serial, 18),
+    ),
+    empty="The pool has no drives.",
 )
 
 

@@ -382,7 +382,7 @@ class TreeModel(QAbstractItemModel):
                 self.dataChanged.emit(self.index(0, 0, above), self.index(rows - 1, 1, above))
 
     def _spans_of_things(self) -> dict[int, tuple[int, int]]:
-        kinds = (Kind.STORAGE, Kind.SAN, Kind.VOLUMES, Kind.NETWORKS, Kind.NETWORK, Kind.SWITCHES)
+        kinds = (Kind.STORAGE, Kind.SAN, Kind.POOL, Kind.VOLUMES, Kind.NETWORKS, Kind.NETWORK, Kind.SWITCHES)
         places = {key: self._branches.children(key) for key in self._branches.parents() if ref_of(key).kind in kinds}
         return {key: (0, len(children) - 1) for key, children in places.items() if children}
 

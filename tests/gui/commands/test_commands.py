@@ -67,8 +67,7 @@ def test_every_request_can_be_made_from_the_window(window: MainWindow, office_br
     by_dialog |= {"initialise-disk", "create-partition", "format-partition", "change-drive-letter"}
     by_dialog |= {"delete-partition", "set-disk-online", "set-memory", "set-processors", "replace-processors"}
     by_dialog |= {"take-snapshot", "apply-snapshot", "revert", "rename-snapshot", "delete-snapshot"}
-    by_dialog |= {"create-volume", "fail-drive", "restore-drive", "replace-drive", "set-repair-speed"}
-    by_dialog |= {"enable-storage-maintenance", "disable-storage-maintenance"}
+    by_dialog |= {"create-volume", "set-repair-speed"}
     by_dialog |= {"upgrade-nodes", "update-functional-level"}
     by_dialog |= {"set-auto-balancer", "set-group-set", "remove-group-set"}
     by_dialog |= {"cancel-snapshot", "move-storage", "cancel-storage", "set-migration"}
@@ -112,7 +111,7 @@ def test_every_request_can_be_made_from_the_window(window: MainWindow, office_br
     }
     node = msgspec.structs.replace(office_bridge.cluster.nodes[NodeId(0)], site="North")
     office_bridge.cluster.put(misconfigured(node, Misconfiguration.DRIVER))
-    things = (*(Ref(kind, 0) for kind in (Kind.VOLUME, Kind.LUN, Kind.SAN, Kind.NETWORK)), switch_ref("Client"))
+    things = (*(Ref(kind, 0) for kind in (Kind.VOLUME, Kind.LUN, Kind.SAN, Kind.DRIVE, Kind.NETWORK)), switch_ref("Client"))
     refs = (vm_ref(0), node_ref(0), link_ref(0, 0), Ref(Kind.TASK, 0), place_ref(FaultDomain("North")), *things)
     built = {
         str(type(request).__struct_config__.tag)

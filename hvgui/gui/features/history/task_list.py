@@ -11,9 +11,11 @@ from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.tasks import MigrationResult, Operation, Phase, Task, TaskKind, TaskState
+from hvgui.cluster.rules.pool_health import RepairProgress, repair_progress
 from hvgui.cluster.values.ids import TaskId
 from hvgui.cluster.values.units import format_bytes, format_seconds, in_seconds
 from hvgui.gui.model.cluster_view import ClusterView, Refresh
+from hvgui.gui.model.labels.pool import repair_share, repair_span, repair_text
 from hvgui.gui.model.labels.states import PHASES, TASK_KINDS, TASK_STATES
 from hvgui.gui.model.labels.vms import node_name, pass_per_mille, rough_time_left, time_left
 from hvgui.gui.model.migration import share_done
@@ -233,6 +235,8 @@ def _noticed(result: MigrationResult) -> list[str]:
 
 def _phase(view: ClusterView, row: TaskRow) -> str:
     task = row.task
+    if (repair := _repair(view, task)) is not None:
+        return repair_text(repair)
     if isinstance(task, Operation):
         return tr("In progress") if task.state is TaskState.RUNNING else tr(TASK_STATES[task.state])
     if task.state.has_ended:
@@ -243,6 +247,13 @@ def _phase(view: ClusterView, row: TaskRow) -> str:
         return tr(PHASES[task.phase])
     words = "{phase}: {percent} %" if task.kind in CANCELLABLE else _COUNTED[task.phase]
     return tr(words, phase=tr(PHASES[task.phase]), number=max(1, task.pass_number), percent=per_mille // 10)
+
+
+def _repair(view: ClusterView, task: Task | Operation) -> RepairProgress | None:
+    """Return the progress of a running repair of a pool's volume, or None for any other task."""
+    if not isinstance(task, Operation) or task.request != "repair-volume" or task.state.has_ended:
+        return None
+    return repair_progress(view.cluster.pool, view.time_ns, task.lun)
 
 
 def _per_mille(view: ClusterView, row: TaskRow) -> int | None:
@@ -258,7 +269,8 @@ def _bar(view: ClusterView, row: TaskRow) -> int | None:
     task = row.task
     if isinstance(task, Task) and task.kind is TaskKind.LIVE_MIGRATION and task.state is TaskState.RUNNING:
         return round(1000 * share_done(view, task))
-    return _per_mille(view, row)
+    repair = _repair(view, task)
+    return _per_mille(view, row) if repair is None else round(1000 * repair_share(repair))
 
 
 def _elapsed(view: ClusterView, row: TaskRow) -> str:
@@ -274,6 +286,8 @@ def _elapsed(view: ClusterView, row: TaskRow) -> str:
 
 
 def _left(view: ClusterView, row: TaskRow) -> str | None:
+    if (repair := _repair(view, row.task)) is not None:
+        return repair_span(repair)
     has_figures = isinstance(row.task, Task) and not row.task.state.has_ended
     return time_left(view.progress.get(row.task.id)) if has_figures else None
 

@@ -12,8 +12,9 @@ from PySide6.QtWidgets import QWidget
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.network import SLOW_LINK, NetworkRole
 from hvgui.cluster.results.validation import Verdict
+from hvgui.cluster.rules.pool_capacity import usual_resiliency
 from hvgui.cluster.values.units import format_bytes, format_link_speed, format_rate
-from hvgui.exchange.building.lab_plan import LabPlan, PlanPart, PlanProblem, new_lab_command
+from hvgui.exchange.building.lab_plan import HYPERCONVERGED, LARGER, LabPlan, PlanPart, PlanProblem, new_lab_command
 from hvgui.exchange.building.new_lab import LabLayout, build_lab_cluster, layout_of, plan_problems
 from hvgui.gui.features.new_lab.wizard_pages import (
     FIRST_PLAN,
@@ -25,6 +26,7 @@ from hvgui.gui.features.new_lab.wizard_pages import (
     PlanPage,
     StoragePage,
 )
+from hvgui.gui.model.labels.pool import MEDIA_TITLES
 from hvgui.gui.style.accessibility import set_accessible_role
 from hvgui.gui.style.theme import Colors, colors
 from hvgui.gui.style.translate import counted, tr
@@ -72,6 +74,7 @@ class LabWizard(Wizard):
             page.problems = self._known_problems
             page.changed.connect(self._follow)
         self.kind.preset_wanted.connect(self.show_plan)
+        self.storage.kind.changed.connect(self._suit_networks)
         self._is_finishing = False
         self.finish = self.add_button(tr("&Finish"), "finish", self._finish)
         self.validation.changed.connect(self._finish_if_valid)
@@ -95,6 +98,14 @@ class LabWizard(Wizard):
             page.show_record(plan)
         self._follow()
         if self.has_begun:
+            self.recheck()
+
+    def _suit_networks(self) -> None:
+        """Give a pool its fast storage networks, and take them back for a SAN, unless the user has changed any."""
+        other, suited = (LARGER, HYPERCONVERGED) if self.plan.is_direct else (HYPERCONVERGED, LARGER)
+        if self.plan.networks == other.networks:
+            self.networks.show_record(suited)
+            self._follow()
             self.recheck()
 
     def recheck(self) -> None:
@@ -246,6 +257,8 @@ class LabPicture(QWidget):
             painter.setPen(QColor(look.text))
             speed = format_rate(plan.san_bytes_per_second)
             upper, lower = (f"{plan.san}  {speed}", _disks(plan)) if count == 1 else (plan.site_names[number], speed)
+            if plan.is_direct:
+                upper, lower = tr("Pool"), _drives(plan)
             self._write(painter, part.adjusted(4, 3, -4, -20), upper)
             painter.setPen(QColor(look.muted))
             self._write(painter, part.adjusted(4, 20, -4, -3), lower)
@@ -319,8 +332,24 @@ def _disks(plan: LabPlan) -> str:
     return tr("a dedicated LUN for each VM")
 
 
+def _drives(plan: LabPlan) -> str:
+    return f"{plan.nodes * plan.drives:,} × {MEDIA_TITLES[plan.drive_media]}"
+
+
+def _storage(plan: LabPlan) -> str:
+    if not plan.is_direct:
+        return tr("{san}: {disks}", san=plan.san, disks=_disks(plan))
+    words = "Storage Spaces Direct on {drives}: {disks} as {resiliency}"
+    if plan.cache_drives:
+        words = "Storage Spaces Direct on {drives} with NVMe cache: {disks} as {resiliency}"
+    resiliency = tr((plan.resiliency or usual_resiliency(plan.nodes)).title).lower()
+    return tr(words, drives=_drives(plan), disks=_disks(plan), resiliency=resiliency)
+
+
 def _sites(plan: LabPlan) -> str:
     names = ", ".join(plan.site_names)
+    if plan.is_direct:
+        return names
     if plan.storage_per_site:
         return tr("{names}, each with its own storage system", names=names)
     return tr("{names}, with mirrored storage", names=names)
@@ -340,7 +369,7 @@ def picture_description(plan: LabPlan) -> tuple[str, ...]:
         ),
         *((tr("Sites: {names}", names=_sites(plan)),) if plan.site_names else ()),
         tr("Networks: {networks}", networks=networks),
-        tr("{san}: {disks}", san=plan.san, disks=_disks(plan)),
+        _storage(plan),
         tr("Virtual machines: {machines}", machines=machines or tr("none")),
     ]
     if plan.domain_controller:

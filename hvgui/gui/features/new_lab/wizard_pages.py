@@ -10,12 +10,15 @@ from PySide6.QtCore import Signal
 from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.records.network import GIGABIT, NetworkRole
+from hvgui.cluster.records.pool import Media, Resiliency, StoragePool
 from hvgui.cluster.releases.processors import PROCESSOR_MODELS
 from hvgui.cluster.releases.profiles import PROFILES
+from hvgui.cluster.rules.pool_capacity import capacity, usable_bytes, usual_resiliency, why_no_pool, why_not_on
 from hvgui.cluster.values.units import GIB, format_bytes
 from hvgui.exchange.building.lab_plan import (
     ARTICLE,
     LARGER,
+    MAX_DRIVES,
     MAX_NETWORKS,
     MAX_NODES,
     MAX_SITES,
@@ -28,8 +31,9 @@ from hvgui.exchange.building.lab_plan import (
     VmGroup,
     typical_vm_mix,
 )
-from hvgui.exchange.building.new_lab import layout_of
+from hvgui.exchange.building.new_lab import drives_of, layout_of
 from hvgui.exchange.building.workloads import WORKLOADS
+from hvgui.gui.model.labels.pool import MEDIA_TITLES
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.controls import Explanation, hbox, push_button, spring, tool_button, vbox
 from hvgui.gui.widgets.forms.choices import Choice, ChoiceBox
@@ -44,6 +48,7 @@ _ORDER = tuple(PlanPart)
 FIRST_PLAN = replace(LARGER, machines=typical_vm_mix(40))
 """The wizard's initial plan: the newest release, with a typical mix of VMs."""
 
+_NO_CHOICES = LabPlan()
 _SPEED_LETTERS = 9
 _ROLES = {
     NetworkRole.CLUSTER_AND_CLIENT: "Cluster and client",
@@ -283,10 +288,14 @@ class LabNetworksPage(PlanPage):
 
 
 class StoragePage(PlanPage):
-    """The SAN, its LUNs, and whether they become Cluster Shared Volumes."""
+    """A SAN with its LUNs, or the nodes' own drives with Storage Spaces Direct, and the Cluster Shared Volumes."""
 
     def __init__(self) -> None:
-        self._sites = 1
+        self._plan = FIRST_PLAN
+        self.kind = choice("storage kind", tr("&Type"), "san", self._kinds(), sets="storage")
+        self.resiliency = choice(
+            "resiliency", tr("&Resiliency"), None, self._resiliencies(), sets="resiliency", shown=self._is_direct
+        )
         self.per_site = check_box(
             "storage per site",
             tr("A storage system in eac&h site"),
@@ -294,20 +303,27 @@ class StoragePage(PlanPage):
             sets="storage_per_site",
             tip=tr("It fails together with its site. Otherwise, one storage system is mirrored between the sites."),
             disabled_reason=self._why_not_per_site,
+            shown=self._is_san,
         )
-        self.shared = check_box("shared volumes", tr("&Enable Cluster Shared Volumes"), True, sets="shared_volumes")
+        self.shared = check_box(
+            "shared volumes", tr("&Enable Cluster Shared Volumes"), True, sets="shared_volumes", shown=self._is_san
+        )
+        on_san = self._is_san
         super().__init__(
             tr("Storage"),
             tr("All nodes have access to the storage and share its performance."),
             "storage",
             PlanPart.STORAGE,
             (
-                text("san name", tr("&Storage system"), "", sets="san"),
-                quantity("san speed", tr("S&peed"), 0.0, RATE, sets="san_bytes_per_second"),
-                decimal("san iops", tr("&IOPS"), 0.0, (0.0, 1e9), decimals=0, sets="san_iops"),
-                quantity("san latency", tr("&Latency"), 0.0, LATENCY, sets="san_latency_seconds"),
+                self.kind,
+                text("san name", tr("&Storage system"), "", sets="san", shown=on_san),
+                quantity("san speed", tr("S&peed"), 0.0, RATE, sets="san_bytes_per_second", shown=on_san),
+                decimal("san iops", tr("&IOPS"), 0.0, (0.0, 1e9), decimals=0, sets="san_iops", shown=on_san),
+                quantity("san latency", tr("&Latency"), 0.0, LATENCY, sets="san_latency_seconds", shown=on_san),
                 self.per_site,
                 self.shared,
+                *self._drive_fields(),
+                self.resiliency,
                 number(
                     "volume count", tr("&Volumes"), 1, (1, MAX_VOLUMES), sets="volumes", disabled_reason=self._why_none
                 ),
@@ -321,23 +337,102 @@ class StoragePage(PlanPage):
                     disabled_reason=self._why_none,
                 ),
                 check_box("witness", tr("Create a &witness for the quorum"), True, sets="witness"),
-                Explanation(self._meaning),
+                Explanation(self._meaning, name="storage in words"),
             ),
         )
 
+    def _drive_fields(self) -> tuple[QWidget, ...]:
+        shown, media = self._is_direct, {one: MEDIA_TITLES[one] for one in Media}
+        cache = number(
+            "cache drives",
+            tr("&Cache drives"),
+            0,
+            (0, MAX_DRIVES),
+            step=2,
+            least=tr("None"),
+            hint=tr("NVMe drives per node"),
+            sets="cache_drives",
+            shown=shown,
+        )
+
+        def size(name: str, caption: str, sets: str, shown: Callable[[], bool]) -> Field[float]:
+            hint = tr("TB as sold")
+            return decimal(
+                name, caption, 1e12, (0.1, 200.0), decimals=2, factor=1e12, hint=hint, sets=sets, shown=shown
+            )
+
+        return (
+            number("drives", tr("&Drives"), 2, (2, MAX_DRIVES), hint=tr("per node"), sets="drives", shown=shown),
+            choice("drive media", tr("&Media"), Media.SSD, media, sets="drive_media", shown=shown),
+            size("drive size", tr("Size &of a drive"), "drive_bytes", shown),
+            cache,
+            size("cache size", tr("C&ache drive size"), "cache_bytes", lambda: shown() and cache.value > 0),
+        )
+
+    def _is_direct(self) -> bool:
+        return self.kind.value == "direct"
+
+    def _is_san(self) -> bool:
+        return not self._is_direct()
+
+    def _why_no_pool(self) -> str:
+        return why_no_pool(PROFILES[self._plan.profile], self._plan.nodes)
+
+    def _kinds(self) -> tuple[Choice[str], ...]:
+        return (Choice("san", tr("SAN")), Choice("direct", tr("Storage Spaces Direct"), reason=self._why_no_pool()))
+
+    def _resiliencies(self) -> list[Choice[Resiliency | None]]:
+        plan = self._plan
+        racks = [(str(plan.site_of(row)), "") for row in range(plan.nodes)]
+        usual = tr("Default ({resiliency})", resiliency=tr(usual_resiliency(plan.nodes).title).lower())
+        return [
+            Choice(None, usual),
+            *(Choice(one, tr(one.title), reason=why_not_on(PROFILES[plan.profile], racks, one)) for one in Resiliency),
+        ]
+
+    def applied_to(self, record: LabPlan) -> LabPlan:
+        """Apply the fields of the selected type of storage. Those of the other type get their defaults."""
+        values = {}
+        for field in self.fields:
+            name, is_shown = field.details["sets"], "shown" not in field.details or field.details["shown"]()
+            values[name] = field.value if is_shown else getattr(_NO_CHOICES, name)
+        return replace(record, **values | {size: round(values[size]) for size in ("drive_bytes", "cache_bytes")})
+
     def _why_none(self) -> str:
-        return "" if self.shared.value else tr("Cluster Shared Volumes are turned off, so each VM has a dedicated LUN.")
+        if self.shared.value or self._is_direct():
+            return ""
+        return tr("Cluster Shared Volumes are turned off, so each VM has a dedicated LUN.")
 
     def follow(self, plan: LabPlan) -> None:
-        if self._sites != plan.sites:
-            self._sites = plan.sites
+        if self._plan != plan:
+            self._plan = plan
+            self.kind.offer(self._kinds())
+            self.resiliency.offer(self._resiliencies())
             self.refresh()
 
     def _why_not_per_site(self) -> str:
-        return "" if self._sites > 1 else tr("The nodes are in one site. Add more sites on the Nodes page.")
+        return "" if self._plan.sites > 1 else tr("The nodes are in one site. Add more sites on the Nodes page.")
 
     def _meaning(self) -> str:
-        if self._sites > 1 and self.per_site.value:
+        return self._pool_meaning() if self._is_direct() else f"{self._san_meaning()} {self._why_no_pool()}".rstrip()
+
+    def _pool_meaning(self) -> str:
+        if self._why_no_pool():
+            return ""
+        plan = self._plan
+        pool, resiliency = StoragePool(drives=drives_of(plan)), plan.resiliency or usual_resiliency(plan.nodes)
+        room = capacity(pool)
+        return tr(
+            "{usable} is usable as {resiliency}, out of {raw} as Windows counts it. {reserve} stays free for repairs. "
+            "The copies use the cluster's networks, so these should be fast.",
+            usable=format_bytes(usable_bytes(pool, resiliency)),
+            resiliency=tr(resiliency.title).lower(),
+            raw=format_bytes(room.raw_bytes),
+            reserve=format_bytes(room.reserve_bytes),
+        )
+
+    def _san_meaning(self) -> str:
+        if self._plan.sites > 1 and self.per_site.value:
             return tr(
                 "If a site fails, virtual machines on its storage system can't start in another one. The witness is a "
                 "file share outside of the sites."

@@ -22,7 +22,7 @@ from hvgui.gui.features.overview.top_line import Key, Shades, TileColoring, full
 from hvgui.gui.model.cluster_view import ClusterView, Refresh
 from hvgui.gui.model.folders import SearchFilter
 from hvgui.gui.model.labels.nodes import grouped_nodes, node_look, node_state, node_tone, short_node_state
-from hvgui.gui.model.labels.states import PHASES, TASK_KINDS, metric_value, percent
+from hvgui.gui.model.labels.states import PHASES, TASK_KINDS, metric_value, part_of, percent
 from hvgui.gui.model.labels.storage import coordinator_text, place_text, volumes_text
 from hvgui.gui.model.labels.vms import node_name, rough_time_left, shows_unmonitored, vm_activity, vm_status
 from hvgui.gui.model.objects import Kind, Ref, node_ref
@@ -268,12 +268,6 @@ class PictureMaker:
                 "Stored on {places}", places=", ".join(dict.fromkeys(place_text(cluster, one) for one in vm.disks))
             )
         yield tr("Tags: {tags}", tags=", ".join(vm.tags)) if vm.tags else ""
-
-
-def part_of(part_bytes: float, whole_bytes: float) -> str:
-    """Return `6.2 of 10 TB`, or `512 GB of 10 TB` if the units differ."""
-    part, whole = format_bytes(part_bytes), format_bytes(whole_bytes)
-    return tr("{part} of {whole}", part=part.removesuffix(whole[whole.index(" ") :]), whole=whole)
 
 
 def _arriving(cluster: Cluster) -> Iterator[Task]:

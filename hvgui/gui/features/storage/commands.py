@@ -124,7 +124,8 @@ def _path_ends(context: CommandContext) -> list[tuple[str, NodeId, SanId]]:
     if ref is None or not context.has_lab:
         return []
     if ref.kind is Kind.NODE:
-        return [(san.name, ref.node, san.id) for san in context.cluster.sans.values()]
+        sans = (san for san in context.cluster.sans.values() if not context.cluster.pool.is_san(san.id))
+        return [(san.name, ref.node, san.id) for san in sans]
     return [(node.name, node.id, SanId(ref.number)) for node in context.cluster.nodes.values()]
 
 
@@ -172,6 +173,14 @@ def _not_to_add(context: CommandContext) -> str:
     if not context.has_lab or context.cluster.has_shared_volumes:
         return ""
     return tr("Cluster Shared Volumes aren't enabled. Enable them first.")
+
+
+def _only_pool(context: CommandContext) -> str:
+    """Return why commands for SANs don't apply if all storage is in the pool."""
+    cluster = context.cluster
+    if not cluster.pool.exists or len(cluster.sans) > 1:
+        return ""
+    return tr("This cluster has no SAN. Its volumes are on the nodes' own drives.")
 
 
 def _no_san(context: CommandContext) -> str:
@@ -312,32 +321,56 @@ COMMANDS = (
         STORAGE_MENU,
         LUN | VOLUME,
         "bolt",
+        not_applicable=_only_pool,
         request=partial(_lun, FailLun),
         asks=True,
     ),
     Command(
-        "lun.restore", "Restore LUN", STORAGE_MENU, LUN | VOLUME, "plug-connected", request=partial(_lun, RestoreLun)
+        "lun.restore",
+        "Restore LUN",
+        STORAGE_MENU,
+        LUN | VOLUME,
+        "plug-connected",
+        not_applicable=_only_pool,
+        request=partial(_lun, RestoreLun),
     ),
     Command(
         "lun.create",
         "New LUN...",
         STORAGE_MENU,
         icon="file-plus",
+        not_applicable=_only_pool,
         run=opens("features.storage.dialogs:new_lun"),
         reason=_no_san,
         changes=True,
         explanation="Creates a LUN. On a real cluster, use the management tools of the SAN.",
     ),
     Command(
-        "san.fail", "Simulate failure of this SAN", STORAGE_MENU, SAN, "bolt", request=partial(_san, FailSan), asks=True
+        "san.fail",
+        "Simulate failure of this SAN",
+        STORAGE_MENU,
+        SAN,
+        "bolt",
+        not_applicable=_only_pool,
+        request=partial(_san, FailSan),
+        asks=True,
     ),
-    Command("san.restore", "Restore this SAN", STORAGE_MENU, SAN, "plug-connected", request=partial(_san, RestoreSan)),
+    Command(
+        "san.restore",
+        "Restore this SAN",
+        STORAGE_MENU,
+        SAN,
+        "plug-connected",
+        not_applicable=_only_pool,
+        request=partial(_san, RestoreSan),
+    ),
     Command(
         "path.fail",
         "Simulate storage path failure",
         STORAGE_MENU,
         NODE_OR_SAN,
         "plug-off",
+        not_applicable=_only_pool,
         choices=_fail_paths,
         reason=_no_paths,
         explanation="Disconnects a node from a SAN.",
@@ -348,6 +381,7 @@ COMMANDS = (
         STORAGE_MENU,
         NODE_OR_SAN,
         "plug-connected",
+        not_applicable=_only_pool,
         choices=_restore_paths,
         reason=_no_paths,
     ),
@@ -357,6 +391,7 @@ COMMANDS = (
         STORAGE_MENU,
         NODE_OR_SAN,
         "gauge",
+        not_applicable=_only_pool,
         choices=_path_speeds,
         reason=_no_paths,
     ),
@@ -430,6 +465,7 @@ SETUP_COMMANDS = (
         STORAGE_MENU,
         LUN,
         "network",
+        not_applicable=_only_pool,
         choices=_nodes,
         explanation="Selects the nodes that can see this LUN (LUN masking).",
     ),
@@ -439,6 +475,7 @@ SETUP_COMMANDS = (
         STORAGE_MENU,
         SAN,
         "hourglass",
+        not_applicable=_only_pool,
         choices=_san_latencies,
         explanation="Sets how long an operation takes on an idle storage system.",
     ),
@@ -448,6 +485,7 @@ SETUP_COMMANDS = (
         STORAGE_MENU,
         SAN,
         "network",
+        not_applicable=_only_pool,
         choices=_san_networks,
         explanation="The network that iSCSI uses. On a shared one, migrations and disks slow each other down.",
     ),
@@ -457,6 +495,7 @@ SETUP_COMMANDS = (
         STORAGE_MENU,
         SAN,
         "lock",
+        not_applicable=_only_pool,
         request=_reservations,
         naming=_reservations_title,
         explanation="Failover clusters require SCSI-3 persistent reservations. Validation tests for them.",

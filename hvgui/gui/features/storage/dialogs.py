@@ -100,7 +100,8 @@ def add_storage(context: CommandContext) -> RequestPage:
 
     def requests() -> tuple[AddSharedVolume, ...]:
         if not luns.value and all(row.reason for row in rows.values()):
-            raise ValueError(tr("there is no available storage; create a LUN first"))
+            first = "use New volume instead" if cluster.pool.exists else "create a LUN first"
+            raise ValueError(tr("there is no available storage; {remedy}", remedy=tr(first)))
         if not luns.value:
             raise ValueError(tr("select at least one disk"))
         return tuple(AddSharedVolume(lun) for lun in luns.value)
@@ -147,8 +148,9 @@ def volume_settings(volume: VolumeId, context: CommandContext) -> RequestPage:
 def new_lun(context: CommandContext) -> RequestPage:
     """Return the dialog for the selected storage system. The LUN is presented to all nodes as available storage."""
     cluster = context.cluster
-    selected = next((SanId(ref.number) for ref in context.chosen(frozenset({Kind.SAN}))), next(iter(cluster.sans)))
-    san = choice("lun san", tr("Storage system"), selected, {one.id: one.name for one in cluster.sans.values()})
+    sans = {one.id: one.name for one in cluster.sans.values() if not cluster.pool.is_san(one.id)}
+    selected = next((SanId(ref.number) for ref in context.chosen(frozenset({Kind.SAN}))), next(iter(sans)))
+    san = choice("lun san", tr("Storage system"), selected, sans)
     name = text("lun name", tr("Name"), _free_name(cluster))
     capacity = quantity("lun size", tr("Capacity"), 500 * GIB, SIZE)
     return RequestPage(

@@ -4,10 +4,14 @@ from __future__ import annotations
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import Lun, LunUse, San, Volume
+from hvgui.cluster.rules.pool_health import health, repair_progress, why_offline, why_unhealthy
 from hvgui.cluster.rules.storage_access import redirection_network, volume_access
+from hvgui.cluster.values.ids import LunId
 from hvgui.cluster.values.units import format_bytes, format_rate
 from hvgui.gui.model.labels.affinity_rules import volume_rule_rows
 from hvgui.gui.model.labels.failover import place_of
+from hvgui.gui.model.labels.pool import health_text, repair_text, resiliency_text
+from hvgui.gui.model.labels.states import percent
 from hvgui.gui.model.labels.storage import (
     access_text,
     coordinator_text,
@@ -54,8 +58,26 @@ def volume_sections(cluster: Cluster, volume: Volume) -> tuple[Section, ...]:
                 (tr("Possible growth"), format_bytes(growth)),
             ),
         ),
+        *_pool_sections(cluster, volume.lun),
         (tr("Access by node"), tuple(_volume_access(cluster, volume))),
     )
+
+
+def _pool_sections(cluster: Cluster, lun: LunId) -> tuple[Section, ...]:
+    """Return the resiliency and health of a volume of the pool, or nothing for a LUN of a SAN."""
+    volume = cluster.pool.volume(lun)
+    if volume is None:
+        return ()
+    state, why = health_text(health(cluster)[lun])[0], why_offline(cluster, lun) or why_unhealthy(cluster, lun)
+    rows = (
+        (tr("Pool"), cluster.sans[cluster.pool.san].name),
+        (tr("Resiliency"), resiliency_text(volume.resiliency, volume.mirror_share)),
+        (tr("Health"), tr("{state} because {why}", state=state, why=why) if why else state),
+        (tr("Repair"), repair_text(repair_progress(cluster.pool, lun=lun)) if volume.repairs else tr("None")),
+        (tr("Footprint"), format_bytes(volume.footprint_bytes)),
+        (tr("Efficiency"), percent(cluster.luns[lun].size_bytes / max(1, volume.footprint_bytes))),
+    )
+    return ((tr("Storage Spaces Direct"), rows),)
 
 
 def _volume_access(cluster: Cluster, volume: Volume) -> list[tuple[str, str]]:
@@ -97,7 +119,7 @@ def lun_sections(cluster: Cluster, lun: Lun) -> tuple[Section, ...]:
         rows.append((tr("Volume"), carried.path))
     return (
         (tr("General"), tuple(rows)),
-        (tr("Paths by node"), _paths(cluster, cluster.sans[lun.san], lun)),
+        *(_pool_sections(cluster, lun.id) or [(tr("Paths by node"), _paths(cluster, cluster.sans[lun.san], lun))]),
     )
 
 

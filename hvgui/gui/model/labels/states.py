@@ -11,6 +11,7 @@ from hvgui.cluster.records.vm_settings import CurveKind
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.rules.dynamic_memory import MemoryStatus
 from hvgui.cluster.values.units import format_bytes, format_rate
+from hvgui.gui.style.translate import tr
 
 if TYPE_CHECKING:
     from hvgui.cluster.results.metrics import Column
@@ -140,6 +141,12 @@ def percent(share: float) -> str:
 def size_or_dash(size_bytes: float) -> str:
     """Format a size, or a dash if unknown."""
     return "–" if size_bytes < 0 else format_bytes(size_bytes)
+
+
+def part_of(part_bytes: float, whole_bytes: float) -> str:
+    """Return `6.2 of 10 TB`, or `512 GB of 10 TB` if the units differ."""
+    part, whole = format_bytes(part_bytes), format_bytes(whole_bytes)
+    return tr("{part} of {whole}", part=part.removesuffix(whole[whole.index(" ") :]), whole=whole)
 
 
 def rate_or_dash(bytes_per_second: float) -> str:

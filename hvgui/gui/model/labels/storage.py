@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.pool import Health
 from hvgui.cluster.records.storage import Lun, LunUse, San, VirtualDisk, Volume, VolumeState
+from hvgui.cluster.rules.pool_health import health
 from hvgui.cluster.rules.storage_access import (
     Access,
     disk_access,
@@ -15,6 +17,7 @@ from hvgui.cluster.rules.storage_access import (
 )
 from hvgui.cluster.values.ids import NodeId, VolumeId
 from hvgui.cluster.values.units import format_link_speed
+from hvgui.gui.model.labels.pool import health_text, node_drives_text
 from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.style.translate import tr
 from hvgui.requests.checks.disk_plan import lun_root
@@ -35,20 +38,28 @@ ACCESS_TEXTS = {
 
 
 def volume_text(cluster: Cluster, volume: Volume) -> tuple[str, str]:
-    """Return a volume's state with its tone, or the state that it is changing to."""
+    """Return a volume's state with its tone, or the state that it is changing to. In a pool, that is its health."""
+    return _volume_text(cluster, volume, health(cluster).get(volume.lun))
+
+
+def _volume_text(cluster: Cluster, volume: Volume, in_pool: Health | None) -> tuple[str, str]:
     if volume.going is VolumeState.MAINTENANCE:
         return tr("Turning on maintenance mode"), "warning"
     if volume.going is not None:
         return tr("Taking offline"), "warning"
     if volume.moving_to is not None:
         return tr("Moving to {node}", node=node_name(cluster, volume.moving_to)), "warning"
-    word, tone = VOLUME_STATES[volume_state(cluster, volume)]
+    state = volume_state(cluster, volume)
+    if in_pool is not None and state is VolumeState.DIRECT:
+        return health_text(in_pool)
+    word, tone = VOLUME_STATES[state]
     return tr(word), tone
 
 
 def volumes_text(cluster: Cluster) -> dict[VolumeId, tuple[str, str]]:
     """Return the state of each volume with its tone, for `ClusterView.of_hardware`."""
-    return {volume.id: volume_text(cluster, volume) for volume in cluster.volumes.values()}
+    in_pool = health(cluster)
+    return {volume.id: _volume_text(cluster, volume, in_pool.get(volume.lun)) for volume in cluster.volumes.values()}
 
 
 def coordinator_text(cluster: Cluster, volume: Volume) -> str:
@@ -59,7 +70,7 @@ def coordinator_text(cluster: Cluster, volume: Volume) -> str:
 def lun_text(cluster: Cluster, lun: Lun) -> tuple[str, str]:
     """Return whether a LUN is online, with its tone."""
     if not lun.up or not cluster.sans[lun.san].up:
-        return tr("Failed"), "bad"
+        return tr("Offline" if cluster.pool.is_san(lun.san) else "Failed"), "bad"
     if lun.moving_to is not None:
         return tr("Moving to {node}", node=node_name(cluster, lun.moving_to)), "warning"
     return (tr("Online"), "good") if lun_is_online(cluster, lun.id) else (tr("Offline"), "bad")
@@ -72,7 +83,9 @@ def access_text(access: Access) -> tuple[str, str]:
 
 
 def path_text(cluster: Cluster, node: NodeId, san: San) -> str:
-    """Describe a node's path to a SAN: its speed, or why it is down."""
+    """Describe a node's path to a SAN: its speed, or why it is down. For the pool, describe the node's drives."""
+    if cluster.pool.is_san(san.id):
+        return node_drives_text(cluster, node)[0]
     if not is_working(cluster, node):
         return tr("Node is down")
     if not san.up:

@@ -10,6 +10,7 @@ from hvgui.cluster.records.network import Link
 from hvgui.cluster.records.storage import DetachedDisk, StoragePath
 from hvgui.cluster.records.tasks import Phase, Task, TaskState
 from hvgui.cluster.records.vms import VirtualMachine, VmState, computer_name_of, has_sid, sid_of
+from hvgui.cluster.rules.pool_health import drive_name
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_seconds, in_seconds
@@ -186,6 +187,8 @@ def ref_name(cluster: Cluster, ref: Ref) -> str:
     if ref.kind is Kind.PLACE:
         place = place_at(cluster, ref)
         return "" if place is None else place.name
+    if ref.kind is Kind.DRIVE:
+        return drive_name(cluster, ref.drive)
     record = record_of(cluster, ref)
     if ref.kind is Kind.DISK and isinstance(record, VirtualMachine):
         return next(disk.name for disk in record.disks if disk.slot == ref.disk[1])

@@ -14,6 +14,7 @@ from hvgui.gui.widgets.dialogs import Page
 
 _WINDOW, _MIGRATION, _STORAGE, _MEMORY = "window", "migration", "storage", "memory-and-processors"
 _VMS, _FAILURES, _QUORUM, _NODES, _NETWORKS = "create-and-copy", "simulate-failures", "quorum", "nodes", "networks"
+_POOL = "storage-spaces-direct"
 
 TOPIC_OF_CODE = {
     "features.analysis": "validation",
@@ -45,6 +46,7 @@ TOPIC_OF_CODE = {
     "features.overview": "overview",
     "features.storage": _STORAGE,
     "features.storage.disks": "disks",
+    "features.storage.pool": _POOL,
     "features.storage.vhd_dialogs": "disk-files",
     "features.vms": _VMS,
     "features.vms.checkpoints": "checkpoints",
@@ -79,6 +81,8 @@ TOPIC_OF_COMMAND = {
     "node.hang": _FAILURES,
     "node.crash-service": _FAILURES,
     "node.force-quorum": _QUORUM,
+    "node.storage-maintenance-on": _POOL,
+    "drive": _POOL,
     "lun.fail": _FAILURES,
     "san.fail": _FAILURES,
     "place": "sites",
@@ -90,6 +94,7 @@ TOPIC_OF_COMMAND = {
 """Topics for confirmation dialogs, by command ID or its first word."""
 TOPIC_OF_KIND = {
     Kind.PLACE: "sites",
+    Kind.POOL: _POOL,
     Kind.TASK: _MIGRATION,
     **dict.fromkeys((Kind.VM, Kind.SERVICES), _VMS),
     **dict.fromkeys((Kind.NODE, Kind.NODES), _NODES),

@@ -19,6 +19,7 @@ from hvgui.gui.features.nodes import random_failure_commands
 from hvgui.gui.features.storage import commands as storage_commands
 from hvgui.gui.features.storage import vhd_commands
 from hvgui.gui.features.storage.disks import commands as disk_commands
+from hvgui.gui.features.storage.pool import commands as pool_commands
 from hvgui.gui.features.vms import commands as console_commands
 from hvgui.gui.features.vms import folder_commands, processor_commands
 from hvgui.gui.features.vms.checkpoints import commands as snapshot_commands
@@ -81,6 +82,7 @@ COMMANDS: tuple[Command, ...] = (
     *network_commands.LINK_COMMANDS,
     *network_commands.COMMANDS,
     *storage_commands.COMMANDS,
+    *pool_commands.COMMANDS,
     *network_commands.SETUP_COMMANDS,
     *switch_commands.COMMANDS,
     *storage_commands.SETUP_COMMANDS,

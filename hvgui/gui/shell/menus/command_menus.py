@@ -63,6 +63,8 @@ OPPOSITES: dict[str, str] = {
     "place.restore": "place.fail",
     "lun.restore": "lun.fail",
     "san.restore": "san.fail",
+    "drive.restore": "drive.fail",
+    "node.storage-maintenance-off": "node.storage-maintenance-on",
     "volume.direct": "volume.redirect",
     "volume.maintenance-off": "volume.maintenance-on",
     "volume.online": "volume.offline",

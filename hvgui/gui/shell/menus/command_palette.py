@@ -17,12 +17,13 @@ from PySide6.QtCore import QAbstractListModel, QEvent, QModelIndex, QObject, QPe
 from PySide6.QtGui import QColor, QHideEvent, QIcon, QKeyEvent
 from PySide6.QtWidgets import QFrame, QLabel, QLineEdit, QListView, QMessageBox, QWidget
 
+from hvgui.cluster.rules.pool_health import drive_name
 from hvgui.cluster.rules.quorum import places
 from hvgui.cluster.rules.switches import every_switch
 from hvgui.gui.commands.command import Command, MenuEntry, chosen, missing_feature_reason, verdict
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.model.cluster_view import ClusterView
-from hvgui.gui.model.objects import Kind, Ref, exists, node_ref, place_ref, switch_ref, vm_ref
+from hvgui.gui.model.objects import Kind, Ref, drive_ref, exists, node_ref, place_ref, san_ref, switch_ref, vm_ref
 from hvgui.gui.model.scheduling import Slices
 from hvgui.gui.model.tree_text import cell_icon
 from hvgui.gui.shell.menus.all_commands import COMMANDS
@@ -33,6 +34,7 @@ from hvgui.gui.style.plain_text import without_mnemonic
 from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import WrappedLabel, vbox
+from hvgui.requests.core.problems import capitalized
 
 if TYPE_CHECKING:
     from hvgui.cluster.cluster import Cluster
@@ -81,6 +83,8 @@ KEYWORDS = {
     "node.crash": ("crash", "failover", "power failure", "blue screen"),
     "node.hang": ("hang", "freeze"),
     "node.drain": ("maintenance mode", "evacuate"),
+    "pool.new-volume": ("Storage Spaces Direct", "S2D", "vSAN", "resiliency"),
+    "pool.settings": ("repair speed", "resync"),
     "cluster.balance": ("load balancing", "DRS", "PRO tips"),
     "cluster.maintenance": (
         "rolling maintenance",
@@ -557,7 +561,7 @@ class ObjectFinder:
             (cluster.nodes, node_ref),
             (cluster.volumes, lambda number: Ref(Kind.VOLUME, number)),
             (cluster.luns, lambda number: Ref(Kind.LUN, number)),
-            (cluster.sans, lambda number: Ref(Kind.SAN, number)),
+            (cluster.sans, lambda number: san_ref(cluster, number)),
             (cluster.networks, lambda number: Ref(Kind.NETWORK, number)),
         )
         arranged = [
@@ -571,6 +575,9 @@ class ObjectFinder:
         self._names += [(one.name.casefold(), one.name, switch_ref(one.name)) for one in every_switch(cluster)]
         self._names += [(name.casefold(), name, ref) for ref, name in arranged]
         self._names += [(place.name.casefold(), place.name, place_ref(place)) for place in places(cluster)]
+        # Commands can act on drives, but `find` leaves them out, because they have no page to open.
+        drives = ((drive_name(cluster, drive.key), drive_ref(drive.key)) for drive in cluster.pool.drives)
+        self._names += [(name.casefold(), capitalized(name), ref) for name, ref in drives]
         self._vms = cluster.vms
         self.kinds = frozenset(ref.kind for _, _, ref in self._names) | frozenset((Kind.VM,) if cluster.vms else ())
         """The kinds that have at least one object."""
@@ -582,7 +589,7 @@ class ObjectFinder:
 
     def find(self, wanted: str) -> list[tuple[str, Ref]]:
         """Return objects whose name contains the text: exact matches first, then those that begin with it."""
-        return self.of_kinds(self.kinds, wanted)[:MAX_FOUND] if wanted.strip() else []
+        return self.of_kinds(self.kinds - {Kind.DRIVE}, wanted)[:MAX_FOUND] if wanted.strip() else []
 
     def of_kinds(self, kinds: frozenset[Kind], wanted: str = "") -> list[tuple[str, Ref]]:
         """Return the first objects of these kinds whose name contains the text, in the order of `find`."""

@@ -99,7 +99,7 @@ _NODE: Layout = (
     _more(
         *("node.implement-tip", "node.dismiss-tip", LINE),
         *("new-vm.from-template", "switch.new", LINE),
-        *("cluster.maintenance", "cluster.upgrade", LINE, "node.evict", "node.remove"),
+        *("node.storage-maintenance-on", "cluster.maintenance", "cluster.upgrade", LINE, "node.evict", "node.remove"),
     ),
     *(LINE, "node.settings"),
 )
@@ -109,7 +109,7 @@ _CLUSTER: Layout = (
     *("cluster.validate", "cluster.status-report", LINE),
     _simulate("cluster.chaos", LINE, "cluster.fail-share", "network.partition", "network.heal-all"),
     _more(
-        *("new-vm.from-template", "csv.enable", "csv.add", "switch.new", LINE),
+        *("new-vm.from-template", "pool.new-volume", "csv.enable", "csv.add", "switch.new", LINE),
         *("cluster.affinity-rules", "cluster.start-order", LINE),
         *("cluster.upgrade", "cluster.functional-level", LINE, "cluster.report", LINE, "cluster.shut-down"),
     ),
@@ -118,6 +118,7 @@ _CLUSTER: Layout = (
 _PLACE = ("place.fail", "place.what-if")
 _LUN = ("lun.add-csv", "lun.add-share", "lun.move", "lun.present", LINE, "lun.fail")
 _SAN = ("san.fail", "san.reservations", LINE, "san.latency", "san.network", "san.fault-domain")
+_DRIVE = ("drive.fail", "drive.replace")
 _NETWORK = ("network.partition", "network.lose-heartbeats", "network.speed", "network.role")
 _LINK = ("link.cut", "link.speed", "link.latency", "link.address")
 _SWITCH = ("switch.new", "switch.connect", "switch.delete", "switch.settings")
@@ -141,8 +142,10 @@ CONTEXT_MENUS: dict[Kind, Layout] = {
         *("cluster.balance", "cluster.upgrade", *_EXPORT),
     ),
     Kind.PLACE: (*_PLACE, *_EXPORT),
-    Kind.STORAGE: ("csv.enable", "csv.add", "lun.create"),
-    Kind.VOLUMES: ("csv.add",),
+    Kind.STORAGE: ("pool.new-volume", "csv.enable", "csv.add", "lun.create"),
+    Kind.VOLUMES: ("pool.new-volume", "csv.add"),
+    Kind.POOL: ("pool.new-volume", LINE, "cluster.what-if", "cluster.maintenance", LINE, "pool.settings"),
+    Kind.DRIVE: _DRIVE,
     Kind.SAN: ("lun.create", LINE, *_SAN, LINE, *_PATHS),
     Kind.LUN: _LUN,
     Kind.FILE: ("file.delete",),
@@ -183,9 +186,10 @@ MENU_BAR: dict[str, Layout] = {
     command.CLUSTER_MENU: _CLUSTER,
     command.NODE_MENU: (*_NODE, LINE, _submenu("Site or rack", "sitemap", *_PLACE)),
     command.STORAGE_MENU: (
-        *("csv.enable", "csv.add", "lun.create", LINE),
+        *("pool.new-volume", "csv.enable", "csv.add", "lun.create", LINE),
         *("volume.move", "volume.maintenance-on", "volume.redirect", "volume.offline", "volume.remove"),
         *("volume.settings", LINE),
+        _submenu("Pool", "database", *_DRIVE, LINE, "pool.settings"),
         _submenu("LUN", "disc", *_LUN),
         _submenu("Storage system", "database", *_SAN),
         _submenu("Storage path", "plug-connected", *_PATHS),

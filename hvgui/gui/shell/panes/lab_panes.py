@@ -150,7 +150,7 @@ class LabPanes(QObject):
             if task is None:
                 return
             ref = vm_ref(task.vm)
-        if exists(self.cluster_view.cluster, ref):
+        if ref.kind is not Kind.DRIVE and exists(self.cluster_view.cluster, ref):
             if not self.model.index_of_ref(ref).isValid():
                 self.inventory.line.clear()
             self.inventory.tree.choose(ref)
@@ -225,6 +225,8 @@ class LabPanes(QObject):
         for view in (*self.details.tables.values(), self.tasks):
             view.clearSelection()
         self.details.overview.cards.clear_selection()
+        if self.details.pool is not None:
+            self.details.pool.cards.clear_selection()
 
     def _count(self) -> None:
         """Show the number of running tasks and the most serious unseen events in the tabs."""

@@ -282,7 +282,7 @@ class ObjectHeader(QWidget):
         self._draw(cell_icon(cluster_view, ref))
         self._name.show_message(cell_text(cluster_view, ref, 0))
         self._show_state_line(state_line(cluster_view, ref))
-        self.commands.show_buttons(BUTTONS.get(ref.kind, ()))
+        self.commands.show_buttons(_buttons_of(cluster_view, ref.kind))
         self._make_room((ref,))
 
     def show_many(self, cluster_view: ClusterView, refs: tuple[Ref, ...]) -> None:
@@ -297,7 +297,7 @@ class ObjectHeader(QWidget):
         self._name.show_message(counted(len(refs), one, many))
         name = cell_text(cluster_view, refs[0], 0)
         self._show_state_line(StateLine(tr("The details below are for {name}.", name=name)))
-        self.commands.show_buttons(SEVERAL_VMS if are_vms else BUTTONS.get(refs[0].kind, ()))
+        self.commands.show_buttons(SEVERAL_VMS if are_vms else _buttons_of(cluster_view, refs[0].kind))
         self._make_room(refs)
 
     def redraw(self) -> None:
@@ -426,6 +426,11 @@ BUTTONS: dict[Kind, tuple[HeaderButton, ...]] = {
     Kind.STORAGE: (_button("csv.add", "Add storage"), _button("lun.create", "New LUN")),
     Kind.VOLUMES: (_button("csv.add", "Add storage"),),
     Kind.SAN: (_button("lun.create", "New LUN"), _either(("san.fail", "Simulate failure"), ("san.restore", "Restore"))),
+    Kind.POOL: (
+        _button("pool.new-volume", "New volume"),
+        _button("cluster.what-if", "What if"),
+        _button("pool.settings", "Settings", goes_last=True),
+    ),
     Kind.LUN: (
         _button("lun.add-csv", "Add to Cluster Shared Volumes"),
         _either(("lun.fail", "Simulate failure"), ("lun.restore", "Restore")),
@@ -454,6 +459,18 @@ BUTTONS: dict[Kind, tuple[HeaderButton, ...]] = {
     ),
 }
 """The buttons from left to right. The More menu has all of the object's commands."""
+
+_WITH_POOL = {
+    Kind.STORAGE: (_button("pool.new-volume", "New volume"),),
+    Kind.VOLUMES: (_button("pool.new-volume", "New volume"),),
+    Kind.LUN: (_button("lun.add-csv", "Add to Cluster Shared Volumes"),),
+}
+"""The buttons that differ on a cluster with Storage Spaces Direct."""
+
+
+def _buttons_of(cluster_view: ClusterView, kind: Kind) -> tuple[HeaderButton, ...]:
+    return _WITH_POOL[kind] if kind in _WITH_POOL and cluster_view.cluster.pool.exists else BUTTONS.get(kind, ())
+
 
 SEVERAL_VMS = (
     _button("vm.live-migrate-ask", "Live migrate"),

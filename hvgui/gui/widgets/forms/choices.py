@@ -132,7 +132,8 @@ class ChoiceButtons(QWidget, Generic[T]):
 
     toggled = Signal()
 
-    def __init__(self, name: str, choices: tuple[Choice[T], ...], value: T) -> None:
+    def __init__(self, name: str, choices: tuple[Choice[T], ...], value: T, *, beside: bool = False) -> None:
+        """`beside`: whether long explanations are beside their buttons too."""
         super().__init__()
         self.buttons: dict[T, QRadioButton] = {}
         self._group = QButtonGroup(self)
@@ -141,7 +142,7 @@ class ChoiceButtons(QWidget, Generic[T]):
         grid.setHorizontalSpacing(16)
         grid.setVerticalSpacing(6)
         grid.setColumnStretch(1, 1)
-        is_beside = all(len(one.explanation) <= _BESIDE for one in choices)
+        is_beside = beside or all(len(one.explanation) <= _BESIDE for one in choices)
         for one in choices:
             button = self.buttons[one.value] = QRadioButton(one.title, self)
             button.setObjectName(f"{name} {getattr(one.value, 'value', one.value)}".lower())

@@ -291,10 +291,16 @@ def choice(
 
 
 def options(
-    name: str, caption: str, value: T, choices: Iterable[Choice[T]], **details: Unpack[FieldOptions]
+    name: str,
+    caption: str,
+    value: T,
+    choices: Iterable[Choice[T]],
+    *,
+    beside: bool = False,
+    **details: Unpack[FieldOptions],
 ) -> Field[T]:
-    """Create option buttons with explanations."""
-    buttons = ChoiceButtons(name, tuple(choices), value)
+    """Create option buttons with explanations, which are below them if they are long, unless `beside`."""
+    buttons = ChoiceButtons(name, tuple(choices), value, beside=beside)
     return Field(name, caption, buttons, (lambda: buttons.chosen, buttons.choose), (buttons.toggled,), **details)
 
 

@@ -1,0 +1,119 @@
+"""Commands for a Storage Spaces Direct pool, its drives, and the storage maintenance mode of nodes."""
+
+from __future__ import annotations
+
+from functools import partial
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.pool import RepairSpeed
+from hvgui.cluster.values.units import GIB
+from hvgui.gui.commands.command import NODE, NODE_MENU, STORAGE_MENU, Command
+from hvgui.gui.commands.context import CommandContext
+from hvgui.gui.commands.opens import opens
+from hvgui.gui.commands.request_commands import always_refused
+from hvgui.gui.model.objects import Kind, Ref
+from hvgui.gui.style.translate import tr
+from hvgui.requests.core.request import Request
+from hvgui.requests.storage.pool import (
+    CreateVolume,
+    DisableStorageMaintenance,
+    DriveRequest,
+    EnableStorageMaintenance,
+    FailDrive,
+    ReplaceDrive,
+    RestoreDrive,
+    SetRepairSpeed,
+    StorageMaintenanceRequest,
+)
+
+DRIVE = frozenset({Kind.DRIVE})
+
+
+def _no_pool(context: CommandContext) -> str:
+    return "" if context.cluster.pool.exists else tr("This cluster doesn't use Storage Spaces Direct.")
+
+
+def _drive(kind: type[DriveRequest], cluster: Cluster, ref: Ref) -> Request | None:
+    return kind(*ref.drive)
+
+
+def _node(kind: type[StorageMaintenanceRequest], cluster: Cluster, ref: Ref) -> Request | None:
+    return kind(ref.node)
+
+
+COMMANDS = (
+    Command(
+        "pool.new-volume",
+        "New volume...",
+        STORAGE_MENU,
+        icon="circle-plus",
+        run=opens("features.storage.pool.dialogs:new_volume"),
+        reason=lambda context: always_refused(context, CreateVolume("", GIB), "drives-missing"),
+        not_applicable=_no_pool,
+        changes=True,
+        explanation="Creates a Cluster Shared Volume in the pool, with the resiliency that you select.",
+    ),
+    Command(
+        "pool.settings",
+        "Pool settings...",
+        STORAGE_MENU,
+        icon="adjustments",
+        run=opens("features.storage.pool.dialogs:pool_settings"),
+        reason=lambda context: always_refused(context, SetRepairSpeed(RepairSpeed.MEDIUM), "not-in-release"),
+        not_applicable=_no_pool,
+        changes=True,
+        explanation="Sets the storage repair speed.",
+    ),
+    Command(
+        "drive.fail",
+        "Simulate drive failure",
+        STORAGE_MENU,
+        DRIVE,
+        "bolt",
+        request=partial(_drive, FailDrive),
+        not_applicable=_no_pool,
+        asks=True,
+        explanation="The drive stops responding. After 15 minutes, the pool rebuilds its data on other drives.",
+    ),
+    Command(
+        "drive.restore",
+        "Restore drive",
+        STORAGE_MENU,
+        DRIVE,
+        "plug-connected",
+        request=partial(_drive, RestoreDrive),
+        not_applicable=_no_pool,
+        explanation="The same drive is back with its data, and catches up on what was written meanwhile.",
+    ),
+    Command(
+        "drive.replace",
+        "Replace drive",
+        STORAGE_MENU,
+        DRIVE,
+        "refresh",
+        request=partial(_drive, ReplaceDrive),
+        not_applicable=_no_pool,
+        explanation="Puts in a new, empty drive of the same type and size.",
+    ),
+    Command(
+        "node.storage-maintenance-on",
+        "Storage maintenance mode",
+        NODE_MENU,
+        NODE,
+        "lifebuoy",
+        request=partial(_node, EnableStorageMaintenance),
+        not_applicable=_no_pool,
+        asks=True,
+        explanation="The pool stops using the node's drives, so that the node can be restarted.",
+    ),
+    Command(
+        "node.storage-maintenance-off",
+        "End storage maintenance mode",
+        NODE_MENU,
+        NODE,
+        "lifebuoy",
+        request=partial(_node, DisableStorageMaintenance),
+        not_applicable=_no_pool,
+        explanation="The pool uses the node's drives again, and copies what was written meanwhile.",
+    ),
+)

@@ -1,0 +1,171 @@
+"""Dialogs of a Storage Spaces Direct pool: a new volume, and the repair speed."""
+
+from __future__ import annotations
+
+from functools import cache
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.pool import USUAL_MIRROR_SHARE, RepairSpeed, Resiliency, lun_name_of
+from hvgui.cluster.rules.pool_capacity import (
+    efficiency,
+    footprint_bytes,
+    usable_bytes,
+    usual_resiliency,
+    why_unavailable,
+)
+from hvgui.cluster.rules.pool_health import losses_of, would_survive
+from hvgui.cluster.values.names import unique_name
+from hvgui.cluster.values.units import GIB, TIB, format_bytes
+from hvgui.gui.commands.context import CommandContext
+from hvgui.gui.model.labels.pool import LOSS_TITLES
+from hvgui.gui.model.labels.states import percent
+from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.controls import Explanation, Label, push_button
+from hvgui.gui.widgets.forms.choices import Choice
+from hvgui.gui.widgets.forms.fields import number, options, quantity, text
+from hvgui.gui.widgets.forms.form_page import FieldRow
+from hvgui.gui.widgets.forms.quantity_field import SIZE
+from hvgui.gui.widgets.forms.request_page import RequestPage, UnchangedError
+from hvgui.requests.storage.pool import MAX_ADVISED_BYTES, MIRROR_SHARES, CreateVolume, SetRepairSpeed
+
+_SPEEDS = {
+    RepairSpeed.VERY_LOW: ("&Very low", "Virtual machines get the most."),
+    RepairSpeed.LOW: ("&Low", ""),
+    RepairSpeed.MEDIUM: ("&Medium", "The default."),
+    RepairSpeed.HIGH: ("&High", ""),
+    RepairSpeed.VERY_HIGH: ("V&ery high", "Repairs get the most."),
+}
+_SURVIVAL = {
+    True: "It stays online after the failure of {losses}.",
+    False: "It can go offline after the failure of {losses}.",
+}
+
+
+def new_volume(context: CommandContext) -> RequestPage:
+    """Return the dialog for a new volume. It shows the usable space of each resiliency, and what the selected one
+    survives."""
+    cluster, usual = context.cluster, usual_resiliency(len(context.cluster.pool.nodes))
+    name = text("volume name", tr("&Name"), _free_name(cluster), codes=("name", "name-taken"))
+    choices = [_resiliency_choice(cluster, one) for one in Resiliency]
+    resiliency = options("resiliency", tr("Resiliency"), usual, choices, beside=True)
+    least, most = (round(100 * share) for share in MIRROR_SHARES)
+    share = number(
+        "mirror share",
+        tr("&Mirror part"),
+        round(100 * USUAL_MIRROR_SHARE),
+        (least, most),
+        step=5,
+        unit="%",
+        shown=lambda: resiliency.value.has_mirror_share,
+    )
+
+    def largest() -> int:
+        usable = usable_bytes(context.cluster.pool, resiliency.value, share.value / 100)
+        return max(GIB, min(usable, MAX_ADVISED_BYTES) // GIB * GIB)
+
+    size = quantity("volume size", tr("&Size"), min(TIB, largest()), SIZE)
+
+    def take_largest() -> None:
+        size.value = largest()
+
+    def space() -> str:
+        pool, chosen = context.cluster.pool, resiliency.value
+        return tr(
+            "It takes {footprint} of the pool. Up to {usable} is usable with the reserve kept free.",
+            footprint=format_bytes(footprint_bytes(pool, chosen, int(size.value), share.value / 100)),
+            usable=format_bytes(usable_bytes(pool, chosen, share.value / 100)),
+        )
+
+    @cache
+    def survival(chosen: Resiliency, _state: object) -> str:
+        return _survival_text(context.cluster, chosen)
+
+    def survives() -> str:
+        pool, view = context.cluster.pool, context.cluster_view
+        return survival(resiliency.value, (pool.drives, pool.in_maintenance, repr(view.standing if view else None)))
+
+    rows = (
+        name,
+        Label(tr("Resiliency"), role="section"),
+        resiliency,
+        share,
+        FieldRow(size, push_button(tr("Use &all"), "largest volume", take_largest)),
+        Explanation(space, name="space", role=""),
+        Explanation(survives, name="survives", role=""),
+    )
+    page = RequestPage(
+        context,
+        tr("New volume"),
+        rows,
+        lambda: (CreateVolume(name.value, int(size.value), resiliency.value, share.value / 100),),
+        name="new volume",
+        verb=tr("Create volume"),
+        shows_commands=True,
+    )
+    page.setMinimumWidth(112 * page.fontMetrics().averageCharWidth())
+    return page
+
+
+def _resiliency_choice(cluster: Cluster, resiliency: Resiliency) -> Choice[Resiliency]:
+    title = tr(resiliency.title)
+    if reason := why_unavailable(cluster, resiliency):
+        return Choice(resiliency, title, reason.replace(f"{resiliency.title} requires", tr("Requires")), reason)
+    words = "{usable} usable, {efficiency} efficiency"
+    if resiliency.has_mirror_share:
+        words = "{usable} usable, {efficiency} efficiency with {share} mirror"
+    usable, share = format_bytes(usable_bytes(cluster.pool, resiliency)), percent(USUAL_MIRROR_SHARE)
+    return Choice(
+        resiliency,
+        title,
+        tr(words, usable=usable, efficiency=percent(efficiency(cluster.pool, resiliency)), share=share),
+    )
+
+
+def _survival_text(cluster: Cluster, resiliency: Resiliency) -> str:
+    """Say which failures a new volume survives on this cluster, where quorum may allow less than its copies."""
+    survives = {tr(LOSS_TITLES[one]).lower(): would_survive(cluster, resiliency, one) for one in losses_of(cluster)}
+    lines = []
+    for wanted, words in _SURVIVAL.items():
+        if losses := [loss for loss, is_online in survives.items() if is_online is wanted]:
+            losses[-1] = tr("or {last}", last=losses[-1]) if len(losses) > 1 else losses[-1]
+            lines.append(tr(words, losses=", ".join(losses)))
+    if resiliency.write_speed < 1.0:
+        lines.append(
+            tr("It writes at an estimated {share} of a mirror's speed.", share=percent(resiliency.write_speed))
+        )
+    return "\n".join(lines)
+
+
+def _free_name(cluster: Cluster) -> str:
+    taken = {one.name.casefold() for records in (cluster.volumes.values(), cluster.luns.values()) for one in records}
+    return unique_name(
+        lambda count: f"Volume{count}",
+        lambda name: not taken.isdisjoint((name.casefold(), lun_name_of(name).casefold())),
+        start=len(cluster.volumes) + 1,
+    )
+
+
+def pool_settings(context: CommandContext) -> RequestPage:
+    """Return the dialog for the storage repair speed."""
+    pool = context.cluster.pool
+    choices = [
+        Choice(one, tr(title), tr("Queue depth {depth}. {about}", depth=one.queue_depth, about=tr(about)).rstrip())
+        for one, (title, about) in _SPEEDS.items()
+    ]
+    speed = options("repair speed", tr("Storage repair speed"), pool.repair_speed, choices, beside=True)
+
+    def requests() -> tuple[SetRepairSpeed, ...]:
+        if speed.value is context.cluster.pool.repair_speed:
+            raise UnchangedError
+        return (SetRepairSpeed(speed.value),)
+
+    about = tr("Repairs share the drives with virtual machines. A new speed also applies to repairs in progress.")
+    return RequestPage(
+        context,
+        tr("Settings for {name}", name=context.cluster.sans[pool.san].name),
+        (Label(tr("Storage repair speed"), role="section"), Explanation(about), speed),
+        requests,
+        name="pool settings",
+        verb=tr("Save"),
+        shows_commands=True,
+    )

@@ -1,0 +1,353 @@
+"""A card for each node of the pool, with its cache and its drives. They can be selected by mouse and keyboard."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Iterator
+from dataclasses import dataclass
+
+from PySide6.QtCore import QEvent, QPointF, QRectF, Qt, Signal
+from PySide6.QtGui import (
+    QAccessible,
+    QColor,
+    QContextMenuEvent,
+    QFocusEvent,
+    QFont,
+    QHelpEvent,
+    QKeyEvent,
+    QMouseEvent,
+    QPainter,
+    QPaintEvent,
+    QPen,
+    QResizeEvent,
+)
+from PySide6.QtWidgets import QSizePolicy, QToolTip, QWidget
+
+from hvgui.cluster.records.pool import Drive, DriveState
+from hvgui.cluster.rules.pool_capacity import capacity
+from hvgui.cluster.rules.pool_health import drive_name
+from hvgui.cluster.values.units import format_bytes
+from hvgui.gui.graphs.colors import ColorRole, line_color, stack_color
+from hvgui.gui.model.cluster_view import ClusterView
+from hvgui.gui.model.labels.nodes import node_look
+from hvgui.gui.model.labels.pool import MEDIA_TITLES, drive_title, drives_text, missing_bytes, node_drives_text
+from hvgui.gui.model.objects import Ref, drive_ref, node_ref
+from hvgui.gui.model.tree import name_key
+from hvgui.gui.style.accessibility import set_accessible_role
+from hvgui.gui.style.icons import icon
+from hvgui.gui.style.theme import colors
+from hvgui.gui.style.translate import tr
+from hvgui.requests.core.problems import capitalized
+
+_GAP, _PAD, _APART, _ICON = 10, 10, 4, 16
+_FEW_NODES = 8
+_CARD_LETTERS, _NARROW_CARD_LETTERS = 32, 24
+_MIN_DRIVE_WIDTH = 9
+_DRIVE_HEIGHTS = (88, 40, 22)
+"""For one, two and more rows of cards."""
+_THIN_CACHE = 9
+_MIN_MISSING = 4.0
+"""The height of missing data. A few gigabytes on a drive of terabytes would be invisible."""
+_STEPS = {Qt.Key.Key_Left: -1, Qt.Key.Key_Right: 1}
+_DIRECTIONS = {Qt.Key.Key_Up: -1, Qt.Key.Key_Down: 1}
+
+
+@dataclass(frozen=True)
+class DriveSlot:
+    """What is drawn of a drive."""
+
+    ref: Ref
+    is_cache: bool
+    label: str
+    tone: str
+    used_share: float
+    missing_share: float | None
+    """The share of its size that is out of date. None: nothing is."""
+    description: str
+
+
+@dataclass(frozen=True)
+class NodeDrives:
+    """What is drawn of a node."""
+
+    ref: Ref
+    name: str
+    look: tuple[str, str]
+    note: tuple[str, str]
+    slots: tuple[DriveSlot, ...]
+
+
+def cards_of(view: ClusterView) -> tuple[NodeDrives, ...]:
+    """Return the cards of the pool's nodes, by name."""
+    cluster, pool = view.cluster, view.cluster.pool
+    states, missing, room = view.of_hardware(drives_text), missing_bytes(pool), capacity(pool)
+    used_share = min(1.0, room.footprint_bytes / max(1, room.raw_bytes))
+
+    def slot(drive: Drive, node_bytes: int) -> DriveSlot:
+        state, tone = states[drive.key]
+        lines = [capitalized(drive_name(cluster, drive.key)), f"{drive_title(drive)}, {state}"]
+        lacks = None
+        if not drive.is_cache and drive.state is DriveState.OK:
+            lines.append(tr("{size} used", size=format_bytes(used_share * drive.size_bytes)))
+            if drive.key in missing or (drive.node, 0) in missing:
+                lacks = missing.get(drive.key, 0.0) / drive.size_bytes + missing.get((drive.node, 0), 0.0) / node_bytes
+                lines.append(tr("{size} to copy", size=format_bytes(lacks * drive.size_bytes)))
+        label = tr("{media} cache", media=MEDIA_TITLES[drive.media]) if drive.is_cache else ""
+        return DriveSlot(drive_ref(drive.key), drive.is_cache, label, tone, used_share, lacks, "\n".join(lines))
+
+    cards = []
+    for node in sorted((cluster.nodes[one] for one in pool.nodes), key=lambda one: name_key(one.name)):
+        drives = sorted(pool.drives_of(node.id), key=lambda one: (not one.is_cache, one.number))
+        node_bytes = sum(drive.size_bytes for drive in drives if not drive.is_cache)
+        slots = tuple(slot(drive, node_bytes) for drive in drives)
+        cards.append(
+            NodeDrives(node_ref(node.id), node.name, node_look(node), node_drives_text(cluster, node.id), slots)
+        )
+    return tuple(cards)
+
+
+class DriveCards(QWidget):
+    """The cards wrap into rows, and the widget is as high as they need."""
+
+    chosen = Signal(object)
+    """Emitted with the selected node or drive in a tuple, which may be empty."""
+    opened = Signal(object)
+    menu_wanted = Signal(object)
+    """Emitted with the position on the screen."""
+    cursor_moved = Signal(object)
+    """Emitted with the area that should be visible."""
+
+    def __init__(self, parent: QWidget | None = None) -> None:
+        super().__init__(parent)
+        set_accessible_role(self, QAccessible.Role.List)
+        self.setObjectName("drive cards")
+        self.setAccessibleName(tr("Nodes and their drives"))
+        self.setFocusPolicy(Qt.FocusPolicy.StrongFocus)
+        self.setSizePolicy(QSizePolicy.Policy.Ignored, QSizePolicy.Policy.Fixed)
+        self.cards: tuple[NodeDrives, ...] = ()
+        self.places: dict[Ref, QRectF] = {}
+        """Where each node and drive is, in reading order."""
+        self.selected: Ref | None = None
+        self._describe()
+
+    def show_cards(self, cards: tuple[NodeDrives, ...]) -> None:
+        """Show the pool as it is now."""
+        if cards != self.cards:
+            self.cards = cards
+            self._lay_out()
+            if self.selected not in self.places:
+                self.selected = None
+            self._describe()
+            self.update()
+
+    def choose(self, ref: Ref | None) -> None:
+        """Select a node or a drive, or nothing."""
+        self.selected = ref
+        self._describe()
+        self.update()
+        self.chosen.emit(() if ref is None else (ref,))
+
+    def clear_selection(self) -> None:
+        """Select nothing, without a signal."""
+        self.selected = None
+        self.update()
+
+    def description(self, ref: Ref | None) -> str:
+        """Return the lines that describe a node or a drive."""
+        for card in self.cards:
+            if card.ref == ref:
+                return f"{card.name}\n{card.note[0]}"
+            for slot in card.slots:
+                if slot.ref == ref:
+                    return slot.description
+        return ""
+
+    def _describe(self) -> None:
+        keys = tr("Arrow keys move between nodes and drives. Shift+F10 opens the menu of one.")
+        self.setAccessibleDescription(self.description(self.selected) or keys)
+
+    # Layout
+
+    def resizeEvent(self, event: QResizeEvent) -> None:
+        super().resizeEvent(event)
+        self._lay_out()
+
+    @property
+    def _title_height(self) -> int:
+        return self.fontMetrics().height() + 18
+
+    def _lay_out(self) -> None:
+        self.places = {}
+        count = len(self.cards)
+        if not count:
+            return
+        least = (_CARD_LETTERS if count <= _FEW_NODES else _NARROW_CARD_LETTERS) * self.fontMetrics().averageCharWidth()
+        rows = math.ceil(count / max(1, (self.width() + _GAP) // (least + _GAP)))
+        columns = math.ceil(count / rows)
+        width = max(4.0 * _PAD, (self.width() - _GAP * (columns - 1)) / columns)
+        drive_height = _DRIVE_HEIGHTS[min(rows, len(_DRIVE_HEIGHTS)) - 1]
+        inside = [dict(self._slots_in(card, width - 2 * _PAD, drive_height)) for card in self.cards]
+        height = self._title_height + max(area.bottom() for slots in inside for area in slots.values()) + _PAD
+        for number, (card, slots) in enumerate(zip(self.cards, inside, strict=True)):
+            left, top = number % columns * (width + _GAP), number // columns * (height + _GAP)
+            self.places[card.ref] = QRectF(left, top, width, height)
+            self.places |= {ref: area.translated(left + _PAD, top + self._title_height) for ref, area in slots.items()}
+        self.setFixedHeight(math.ceil(rows * (height + _GAP) - _GAP))
+
+    def _slots_in(self, card: NodeDrives, width: float, drive_height: int) -> Iterator[tuple[Ref, QRectF]]:
+        """Yield where the cache and the drives are inside a card. Many drives take several flatter rows."""
+        top = 0.0
+        for is_cache in (True, False):
+            slots = [slot for slot in card.slots if slot.is_cache is is_cache]
+            if not slots:
+                continue
+            rows = math.ceil(len(slots) / max(1, (width + _APART) // (_MIN_DRIVE_WIDTH + _APART)))
+            columns = math.ceil(len(slots) / rows)
+            each = (width - _APART * (columns - 1)) / columns
+            height = max(14.0, (drive_height + _APART) / rows - _APART)
+            if is_cache:
+                height = _THIN_CACHE if drive_height == _DRIVE_HEIGHTS[-1] else self.fontMetrics().height() + 4
+            for number, slot in enumerate(slots):
+                row, column = divmod(number, columns)
+                yield slot.ref, QRectF(column * (each + _APART), top + row * (height + _APART), each, height)
+            top += rows * (height + _APART) + 2
+
+    def ref_at(self, point: QPointF) -> Ref | None:
+        """Return the drive at a point, or else the node."""
+        return next((ref for ref, area in reversed(self.places.items()) if area.contains(point)), None)
+
+    # Mouse and keyboard
+
+    def mousePressEvent(self, event: QMouseEvent) -> None:
+        self.choose(self.ref_at(event.position()))
+
+    def mouseDoubleClickEvent(self, event: QMouseEvent) -> None:
+        if self.selected is not None and event.button() is Qt.MouseButton.LeftButton:
+            self.opened.emit(self.selected)
+
+    def contextMenuEvent(self, event: QContextMenuEvent) -> None:
+        """Open the menu of the node or drive under the pointer, or of the selected one."""
+        place = event.globalPos()
+        if event.reason() is not QContextMenuEvent.Reason.Keyboard:
+            self.choose(self.ref_at(QPointF(event.pos())))
+        elif self.selected is not None:
+            self.choose(self.selected)
+            place = self.mapToGlobal(self.places[self.selected].bottomLeft().toPoint())
+        self.menu_wanted.emit(place)
+
+    def focusInEvent(self, event: QFocusEvent) -> None:
+        """Select the first drive if the focus comes by keyboard, so that it's visible."""
+        super().focusInEvent(event)
+        is_by_key = event.reason() in (Qt.FocusReason.TabFocusReason, Qt.FocusReason.BacktabFocusReason)
+        if is_by_key and self.cards:
+            self._move_to(self.selected or self.cards[0].slots[0].ref)
+
+    def keyPressEvent(self, event: QKeyEvent) -> None:
+        key, refs = Qt.Key(event.key()), list(self.places)
+        if not refs or event.modifiers() & (Qt.KeyboardModifier.ControlModifier | Qt.KeyboardModifier.AltModifier):
+            super().keyPressEvent(event)
+        elif key in (Qt.Key.Key_Home, Qt.Key.Key_End):
+            self._move_to(refs[0 if key is Qt.Key.Key_Home else -1])
+        elif self.selected is None and (key in _STEPS or key in _DIRECTIONS):
+            self._move_to(refs[0])
+        elif self.selected is not None and key in _STEPS:
+            self._move_to(refs[max(0, min(len(refs) - 1, refs.index(self.selected) + _STEPS[key]))])
+        elif self.selected is not None and key in _DIRECTIONS:
+            self._move_to(self._nearest(self.selected, _DIRECTIONS[key]))
+        elif self.selected is not None and key in (Qt.Key.Key_Return, Qt.Key.Key_Enter):
+            self.opened.emit(self.selected)
+        elif self.selected is not None and key is Qt.Key.Key_Escape:
+            self.choose(None)
+        else:
+            super().keyPressEvent(event)
+
+    def _nearest(self, start: Ref, direction: int) -> Ref:
+        """Return what is next above or below. A node is where its title is."""
+        here = self.places[start]
+        beyond = [
+            (round(distance), abs(area.center().x() - here.center().x()), ref)
+            for ref, area in self.places.items()
+            if (distance := direction * (area.top() - here.top())) > 1
+        ]
+        return min(beyond)[2] if beyond else start
+
+    def _move_to(self, ref: Ref) -> None:
+        self.choose(ref)
+        self.cursor_moved.emit(self.places[ref])
+
+    def event(self, event: QEvent) -> bool:
+        """Describe what is under the pointer."""
+        if isinstance(event, QHelpEvent) and event.type() is QEvent.Type.ToolTip:
+            QToolTip.showText(event.globalPos(), self.description(self.ref_at(QPointF(event.pos()))), self)
+            return True
+        return super().event(event)
+
+    # Painting
+
+    def paintEvent(self, event: QPaintEvent) -> None:
+        painter = QPainter(self)
+        painter.setRenderHint(QPainter.RenderHint.Antialiasing)
+        for card in self.cards:
+            if self.places[card.ref].intersects(QRectF(event.rect())):
+                self._paint_card(painter, card)
+        if self.selected is not None:
+            painter.setPen(QPen(QColor(colors().accent if self.hasFocus() else colors().muted), 2))
+            painter.setBrush(Qt.BrushStyle.NoBrush)
+            painter.drawRoundedRect(self.places[self.selected].adjusted(1, 1, -1, -1), 4, 4)
+        painter.end()
+
+    def _paint_card(self, painter: QPainter, card: NodeDrives) -> None:
+        scheme, area = colors(), self.places[card.ref]
+        painter.setPen(QColor(scheme.border))
+        painter.setBrush(QColor(scheme.base))
+        painter.drawRoundedRect(area.adjusted(0.5, 0.5, -0.5, -0.5), 6, 6)
+        title = QRectF(area.left() + _PAD, area.top() + 1, area.width() - 2 * _PAD, self._title_height)
+        icon(*card.look).paint(painter, round(title.left()), round(title.center().y()) - _ICON // 2, _ICON, _ICON)
+        title.setLeft(title.left() + _ICON + 6)
+        bold = QFont(self.font())
+        bold.setWeight(QFont.Weight.DemiBold)
+        painter.setFont(bold)
+        note, tone = card.note
+        note_width = self.fontMetrics().horizontalAdvance(note) + 6
+        if painter.fontMetrics().horizontalAdvance(card.name) + note_width > title.width() and note[0].isdigit():
+            # The name matters more than a count of drives, which the card shows anyway.
+            note, note_width = "", 0
+        name_width = max(title.width() / 2, title.width() - note_width)
+        name = painter.fontMetrics().elidedText(card.name, Qt.TextElideMode.ElideMiddle, round(name_width))
+        title_rest = title.width() - painter.fontMetrics().horizontalAdvance(name) - 4
+        painter.setPen(QColor(scheme.text))
+        painter.drawText(title, Qt.AlignmentFlag.AlignVCenter, name)
+        painter.setFont(self.font())
+        painter.setPen(QColor(getattr(scheme, tone)))
+        note = self.fontMetrics().elidedText(note, Qt.TextElideMode.ElideRight, round(title_rest))
+        painter.drawText(title, Qt.AlignmentFlag.AlignVCenter | Qt.AlignmentFlag.AlignRight, note)
+        for slot in card.slots:
+            self._paint_slot(painter, slot, self.places[slot.ref].adjusted(0.5, 0.5, -0.5, -0.5))
+
+    def _paint_slot(self, painter: QPainter, slot: DriveSlot, area: QRectF) -> None:
+        scheme, is_lost, is_away = colors(), slot.tone == "bad", slot.tone == "warning"
+        edge = scheme.bad if is_lost else scheme.muted if is_away else scheme.border
+        painter.setPen(QPen(QColor(edge), 1, Qt.PenStyle.DashLine if is_away else Qt.PenStyle.SolidLine))
+        painter.setBrush(QColor(scheme.red_band if is_lost else scheme.window))
+        painter.drawRoundedRect(area, 3, 3)
+        if is_lost:
+            size = round(min(_ICON, area.width() - 1, area.height() - 1))
+            corner = (area.center() - QPointF(size / 2, size / 2)).toPoint()
+            icon("x", "bad").paint(painter, corner.x(), corner.y(), size, size)
+        elif slot.is_cache and area.height() > _THIN_CACHE:
+            labels = (slot.label, tr("Cache"), "")
+            label = next(
+                one for one in labels if not one or self.fontMetrics().horizontalAdvance(one) < area.width() - 4
+            )
+            painter.setPen(QColor(scheme.muted))
+            painter.drawText(area, Qt.AlignmentFlag.AlignCenter, label)
+        elif slot.used_share and not slot.is_cache:
+            used = QRectF(area)
+            used.setTop(area.bottom() - max(_MIN_MISSING, slot.used_share * area.height()))
+            painter.setPen(Qt.PenStyle.NoPen)
+            painter.setBrush(stack_color(ColorRole.LIMIT if is_away else ColorRole.STEP, 0))
+            painter.drawRoundedRect(used, 2, 2)
+            if slot.missing_share is not None:
+                used.setHeight(min(used.height(), max(_MIN_MISSING, slot.missing_share * area.height())))
+                painter.setBrush(line_color(ColorRole.STALL))
+                painter.drawRoundedRect(used, 2, 2)

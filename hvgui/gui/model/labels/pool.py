@@ -1,0 +1,136 @@
+"""Describes a Storage Spaces Direct pool: the health of its volumes, the state of its drives, and its repairs."""
+
+from __future__ import annotations
+
+from math import inf
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.pool import Drive, DriveKey, DriveState, Health, Media, Resiliency, StoragePool
+from hvgui.cluster.rules.pool_health import Loss, RepairProgress, health, present_outage
+from hvgui.cluster.values.ids import NodeId
+from hvgui.cluster.values.units import format_bytes, format_rate, format_seconds
+from hvgui.gui.model.labels.states import part_of
+from hvgui.gui.style.translate import counted, tr
+from hvgui.requests.checks.pool_checks import rounded
+
+HEALTH_TEXTS = {
+    Health.OFFLINE: ("Offline", "bad"),
+    Health.REPAIRING: ("Repairing", "warning"),
+    Health.DEGRADED: ("Degraded", "warning"),
+    Health.HEALTHY: ("Healthy", "good"),
+}
+"""Text and tone of each health, in the order in which one stands for the whole pool."""
+MEDIA_TITLES = {Media.NVME: "NVMe", Media.SSD: "SSD", Media.HDD: "HDD"}
+LOSS_TITLES = {
+    Loss.DRIVE: "A drive",
+    Loss.NODE: "A node",
+    Loss.NODE_AND_DRIVE: "A node and a drive",
+    Loss.TWO_NODES: "Two nodes",
+    Loss.RACK: "A rack",
+}
+
+
+def health_text(state: Health) -> tuple[str, str]:
+    """Return a volume's health as text, with its tone."""
+    word, tone = HEALTH_TEXTS[state]
+    return tr(word), tone
+
+
+def pool_text(cluster: Cluster) -> tuple[str, str]:
+    """Return the state of the whole pool with its tone. It's degraded without a drive even if it has no volume."""
+    states = set(health(cluster).values())
+    if Health.OFFLINE in states and len(states) > 1:
+        return tr("Partly offline"), "bad"
+    states.add(Health.DEGRADED if present_outage(cluster) else Health.HEALTHY)
+    state = next(one for one in HEALTH_TEXTS if one in states)
+    retired = sum(drive.state is DriveState.RETIRED for drive in cluster.pool.drives)
+    if state is Health.HEALTHY and retired:
+        return counted(retired, "{count} drive retired", "{count} drives retired"), "warning"
+    return health_text(state)
+
+
+def resiliency_text(resiliency: Resiliency, mirror_share: float) -> str:
+    """Return the name of a resiliency, with the share of its mirror part if it has one."""
+    if not resiliency.has_mirror_share:
+        return tr(resiliency.title)
+    return tr("{title} ({percent} % mirror)", title=tr(resiliency.title), percent=round(100 * mirror_share))
+
+
+def drive_title(drive: Drive) -> str:
+    """Return what kind of drive it is: `3.49 TB SSD`, or `1.46 TB NVMe cache`."""
+    words = "{size} {media} cache" if drive.is_cache else "{size} {media}"
+    return tr(words, size=format_bytes(drive.size_bytes), media=MEDIA_TITLES[drive.media])
+
+
+def missing_bytes(pool: StoragePool) -> dict[DriveKey, float]:
+    """Return what remains to be copied to each drive. Number 0 stands for all drives of a node."""
+    found: dict[DriveKey, float] = {}
+    for volume in pool.volumes:
+        for repair in volume.repairs:
+            key = (repair.node, repair.drive)
+            found[key] = found.get(key, 0.0) + repair.left_bytes
+    return found
+
+
+def drives_text(cluster: Cluster) -> dict[DriveKey, tuple[str, str]]:
+    """Return the state of each drive with its tone, for `ClusterView.of_hardware`."""
+    pool, away, missing = cluster.pool, present_outage(cluster).nodes, missing_bytes(cluster.pool)
+
+    def state(drive: Drive) -> tuple[str, str]:
+        if drive.state is not DriveState.OK:
+            return tr("Failed" if drive.state is DriveState.FAILED else "Retired"), "bad"
+        if drive.node in pool.in_maintenance:
+            return tr("In maintenance mode"), "warning"
+        if drive.node in away:
+            return tr("Lost communication"), "warning"
+        if drive.key in missing or ((drive.node, 0) in missing and not drive.is_cache):
+            return tr("Catching up"), "accent"
+        return tr("OK"), "good"
+
+    return {drive.key: state(drive) for drive in pool.drives}
+
+
+def node_drives_text(cluster: Cluster, node: NodeId) -> tuple[str, str]:
+    """Return what a node contributes to the pool, with its tone."""
+    pool, record = cluster.pool, cluster.nodes[node]
+    drives = pool.drives_of(node)
+    if not drives:
+        return tr("No drives"), "muted"
+    if not record.is_member:
+        return tr("Evicted"), "bad"
+    if node in present_outage(cluster).nodes:
+        if not record.has_power:
+            return tr("Down"), "bad"
+        return tr("Maintenance" if node in pool.in_maintenance else "Unavailable"), "warning"
+    working = sum(drive.state is DriveState.OK for drive in drives)
+    if working == len(drives) and any(one == node for one, _ in missing_bytes(pool)):
+        return tr("Catching up"), "accent"
+    words = tr("{working} of {count} drives", working=working, count=len(drives))
+    return words, "muted" if working == len(drives) else "bad"
+
+
+def repair_span(progress: RepairProgress) -> str:
+    """Return the estimated time that a repair still takes. Empty if a part of it waits."""
+    if progress.seconds_left == inf:
+        return ""
+    seconds = rounded(progress.seconds_left)
+    return tr("{count} s", count=round(seconds)) if seconds < 60 else format_seconds(seconds)
+
+
+def copied_text(progress: RepairProgress) -> str:
+    """Return a repair's bytes and speed: `310 of 720 GB, 620 MB/s`."""
+    copied = part_of(progress.done_bytes, progress.total_bytes)
+    return f"{copied}, {format_rate(progress.bytes_per_second)}" if progress.bytes_per_second else copied
+
+
+def repair_text(progress: RepairProgress) -> str:
+    """Return a repair's bytes, speed and time left, or what is missing while it waits."""
+    if not progress.bytes_per_second:
+        return tr("Waiting, {size} to copy", size=format_bytes(progress.total_bytes - progress.done_bytes))
+    span = repair_span(progress)
+    return tr("{copied}, about {span} left", copied=copied_text(progress), span=span) if span else copied_text(progress)
+
+
+def repair_share(progress: RepairProgress) -> float:
+    """Return how much of a repair is done, from 0 to 1."""
+    return progress.done_bytes / progress.total_bytes if progress.total_bytes else 0.0
