@@ -334,7 +334,8 @@ def _of_storage(cluster: Cluster, ref: Ref) -> Status | None:
     words, tone = volume_text(cluster, volume)
     if tone not in ("warning", "bad"):
         return None
-    ways = _restore("lun.restore", (Ref(Kind.LUN, volume.lun),)) if not cluster.luns[volume.lun].up else ()
+    has_failed = not cluster.luns[volume.lun].up and cluster.pool.volume(volume.lun) is None
+    ways = _restore("lun.restore", (Ref(Kind.LUN, volume.lun),)) if has_failed else ()
     text = _volume_text(cluster, volume)
     return Status(tr("{name}: {state}", name=volume.name, state=words), text, tone, ALERT, ways=ways)
 

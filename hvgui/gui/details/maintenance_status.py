@@ -11,9 +11,9 @@ from hvgui.cluster.records.settings import PlanStep
 from hvgui.cluster.records.tasks import Task, TaskState
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.assessment import Aspect
-from hvgui.cluster.rules.pool_health import repair_progress
 from hvgui.cluster.values.ids import NodeId
-from hvgui.cluster.values.units import format_seconds, nanoseconds
+from hvgui.cluster.values.units import format_seconds
+from hvgui.gui.details.pool_status import pool_status
 from hvgui.gui.details.status import (
     ALERT,
     Status,
@@ -205,9 +205,8 @@ def _plan(view: ClusterView, node: Node) -> Status:
         end_ns, share = progress.end_ns, progress.share / (2 if plan.restarts else 1)
         text, then = progress.words(cluster), "The drain ends in about {span}."
     elif plan.step is PlanStep.WAITING:
-        seconds = repair_progress(cluster.pool, view.time_ns).seconds_left
-        end_ns, share = view.time_ns + nanoseconds(seconds) if seconds < float("inf") else None, 0.0
-        text, then = tr("A node can only be drained while every volume is healthy."), "That takes about {span}."
+        pool = pool_status(view) or Status("", "")
+        end_ns, share, text, then = pool.next_ns, 0.0, joined(pool.title, pool.text), ""
     elif plan.step is PlanStep.RETURNING:
         end_ns, share, then = None, 1.0, ""
         back = len(cluster.vms_on(node.id))

@@ -63,7 +63,7 @@ def in_storage_maintenance(cluster: Cluster, node: NodeId) -> Status | None:
     return Status(title, text, "warning", "lifebuoy", ways=(way,))
 
 
-def repair_end_ns(view: ClusterView, lun: LunId | None = None) -> int | None:
+def _repair_end_ns(view: ClusterView, lun: LunId | None) -> int | None:
     """Return when the repairs are expected to end. None: a part of them waits."""
     progress = repair_progress(view.cluster.pool, view.time_ns, lun)
     if not progress.bytes_per_second or not repair_span(progress):
@@ -90,14 +90,15 @@ def _repairing(view: ClusterView, luns: list[LunId], only: LunId | None) -> Stat
         text = joined(text, tr("No node can be drained while {why}.", why=why_unhealthy(cluster, luns[0])))
     ways = (skip_way(), *(() if is_last else _ways(view)))[:_MAX_WAYS]
     steps = one_bar(repair_share(progress))
-    return Status(title, text, "accent", "refresh", aside, steps, ways, repair_end_ns(view, only))
+    return Status(title, text, "accent", "refresh", aside, steps, ways, _repair_end_ns(view, only))
 
 
 def _cause(cluster: Cluster, luns: list[LunId]) -> str:
     """Return what made the running repairs necessary, as a clause to follow "after"."""
     repairs = (one for volume in cluster.pool.volumes if volume.lun in luns for one in volume.repairs)
     keys = sorted({(one.node, one.drive) for one in repairs if one.bytes_per_second})
-    nodes = [node_name(cluster, node) for node, drive in keys if not drive]
+    gone = tr("a removed server")
+    nodes = [node_name(cluster, node) if node in cluster.nodes else gone for node, drive in keys if not drive]
     drives = [drive_name(cluster, key) for key in keys if key[1]]
     away = counted(len(nodes), "{names} was away", "{names} were away", names=listed(nodes)) if nodes else ""
     failed = counted(len(drives), "{name} failed", "{count} drives failed", name=drives[0]) if drives else ""

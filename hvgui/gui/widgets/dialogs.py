@@ -32,7 +32,7 @@ _WIDTH, _HEIGHT = 80, 32
 _NARROWEST, _NARROWEST_WITH_ASIDE = 480, 760
 
 _FORETOLD = (CrashNode, FailPlace, CrashClusterService, HangClusterService, StopClusterService, ShutDownNode)
-"""Maximum number of requests for which the effect on VMs is forecast."""
+"""The requests for which the effect on VMs is forecast."""
 _BESIDE_MAIN_BUTTON = 160
 """Pixels for Cancel and the margins."""
 MAX_NAMED = 8

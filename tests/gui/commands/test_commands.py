@@ -111,7 +111,10 @@ def test_every_request_can_be_made_from_the_window(window: MainWindow, office_br
     }
     node = msgspec.structs.replace(office_bridge.cluster.nodes[NodeId(0)], site="North")
     office_bridge.cluster.put(misconfigured(node, Misconfiguration.DRIVER))
-    things = (*(Ref(kind, 0) for kind in (Kind.VOLUME, Kind.LUN, Kind.SAN, Kind.DRIVE, Kind.NETWORK)), switch_ref("Client"))
+    things = (
+        *(Ref(kind, 0) for kind in (Kind.VOLUME, Kind.LUN, Kind.SAN, Kind.DRIVE, Kind.NETWORK)),
+        switch_ref("Client"),
+    )
     refs = (vm_ref(0), node_ref(0), link_ref(0, 0), Ref(Kind.TASK, 0), place_ref(FaultDomain("North")), *things)
     built = {
         str(type(request).__struct_config__.tag)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Callable, Iterator
 
 import pytest
@@ -12,13 +13,14 @@ from pytestqt.qtbot import QtBot
 from first_lab import first_lab
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.network import NetworkRole
+from hvgui.cluster.records.pool import Media, Resiliency
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.values.units import GIB
 from hvgui.gui.features.new_lab.wizard import LabWizard
 from hvgui.gui.shell.application import Application, prepare
 from hvgui.gui.widgets.dialogs import Page
-from user_actions import label_text
+from user_actions import cluster_of, label_text
 
 _LONG_MS = 20_000
 Furnish = Callable[[ClusterRecord], Application]
@@ -210,3 +212,36 @@ def test_wizard_works_by_keyboard_alone(qtbot: QtBot, app_without_lab: Applicati
     qtbot.waitUntil(lambda: not wizard.plan.machines, timeout=_LONG_MS)
     qtbot.keyClick(wizard, Qt.Key.Key_Escape)
     qtbot.waitUntil(lambda: app_without_lab.window.findChild(LabWizard) is None, timeout=_LONG_MS)
+
+
+def test_wizard_creates_a_lab_with_storage_spaces_direct(qtbot: QtBot, app_without_lab: Application) -> None:
+    app_without_lab.window.registry.actions["file.create-lab"].trigger()
+    wizard = _wizard(qtbot, app_without_lab)
+    page, on_san = wizard.storage, wizard.plan
+    wizard.skip_to(page)
+    assert not page["drives"].isVisible()
+    page.kind.value = "direct"
+    assert not page["san name"].isVisible()
+    assert [one.name for one in wizard.plan.networks] == ["Client", "Storage 1", "Storage 2"]
+    assert label_text(page, "storage in words").startswith("23 TB is usable as three-way mirror, out of 83.8 TB")
+    page["drive media"].value = Media.HDD
+    assert _blocked(wizard, "HDDs require a cache")
+    page.kind.value = "san"
+    assert wizard.plan == on_san, "nothing of the pool remains"
+    wizard.kind["platform"].value = "2012r2"
+    assert "requires Windows Server 2016 or later" in label_text(page, "storage in words")
+    wizard.kind["platform"].value = on_san.profile
+    page.kind.value = "direct"
+    page["cache drives"].value = 2
+    page["drive size"].value = 8e12
+    page.resiliency.value = Resiliency.NESTED_MIRROR
+    assert _blocked(wizard, "requires exactly 2 nodes")
+    page.resiliency.value = Resiliency.MIRROR_PARITY
+    qtbot.mouseClick(wizard.finish, Qt.MouseButton.LeftButton)
+    qtbot.waitUntil(lambda: app_without_lab.bridge is not None, timeout=_LONG_MS)
+    pool = cluster_of(app_without_lab).pool
+    assert Counter((one.media, one.size_bytes) for one in pool.drives) == {
+        (Media.HDD, 8 * 10**12): 24,
+        (Media.NVME, 16 * 10**11): 8,
+    }
+    assert {volume.resiliency for volume in pool.volumes} == {Resiliency.MIRROR_PARITY}

@@ -18,11 +18,11 @@ from hvgui.cluster.values.ids import TaskId, VmId
 from hvgui.cluster.values.units import NANOSECONDS, in_seconds, nanoseconds
 from hvgui.gui.cards.card_style import LEFT, RIGHT, CardStyle, box, faded, text_width, write
 from hvgui.gui.cards.layout import GAP
-from hvgui.gui.model.labels.states import part_of
 from hvgui.gui.graphs.axes import Quantity
 from hvgui.gui.graphs.ring_buffers import RowRing, Series
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.cluster_view import ClusterView, is_unavailable
+from hvgui.gui.model.labels.states import part_of
 from hvgui.gui.model.undo import holds_until
 from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import tr

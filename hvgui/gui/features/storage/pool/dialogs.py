@@ -127,13 +127,21 @@ def _survival_text(cluster: Cluster, resiliency: Resiliency) -> str:
     lines = []
     for wanted, words in _SURVIVAL.items():
         if losses := [loss for loss, is_online in survives.items() if is_online is wanted]:
-            losses[-1] = tr("or {last}", last=losses[-1]) if len(losses) > 1 else losses[-1]
-            lines.append(tr(words, losses=", ".join(losses)))
+            lines.append(tr(words, losses=_either(losses)))
     if resiliency.write_speed < 1.0:
         lines.append(
             tr("It writes at an estimated {share} of a mirror's speed.", share=percent(resiliency.write_speed))
         )
     return "\n".join(lines)
+
+
+def _either(losses: list[str]) -> str:
+    """Return `A or B`, or `A, B, or C`. The comma also keeps "a node and a drive" together."""
+    if len(losses) == 1:
+        return losses[0]
+    first = ", ".join(losses[:-1])
+    is_plain = len(losses) == 2 and not any(" and " in one for one in losses)
+    return tr("{first} or {last}" if is_plain else "{first}, or {last}", first=first, last=losses[-1])
 
 
 def _free_name(cluster: Cluster) -> str:

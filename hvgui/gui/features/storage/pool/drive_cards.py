@@ -222,8 +222,9 @@ class DriveCards(QWidget):
         self.choose(self.ref_at(event.position()))
 
     def mouseDoubleClickEvent(self, event: QMouseEvent) -> None:
-        if self.selected is not None and event.button() is Qt.MouseButton.LeftButton:
-            self.opened.emit(self.selected)
+        ref = self.ref_at(event.position())
+        if ref is not None and event.button() is Qt.MouseButton.LeftButton:
+            self.opened.emit(ref)
 
     def contextMenuEvent(self, event: QContextMenuEvent) -> None:
         """Open the menu of the node or drive under the pointer, or of the selected one."""

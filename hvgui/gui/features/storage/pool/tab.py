@@ -10,7 +10,7 @@ from PySide6.QtGui import QAccessible, QColor, QHelpEvent, QPainter, QPaintEvent
 from PySide6.QtWidgets import QFrame, QGridLayout, QLabel, QScrollArea, QSizePolicy, QToolTip, QWidget
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.pool import DriveState, Resiliency
+from hvgui.cluster.records.pool import Resiliency
 from hvgui.cluster.rules.pool_capacity import capacity, has_room_for_repair, usable_bytes, usual_resiliency
 from hvgui.cluster.rules.pool_health import (
     Outage,
