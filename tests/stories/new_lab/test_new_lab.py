@@ -228,7 +228,7 @@ def test_wizard_creates_a_lab_with_storage_spaces_direct(qtbot: QtBot, app_witho
     assert _blocked(wizard, "HDDs require a cache")
     page.kind.value = "san"
     assert wizard.plan == on_san, "nothing of the pool remains"
-    wizard.kind["platform"].value = "2012r2"
+    wizard.kind["platform"].value = "2012 R2"
     assert "requires Windows Server 2016 or later" in label_text(page, "storage in words")
     wizard.kind["platform"].value = on_san.profile
     page.kind.value = "direct"
