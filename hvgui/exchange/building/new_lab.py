@@ -128,6 +128,8 @@ def _add_volumes(cluster: ClusterBuilder, plan: LabPlan, layout: LabLayout) -> N
     needed = max(disks + files[VolumeId(row)] for row, disks in enumerate(clustered_disk_bytes(plan, layout)))
     # Without VMs, leave space for the memory files of as many as the nodes can run.
     size = plan.volume_bytes or _stepped(max(needed or plan.nodes * plan.memory_bytes, _STEP_BYTES))
+    if plan.is_direct and not (plan.volume_bytes or needed):
+        size = min(size, max(_STEP_BYTES, _usable_bytes(plan) // plan.volumes // _STEP_BYTES * _STEP_BYTES))
     if plan.is_direct and (problem := next(_pool_room(plan, size), "")):
         raise ValueError(problem)
     for row in range(plan.volumes):
@@ -471,10 +473,15 @@ def pool_plan_problems(plan: LabPlan, profile: Profile) -> Iterator[str]:
         yield why
 
 
+def _usable_bytes(plan: LabPlan) -> int:
+    resiliency = plan.resiliency or pool_capacity.usual_resiliency(plan.nodes)
+    return pool_capacity.usable_bytes(StoragePool(drives=drives_of(plan)), resiliency)
+
+
 def _pool_room(plan: LabPlan, volume_bytes: int) -> Iterator[str]:
     """Check that the pool holds the planned volumes and its reserve."""
     resiliency = plan.resiliency or pool_capacity.usual_resiliency(plan.nodes)
-    usable = pool_capacity.usable_bytes(StoragePool(drives=drives_of(plan)), resiliency)
+    usable = _usable_bytes(plan)
     if plan.volumes * volume_bytes > usable:
         yield (
             f"The volumes need {format_bytes(plan.volumes * volume_bytes)}, but the pool holds only "

@@ -247,7 +247,9 @@ class StatusBand(QFrame):
             self._sign.setPixmap(pixmap(status.icon, status.tone, 20))
         # A countdown that wraps now and then must not move the page up and down.
         goes_on = before is not None and before.next_ns is not None and before.ways == status.ways
-        self._text.setMinimumHeight(self._text.height() if goes_on and self._text.isVisible() else 0)
+        # Its height may still be that of an earlier status, if two follow each other before the next layout.
+        height = min(self._text.height(), self._text.heightForWidth(self._text.width()))
+        self._text.setMinimumHeight(max(0, height) if goes_on and self._text.isVisible() else 0)
         for label, words in (
             (self._title, status.title),
             (self._aside, status.aside),

@@ -207,8 +207,8 @@ DRIVE_TABLE = TableKind(
         Column("use", "Used for", lambda _, drive: tr("Cache" if drive.is_cache else "Capacity"), 11),
         Number("size", "Size", lambda _, drive: drive.size_bytes, 10, format_bytes),
         Number("used", "Used", _drive_used, 10, format_bytes, explanation="An estimate: volumes are spread evenly"),
-        Column("model", "Model", lambda _, drive: drive.model, 22),
-        Column("serial", "Serial number", lambda _, drive: drive.serial, 18),
+        Column("model", "Model", lambda _, drive: drive.model, 22, shown=False),
+        Column("serial", "Serial number", lambda _, drive: drive.serial, 18, shown=False),
     ),
     empty="The pool has no drives.",
 )

@@ -210,7 +210,8 @@ class ValidationWork(BackgroundWork):
         (self.begun if isinstance(told, ValidationTest) else self.resulted).emit(told)
 
     def _break(self, error: BaseException) -> None:
-        self.broke.emit(tr("The validation failed with an error: {why}.", why=str(error) or type(error).__name__))
+        why = str(error).rstrip(".") or type(error).__name__
+        self.broke.emit(tr("The validation failed with an error: {why}.", why=why))
 
 
 def _validated(

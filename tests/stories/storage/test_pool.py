@@ -218,6 +218,8 @@ def test_rolling_maintenance_says_which_repair_it_waits_for(qtbot: QtBot, furnis
     _band_says(qtbot, app, "Repairing 2 volumes after drive 1 of NODE4 failed")
     app.window.context.submit((PatchNodes(),))
     _band_says(qtbot, app, r"NODE1 waits for repairs.* Repairing 2 volumes .* can be drained in about .*B/s")
+    waiting = ("Rolling maintenance", "Waiting for repairs")
+    qtbot.waitUntil(lambda: waiting in [row[1:] for row in _panes(app).task_model.written()], timeout=_LONG_MS)
     _skip_until_healthy(qtbot, app)
     qtbot.waitUntil(lambda: cluster_of(app).maintenance.step is not PlanStep.WAITING, timeout=_LONG_MS)
 
@@ -238,7 +240,7 @@ def test_menus_only_offer_what_the_storage_has(furnished: Furnish, has_pool: boo
 
 
 def test_largest_pool_fits_its_page(qtbot: QtBot, furnished: Furnish) -> None:
-    app = furnished(pool_record(16, volumes=64, volume_bytes=1024 * GIB, drives=10, cache_drives=2))
+    app = furnished(pool_record(16, volumes=64, drives=10, cache_drives=2))
     app.window.resize(1280, 800)
     tab = _tab(app)
     qtbot.waitUntil(lambda: tab.cards.width() > 900 and not tab.verticalScrollBar().maximum(), timeout=_LONG_MS)

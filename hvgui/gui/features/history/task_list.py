@@ -10,6 +10,7 @@ from PySide6.QtCore import QObject
 from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.settings import PlanStep
 from hvgui.cluster.records.tasks import MigrationResult, Operation, Phase, Task, TaskKind, TaskState
 from hvgui.cluster.rules.pool_health import RepairProgress, repair_progress
 from hvgui.cluster.values.ids import TaskId
@@ -238,7 +239,9 @@ def _phase(view: ClusterView, row: TaskRow) -> str:
     if (repair := _repair(view, task)) is not None:
         return repair_text(repair)
     if isinstance(task, Operation):
-        return tr("In progress") if task.state is TaskState.RUNNING else tr(TASK_STATES[task.state])
+        waits = task.request in ("patch-nodes", "upgrade-nodes") and view.cluster.maintenance.step is PlanStep.WAITING
+        running = "Waiting for repairs" if waits else "In progress"
+        return tr(running) if task.state is TaskState.RUNNING else tr(TASK_STATES[task.state])
     if task.state.has_ended:
         words, passes = tr(TASK_STATES[task.state]), task.result.passes if task.result is not None else 0
         return f"{words}, {counted(passes, '{count} pass', '{count} passes')}" if passes else words

@@ -69,11 +69,12 @@ def _pool_sections(cluster: Cluster, lun: LunId) -> tuple[Section, ...]:
     if volume is None:
         return ()
     state, why = health_text(health(cluster)[lun])[0], why_offline(cluster, lun) or why_unhealthy(cluster, lun)
+    waiting = repair_text(repair_progress(cluster.pool, lun=lun)) if volume.repairs else tr("None")
     rows = (
         (tr("Pool"), cluster.sans[cluster.pool.san].name),
         (tr("Resiliency"), resiliency_text(volume.resiliency, volume.mirror_share)),
         (tr("Health"), tr("{state} because {why}", state=state, why=why) if why else state),
-        (tr("Repair"), repair_text(repair_progress(cluster.pool, lun=lun)) if volume.repairs else tr("None")),
+        (tr("Repair"), tr("In progress") if volume.is_repairing else waiting),
         (tr("Footprint"), format_bytes(volume.footprint_bytes)),
         (tr("Efficiency"), percent(cluster.luns[lun].size_bytes / max(1, volume.footprint_bytes))),
     )

@@ -13,6 +13,7 @@ from PySide6.QtGui import (
     QContextMenuEvent,
     QFocusEvent,
     QFont,
+    QFontMetrics,
     QHelpEvent,
     QKeyEvent,
     QMouseEvent,
@@ -298,30 +299,28 @@ class DriveCards(QWidget):
         painter.end()
 
     def _paint_card(self, painter: QPainter, card: NodeDrives) -> None:
-        scheme, area = colors(), self.places[card.ref]
-        painter.setPen(QColor(scheme.border))
-        painter.setBrush(QColor(scheme.base))
-        painter.drawRoundedRect(area.adjusted(0.5, 0.5, -0.5, -0.5), 6, 6)
-        title = QRectF(area.left() + _PAD, area.top() + 1, area.width() - 2 * _PAD, self._title_height)
-        icon(*card.look).paint(painter, round(title.left()), round(title.center().y()) - _ICON // 2, _ICON, _ICON)
-        title.setLeft(title.left() + _ICON + 6)
+        scheme, area, (note, tone) = colors(), self.places[card.ref], card.note
         bold = QFont(self.font())
         bold.setWeight(QFont.Weight.DemiBold)
+        title = QRectF(area.left() + _PAD, area.top() + 1, area.width() - 2 * _PAD, self._title_height)
+        words = title.adjusted(_ICON + 6, 0, 0, 0)
+        name = QFontMetrics(bold).elidedText(card.name, Qt.TextElideMode.ElideMiddle, round(words.width()))
+        fits = (
+            QFontMetrics(bold).horizontalAdvance(name) + self.fontMetrics().horizontalAdvance(note) + 6 <= words.width()
+        )
+        # A card without room for its note has the note's color as its border.
+        painter.setPen(QColor(scheme.border if fits or tone == "muted" else getattr(scheme, tone)))
+        painter.setBrush(QColor(scheme.base))
+        painter.drawRoundedRect(area.adjusted(0.5, 0.5, -0.5, -0.5), 6, 6)
+        look = ("refresh", tone) if tone == "accent" and not fits else card.look
+        icon(*look).paint(painter, round(title.left()), round(title.center().y()) - _ICON // 2, _ICON, _ICON)
         painter.setFont(bold)
-        note, tone = card.note
-        note_width = self.fontMetrics().horizontalAdvance(note) + 6
-        if painter.fontMetrics().horizontalAdvance(card.name) + note_width > title.width() and note[0].isdigit():
-            # The name matters more than a count of drives, which the card shows anyway.
-            note, note_width = "", 0
-        name_width = max(title.width() / 2, title.width() - note_width)
-        name = painter.fontMetrics().elidedText(card.name, Qt.TextElideMode.ElideMiddle, round(name_width))
-        title_rest = title.width() - painter.fontMetrics().horizontalAdvance(name) - 4
         painter.setPen(QColor(scheme.text))
-        painter.drawText(title, Qt.AlignmentFlag.AlignVCenter, name)
+        painter.drawText(words, Qt.AlignmentFlag.AlignVCenter, name)
         painter.setFont(self.font())
-        painter.setPen(QColor(getattr(scheme, tone)))
-        note = self.fontMetrics().elidedText(note, Qt.TextElideMode.ElideRight, round(title_rest))
-        painter.drawText(title, Qt.AlignmentFlag.AlignVCenter | Qt.AlignmentFlag.AlignRight, note)
+        if fits:
+            painter.setPen(QColor(getattr(scheme, tone)))
+            painter.drawText(words, Qt.AlignmentFlag.AlignVCenter | Qt.AlignmentFlag.AlignRight, note)
         for slot in card.slots:
             self._paint_slot(painter, slot, self.places[slot.ref].adjusted(0.5, 0.5, -0.5, -0.5))
 
