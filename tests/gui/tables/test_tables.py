@@ -10,9 +10,11 @@ from PySide6.QtTest import QAbstractItemModelTester
 from PySide6.QtWidgets import QApplication
 from pytestqt.qtbot import QtBot
 
+from hvgui.cluster.records.pool import PoolVolume, Resiliency, StoragePool
 from hvgui.cluster.records.storage import DetachedDisk, VirtualDisk
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.results.metrics import MetricsSample
+from hvgui.cluster.rules.pool_capacity import node_drives
 from hvgui.cluster.rules.quorum import FaultDomain
 from hvgui.cluster.values.ids import NodeId, SanId, VmId, VolumeId
 from hvgui.cluster.values.units import GIB
@@ -78,6 +80,9 @@ def test_every_table_shows_and_sorts_every_column(office_facts, kind, table, row
     cluster = office_facts.cluster
     for record in (cluster.nodes[NodeId(0)], cluster.sans[SanId(0)]):
         cluster.put(msgspec.structs.replace(record, site="North"))
+    if kind is Kind.POOL:
+        volumes = tuple(PoolVolume(lun, Resiliency.TWO_WAY, GIB) for lun in cluster.luns)
+        cluster.put(StoragePool(drives=node_drives(NodeId(0), cache_count=2, cache_bytes=GIB), volumes=volumes))
     made = RecordTable(table, office_facts)
     QAbstractItemModelTester(made, QAbstractItemModelTester.FailureReportingMode.Fatal, made)
     refs = {Kind.SWITCH: switch_ref("Client"), Kind.PLACE: place_ref(FaultDomain("North"))}

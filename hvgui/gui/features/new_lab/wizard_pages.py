@@ -385,10 +385,10 @@ class StoragePage(PlanPage):
         plan = self._plan
         racks = [(str(plan.site_of(row)), "") for row in range(plan.nodes)]
         usual = tr("Default ({resiliency})", resiliency=tr(usual_resiliency(plan.nodes).title).lower())
-        found: list[Choice[Resiliency | None]] = [Choice(None, usual)]
-        for one in Resiliency:
-            found.append(Choice(one, tr(one.title), reason=why_not_on(PROFILES[plan.profile], racks, one)))
-        return found
+        others: list[Choice[Resiliency | None]] = [
+            Choice(one, tr(one.title), reason=why_not_on(PROFILES[plan.profile], racks, one)) for one in Resiliency
+        ]
+        return [Choice(None, usual), *others]
 
     def applied_to(self, record: LabPlan) -> LabPlan:
         """Apply the fields of the selected type of storage. Those of the other type get their defaults."""

@@ -13,7 +13,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.pool import Resiliency
 from hvgui.cluster.rules.pool_capacity import capacity, has_room_for_repair, usable_bytes, usual_resiliency
 from hvgui.cluster.rules.pool_health import (
-    Outage,
+    PoolOutage,
     drive_name,
     losses_of,
     outlook,
@@ -55,7 +55,7 @@ class PoolTab(QScrollArea):
         self.setHorizontalScrollBarPolicy(Qt.ScrollBarPolicy.ScrollBarAlwaysOff)
         self._view = cluster_view
         self._outlook_of: object = None
-        self.cards, self.bar, self.outlook = DriveCards(), CapacityBar(), OutlookTable()
+        self.cards, self.bar, self.outlook = DriveCards(), PoolCapacityBar(), OutlookTable()
         self._legend = ElidedLabel()
         self.bar.unlabeled.connect(self._legend.show_message)
         self.room = WrappedLabel(role="muted", name="room for repair")
@@ -165,7 +165,7 @@ def room_text(cluster: Cluster) -> tuple[str, str]:
     return said, ""
 
 
-class CapacityBar(QWidget):
+class PoolCapacityBar(QWidget):
     """The parts side by side. Each has its full text as a tooltip."""
 
     unlabeled = Signal(str)
@@ -264,7 +264,7 @@ def outlook_rows(cluster: Cluster) -> tuple[OutlookRow, ...]:
     return tuple(OutlookRow(tuple(alike), tr(kind.title), fates) for (_, kind, fates), alike in rows.items())
 
 
-def _fate(cluster: Cluster, failure: Outage | None) -> Fate:
+def _fate(cluster: Cluster, failure: PoolOutage | None) -> Fate:
     if failure is None:
         return Fate(tr("Stays online"), "good")
     if not failure:
