@@ -17,6 +17,7 @@ from hvgui.cluster.records.pool import Media, Resiliency
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.values.units import GIB
+from hvgui.exchange.building.lab_plan import new_lab_command
 from hvgui.gui.features.new_lab.wizard import LabWizard
 from hvgui.gui.shell.application import Application, prepare
 from hvgui.gui.widgets.dialogs import Page
@@ -237,6 +238,7 @@ def test_wizard_creates_a_lab_with_storage_spaces_direct(qtbot: QtBot, app_witho
     page.resiliency.value = Resiliency.NESTED_MIRROR
     assert _blocked(wizard, "requires exactly 2 nodes")
     page.resiliency.value = Resiliency.MIRROR_PARITY
+    assert "--storage direct" in new_lab_command(wizard.plan)
     qtbot.mouseClick(wizard.finish, Qt.MouseButton.LeftButton)
     qtbot.waitUntil(lambda: app_without_lab.bridge is not None, timeout=_LONG_MS)
     pool = cluster_of(app_without_lab).pool

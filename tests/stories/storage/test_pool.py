@@ -19,6 +19,7 @@ from hvgui.cluster.rules.pool_capacity import capacity
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import GIB
 from hvgui.gui.commands.command import verdict
+from hvgui.gui.features.overview.top_line import assess
 from hvgui.gui.features.storage.pool.tab import PoolTab, capacity_parts, outlook_rows
 from hvgui.gui.model.objects import Kind, Ref, drive_ref, node_ref
 from hvgui.gui.model.tree_text import state_text
@@ -199,6 +200,10 @@ def test_second_node_is_forecast_to_take_the_volumes_offline(qtbot: QtBot, furni
     run_command(app, "node.shut-down")
     dialog = visible_widget(app, ConfirmDialog)
     assert any("Volume1 and Volume2 will go offline" in one.text() for one in dialog.findChildren(QLabel))
+    forecast = dialog.forecast
+    assert forecast is not None
+    qtbot.waitUntil(lambda: "Calculating" not in forecast.text, timeout=_LONG_MS)
+    assert "Volume1 and Volume2 will be offline because the pool has lost quorum" in forecast.text
     dialog.reject()
     run_command(app, "node.crash")
     _confirm(qtbot, app)
@@ -216,6 +221,7 @@ def test_rolling_maintenance_says_which_repair_it_waits_for(qtbot: QtBot, furnis
     select_object(app, CLUSTER)
     app.window.context.submit((FailDrive(NodeId(3), 1), ReplaceDrive(NodeId(3), 1)))
     _band_says(qtbot, app, "Repairing 2 volumes after drive 1 of NODE4 failed")
+    assert POOL in [one.ref for one in assess(cluster_of(app), None)], "a verdict of the overview leads to it"
     app.window.context.submit((PatchNodes(),))
     _band_says(qtbot, app, r"NODE1 waits for repairs.* Repairing 2 volumes .* can be drained in about .*B/s")
     waiting = ("Rolling maintenance", "Waiting for repairs")

@@ -338,7 +338,7 @@ def _verdict(cluster: Cluster, one: Statement, whole: Assessment) -> ClusterVerd
     elif one.volume is not None:
         ref = Ref(Kind.VOLUME, one.volume)
     elif one.aspect in (Aspect.POOL_HEALTH, Aspect.POOL_RESERVE):
-        ref = Ref(Kind.SAN, cluster.pool.san)
+        ref = Ref(Kind.POOL, cluster.pool.san)
     elif one.aspect is Aspect.UNAVAILABLE:
         ref = Ref(Kind.SERVICES)
     elif one.aspect is Aspect.N_MINUS_1:
