@@ -4,8 +4,8 @@
     Writes an inventory of a Hyper-V failover cluster to a JSON file for hvgui.
 
 .DESCRIPTION
-    Queries the FailoverClusters and Hyper-V modules and WMI for the cluster, its nodes, networks, storage and virtual
-    machines. It only reads, and writes nothing but the output file. Nodes are queried in parallel. Every query
+    Queries the FailoverClusters, Hyper-V and Storage modules and WMI for the cluster, its nodes, networks, storage and
+    virtual machines. It only reads, and writes nothing but the output file. Nodes are queried in parallel. Every query
     that fails is listed in the file under "problems", with a remedy, and everything else is still collected.
 
     Run it as a cluster administrator, on a node or on a computer with the management tools (RSAT):
@@ -15,8 +15,9 @@
     It works from Windows Server 2008 R2 to 2025. Without the Hyper-V module, as on 2008 R2, it queries the WMI
     provider of each node instead. That returns less detail, and hvgui lists what it had to assume.
 
-    The file contains names, addresses, sizes and VM notes, but no passwords or guest data. Review it before you share
-    it. -WithoutNotes omits the notes; "hvgui collect --file office.json --anonymize" replaces every name.
+    The file contains names, addresses, sizes, serial numbers of drives and VM notes, but no passwords or guest data.
+    Review it before you share it.
+    -WithoutNotes omits the notes; "hvgui collect --file office.json --anonymize" replaces every name.
 
 .PARAMETER Cluster
     The name of the cluster or of one of its nodes. The default is the cluster that this computer belongs to.
@@ -62,7 +63,7 @@ param(
 
 $FormatName = 'hvgui-inventory'
 $FormatVersion = 1
-$CollectorVersion = '2.2'
+$CollectorVersion = '2.3'
 
 # This script and the parallel session that queries each node both need everything below.
 $Functions = {
@@ -1142,6 +1143,76 @@ function Get-InterfaceTables {
     }
 }
 
+# ----- Storage Spaces Direct ------------------------------------------------------------------------------------------
+
+function Get-PoolTable {
+    param([string] $ClusterName, $Pool)
+    $table = Get-Fields $Pool @('FriendlyName', 'Size', 'AllocatedSize', 'HealthStatus', 'OperationalStatus')
+    $subsystem = Invoke-Question 'repair speed (Get-StorageSubSystem)' { $Pool | Get-StorageSubSystem -CimSession $ClusterName }
+    $table['VirtualDiskRepairQueueDepth'] = (Get-FirstOf $subsystem).VirtualDiskRepairQueueDepth
+    $table
+}
+
+# A drive doesn't name its node, so each node is asked for its drives, as a fault domain.
+function Get-PhysicalDiskTables {
+    param([string] $ClusterName, $Pool)
+    $nodeOf = @{}
+    foreach ($unit in (Invoke-Question 'Get-StorageFaultDomain' { Get-StorageFaultDomain -CimSession $ClusterName -Type StorageScaleUnit })) {
+        $place = 'drives of ' + $unit.FriendlyName
+        foreach ($drive in (Invoke-Question $place { $unit | Get-StorageFaultDomain -CimSession $ClusterName -Type PhysicalDisk })) {
+            $nodeOf[[string] $drive.UniqueId] = [string] $unit.FriendlyName
+        }
+    }
+    foreach ($drive in @($Pool | Get-PhysicalDisk -CimSession $ClusterName)) {
+        $table = Get-Fields $drive @('UniqueId', 'Model', 'SerialNumber', 'SlotNumber', 'MediaType', 'BusType', 'Usage', 'Size',
+            'HealthStatus', 'OperationalStatus')
+        $table['Node'] = $nodeOf[[string] $drive.UniqueId]
+        $table
+    }
+}
+
+function Get-VirtualDiskTables {
+    param([string] $ClusterName, $VirtualDisks, $DiskResources)
+    # The cluster's disks can be renamed, but each knows its virtual disk.
+    $resourceOf = @{}
+    $volumes = Invoke-Question 'volumes of the pool' { Get-ClusterSharedVolume -Cluster $ClusterName }
+    foreach ($resource in (@($DiskResources) + $volumes)) {
+        foreach ($setting in (Invoke-Question ('disk ' + $resource.Name + ': virtual disk') { $resource | Get-ClusterParameter })) {
+            if ($setting.Name -eq 'VirtualDiskName' -and $setting.Value) {
+                $resourceOf[[string] $setting.Value] = [string] $resource.Name
+            }
+        }
+    }
+    $layout = @('Size', 'FootprintOnPool', 'ResiliencySettingName', 'NumberOfDataCopies', 'PhysicalDiskRedundancy', 'FaultDomainAwareness')
+    foreach ($disk in $VirtualDisks) {
+        $table = Get-Fields $disk (@('FriendlyName', 'ProvisioningType', 'HealthStatus', 'OperationalStatus') + $layout)
+        $table['ClusterDisk'] = $resourceOf[[string] $disk.FriendlyName]
+        $table['Tiers'] = Invoke-Question ('tiers of ' + $disk.FriendlyName) {
+            foreach ($tier in @($disk | Get-StorageTier -CimSession $ClusterName)) {
+                Get-Fields $tier (@('FriendlyName', 'MediaType') + $layout)
+            }
+        }
+        $table
+    }
+}
+
+function Get-StorageJobTables {
+    param([string] $ClusterName, $VirtualDisks)
+    $diskOf = @{}
+    foreach ($disk in $VirtualDisks) {
+        foreach ($job in (Invoke-Question ('jobs of ' + $disk.FriendlyName) { $disk | Get-StorageJob -CimSession $ClusterName })) {
+            $diskOf[[string] $job.UniqueId] = [string] $disk.FriendlyName
+        }
+    }
+    foreach ($job in @(Get-StorageJob -CimSession $ClusterName)) {
+        $table = Get-Fields $job @('Name', 'JobState', 'PercentComplete', 'BytesProcessed', 'BytesTotal')
+        if ($job.UniqueId) {
+            $table['VirtualDisk'] = $diskOf[[string] $job.UniqueId]
+        }
+        $table
+    }
+}
+
 # ----- Querying nodes in parallel -------------------------------------------------------------------------------------
 
 # Commands that exist only in this session (proxies of a remote session, for example) can't be used by another one.
@@ -1343,6 +1414,23 @@ try {
     $inventory['sharedVolumes'] = Invoke-Question 'Get-ClusterSharedVolume' { Get-SharedVolumeTables $clusterName $diskResources }
     $sharedNames = @($inventory['sharedVolumes'] | ForEach-Object { $_['Name'] })
     $inventory['disks'] = Invoke-Question 'cluster disks' { Get-DiskTables $diskResources $witness $sharedNames }
+    if ($found.S2DEnabled) {
+        # The node that answers may also have a pool of its own, which isn't clustered.
+        $pools = Invoke-Question 'Get-StoragePool' {
+            Get-StoragePool -CimSession $clusterName | Where-Object { $_.IsClustered -and -not $_.IsPrimordial }
+        }
+        if ($pools.Count -eq 1) {
+            $pool = $pools[0]
+            $virtualDisks = Invoke-Question 'Get-VirtualDisk' { $pool | Get-VirtualDisk -CimSession $clusterName }
+            $inventory['storagePool'] = Get-PoolTable $clusterName $pool
+            $inventory['physicalDisks'] = Invoke-Question 'Get-PhysicalDisk' { Get-PhysicalDiskTables $clusterName $pool }
+            $inventory['virtualDisks'] = Invoke-Question 'virtual disks' { Get-VirtualDiskTables $clusterName $virtualDisks $diskResources }
+            $inventory['storageJobs'] = Invoke-Question 'Get-StorageJob' { Get-StorageJobTables $clusterName $virtualDisks }
+        }
+        elseif ($pools.Count -gt 1) {
+            Add-Problem 'Get-StoragePool' 'The cluster has several pools, and hvgui simulates only one. None was collected.'
+        }
+    }
     $inventory['networks'] = Invoke-Question 'Get-ClusterNetwork' {
         foreach ($network in @(Get-ClusterNetwork -Cluster $clusterName)) {
             Get-Fields $network @('Name', 'Id', 'Role', 'Address', 'AddressMask', 'State', 'Metric', 'AutoMetric')

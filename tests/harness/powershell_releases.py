@@ -70,6 +70,20 @@ _SINCE_2025 = {
     "Set-VMProcessor": Parameter("CompatibilityForMigrationMode", "String", False, False),
 }
 
+_LAYOUT = "CimSession StoragePoolFriendlyName FriendlyName ResiliencySettingName PhysicalDiskRedundancy"
+STORAGE_MODULE = {
+    "Disable-StorageMaintenanceMode": "CimSession",
+    "Enable-StorageMaintenanceMode": "CimSession",
+    "Get-PhysicalDisk": "CimSession",
+    "Get-StorageFaultDomain": "CimSession Type",
+    "Get-StoragePool": "CimSession",
+    "Get-StorageSubSystem": "CimSession FriendlyName",
+    "Get-StorageTier": "CimSession",
+    "New-StorageTier": f"{_LAYOUT} MediaType NumberOfDataCopies NumberOfGroups FaultDomainAwareness ColumnIsolation",
+    "New-Volume": f"{_LAYOUT} FileSystem Size StorageTierFriendlyNames StorageTierSizes",
+    "Set-StorageSubSystem": "CimSession VirtualDiskRepairQueueDepth",
+}
+"""The cmdlets for Storage Spaces Direct."""
 WINDOWS = {
     "Add-Content": "LiteralPath Value Encoding",
     "Add-Computer": "ComputerName DomainName Restart Force",
@@ -81,6 +95,7 @@ WINDOWS = {
     "Get-NetAdapter": "",
     "Get-SmbBandwidthLimit": "",
     "Get-StorageJob": "",
+    **dict.fromkeys(STORAGE_MODULE, ""),
     "Get-VirtualDisk": "",
     "Out-Host": "",
     "Set-Content": "LiteralPath Value Encoding",
@@ -118,6 +133,7 @@ WINDOWS_SINCE_2012 = {
     "Get-NetAdapter": "CimSession Physical",
     "Get-SmbBandwidthLimit": "CimSession",
     "Get-StorageJob": "CimSession",
+    **STORAGE_MODULE,
     "Get-VirtualDisk": "CimSession",
     "Restart-Computer": "Wait For Timeout",
     "Remove-SmbBandwidthLimit": "CimSession Category",

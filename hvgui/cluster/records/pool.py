@@ -152,6 +152,8 @@ class Repair(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     """At the pool's `counted_ns`."""
     bytes_per_second: float = 0.0
     """0: it waits, for its node or drive, for room, or until the volume is online."""
+    is_assumed: bool = False
+    """An inventory has the repair, but not its node."""
 
 
 class PoolVolume(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
@@ -183,6 +185,17 @@ class StoragePool(msgspec.Struct, frozen=True, omit_defaults=True):
     """Nodes whose drives are in storage maintenance mode, and aren't read or written."""
     counted_ns: int = 0
     """The moment of the repairs' byte counts."""
+    assumed: str = ""
+    """What an inventory didn't say about the pool, and what was assumed instead, as sentences."""
+
+    @property
+    def doubt(self) -> str:
+        """Return the sentences that every verdict on the pool includes if it rests on assumptions. Empty: it doesn't."""
+        if self.assumed:
+            return f"The pool of Storage Spaces Direct is assumed. {self.assumed}"
+        if any(repair.is_assumed for volume in self.volumes for repair in volume.repairs):
+            return "The node that the pool is being repaired for is assumed. Until that ends, don't take out any node."
+        return ""
 
     @property
     def exists(self) -> bool:

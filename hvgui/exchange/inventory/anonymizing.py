@@ -20,6 +20,7 @@ import msgspec
 from hvgui.cluster.records.vm_settings import IntegrationService
 from hvgui.exchange.findings import Findings
 from hvgui.exchange.inventory import enumerations
+from hvgui.exchange.inventory.pool import REPAIR_JOB
 from hvgui.exchange.inventory.powershell_json import InventoryError, PsObject, Value, as_list, as_scalar, read_json_file
 from hvgui.exchange.inventory.reading import inventory_sections
 
@@ -27,6 +28,7 @@ _LONGEST = 4_096
 
 _SECTIONS = ("cluster", "quorum", "nodes", "hosts", "groups", "resources", "sharedVolumes", "disks", "networks")
 _LAST_SECTIONS = ("networkInterfaces", "faultDomains", "storageSystems", "affinityRules", "groupSets", "vms")
+_POOL_SECTIONS = ("storagePool", "physicalDisks", "virtualDisks", "storageJobs")
 
 _ENUMS = [table for name, table in vars(enumerations).items() if name.isupper() and isinstance(table, dict)]
 
@@ -65,7 +67,7 @@ def anonymize_inventory(path: Path, key: NameKey | None = None) -> tuple[bytes, 
         "collected": _collected(root),
         "problems": _problems(root),
     }
-    for section in (*_SECTIONS, *_LAST_SECTIONS):
+    for section in (*_SECTIONS, *_LAST_SECTIONS, *_POOL_SECTIONS):
         value = root.raw(section)
         if value is not None:
             told[section] = _section(names, section, value)
@@ -97,8 +99,8 @@ def _problems(root: PsObject) -> list[Value]:
 
 
 def _section(names: ReplacedNames, section: str, value: Value) -> Value:
-    if section in ("cluster", "quorum"):
-        return _object(names, section, value) if isinstance(value, dict) else {}
+    if section in ("cluster", "quorum", "storagePool"):
+        return _object(names, section.lower(), value) if isinstance(value, dict) else {}
     return [_object(names, section.lower(), one) for one in as_list(value) if isinstance(one, dict)]
 
 
@@ -249,6 +251,7 @@ _OTHER_WORDS = word_set(
     servercore nanoserver hyper-vserver compression tcpip smb vhd vhdx vhdset 64-bit 32-bit site rack chassis
     node production productiononly standard pause virtualmachine filesharewitness cloudwitness physicaldisk
     livemigration default servicepack1 servicepack2 guestserviceinterface minimumfeatureset commonclusterfeatureset
+    nvme sas sata raid incomplete degraded detached noredundancy suboptimal read-only unspecified
     """
 )
 _WORDS = frozenset(
@@ -327,6 +330,14 @@ def _folder(names: ReplacedNames, part: str) -> str:
     return names.name(stem, "file" if ending else "folder") + (ending[0] if ending else "")
 
 
+def _job(names: ReplacedNames, text: str) -> str:
+    """Keep whether a storage job is a repair, and replace the name of its virtual disk."""
+    match = REPAIR_JOB.fullmatch(text.strip())
+    if match is None:
+        return names.name(text, "job")
+    return f"{names.name(match[1], 'volume')}-{match[2]}" if match[1] else match[2]
+
+
 def _pci_device(_names: ReplacedNames, text: str) -> str | None:
     """Keep the make and model of a device, and drop what identifies the individual device."""
     match = _PCI.match(text)
@@ -349,7 +360,10 @@ _EVERYWHERE: dict[str, Rule] = {
     **dict.fromkeys(("preferredsite", "faultdomain", "parentname", "location", "site", "rack"), _named("place")),
     **dict.fromkeys(("ownergroup", "groups", "groupnames"), _named("role")),
     **dict.fromkeys(("providernames", "providers"), _named("set")),
-    **dict.fromkeys(("quorumresource", "clusterdisks"), _named("disk")),
+    **dict.fromkeys(("quorumresource", "clusterdisks", "clusterdisk"), _named("disk")),
+    "virtualdisk": _named("volume"),
+    "serialnumber": _named("serial"),
+    "uniqueid": _named("drive"),
     **dict.fromkeys(("network", "switchname"), _named("network")),
     **dict.fromkeys(("adapter", "description", "netconnectionid", "netadapterinterfacedescriptions"), _adapter),
     "netadapternames": _adapter,
@@ -389,6 +403,9 @@ _TECHNICAL = word_set(
     controllernumber controllerlocation disknumber
     supportpersistentreservations vhdformat vhdtype filesize enabled islegacy connected ticks totalseconds
     clustermonitored dynamicmacaddressenabled defaultmovetype
+    allocatedsize healthstatus operationalstatus virtualdiskrepairqueuedepth isassumed slotnumber mediatype bustype
+    usage footprintonpool provisioningtype resiliencysettingname numberofdatacopies physicaldiskredundancy
+    faultdomainawareness jobstate bytestotal bytesprocessed percentcomplete drive isrebuild
     """
 )
 """Properties whose values are numbers, Booleans or Windows keywords."""
@@ -417,13 +434,15 @@ _NAMES: dict[str, Rule] = {
     "harddrives": _named("file"),
     "networkadapters": _named("adapter"),
     "integrationservices": keep_windows_word,
+    "storagejobs": _job,
 }
 """The rule for `Name`, by the list or object that contains it."""
+_FRIENDLY_NAMES: dict[str, Rule] = {"storagepool": _named("pool"), "virtualdisks": _named("volume")}
 INNER = word_set(
     """
     computersystem operatingsystem updates processors adapters vmhost migrationnetworks gpus switches smbbandwidthlimits
     sharedvolumeinfo partition memory processor harddrives harddiskdrives dvddrives networkadapters
-    integrationservices vms virtualmachines dismounteddevices partitionablegpus assigneddevices checkpoints
+    integrationservices vms virtualmachines dismounteddevices partitionablegpus assigneddevices checkpoints tiers
     """
 )
 """Properties that are objects, or lists of them."""
@@ -433,6 +452,8 @@ def rule_for(within: str, key: str) -> Rule | None:
     """Return the rule for a lowercase property of an object in `within`, or None if the property is left out."""
     if key in ("name", "vmname", "nodename"):
         return _NAMES.get(within)
+    if key == "friendlyname":
+        return _FRIENDLY_NAMES.get(within)
     if key == "manufacturer" and within == "processors":
         return _like(re.compile("GenuineIntel|AuthenticAMD|Intel|AMD"))
     return keep_windows_word if key in _TECHNICAL else _EVERYWHERE.get(key)

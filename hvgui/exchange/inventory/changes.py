@@ -15,6 +15,7 @@ from msgspec.structs import replace
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.failover import AffinityRules, GroupSets
 from hvgui.cluster.records.nodes import Node
+from hvgui.cluster.records.pool import DriveState, StoragePool
 from hvgui.cluster.records.storage import Volume
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.values.ids import NetworkId, NodeId, SanId
@@ -71,6 +72,7 @@ def changes_between(lab: ClusterRecord, newer: ClusterRecord) -> tuple[Inventory
     return (
         *_of_kind("node", lab.nodes, newer.nodes, node_facts),
         *_of_kind("volume", lab.volumes, newer.volumes, _volume_facts),
+        *_of_pool(lab, newer),
         *_of_kind("network", lab.networks, newer.networks, lambda _: {}),
         *_of_vms(lab, newer),
     )
@@ -109,6 +111,19 @@ def _node_and_gpus(node: Node) -> Mapping[str, str]:
 
 def _volume_facts(volume: Volume) -> Mapping[str, str]:
     return {"size": f"a size of {format_bytes(volume.size_bytes)}"}
+
+
+def _of_pool(lab: ClusterRecord, newer: ClusterRecord) -> Iterator[InventoryChange]:
+    if lab.pool.exists and newer.pool.exists:
+        yield from _changed("pool", newer.sans[newer.pool.san].name, _pool_facts(lab.pool), _pool_facts(newer.pool))
+
+
+def _pool_facts(pool: StoragePool) -> Mapping[str, str]:
+    size = format_bytes(sum(drive.size_bytes for drive in pool.drives))
+    return {
+        "drives": f"{_counted(len(pool.drives), 'assumed drive' if pool.assumed else 'drive')} with {size}",
+        "failed": _counted(sum(drive.state is not DriveState.OK for drive in pool.drives), "failed drive"),
+    }
 
 
 def _of_vms(lab: ClusterRecord, newer: ClusterRecord) -> Iterator[InventoryChange]:
@@ -243,6 +258,8 @@ def with_manual_entries(newer: ClusterRecord, lab: ClusterRecord) -> ClusterReco
 
 
 def _with_places(newer: ClusterRecord, lab: ClusterRecord) -> ClusterRecord:
+    if newer.pool.exists or lab.pool.exists:
+        return newer
     if not newer.sans or any(san.place for san in newer.sans) or not any(san.place for san in lab.sans):
         return newer
     own = newer.sans[0]

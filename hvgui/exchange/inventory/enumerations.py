@@ -12,6 +12,7 @@ from hvgui.cluster.records.balancing import BalancerLevel, BalancerMode
 from hvgui.cluster.records.failover import AffinityKind, ResiliencyLevel, StartupSetting
 from hvgui.cluster.records.network import NetworkRole, SwitchKind
 from hvgui.cluster.records.nodes import NodeState
+from hvgui.cluster.records.pool import Media
 from hvgui.cluster.records.quorum import QuorumModel
 from hvgui.cluster.records.storage import Controller, DiskKind
 from hvgui.cluster.records.vm_settings import CheckpointType, StartAction, StopAction
@@ -203,3 +204,35 @@ STOP_ACTIONS = _table(
 """Get-VM's AutomaticStartAction and AutomaticStopAction."""
 PAUSES = _table(((0, "none"), False), ((1, "pause"), True))
 """Get-VM's AutomaticCriticalErrorAction."""
+
+# The Storage module
+
+DRIVE_MEDIA = _table(((3, "hdd"), Media.HDD), ((4, "ssd"), Media.SSD), ((5, "scm"), Media.NVME))
+"""Persistent memory counts as the fastest type that hvgui has."""
+DRIVE_USAGE = _table(
+    ((1, "auto-select", "autoselect", 2, "manual-select", "manualselect", 3, "hotspare"), "capacity"),
+    ((4, "retired"), "retired"),
+    ((5, "journal"), "cache"),
+)
+DRIVE_STATUS = _table(
+    (("2", "ok", "inservice"), "works"),
+    (("predictivefailure", "abnormallatency"), "weak"),
+    (("13", "lostcommunication"), "lost"),
+    (("inmaintenancemode", "startingmaintenancemode", "stoppingmaintenancemode"), "maintenance"),
+    (("ioerror", "transienterror", "failedmedia", "devicehardwarefailure", "notusable", "split"), "failed"),
+    (("stalemetadata", "unrecognizedmetadata", "removingfrompool", "updatingfirmware", "starting"), "failed"),
+)
+"""A drive in any other state counts as failed too."""
+STORAGE_IS_HEALTHY = _table(((0, "healthy"), True), ((1, "warning", 2, "unhealthy", 5, "unknown"), False))
+RESILIENCY_SETTINGS = _table((("simple",), "simple"), (("mirror",), "mirror"), (("parity",), "parity"))
+PROVISIONING_IS_THIN = _table(((1, "thin"), True), ((2, "fixed"), False))
+SPREAD_OVER_NODES = _table(
+    ((1, "physicaldisk", 2, "storageenclosure"), False),
+    ((3, "storagescaleunit", 4, "storagechassis", 5, "storagerack", "storagesite"), True),
+)
+"""Whether a `FaultDomainAwareness` keeps copies on different nodes."""
+JOB_STATES = _table(
+    ((2, "new", 3, "starting", 4, "running", 6, "shuttingdown", 11, "service", 12, "querypending"), "runs"),
+    ((5, "suspended"), "waits"),
+    ((7, "completed", 8, "terminated", 9, "killed", 10, "exception"), "ended"),
+)

@@ -429,8 +429,11 @@ def with_storage_systems(
 
 
 def storage_systems_table(record: ClusterRecord) -> list[Value]:
-    """Return the storage systems with their sites and racks, for an exported inventory. Empty: none has any."""
-    if not any(san.site or san.rack for san in record.sans):
+    """Return the storage systems with their sites and racks, for an exported inventory. Empty: none has any.
+
+    Beside a pool, all others are listed, because their disks would otherwise count as part of it.
+    """
+    if not record.pool.exists and not any(san.site or san.rack for san in record.sans):
         return []
     return [
         {
@@ -440,6 +443,7 @@ def storage_systems_table(record: ClusterRecord) -> list[Value]:
             "ClusterDisks": [lun.name for lun in record.luns if lun.san == san.id],
         }
         for san in record.sans
+        if not record.pool.is_san(san.id)
     ]
 
 

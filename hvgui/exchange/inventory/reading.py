@@ -34,6 +34,7 @@ from hvgui.exchange.inventory.failover import (
 )
 from hvgui.exchange.inventory.network import InventoryNetworks, InventorySwitches, with_host_networks
 from hvgui.exchange.inventory.nodes import InventoryNodes, fit_node_memory, profile_of, with_fault_domains, with_gpus
+from hvgui.exchange.inventory.pool import with_inventory_pool
 from hvgui.exchange.inventory.powershell_json import (
     InventoryError,
     PsObject,
@@ -54,7 +55,8 @@ _SECTIONS = frozenset(
     (
         *("format", "version", "collected", "collector", "problems", "cluster", "quorum", "nodes", "hosts"),
         *("groups", "resources", "sharedvolumes", "disks", "networks", "networkinterfaces", "faultdomains", "vms"),
-        *("storagesystems", "affinityrules", "groupsets"),
+        *("storagesystems", "affinityrules", "groupsets", "storagepool", "physicaldisks", "virtualdisks"),
+        "storagejobs",
     )
 )
 _OTHER_NAMES = {
@@ -228,6 +230,7 @@ def _cluster(root: PsObject, findings: Findings) -> ClusterRecord:
         auto_balancer=balancer_of(about),
         affinity=affinity_of(about),
     )
+    record = with_inventory_pool(record, root, nodes, findings)
     accepting = with_host_networks(record.nodes, record.networks, nodes.hosts)
     equipped = with_gpus(accepting, nodes.hosts, vm_objects, profile, findings)
     migration = with_smb_limit(record, nodes.hosts)

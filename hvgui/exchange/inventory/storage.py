@@ -4,13 +4,14 @@ from __future__ import annotations
 
 import msgspec
 
-from hvgui.cluster.records.storage import POOL_NOT_SIMULATED, Lun, LunUse, San, Volume, VolumeState
+from hvgui.cluster.records.storage import Lun, LunUse, San, Volume, VolumeState
 from hvgui.cluster.values.ids import LunId, NodeId, SanId, VolumeId
 from hvgui.cluster.values.units import GIB, TIB
 from hvgui.exchange.findings import Findings
 from hvgui.exchange.inventory.enumerations import RESOURCE_ONLINE
 from hvgui.exchange.inventory.failover import core_groups
 from hvgui.exchange.inventory.nodes import InventoryNodes, with_storage_systems
+from hvgui.exchange.inventory.pool import has_pool
 from hvgui.exchange.inventory.powershell_json import InventoryError, PsObject
 
 MAX_VOLUMES = 10_000
@@ -49,18 +50,15 @@ class InventoryStorage:
 
     def placed(self, root: PsObject) -> tuple[tuple[San, ...], tuple[Lun, ...]]:
         """Return the SANs and LUNs. All LUNs are on one SAN unless storage systems were added to the inventory, and no
-        inventory says how fast they are."""
+        inventory says how fast they are. `with_inventory_pool` later moves those of a pool."""
         if not self.luns:
             return (), ()
         rate = _SAN_RATE_PER_NODE * max(2, len(self._nodes.records))
-        if root.child("cluster").flag("S2DEnabled"):
-            self._findings.doubt("storage", f"{POOL_NOT_SIMULATED} A speed of {rate / 1e6:,.0f} MB/s was assumed.")
-            pool = San(SanId(0), "Storage Spaces Direct", rate, is_pool=True)
-            return with_storage_systems(pool, self.luns, root, self._findings)
-        self._findings.note(
-            "storage",
-            f"Inventories don't include storage speed. One SAN with {rate / 1e6:,.0f} MB/s was assumed.",
-        )
+        if not has_pool(root):
+            self._findings.note(
+                "storage",
+                f"Inventories don't include storage speed. One SAN with {rate / 1e6:,.0f} MB/s was assumed.",
+            )
         return with_storage_systems(San(SanId(0), "SAN", rate), self.luns, root, self._findings)
 
     def place_of(self, path: str, owner: NodeId, where: str, *, clustered: bool) -> FileLocation:

@@ -38,6 +38,7 @@ from hvgui.exchange.inventory.nodes import (
     isolation_table,
     storage_systems_table,
 )
+from hvgui.exchange.inventory.pool import pool_sections
 from hvgui.exchange.inventory.powershell_json import Value
 from hvgui.exchange.inventory.reading import FORMAT_NAME, FORMAT_VERSION
 from hvgui.exchange.inventory.vms import storage_pause_table, vm_settings_table
@@ -117,6 +118,7 @@ def inventory_of(record: ClusterRecord, collected: datetime | None = None) -> di
         "affinityRules": rules_table(record, names),
         "groupSets": sets_table(record, names),
         "disks": _disks(record),
+        **pool_sections(cluster),
         "networks": [
             {
                 "Name": network.name,

@@ -13,7 +13,7 @@ function New-Instance([hashtable] $Properties, [hashtable] $Related = @{}) {
 function Get-Cluster($Name) {
     if ($Name -eq 'NOWHERE') { throw 'Der Clustername ist falsch geschrieben.' }
     if ($Name -eq 'SECRET') { throw (New-Object System.UnauthorizedAccessException 'Zugriff verweigert') }
-    New-Answer @{ Name = 'OFFICE'; Domain = 'office.example'; ClusterFunctionalLevel = 11; SameSubnetThreshold = 20; ResiliencyDefaultPeriod = 240; MaximumParallelMigrations = 1 }
+    New-Answer @{ Name = 'OFFICE'; Domain = 'office.example'; ClusterFunctionalLevel = 11; S2DEnabled = [int] [bool] $env:OFFICE_POOL; SameSubnetThreshold = 20; ResiliencyDefaultPeriod = 240; MaximumParallelMigrations = 1 }
 }
 function Get-ClusterNode($Name, $Cluster) {
     foreach ($number in 1..4) {
@@ -25,6 +25,7 @@ function Get-ClusterParameter {
     param([Parameter(ValueFromPipeline = $true)] $InputObject, $Name, $Cluster)
     process {
         if ($InputObject.Guid) { New-Answer @{ Name = 'VmId'; Value = $InputObject.Guid } }
+        elseif ($InputObject.Name -eq 'Cluster Disk 2') { New-Answer @{ Name = 'VirtualDiskName'; Value = 'Archive' } }
         elseif ($Name -eq 'SharePath') { New-Answer @{ Name = 'SharePath'; Value = '\\files\witness' } }
         else { New-Answer @{ Name = 'MoveTypeThreshold'; Value = 2000 } }
     }
@@ -63,6 +64,45 @@ function Get-ClusterAffinityRule($CimSession) {
 function Get-ClusterNetwork($Name, $Cluster) { New-Answer @{ Name = 'LAN'; Id = 'n1'; Role = 3; Address = '10.0.0.0'; State = 'Up'; Metric = 1000 } }
 function Get-ClusterNetworkInterface($Cluster) {
     foreach ($number in 1..4) { New-Answer @{ Name = "HV$number - LAN"; Adapter = 'Intel X710'; Address = "10.0.0.$number"; State = 'Up'; Node = "HV$number"; Network = 'LAN' } }
+}
+
+# ----- The Storage module. HV2 has lost a drive, whose data is being rebuilt.
+
+function Get-StoragePool($CimSession) {
+    New-Answer @{ FriendlyName = 'Primordial'; IsPrimordial = $true; IsClustered = $true }
+    New-Answer @{ FriendlyName = 'Scratch'; IsPrimordial = $false; IsClustered = $false }
+    New-Answer @{ FriendlyName = 'S2D on OFFICE'; IsPrimordial = $false; IsClustered = $true; Size = 48TB; HealthStatus = 'Warning' }
+}
+function Get-StorageSubSystem($CimSession) { New-Answer @{ VirtualDiskRepairQueueDepth = 8 } }
+function Get-PhysicalDisk($CimSession) {
+    foreach ($node in 1..4) {
+        foreach ($slot in 4..1) {
+            $isRetired = $node -eq 2 -and $slot -eq 4
+            $status = if ($node -eq 3 -or $isRetired) { 'Lost Communication' } else { 'OK' }
+            New-Answer @{
+                UniqueId = "HV$node/$slot"; SerialNumber = "SN$node$slot"; SlotNumber = $slot; Size = 4TB; OperationalStatus = $status
+                HealthStatus = $(if ($status -eq 'OK') { 'Healthy' } else { 'Warning' })
+                MediaType = $(if ($slot -eq 1) { 'SSD' } else { 'HDD' }); BusType = $(if ($slot -eq 1) { 'NVMe' } else { 'SAS' })
+                Usage = $(if ($slot -eq 1) { 'Journal' } elseif ($isRetired) { 'Retired' } else { 'Auto-Select' })
+            }
+        }
+    }
+}
+function Get-StorageFaultDomain($CimSession, $Type) {
+    $unit = @($input)[0]
+    if ($Type -eq 'StorageScaleUnit') { 1..4 | ForEach-Object { New-Answer @{ FriendlyName = "HV$_" } } }
+    else { Get-PhysicalDisk | Where-Object { $_.UniqueId -like "$($unit.FriendlyName)/*" } }
+}
+function Get-VirtualDisk($CimSession) {
+    New-Answer @{ FriendlyName = 'Archive'; Size = 1TB; FootprintOnPool = 2.25TB; HealthStatus = 'Warning'; OperationalStatus = @('Degraded', 'In Service') }
+}
+function Get-StorageTier($CimSession) {
+    New-Answer @{ FriendlyName = 'Archive-Mirror'; Size = 256GB; ResiliencySettingName = 'Mirror'; NumberOfDataCopies = 3; PhysicalDiskRedundancy = 2; FaultDomainAwareness = 'StorageScaleUnit' }
+    New-Answer @{ FriendlyName = 'Archive-Parity'; Size = 768GB; ResiliencySettingName = 'Parity'; NumberOfDataCopies = 1; PhysicalDiskRedundancy = 2; FaultDomainAwareness = 'StorageScaleUnit' }
+}
+function Get-StorageJob($CimSession) {
+    New-Answer @{ UniqueId = 'j1'; Name = 'Regeneration'; JobState = 'Running'; BytesTotal = 100GB; BytesProcessed = 40GB }
+    if (-not @($input)) { New-Answer @{ UniqueId = 'j2'; Name = 'Rebalance'; JobState = 'Running'; BytesTotal = 900GB; BytesProcessed = 0 } }
 }
 
 # ----- Hyper-V's module, which manages HV1

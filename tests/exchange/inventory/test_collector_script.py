@@ -14,6 +14,7 @@ import pytest
 
 from hvgui.cluster.records.failover import AffinityKind, AffinityRule, GroupSet, StartupSetting
 from hvgui.cluster.records.nodes import InstallationOption
+from hvgui.cluster.records.pool import DriveState, RepairSpeed, Resiliency
 from hvgui.cluster.records.vm_settings import DeviceKind, HostDevice, IntegrationService
 from hvgui.cluster.values.ids import VolumeId
 from hvgui.cluster.values.units import GIB
@@ -100,6 +101,7 @@ def test_collector_writes_the_format_that_the_import_reads() -> None:
         "faultDomains",
         "affinityRules",
         "groupSets",
+        *("storagePool", "physicalDisks", "virtualDisks", "storageJobs"),
         "hosts",
         "vms",
     }
@@ -227,6 +229,24 @@ def test_checkpoints_replicas_and_teams_are_read_in_any_language_despite_a_broke
     assert (copy.current_snapshot, copy.disks[0].parent) == (2, "C:\\ClusterStorage\\Volume1\\copy_A.avhdx")
     assert ([one.name for one in old.snapshots], old.current_snapshot) == (["Before SP1"], 1)
     assert (found.record.switches[0].team, found.record.links[0].adapter) == (("Port 1", "Port 2"), "LAN")
+
+
+@needs_powershell
+def test_pool_is_read_with_its_drives_tiers_and_jobs(tmp_path: Path) -> None:
+    path = tmp_path / "pool.json"
+    ended = run(f". '{STAND_INS}'; & '{COLLECTOR}' -Cluster OFFICE -OutFile '{path}'", OFFICE_POOL="yes")
+    assert (ended.returncode, ended.stderr) == (0, "")
+    assert ended.stdout.splitlines()[4].endswith("5 failed queries)")
+    record = read_inventory(path).record
+    pool = record.pool
+    assert (record.sans[0].name, pool.repair_speed, len(pool.drives)) == ("S2D on OFFICE", RepairSpeed.HIGH, 16)
+    assert [(one.is_cache, one.media.value) for one in pool.drives[:4]] == [(True, "NVMe"), *[(False, "HDD")] * 3]
+    assert [(one.key, one.serial) for one in pool.drives if one.state is not DriveState.OK] == [((1, 4), "SN24")]
+    volume = pool.volume(record.volumes[0].lun)
+    assert volume is not None
+    assert (volume.resiliency, volume.mirror_share) == (Resiliency.MIRROR_PARITY, 0.25)
+    assert [(one.node, one.drive, one.is_rebuild) for one in volume.repairs] == [(2, 0, False), (1, 4, True)]
+    assert sum(one.left_bytes for one in volume.repairs) == 60 * GIB
 
 
 @needs_powershell

@@ -1,0 +1,530 @@
+"""Storage Spaces Direct in an inventory: reads the pool with its drives, volumes and repairs, and writes it.
+
+What is missing or contradictory is replaced with the less favorable choice, becomes a finding, and marks the pool as
+assumed, so that verdicts say it too. The exception is an inventory without any drives or virtual disks, as older
+collectors write it: it gets the usual drives and resiliency, and is marked as well.
+
+Windows doesn't say for which node a repair copies data. It's the node or drive that is missing, if there is one.
+"""
+
+from __future__ import annotations
+
+import math
+import re
+from collections import Counter
+from collections.abc import Iterable, Iterator
+from typing import NamedTuple
+
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.events import Level
+from hvgui.cluster.records.pool import (
+    USUAL_DRIVE_BYTES,
+    USUAL_DRIVES,
+    USUAL_MIRROR_SHARE,
+    Drive,
+    DriveState,
+    Health,
+    Media,
+    PoolVolume,
+    Repair,
+    RepairSpeed,
+    Resiliency,
+    StoragePool,
+    lun_name_of,
+)
+from hvgui.cluster.records.storage import Lun, LunUse, San, VolumeState
+from hvgui.cluster.rules import pool_capacity
+from hvgui.cluster.rules.pool_health import health, pool_volume_name, present_outage, why_offline
+from hvgui.cluster.values.ids import LunId, NodeId, SanId
+from hvgui.cluster.values.units import GIB, format_bytes
+from hvgui.exchange.findings import Findings
+from hvgui.exchange.inventory import enumerations
+from hvgui.exchange.inventory.nodes import InventoryNodes
+from hvgui.exchange.inventory.powershell_json import InventoryError, PsObject, Value
+
+MAX_POOL_OBJECTS = 2_000
+"""Of drives, virtual disks and jobs, each."""
+REPAIR_JOB = re.compile(r"(?:(.*)-)?(Repair|Regeneration)", re.IGNORECASE)
+"""The name of a job that restores copies, which may begin with its virtual disk. Other jobs only move data."""
+
+_POOL = SanId(0)
+_DRIVE_BYTES = (GIB, 10**15)
+_MAX_BYTES = 10**17
+_TOLERANCE = 0.9
+"""Sizes that should agree may differ by metadata and rounding."""
+_MIRRORS = {2: Resiliency.TWO_WAY, 3: Resiliency.THREE_WAY, 4: Resiliency.FOUR_COPIES}
+_MIN_COPIES = {
+    Resiliency.TWO_WAY: 2.0,
+    Resiliency.THREE_WAY: 3.0,
+    Resiliency.DUAL_PARITY: 1.25,
+    Resiliency.MIRROR_PARITY: 1.25,
+    Resiliency.NESTED_MIRROR: 4.0,
+    Resiliency.NESTED_PARITY: 2.0,
+    Resiliency.FOUR_COPIES: 4.0,
+}
+"""The smallest footprint for each byte of a volume."""
+_TIERED = {
+    frozenset((Resiliency.THREE_WAY, Resiliency.DUAL_PARITY)): Resiliency.MIRROR_PARITY,
+    frozenset((Resiliency.NESTED_MIRROR, Resiliency.NESTED_PARITY)): Resiliency.NESTED_PARITY,
+}
+_PARITIES = (Resiliency.DUAL_PARITY, Resiliency.NESTED_PARITY)
+_WEAKEST = "A two-way mirror was assumed."
+
+
+class _UnknownResiliencyError(Exception):
+    """Raised with sentences that say why a virtual disk's resiliency isn't one that hvgui simulates."""
+
+
+class _Job(NamedTuple):
+    """A repair that hasn't finished."""
+
+    disk: str
+    """The name of its virtual disk in lower case, if it's known."""
+    is_running: bool
+    total_bytes: float
+    left_bytes: float
+    repair: Repair | None
+    """The node and drive, if hvgui has written the inventory."""
+
+
+def with_inventory_pool(
+    record: ClusterRecord, root: PsObject, nodes: InventoryNodes, findings: Findings
+) -> ClusterRecord:
+    """Return the cluster with its pool, if it has one. Raises InventoryError if that is too large to read."""
+    return _PoolReader(record, root, nodes, findings).record() if has_pool(root) else record
+
+
+def has_pool(root: PsObject) -> bool:
+    """Return whether an inventory is that of a cluster with Storage Spaces Direct."""
+    return bool(root.child("cluster").flag("S2DEnabled") or root.raw("physicalDisks") or root.raw("virtualDisks"))
+
+
+class _PoolReader:
+    def __init__(self, record: ClusterRecord, root: PsObject, nodes: InventoryNodes, findings: Findings) -> None:
+        self._record, self._root, self._nodes, self._findings = record, root, nodes, findings
+        self._about = root.child("storagePool")
+        self._members = [node.id for node in record.nodes if node.is_member] or [node.id for node in record.nodes]
+        self._names = {node.id: node.name for node in record.nodes}
+        self._away = {node.id for node in record.nodes if not (node.is_member and node.is_up)}
+        self._luns = {lun.id: lun for lun in record.luns}
+        self._doubts: list[str] = []
+        self._in_maintenance: set[NodeId] = set()
+
+    def record(self) -> ClusterRecord:
+        """Return the cluster with the pool as its first storage system."""
+        disks = self._virtual_disks()
+        drives = self._drives()
+        pool = StoragePool(_POOL, drives or self._usual_drives(USUAL_DRIVES))
+        volumes = [self._volume(pool, lun, disk) for lun, disk in disks.items()]
+        volumes += self._undescribed(pool, disks)
+        pool = replace(pool, volumes=tuple(sorted(volumes, key=lambda one: one.lun)), repair_speed=self._repair_speed())
+        if not drives:
+            pool = self._with_assumed_drives(pool, is_described=bool(disks))
+        pool = self._with_repairs(replace(pool, in_maintenance=tuple(sorted(self._in_maintenance))), disks)
+        record = self._placed(pool)
+        cluster = Cluster(replace(record, vms=()))
+        self._check(cluster, disks, has_drives=bool(drives))
+        sans = (pool_capacity.as_san(cluster), *record.sans[1:])
+        more = f" {len(self._doubts) - 1:,} more findings of the import concern it." if len(self._doubts) > 2 else ""
+        assumed = " ".join(self._doubts[:1] if more else self._doubts) + more
+        return replace(record, sans=sans, pool=replace(pool, assumed=assumed))
+
+    def _doubt(self, sentence: str, *, is_first: bool = False) -> None:
+        """Report what was assumed, and keep it for the verdicts."""
+        if sentence not in self._doubts:
+            self._findings.doubt("pool", sentence)
+            self._doubts.insert(0 if is_first else len(self._doubts), sentence)
+
+    def _listed(self, section: str) -> list[PsObject]:
+        found = list(self._root.objects(section))
+        if len(found) > MAX_POOL_OBJECTS:
+            raise InventoryError(f"it wasn't read because {section} has more than {MAX_POOL_OBJECTS:,} entries.")
+        return found
+
+    def _placed(self, pool: StoragePool) -> ClusterRecord:
+        """Move the pool's LUNs to it. Of the other storage systems, those remain that still have LUNs."""
+        inside = {volume.lun for volume in pool.volumes}
+        used = sorted({lun.san for lun in self._luns.values() if lun.id not in inside})
+        rows = {san: SanId(row) for row, san in enumerate(used, start=1)}
+        own = San(_POOL, self._about.text("FriendlyName") or "Storage Spaces Direct", 1.0e9, is_pool=True)
+        others = [replace(self._record.sans[san], id=row) for san, row in rows.items()]
+        if others:
+            self._findings.note(
+                "storage",
+                "Inventories don't include the speed of storage outside the pool. "
+                f"{others[0].bytes_per_second / 1e6:,.0f} MB/s was assumed.",
+            )
+        luns = (replace(lun, san=_POOL if lun.id in inside else rows[lun.san]) for lun in self._luns.values())
+        return replace(self._record, sans=(own, *others), luns=tuple(luns), pool=pool)
+
+    def _repair_speed(self) -> RepairSpeed:
+        speeds: dict[int | str, RepairSpeed] = {one.queue_depth: one for one in RepairSpeed}
+        return self._about.one_of(speeds, "VirtualDiskRepairQueueDepth") or RepairSpeed.MEDIUM
+
+    # Drives
+
+    def _drives(self) -> tuple[Drive, ...]:
+        """Return the listed drives, numbered by their slots. Empty: none of them has capacity."""
+        found: dict[str, PsObject] = {}
+        for one in self._listed("physicalDisks"):
+            if found.setdefault(one.text("UniqueId").lower() or one.where, one) is not one:
+                self._doubt(f"The drive {one.where} is listed twice. It was counted once.")
+        owned = [(self._nodes.find(one.text("Node")), one) for one in found.values()]
+        owned.sort(key=lambda pair: (pair[0] is None, pair[1].count("SlotNumber") or 0))
+        counts, drives = Counter[NodeId](), list[Drive]()
+        for owner, one in owned:
+            node = min(self._members, key=counts.__getitem__) if owner is None else owner
+            if owner is None:
+                self._doubt(f"The node of the drive {one.where} isn't known. {self._names[node]} was assumed.")
+            counts[node] += 1
+            drives.append(self._drive(one, node, counts[node]))
+        cache = {drive.media for drive in drives if drive.is_cache}
+        cache -= {drive.media for drive in drives if not drive.is_cache and drive.state is not DriveState.RETIRED}
+        # The usage of a retired drive no longer says that it was a cache.
+        drives = [replace(drive, is_cache=drive.is_cache or drive.media in cache) for drive in drives]
+        if all(drive.is_cache for drive in drives):
+            self._in_maintenance.clear()
+            return ()
+        return tuple(sorted(drives, key=lambda drive: drive.key))
+
+    def _drive(self, one: PsObject, node: NodeId, number: int) -> Drive:
+        name = f"drive {number} of {self._names[node]}"
+        size = one.size("Size") or 0
+        if not _DRIVE_BYTES[0] <= size <= _DRIVE_BYTES[1]:
+            self._doubt(f"The size of {name} is missing or implausible. It was assumed to add no room.")
+            size = _DRIVE_BYTES[0]
+        media = one.one_of(enumerations.DRIVE_MEDIA, "MediaType")
+        if one.text("BusType").lower() in ("nvme", "17"):
+            media = Media.NVME
+        elif media is None:
+            self._findings.assumed("The type of this drive isn't specified. HDD was assumed.", name)
+        usage = one.one_of(enumerations.DRIVE_USAGE, "Usage")
+        if usage is None:
+            self._doubt("The usage of some drives isn't known. They were assumed to add capacity.")
+        state = DriveState.RETIRED if usage == "retired" else self._state(one, node, name)
+        model, serial = one.text("Model", "FriendlyName"), one.text("SerialNumber")
+        return Drive(node, number, media or Media.HDD, size, usage == "cache", state, None, model, serial)
+
+    def _state(self, one: PsObject, node: NodeId, name: str) -> DriveState:
+        """Return whether a drive works. The drives of a node that is down are expected to return with it."""
+        words = (word for text in one.names("OperationalStatus") for word in text.split(","))
+        found = {enumerations.DRIVE_STATUS.get(word.replace(" ", "").lower(), "failed") for word in words}
+        is_healthy = one.one_of(enumerations.STORAGE_IS_HEALTHY, "HealthStatus")
+        if not found and is_healthy is None:
+            self._doubt("The state of some drives isn't known. They were assumed to work.")
+            return DriveState.OK
+        if "maintenance" in found:
+            self._in_maintenance.add(node)
+        if "weak" in found:
+            self._findings.doubt("pool", f"The state of {name} is '{', '.join(one.names('OperationalStatus'))}'.")
+        is_explained = found - {"works"} and "failed" not in found and ("lost" not in found or node in self._away)
+        if is_explained or (found <= {"works"} and is_healthy is not False):
+            return DriveState.OK
+        return DriveState.FAILED
+
+    def _usual_drives(self, count: int, size_bytes: int = USUAL_DRIVE_BYTES) -> tuple[Drive, ...]:
+        return tuple(drive for node in self._members for drive in pool_capacity.node_drives(node, count, size_bytes))
+
+    def _with_assumed_drives(self, pool: StoragePool, *, is_described: bool) -> StoragePool:
+        """Return the pool with drives that hold its volumes and its reserve."""
+        nodes, footprint = len(self._members), sum(volume.footprint_bytes for volume in pool.volumes)
+        room = USUAL_DRIVES * nodes * (1.0 - pool_capacity.METADATA_SHARE) - min(nodes, pool_capacity.MAX_RESERVE_DRIVES)
+        size = min(_DRIVE_BYTES[1], USUAL_DRIVE_BYTES * max(1, math.ceil(footprint / room / USUAL_DRIVE_BYTES)))
+        volumes = "" if is_described else f", with each volume as a {pool_capacity.usual_resiliency(nodes).value}"
+        self._doubt(
+            f"The inventory doesn't list its drives. {USUAL_DRIVES} working SSDs of {size / 1e12:g} TB per node were "
+            f"assumed{volumes}. Run the current collector to read the real pool.",
+            is_first=True,
+        )
+        return replace(pool, drives=self._usual_drives(USUAL_DRIVES, size))
+
+    # Volumes
+
+    def _virtual_disks(self) -> dict[LunId, PsObject]:
+        """Return the virtual disks by their LUNs. One that the cluster doesn't list gets a LUN, since it takes room."""
+        by_name = {lun.name.lower(): lun.id for lun in reversed(self._luns.values())}
+        by_folder = {volume.name.lower(): volume.lun for volume in self._record.volumes if not volume.share}
+        found: dict[LunId, PsObject] = {}
+        for one in self._listed("virtualDisks"):
+            name = one.text("FriendlyName") or one.where
+            known = (by_name.get(one.text("ClusterDisk").lower()), by_name.get(lun_name_of(name).lower()))
+            lun = next((lun for lun in (*known, by_folder.get(name.lower())) if lun is not None), None)
+            if lun in found:
+                self._doubt(f"Two virtual disks claim to be {self._luns[lun].name}. The first one was used.")
+            if lun is None or lun in found:
+                lun, size = LunId(len(self._luns)), min(one.size("Size") or GIB, _MAX_BYTES)
+                self._luns[lun] = Lun(lun, one.text("ClusterDisk") or lun_name_of(name), _POOL, size)
+            found[lun] = one
+        return found
+
+    def _undescribed(self, pool: StoragePool, disks: dict[LunId, PsObject]) -> Iterator[PoolVolume]:
+        """Return volumes for the cluster's disks that are neither virtual disks nor known to be stored elsewhere."""
+        elsewhere = {name.lower() for one in self._root.objects("storageSystems") for name in one.names("ClusterDisks")}
+        shares = {volume.lun for volume in self._record.volumes if volume.share}
+        usual = pool_capacity.usual_resiliency(len(pool.nodes))
+        for lun in self._luns.values():
+            if lun.id in disks or lun.id in shares or lun.use is LunUse.WITNESS:
+                continue
+            if self._root.has("physicalDisks") and lun.name.lower() in elsewhere:
+                continue
+            resiliency = usual
+            if disks or self._root.raw("physicalDisks"):
+                resiliency = Resiliency.TWO_WAY
+                self._doubt(f"No virtual disk is listed for {lun.name}. {_WEAKEST}")
+            yield PoolVolume(lun.id, resiliency, _footprint(pool, resiliency, lun.size_bytes))
+
+    def _volume(self, pool: StoragePool, lun: LunId, disk: PsObject) -> PoolVolume:
+        name, size = disk.text("FriendlyName") or disk.where, self._luns[lun].size_bytes
+        footprint = min(disk.size("FootprintOnPool") or 0, _MAX_BYTES)
+        is_thin = disk.one_of(enumerations.PROVISIONING_IS_THIN, "ProvisioningType")
+        try:
+            resiliency, share = self._resiliency(pool, disk)
+            if footprint and not is_thin and footprint < _TOLERANCE * _MIN_COPIES[resiliency] * size:
+                taken, footprint = format_bytes(footprint), 0
+                raise _UnknownResiliencyError(f"takes {taken} of the pool, too little for a {resiliency.value}.")
+        except _UnknownResiliencyError as why:
+            self._doubt(f"The virtual disk {name} {why} {_WEAKEST}", is_first=True)
+            resiliency, share = Resiliency.TWO_WAY, USUAL_MIRROR_SHARE
+        if is_thin:
+            self._findings.assumed("This volume is thinly provisioned. In the lab, its footprint doesn't grow.", name)
+        return PoolVolume(lun, resiliency, footprint or _footprint(pool, resiliency, size, share), share)
+
+    def _resiliency(self, pool: StoragePool, disk: PsObject) -> tuple[Resiliency, float]:
+        """Return a virtual disk's resiliency and the share of its mirror. Raises _UnknownResiliencyError."""
+        sizes: dict[Resiliency, int] = {}
+        for part in [tier for tier in disk.objects("Tiers") if tier.size("Size") != 0] or [disk]:
+            kind = _resiliency_of(part, len(pool.nodes))
+            sizes[kind] = sizes.get(kind, 0) + (part.size("Size") or 1)
+        resiliency = next(iter(sizes)) if len(sizes) == 1 else _TIERED.get(frozenset(sizes))
+        if resiliency is None:
+            raise _UnknownResiliencyError("has a combination of tiers that hvgui doesn't simulate.")
+        racks = [(node.site, node.rack) for node in self._record.nodes if node.id in pool.nodes]
+        if why := pool_capacity.why_not_on(self._record.profile, racks, resiliency):
+            raise _UnknownResiliencyError(f"contradicts the cluster. {why}")
+        mirror = sum(size for kind, size in sizes.items() if kind not in _PARITIES)
+        return resiliency, round(mirror / sum(sizes.values()), 4) if resiliency.has_mirror_share else USUAL_MIRROR_SHARE
+
+    # Repairs
+
+    def _jobs(self) -> Iterator[_Job]:
+        for one in self._listed("storageJobs"):
+            named = REPAIR_JOB.fullmatch(one.text("Name"))
+            state = one.one_of(enumerations.JOB_STATES, "JobState")
+            if named is None or state == "ended":
+                continue
+            total = min(one.size("BytesTotal") or 0, _MAX_BYTES)
+            done = one.size("BytesProcessed") or 0
+            node, repair = self._nodes.find(one.text("Node")), None
+            if node is not None:
+                repair = Repair(node, one.count("Drive") or 0, bool(one.flag("IsRebuild")))
+            disk = (one.text("VirtualDisk") or named[1] or "").lower()
+            yield _Job(disk, state != "waits", total, total - done if done <= total else total, repair)
+
+    def _with_repairs(self, pool: StoragePool, disks: dict[LunId, PsObject]) -> StoragePool:
+        names = {lun: disk.text("FriendlyName").lower() for lun, disk in disks.items()}
+        healthy = {lun: disk.one_of(enumerations.STORAGE_IS_HEALTHY, "HealthStatus") for lun, disk in disks.items()}
+        if None in healthy.values():
+            self._doubt("The health of some virtual disks isn't known. They were assumed to be healthy.")
+        unhealthy = {lun for lun, is_healthy in healthy.items() if is_healthy is False}
+        # An administrator who takes a volume offline makes its health unknown, without any loss of copies.
+        unhealthy -= {one.lun for one in self._record.volumes if one.state is VolumeState.OFFLINE}
+        own: dict[LunId, list[_Job]] = {volume.lun: [] for volume in pool.volumes}
+        for job in self._jobs():
+            luns = [lun for lun, name in names.items() if name and name == job.disk] or sorted(unhealthy or own)
+            for lun in luns:
+                parts = len(luns)
+                own[lun].append(job._replace(total_bytes=job.total_bytes / parts, left_bytes=job.left_bytes / parts))
+        volumes = (
+            replace(one, repairs=self._repairs(pool, one, own[one.lun])) if own[one.lun] or one.lun in unhealthy else one
+            for one in pool.volumes
+        )
+        return replace(pool, volumes=tuple(volumes))
+
+    def _repairs(self, pool: StoragePool, volume: PoolVolume, jobs: list[_Job]) -> tuple[Repair, ...]:
+        """Return what a volume lacks that isn't healthy or has jobs."""
+        keys = {*((node, 0) for node in pool.nodes), *(drive.key for drive in pool.drives)}
+        given = {
+            (job.repair.node, job.repair.drive): _sized(job.repair, job.total_bytes, job.left_bytes)
+            for job in jobs
+            if job.repair is not None and (job.repair.node, job.repair.drive) in keys
+        }
+        if jobs and len(given) == len(jobs):
+            return tuple(given.values())
+        away = [node for node in pool.nodes if node in self._away or node in self._in_maintenance]
+        lost = [drive for drive in pool.drives if drive.state is not DriveState.OK]
+        found = [Repair(node) for node in away]
+        found += (Repair(drive.node, drive.number, drive.state is DriveState.RETIRED) for drive in lost)
+        present = [node for node in pool.nodes if node not in away]
+        is_copying = any(job.is_running for job in jobs) and not any(one.is_rebuild for one in found)
+        if present and (is_copying or not found):
+            found.append(Repair(present[0], is_assumed=True))
+            text = f"This volume is being repaired, but Windows doesn't say for which node. {self._names[present[0]]}"
+            self._findings.assumed(f"{text} was assumed.", self._luns[volume.lun].name, Level.WARNING)
+        # A repair and its regeneration are two jobs for the same bytes.
+        job = max(jobs, key=lambda one: one.left_bytes, default=None)
+        if job is not None and job.total_bytes:
+            return tuple(_sized(one, job.total_bytes / len(found), job.left_bytes / len(found)) for one in found)
+        # Without a job to say how much, all of it is assumed to be missing from whatever isn't simply away.
+        whole = (one for one in found if one.is_rebuild or one.is_assumed)
+        return tuple(_sized(one, size, size) for one in whole for size in [_bytes_on(pool, volume, one)])
+
+    # Contradictions
+
+    def _check(self, cluster: Cluster, disks: dict[LunId, PsObject], *, has_drives: bool) -> None:
+        pool = cluster.pool
+        if self._about.flag("IsAssumed"):
+            self._doubt("The inventory was written from a lab in which parts of it were assumed.")
+        if not self._root.child("cluster").flag("S2DEnabled"):
+            self._doubt("The inventory lists a pool, although S2DEnabled isn't set. The pool was used.")
+        if why := pool_capacity.why_no_pool(cluster.profile, len(pool.nodes)):
+            self._doubt(f"{why} The pool was simulated anyway.")
+        if not has_drives:
+            return
+        for node in (one for one in self._members if one not in pool.nodes):
+            self._doubt(f"No drives are listed for {self._names[node]}. It was assumed to have none.")
+        size, listed = self._about.size("Size") or 0, sum(drive.size_bytes for drive in pool.drives)
+        if size - listed >= _TOLERANCE * min(drive.size_bytes for drive in pool.drives):
+            self._doubt(f"The pool has {format_bytes(size)}, but the listed drives only {format_bytes(listed)}.")
+        footprint = sum(volume.footprint_bytes for volume in pool.volumes)
+        if footprint > listed:
+            self._doubt(f"The volumes take {format_bytes(footprint)}, but the drives have only {format_bytes(listed)}.")
+        states = health(cluster)
+        for lun, disk in disks.items():
+            name, is_offline = pool_volume_name(cluster, lun), states[lun] is Health.OFFLINE
+            is_lost = disk.text("HealthStatus").lower() in ("unhealthy", "2")
+            if is_lost and not is_offline:
+                self._doubt(f"Windows reports {name} as unhealthy, which its drives don't explain.", is_first=True)
+            elif is_offline and disk.text("HealthStatus").lower() in ("healthy", "warning", "0", "1"):
+                self._doubt(f"Windows reports {name} as online. In the lab it isn't, because {why_offline(cluster, lun)}.")
+
+
+def _resiliency_of(part: PsObject, nodes: int) -> Resiliency:
+    """Return the resiliency of a tier, or of a virtual disk without tiers. Raises _UnknownResiliencyError."""
+    setting = part.one_of(enumerations.RESILIENCY_SETTINGS, "ResiliencySettingName")
+    copies, redundancy = part.count("NumberOfDataCopies"), part.count("PhysicalDiskRedundancy")
+    is_on_one_node = part.one_of(enumerations.SPREAD_OVER_NODES, "FaultDomainAwareness") is False
+    if setting == "simple" or redundancy == 0 or (setting == "mirror" and copies == 1) or is_on_one_node:
+        raise _UnknownResiliencyError("doesn't survive the loss of a node, which hvgui can't simulate.")
+    if setting == "mirror":
+        counts = {one for one in (copies, None if redundancy is None else redundancy + 1) if one is not None}
+        if len(counts) == 1 and (kind := _MIRRORS.get(counts.pop())) is not None:
+            return Resiliency.NESTED_MIRROR if kind is Resiliency.FOUR_COPIES and nodes == 2 else kind
+    elif setting == "parity" and copies == 2:
+        return Resiliency.NESTED_PARITY
+    elif setting == "parity" and redundancy == 2:
+        return Resiliency.DUAL_PARITY
+    raise _UnknownResiliencyError("has a resiliency that is missing, contradictory or not simulated.")
+
+
+def _footprint(pool: StoragePool, resiliency: Resiliency, size_bytes: int, share: float = USUAL_MIRROR_SHARE) -> int:
+    return min(pool_capacity.footprint_bytes(pool, resiliency, size_bytes, share), _MAX_BYTES)
+
+
+def _sized(repair: Repair, total_bytes: float, left_bytes: float) -> Repair:
+    return replace(repair, total_bytes=float(total_bytes), left_bytes=float(left_bytes))
+
+
+def _bytes_on(pool: StoragePool, volume: PoolVolume, repair: Repair) -> float:
+    """Return how much of a volume is stored on the node or drive of a repair."""
+    drives = [drive for drive in pool.drives if not drive.is_cache]
+    there = (one for one in drives if one.node == repair.node and repair.drive in (0, one.number))
+    return volume.footprint_bytes * sum(one.size_bytes for one in there) / sum(one.size_bytes for one in drives)
+
+
+# Writing
+
+_PARTS: dict[Resiliency, tuple[tuple[str, int, int], ...]] = {
+    Resiliency.TWO_WAY: (("Mirror", 2, 1),),
+    Resiliency.THREE_WAY: (("Mirror", 3, 2),),
+    Resiliency.DUAL_PARITY: (("Parity", 1, 2),),
+    Resiliency.MIRROR_PARITY: (("Mirror", 3, 2), ("Parity", 1, 2)),
+    Resiliency.NESTED_MIRROR: (("Mirror", 4, 3),),
+    Resiliency.NESTED_PARITY: (("Mirror", 4, 3), ("Parity", 2, 1)),
+    Resiliency.FOUR_COPIES: (("Mirror", 4, 3),),
+}
+"""The setting, the copies and the redundancy of a volume, or of each of its tiers."""
+_HEALTH = {
+    Health.HEALTHY: ("Healthy", "OK"),
+    Health.DEGRADED: ("Warning", "Incomplete"),
+    Health.REPAIRING: ("Warning", "In Service"),
+    Health.OFFLINE: ("Unknown", "Detached"),
+}
+
+
+def pool_sections(cluster: Cluster) -> dict[str, Value]:
+    """Return the sections of an inventory that describe the pool. Empty: the cluster has none."""
+    pool = cluster.pool
+    if not pool.exists:
+        return {}
+    states, away = health(cluster), present_outage(cluster).nodes
+    return {
+        "storagePool": {
+            "FriendlyName": cluster.sans[pool.san].name,
+            "Size": sum(drive.size_bytes for drive in pool.drives),
+            "VirtualDiskRepairQueueDepth": pool.repair_speed.queue_depth,
+            **({"IsAssumed": True} if pool.assumed else {}),
+        },
+        "physicalDisks": [_physical_disk(cluster, drive, is_away=drive.node in away) for drive in pool.drives],
+        "virtualDisks": [_virtual_disk(cluster, volume, states[volume.lun]) for volume in pool.volumes],
+        "storageJobs": [job for volume in pool.volumes for job in _storage_jobs(cluster, volume)],
+    }
+
+
+def _physical_disk(cluster: Cluster, drive: Drive, *, is_away: bool) -> dict[str, Value]:
+    status: list[Value] = ["In Maintenance Mode"] if drive.node in cluster.pool.in_maintenance else []
+    if drive.state is not DriveState.OK:
+        status.append("IO Error" if is_away else "Lost Communication")
+    elif is_away and not status:
+        status.append("Lost Communication")
+    return {
+        "Node": cluster.nodes[drive.node].name,
+        "SlotNumber": drive.number,
+        "Model": drive.model,
+        "SerialNumber": drive.serial,
+        "MediaType": "HDD" if drive.media is Media.HDD else "SSD",
+        "BusType": "NVMe" if drive.media is Media.NVME else "SAS",
+        "Usage": "Retired" if drive.state is DriveState.RETIRED else "Journal" if drive.is_cache else "Auto-Select",
+        "Size": drive.size_bytes,
+        "HealthStatus": "Warning" if status else "Healthy",
+        "OperationalStatus": status or ["OK"],
+    }
+
+
+def _virtual_disk(cluster: Cluster, volume: PoolVolume, state: Health) -> dict[str, Value]:
+    lun = cluster.luns[volume.lun]
+    parts: list[dict[str, Value]] = [
+        {"ResiliencySettingName": setting, "NumberOfDataCopies": copies, "PhysicalDiskRedundancy": redundancy}
+        for setting, copies, redundancy in _PARTS[volume.resiliency]
+    ]
+    mirror = round(lun.size_bytes * volume.mirror_share)
+    tiers: list[Value] = [one | {"Size": size} for one, size in zip(parts, (mirror, lun.size_bytes - mirror), strict=False)]
+    is_thin = volume.footprint_bytes < _TOLERANCE * _MIN_COPIES[volume.resiliency] * lun.size_bytes
+    return {
+        "FriendlyName": pool_volume_name(cluster, lun.id),
+        "ClusterDisk": lun.name,
+        "Size": lun.size_bytes,
+        "FootprintOnPool": volume.footprint_bytes,
+        "ProvisioningType": "Thin" if is_thin else "Fixed",
+        "HealthStatus": _HEALTH[state][0],
+        "OperationalStatus": [_HEALTH[state][1]],
+        **({"Tiers": tiers} if len(parts) > 1 else parts[0]),
+    }
+
+
+def _storage_jobs(cluster: Cluster, volume: PoolVolume) -> Iterable[Value]:
+    name = pool_volume_name(cluster, volume.lun)
+    for repair in volume.repairs:
+        is_known = repair.node in cluster.nodes and not repair.is_assumed
+        yield {
+            "Name": f"{name}-Repair",
+            "VirtualDisk": name,
+            "JobState": "Running" if repair.bytes_per_second or repair.is_assumed else "Suspended",
+            "BytesTotal": round(repair.total_bytes),
+            "BytesProcessed": max(0, round(repair.total_bytes) - round(repair.left_bytes)),
+            "Node": cluster.nodes[repair.node].name if is_known else None,
+            "Drive": repair.drive,
+            "IsRebuild": repair.is_rebuild,
+        }
