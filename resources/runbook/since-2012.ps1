@@ -76,3 +76,45 @@ function Wait-Pool([switch] $Paused) {
         }
     }
 }
+
+function Get-PoolDisk([string] $Name) {
+    Get-VirtualDisk -CimSession $Cluster -ErrorAction Stop | Where-Object { $_.FriendlyName -eq $Name }
+}
+
+function Get-Resiliency([string] $Name) {
+    # A virtual disk with tiers leaves its resiliency to them.
+    $disk = Get-PoolDisk $Name | Confirm-One
+    $parts = @($disk | Get-StorageTier -CimSession $Cluster -ErrorAction Stop)
+    if ($parts.Count -eq 0) { $parts = @($disk) }
+    foreach ($part in $parts) {
+        if ("$($part.ResiliencySettingName)" -ne 'Parity') { "$($part.ResiliencySettingName) with $($part.NumberOfDataCopies) copies" }
+        elseif ($part.NumberOfDataCopies -gt 1) { 'Nested parity' }
+        else { "Parity for $($part.PhysicalDiskRedundancy) failures" }
+    }
+}
+
+function Get-NodeDrive([string] $Node, [switch] $Others) {
+    # Retired drives no longer hold data, and disks outside the pool never did.
+    $pool = Get-StoragePool -CimSession $Cluster -ErrorAction Stop | Where-Object { $_.IsClustered -and -not $_.IsPrimordial }
+    $unit = Get-StorageFaultDomain -CimSession $Cluster -Type StorageScaleUnit -ErrorAction Stop | Where-Object { $_.FriendlyName -eq $Node }
+    if (-not $pool -or -not $unit) { throw "Can't determine the drives of $Node in the pool." }
+    $own = @($unit | Get-StorageFaultDomain -CimSession $Cluster -Type PhysicalDisk -ErrorAction Stop | ForEach-Object { $_.UniqueId })
+    $pool | Get-PhysicalDisk -CimSession $Cluster -ErrorAction Stop |
+        Where-Object { "$($_.Usage)" -ne 'Retired' -and ($own -contains $_.UniqueId) -ne [bool] $Others }
+}
+
+function Get-StorageMaintenance([string] $Node) {
+    # On, Off, or Partly while the mode is starting or stopping.
+    $states = @(Get-NodeDrive $Node | ForEach-Object { "$($_.OperationalStatus)" })
+    if ($states.Count -eq 0) { throw "Can't determine the drives of $Node in the pool." }
+    if (@($states -match 'Maintenance').Count -eq 0) { 'Off' }
+    elseif (@($states -notmatch 'In Maintenance').Count -eq 0) { 'On' }
+    else { 'Partly' }
+}
+
+function Assert-OtherDrives([string] $Node) {
+    # While a node is paused, the health of the virtual disks doesn't show whether something else is missing too.
+    foreach ($drive in @(Get-NodeDrive $Node -Others | Where-Object { "$($_.HealthStatus)" -ne 'Healthy' })) {
+        throw "The pool can't do without $($Node): the drive $($drive.SerialNumber) of another node is '$($drive.OperationalStatus)'."
+    }
+}

@@ -79,6 +79,19 @@ function Get-Server([string] $Name) {
     $node
 }
 
+function Get-Pool($Bound) {
+    if ($Bound.CimSession -ne $Real.cluster.Name) { $Real.harm += "The pool of '$($Bound.CimSession)' was used." }
+    $Real.pool
+}
+
+function New-Layout($Bound) {
+    # A mirror's copies and its redundancy determine each other.
+    $copies, $redundancy = $Bound.NumberOfDataCopies, $Bound.PhysicalDiskRedundancy
+    if (-not $copies) { $copies = if ($Bound.ResiliencySettingName -eq 'Mirror') { $redundancy + 1 } else { 1 } }
+    if (-not $redundancy) { $redundancy = $copies - 1 }
+    @{ FriendlyName = $Bound.FriendlyName; ResiliencySettingName = $Bound.ResiliencySettingName; NumberOfDataCopies = $copies; PhysicalDiskRedundancy = $redundancy }
+}
+
 function Get-Members { $Real.nodes.Values.Where({ $_.isMember }) | Sort-Object { $_.Name } }
 
 function Get-Machine($View) {
@@ -267,7 +280,7 @@ $Commands = @{
             $Real.harm += "$($node.Name) was restarted under $($one.Name)."
         }
         $node.boots++
-        if ($Real.cluster.S2DEnabled) { $Real.repairing = $Real.quirks.repairs }
+        if ($Real.cluster.S2DEnabled -and $Real.pool.inMaintenance -notcontains $node.Name) { $Real.repairing = $Real.quirks.repairs }
     }
     'Stop-Computer' = {
         $node = Get-Server $b.ComputerName
@@ -288,7 +301,54 @@ $Commands = @{
     }
     'Get-NetAdapter' = { (Get-Server $b.CimSession).adapters }
     'Get-StorageJob' = { @{ Name = 'Optimize'; JobState = 'Completed' }; if ($Real.repairing -gt 1) { @{ Name = 'Repair'; JobState = 'Running' } } }
-    'Get-VirtualDisk' = { @{ FriendlyName = 'Volume1'; HealthStatus = if ($Real.repairing -eq 1) { 'Warning' } else { 'Healthy' } } }
+    'Get-VirtualDisk' = {
+        $isWhole = $Real.repairing -ne 1 -and -not $Real.pool.inMaintenance -and -not $Real.pool.drives.Where({ $_.status -ne 'OK' })
+        foreach ($one in (Get-Pool $b).virtualDisks) { $one + @{ HealthStatus = if ($isWhole) { 'Healthy' } else { 'Warning' } } }
+    }
+    'Get-StoragePool' = {
+        $null = Get-Pool $b
+        @{ FriendlyName = 'Primordial'; IsPrimordial = $true; IsClustered = $true }, @{ FriendlyName = 'SU1_Pool'; IsPrimordial = $false; IsClustered = $true }
+    }
+    'Get-StorageSubSystem' = { Get-Pool $b }
+    'Set-StorageSubSystem' = { (Get-Pool $b).VirtualDiskRepairQueueDepth = $b.VirtualDiskRepairQueueDepth }
+    'Get-PhysicalDisk' = {
+        foreach ($one in (Get-Pool $b).drives) {
+            $status = if ($Real.pool.inMaintenance -contains $one.node) { 'In Maintenance Mode' } else { $one.status }
+            $one + @{ SerialNumber = $one.UniqueId; OperationalStatus = $status; HealthStatus = if ($status -eq 'OK') { 'Healthy' } else { 'Warning' } }
+        }
+    }
+    'Get-StorageFaultDomain' = {
+        $drives = (Get-Pool $b).drives
+        if ($b.Type -eq 'PhysicalDisk') { $drives.Where({ $_.node -eq $b.InputObject.FriendlyName }) }
+        else { foreach ($name in $drives.node | Select-Object -Unique) { @{ FriendlyName = $name } } }
+    }
+    'Enable-StorageMaintenanceMode' = {
+        if ((Get-Pool $b).inMaintenance -or $Real.repairing) { $Real.harm += 'Drives were taken out of a pool that was not healthy.' }
+        $Real.pool.inMaintenance += $b.InputObject.FriendlyName
+    }
+    'Disable-StorageMaintenanceMode' = {
+        $Real.pool.inMaintenance = @((Get-Pool $b).inMaintenance -ne $b.InputObject.FriendlyName)
+        $Real.repairing = $Real.quirks.repairs
+    }
+    'Get-StorageTier' = { if ($b.InputObject) { $b.InputObject.tiers } else { (Get-Pool $b).templates } }
+    'New-StorageTier' = {
+        if ((Get-Pool $b).templates.FriendlyName -contains $b.FriendlyName) { throw "The tier $($b.FriendlyName) exists." }
+        $Real.pool.templates += New-Layout $b
+    }
+    'New-Volume' = {
+        $pool, $disk = (Get-Pool $b), (New-Layout $b)
+        if ($b.StoragePoolFriendlyName -ne 'SU1_Pool') { throw "There is no pool $($b.StoragePoolFriendlyName)." }
+        $names, $sizes = @($b.StorageTierFriendlyNames), @($b.StorageTierSizes)
+        $disk.tiers = @(for ($row = 0; $row -lt $names.Count -and $names[$row]; $row++) {
+            $template = $pool.templates.Where({ $_.FriendlyName -eq $names[$row] })[0]
+            if (-not $template) { throw "There is no tier $($names[$row])." }
+            $template + @{ Size = $sizes[$row] }
+        })
+        $disk.Size = if ($disk.tiers) { [long] ($sizes | Measure-Object -Sum).Sum } else { $b.Size }
+        $pool.virtualDisks += $disk
+        $name = "Cluster Virtual Disk ($($b.FriendlyName))"
+        $Real.disks[$name] = @{ Name = $name; isShared = $b.FileSystem -like 'CSVFS_*'; State = 'Online'; SharedVolumeInfo = @(@{ RedirectedAccess = $false }) }
+    }
     'Get-SmbBandwidthLimit' = { foreach ($limit in @((Get-Server $b.CimSession).smbLimit).Where({ $_ })) { @{ Category = 'LiveMigration'; BytesPerSecond = $limit } } }
     'Set-SmbBandwidthLimit' = { foreach ($name in $b.CimSession) { (Get-Server $name).smbLimit = $b.BytesPerSecond } }
     'Remove-SmbBandwidthLimit' = { foreach ($name in $b.CimSession) { (Get-Server $name).smbLimit = 0 } }

@@ -29,6 +29,7 @@ from hvgui.cluster.records.vm_settings import (
 from hvgui.cluster.records.vms import Failback, VirtualMachine, VmState
 from hvgui.cluster.rules.quorum import model_of, witness_lun
 from hvgui.cluster.rules.switches import possible_switches, switch_name
+from hvgui.exchange.inventory.pool import pool_sections
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.requests.vms.settings import checkpoint_type
 
@@ -72,6 +73,7 @@ def state_of(cluster: Cluster) -> State:
             "AccountName": cluster.quorum.cloud_account if model is QuorumModel.NODE_AND_CLOUD else "",
         },
         "vmType": _vm_type(cluster),
+        "pool": _pool(cluster),
         "domains": _domains(cluster),
         "rules": [
             {
@@ -128,7 +130,7 @@ def _settings(cluster: Cluster) -> State:
     is_2022, share = cluster.profile.functional_level >= 11, migration.smb_limit_share
     return {
         "Name": cluster.name,
-        "S2DEnabled": 0,
+        "S2DEnabled": int(cluster.pool.exists),
         "ClusterFunctionalLevel": cluster.profile.functional_level,
         "SameSubnetDelay": beat.same_subnet_delay_ms,
         "SameSubnetThreshold": beat.same_subnet_threshold,
@@ -148,6 +150,26 @@ def _settings(cluster: Cluster) -> State:
         "MaximumParallelMigrations": migration.simultaneous if is_2022 else None,
         "SetSMBBandwidthLimit": int(share > 0) if is_2022 and share is not None else None,
         "SMBBandwidthLimitFactor": round(10_000 * share) if is_2022 and share is not None else None,
+    }
+
+
+def _pool(cluster: Cluster) -> State:
+    """The pool as the Storage module shows it. A cluster without one has a virtual disk, for tests that pretend."""
+    found: Any = pool_sections(cluster)
+    if not found:
+        return {"virtualDisks": [{"FriendlyName": "Volume1"}], "drives": [], "templates": []}
+    keys = ("FriendlyName", "Size", "ResiliencySettingName", "NumberOfDataCopies", "PhysicalDiskRedundancy")
+    disks = [{key: one[key] for key in keys if key in one} | {"tiers": one.get("Tiers", [])} for one in found["virtualDisks"]]
+    drives = [
+        {"UniqueId": f"{one.node}/{one.number}", "node": cluster.nodes[one.node].name, "status": "OK"}
+        for one in cluster.pool.drives
+    ]
+    return {
+        "VirtualDiskRepairQueueDepth": cluster.pool.repair_speed.queue_depth,
+        "virtualDisks": disks,
+        "drives": drives,
+        "inMaintenance": [cluster.nodes[node].name for node in cluster.pool.in_maintenance],
+        "templates": [],
     }
 
 

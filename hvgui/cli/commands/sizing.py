@@ -14,19 +14,24 @@ from hvgui.cli.terminal import BadInputError, progress
 from hvgui.cluster.records.events import Level
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.values.names import list_names
-from hvgui.cluster.values.units import format_bytes, parse_bytes
+from hvgui.cluster.values.units import format_bytes, parse_bytes, parse_drive_bytes
 from hvgui.exchange.findings import Finding
 from hvgui.exchange.tables.any_table import ColumnMeaning, OpenQuestionError
 from hvgui.exchange.tables.opening import open_table
 from hvgui.exchange.tables.sized_lab import SizedLab, build_sized_lab
 from hvgui.exchange.tables.sizing import (
+    POOL_RESILIENCIES,
     NewNodes,
+    NewPool,
+    PlannedPool,
     Proposal,
     Sizing,
     SizingPlan,
     calculate_sizing,
     chosen_vms,
+    plan_problem,
     propose_node_count,
+    with_fewest_nodes,
 )
 from hvgui.exchange.tables.table import ColumnUse, ListedInventory, SourceTable, TableError, TableQuestion, VmLimit
 
@@ -39,7 +44,10 @@ _CLUSTER_OPTIONS = (
     ("--processor", "processor", "MODEL", "processor model of new nodes: xeon-gold-6430, epyc-9354 ..."),
     ("--sockets", "sockets", "N", "processors in each new node"),
     ("--memory", "memory", "SIZE", "memory of each new node, such as 512GB"),
-    ("--storage", "storage", "SIZE", "size of the shared storage (default: as in the table, or as needed)"),
+    ("--storage", "storage", "SIZE", "size of the shared storage (default: as in the table, or as needed), or 'direct'"),
+    ("--drives", "drives", "N", "with Storage Spaces Direct: drives in each node (default 6)"),
+    ("--drive-size", "drive_size", "SIZE", "size of each of those drives as it is sold (default 3.84TB)"),
+    ("--resiliency", "resiliency", "KIND", "of their volumes, such as 'dual parity' (default: three-way mirror)"),
 )
 
 
@@ -70,6 +78,7 @@ def add_table_arguments(parser: argparse.ArgumentParser) -> None:
     table.add_argument("--include-templates", action="store_true", help="include templates")
     for option, name, metavar, meaning in _CLUSTER_OPTIONS:
         table.add_argument(option, dest=name, metavar=metavar, help=meaning)
+    table.add_argument("--no-reserve", action="store_true", help="let volumes use the pool's reserve for repairs")
     table.add_argument(
         "--vcpus-per-core",
         type=float,
@@ -106,6 +115,8 @@ def planned_lab(options: argparse.Namespace) -> TablePlan:
         proposal = propose_node_count(listed, plan)
         if plan.new_nodes is not None and options.node_count is None and proposal.count is not None:
             plan = replace(plan, new_nodes=replace(plan.new_nodes, count=proposal.count))
+        elif options.node_count is None and plan_problem(listed, plan):
+            plan = with_fewest_nodes(plan)
         sizing = calculate_sizing(listed, plan)
         lab = build_sized_lab(listed, plan, sizing)
     except OpenQuestionError as error:
@@ -209,9 +220,32 @@ def _plan(options: argparse.Namespace, listed: ListedInventory) -> SizingPlan:
         )
         if wants_new
         else None,
-        storage_bytes=parse_bytes(options.storage) if options.storage is not None else 0,
+        storage_bytes=0 if options.storage is None or _is_direct(options) else parse_bytes(options.storage),
+        pool=_pool(options),
         vcpus_per_core=default.vcpus_per_core if options.vcpus_per_core is None else options.vcpus_per_core,
         growth_percent=options.growth,
+    )
+
+
+def _is_direct(options: argparse.Namespace) -> bool:
+    return str(options.storage).strip().lower() == "direct"
+
+
+def _pool(options: argparse.Namespace) -> NewPool | None:
+    """Return the planned pool. Each of its options implies `--storage direct`."""
+    given = (options.drives, options.drive_size, options.resiliency)
+    if not _is_direct(options) and not options.no_reserve and all(one is None for one in given):
+        return None
+    usual, kinds = NewPool(), {one.value.replace("-", " "): one for one in POOL_RESILIENCIES}
+    resiliency = kinds.get(str(options.resiliency).strip().lower().replace("-", " "))
+    if options.resiliency is not None and resiliency is None:
+        known = ", ".join(one.value for one in POOL_RESILIENCIES)
+        raise ValueError(f"--resiliency: '{options.resiliency[:60]}' isn't valid. Use one of: {known}")
+    return NewPool(
+        _parse_integer("--drives", options.drives, usual.drives),
+        usual.drive_bytes if options.drive_size is None else parse_drive_bytes(options.drive_size),
+        resiliency,
+        keeps_reserve=not options.no_reserve,
     )
 
 
@@ -277,11 +311,16 @@ def _proposal(plan: TablePlan) -> str:
         return (
             f"Proposal: larger nodes. Too large for nodes with {_hardware(proposal)}: {_name_list(proposal.too_large)}."
         )
+    if proposal.lacks_storage:
+        return "Proposal: more or larger drives, or another resiliency. No pool with these drives holds the disks."
     if proposal.count is None:
         return f"Proposal: larger nodes, or several clusters. No cluster of nodes with {_hardware(proposal)} is enough."
     caveats = " This is based on memory sizes that aren't known." if plan.sizing.unknown else ""
-    caveats += "" if plan.sizing.fits_storage else " They also need more storage."
     nodes = f"{proposal.count} nodes with {_hardware(proposal)}"
+    if proposal.pool is not None:
+        caveats += " Not all disk sizes are known." if plan.sizing.without_disks else ""
+        return f"Proposal: {nodes} are the fewest with N-1 capacity and a pool that holds the disks.{caveats}"
+    caveats += "" if plan.sizing.fits_storage else " They also need more storage."
     return f"Proposal: {nodes} are the fewest with N-1 capacity.{caveats}"
 
 
@@ -295,6 +334,8 @@ def _verdict(sizing: Sizing, *, are_nodes_assumed: bool) -> Iterator[str]:
             limit = f"{sizing.most_vcpus:,.0f}"
             yield f"They have {sizing.vcpus:,} virtual processors, and --vcpus-per-core allows {limit}."
     needed, available = format_bytes(sizing.needed_storage_bytes), format_bytes(sizing.storage_bytes)
+    if sizing.pool is not None:
+        yield f"Storage Spaces Direct: {sizing.pool.description}"
     if sizing.storage_doubt:
         yield f"Enough storage: unknown. It wasn't checked, because {sizing.storage_doubt}."
     else:
@@ -326,7 +367,7 @@ def _name_list(names: Sequence[str], limit: int = 5) -> str:
 
 def sizing_json(plan: TablePlan) -> dict[str, object]:
     """Return the keys that `--json` prints for the plan."""
-    sizing = plan.sizing
+    sizing, pool = plan.sizing, plan.sizing.pool
     return {
         "fits": sizing.fits,
         "survives_one": sizing.survives_one,
@@ -348,4 +389,16 @@ def sizing_json(plan: TablePlan) -> dict[str, object]:
         "proposed_nodes": plan.proposal.count,
         "columns": plan.listed.columns,
         "questions": plan.listed.questions,
+        **({} if pool is None else {"pool": _pool_json(pool)}),
+    }
+
+
+def _pool_json(pool: PlannedPool) -> dict[str, object]:
+    return {
+        "drives": len(pool.record.drives),
+        "drive_bytes": pool.record.drives[0].size_bytes,
+        "resiliency": pool.resiliency.value,
+        "raw_bytes": pool.raw_bytes,
+        "reserve_bytes": pool.reserve_bytes,
+        "usable_bytes": pool.usable_bytes,
     }

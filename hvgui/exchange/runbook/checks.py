@@ -8,6 +8,7 @@ from collections.abc import Iterable, Iterator
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.failover import AffinityKind, StartupSetting
 from hvgui.cluster.records.network import SwitchKind
+from hvgui.cluster.records.pool import Resiliency, lun_name_of
 from hvgui.cluster.records.quorum import QuorumModel
 from hvgui.cluster.records.snapshots import by_id, shown, shown_parent
 from hvgui.cluster.records.storage import DiskKind, LunUse, VirtualDisk, VolumeState
@@ -49,7 +50,7 @@ from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.quick_migration import MoveVm, QuickMigrate
 from hvgui.requests.network import switches
 from hvgui.requests.nodes.maintenance import UpdateFunctionalLevel
-from hvgui.requests.storage import shared_volumes
+from hvgui.requests.storage import pool, shared_volumes
 from hvgui.requests.storage.disks import DeleteDetachedDisk, RemoveDisk
 from hvgui.requests.vms import lifecycle
 from hvgui.requests.vms.create_and_delete import DeleteVm, NewVm
@@ -91,6 +92,16 @@ _RULE_NUMBERS = {
     AffinityKind.DIFFERENT_NODE: "4",
 }
 _TRIGGERS = {StartupSetting.DELAY: ["Delay", "1"], StartupSetting.ONLINE: ["Online", "2"]}
+_RESILIENCIES = {
+    Resiliency.TWO_WAY: ["Mirror with 2 copies"],
+    Resiliency.THREE_WAY: ["Mirror with 3 copies"],
+    Resiliency.DUAL_PARITY: ["Parity for 2 failures"],
+    Resiliency.MIRROR_PARITY: ["Mirror with 3 copies", "Parity for 2 failures"],
+    Resiliency.NESTED_MIRROR: ["Mirror with 4 copies"],
+    Resiliency.NESTED_PARITY: ["Mirror with 4 copies", "Nested parity"],
+    Resiliency.FOUR_COPIES: ["Mirror with 4 copies"],
+}
+"""As the script's `Get-Resiliency` describes them."""
 _VM_TYPE = "Get-ClusterResourceType -Name 'Virtual Machine'"
 _DISK_FILES = "@($vm | Get-VMHardDiskDrive | ForEach-Object { $_.Path })"
 
@@ -170,6 +181,23 @@ def pool_is_repaired(cluster: Cluster, *, is_paused: bool = False) -> tuple[str,
     return ("Wait-Pool -Paused" if is_paused else "Wait-Pool",) if is_2012(cluster) else ()
 
 
+def pool_can_spare(cluster: Cluster, node: NodeId, *, is_paused: bool) -> tuple[str, ...]:
+    """Check that the pool has no repair left, and lacks nothing but the drives of a node that is paused."""
+    is_out = is_paused or node in cluster.pool.in_maintenance
+    others = (f"Assert-OtherDrives {quoted(node_name(cluster, node))}",) * (is_out and node in cluster.pool.nodes)
+    return (*pool_is_repaired(cluster, is_paused=is_out), *others)
+
+
+def storage_maintenance_is(cluster: Cluster, node: NodeId, state: str) -> str:
+    """Check that the storage maintenance mode of all drives of a node is `On` or `Off`."""
+    name = node_name(cluster, node)
+    return value_is(f"The storage maintenance mode of {name}", f"(Get-StorageMaintenance {quoted(name)})", state)
+
+
+def _pool_disks(name: str, count: int) -> str:
+    return _count_is(f"virtual disks named {name}", f"Get-PoolDisk {quoted(name)}", count)
+
+
 def script_runs_elsewhere(cluster: Cluster, node: NodeId) -> str:
     """Check that the script isn't running on a node that it takes down."""
     return f"Assert-Elsewhere {quoted(node_name(cluster, node))}"
@@ -218,6 +246,8 @@ def preconditions(request: Request, cluster: Cluster) -> Iterator[str]:
         return
     if isinstance(request, switches.SetSwitch) and _is_rebound(request, cluster):
         yield f"Save-Value {_bound_adapters(cluster, request.switch)}"
+    if isinstance(request, pool.CreateVolume) and cluster.pool.exists:
+        yield _pool_disks(request.name.strip(), 0)
     if isinstance(request, DeleteDetachedDisk) and (detached := cluster.detached_disks.get(request.key)):
         yield from _unused(cluster, [detached.disk])
     lun = cluster.luns.get(request.lun) if isinstance(request, shared_volumes.MoveLun) else None
@@ -505,8 +535,25 @@ def cluster_result_checks(request: Request, before: Cluster, after: Cluster) -> 
                 yield value_is(f"The owner of {name}", owner, node_name(after, request.to))
         case DeleteDetachedDisk() if (detached := before.detached_disks.get(request.key)) and detached.disk.lun is None:
             yield from _file_is_gone(before, request.key[0], detached.disk.path)
+        case pool.PoolRequest() if before.pool.exists:
+            yield from _pool_results(request, before)
         case _:
             yield from _settings_results(request, after)
+
+
+def _pool_results(request: pool.PoolRequest, before: Cluster) -> Iterator[str]:
+    if isinstance(request, pool.CreateVolume):
+        name = request.name.strip()
+        yield _pool_disks(name, 1)
+        parts = _RESILIENCIES[request.chosen(before)]
+        yield value_is(f"The resiliency of {name}", f"@(Get-Resiliency {quoted(name)})", parts, "-AnyOrder")
+        # Windows rounds the size up.
+        yield value_is(f"The full size of {name}", f"((Get-PoolDisk {quoted(name)}).Size -ge {request.size_bytes})", True)
+        shared = f"Get-ClusterSharedVolume | {where_name_is(lun_name_of(name))}"
+        yield _count_is(f"Cluster Shared Volumes on {name}", shared, 1)
+    elif isinstance(request, pool.SetRepairSpeed):
+        depth = "(Get-StorageSubSystem -CimSession $Cluster -FriendlyName 'Cluster*').VirtualDiskRepairQueueDepth"
+        yield value_is("VirtualDiskRepairQueueDepth", depth, request.speed.queue_depth)
 
 
 def _settings_results(request: Request, after: Cluster) -> Iterator[str]:

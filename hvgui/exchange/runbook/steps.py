@@ -64,7 +64,15 @@ from hvgui.requests.nodes.membership import AddNode, EvictNode, StartClusterServ
 from hvgui.requests.nodes.pause_and_drain import DrainNode, PauseNode, ResumeNode, resume_with_failback
 from hvgui.requests.nodes.random_failures import StartChaos, StopChaos
 from hvgui.requests.nodes.shutdown import ShutDownCluster, ShutDownNode, StartCluster
-from hvgui.requests.storage.pool import FailDrive, RestoreDrive
+from hvgui.requests.storage.pool import (
+    DisableStorageMaintenance,
+    EnableStorageMaintenance,
+    FailDrive,
+    PoolRequest,
+    RestoreDrive,
+    StorageMaintenanceRequest,
+    cim_session,
+)
 from hvgui.requests.storage.sans import (
     FailLun,
     FailPath,
@@ -102,6 +110,7 @@ LEAVES_NO_TRACE: tuple[type[Request], ...] = (CancelMaintenance, CancelRequest, 
 """Requests that only end something in the lab, or happen automatically on a real cluster. Runbooks omit them."""
 DRAIN, RESTART, RETURN = "drain", "restart", "return"
 """The parts of a node's maintenance that take time."""
+_STORAGE_MODE = "storage maintenance mode"
 
 _ENDS_ONLINE = (StartVm, ResetVm, PauseVm, ResumeVm)
 _ENDS_OFFLINE = (ShutDownVm, TurnOffVm, SaveVm, DeleteSavedState)
@@ -121,7 +130,11 @@ def step_of(
     """
     if isinstance(request, DrainNode):
         return drain_step(cluster, request.node, stopped)
+    if isinstance(request, StorageMaintenanceRequest) and request.node in cluster.pool.nodes:
+        return _storage_mode_step(cluster, request, is_paused=cluster.nodes[request.node].state is NodeState.PAUSED)
     text = request.powershell_at(cluster, now_ns)
+    if isinstance(request, PoolRequest):
+        text = _on_chosen_cluster(cluster, text)
     if isinstance(request, ForceQuorum):
         # The failure before it was only simulated, and forcing a cluster that has quorum splits it.
         text = comment(f"Run this on that node only if the cluster has lost quorum: {text}")
@@ -166,6 +179,22 @@ def with_result_checks(
     return replace(step, before=needs, after=(*step.after, *found))
 
 
+def _on_chosen_cluster(cluster: Cluster, text: str) -> str:
+    """Return commands of the Storage module for the cluster that the script runs against, which may be a test one."""
+    return text.replace(cim_session(cluster), "-CimSession $Cluster")
+
+
+def _storage_mode_step(cluster: Cluster, request: StorageMaintenanceRequest, *, is_paused: bool) -> RunbookStep:
+    """Turn storage maintenance mode on or off, unless it is so already, as after a step that is repeated."""
+    node, is_on = request.node, isinstance(request, EnableStorageMaintenance)
+    state = "On" if is_on else "Off"
+    (command,) = unattended_commands(_on_chosen_cluster(cluster, request.powershell(cluster)))
+    run = f"if ((Get-StorageMaintenance {quoted(node_name(cluster, node))}) -ne '{state}') {{ {command} }}"
+    before = checks.pool_can_spare(cluster, node, is_paused=is_paused) if is_on else ()
+    after = (checks.storage_maintenance_is(cluster, node, state),)
+    return _with_hosts(RunbookStep(request.title(cluster), (run,), before, after, 15), cluster)
+
+
 def _clustered(request: Request, cluster: Cluster) -> VirtualMachine | None:
     """The VM that a request is about, if the cluster has a role for it."""
     found: VmId | None = getattr(request, "vm", None)
@@ -189,7 +218,7 @@ def _taking_out(step: RunbookStep, request: NodeRequest, cluster: Cluster, stopp
     node = cluster.nodes.get(request.node)
     if node is None or not node.is_up:
         return step
-    repaired = checks.pool_is_repaired(cluster, is_paused=node.state is NodeState.PAUSED)
+    repaired = checks.pool_can_spare(cluster, node.id, is_paused=node.state is NodeState.PAUSED)
     return replace(step, before=(*step.before, *checks.is_healthy(cluster, stopped), *repaired))
 
 
@@ -203,7 +232,7 @@ def maintenance_steps(
         # A VM that can't leave its node is off while the node restarts.
         resting = (*stopped, *bound_vms(cluster, node))
         drained = (checks.node_is(cluster, node, "Paused"), checks.is_drained(cluster, node))
-        ready = (*drained, *checks.is_healthy(cluster, resting), *checks.pool_is_repaired(cluster, is_paused=True))
+        ready = (*drained, *checks.is_healthy(cluster, resting), *checks.pool_can_spare(cluster, node, is_paused=True))
         if request.restarts or is_upgrade:
             spared = checks.has_no_unclustered_vms(cluster, node)
             drain = replace(drain, before=(checks.script_runs_elsewhere(cluster, node), *drain.before, *spared))
@@ -213,7 +242,12 @@ def maintenance_steps(
             yield node, RESTART, _installation_step(cluster, node, ready)
             continue
         work = _restart_step(cluster, node, ready) if request.restarts else _work_step(cluster, node, ready)
+        has_drives = node in cluster.pool.nodes
+        if has_drives:
+            yield node, _STORAGE_MODE, _storage_mode_step(cluster, EnableStorageMaintenance(node), is_paused=True)
         yield node, RESTART, work
+        if has_drives:
+            yield node, _STORAGE_MODE, _storage_mode_step(cluster, DisableStorageMaintenance(node), is_paused=True)
         yield node, RETURN, _resume_step(cluster, ResumeNode(node, request.failback), resting)
 
 
@@ -237,7 +271,7 @@ def drain_step(cluster: Cluster, node: NodeId, stopped: Collection[VmId] = ()) -
     is_paused = f"({get('Get-ClusterNode', node_name(cluster, node))}).State -eq 'Paused'"
     run = steps(
         f"if ({is_paused}) {{ {resume} }}",
-        *checks.pool_is_repaired(cluster),
+        *checks.pool_can_spare(cluster, node, is_paused=False),
         drain if is_2012(cluster) else DrainNode(node).powershell(cluster),
     )
     still_online = checks.is_healthy(cluster, (*stopped, *bound_vms(cluster, node)))[0]

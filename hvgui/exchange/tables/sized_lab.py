@@ -10,6 +10,7 @@ import msgspec
 
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.events import Level
+from hvgui.cluster.records.pool import lun_name_of
 from hvgui.cluster.records.storage import Controller, DiskKind, VirtualDisk
 from hvgui.cluster.records.vm_settings import Guest, GuestMemory, Load, MemorySettings
 from hvgui.cluster.records.vms import VirtualMachine, VmState
@@ -17,7 +18,7 @@ from hvgui.cluster.results.assessment import UNKNOWN_MEMORY_NOTE
 from hvgui.cluster.rules.consistency import beyond_limits
 from hvgui.cluster.rules.guests import system_of
 from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
-from hvgui.cluster.values.units import GIB
+from hvgui.cluster.values.units import GIB, format_link_speed
 from hvgui.exchange.building.cluster_builder import (
     ClusterBuilder,
     default_volume_count,
@@ -30,7 +31,7 @@ from hvgui.exchange.building.workloads import (
     assumed_regions,
 )
 from hvgui.exchange.findings import Finding, Findings
-from hvgui.exchange.tables.sizing import Sizing, SizingPlan, calculate_sizing, empty_cluster
+from hvgui.exchange.tables.sizing import PlannedPool, Sizing, SizingPlan, calculate_sizing, empty_cluster
 from hvgui.exchange.tables.table import ListedInventory, ListedVm
 
 _PLACES_PER_CONTROLLER = 64
@@ -90,9 +91,10 @@ class _PlannedCluster:
             "Tables don't contain memory activity or clients of VMs. They were estimated from the memory and "
             "processor usage of each VM, with a few connections for each running VM.",
         )
+        speed = format_link_speed(self._cluster.base.links[-1].bytes_per_second)
         self._findings.note(
             "networks",
-            "Three networks with 10 Gbit/s were assumed: client access, live migration and cluster communication.",
+            f"Three networks with {speed} were assumed: client access, live migration and cluster communication.",
         )
         record, replace = self._cluster.record(), msgspec.structs.replace
         estimated, assumed = self._sizing.is_use_estimated, self._sizing.is_storage_assumed
@@ -199,4 +201,21 @@ class _PlannedCluster:
             )
         sizes, files = self._cluster.disk_bytes()
         contents = sizes if self._sizing.fits_storage else files
-        self._cluster.add_default_storage(max(each, contents[row], 64 * GIB) for row in range(len(self._emptiest)))
+        rows = range(len(self._emptiest))
+        if self._sizing.pool is None:
+            self._cluster.add_default_storage(max(each, contents[row], 64 * GIB) for row in rows)
+        else:
+            self._add_pool(self._sizing.pool, [contents[row] for row in rows], [files[row] for row in rows])
+
+    def _add_pool(self, pool: PlannedPool, contents: list[int], files: list[int]) -> None:
+        """Give each volume its contents and an equal share of the rest, so that together they keep the reserve."""
+        rest = pool.usable_bytes - sum(contents)
+        if rest < 0:
+            text = "The pool can't even hold the disks as they are today. Its volumes are larger than the drives allow."
+            self._findings.loss("storage", text)
+        for row, (size, used) in enumerate(zip(contents, files, strict=True)):
+            name, node = f"Volume{row + 1}", NodeId(row % len(self._sizing.nodes))
+            size_bytes = max(GIB, size + max(0, rest // len(contents) - 1))
+            self._cluster.add_volume(name, lun_name_of(name), size_bytes, node, used_bytes=used)
+        self._cluster.add_pool(pool.record.drives, pool.resiliency)
+        self._findings.note("storage", f"{pool.description} SSDs and a file share witness were assumed.")

@@ -15,20 +15,24 @@ from hvgui.cluster.records.balancing import LoadWatch
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.network import GIGABIT
 from hvgui.cluster.records.nodes import MIN_NODE_BYTES, Node, usual_root_reserve_bytes
-from hvgui.cluster.records.quorum import QuorumSettings
+from hvgui.cluster.records.pool import MAX_POOL_NODES, USUAL_DRIVE_BYTES, USUAL_DRIVES, Resiliency, StoragePool
+from hvgui.cluster.records.quorum import QuorumModel, QuorumSettings
 from hvgui.cluster.records.vm_settings import GuestMemory, MemorySettings
 from hvgui.cluster.records.vms import VirtualMachine, VmState, is_computer_name
 from hvgui.cluster.releases.processors import PROCESSOR_MODELS, Processor
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.results.assessment import Aspect, Assessment, Rating, Statement
+from hvgui.cluster.rules import pool_capacity
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import GIB, MIB, format_bytes
 from hvgui.exchange.building.cluster_builder import (
+    WITNESS_SHARE,
     ClusterBuilder,
     default_cluster,
     default_quorum,
 )
 from hvgui.exchange.building.hardware import assumed_features, processor_vendor
+from hvgui.exchange.building.lab_plan import MAX_DRIVES
 from hvgui.exchange.tables.table import ListedHost, ListedInventory, ListedVm
 from hvgui.requests.checks.assessment import memory_overload, with_statements
 from hvgui.requests.checks.n_minus_1 import SpareCapacity, left_without_node
@@ -43,6 +47,9 @@ _HARD = [0, 2]
 _Numbers = NDArray[np.float64]
 _DOMAIN = "corp.example"
 _LINK = 10 * GIGABIT
+_POOL_LINK = 25 * GIGABIT
+POOL_RESILIENCIES = tuple(one for one in Resiliency if one is not Resiliency.FOUR_COPIES)
+"""Those that can be planned. A plan has no racks."""
 
 
 class NewNodes(msgspec.Struct, frozen=True):
@@ -53,6 +60,48 @@ class NewNodes(msgspec.Struct, frozen=True):
     """A key of `processors`."""
     sockets: int = 2
     memory_bytes: int = 512 * GIB
+
+
+class NewPool(msgspec.Struct, frozen=True):
+    """Storage Spaces Direct on identical flash drives in every node, without a cache."""
+
+    drives: int = USUAL_DRIVES
+    """Per node."""
+    drive_bytes: int = USUAL_DRIVE_BYTES
+    resiliency: Resiliency | None = None
+    """None: a three-way mirror, or a two-way mirror on two nodes."""
+    keeps_reserve: bool = True
+    """Whether the recommended room for repairs stays free."""
+
+
+class PlannedPool(msgspec.Struct, frozen=True):
+    """What a new pool holds on a number of nodes."""
+
+    record: StoragePool
+    resiliency: Resiliency
+    raw_bytes: int
+    reserve_bytes: int
+    """What stays free for repairs."""
+    usable_bytes: int
+
+    @property
+    def description(self) -> str:
+        """Return its drives, its reserve and its usable capacity as a sentence."""
+        drives = self.record.drives
+        reserve = f"a reserve of {format_bytes(self.reserve_bytes)}" if self.reserve_bytes else "no reserve for repairs"
+        return (
+            f"{len(drives):,} drives sold as {drives[0].size_bytes / 1e12:g} TB have {format_bytes(self.raw_bytes)}. "
+            f"With {reserve}, they hold about {format_bytes(self.usable_bytes)} as {self.resiliency.value}."
+        )
+
+
+def planned_pool(new: NewPool, nodes: int) -> PlannedPool:
+    """Return the pool on this many nodes, which must be enough for its resiliency."""
+    drives = (pool_capacity.node_drives(NodeId(row), new.drives, new.drive_bytes) for row in range(nodes))
+    pool = StoragePool(drives=tuple(drive for own in drives for drive in own))
+    resiliency, found = new.resiliency or pool_capacity.usual_resiliency(nodes), pool_capacity.capacity(pool)
+    usable = pool_capacity.usable_bytes(pool, resiliency, with_reserve=not new.keeps_reserve)
+    return PlannedPool(pool, resiliency, found.raw_bytes, found.reserve_bytes * new.keeps_reserve, usable)
 
 
 class SizingPlan(msgspec.Struct, frozen=True):
@@ -75,6 +124,8 @@ class SizingPlan(msgspec.Struct, frozen=True):
     """Overcommitment: virtual processors per core. 0: no limit."""
     growth_percent: float = 0.0
     """Expected growth of the VMs' memory, processors and storage."""
+    pool: NewPool | None = None
+    """Storage Spaces Direct instead of shared storage. Its drives then determine the capacity."""
 
 
 class PlannedNode(msgspec.Struct, frozen=True):
@@ -126,6 +177,7 @@ class Sizing(msgspec.Struct, frozen=True):
     """Neither the plan nor the table gives the storage, so it's as large as needed."""
     possible_disks: tuple[str, ...] = ()
     """Headings of columns that may be sizes of further disks, and aren't counted."""
+    pool: PlannedPool | None = None
 
     @property
     def needed_memory_bytes(self) -> int:
@@ -266,6 +318,10 @@ class Proposal(msgspec.Struct, frozen=True):
     """None: no number that the release supports is enough."""
     too_large: tuple[str, ...] = ()
     """Names of the VMs that don't fit on such a node even alone."""
+    pool: PlannedPool | None = None
+    """The planned pool on that many nodes. It holds the disks."""
+    lacks_storage: bool = False
+    """Whether a number of nodes has N-1 capacity, but no pool on such nodes holds the disks."""
 
 
 def chosen_vms(listed: ListedInventory, plan: SizingPlan) -> list[int]:
@@ -315,6 +371,37 @@ def _problems(listed: ListedInventory, plan: SizingPlan) -> Iterator[str]:
             yield f"A node with Windows Server {profile.title} has 1 to 8 sockets and {least} to {most} of memory."
     if not 1 <= count <= profile.limits.nodes:
         yield f"A cluster on Windows Server {profile.title} has 1 to {profile.limits.nodes} nodes, not {count:,}."
+    if plan.pool is not None:
+        yield from _pool_problems(plan, plan.pool, count)
+
+
+def _pool_problems(plan: SizingPlan, new: NewPool, nodes: int) -> Iterator[str]:
+    profile = PROFILES[plan.profile]
+    if why := pool_capacity.why_no_pool(profile, nodes):
+        yield why
+        return
+    if plan.storage_bytes:
+        yield "The drives of a pool determine its capacity. Leave out the size of the shared storage."
+    if not 2 <= new.drives <= MAX_DRIVES:
+        yield f"Enter 2 to {MAX_DRIVES} drives per node, not {new.drives:,}."
+    if not 10**11 <= new.drive_bytes <= 2 * 10**14:
+        yield "Enter a drive size between 100 GB and 200 TB."
+    of_node, of_pool = pool_capacity.max_raw_bytes(profile)
+    if new.drives * new.drive_bytes > min(of_node, of_pool // nodes):
+        yield (
+            f"On Windows Server {profile.title}, a node has up to {of_node // 10**12} TB of drives and a pool up to "
+            f"{of_pool // 10**15} PB. Use fewer or smaller drives."
+        )
+    if new.resiliency is not None and (why := pool_capacity.why_not_on(profile, [("", "")] * nodes, new.resiliency)):
+        yield why
+
+
+def with_fewest_nodes(plan: SizingPlan) -> SizingPlan:
+    """Return the plan with the fewest new nodes that its pool allows. Other plans are returned as they are."""
+    if plan.pool is None or plan.new_nodes is None:
+        return plan
+    count = 2 if plan.pool.resiliency is None else plan.pool.resiliency.min_nodes
+    return msgspec.structs.replace(plan, new_nodes=msgspec.structs.replace(plan.new_nodes, count=count))
 
 
 def calculate_sizing(listed: ListedInventory, plan: SizingPlan) -> Sizing:
@@ -322,16 +409,20 @@ def calculate_sizing(listed: ListedInventory, plan: SizingPlan) -> Sizing:
     problem = plan_problem(listed, plan)
     if problem:
         raise ValueError(problem)
-    storage_bytes = plan.storage_bytes or _storage_of_today(listed, plan)
-    sizing = _sized_on(planned_nodes(listed, plan), _moving(listed, plan), plan, storage_bytes)
-    return _assessed(msgspec.structs.replace(sizing, possible_disks=listed.possible_disks), plan)
+    nodes = planned_nodes(listed, plan)
+    pool = None if plan.pool is None else planned_pool(plan.pool, len(nodes))
+    storage_bytes = plan.storage_bytes or _storage_of_today(listed, plan) if pool is None else pool.usable_bytes
+    sizing = _sized_on(nodes, _moving(listed, plan), plan, storage_bytes)
+    return _assessed(msgspec.structs.replace(sizing, possible_disks=listed.possible_disks, pool=pool), plan)
 
 
 def propose_node_count(listed: ListedInventory, plan: SizingPlan) -> Proposal:
     """Return how many nodes give N-1 capacity, using the plan's new nodes or the most common host.
 
-    The plan's own node count is ignored. Raises ValueError with the sentence of `plan_problem`.
+    A planned pool must also hold the disks. The plan's own node count is ignored. Raises ValueError with the sentence
+    of `plan_problem`.
     """
+    plan = with_fewest_nodes(plan)
     problem = plan_problem(listed, plan)
     if problem:
         raise ValueError(problem)
@@ -352,10 +443,26 @@ def propose_node_count(listed: ListedInventory, plan: SizingPlan) -> Proposal:
             enough = count
         else:
             too_few, step = count, step * 2
+    if plan.pool is not None:
+        return _with_pool(node, enough, vms, plan, plan.pool)
     for count in range(enough, most + 1):
         if _assessed(_sized_on((node,) * count, vms, plan, None), plan).has_spare_node:
             return Proposal(node, count)
     return Proposal(node, None)
+
+
+def _with_pool(node: PlannedNode, fewest: int, vms: tuple[ListedVm, ...], plan: SizingPlan, new: NewPool) -> Proposal:
+    """Try every number of nodes from `fewest` on: a third node adds no usable capacity if it adds a third copy."""
+    needed, lacks_storage = sum(vm.disk_bytes for vm in vms), False
+    for count in range(max(2, fewest), MAX_POOL_NODES + 1):
+        if any(_pool_problems(plan, new, count)):
+            continue
+        pool = planned_pool(new, count)
+        if pool.usable_bytes < needed:
+            lacks_storage = True
+        elif _assessed(_sized_on((node,) * count, vms, plan, None), plan).has_spare_node:
+            return Proposal(node, count, pool=pool)
+    return Proposal(node, None, lacks_storage=lacks_storage)
 
 
 def _assessed(sizing: Sizing, plan: SizingPlan) -> Sizing:
@@ -397,7 +504,11 @@ def _bare_cluster(sizing: Sizing, plan: SizingPlan) -> Cluster:
 def empty_cluster(sizing: Sizing, plan: SizingPlan) -> ClusterRecord:
     """Return the planned cluster without its VMs and volumes."""
     profile, nodes = PROFILES[plan.profile], node_records(sizing.nodes)
-    record = default_cluster(plan.cluster, _DOMAIN, profile, nodes, len(sizing.vms), _LINK)
+    record = default_cluster(plan.cluster, _DOMAIN, profile, nodes, len(sizing.vms), _POOL_LINK if plan.pool else _LINK)
+    if plan.pool is not None:
+        # With a witness, every resiliency and the pool's quorum survive the loss of a node.
+        quorum = QuorumSettings(QuorumModel.NODE_AND_SHARE, witness_share=WITNESS_SHARE)
+        return msgspec.structs.replace(record, quorum=quorum)
     return msgspec.structs.replace(record, quorum=QuorumSettings(default_quorum(len(nodes), profile)))
 
 

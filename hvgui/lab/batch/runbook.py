@@ -38,6 +38,7 @@ from hvgui.lab.file.reading import LoggedRequest, commands_of, open_for_reading,
 from hvgui.lab.file.schema import decompress_state, last_older_state
 from hvgui.lab.messages.errors import LabError
 from hvgui.requests.balancing.load_balancing import ImplementTip
+from hvgui.requests.checks.pool_checks import heals_by_itself
 from hvgui.requests.core.powershell import is_2012, is_2016, quoted
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.core.request import NodeRequest, Request, node_name, vm_name
@@ -380,12 +381,15 @@ def _within(task: Task, began_ns: int, ended_ns: int) -> bool:
 
 
 def _final_checks(cluster: Cluster, stopped: Iterable[VmId]) -> Iterator[str]:
-    """Return what the script checks at its end: nodes, VMs, witness and volumes."""
+    """Return what the script checks at its end: nodes, VMs, witness, volumes and the pool."""
     for state, said in ((NodeState.UP, "Up"), (NodeState.PAUSED, "Paused"), (NodeState.DOWN, "Down")):
         names = [quoted(node.name) for node in cluster.nodes.values() if node.is_member and node.state is state]
         if names:
             yield f"Assert-Node {', '.join(names)} {said}"
     yield from checks.is_healthy(cluster, stopped)
+    nodes = (cluster.nodes[node] for node in cluster.pool.nodes)
+    if cluster.pool.exists and heals_by_itself(cluster) and all(node.state is NodeState.UP for node in nodes):
+        yield from checks.pool_is_repaired(cluster)
 
 
 def _final_node(cluster: Cluster, node: Node) -> FinalNode:

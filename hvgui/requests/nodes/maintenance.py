@@ -17,6 +17,7 @@ from hvgui.requests.checks.pool_checks import heals_by_itself, unhealthy_problem
 from hvgui.requests.core.powershell import comment, is_2012, is_2016, on_node, quoted_list, steps
 from hvgui.requests.core.problems import Problem, blockers, vm_names, warning
 from hvgui.requests.core.request import Request, node_name, node_names
+from hvgui.requests.storage.pool import DisableStorageMaintenance, EnableStorageMaintenance
 from hvgui.requests.nodes.membership import AddNode
 from hvgui.requests.nodes.pause_and_drain import VM_RESOURCES, VMS_LEAVE, DrainNode
 
@@ -30,6 +31,7 @@ _PER_NODE = ("cannot-leave", "anti-affinity-conflict", "restarted-by-drain", "ho
 
 INSTALLATION_SECONDS = 2700.0
 """What a clean installation of a node takes, with its drivers and its return to the cluster."""
+_STORAGE_JOBS = "Get-StorageJob -CimSession $node | Where-Object { 'New', 'Running', 'Suspended' -contains $_.JobState }"
 
 
 class PatchNodes(Request, frozen=True, tag="patch-nodes"):
@@ -157,11 +159,15 @@ class PatchNodes(Request, frozen=True, tag="patch-nodes"):
                 "    Start-Sleep -Seconds 120  # until Windows is down",
             )
         back = "    while ((Get-ClusterNode -Name $node).State -eq 'Down') { Start-Sleep -Seconds 10 }"
+        has_pool = cluster.pool.exists
         return steps(
             f"foreach ($node in {names}) {{",
             *leave,
+            f"    {EnableStorageMaintenance.command_for(cluster, '$node')}" if has_pool else "",
             *((*restart, back) if self.restarts else ('    Read-Host -Prompt "Maintain $node, then press Enter"',)),
+            f"    {DisableStorageMaintenance.command_for(cluster, '$node')}" if has_pool else "",
             *self._resume(cluster),
+            f"    do {{ Start-Sleep -Seconds 30 }} while ({_STORAGE_JOBS})" if has_pool else "",
             "}",
         )
 

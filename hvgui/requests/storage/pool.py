@@ -39,7 +39,7 @@ MAX_ADVISED_VOLUMES = 64
 MAX_ADVISED_BYTES = 64 * TIB
 MIRROR_SHARES = (0.05, 0.95)
 FOLDER_NAME = re.compile(r"[^\\/:*?\"<>|\x00-\x1f\x7f-\x9f\u2028\u2029]{1,80}(?<!\.)")
-_IN_POOL = "-StoragePoolFriendlyName 'S2D*'"
+_IN_POOL = "-StoragePoolFriendlyName $pool.FriendlyName"
 _SETTINGS = {
     Resiliency.TWO_WAY: "-ResiliencySettingName Mirror -PhysicalDiskRedundancy 1",
     Resiliency.THREE_WAY: "-ResiliencySettingName Mirror -PhysicalDiskRedundancy 2",
@@ -85,7 +85,7 @@ class PoolRequest(Request, frozen=True):
         return super().powershell(cluster)
 
 
-def _session(cluster: Cluster) -> str:
+def cim_session(cluster: Cluster) -> str:
     """Return the parameter that makes a command of the Storage module run in the cluster."""
     return f"-CimSession {quoted(cluster.name)}"
 
@@ -165,21 +165,23 @@ class CreateVolume(PoolRequest, frozen=True, tag="create-volume"):
         return ()
 
     def pool_powershell(self, cluster: Cluster) -> str:
-        resiliency, session = self.chosen(cluster), _session(cluster)
+        resiliency, session = self.chosen(cluster), cim_session(cluster)
         create = f"New-Volume {session} {_IN_POOL} -FriendlyName {quoted(self.name.strip())} -FileSystem CSVFS_ReFS"
+        pool = f"$pool = Get-StoragePool {session} | Where-Object {{ $_.IsClustered -and -not $_.IsPrimordial }}"
         if resiliency in _SETTINGS:
-            return f"{create} -Size {self.size_bytes} {_SETTINGS[resiliency]}"
+            return steps(pool, f"{create} -Size {self.size_bytes} {_SETTINGS[resiliency]}")
         media = "HDD" if any(drive.media is Media.HDD for drive in cluster.pool.drives) else "SSD"
         tiers = {quoted(f"{start}On{media}"): settings for start, settings in _TIERS[resiliency]}
         share = self.mirror_share if 0.0 <= self.mirror_share <= 1.0 else USUAL_MIRROR_SHARE
         mirror = round(self.size_bytes * share)
         sizes = f"{mirror}, {self.size_bytes - mirror}" if len(tiers) > 1 else str(self.size_bytes)
         templates = (
-            f"if (-not (Get-StorageTier {session} | Where-Object {{ $_.FriendlyName -eq {name} }})) "
+            f"if ((Get-StorageTier {session}).FriendlyName -notcontains {name}) "
             f"{{ New-StorageTier {session} {_IN_POOL} -FriendlyName {name} -MediaType {media} {settings} }}"
             for name, settings in tiers.items()
         )
-        return steps(*templates, f"{create} -StorageTierFriendlyNames {', '.join(tiers)} -StorageTierSizes {sizes}")
+        create = f"{create} -StorageTierFriendlyNames {', '.join(tiers)} -StorageTierSizes {sizes}"
+        return steps(pool, *templates, create)
 
 
 class DriveRequest(PoolRequest, frozen=True):
@@ -267,7 +269,7 @@ class SetRepairSpeed(PoolRequest, frozen=True, tag="set-repair-speed"):
         return ()
 
     def pool_powershell(self, cluster: Cluster) -> str:
-        subsystem = f"Get-StorageSubSystem {_session(cluster)} -FriendlyName 'Cluster*'"
+        subsystem = f"Get-StorageSubSystem {cim_session(cluster)} -FriendlyName 'Cluster*'"
         return f"{subsystem} | Set-StorageSubSystem -VirtualDiskRepairQueueDepth {self.speed.queue_depth}"
 
 
@@ -288,9 +290,13 @@ class StorageMaintenanceRequest(PoolRequest, frozen=True):
         raise NotImplementedError
 
     def pool_powershell(self, cluster: Cluster) -> str:
-        name, session = quoted(node_name(cluster, self.node)), _session(cluster)
-        units = f"Get-StorageFaultDomain {session} -Type StorageScaleUnit"
-        return f"{units} | Where-Object {{ $_.FriendlyName -eq {name} }} | {self.cmdlet} {session}"
+        return self.command_for(cluster, quoted(node_name(cluster, self.node)))
+
+    @classmethod
+    def command_for(cls, cluster: Cluster, name: str) -> str:
+        """Return the command for a node, whose name is a PowerShell literal or variable."""
+        units = f"Get-StorageFaultDomain {cim_session(cluster)} -Type StorageScaleUnit"
+        return f"{units} | Where-Object {{ $_.FriendlyName -eq {name} }} | {cls.cmdlet} {cim_session(cluster)}"
 
 
 class EnableStorageMaintenance(StorageMaintenanceRequest, frozen=True, tag="enable-storage-maintenance"):

@@ -38,9 +38,23 @@ def test_output_names_vms_that_do_not_fit(export: Path, tmp_path: Path, capsys: 
     assert len(record_of(out).vms) == 36
 
 
+def test_pool_is_planned_on_the_fewest_nodes(export: Path, tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+    out = tmp_path / "plan.hvlab"
+    command = ["inventory", str(export), "-o", str(out), "--storage", "direct", "--memory", "1TB", "--force"]
+    assert cli.main([*command, "--drives", "4", "--drive-size", "7.68TB", "--resiliency", "dual-parity"]) == 0
+    said = capsys.readouterr().out
+    assert "Storage Spaces Direct: 16 drives sold as 7.68 TB have " in said
+    assert "are the fewest with N-1 capacity and a pool that holds the disks." in said
+    assert {one.resiliency.value for one in record_of(out).pool.volumes} == {"dual parity"}
+    assert cli.main([*command, "--resiliency", "nested two-way mirror", "--no-reserve", "--json"]) == 0
+    pool = json.loads(capsys.readouterr().out)["plan"]["pool"]
+    assert (pool["drives"], pool["reserve_bytes"], pool["usable_bytes"]) == (12, 0, 11_404_800_000_000)
+
+
 @pytest.mark.parametrize(
     ("more", "words"),
     [
+        (["--resiliency", "raid 5"], "--resiliency: 'raid 5' isn't valid. Use one of: two-way mirror, "),
         (["--cluster", "TEST"], "The cluster 'TEST' wasn't found in rvtools.xlsx. Available: Cluster1, Cluster2."),
         (["--nodes", "many"], "--nodes: 'many' isn't a whole number."),
         (["--memory", "much"], "'much' isn't a size"),

@@ -119,7 +119,7 @@ def test_unclear_resiliency_survives_the_least(change: Change, words: str, tmp_p
         (lambda one: [drive.update(UniqueId="same") for drive in one["physicalDisks"][:2]], "listed twice"),
         (lambda one: [drive.update(Usage="Journal") for drive in one["physicalDisks"]], "doesn't list its drives"),
         (lambda one: one["cluster"].update(S2DEnabled=0), "S2DEnabled isn't set"),
-        (_disk(FootprintOnPool=10**16), "but the drives have only"),
+        (_disk(FootprintOnPool=10**15), "but the drives have only"),
         (_disk(HealthStatus="Unhealthy"), "which its drives don't explain"),
         (_disk(HealthStatus=None), "The health of some virtual disks isn't known"),
     ],

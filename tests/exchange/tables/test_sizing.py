@@ -8,6 +8,10 @@ from pathlib import Path
 import pytest
 from msgspec.structs import replace
 
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.pool import Resiliency
+from hvgui.cluster.rules.pool_capacity import capacity
+from hvgui.cluster.rules.pool_health import Loss, outlook
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.rules.consistency import inconsistencies
@@ -16,6 +20,7 @@ from hvgui.exchange.tables.opening import open_table
 from hvgui.exchange.tables.sized_lab import build_sized_lab
 from hvgui.exchange.tables.sizing import (
     NewNodes,
+    NewPool,
     SizingPlan,
     calculate_sizing,
     plan_problem,
@@ -178,3 +183,63 @@ def test_too_many_vms_are_refused_before_the_rest_is_read(tmp_path: Path, headin
     for clusters, with_off in ((("North", "South"), False), (("North",), True)):
         with pytest.raises(TableError, match=f"up to {most:,} VMs, and the table has more. Select one cluster"):
             read(*clusters, with_off=with_off)
+
+
+# Storage Spaces Direct
+
+
+def stored(terabytes: float, count: int = 8) -> ListedInventory:
+    """Small VMs whose disks together have this size."""
+    return machines(count, gib=1, disks=(ListedDisk(round(terabytes * 10**12 / count), GIB),))
+
+
+@pytest.mark.parametrize(
+    ("listed", "pool", "count"),
+    [
+        (stored(18), NewPool(), 2),  # (12 drives less 1% and 2 in reserve) / 2 = 18.97 TB
+        (stored(20), NewPool(), 4),  # a third node only adds a third copy
+        (stored(20), NewPool(keeps_reserve=False), 2),
+        (stored(1), NewPool(resiliency=Resiliency.DUAL_PARITY), 4),
+        (stored(90), NewPool(resiliency=Resiliency.DUAL_PARITY), 7),
+        (stored(90), NewPool(), 13),
+        (stored(9), NewPool(resiliency=Resiliency.NESTED_MIRROR), 2),
+        (machines(16), NewPool(), 5),  # memory decides
+    ],
+)
+def test_proposal_has_the_fewest_nodes_whose_pool_holds_the_disks(
+    listed: ListedInventory, pool: NewPool, count: int
+) -> None:
+    plan = SizingPlan(new_nodes=NODES, pool=pool)
+    assert propose_node_count(listed, plan).count == count
+    plan = replace(plan, new_nodes=replace(NODES, count=count))
+    sizing = calculate_sizing(listed, plan)
+    assert (sizing.enough_storage, sizing.n_minus_1) == ("yes", "yes")
+    record = build_sized_lab(listed, plan).record
+    assert not inconsistencies(record)
+    found = capacity(record.pool)
+    assert found.footprint_bytes < found.raw_bytes
+    assert (found.reserve_left_bytes == found.reserve_bytes) == pool.keeps_reserve
+    assert set(outlook(Cluster(record), Loss.NODE).values()) == {None}
+
+
+@pytest.mark.parametrize("pool", [NewPool(), NewPool(resiliency=Resiliency.NESTED_PARITY)])
+def test_no_nodes_are_proposed_if_no_pool_is_large_enough(pool: NewPool) -> None:
+    plan = SizingPlan(new_nodes=replace(NODES, count=2), pool=pool)
+    proposal = propose_node_count(stored(200), plan)
+    assert (proposal.count, proposal.lacks_storage) == (None, True)
+    assert calculate_sizing(stored(200), plan).enough_storage == "no"
+
+
+@pytest.mark.parametrize(
+    ("plan", "words"),
+    [
+        (SizingPlan(profile="2012 R2", new_nodes=NODES, pool=NewPool()), "requires Windows Server 2016"),
+        (SizingPlan(new_nodes=NewNodes(17), pool=NewPool()), "2 to 16 nodes, not 17"),
+        (SizingPlan(new_nodes=NODES, pool=NewPool(1)), "drives per node, not 1"),
+        (SizingPlan(new_nodes=NODES, pool=NewPool(24, 30 * 10**12)), "up to 400 TB"),
+        (SizingPlan(new_nodes=NODES, pool=NewPool(resiliency=Resiliency.DUAL_PARITY)), "at least 4 nodes"),
+        (SizingPlan(new_nodes=NODES, storage_bytes=TIB, pool=NewPool()), "Leave out the size"),
+    ],
+)
+def test_impossible_pool_is_refused(plan: SizingPlan, words: str) -> None:
+    assert words in plan_problem(stored(1), plan)

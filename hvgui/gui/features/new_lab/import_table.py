@@ -8,20 +8,24 @@ from msgspec.structs import replace
 from PySide6.QtCore import QSize, Qt, Signal
 from PySide6.QtWidgets import QTreeWidgetItem, QWidget
 
+from hvgui.cluster.records.pool import Resiliency
 from hvgui.cluster.releases.processors import PROCESSOR_MODELS
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.values.units import format_bytes
-from hvgui.exchange.building.lab_plan import MAX_NODES
+from hvgui.exchange.building.lab_plan import MAX_DRIVES, MAX_NODES
 from hvgui.exchange.tables.opening import OpenedTable
 from hvgui.exchange.tables.sizing import (
     MAX_GROWTH_PERCENT,
+    POOL_RESILIENCIES,
     NewNodes,
+    NewPool,
     Proposal,
     Sizing,
     SizingPlan,
     calculate_sizing,
     plan_problem,
     propose_node_count,
+    with_fewest_nodes,
 )
 from hvgui.exchange.tables.table import ListedInventory, ListedVm
 from hvgui.gui.features.new_lab.import_table_columns import ColumnsPage
@@ -43,6 +47,7 @@ _CHECKED, _UNCHECKED = Qt.CheckState.Checked, Qt.CheckState.Unchecked
 _PLACE = Qt.ItemDataRole.UserRole
 _ROW = QSize(0, 20)
 """All rows are as tall as the first one. Without icons, their check boxes would touch."""
+_SOLD_TB = 10**12
 
 
 class TableWizard(Wizard):
@@ -191,7 +196,30 @@ class TargetPage(FormPage):
         self.processor = choice("processor", tr("&Processor"), new.processor, titles, shown=self._is_new)
         self.sockets = number("sockets", tr("&Sockets"), new.sockets, (1, MAX_SOCKETS), shown=self._is_new)
         self.memory = quantity("node memory", tr("&Memory per node"), new.memory_bytes, SIZE, shown=self._is_new)
-        self.storage = quantity("storage", tr("S&hared storage"), 0, SIZE, empty=tr("as in the table, or as needed"))
+        kinds = {"san": tr("Shared storage (SAN)"), "direct": tr("Storage Spaces Direct")}
+        self.kind = choice("storage kind", tr("S&torage"), "san", kinds)
+        as_listed, pool = tr("as in the table, or as needed"), NewPool()
+        self.storage = quantity("storage", tr("Sh&ared storage"), 0, SIZE, empty=as_listed, shown=self._is_san)
+        self.drives = number("drives", tr("&Drives per node"), pool.drives, (2, MAX_DRIVES), shown=self._is_direct)
+        self.drive_size = decimal(
+            "drive size",
+            tr("Drive si&ze"),
+            pool.drive_bytes / _SOLD_TB,
+            (0.1, 200.0),
+            unit=tr("TB"),
+            tip=tr("As the drive is sold. Windows shows about 9% less."),
+            shown=self._is_direct,
+        )
+        resiliencies: dict[Resiliency | None, str] = {None: tr("Three-way mirror, two-way on 2 nodes")}
+        resiliencies.update((one, tr(one.title)) for one in POOL_RESILIENCIES)
+        self.resiliency = choice("resiliency", tr("Resilienc&y"), None, resiliencies, shown=self._is_direct)
+        self.reserve = check_box(
+            "keep reserve",
+            tr("&Keep a reserve for repairs"),
+            pool.keeps_reserve,
+            tip=tr("One drive per node, up to four, stays free, so that a failed drive is rebuilt at once."),
+            shown=self._is_direct,
+        )
         self.release = choice("platform", tr("&Release"), usual.profile, {name: name for name in PROFILES})
         self.ratio = decimal(
             "vcpus per core",
@@ -209,7 +237,8 @@ class TargetPage(FormPage):
             "table target",
             (
                 *(self.source, self.count, self.processor, self.sockets, self.memory),
-                *(self.storage, self.release, self.ratio, self.growth, self.name),
+                *(self.kind, self.storage, self.drives, self.drive_size, self.resiliency, self.reserve),
+                *(self.release, self.ratio, self.growth, self.name),
             ),
         )
         self.column.addStretch()
@@ -226,6 +255,12 @@ class TargetPage(FormPage):
     def _is_new(self) -> bool:
         return self.source.value == "new"
 
+    def _is_direct(self) -> bool:
+        return self.kind.value == "direct"
+
+    def _is_san(self) -> bool:
+        return not self._is_direct()
+
     def entered(self) -> None:
         self._answer()
 
@@ -233,6 +268,8 @@ class TargetPage(FormPage):
     def plan(self) -> SizingPlan:
         """Return the plan from all pages. Raises ValueError if a field can't be parsed."""
         new = NewNodes(self.count.value, self.processor.value, self.sockets.value, int(self.memory.value))
+        drive_bytes = round(self.drive_size.value * _SOLD_TB)
+        pool = NewPool(self.drives.value, drive_bytes, self.resiliency.value, self.reserve.value)
         return SizingPlan(
             cluster=self.name.value,
             profile=self.release.value,
@@ -241,7 +278,8 @@ class TargetPage(FormPage):
             with_off=self._machines.with_off.value,
             with_templates=self._machines.with_templates.value,
             new_nodes=new if self._is_new() else None,
-            storage_bytes=int(self.storage.value),
+            storage_bytes=int(self.storage.value) if self._is_san() else 0,
+            pool=pool if self._is_direct() else None,
             vcpus_per_core=self.ratio.value,
             growth_percent=float(self.growth.value),
         )
@@ -256,12 +294,14 @@ class TargetPage(FormPage):
         sizing: Sizing | None = None
         self._proposal = None
         is_read = not any(field.why_unread() for field in self.fields)
-        if listed is not None and is_read and not plan_problem(listed, self._unnamed_plan()):
+        if listed is not None and is_read and not plan_problem(listed, with_fewest_nodes(self._unnamed_plan())):
             self._proposal = propose_node_count(listed, self._unnamed_plan())
             if self._is_new() and self.count.value == self._proposed_count:
                 with self.filling():
                     self._take_proposal()
-            sizing = calculate_sizing(listed, self._unnamed_plan())
+                self.recheck()
+            if not plan_problem(listed, self._unnamed_plan()):
+                sizing = calculate_sizing(listed, self._unnamed_plan())
         self.answer.show_sizing(sizing)
         self.answer.show_proposal(self._proposal, is_new=self._is_new())
 
@@ -330,7 +370,7 @@ class AnswerPanel(QWidget):
         """Show how many nodes give N-1 capacity, and what the answer assumes. Call it after `show_sizing`."""
         sizing = self._sizing
         count = None if proposal is None else proposal.count
-        self.take.setVisible(is_new and sizing is not None and count not in (None, len(sizing.nodes)))
+        self.take.setVisible(is_new and count is not None and (sizing is None or count != len(sizing.nodes)))
         self.take.setText(tr("&Use {count} nodes", count=count))
         self.proposal.setText("" if proposal is None else _proposal(proposal))
         self.assumed.setText("" if sizing is None else " ".join(_assumptions(sizing, is_new=is_new)))
@@ -415,6 +455,11 @@ def _proposal(proposal: Proposal) -> str:
     kind = tr("{cores} cores and {memory}", cores=node.cores, memory=format_bytes(node.memory_bytes))
     if proposal.too_large:
         return tr("{vm} is too large for a node with {kind}. Select larger nodes.", vm=proposal.too_large[0], kind=kind)
+    if proposal.lacks_storage:
+        return tr("No pool with these drives holds the disks. Select more or larger drives, or another resiliency.")
+    if proposal.pool is not None:
+        words = "Proposal: {count} nodes with {kind} each are the fewest with N-1 capacity and room for the disks."
+        return tr(words, count=proposal.count, kind=kind)
     if proposal.count is None:
         return tr("No number of nodes with {kind} is enough. Select larger nodes, or fewer VMs.", kind=kind)
     return tr(
@@ -429,6 +474,8 @@ def _assumptions(sizing: Sizing, *, is_new: bool) -> Iterator[str]:
         yield tr("VMs that are off count as if they were running.")
     if sizing.storage_doubt and (sizing.homeless or sizing.unknown):  # otherwise the verdict says it
         yield _storage_doubt(sizing)
+    if sizing.pool is not None:
+        yield tr("The pool has flash drives without a cache, and the cluster has a file share witness.")
     if sizing.is_use_estimated:
         yield tr("Disks whose used space isn't specified are assumed to be half full.")
     yield tr("The load of processors, disks and networks isn't checked.")
@@ -453,6 +500,7 @@ def _figures(sizing: Sizing) -> list[str]:
             ratio=f"{sizing.vcpus / max(1, sizing.cores):.1f}",
         ),
         _storage_figures(sizing),
+        *(() if sizing.pool is None else (tr("Pool: {figures}", figures=sizing.pool.description),)),
     ]
 
 

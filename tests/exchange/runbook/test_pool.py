@@ -1,0 +1,129 @@
+"""Runbooks for Storage Spaces Direct, on the stand-in cluster: new volumes, repair speed and maintenance."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import pytest
+
+from engine_world import NODE1, NODE2
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.pool import RepairSpeed, Resiliency
+from hvgui.cluster.values.units import TIB
+from hvgui.requests.core.request import Request
+from hvgui.requests.nodes.maintenance import PatchNodes
+from hvgui.requests.nodes.pause_and_drain import DrainNode
+from hvgui.requests.storage.pool import (
+    CreateVolume,
+    DisableStorageMaintenance,
+    EnableStorageMaintenance,
+    SetRepairSpeed,
+)
+from pool_labs import pool_record
+from powershell_checker import check_powershell
+from powershell_stand_ins import Run, StandInCluster
+from runbook_labs import Rehearsed, rehearsed
+
+ON, OFF = "Enable-StorageMaintenanceMode", "Disable-StorageMaintenanceMode"
+ONE_NODE = ["Suspend-ClusterNode", ON, "Restart-Computer", OFF, "Resume-ClusterNode"]
+NAME = "Anna's $data"
+
+
+def start(real: StandInCluster, found: Rehearsed, first: str = "", **quirks: Any) -> Run:
+    """Run the script against a cluster with another name, which no command may bypass."""
+    real.begin(found.before, found.script, found.profile, **quirks)
+    real.do(f"$global:RunsOn = 'PC'; $Real.cluster.Name = 'TEST'; {first}")
+    return real.run(Cluster="TEST")
+
+
+def layout(disk: Any) -> list[tuple[Any, ...]]:
+    keys = ("ResiliencySettingName", "NumberOfDataCopies", "PhysicalDiskRedundancy", "Size")
+    return [tuple(part[key] for key in keys) for part in disk["tiers"] or [disk]]
+
+
+@pytest.fixture(scope="module")
+def night() -> Rehearsed:
+    """Two nodes are restarted: steps 1 to 5 and 6 to 10."""
+    return rehearsed(pool_record(3, vms=3), PatchNodes((NODE1, NODE2), offline_seconds=1.0))
+
+
+@pytest.mark.parametrize("resiliency", Resiliency)
+def test_volume_is_created_as_in_the_lab(resiliency: Resiliency, real: StandInCluster) -> None:
+    record = pool_record(2 if resiliency.is_nested else 4, resiliency)
+    request = CreateVolume(NAME, TIB, resiliency, 0.25)
+    check_powershell(request.powershell(Cluster(record)), "2025")
+    found = rehearsed(record, request)
+    run = start(real, found)
+    assert (run.code, real.state()["harm"]) == (0, []), run.said
+    made = real.state()["pool"]["virtualDisks"][-1]
+    assert (made["FriendlyName"], layout(made)) == (NAME, layout(found.after["pool"]["virtualDisks"][-1]))
+
+
+@pytest.mark.parametrize(
+    ("first", "commands", "sentence"),
+    [
+        ("$Real.pool.virtualDisks[0].FriendlyName = 'New'", [], "virtual disks named New is '1', not '0'"),
+        (
+            "$Real.pool.templates += @{ FriendlyName = 'MirrorOnSSD'; ResiliencySettingName = 'Mirror'; "
+            "NumberOfDataCopies = 2 }",
+            ["New-StorageTier", "New-Volume"],
+            "The resiliency of New is 'Mirror with 2 copies, Parity",
+        ),
+    ],
+    ids=["name is taken", "template is weaker"],
+)
+def test_volume_that_would_differ_stops_the_script(
+    first: str, commands: list[str], sentence: str, real: StandInCluster
+) -> None:
+    run = start(real, rehearsed(pool_record(), CreateVolume("New", TIB, Resiliency.MIRROR_PARITY)), first)
+    assert (run.code, run.commands) == (1, commands)
+    assert sentence in run.said
+
+
+@pytest.mark.parametrize(
+    ("request_", "given"),
+    [
+        (CreateVolume("New", TIB), ()),
+        (SetRepairSpeed(RepairSpeed.HIGH), ()),
+        (EnableStorageMaintenance(NODE1), ()),
+        (DisableStorageMaintenance(NODE1), (EnableStorageMaintenance(NODE1),)),
+        (DrainNode(NODE1), (EnableStorageMaintenance(NODE1),)),
+    ],
+    ids=lambda one: type(one).__name__,
+)
+def test_step_does_what_the_lab_did_and_notices_a_command_without_effect(
+    request_: Request, given: tuple[Request, ...], real: StandInCluster
+) -> None:
+    found = rehearsed(pool_record(), request_, given=given)
+    run = start(real, found)
+    assert (run.code, real.state()["harm"]) == (0, []), run.said
+    pool = real.state()["pool"]
+    for key in ("VirtualDiskRepairQueueDepth", "inMaintenance", "virtualDisks"):
+        assert pool[key] == found.after["pool"][key]
+    (command,) = run.commands
+    assert start(real, found, ignores=command).code == 1
+
+
+def test_maintenance_uses_storage_maintenance_mode_and_waits_for_each_repair(
+    night: Rehearsed, real: StandInCluster
+) -> None:
+    check_powershell(PatchNodes().powershell(night.cluster), "2025")
+    run = start(real, night, repairs=2)
+    state = real.state()
+    assert (run.code, run.commands, state["harm"]) == (0, ONE_NODE * 2, []), run.said
+    assert run.said.count("Waiting: The storage job Repair is Running.") == 2
+    assert (state["repairing"], state["pool"]["inMaintenance"]) == (0, [])
+
+
+def test_failed_drive_keeps_the_first_node_in_the_cluster(night: Rehearsed, real: StandInCluster) -> None:
+    run = start(real, night, "$Real.pool.drives[-1].status = 'Lost Communication'")
+    assert (run.code, run.commands) == (1, [])
+    assert "Step 1 failed: The health of the virtual disk Volume1 is 'Warning'." in run.said
+
+
+def test_drive_that_fails_after_the_drain_prevents_the_restart(night: Rehearsed, real: StandInCluster) -> None:
+    assert start(real, night, fails="Restart-Computer").commands == ONE_NODE[:3]
+    real.do("$Real.quirks.fails = ''; $Real.pool.drives[-1].status = 'Lost Communication'")
+    run = real.run(Cluster="TEST", From=3)
+    assert (run.code, run.commands) == (1, [])
+    assert "the drive 2/6 of another node is 'Lost Communication'" in run.said
