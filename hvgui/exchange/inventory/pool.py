@@ -51,8 +51,8 @@ REPAIR_JOB = re.compile(r"(?:(.*)-)?(Repair|Regeneration)", re.IGNORECASE)
 """The name of a job that restores copies, which may begin with its virtual disk. Other jobs only move data."""
 
 _POOL = SanId(0)
-_DRIVE_BYTES = (GIB, 10**15 - 1)
-_MAX_BYTES = 10**16
+_DRIVE_BYTES = (GIB, 10**15)
+_MAX_BYTES = 10**15
 _TOLERANCE = 0.9
 """Sizes that should agree may differ by metadata and rounding."""
 _MIRRORS = {2: Resiliency.TWO_WAY, 3: Resiliency.THREE_WAY, 4: Resiliency.FOUR_COPIES}

@@ -270,7 +270,8 @@ class SetRepairSpeed(PoolRequest, frozen=True, tag="set-repair-speed"):
 
     def pool_powershell(self, cluster: Cluster) -> str:
         subsystem = f"Get-StorageSubSystem {cim_session(cluster)} -FriendlyName 'Cluster*'"
-        return f"{subsystem} | Set-StorageSubSystem -VirtualDiskRepairQueueDepth {self.speed.queue_depth}"
+        depth = f"-VirtualDiskRepairQueueDepth {self.speed.queue_depth}"
+        return f"{subsystem} | Set-StorageSubSystem {cim_session(cluster)} {depth}"
 
 
 class StorageMaintenanceRequest(PoolRequest, frozen=True):

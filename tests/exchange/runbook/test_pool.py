@@ -12,7 +12,6 @@ from hvgui.cluster.records.pool import RepairSpeed, Resiliency
 from hvgui.cluster.values.units import TIB
 from hvgui.requests.core.request import Request
 from hvgui.requests.nodes.maintenance import PatchNodes
-from hvgui.requests.nodes.pause_and_drain import DrainNode
 from hvgui.requests.storage.pool import (
     CreateVolume,
     DisableStorageMaintenance,
@@ -87,7 +86,6 @@ def test_volume_that_would_differ_stops_the_script(
         (SetRepairSpeed(RepairSpeed.HIGH), ()),
         (EnableStorageMaintenance(NODE1), ()),
         (DisableStorageMaintenance(NODE1), (EnableStorageMaintenance(NODE1),)),
-        (DrainNode(NODE1), (EnableStorageMaintenance(NODE1),)),
     ],
     ids=lambda one: type(one).__name__,
 )

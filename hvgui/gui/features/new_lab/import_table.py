@@ -206,6 +206,7 @@ class TargetPage(FormPage):
             tr("Drive si&ze"),
             pool.drive_bytes / _SOLD_TB,
             (0.1, 200.0),
+            decimals=2,
             unit=tr("TB"),
             tip=tr("As the drive is sold. Windows shows about 9% less."),
             shown=self._is_direct,
