@@ -10,6 +10,7 @@ from PySide6.QtCore import QEvent, Qt
 from PySide6.QtWidgets import QApplication, QComboBox
 from pytestqt.qtbot import QtBot
 
+from hvgui.cluster.records.pool import Resiliency
 from hvgui.cluster.values.units import GIB
 from hvgui.exchange.tables.any_table import ColumnMeaning
 from hvgui.exchange.vhd.errors import StoppedError
@@ -83,6 +84,30 @@ def test_rvtools_export_becomes_a_lab_of_new_nodes(qtbot: QtBot, app_without_lab
     cluster = app_without_lab.bridge.cluster
     assert [node.name for node in cluster.nodes.values()] == ["NODE1", "NODE2", "NODE3"]
     assert len(cluster.vms) == 58
+
+
+def test_pool_is_planned_and_the_number_of_nodes_follows_its_resiliency(
+    qtbot: QtBot, app_without_lab: Application, tmp_path: Path
+) -> None:
+    wizard = opened(qtbot, app_without_lab, write_workbook(tmp_path / "export.xlsx", rvtools_sheets(20, 2)))
+    target = wizard.target
+    click_next(qtbot, wizard)
+    target.source.value, target.kind.value = "new", "direct"
+    qtbot.waitUntil(lambda: "Pool: 12 drives sold as 3.84 TB" in target.answer.figures.text())
+    assert (target.storage.control.isVisible(), target.drives.control.isVisible()) == (False, True)
+    target.resiliency.value = Resiliency.DUAL_PARITY
+    qtbot.waitUntil(lambda: "as dual parity" in target.answer.figures.text())
+    assert (target.count.value, target.answer.n_minus_1.text()) == (4, "N-1 capacity: Yes")
+    wizard.grab().save("/tmp/poolreal/wizard.png")
+    target.count.value = 3
+    qtbot.waitUntil(lambda: target.answer.take.isVisible())
+    assert wizard.why.text() == "Dual parity requires at least 4 nodes, and the pool has 3."
+    qtbot.mouseClick(target.answer.take, Qt.MouseButton.LeftButton)
+    click_next(qtbot, wizard)
+    qtbot.waitUntil(lambda: app_without_lab.bridge is not None, timeout=_LONG_MS)
+    assert app_without_lab.bridge is not None
+    pool = app_without_lab.bridge.cluster.pool
+    assert (len(pool.drives), {one.resiliency for one in pool.volumes}) == (24, {Resiliency.DUAL_PARITY})
 
 
 def test_columns_chosen_by_hand_are_remembered(qtbot: QtBot, app_without_lab: Application, tmp_path: Path) -> None:
