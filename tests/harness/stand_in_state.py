@@ -29,8 +29,8 @@ from hvgui.cluster.records.vm_settings import (
 from hvgui.cluster.records.vms import Failback, VirtualMachine, VmState
 from hvgui.cluster.rules.quorum import model_of, witness_lun
 from hvgui.cluster.rules.switches import possible_switches, switch_name
-from hvgui.exchange.inventory.pool import pool_sections
 from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.exchange.inventory.pool import pool_sections
 from hvgui.requests.vms.settings import checkpoint_type
 
 State = dict[str, Any]
@@ -159,7 +159,9 @@ def _pool(cluster: Cluster) -> State:
     if not found:
         return {"virtualDisks": [{"FriendlyName": "Volume1"}], "drives": [], "templates": []}
     keys = ("FriendlyName", "Size", "ResiliencySettingName", "NumberOfDataCopies", "PhysicalDiskRedundancy")
-    disks = [{key: one[key] for key in keys if key in one} | {"tiers": one.get("Tiers", [])} for one in found["virtualDisks"]]
+    disks = [
+        {key: one[key] for key in keys if key in one} | {"tiers": one.get("Tiers", [])} for one in found["virtualDisks"]
+    ]
     drives = [
         {"UniqueId": f"{one.node}/{one.number}", "node": cluster.nodes[one.node].name, "status": "OK"}
         for one in cluster.pool.drives

@@ -44,7 +44,12 @@ _CLUSTER_OPTIONS = (
     ("--processor", "processor", "MODEL", "processor model of new nodes: xeon-gold-6430, epyc-9354 ..."),
     ("--sockets", "sockets", "N", "processors in each new node"),
     ("--memory", "memory", "SIZE", "memory of each new node, such as 512GB"),
-    ("--storage", "storage", "SIZE", "size of the shared storage (default: as in the table, or as needed), or 'direct'"),
+    (
+        "--storage",
+        "storage",
+        "SIZE",
+        "size of the shared storage (default: as in the table, or as needed), or 'direct'",
+    ),
     ("--drives", "drives", "N", "with Storage Spaces Direct: drives in each node (default 6)"),
     ("--drive-size", "drive_size", "SIZE", "size of each of those drives as it is sold (default 3.84TB)"),
     ("--resiliency", "resiliency", "KIND", "of their volumes, such as 'dual parity' (default: three-way mirror)"),

@@ -231,7 +231,9 @@ class _PoolReader:
     def _with_assumed_drives(self, pool: StoragePool, *, is_described: bool) -> StoragePool:
         """Return the pool with drives that hold its volumes and its reserve."""
         nodes, footprint = len(self._members), sum(volume.footprint_bytes for volume in pool.volumes)
-        room = USUAL_DRIVES * nodes * (1.0 - pool_capacity.METADATA_SHARE) - min(nodes, pool_capacity.MAX_RESERVE_DRIVES)
+        room = USUAL_DRIVES * nodes * (1.0 - pool_capacity.METADATA_SHARE) - min(
+            nodes, pool_capacity.MAX_RESERVE_DRIVES
+        )
         size = min(_DRIVE_BYTES[1], USUAL_DRIVE_BYTES * max(1, math.ceil(footprint / room / USUAL_DRIVE_BYTES)))
         volumes = "" if is_described else f", with each volume as a {pool_capacity.usual_resiliency(nodes).value}"
         self._doubt(
@@ -338,7 +340,9 @@ class _PoolReader:
                 parts = len(luns)
                 own[lun].append(job._replace(total_bytes=job.total_bytes / parts, left_bytes=job.left_bytes / parts))
         volumes = (
-            replace(one, repairs=self._repairs(pool, one, own[one.lun])) if own[one.lun] or one.lun in unhealthy else one
+            replace(one, repairs=self._repairs(pool, one, own[one.lun]))
+            if own[one.lun] or one.lun in unhealthy
+            else one
             for one in pool.volumes
         )
         return replace(pool, volumes=tuple(volumes))
@@ -398,7 +402,9 @@ class _PoolReader:
             if is_lost and not is_offline:
                 self._doubt(f"Windows reports {name} as unhealthy, which its drives don't explain.", is_first=True)
             elif is_offline and disk.text("HealthStatus").lower() in ("healthy", "warning", "0", "1"):
-                self._doubt(f"Windows reports {name} as online. In the lab it isn't, because {why_offline(cluster, lun)}.")
+                self._doubt(
+                    f"Windows reports {name} as online. In the lab it isn't, because {why_offline(cluster, lun)}."
+                )
 
 
 def _resiliency_of(part: PsObject, nodes: int) -> Resiliency:
@@ -500,7 +506,9 @@ def _virtual_disk(cluster: Cluster, volume: PoolVolume, state: Health) -> dict[s
         for setting, copies, redundancy in _PARTS[volume.resiliency]
     ]
     mirror = round(lun.size_bytes * volume.mirror_share)
-    tiers: list[Value] = [one | {"Size": size} for one, size in zip(parts, (mirror, lun.size_bytes - mirror), strict=False)]
+    tiers: list[Value] = [
+        one | {"Size": size} for one, size in zip(parts, (mirror, lun.size_bytes - mirror), strict=False)
+    ]
     is_thin = volume.footprint_bytes < _TOLERANCE * _MIN_COPIES[volume.resiliency] * lun.size_bytes
     return {
         "FriendlyName": pool_volume_name(cluster, lun.id),

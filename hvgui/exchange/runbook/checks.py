@@ -548,7 +548,9 @@ def _pool_results(request: pool.PoolRequest, before: Cluster) -> Iterator[str]:
         parts = _RESILIENCIES[request.chosen(before)]
         yield value_is(f"The resiliency of {name}", f"@(Get-Resiliency {quoted(name)})", parts, "-AnyOrder")
         # Windows rounds the size up.
-        yield value_is(f"The full size of {name}", f"((Get-PoolDisk {quoted(name)}).Size -ge {request.size_bytes})", True)
+        yield value_is(
+            f"The full size of {name}", f"((Get-PoolDisk {quoted(name)}).Size -ge {request.size_bytes})", True
+        )
         shared = f"Get-ClusterSharedVolume | {where_name_is(lun_name_of(name))}"
         yield _count_is(f"Cluster Shared Volumes on {name}", shared, 1)
     elif isinstance(request, pool.SetRepairSpeed):

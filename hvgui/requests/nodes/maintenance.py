@@ -17,9 +17,9 @@ from hvgui.requests.checks.pool_checks import heals_by_itself, unhealthy_problem
 from hvgui.requests.core.powershell import comment, is_2012, is_2016, on_node, quoted_list, steps
 from hvgui.requests.core.problems import Problem, blockers, vm_names, warning
 from hvgui.requests.core.request import Request, node_name, node_names
-from hvgui.requests.storage.pool import DisableStorageMaintenance, EnableStorageMaintenance
 from hvgui.requests.nodes.membership import AddNode
 from hvgui.requests.nodes.pause_and_drain import VM_RESOURCES, VMS_LEAVE, DrainNode
+from hvgui.requests.storage.pool import DisableStorageMaintenance, EnableStorageMaintenance
 
 RESTART_MINUTES = 45
 """How long a real node may take to restart and join: firmware, updates and all."""
@@ -31,7 +31,9 @@ _PER_NODE = ("cannot-leave", "anti-affinity-conflict", "restarted-by-drain", "ho
 
 INSTALLATION_SECONDS = 2700.0
 """What a clean installation of a node takes, with its drivers and its return to the cluster."""
-_STORAGE_JOBS = "Get-StorageJob -CimSession $node | Where-Object { 'New', 'Running', 'Suspended' -contains $_.JobState }"
+_STORAGE_JOBS = (
+    "Get-StorageJob -CimSession $node | Where-Object { 'New', 'Running', 'Suspended' -contains $_.JobState }"
+)
 
 
 class PatchNodes(Request, frozen=True, tag="patch-nodes"):

@@ -139,7 +139,9 @@ def test_contradiction_marks_the_pool_as_assumed(change: Change, words: str, tmp
         (2, 0, True),
     ],
 )
-def test_drive_works_only_in_a_state_known_to_work(status: Any, health_status: Any, works: bool, tmp_path: Path) -> None:
+def test_drive_works_only_in_a_state_known_to_work(
+    status: Any, health_status: Any, works: bool, tmp_path: Path
+) -> None:
     def change(inventory: Any) -> None:
         inventory["physicalDisks"][0].update(OperationalStatus=status, HealthStatus=health_status)
 

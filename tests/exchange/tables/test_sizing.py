@@ -10,11 +10,11 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.pool import Resiliency
-from hvgui.cluster.rules.pool_capacity import capacity
-from hvgui.cluster.rules.pool_health import Loss, outlook
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.rules.consistency import inconsistencies
+from hvgui.cluster.rules.pool_capacity import capacity
+from hvgui.cluster.rules.pool_health import Loss, outlook
 from hvgui.cluster.values.units import GIB, TIB
 from hvgui.exchange.tables.opening import open_table
 from hvgui.exchange.tables.sized_lab import build_sized_lab

@@ -98,7 +98,6 @@ def test_pool_is_planned_and_the_number_of_nodes_follows_its_resiliency(
     target.resiliency.value = Resiliency.DUAL_PARITY
     qtbot.waitUntil(lambda: "as dual parity" in target.answer.figures.text())
     assert (target.count.value, target.answer.n_minus_1.text()) == (4, "N-1 capacity: Yes")
-    wizard.grab().save("/tmp/poolreal/wizard.png")
     target.count.value = 3
     qtbot.waitUntil(lambda: target.answer.take.isVisible())
     assert wizard.why.text() == "Dual parity requires at least 4 nodes, and the pool has 3."
