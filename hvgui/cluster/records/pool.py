@@ -190,7 +190,7 @@ class StoragePool(msgspec.Struct, frozen=True, omit_defaults=True):
 
     @property
     def doubt(self) -> str:
-        """Return the sentences that every verdict on the pool includes if it rests on assumptions. Empty: it doesn't."""
+        """Return what the pool's verdicts assume, as sentences. Empty: nothing."""
         if self.assumed:
             return f"The pool of Storage Spaces Direct is assumed. {self.assumed}"
         if any(repair.is_assumed for volume in self.volumes for repair in volume.repairs):

@@ -18,6 +18,7 @@ from hvgui.requests.balancing.load_balancing import DismissTip
 from hvgui.requests.cancel import CancelRequest
 from hvgui.requests.checks.drain_checks import bound_vms
 from hvgui.requests.core.powershell import (
+    cim_session,
     commands_of,
     comment,
     get,
@@ -71,7 +72,6 @@ from hvgui.requests.storage.pool import (
     PoolRequest,
     RestoreDrive,
     StorageMaintenanceRequest,
-    cim_session,
 )
 from hvgui.requests.storage.sans import (
     FailLun,

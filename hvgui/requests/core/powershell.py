@@ -133,6 +133,17 @@ def on(command: str, getter: str, name: str, more: str = "") -> str:
     return f"{command} -Name {quoted(name)}{end}"
 
 
+def cim_session(cluster: Cluster) -> str:
+    """Return the parameter that makes a command of the Storage module run in the cluster."""
+    return f"-CimSession {quoted(cluster.name)}"
+
+
+def on_drives(cluster: Cluster, cmdlet: str, node: str) -> str:
+    """Return a command of the Storage module for the drives of a node, whose name is a literal or a variable."""
+    units = f"Get-StorageFaultDomain {cim_session(cluster)} -Type StorageScaleUnit"
+    return f"{units} | Where-Object {{ $_.FriendlyName -eq {node} }} | {cmdlet} {cim_session(cluster)}"
+
+
 def on_node(cluster: Cluster, command: str, node: NodeId, more: str = "") -> str:
     """Return a command of the FailoverClusters module on one node."""
     return on(command, "Get-ClusterNode", _node_name(cluster, node), more)

@@ -14,12 +14,11 @@ from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import format_bytes
 from hvgui.requests.checks.drain_checks import bound_vms, is_saved_by_drains, pool_problems, saved_problems, still_there
 from hvgui.requests.checks.pool_checks import heals_by_itself, unhealthy_problems
-from hvgui.requests.core.powershell import comment, is_2012, is_2016, on_node, quoted_list, steps
+from hvgui.requests.core.powershell import comment, is_2012, is_2016, on_drives, on_node, quoted_list, steps
 from hvgui.requests.core.problems import Problem, blockers, vm_names, warning
 from hvgui.requests.core.request import Request, node_name, node_names
 from hvgui.requests.nodes.membership import AddNode
 from hvgui.requests.nodes.pause_and_drain import VM_RESOURCES, VMS_LEAVE, DrainNode
-from hvgui.requests.storage.pool import DisableStorageMaintenance, EnableStorageMaintenance
 
 RESTART_MINUTES = 45
 """How long a real node may take to restart and join: firmware, updates and all."""
@@ -165,9 +164,9 @@ class PatchNodes(Request, frozen=True, tag="patch-nodes"):
         return steps(
             f"foreach ($node in {names}) {{",
             *leave,
-            f"    {EnableStorageMaintenance.command_for(cluster, '$node')}" if has_pool else "",
+            f"    {on_drives(cluster, 'Enable-StorageMaintenanceMode', '$node')}" if has_pool else "",
             *((*restart, back) if self.restarts else ('    Read-Host -Prompt "Maintain $node, then press Enter"',)),
-            f"    {DisableStorageMaintenance.command_for(cluster, '$node')}" if has_pool else "",
+            f"    {on_drives(cluster, 'Disable-StorageMaintenanceMode', '$node')}" if has_pool else "",
             *self._resume(cluster),
             f"    do {{ Start-Sleep -Seconds 30 }} while ({_STORAGE_JOBS})" if has_pool else "",
             "}",

@@ -31,7 +31,7 @@ from hvgui.cluster.rules.pool_health import PoolOutage, drive_name, has_data, po
 from hvgui.cluster.values.ids import LunId, NodeId, VolumeId
 from hvgui.cluster.values.units import GIB, TIB, format_bytes
 from hvgui.requests.checks.pool_checks import offline_warnings, unhealthy_problems, volume_names
-from hvgui.requests.core.powershell import comment, quoted, steps
+from hvgui.requests.core.powershell import cim_session, comment, on_drives, quoted, steps
 from hvgui.requests.core.problems import Problem, Severity, capitalized, warning
 from hvgui.requests.core.request import Request, node_name, node_names
 
@@ -83,11 +83,6 @@ class PoolRequest(Request, frozen=True):
     def pool_powershell(self, cluster: Cluster) -> str:
         """Return the commands for a cluster with a pool."""
         return super().powershell(cluster)
-
-
-def cim_session(cluster: Cluster) -> str:
-    """Return the parameter that makes a command of the Storage module run in the cluster."""
-    return f"-CimSession {quoted(cluster.name)}"
 
 
 class CreateVolume(PoolRequest, frozen=True, tag="create-volume"):
@@ -291,13 +286,7 @@ class StorageMaintenanceRequest(PoolRequest, frozen=True):
         raise NotImplementedError
 
     def pool_powershell(self, cluster: Cluster) -> str:
-        return self.command_for(cluster, quoted(node_name(cluster, self.node)))
-
-    @classmethod
-    def command_for(cls, cluster: Cluster, name: str) -> str:
-        """Return the command for a node, whose name is a PowerShell literal or variable."""
-        units = f"Get-StorageFaultDomain {cim_session(cluster)} -Type StorageScaleUnit"
-        return f"{units} | Where-Object {{ $_.FriendlyName -eq {name} }} | {cls.cmdlet} {cim_session(cluster)}"
+        return on_drives(cluster, self.cmdlet, quoted(node_name(cluster, self.node)))
 
 
 class EnableStorageMaintenance(StorageMaintenanceRequest, frozen=True, tag="enable-storage-maintenance"):

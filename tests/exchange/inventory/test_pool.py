@@ -1,4 +1,4 @@
-"""Storage Spaces Direct in inventories: what is kept, what is assumed, and that damage never makes a pool look better."""
+"""Storage Spaces Direct in inventories: what is kept, what is assumed, and what damage leads to."""
 
 from __future__ import annotations
 

@@ -99,7 +99,7 @@ def test_pool_is_planned_and_the_number_of_nodes_follows_its_resiliency(
     qtbot.waitUntil(lambda: "as dual parity" in target.answer.figures.text())
     assert (target.count.value, target.answer.n_minus_1.text()) == (4, "N-1 capacity: Yes")
     target.count.value = 3
-    qtbot.waitUntil(lambda: target.answer.take.isVisible())
+    qtbot.waitUntil(target.answer.take.isVisible)
     assert wizard.why.text() == "Dual parity requires at least 4 nodes, and the pool has 3."
     qtbot.mouseClick(target.answer.take, Qt.MouseButton.LeftButton)
     click_next(qtbot, wizard)
