@@ -19,7 +19,17 @@ from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.pool import StoragePool
 from hvgui.cluster.records.quorum import HeartbeatSettings, QuorumSettings
 from hvgui.cluster.records.settings import Chaos, MaintenancePlan, MigrationSettings
-from hvgui.cluster.records.storage import DetachedDisk, DiskKey, DiskKind, Lun, San, StoragePath, VirtualDisk, Volume
+from hvgui.cluster.records.storage import (
+    POOL_NOT_SIMULATED,
+    DetachedDisk,
+    DiskKey,
+    DiskKind,
+    Lun,
+    San,
+    StoragePath,
+    VirtualDisk,
+    Volume,
+)
 from hvgui.cluster.records.tasks import Operations, Phase, Task, TaskKind, TaskState
 from hvgui.cluster.records.vms import Copies, VirtualMachine, memory_file_bytes, memory_file_lun
 from hvgui.cluster.releases.profiles import Profile
@@ -459,6 +469,11 @@ class Cluster:
     def has_pool(self) -> bool:
         """Return whether the cluster uses Storage Spaces Direct."""
         return any(san.is_pool for san in self.sans.values())
+
+    @property
+    def pool_doubt(self) -> str:
+        """Return the sentences that verdicts include if the pool is assumed or isn't simulated. Empty: it's neither."""
+        return self.pool.doubt if self.pool.exists else POOL_NOT_SIMULATED if self.has_pool else ""
 
     @property
     def has_shared_volumes(self) -> bool:

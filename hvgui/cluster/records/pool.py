@@ -166,6 +166,8 @@ class PoolVolume(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     mirror_share: float = USUAL_MIRROR_SHARE
     """The share of its size that is a mirror, with mirror-accelerated parity."""
     repairs: tuple[Repair, ...] = ()
+    is_unprotected: bool = False
+    """An inventory says that it has no copies on other nodes. It goes offline with any loss, whatever `resiliency`."""
 
     @property
     def is_repairing(self) -> bool:

@@ -71,6 +71,8 @@ def has_data(cluster: Cluster, volume: PoolVolume, outage: PoolOutage) -> bool:
     """Return whether every piece of a volume can be read. The table at the top has the rule."""
     nodes = outage.nodes.union(one.node for one in volume.repairs if not one.drive)
     drives = outage.drives.union((one.node, one.drive) for one in volume.repairs if one.drive)
+    if volume.is_unprotected:
+        return not outage
     if volume.resiliency.is_nested:
         # A cache drive takes several capacity drives with it.
         lost = Counter[NodeId]()
@@ -186,7 +188,9 @@ def outlook(cluster: Cluster, loss: Loss) -> dict[LunId, PoolOutage | None]:
     outage = present_outage(cluster)
     alike: dict[object, list[PoolVolume]] = {}
     for volume in cluster.pool.volumes:
-        alike.setdefault((volume.resiliency, *((one.node, one.drive) for one in volume.repairs)), []).append(volume)
+        alike.setdefault(
+            (volume.resiliency, volume.is_unprotected, *((one.node, one.drive) for one in volume.repairs)), []
+        ).append(volume)
     found: dict[LunId, PoolOutage | None] = dict.fromkeys(volume.lun for volume in cluster.pool.volumes)
     up = [node.id for node in cluster.nodes.values() if node.is_member and node.is_up]
     runs: dict[frozenset[NodeId], bool] = {}

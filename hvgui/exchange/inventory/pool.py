@@ -78,6 +78,10 @@ class _UnknownResiliencyError(Exception):
     """Raised with sentences that say why a virtual disk's resiliency isn't one that hvgui simulates."""
 
 
+class _UnprotectedError(_UnknownResiliencyError):
+    """Raised if a virtual disk has no copies on other nodes."""
+
+
 class _Job(NamedTuple):
     """A repair that hasn't finished."""
 
@@ -287,6 +291,10 @@ class _PoolReader:
             if footprint and not is_thin and footprint < _TOLERANCE * _MIN_COPIES[resiliency] * size:
                 taken, footprint = format_bytes(footprint), 0
                 raise _UnknownResiliencyError(f"takes {taken} of the pool, too little for a {resiliency.value}.")
+        except _UnprotectedError as why:
+            shown = "In the lab it's listed as a two-way mirror, but goes offline with any node or drive."
+            self._doubt(f"The virtual disk {name} {why} {shown}", is_first=True)
+            return PoolVolume(lun, Resiliency.TWO_WAY, footprint or min(size, _MAX_BYTES), is_unprotected=True)
         except _UnknownResiliencyError as why:
             self._doubt(f"The virtual disk {name} {why} {_WEAKEST}", is_first=True)
             resiliency, share = Resiliency.TWO_WAY, USUAL_MIRROR_SHARE
@@ -413,7 +421,7 @@ def _resiliency_of(part: PsObject, nodes: int) -> Resiliency:
     copies, redundancy = part.count("NumberOfDataCopies"), part.count("PhysicalDiskRedundancy")
     is_on_one_node = part.one_of(enumerations.SPREAD_OVER_NODES, "FaultDomainAwareness") is False
     if setting == "simple" or redundancy == 0 or (setting == "mirror" and copies == 1) or is_on_one_node:
-        raise _UnknownResiliencyError("doesn't survive the loss of a node, which hvgui can't simulate.")
+        raise _UnprotectedError("doesn't survive the loss of a node.")
     if setting == "mirror":
         counts = {one for one in (copies, None if redundancy is None else redundancy + 1) if one is not None}
         if len(counts) == 1 and (kind := _MIRRORS.get(counts.pop())) is not None:
@@ -519,6 +527,7 @@ def _virtual_disk(cluster: Cluster, volume: PoolVolume, state: Health) -> dict[s
         "HealthStatus": _HEALTH[state][0],
         "OperationalStatus": [_HEALTH[state][1]],
         **({"Tiers": tiers} if len(parts) > 1 else parts[0]),
+        **({"FaultDomainAwareness": "PhysicalDisk"} if volume.is_unprotected else {}),
     }
 
 

@@ -12,7 +12,6 @@ from PySide6.QtWidgets import QFrame, QGridLayout, QLabel, QScrollArea, QSizePol
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.labels import label
-from hvgui.cluster.records.storage import POOL_NOT_SIMULATED
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.assessment import Aspect
 from hvgui.cluster.results.what_if import WhatIfCase, WhatIfKind, WhatIfOutcome
@@ -180,9 +179,8 @@ def failure_forecast_of(cluster: Cluster, vm: VirtualMachine, outcome: WhatIfOut
     overloaded = tr("{node} is overloaded afterwards.", node=target) if fate.node in outcome.overloaded else ""
     rules = (one.forecast for one in outcome.troubles if one.aspect is Aspect.RULES and vm.id in one.vms)
     cut_off = tr("It has no network there.") if fate.is_cut_off else ""
-    unchecked = tr(POOL_NOT_SIMULATED) if cluster.has_pool and not cluster.pool.exists else ""
     offline = pool_sentences(outcome, cluster)
-    troubles = " ".join(filter(None, (cut_off, overloaded, *rules, *offline, unchecked)))
+    troubles = " ".join(filter(None, (cut_off, overloaded, *rules, *offline, cluster.pool_doubt)))
     why = " ".join(
         filter(None, (troubles, lost if fate.connections_lost else "", tr("Simulated on a copy of the lab.")))
     )

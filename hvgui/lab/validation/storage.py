@@ -12,7 +12,7 @@ from collections.abc import Iterator
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.labels import label
 from hvgui.cluster.records.quorum import QuorumModel
-from hvgui.cluster.records.storage import POOL_NOT_SIMULATED, DiskKind, Lun, San, Volume, VolumeState
+from hvgui.cluster.records.storage import DiskKind, Lun, San, Volume, VolumeState
 from hvgui.cluster.releases.profiles import in_terms_of
 from hvgui.cluster.results.validation import Category, Listing, ValidationFinding
 from hvgui.cluster.rules.quorum import model_of, reaches_witness, witness_lun
@@ -96,8 +96,8 @@ def _all_listed(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     for san in subject.cluster.sans.values():
         if not san.up:
             yield _silent(san)
-        if san.is_pool and not subject.cluster.pool.exists:
-            yield warning_finding(san.name, POOL_NOT_SIMULATED, "Run Test-Cluster on the real cluster.")
+        if san.is_pool and subject.cluster.pool_doubt:
+            yield warning_finding(san.name, subject.cluster.pool_doubt, "Run Test-Cluster on the real cluster.")
 
 
 def _silent(san: San) -> ValidationFinding:

@@ -14,7 +14,6 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.pool import Drive, DriveKey, DriveState
-from hvgui.cluster.records.storage import POOL_NOT_SIMULATED
 from hvgui.cluster.results.assessment import Aspect, Assessment
 from hvgui.cluster.results.what_if import PLACE_KINDS, RoomLeft, WhatIfCase, WhatIfKind, WhatIfOutcome, WhatIfReport
 from hvgui.cluster.rules.pool_health import offline_without
@@ -189,7 +188,7 @@ def report_of(
         conclusion=of_failures
         + _of_unclustered(cluster, outcomes)
         + _of_saving(cluster)
-        + (f" {POOL_NOT_SIMULATED}" if cluster.has_pool and not cluster.pool.exists else ""),
+        + f" {cluster.pool_doubt}".rstrip(),
         doubt=doubt,
     )
 

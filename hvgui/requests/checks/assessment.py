@@ -16,7 +16,7 @@ from hvgui.cluster.labels import label
 from hvgui.cluster.records.failover import AffinityRule
 from hvgui.cluster.records.nodes import DrainState, Node, NodeState, ServiceState
 from hvgui.cluster.records.pool import DriveState, Health
-from hvgui.cluster.records.storage import POOL_NOT_SIMULATED, Volume, VolumeState
+from hvgui.cluster.records.storage import Volume, VolumeState
 from hvgui.cluster.records.tasks import Task, TaskKind
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.results.assessment import (
@@ -106,9 +106,10 @@ def assess(cluster: Cluster, cpu_shares: CpuShares | None = None, *, failures: b
         not_checked.append(FURTHER_OVERLOAD)
     else:
         not_checked.append("N-1 capacity")
+    if doubt := cluster.pool_doubt:
+        title = "Storage pool is assumed" if cluster.pool.exists else "Storage pool isn't checked"
+        statements.append(Statement(Aspect.POOL, Rating.WARNING, title, doubt, doubt))
     if cluster.has_pool and not cluster.pool.exists:
-        title = "Storage pool isn't checked"
-        statements.append(Statement(Aspect.POOL, Rating.WARNING, title, POOL_NOT_SIMULATED, POOL_NOT_SIMULATED))
         not_checked.append("Storage Spaces Direct")
     return Assessment(most_serious_first(statements), n_minus_1, tuple(assumed), tuple(not_checked))
 

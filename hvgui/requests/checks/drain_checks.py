@@ -8,7 +8,6 @@ import msgspec
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.labels import label
-from hvgui.cluster.records.storage import POOL_NOT_SIMULATED
 from hvgui.cluster.records.vm_settings import MoveType
 from hvgui.cluster.records.vms import Priority, VirtualMachine, VmState
 from hvgui.cluster.rules.live_migration import move_type_threshold
@@ -293,13 +292,10 @@ def _move_instead(cluster: Cluster, vm: VirtualMachine, found: dict[str, list[No
 
 
 def pool_problems(cluster: Cluster) -> tuple[Problem, ...]:
-    """Return the warning that the lab can't tell what a pool does without a node, if the cluster has one."""
+    """Warn that the lab can't tell what a pool does without a node, if it's assumed or not simulated."""
     remedy = "On the real cluster, wait until every virtual disk is healthy before you take out a node."
-    return (
-        (warning("pool-not-simulated", POOL_NOT_SIMULATED, remedy),)
-        if cluster.has_pool and not cluster.pool.exists
-        else ()
-    )
+    code = "pool-assumed" if cluster.pool.exists else "pool-not-simulated"
+    return (warning(code, cluster.pool_doubt, remedy),) if cluster.pool_doubt else ()
 
 
 def bound_vm_problems(

@@ -12,7 +12,7 @@ import pytest
 import hvgui
 from engine_world import NODE1, NODE2, Lab
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.storage import POOL_NOT_SIMULATED, LunUse
+from hvgui.cluster.records.storage import LunUse
 from hvgui.cluster.records.vm_settings import IntegrationService
 from hvgui.cluster.records.vms import VmState
 from hvgui.exchange.inventory.anonymizing import anonymize_inventory
@@ -50,7 +50,7 @@ def anonymized_import(folder: Path) -> ImportedInventory:
 
 
 @pytest.mark.parametrize("has_pool", [True, False])
-def test_import_and_every_verdict_say_that_a_pool_is_not_simulated(has_pool: bool, tmp_path: Path) -> None:
+def test_import_and_every_verdict_say_that_a_pool_is_assumed(has_pool: bool, tmp_path: Path) -> None:
     found = imported(tmp_path, lambda one: one["cluster"].update(S2DEnabled=int(has_pool)))
     cluster = Cluster(found.record)
     requests = (DrainNode(NODE1), PatchNodes(), StopClusterService(NODE1), CrashNode(NODE1), CrashNode(NODE2))
@@ -63,7 +63,7 @@ def test_import_and_every_verdict_say_that_a_pool_is_not_simulated(has_pool: boo
         validate(cluster, ValidationPlan()),
         *(one.check(cluster) for one in requests),
     )
-    assert [POOL_NOT_SIMULATED.partition(".")[0] in str(one) for one in said] == [has_pool] * len(said)
+    assert ["6 working SSDs of 3.84 TB per node were assumed" in str(one) for one in said] == [has_pool] * len(said)
     assert ("One SAN" in str(found.findings)) != has_pool
 
 

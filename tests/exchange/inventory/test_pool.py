@@ -23,6 +23,7 @@ from hvgui.exchange.inventory.anonymizing import anonymize_inventory
 from hvgui.exchange.inventory.changes import changes_between
 from hvgui.exchange.inventory.reading import ImportedInventory, read_inventory
 from hvgui.exchange.inventory.writing import inventory_of
+from hvgui.requests.checks.assessment import assess
 from pool_labs import pool_record
 
 Change = Callable[[Any], object]
@@ -107,6 +108,14 @@ def test_unclear_resiliency_survives_the_least(change: Change, words: str, tmp_p
     assert [one.resiliency for one in found.record.pool.volumes] == [Resiliency.TWO_WAY, Resiliency.THREE_WAY]
     assert words in str([one.sentence for one in found.findings])
     assert words in found.record.pool.doubt
+
+
+def test_volume_without_copies_takes_away_n_minus_1(tmp_path: Path) -> None:
+    record = pool_record(vms=8)
+    assert assess(Cluster(record)).n_minus_1 == "yes"
+    record = imported(record, tmp_path, _disk(ResiliencySettingName="Simple")).record
+    assert (assess(Cluster(record)).n_minus_1, offline_without(Cluster(record), (NODE1,))) == ("no", (0,))
+    assert imported(record, tmp_path).record.pool.volumes == record.pool.volumes
 
 
 @pytest.mark.parametrize(
