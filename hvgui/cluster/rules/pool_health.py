@@ -188,9 +188,8 @@ def outlook(cluster: Cluster, loss: Loss) -> dict[LunId, PoolOutage | None]:
     outage = present_outage(cluster)
     alike: dict[object, list[PoolVolume]] = {}
     for volume in cluster.pool.volumes:
-        alike.setdefault(
-            (volume.resiliency, volume.is_unprotected, *((one.node, one.drive) for one in volume.repairs)), []
-        ).append(volume)
+        lacking = ((one.node, one.drive) for one in volume.repairs)
+        alike.setdefault((volume.resiliency, volume.is_unprotected, *lacking), []).append(volume)
     found: dict[LunId, PoolOutage | None] = dict.fromkeys(volume.lun for volume in cluster.pool.volumes)
     up = [node.id for node in cluster.nodes.values() if node.is_member and node.is_up]
     runs: dict[frozenset[NodeId], bool] = {}
