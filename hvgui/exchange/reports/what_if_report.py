@@ -89,7 +89,7 @@ def _shortfalls(cluster: Cluster, outcomes: Sequence[WhatIfOutcome]) -> Iterator
     for VMs that a higher load starves."""
     drains = [one for one in outcomes if one.case.kind is WhatIfKind.DRAIN and (one.left_behind or one.refused)]
     if len(drains) > 1 and len(reasons := {one.refused for one in drains}) == 1 and drains[0].refused:
-        names = list_names([cluster.nodes[one.case.nodes[0]].name for one in drains])
+        names = list_names([cluster.nodes[one.case.nodes[0]].name for one in drains], _MAX_DRAINS_TOLD)
         yield f"{names} can't be drained. {reasons.pop()}"
         drains = []
     for one in drains[:_MAX_DRAINS_TOLD]:

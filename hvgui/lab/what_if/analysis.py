@@ -16,7 +16,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.pool import Drive, DriveKey, DriveState
 from hvgui.cluster.results.assessment import Aspect, Assessment
 from hvgui.cluster.results.what_if import PLACE_KINDS, RoomLeft, WhatIfCase, WhatIfKind, WhatIfOutcome, WhatIfReport
-from hvgui.cluster.rules.pool_health import offline_without
+from hvgui.cluster.rules.pool_health import has_data, pool_quorum, present_outage
 from hvgui.cluster.rules.quorum import has_witness, nodes_in, places, sans_in
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import list_names
@@ -83,16 +83,20 @@ def fault_domain_cases(cluster: Cluster) -> tuple[WhatIfCase, ...]:
 def drive_cases(cluster: Cluster, *, with_nodes: bool) -> tuple[WhatIfCase, ...]:
     """Return the failure of the most important drive of each node. `with_nodes`: also that of each node together with
     the most important drive of the others."""
-    up = up_nodes(cluster)
+    up, outage = up_nodes(cluster), present_outage(cluster)
+    kinds = {(one.resiliency, *((r.node, r.drive) for r in one.repairs)): one for one in cluster.pool.volumes}
     repaired = {(one.node, one.drive) for volume in cluster.pool.volumes for one in volume.repairs}
     working = [drive for drive in cluster.pool.drives if drive.state is DriveState.OK and drive.node in up]
-    # Of the drives of a node that are alike, the first stands for all.
+    # Of the drives of a node that are alike, one stands for all, as it does of the volumes.
     alike = {(one.node, one.is_cache, one.size_bytes, one.key in repaired): one for one in reversed(working)}
     drives = sorted(alike.values(), key=lambda drive: drive.key)
 
     def worst(among: Sequence[Drive], nodes: tuple[NodeId, ...] = ()) -> DriveKey:
         def harm(one: Drive) -> tuple[int, bool, int]:
-            return len(offline_without(cluster, nodes, (one.key,))), not one.is_cache, one.size_bytes
+            then = outage.plus(nodes, (one.key,))
+            has_quorum = pool_quorum(cluster, then).has_quorum
+            offline = sum(not (has_quorum and has_data(cluster, volume, then)) for volume in kinds.values())
+            return offline, not one.is_cache, one.size_bytes
 
         return max(among, key=harm).key
 

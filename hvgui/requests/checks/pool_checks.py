@@ -25,8 +25,8 @@ from hvgui.requests.core.problems import Problem, san_name, vm_names, warning
 
 
 def volume_names(cluster: Cluster, luns: Iterable[LunId]) -> str:
-    """Return the names of volumes of the pool as `A`, `A and B`, or `A, B, C and 5 more`."""
-    return list_names([pool_volume_name(cluster, lun) for lun in luns])
+    """Return the names of volumes of the pool as `A`, `A and B`, or `A, B, C, D and 5 more`."""
+    return list_names([pool_volume_name(cluster, lun) for lun in luns], 4)
 
 
 def san_only_problems(cluster: Cluster, san: SanId) -> tuple[Problem, ...]:

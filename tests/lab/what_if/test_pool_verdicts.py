@@ -88,10 +88,16 @@ def test_repair_counts_until_it_has_finished() -> None:
     assert (health.title, health.rating) == ("2 volumes are being repaired", Rating.WARNING)
     assert "takes an estimated" in health.sentence
     assert _statement(lab, Aspect.POOL_FAILURES).title == "Volumes can lose a node or a drive"
-    assert "NODE1, NODE2, NODE3 and 1 more can't be drained." in " ".join(lab.what_if().warnings)
+    assert "NODE1, NODE2, NODE3 and NODE4 can't be drained." in " ".join(lab.what_if().warnings)
     lab.run_until_idle()
     assert lab.assess().rating is Rating.GOOD
     assert _statement(lab, Aspect.POOL_FAILURES).title == "Volumes can lose two nodes"
+
+
+def test_node_fails_together_with_the_drive_that_does_most_harm() -> None:
+    report = _repairing(THREE_WAY).what_if(2, crashes_only=True)
+    both = [(one.case.drive, one.is_survived) for one in report.outcomes if one.case.kind is WhatIfKind.NODE_AND_DRIVE]
+    assert both == [((1, 1), True), ((2, 1), False), ((1, 1), False), ((1, 1), False)]
 
 
 def test_estimated_repair_time_is_close_to_the_simulated_one() -> None:

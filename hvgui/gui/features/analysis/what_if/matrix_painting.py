@@ -39,8 +39,8 @@ _FILLED = (None, Grade.ALL_UP, Grade.FALLS_SHORT)
 _ROW_TITLES = {
     WhatIfKind.CRASH: "Failure",
     WhatIfKind.DRAIN: "Drain",
-    WhatIfKind.DRIVE: "One of its drives",
-    WhatIfKind.NODE_AND_DRIVE: "It and a drive",
+    WhatIfKind.DRIVE: "Drive failure",
+    WhatIfKind.NODE_AND_DRIVE: "Node and drive",
     WhatIfKind.SITE: "Its site fails",
     WhatIfKind.RACK: "Its rack fails",
     WhatIfKind.CHASSIS: "Its chassis fails",
