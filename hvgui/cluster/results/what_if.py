@@ -99,7 +99,7 @@ class WhatIfOutcome(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     troubles: tuple[Statement, ...] = ()
     """Overload, broken rules, VMs without a network and full volumes that are new afterwards, or worse."""
     offline_volumes: tuple[LunId, ...] = ()
-    """The volumes of the pool that go offline."""
+    """The volumes of the pool that go or stay offline."""
     has_room_for_repair: bool = True
     """Whether the pool can rebuild the failed drive without a replacement."""
     repair_seconds: float | None = None

@@ -403,7 +403,7 @@ def _damage(one: WhatIfOutcome) -> str:
         return f"couldn't be simulated ({one.refused.rstrip('.')})"
     if one.has_quorum and (count := len(one.offline_volumes)):
         vms = f" and {_vms(len(one.clustered_down))}" if one.clustered_down else ""
-        return f"takes {'one volume' if count == 1 else f'{count} volumes'}{vms} offline"
+        return f"leaves {'one volume' if count == 1 else f'{count} volumes'}{vms} offline"
     if one.has_quorum and not one.clustered_down:
         return f"leaves {_vms(len(one.cut_off))} without a network"
     return "costs the quorum" if not one.has_quorum else f"leaves {_vms(len(one.clustered_down))} offline"

@@ -32,7 +32,7 @@ from hvgui.engine.metrics import node_cpu_shares
 from hvgui.engine.saving import saved_world
 from hvgui.engine.state.world import Silent, World
 from hvgui.requests.checks.assessment import assess, worsened
-from hvgui.requests.checks.n_minus_1 import memory_doubt
+from hvgui.requests.checks.n_minus_1 import memory_doubt, offline_then
 from hvgui.requests.checks.pool_checks import volume_names
 from hvgui.requests.checks.storage_checks import vms_above
 from hvgui.requests.core.problems import blockers
@@ -142,7 +142,6 @@ class _Losses(Silent):
         self.is_over = False
         self._awaits_memory = False
         self._began_ns, self._sans = world.now_ns, frozenset(case.sans)
-        self._online = [one.lun for one in world.cluster.pool.volumes if world.cluster.luns[one.lun].up]
         for node in case.nodes if case.kind.is_loss else ():
             for vm in world.cluster.vms_on(node):
                 if world.cluster.vms[vm].state.holds_memory:
@@ -167,7 +166,7 @@ class _Losses(Silent):
         # without its disks and will fail.
         waits = waits and not (world.joining and world.lost)
         self.is_over = not works and waits
-        if self.is_over and world.stopped and (self._sans or self.offline(world.cluster)):
+        if self.is_over and world.stopped and (self._sans or _offline(world.cluster)):
             # Checked only once, because thousands of VMs may wait for half an hour.
             self._awaits_memory = self._awaits_memory or self._may_start(world.cluster)
             self.is_over = not self._awaits_memory
@@ -175,20 +174,21 @@ class _Losses(Silent):
     def _may_start(self, cluster: Cluster) -> bool:
         """Return whether a VM waits for memory although its storage is there."""
         waiting = (vm for vm in self.since if cluster.vms[vm].pending)
-        on_offline = self.on_offline(cluster)
+        on_offline = _on_offline(cluster)
         return any(self.lost_san(cluster, vm) is None and vm not in on_offline for vm in waiting)
-
-    def offline(self, cluster: Cluster) -> tuple[LunId, ...]:
-        """Return the volumes of the pool that have gone offline in this trial."""
-        return tuple(lun for lun in self._online if not cluster.luns[lun].up)
-
-    def on_offline(self, cluster: Cluster) -> dict[VmId, LunId]:
-        """Return the VMs with disks on those volumes, each with one of them."""
-        return {vm: lun for lun in self.offline(cluster) for vm in vms_above(cluster, lun)}
 
     def lost_san(self, cluster: Cluster, vm: VmId) -> San | None:
         """Return the SAN with disks of the VM that has failed in this trial, if any."""
         return next((san for san in sans_of(cluster, cluster.vms[vm]) if san.id in self._sans), None)
+
+
+def _offline(cluster: Cluster) -> list[LunId]:
+    return [one.lun for one in cluster.pool.volumes if not cluster.luns[one.lun].up]
+
+
+def _on_offline(cluster: Cluster) -> dict[VmId, LunId]:
+    """Return the VMs with disks on offline volumes of the pool, each with one of these."""
+    return {vm: lun for lun in _offline(cluster) for vm in vms_above(cluster, lun)}
 
 
 def _crash(world: World, case: WhatIfCase, pause: Pause) -> WhatIfOutcome:
@@ -202,19 +202,21 @@ def _crash(world: World, case: WhatIfCase, pause: Pause) -> WhatIfOutcome:
         if why:
             return WhatIfOutcome(case, refused=why)
     _follow(world, MAX_SECONDS, sink, pause, lambda: sink.is_over)
-    if case.sans or sink.offline(world.cluster):
+    if case.sans or _offline(world.cluster):
         sink.since.update({vm: since_ns for vm, since_ns in world.stopped.items() if vm not in sink.since})
     fates = [_fate(before, world.cluster, vm, sink) for vm in sorted(sink.since) if vm in world.cluster.vms]
     has_quorum = bool(quorum_status(world.cluster).active)
-    on_offline = sink.on_offline(world.cluster) if has_quorum else {}
+    on_offline = _on_offline(world.cluster) if has_quorum else {}
     fates = [_without_volume(world.cluster, fate, on_offline.get(fate.vm)) for fate in fates]
+    # A volume also counts if it is back by now, with a node that was just joining.
+    at_first = offline_then(before, case.nodes if case.kind.is_loss else (), (case.drive,) if case.drive else ())
     ended_ns = max([*sink.back.values(), began_ns])
     return WhatIfOutcome(
         case,
         tuple(fates),
         (ended_ns - began_ns) / NANOSECONDS,
         has_quorum=has_quorum,
-        offline_volumes=sink.offline(world.cluster),
+        offline_volumes=tuple(sorted({*at_first, *_offline(world.cluster)})),
         has_room_for_repair=case.drive is None or has_room_for_repair(world.cluster.pool),
     )
 

@@ -20,12 +20,13 @@ from numpy.typing import NDArray
 
 from hvgui.cluster.cluster import SHADOW_BYTES_A_VM, Cluster
 from hvgui.cluster.records.nodes import NodeState
+from hvgui.cluster.records.pool import DriveKey
 from hvgui.cluster.records.storage import VirtualDisk, VolumeState
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vms import Priority, VirtualMachine, VmState
 from hvgui.cluster.results.assessment import UNKNOWN_MEMORY_NOTE, Answer
 from hvgui.cluster.rules.connectivity import is_alive
-from hvgui.cluster.rules.pool_health import offline_without
+from hvgui.cluster.rules.pool_health import online_volumes, present_outage
 from hvgui.cluster.rules.quorum import quorum_status_among, witness_host
 from hvgui.cluster.rules.storage_access import reaches_lun
 from hvgui.cluster.rules.switches import NetworkOutages
@@ -64,9 +65,18 @@ def memory_doubt(cluster: Cluster) -> str:
     return f"the imported table doesn't specify the memory of {vm_names(cluster, vms)}" if vms else ""
 
 
+def offline_then(cluster: Cluster, nodes: Iterable[NodeId], drives: Iterable[DriveKey] = ()) -> list[LunId]:
+    """Return the volumes of the pool that are offline without these nodes and drives, even if they are already."""
+    if not cluster.pool.exists:
+        return []
+    online = online_volumes(cluster, present_outage(cluster).plus(nodes, drives))
+    return [volume.lun for volume in cluster.pool.volumes if volume.lun not in online]
+
+
 def volumes_go_offline(cluster: Cluster, luns: Collection[LunId]) -> str:
     """Return a clause such as `Volume1 and Volume2 go offline`."""
-    return f"{volume_names(cluster, luns)} {'goes' if len(luns) == 1 else 'go'} offline"
+    verbs = ("goes", "go") if any(cluster.luns[lun].up for lun in luns) else ("stays", "stay")
+    return f"{volume_names(cluster, luns)} {verbs[len(luns) > 1]} offline"
 
 
 def surely_fit(needs: _Numbers, room: _Numbers) -> bool:
@@ -137,7 +147,7 @@ class SpareCapacity:
             left.put(replace(cluster.sans[san], up=False))
         if not quorum_status_among(left, (node for node in self._alive if node not in nodes)).active:
             return LossResult("no", "the cluster loses quorum")
-        if offline := offline_without(cluster, nodes):
+        if offline := offline_then(cluster, nodes):
             return LossResult("no", volumes_go_offline(cluster, offline))
         stored = self._stored_on(sans)
         if stored:

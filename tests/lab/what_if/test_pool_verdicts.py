@@ -77,7 +77,7 @@ def test_no_n_minus_1_capacity_while_a_two_way_mirror_is_repaired(vms: int) -> N
     lost = report.outcomes[1]
     assert len(lost.stays_down) == vms, "also those that run on other nodes"
     assert all(fate.why.endswith(" is offline.") for fate in lost.stays_down)
-    assert "failure of drive 1 of NODE2, which takes 2 volumes" in report.conclusion
+    assert "failure of drive 1 of NODE2, which leaves 2 volumes" in report.conclusion
     assert report.tone == "bad"
     assert "Volume1 and Volume2 go offline." in "".join(what_if_html(report, lab.world.cluster))
 
@@ -145,6 +145,18 @@ def test_offline_volumes_have_one_statement_with_the_reason() -> None:
     )
     assert lab.assess().about(Aspect.STORAGE, Aspect.POOL_FAILURES) == ()
     assert lab.assess().n_minus_1 != "yes"
+    assert "can sustain" not in lab.what_if(crashes_only=True).conclusion
+
+
+def test_volume_counts_as_offline_even_if_a_joining_node_brings_it_back() -> None:
+    lab = Lab(_record(3))
+    lab.crash("NODE1")
+    lab.run(minutes=10)
+    lab.power_on("NODE1")
+    lab.run(seconds=170)
+    report = lab.what_if(crashes_only=True)
+    assert [len(one.offline_volumes) for one in report.outcomes if one.case.kind is WhatIfKind.CRASH] == [2, 2]
+    assert (report.survives, lab.assess().n_minus_1) == (0, "no")
 
 
 def test_report_shows_the_pool() -> None:
