@@ -97,12 +97,12 @@ def _cause(cluster: Cluster, luns: list[LunId]) -> str:
     """Return what made the running repairs necessary, as a clause to follow "after"."""
     repairs = (one for volume in cluster.pool.volumes if volume.lun in luns for one in volume.repairs)
     keys = sorted({(one.node, one.drive) for one in repairs if one.bytes_per_second})
-    gone = tr("a removed server")
-    nodes = [node_name(cluster, node) if node in cluster.nodes else gone for node, drive in keys if not drive]
+    nodes = [node_name(cluster, node) for node, drive in keys if not drive and node in cluster.nodes]
     drives = [drive_name(cluster, key) for key in keys if key[1]]
     away = counted(len(nodes), "{names} was away", "{names} were away", names=listed(nodes)) if nodes else ""
     failed = counted(len(drives), "{name} failed", "{count} drives failed", name=drives[0]) if drives else ""
-    return tr("{first} and {second}", first=away, second=failed) if away and failed else away or failed
+    removed = tr("a server was removed") if any(node not in cluster.nodes for node, _ in keys) else ""
+    return listed([clause for clause in (away, failed, removed) if clause])
 
 
 def _degraded(view: ClusterView, luns: list[LunId]) -> Status:
@@ -112,7 +112,9 @@ def _degraded(view: ClusterView, luns: list[LunId]) -> Status:
     failures = (drive.failed_ns for drive in _lost_drives(cluster) if drive.state is DriveState.FAILED)
     failed_ns = min((one for one in failures if one is not None), default=None)
     next_ns, waits = None, any(cluster.nodes[node].is_starting for node in cluster.pool.nodes)
-    if present_outage(cluster).nodes:
+    if not all(cluster.nodes[node].is_member for node in cluster.pool.nodes):
+        text = tr("Add the node again, or remove its server so that its data is rebuilt on the others.")
+    elif present_outage(cluster).nodes:
         text = tr("What is written meanwhile is copied when the drives are back.")
     elif not has_room_for_repair(cluster.pool):
         text = tr("The pool has no room for the repair until the drive is replaced.")

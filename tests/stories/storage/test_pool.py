@@ -136,7 +136,10 @@ def test_drive_fails_by_keyboard_and_is_rebuilt_and_replaced(qtbot: QtBot, furni
     _band_says(qtbot, app, "Drive 2 of NODE1 has failed. All volumes are healthy")
     assert state_text(panes.cluster_view, POOL) == "1 drive retired"
 
-    qtbot.mouseDClick(tab.cards, Qt.MouseButton.LeftButton, pos=tab.cards.places[drive].center().toPoint())
+    place = tab.cards.places[drive].center().toPoint()
+    QApplication.sendEvent(tab.cards, QContextMenuEvent(QContextMenuEvent.Reason.Mouse, place, place))
+    assert _entries(visible_widget(app, QMenu)) == {"Restore drive": True, "Replace drive": True}
+    qtbot.mouseDClick(tab.cards, Qt.MouseButton.LeftButton, pos=place)
     assert panes.details.tables["drives"].chosen_rows() == (drive,)
     press(qtbot, panes.page.band, "band drive.replace")
     qtbot.waitUntil(lambda: {one.state for one in cluster_of(app).pool.drives} == {DriveState.OK}, timeout=_LONG_MS)
