@@ -76,12 +76,14 @@ class PoolReader:
         """Return the finished cluster with its pool. Raises ScenarioError if it can't have it."""
         if not self.is_direct:
             return record
-        if why := pool_capacity.why_no_pool(record.profile, sum(node.is_member for node in record.nodes)):
+        # A real cluster may have a single node.
+        nodes = max(sum(node.is_member for node in record.nodes), 2 if self._had_pool else 0)
+        if why := pool_capacity.why_no_pool(record.profile, nodes):
             raise self._error(why)
         drives = tuple(self._drives(record))
         record = replace(record, luns=tuple(self._grown(record)))
         made = with_pool(record, drives)
-        pool = replace(made.pool, repair_speed=self._repair_speed(record), in_maintenance=record.pool.in_maintenance)
+        pool = replace(record.pool, drives=drives, volumes=made.pool.volumes, repair_speed=self._repair_speed(record))
         usual = None if self._table is None else self._table.choice("resiliency", _RESILIENCIES)
         if usual is not None and (why := pool_capacity.why_unavailable(Cluster(replace(made, vms=())), usual)):
             raise self._error(why)
@@ -130,7 +132,7 @@ class PoolReader:
         for lun in record.luns:
             volume = volumes.get(lun.id)
             is_new = lun.id not in self._known_luns
-            if lun.san != _POOL or (self._had_pool and not is_new and volume is None):
+            if lun.san != _POOL or (self._had_pool and not is_new and (volume is None or volume.share)):
                 yield lun
             elif lun.use is LunUse.VM or (volume is not None and volume.share):
                 text = (
@@ -153,6 +155,7 @@ class PoolReader:
         if before is not None and chosen is None and share is None and size == self._known_luns[volume.lun].size_bytes:
             return before
         volume = before or volume
+        volume = replace(volume, is_unprotected=volume.is_unprotected and chosen is None)
         volume = replace(volume, resiliency=chosen or volume.resiliency, mirror_share=share or volume.mirror_share)
         if why := pool_capacity.why_unavailable(cluster, volume.resiliency):
             raise (table or self._root).error(f"{pool_volume_name(cluster, volume.lun)}: {why}", "resiliency")

@@ -84,7 +84,10 @@ def drive_cases(cluster: Cluster, *, with_nodes: bool) -> tuple[WhatIfCase, ...]
     """Return the failure of the most important drive of each node. `with_nodes`: also that of each node together with
     the most important drive of the others."""
     up, outage = up_nodes(cluster), present_outage(cluster)
-    kinds = {(one.resiliency, *((r.node, r.drive) for r in one.repairs)): one for one in cluster.pool.volumes}
+    kinds = {
+        (one.resiliency, one.is_unprotected, *((r.node, r.drive) for r in one.repairs)): one
+        for one in cluster.pool.volumes
+    }
     repaired = {(one.node, one.drive) for volume in cluster.pool.volumes for one in volume.repairs}
     working = [drive for drive in cluster.pool.drives if drive.state is DriveState.OK and drive.node in up]
     # Of the drives of a node that are alike, one stands for all, as it does of the volumes.

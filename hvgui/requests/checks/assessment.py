@@ -543,7 +543,7 @@ def _pool_failures(cluster: Cluster) -> Iterator[Statement]:
             # In a forecast, the statement on N-1 capacity covers the loss of a node.
             yield replace(found, amount=len(risks), forecast=found.forecast if loss is Loss.DRIVE else "")
             return
-    if len(online) < len(states):
+    if len(online) < len(states) or cluster.pool_doubt:
         return
     if not at_risk(Loss.TWO_NODES):
         most, limit = "two nodes", "any two nodes fail"

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 from pathlib import Path
 
 import pytest
@@ -9,6 +10,8 @@ import pytest
 from hvgui.cluster.records.pool import Media, RepairSpeed, Resiliency
 from hvgui.cluster.values.units import TIB
 from hvgui.exchange.building.samples import sample
+from hvgui.exchange.inventory.reading import read_inventory
+from hvgui.exchange.inventory.writing import inventory_of
 from hvgui.lab.batch.rehearsal import rehearse
 from hvgui.lab.scenarios.scenario import Scenario, read_scenario
 from hvgui.lab.scenarios.toml_tables import ScenarioError
@@ -89,6 +92,16 @@ def test_sample_keeps_its_pool_except_for_what_is_changed(tmp_path: Path) -> Non
     pool = _read(tmp_path, SAMPLE + changes).record.pool
     assert (len(pool.drives), pool.volumes[:3]) == (40, before.pool.volumes[:3])
     assert pool.volumes[3].footprint_bytes == 8 * TIB
+
+
+@pytest.mark.parametrize("name", ["hyperconverged", "todays-business"])
+def test_inventory_keeps_its_pool_and_what_was_assumed_about_it(name: str, tmp_path: Path) -> None:
+    inventory = json.loads(json.dumps(inventory_of(sample(name))))
+    inventory["cluster"]["S2DEnabled"] = 1
+    (tmp_path / "ours.json").write_text(json.dumps(inventory), encoding="utf-8")
+    pool = _read(tmp_path, 'inventory = "ours.json"').record.pool
+    assert pool == read_inventory(tmp_path / "ours.json").record.pool
+    assert bool(pool.doubt) is (name == "todays-business")
 
 
 @pytest.mark.parametrize(
