@@ -77,12 +77,24 @@ def _outlook(world: World, tick: int) -> MemoryAhead | None:
         world.memory.outlook = None
         return None
     before = outlook = world.memory.outlook
-    if outlook is None or outlook.holds_for != _basis(world) or not outlook.reaches(tick):
+    if outlook is None or not outlook.reaches(tick) or not _holds(world, outlook, tick):
         owner, _, _, assigned = world.guests.assignment()
         outlook = world.memory.outlook = MemoryAhead(tick, _basis(world), owner, assigned)
         outlook.follow(before)
         outlook.look(world.memory, _demands_from(world, tick, outlook.span), world.cluster.free_bytes())
     return outlook if tick < outlook.end_tick else None
+
+
+def _holds(world: World, outlook: MemoryAhead, tick: int) -> bool:
+    """Return whether a look-ahead is still right. Tasks change the free memory all the time, but rarely use it up."""
+    basis = _basis(world)
+    if outlook.holds_for != basis:
+        if outlook.holds_for[0] != basis[0] or tick >= outlook.end_tick:
+            return False
+        if not outlook.still_has_room(world.memory, world.guests.assignment()[0], world.cluster.free_bytes()):
+            return False
+        outlook.holds_for = basis
+    return True
 
 
 def _basis(world: World) -> tuple[int, int]:

@@ -260,11 +260,16 @@ def repair_progress(pool: StoragePool, now_ns: int | None = None, lun: LunId | N
             if lun is None or lun == volume.lun:
                 asked.append((repair, left))
     seconds = 0.0
+    largest: dict[NodeId, float] = {}
     for repair, left in asked:
+        if repair.bytes_per_second:
+            largest[repair.node] = max(left, largest.get(repair.node, 0.0))
+        else:
+            seconds = inf
+    for node, left in largest.items():
         # The repairs of a node share its speed evenly, so each gets faster when a smaller one has finished.
-        beside = running[repair.node] if repair.bytes_per_second else []
-        rate = sum(one for _, one in beside)
-        seconds = max(seconds, sum(min(left, one) for one, _ in beside) / rate if rate else inf)
+        rate = sum(one for _, one in running[node])
+        seconds = max(seconds, sum(min(left, one) for one, _ in running[node]) / rate)
     total = sum(repair.total_bytes for repair, _ in asked)
     rate = sum(repair.bytes_per_second for repair, _ in asked)
     return RepairProgress(total - sum(left for _, left in asked), total, rate, seconds)

@@ -181,6 +181,8 @@ def share_processors(
     node. Sums run in the order of the VMs, so a row's result does not depend on the other rows.
     """
     nodes = len(capacities)
+    if len(wanted) == 1 and not np.count_nonzero(np.bincount(owner, wanted[0], nodes) > capacities):
+        return wanted  # nearly always
     factors = np.empty((len(wanted), nodes))
     for row, wants in enumerate(wanted):
         totals = np.bincount(owner, weights=wants, minlength=nodes)

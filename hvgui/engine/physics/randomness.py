@@ -9,6 +9,8 @@ finaliser of SplitMix64 (Steele, Lea and Flood, "Fast splittable pseudorandom nu
 from __future__ import annotations
 
 import enum
+import functools
+import threading
 from typing import Any
 
 import numpy as np
@@ -42,19 +44,32 @@ class RandomStream(enum.IntEnum):
     CHAOS_MENDING = 15
 
 
+class _Philox(threading.local):
+    """One generator for each thread. Each row sets its key and counter, which costs far less than a new generator."""
+
+    def __init__(self) -> None:
+        self.bits = np.random.Philox(key=0)
+        self.generator = np.random.Generator(self.bits)
+        # Setting a state takes half as long with lists as with arrays.
+        self.unused: dict[str, Any] = {**self.bits.state, "buffer": [0, 0, 0, 0]}
+
+
+_philox = functools.cache(_Philox)
+"""Created at the first use, because importing `numpy.random` delays the start."""
+
+
 def uniform_rows(
     seed: int, stream: RandomStream, first_tick: int, ticks: int, objects: int, every: int = 1
 ) -> NDArray[np.float64]:
     """Return random values in [0, 1), with a row for each second (or one in `every`) and a column for each object."""
     values = np.empty((ticks, objects))
     counter, key = [0, first_tick, 0, 0], [seed % _WORD, int(stream)]
-    philox = np.random.Philox(key=0)  # each row sets its own; here, numpy would round the key of a negative seed
-    generator = np.random.Generator(philox)
-    # Moving one generator's counter costs a tenth of creating a new one, and half of that with lists instead of arrays.
-    state: Any = {**philox.state, "state": {"counter": counter, "key": key}, "buffer": [0, 0, 0, 0]}
+    philox = _philox()
+    bits, draw = philox.bits, philox.generator.random
+    state: Any = {**philox.unused, "state": {"counter": counter, "key": key}}
     for row in values:
-        philox.state = state
-        generator.random(out=row)
+        bits.state = state
+        draw(out=row)
         counter[1] += every
     return values
 

@@ -1,7 +1,7 @@
 """Tables for all VMs at once: the state of dynamic memory, and the measurements of load balancing.
 
 Both are calculated ahead for many seconds at once. That only saves time: each second alone would have the same result.
-It is discarded at every change from outside, and never saved.
+It is discarded when a change from outside may affect it, and never saved.
 """
 
 from __future__ import annotations
@@ -43,7 +43,7 @@ class MemoryColumns:
 
     def __init__(self, cluster: Cluster) -> None:
         self.outlook: MemoryAhead | None = None
-        """The coming seconds; None after any change."""
+        """The coming seconds; None after a change that affects them."""
         self._is_dynamic: bool | None = None
         self._dynamic_vms: Rows | None = None
         rows = cluster.vm_rows
@@ -90,8 +90,14 @@ class MemoryColumns:
         """Update a VM's settings, and whether its memory can change."""
         row, settings = vm.id, vm.memory.settings
         part = settings.dynamic and not stands_still and takes_part(cluster, vm)
-        if self._is_as_known(vm, takes_part=part):
-            return
+        if self.outlook is not None and self._is_as_known(vm, self.outlook):
+            if self._part[row] == part:
+                return
+            self._part[row] = part
+            # A migration freezes a VM's memory, which makes no difference if it wouldn't have changed anyway.
+            if self.outlook.leaves_alone(row) and not self.moving[row] and self._part.any():
+                self.outlook.doubt_room()
+                return
         self._look_again()
         self._part[row], self._dynamic[row] = part, settings.dynamic
         self._startup[row] = settings.startup_bytes
@@ -103,14 +109,12 @@ class MemoryColumns:
         if not self._part[row]:
             self.moving[row] = False
 
-    def _is_as_known(self, vm: VirtualMachine, *, takes_part: bool) -> bool:
-        """Return whether the VM's relevant settings are unchanged since `outlook` was calculated."""
-        row, settings, outlook = vm.id, vm.memory.settings, self.outlook
+    def _is_as_known(self, vm: VirtualMachine, outlook: MemoryAhead) -> bool:
+        """Return whether the VM's memory and its settings are those that `outlook` expects."""
+        row, settings = vm.id, vm.memory.settings
         return (
-            outlook is not None
-            and vm.assigned_bytes > 0
-            and (outlook.assigned[row], outlook.owner[row]) == (vm.assigned_bytes, vm.owner)
-            and self._part[row] == takes_part
+            vm.assigned_bytes > 0
+            and outlook.assigned[row] == vm.assigned_bytes
             and self._dynamic[row] == settings.dynamic
             and self._startup[row] == settings.startup_bytes
             and (self._low[row], self._high[row]) == (settings.least_bytes, settings.most_bytes)
@@ -211,10 +215,11 @@ class MemoryAhead:
     """What dynamic memory will do from `first_tick` on, for as long as every node has enough memory.
 
     Until then VMs don't affect each other, and most of them don't change at all. It is valid for one state of load
-    curves and free memory (`holds_for`), and for these owners and this memory of VMs.
+    curves and free memory (`holds_for`), and for this memory of VMs. See `still_has_room` for other free memory.
     """
 
-    __slots__ = ("_last_tick", "assigned", "average", "changes", "demand", "first_tick", "holds_for", "owner", "span")
+    _TABLES = ("_held_back", "_highest", "assigned", "average", "changes", "demand", "owner")
+    __slots__ = (*_TABLES, "_last_tick", "first_tick", "holds_for", "span")
 
     def __init__(self, first_tick: int, holds_for: tuple[int, int], owner: Rows, assigned: Column) -> None:
         self.first_tick = self._last_tick = first_tick
@@ -224,6 +229,10 @@ class MemoryAhead:
         self.changes: list[MemoryChange] = []
         """Those that haven't been made yet, in their order."""
         self.span = _FIRST_SECONDS
+        self._highest: Column = np.zeros(0)
+        """By VM with dynamic memory: its highest target in these seconds."""
+        self._held_back: list[int] = []
+        """The VMs whose memory might change if they weren't busy."""
 
     @property
     def end_tick(self) -> int:
@@ -243,6 +252,21 @@ class MemoryAhead:
         """Return the remaining changes before a second."""
         return self.changes[: bisect_left(self.changes, (tick,))]
 
+    def leaves_alone(self, vm: VmId) -> bool:
+        """Return whether a VM keeps its memory in the remaining seconds, whether it's busy or not."""
+        return vm not in self._held_back and all(change.vm != vm for change in self.changes)
+
+    def doubt_room(self) -> None:
+        """Have `still_has_room` asked before the next second."""
+        self.holds_for = (self.holds_for[0], -1)
+
+    def still_has_room(self, memory: MemoryColumns, owner: Rows, free: dict[NodeId, int]) -> bool:
+        """Return whether every node surely has room in the remaining seconds, with these owners and free memory."""
+        vms, room = memory.dynamic_vms, _by_node(free)
+        # Memory only moves toward a target, so it never exceeds both its present size and the highest target.
+        most = np.maximum(self._highest - self.assigned[vms], 0.0) * memory.parts[vms]
+        return bool((np.bincount(owner[vms], weights=most, minlength=len(room)) <= room).all())
+
     def look(self, memory: MemoryColumns, demand: Column, free: dict[NodeId, int]) -> None:
         """Precompute these seconds, up to the first in which a node runs out of memory.
 
@@ -257,7 +281,7 @@ class MemoryAhead:
         widest = np.abs(gaps).max(axis=0)
         begins = (widest > memory.band[vms]) | ((widest > 0.0) & at_once.any(axis=0))
         restless = np.flatnonzero((begins & parts) | memory.moving[vms]).tolist()
-        seconds = 0
+        self._held_back, seconds = vms[begins & ~parts].tolist(), 0
         if len(restless) <= _MAX_RESTLESS:
             for column in restless:
                 vm = VmId(vms.item(column))
@@ -272,13 +296,10 @@ class MemoryAhead:
     def _seconds_with_room(self, memory: MemoryColumns, average: Column, free: dict[NodeId, int]) -> int:
         """Return for how many seconds all nodes have room for the targets of their VMs, and for each change."""
         vms = memory.dynamic_vms
-        assigned, parts, owner = self.assigned[vms], memory.parts[vms], self.owner[vms]
-        room = np.zeros(max(free, default=-1) + 1)
-        room[list(free)] = list(free.values())
-        # Memory only moves toward a target, so it never exceeds both its present size and the highest target.
-        most = np.maximum(memory.targets_of(vms, average.max(axis=0)) - assigned, 0.0) * parts
-        if (np.bincount(owner, weights=most, minlength=len(room)) <= room).all():
+        self._highest = memory.targets_of(vms, average.max(axis=0))
+        if self.still_has_room(memory, self.owner, free):
             return len(average)
+        assigned, parts, owner, room = self.assigned[vms], memory.parts[vms], self.owner[vms], _by_node(free)
         if (room < 0.0).any():
             return 0
         gaps = (memory.targets_of(vms, average) - assigned) * parts
@@ -291,6 +312,12 @@ class MemoryAhead:
             if room[node] < 0.0:
                 return change.tick - self.first_tick
         return seconds
+
+
+def _by_node(values: dict[NodeId, int]) -> Column:
+    column = np.zeros(max(values, default=-1) + 1)
+    column[list(values)] = list(values.values())
+    return column
 
 
 class SamplesAhead(NamedTuple):

@@ -32,6 +32,8 @@ from hvgui.engine.physics.guest_load import (
 Column = NDArray[np.float64]
 _VALUES_AHEAD, _SECONDS_AHEAD = 2**18, 1024
 """The largest block of demands: enough to hide numpy's overhead, but small enough for a short slice."""
+_BRIEF_VALUES, _BRIEF_SECONDS = 2**14, 48
+"""Tasks ask for demands only while they last, so blocks stop growing at the larger of these sizes."""
 _LONGER = 4
 """A block that was used up is followed by one that is this many times as long."""
 _FIRST_SECONDS = 16
@@ -151,7 +153,7 @@ class Guests:
     def follow_motion(self, vm: VirtualMachine, *, stands_still: bool) -> None:
         """Take into account only whether and where a VM runs."""
         row, active = vm.id, float(vm.state in _RUNS and not stands_still)
-        if self._owner[row] == vm.owner and self._active[row] == active and self._vcpus[row] == vm.vcpus:
+        if self._active.item(row) == active and self._owner.item(row) == vm.owner and self._vcpus[row] == vm.vcpus:
             return
         self._before_change()
         self._owner[row], self._active[row], self._vcpus[row] = vm.owner, active, float(vm.vcpus)
@@ -229,8 +231,8 @@ class Guests:
     def idle_processors(self, node: NodeId) -> float:
         """Return how many processors of a node are idle in the present second."""
         (mine,) = (self._owner == node).nonzero()
-        used = float((self.delivered[mine] + self._emulated[mine] * self._active[mine]).sum() + self._burden[node])
-        return max(0.0, float(self._capacities[node]) - used)
+        used = self.delivered.take(mine) + self._emulated.take(mine) * self._active.take(mine)
+        return max(0.0, self._capacities.item(node) - (float(np.add.reduce(used)) + self._burden.item(node)))
 
     @property
     def burden(self) -> Column:
@@ -373,7 +375,9 @@ class Guests:
                 apart = tick - block.ticks[-1]
                 every = 1 if each_second else apart
                 count = _LONGER * len(block.ticks) if apart == block.ticks.step else count
-            count = max(1, min(count, _SECONDS_AHEAD, _VALUES_AHEAD // max(1, len(self._owner))))
+            vms = max(1, len(self._owner))
+            count = count if each_second else min(count, max(_BRIEF_SECONDS, _BRIEF_VALUES // vms))
+            count = max(1, min(count, _SECONDS_AHEAD, _VALUES_AHEAD // vms))
             ticks = range(tick, tick + count * every, every)
             block = self._blocks[curves] = _Block(ticks, _values(curves, seed, ticks))
         return block.values[block.ticks.index(tick) :]

@@ -6,7 +6,8 @@ grow on it are paused (see `lost_access`), so that no write is lost.
 
 from __future__ import annotations
 
-from collections import Counter
+from collections import defaultdict
+from itertools import compress
 from typing import TYPE_CHECKING
 
 import numpy as np
@@ -42,6 +43,8 @@ def tick(world: World) -> None:
         return
     growth = world.guests.wanted_now(Use.GROWTH, world.cluster, world.seed)
     turns = 1 if len(growth) <= FEW_VMS else 10
+    if turns == 1 and _grow_quietly(world, growth[np.newaxis]):
+        return
     turn = world.guests.tick // BOOKED_EVERY_SECONDS % turns
     rates = growth.tolist()
     for vm_id in [vm.id for vm in _running(world, turn, turns) if rates[vm.id] > 0.0 or _rewrites(vm)]:
@@ -72,36 +75,42 @@ def pass_over(world: World, latest: int) -> int:
     first = world.next_multiple(BOOKED_EVERY_SECONDS)
     due = min(latest, first + _MINUTES_AT_ONCE * BOOKED_EVERY_SECONDS)
     minutes = range(first, due, BOOKED_EVERY_SECONDS)
-    grown = _growth_in(world, minutes) if len(minutes) > 1 and world.cluster.vm_rows <= FEW_VMS else None
-    if grown is None:
+    if len(minutes) < 2 or world.cluster.vm_rows > FEW_VMS:
         return min(first, latest)
-    for vm, each_bytes in grown:
-        larger = {disk.slot: replace(disk, file_bytes=disk.file_bytes + each_bytes) for disk in _growing(vm)}
-        world.cluster.put(replace(vm, disks=tuple(larger.get(disk.slot, disk) for disk in vm.disks)))
-        for disk in larger.values():
-            if disk.volume is not None:
-                occupy(world, disk.volume, each_bytes)
-    return due
+    return (
+        due if _grow_quietly(world, world.guests.wanted_in(Use.GROWTH, minutes, world.cluster, world.seed)) else first
+    )
 
 
-def _growth_in(world: World, minutes: range) -> list[tuple[VirtualMachine, int]] | None:
-    """Return by how much each growing disk of each VM grows. None: the minutes have to be calculated one by one."""
-    running = _running(world)
-    if any(map(_rewrites, running)):
-        return None
-    written = world.guests.wanted_in(Use.GROWTH, minutes, world.cluster, world.seed) * float(BOOKED_EVERY_SECONDS)
-    writes, grown, by_home = set(written.nonzero()[1].tolist()), [], Counter[Home]()
-    for vm in running:
-        disks = _growing(vm) if vm.id in writes else []
-        each_bytes = int((written[:, vm.id] / len(disks)).astype(np.int64).sum()) if disks else 0
-        if not each_bytes:
-            continue
-        if any(disk.shared or disk.file_bytes + each_bytes >= disk.size_bytes for disk in disks):
-            return None
-        grown.append((vm, each_bytes))
-        for disk in disks:
+def _grow_quietly(world: World, bytes_per_second: storage.Column) -> bool:
+    """Apply the growth of some minutes (row: minute, column: VM), and change each volume only once.
+
+    Returns False, with nothing changed, if a limit is near or a disk needs more care: see `_grow`.
+    """
+    cluster = world.cluster
+    if cluster.has_snapshots and any(map(_rewrites, _running(world))):
+        return False
+    rows = np.flatnonzero(bytes_per_second.any(axis=0) * world.guests.assignment()[1]).tolist()
+    writers = [(vm, disks) for row in rows if (disks := _growing(vm := cluster.vms[VmId(row)]))]
+    written = bytes_per_second[:, [vm.id for vm, _ in writers]] * float(BOOKED_EVERY_SECONDS)
+    each = (written / np.array([len(disks) for _, disks in writers])).astype(np.int64).sum(axis=0).tolist()
+    grown, by_home = [], defaultdict[Home, int](int)
+    for (vm, growing), each_bytes in compress(zip(writers, each, strict=True), each):
+        disks = list(vm.disks)
+        for disk in growing:
+            if disk.shared or disk.file_bytes + each_bytes >= disk.size_bytes:
+                return False
+            disks[disks.index(disk)] = replace(disk, file_bytes=disk.file_bytes + each_bytes)
             by_home[disk.volume, disk.lun if disk.volume is None else None] += each_bytes
-    return grown if all(more < leeway_bytes(world, home) for home, more in by_home.items()) else None
+        grown.append(replace(vm, disks=tuple(disks)))
+    if any(more_bytes >= leeway_bytes(world, home) for home, more_bytes in by_home.items()):
+        return False
+    for vm in grown:
+        cluster.put(vm)
+    for (volume, _), more_bytes in by_home.items():
+        if volume is not None:
+            occupy(world, volume, more_bytes)
+    return True
 
 
 def _grow(world: World, vm: VirtualMachine, new_bytes_per_second: float, seconds: float) -> None:

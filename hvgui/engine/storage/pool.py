@@ -125,10 +125,14 @@ def look(world: World, before: StoragePool | None = None) -> None:
     world.retire_ns = _retire_drives(world, outage)
     outage = present_outage(cluster)
     _follow_speed(world, outage)
-    running = _running(cluster, outage)
+    _follow_repairs(world, _running(cluster, outage), outage, before)
+
+
+def _follow_repairs(world: World, running: set[_Key], outage: PoolOutage, before: StoragePool) -> None:
+    """Give these repairs their speeds, report those that have begun or ended, and plan the next look."""
     _follow_flows(world, running, outage)
     _set_rates(world, running)
-    _report(world, before)
+    _report(world, before, outage)
     _sample_writes(world)
     _plan(world)
 
@@ -179,9 +183,9 @@ def count_bytes(world: World) -> None:
     pool = world.cluster.pool
     if pool.counted_ns == world.now_ns or not any(volume.repairs for volume in pool.volumes):
         return
-    seconds, used = in_seconds(world.now_ns - pool.counted_ns), _used_bytes(world.cluster)
+    seconds, used = in_seconds(world.now_ns - pool.counted_ns), _used_bytes(world.cluster) if world.pool_writes else {}
     raw = Counter[tuple[NodeId, int]]()
-    for drive in pool.drives:
+    for drive in pool.drives if world.pool_writes else ():
         if not drive.is_cache:
             raw[drive.key] = drive.size_bytes
             raw[(drive.node, 0)] += drive.size_bytes
@@ -201,8 +205,9 @@ def count_bytes(world: World) -> None:
         return replace(repair, total_bytes=repair.total_bytes + more, left_bytes=repair.left_bytes + more)
 
     def unfinished(volume: PoolVolume) -> list[Repair]:
-        repairs = (counted(volume, repair) for repair in volume.repairs)
-        return [repair for repair in repairs if repair.left_bytes >= 1.0 or not repair.bytes_per_second]
+        return [
+            it for one in volume.repairs if (it := counted(volume, one)).left_bytes >= 1.0 or not it.bytes_per_second
+        ]
 
     _put_repairs(world, {volume.lun: unfinished(volume) for volume in pool.volumes})
     world.pool_writes = {lun: (rate, used[lun]) for lun, (rate, _) in world.pool_writes.items()}
@@ -218,10 +223,9 @@ def _used_bytes(cluster: Cluster) -> dict[LunId, int]:
 def _sample_writes(world: World) -> None:
     """Note how fast the guests write to the volumes that a node or drive is missing from."""
     cluster = world.cluster
-    waiting = (
-        one for one in cluster.pool.volumes if not all(it.bytes_per_second or it.is_rebuild for it in one.repairs)
-    )
-    luns = [volume.lun for volume in waiting if cluster.luns[volume.lun].up]
+    volumes = cluster.pool.volumes
+    waiting = {one.lun: None for one in volumes for it in one.repairs if not (it.bytes_per_second or it.is_rebuild)}
+    luns = [lun for lun in waiting if cluster.luns[lun].up]
     world.pool_writes = {}
     if luns:
         layout, used = storage_io.layout_of(world), _used_bytes(cluster)
@@ -416,11 +420,12 @@ def rates_changed(world: World) -> None:
 @handles(RepairSpeedDue)
 def _repair_speed_due(world: World, _entry: RepairSpeedDue) -> None:
     if _only_count(world):
-        volumes = world.cluster.pool.volumes
-        _set_rates(
-            world, {(one.lun, it.node, it.drive) for one in volumes for it in one.repairs if it.bytes_per_second}
-        )
+        _set_rates(world, _copying(world.cluster.pool))
         _plan(world)
+
+
+def _copying(pool: StoragePool) -> set[_Key]:
+    return {(one.lun, it.node, it.drive) for one in pool.volumes for it in one.repairs if it.bytes_per_second}
 
 
 @handles(PoolDue)
@@ -431,14 +436,18 @@ def _pool_due(world: World, _entry: PoolDue) -> None:
 
 
 def _only_count(world: World) -> bool:
-    """Count the bytes. If a repair has finished or a drive is to be retired, look at everything and return False."""
+    """Count the bytes. If a repair has finished or a drive is to be retired, follow that up and return False."""
     before = world.cluster.pool
     count_bytes(world)
     counts = [sum(len(volume.repairs) for volume in pool.volumes) for pool in (before, world.cluster.pool)]
-    if counts[0] == counts[1] and world.retire_ns != world.now_ns:
+    if world.retire_ns == world.now_ns:
+        look(world, before)
+    elif counts[0] != counts[1]:
+        # Only volumes that are online are repaired, so the end of a repair changes nothing but the other repairs.
+        _follow_repairs(world, _copying(world.cluster.pool), present_outage(world.cluster), before)
+    else:
         _sample_writes(world)
         return True
-    look(world, before)
     return False
 
 
@@ -467,7 +476,7 @@ def _plan(world: World) -> None:
 # Events and operations
 
 
-def _report(world: World, before: StoragePool) -> None:
+def _report(world: World, before: StoragePool, outage: PoolOutage) -> None:
     """Report the volumes that aren't healthy anymore, and keep one operation for each volume that is being repaired."""
     cluster, pool = world.cluster, world.cluster.pool
     were = {volume.lun: volume for volume in before.volumes}
@@ -477,15 +486,17 @@ def _report(world: World, before: StoragePool) -> None:
         world.tell("pool-volume-degraded", text, Level.WARNING)
     going = {one.lun: one for one in cluster.operations.running if one.request == REPAIR}
     began, healed = list[LunId](), list[LunId]()
+    repairing = {key[0] for key in _copying(pool)}
     for volume in pool.volumes:
-        if volume.is_repairing and volume.lun not in going:
+        if volume.lun in repairing and volume.lun not in going:
             began.append(volume.lun)
             _begin(world, volume.lun)
-        elif not volume.is_repairing and volume.lun in going:
-            _end(world, going[volume.lun], volume, were[volume.lun])
+        elif volume.lun not in repairing and volume.lun in going:
+            _end(world, going[volume.lun], volume, were[volume.lun], outage)
             healed += [] if volume.repairs else [volume.lun]
     if began:
-        parts = [repair_progress(pool, lun=lun) for lun in began]
+        is_all = len(began) == sum(bool(volume.repairs) for volume in pool.volumes)
+        parts = [repair_progress(pool)] if is_all else [repair_progress(pool, lun=lun) for lun in began]
         left = format_bytes(sum(one.total_bytes - one.done_bytes for one in parts))
         seconds = max(one.seconds_left for one in parts)
         takes = f", which takes about {format_seconds(rounded(seconds))}" if math.isfinite(seconds) else ""
@@ -493,7 +504,7 @@ def _report(world: World, before: StoragePool) -> None:
     if healed:
         world.tell("repair-ended", f"{_names_are(cluster, healed)} healthy again")
     # Rolling maintenance may be waiting for this.
-    world.unplaced = world.unplaced or (bool(going) and not pool.is_repairing)
+    world.unplaced = world.unplaced or (bool(going) and not repairing)
 
 
 def _begin(world: World, lun: LunId) -> None:
@@ -505,9 +516,9 @@ def _begin(world: World, lun: LunId) -> None:
     cluster.put(cluster.operations.begun(operation))
 
 
-def _end(world: World, operation: Operation, volume: PoolVolume, before: PoolVolume) -> None:
+def _end(world: World, operation: Operation, volume: PoolVolume, before: PoolVolume, outage: PoolOutage) -> None:
     left = {(one.node, one.drive) for one in volume.repairs}
-    lacks = why_unhealthy(world.cluster, volume.lun)
+    lacks = why_unhealthy(world.cluster, volume.lun) if left or outage else ""
     if any(one.bytes_per_second and (one.node, one.drive) in left for one in before.repairs):
         text = f"The repair of {operation.subject} was suspended because {lacks}. It continues as soon as it can."
         operations.end(world, operation, TaskState.CANCELLED, text)
