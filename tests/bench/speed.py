@@ -58,7 +58,8 @@ class Row(NamedTuple):
 
     lines: Sequence[Line]
     turns: int = 3
-    baseline: str = BASELINE
+    baseline: str | None = BASELINE
+    """None: earlier commits can't do this work."""
 
 
 def table_rows(size: str) -> dict[str, Row]:
@@ -69,6 +70,15 @@ def table_rows(size: str) -> dict[str, Row]:
 
     def cluster(nodes: int, vms: int) -> str:
         return f"{nodes} nodes with {vms:,} VMs"
+
+    def repair(kind: str) -> list[Line]:
+        nodes, vms, seconds = pick((16, 400, 3600), (8, 160, 1200), (3, 6, 600))
+        pool, san = (("repair", nodes, vms, storage, kind, seconds) for storage in ("direct", "san"))
+        return [
+            Line(f"{seconds // 60} min of {kind} in a pool, {cluster(nodes, vms)}", pool),
+            Line("The same lab on a SAN", san),
+            Line("The pool, relative to the SAN", pool, per=(san, "value"), limit=2),
+        ]
 
     day, hour = pick(24, 2, 0.01), pick(1, 0.2, 0.01)
     samples = (("article-lab", 7), ("small-business", 25), ("todays-business", 80))
@@ -107,6 +117,7 @@ def table_rows(size: str) -> dict[str, Row]:
             ],
             turns=2,
         ),
+        "pool": Row([*repair("resync"), *repair("rebuild")], baseline=None),
         "start": Row(
             [
                 Line("Start until the window is painted", start),
@@ -229,7 +240,10 @@ def line_cells(line: Line, before: Results | None, after: Results, *, has_aim: b
 
 def table_lines(rows: dict[str, Row], asked: argparse.Namespace, folder: Path) -> Iterator[str]:
     """Yield the table in Markdown, each row as soon as it has been measured."""
-    baselines = {name: [] if asked.alone else [asked.against or row.baseline] for name, row in rows.items()}
+    baselines = {
+        name: [] if asked.alone or row.baseline is None else [asked.against or row.baseline]
+        for name, row in rows.items()
+    }
     sources = {}
     for commit in dict.fromkeys([*(one for commits in baselines.values() for one in commits), asked.commit]):
         sources[commit] = TOP if commit is None else unpack(commit, folder)

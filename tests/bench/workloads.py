@@ -115,6 +115,37 @@ def site_failure(nodes: int, vms: int) -> Work:
     return work
 
 
+def repair(nodes: int, vms: int, storage: str, kind: str, seconds: int) -> Work:
+    """Let time pass while a pool with 4 volumes per node repairs. `storage` "san" is the same lab without a pool.
+
+    For a "resync", a node comes back after it was down for as long. For a "rebuild", a drive has failed.
+    """
+    from msgspec.structs import replace
+
+    from hvgui.exchange.building.lab_plan import HYPERCONVERGED, typical_vm_mix
+    from hvgui.exchange.building.new_lab import build_lab_cluster
+    from hvgui.requests.nodes.failures import CrashNode, PowerOnNode
+    from hvgui.requests.storage.pool import FailDrive
+
+    plan = replace(HYPERCONVERGED, storage=storage, nodes=nodes, volumes=4 * nodes, machines=typical_vm_mix(vms))
+    run = _Run(build_lab_cluster(plan))
+    if kind == "resync":
+        run.ask(CrashNode(1))
+    elif storage != "san":
+        run.ask(FailDrive(1, 1))
+    # A failed drive is given up after 15 minutes.
+    start_ns = (seconds if kind == "resync" else 899) * _SECOND_NS
+    run.advance_to(start_ns)
+
+    def work() -> None:
+        if kind == "resync":
+            run.ask(PowerOnNode(1))
+        run.advance_to(start_ns + seconds * _SECOND_NS)
+        assert storage == "san" or any(event.code == "repair-began" for event in run.recorder.events), "no repair"
+
+    return work
+
+
 def what_if(nodes: int, vms: int) -> Work:
     """Analyze the failure of each node, without worker processes."""
     from hvgui.lab.what_if.study import cases_of, study
@@ -173,7 +204,8 @@ def clicks(source: Path, name: str, *parts: str) -> Figures:
 
 
 ENGINE_WORKLOADS = {
-    one.__name__: one for one in (sample_hours, rolling_maintenance, storm, site_failure, what_if, validation, copies)
+    one.__name__: one
+    for one in (sample_hours, rolling_maintenance, storm, site_failure, repair, what_if, validation, copies)
 }
 """Each builds its lab, which isn't measured, and returns the work."""
 WINDOW_WORKLOADS = {one.__name__: one for one in (start, clicks)}

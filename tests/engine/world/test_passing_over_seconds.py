@@ -16,6 +16,7 @@ from engine_world import CLIENTS, NODE1, NODE2, guest
 from hvgui import Lab
 from hvgui.cluster.records.balancing import LoadWatch, PowerSaving, WatchMode
 from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.pool import Drive
 from hvgui.cluster.records.vm_settings import CurveKind, Load, LoadCurve
 from hvgui.cluster.records.vms import VirtualMachine, memory_files
 from hvgui.cluster.values.ids import VmId
@@ -25,18 +26,20 @@ from hvgui.engine.new_world import new_world
 from hvgui.engine.run import advance_to, apply
 from hvgui.engine.saving.saved_world import restore, snapshot
 from hvgui.engine.state.world import Recorder, World
+from hvgui.exchange.building.cluster_builder import with_pool
 from hvgui.requests.balancing.load_balancing import SetLoadWatch
 from hvgui.requests.core.request import Request
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.network.cluster_networks import CutLink
 from hvgui.requests.nodes.failures import CrashNode, PowerOnNode
+from hvgui.requests.storage.pool import FailDrive
 from hvgui.requests.vms.lifecycle import StartVm, TurnOffVm
 from hvgui.requests.vms.memory_and_processors import SetLoad
 from hvgui.requests.vms.snapshots import TakeSnapshot
 from memory_labs import dynamic_guest, memory_record
 
 SECONDS = 2_400
-SEEDS = range(10)
+SEEDS, POOL_SEEDS = range(10), (10, 11)
 Script = list[tuple[int, Request]]
 
 
@@ -83,6 +86,10 @@ def _drawn(seed: int) -> tuple[ClusterRecord, Script]:
         (CutLink(NODE2, CLIENTS), TakeSnapshot(vm)),
     ]
     moments = sorted(random.randrange(SECONDS * NANOSECONDS) for _ in range(2))
+    if seed in POOL_SEEDS:
+        drives = [Drive(node.id, number) for node in record.nodes for number in range(1, 17)]
+        record, moments = with_pool(record, drives), [moment // 4 for moment in moments]
+        choices[3] = (FailDrive(NODE2, 1), LiveMigrate(vm, NODE2))
     return record, [(0, SetLoadWatch(watch)), *zip(moments, choices[seed % 4], strict=True)]
 
 
@@ -114,7 +121,7 @@ def _lived(seed: int, sink: Watcher, step_ns: Callable[[], int] | None = None) -
     return sink.events, sink.tasks, world.cluster.record(), states
 
 
-@pytest.mark.parametrize("seed", SEEDS)
+@pytest.mark.parametrize("seed", [*SEEDS, *POOL_SEEDS])
 def test_result_depends_neither_on_steps_nor_on_a_watcher(seed: int) -> None:
     each, none, some, random = Watcher(1), Watcher(0), Watcher(97), Random(seed)
     expected = _lived(seed, each)
@@ -131,6 +138,32 @@ def test_drawn_clusters_reach_every_kind_of_threshold() -> None:
         _lived(seed, sink)
     wanted = {"tip-raised", "tip-withdrawn", "storage-low", "paused-critical", "power-off", "power-on"}
     assert wanted | {"protected-network-lost"} <= {event.code for event in sink.events}
+
+
+@pytest.mark.parametrize("seed", POOL_SEEDS)
+def test_drawn_pools_are_repaired(seed: int) -> None:
+    sink = Watcher(0)
+    _lived(seed, sink)
+    assert {"pool-volume-degraded", "repair-began", "repair-ended"} <= {event.code for event in sink.events}
+
+
+@pytest.mark.parametrize(("seed", "gigabytes"), [(0, 30), (1, 12), (2, 9), (3, 7), (4, 6), (5, 8)])
+def test_memory_that_is_calculated_ahead_follows_migrations(
+    seed: int, gigabytes: int, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    def lived() -> list[object]:
+        random, sink = Random(seed), Recorder()
+        world, states = new_world(memory_record([_vm(random, one, 0.3) for one in range(9)], gigabytes, 3), seed), []
+        for _ in range(25):
+            advance_to(world, world.now_ns + random.randrange(40 * NANOSECONDS), sink)
+            apply(world, LiveMigrate(VmId(random.randrange(9)), random.choice(list(world.cluster.nodes))), sink)
+            states.append(snapshot(world))
+        assert sink.tasks
+        return [sink.events, states]
+
+    ahead = lived()
+    monkeypatch.setattr("hvgui.engine.dynamic_memory._outlook", lambda *_: None)
+    assert lived() == ahead
 
 
 def test_callers_that_name_no_interval_see_every_second() -> None:
