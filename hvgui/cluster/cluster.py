@@ -211,7 +211,7 @@ class Cluster:
         elif kind in _SETTINGS:
             setattr(self, _SETTINGS[kind], record)
         else:
-            if isinstance(record, Link | StoragePath | DetachedDisk | VirtualSwitch):
+            if isinstance(record, (Link, StoragePath, DetachedDisk, VirtualSwitch)):
                 key = record.key
             if isinstance(record, DetachedDisk):
                 self._on_storage.count_detached(self.detached_disks.get(record.key), record)
@@ -220,7 +220,7 @@ class Cluster:
                 self.memory_changes += 1
             elif isinstance(record, Volume):
                 self.last_volume_id = max(self.last_volume_id, record.id)
-            if isinstance(record, Node | Network | Link | San):
+            if isinstance(record, (Node, Network, Link, San)):
                 self.remembered = {}
             getattr(self, _TABLES[kind])[key] = record
         self._changed[(kind, key)] = record
@@ -544,7 +544,7 @@ class StorageIndex:
         if before is None or after is None or before.snapshots is not after.snapshots:
             self._count_frozen(before, -1)
             self._count_frozen(after, +1)
-        if old is new:
+        if old is new or _are_on_same_volumes(old, new):
             return
         self._count(old, -1)
         self._count(new, +1)
@@ -591,6 +591,12 @@ class StorageIndex:
         for disk in disks:
             if disk.lun is not None and disk.volume is None and disk.kind is not DiskKind.PHYSICAL:
                 self._used[disk.lun] = self._used.get(disk.lun, 0) + sign * disk.file_bytes
+
+
+def _are_on_same_volumes(old: tuple[VirtualDisk, ...], new: tuple[VirtualDisk, ...]) -> bool:
+    """Return whether all disks are on the volumes that they were on. Volumes count their used space themselves."""
+    volumes = [disk.volume for disk in old]
+    return None not in volumes and volumes == [disk.volume for disk in new]
 
 
 def _homes(disks: Iterable[VirtualDisk]) -> dict[_Home, None]:

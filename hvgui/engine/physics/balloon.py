@@ -89,12 +89,13 @@ def averaged(average: Column, demand: Column, at_once: NDArray[np.bool_]) -> Col
     if at_once.size - np.count_nonzero(at_once) <= _FEW_A_SECOND * len(demand):
         _average_one_by_one(found, at_once)
         return found[1:]
-    has_zeros = not found.all()
+    # With an array instead of a number, numpy has nothing to convert in each second.
+    has_zeros, share = not found.all(), np.full(len(average), AVERAGED_SHARE)
     for last, wants, mean, anew in zip(found, demand, found[1:], at_once, strict=False):
         np.subtract(wants, last, out=mean)
-        np.multiply(mean, AVERAGED_SHARE, out=mean)
+        np.multiply(mean, share, out=mean)
         np.add(mean, last, out=mean)
-        np.copyto(mean, wants, where=anew | (last <= 0.0) if has_zeros else anew)
+        np.putmask(mean, anew | (last <= 0.0) if has_zeros else anew, wants)
     return found[1:]
 
 

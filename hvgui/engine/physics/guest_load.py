@@ -39,6 +39,8 @@ class Use(enum.Enum):
     NETWORK = (RandomStream.NETWORK_NOISE, RandomStream.NETWORK_BURST)
     GROWTH = (RandomStream.GROWTH_NOISE, RandomStream.GROWTH_BURST)
 
+    __hash__ = object.__hash__  # Looked up every second, and that of enums is written in Python.
+
     @property
     def noise(self) -> RandomStream:
         """Return the source of small random changes."""

@@ -59,6 +59,13 @@ class _Terms(NamedTuple):
     claims: Claims | None
 
 
+class _Unusual(NamedTuple):
+    """Which rare settings any VM has. They change far less often than the terms."""
+
+    emulation: bool
+    claims: bool
+
+
 class Guests:
     """Tables with a row for each VM ID."""
 
@@ -80,6 +87,7 @@ class Guests:
         "_terms",
         "_translation",
         "_unshared",
+        "_unusual",
         "_vcpus",
         "_weight",
         "_with_drivers",
@@ -99,6 +107,7 @@ class Guests:
         self._unshared: tuple[Curves, int] | None = None
         """The curves and the seed of the present second, until its shares have been calculated."""
         self._terms: _Terms | None = None
+        self._unusual: _Unusual | None = None
         self._owner = np.zeros(rows, dtype=np.int64)
         self._active = np.zeros(rows)
         self._vcpus: Column = np.zeros(rows)
@@ -121,7 +130,7 @@ class Guests:
         """Return an independent copy."""
         copy = Guests.__new__(Guests)
         copy.tick, copy._delivered, copy._pace, copy.work = self.tick, self._delivered, self._pace, self.work
-        copy._unshared, copy._terms = self._unshared, self._terms
+        copy._unshared, copy._terms, copy._unusual = self._unshared, self._terms, self._unusual
         copy._owner, copy._active, copy._vcpus = self._owner.copy(), self._active.copy(), self._vcpus.copy()
         copy._assigned, copy._weight, copy._limit = self._assigned.copy(), self._weight.copy(), self._limit.copy()
         copy._reserve, copy._emulated = self._reserve.copy(), self._emulated.copy()
@@ -175,7 +184,7 @@ class Guests:
     def forget(self, vm: VmId) -> None:
         """Clear the row of a deleted VM."""
         self._before_change()
-        self._owner[vm], self._with_drivers[vm] = 0, True
+        self._owner[vm], self._with_drivers[vm], self._unusual = 0, True, None
         for names, value in ((_SETTINGS, 0.0), (_ONES, 1.0)):
             for name in names:
                 getattr(self, name)[vm] = value
@@ -190,7 +199,7 @@ class Guests:
         if (self._weight[row], self._reserve[row], self._limit[row], self._emulated[row]) != (*claims, emulated):
             self._before_change()
             self._weight[row], self._reserve[row], self._limit[row] = claims
-            self._emulated[row] = emulated
+            self._emulated[row], self._unusual = emulated, None
 
     def assign(self, vm: VmId, assigned_bytes: int) -> None:
         """Update only the VM's memory."""
@@ -311,30 +320,25 @@ class Guests:
         if self._unshared is None:
             return
         (curves, seed), self._unshared = self._unshared, None
-        if self._terms is None:
-            self._terms = _Terms(self._vcpus * self._active, self._left_for_guests(), self._claims())
-        running_vcpus, left, claims = self._terms
+        running_vcpus, left, claims = self._terms = self._terms or self._read_terms()
         wants = np.minimum(self._from(self.tick, curves, seed)[:1], self._limit) * running_vcpus
         self._delivered = share_processors(wants, self._owner, left, claims)[0]
         usual = curves.usual * self._vcpus
         self._pace = np.divide(self._delivered, usual, out=self._active.copy(), where=usual > 0.0)
 
-    def _left_for_guests(self) -> Column:
-        """Return each node's processor capacity that is left after device emulation."""
+    def _read_terms(self) -> _Terms:
+        """Return the terms. Guests get the processors that the nodes' own work and device emulation leave."""
+        if self._unusual is None:
+            has_claims = (self._weight != 1.0).any() or self._reserve.any()
+            self._unusual = _Unusual(bool(self._emulated.any()), bool(has_claims))
         left = self._capacities
-        if self._burden.any():
+        if np.count_nonzero(self._burden):
             # Hyper-V gives VMs priority on the processors. Its own work gets at most half of them.
             left = left - np.minimum(self._burden, left / 2.0)
-        if not self._emulated.any():
-            return left
-        taken = np.bincount(self._owner, weights=self.emulation, minlength=len(self._capacities))
-        return np.maximum(left - taken, 0.0)
-
-    def _claims(self) -> Claims | None:
-        """Return weights and reserves. None: all have the default."""
-        if (self._weight == 1.0).all() and not self._reserve.any():
-            return None
-        return Claims(self._weight, self._reserve * self._vcpus * self._active)
+        if self._unusual.emulation:
+            left = np.maximum(left - np.bincount(self._owner, weights=self.emulation, minlength=len(left)), 0.0)
+        claims = Claims(self._weight, self._reserve * self._vcpus * self._active) if self._unusual.claims else None
+        return _Terms(self._vcpus * self._active, left, claims)
 
     # Demand
 

@@ -96,13 +96,13 @@ def _grow_quietly(world: World, bytes_per_second: storage.Column) -> bool:
     each = (written / np.array([len(disks) for _, disks in writers])).astype(np.int64).sum(axis=0).tolist()
     grown, by_home = [], defaultdict[Home, int](int)
     for (vm, growing), each_bytes in compress(zip(writers, each, strict=True), each):
-        disks = list(vm.disks)
+        larger = {}
         for disk in growing:
             if disk.shared or disk.file_bytes + each_bytes >= disk.size_bytes:
                 return False
-            disks[disks.index(disk)] = replace(disk, file_bytes=disk.file_bytes + each_bytes)
+            larger[id(disk)] = replace(disk, file_bytes=disk.file_bytes + each_bytes)
             by_home[disk.volume, disk.lun if disk.volume is None else None] += each_bytes
-        grown.append(replace(vm, disks=tuple(disks)))
+        grown.append(replace(vm, disks=tuple([larger.get(id(disk), disk) for disk in vm.disks])))
     if any(more_bytes >= leeway_bytes(world, home) for home, more_bytes in by_home.items()):
         return False
     for vm in grown:
