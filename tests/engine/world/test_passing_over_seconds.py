@@ -166,6 +166,17 @@ def test_memory_that_is_calculated_ahead_follows_migrations(
     assert lived() == ahead
 
 
+def test_arriving_vm_takes_the_room_that_was_calculated_ahead() -> None:
+    rising = LoadCurve(CurveKind.RAMP, 0.8, 2.0, 30.0, 200.0)
+    grower = replace(dynamic_guest(0), load=Load(memory=rising))
+    world = new_world(memory_record([grower, guest(1, 1, 2)], gigabytes=4))
+    advance_to(world, 100 * NANOSECONDS, Recorder())
+    assert apply(world, LiveMigrate(VmId(1), grower.owner), Recorder()).accepted
+    advance_to(world, 300 * NANOSECONDS, Recorder())
+    assert world.cluster.vms[grower.id].assigned_bytes == 2 * GIB
+    assert world.cluster.free_bytes_on(grower.owner) == 0
+
+
 def test_callers_that_name_no_interval_see_every_second() -> None:
     class Counting(Recorder):
         seconds = 0
