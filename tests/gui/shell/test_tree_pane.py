@@ -216,3 +216,17 @@ def test_tree_begins_right_below_the_filter(window: MainWindow, inventory: TreeP
     inventory.line.clear()
     QApplication.processEvents()
     assert inventory.tree.y() == top
+
+
+def test_a_change_of_several_rows_visits_none_of_the_rows_expanded_between_them(
+    inventory: TreePane, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    model, visited = inventory._model, []
+    inventory.tree.expandAll()
+    root = model.index(0, 0)
+    first, last = model.index(0, 0, root), model.index(model.rowCount(root) - 1, 1, root)
+    monkeypatch.setattr("hvgui.gui.tables.tree_model.kind_of", lambda key: visited.append(key) or Kind.VM)
+    model.dataChanged.emit(first, last)
+    assert not visited
+    model.dataChanged.emit(first, first.siblingAtColumn(1))
+    assert visited

@@ -65,7 +65,6 @@ from hvgui.requests.migration.quick_migration import MoveVm
 _NOBODY: tuple[tuple[VmId, ...], NodeId | None] = ((), None)
 _INSET = 3
 """Space in pixels before the first arrow."""
-_MANY_ROWS = 200
 _MODIFIERS = Qt.KeyboardModifier.AltModifier | Qt.KeyboardModifier.ControlModifier
 
 _LEFT = int(Qt.AlignmentFlag.AlignLeft | Qt.AlignmentFlag.AlignVCenter | Qt.TextFlag.TextSingleLine)
@@ -145,8 +144,9 @@ class Tree(QTreeView):
         last: QModelIndex | QPersistentModelIndex,
         roles: Sequence[int] = (),
     ) -> None:
-        """Only repaint after a change of many rows. Qt would ask each of them whether it now has children."""
-        if last.row() - first.row() > _MANY_ROWS and not QAccessible.isActive():
+        """Only repaint after a change of several rows. Qt would ask each of them whether it now has children, and
+        also the thousands of rows that may be expanded between them."""
+        if last.row() > first.row() and not QAccessible.isActive():
             self.viewport().update()
         else:
             super().dataChanged(first, last, list(roles))
