@@ -5,5 +5,5 @@ and a `graph_panel` stacks charts. Dialogs use `live_chart`, and charts that pai
 as `bar_chart` does.
 
 Call `history.history_of(bridge)` once as soon as the bridge exists, so that graphs include what happened before they
-are opened. pyqtgraph is imported when the first chart is shown, because it would double the start time.
+are opened. pyqtgraph is imported only after a lab has opened, because it would double the start time.
 """

@@ -1,7 +1,7 @@
 """A typed wrapper for pyqtgraph, and the plain values that describe what it draws.
 
 It is optimized for speed: pens of width 1 without antialiasing, no automatic ranges, no checks for finite values, own
-rulers and grid, and decimated points. pyqtgraph is imported when the first plot is created.
+rulers and grid, and decimated points. pyqtgraph is imported by the first plot, unless it has been preloaded.
 """
 
 from __future__ import annotations

@@ -3,19 +3,23 @@
 from __future__ import annotations
 
 import contextlib
+import importlib
 import signal
 import socket
 import sys
+import threading
 from collections.abc import Callable, Iterator
 from functools import partial
 from types import FrameType
 from typing import TYPE_CHECKING
 
+from PySide6 import QtCore, QtGui, QtWidgets
 from PySide6.QtCore import QEvent, QObject, QSocketNotifier, Qt, QTimer, Signal
 from PySide6.QtGui import QFileOpenEvent
 from PySide6.QtWidgets import QApplication, QMessageBox
 
 from hvgui.cluster.values.units import format_clock
+from hvgui.gui.model.scheduling import Slices, importing
 from hvgui.gui.shell.error_handling import ErrorReporter, GarbageCollector, Log
 from hvgui.gui.shell.main_window import MainWindow
 from hvgui.gui.shell.opening import LAB_SUFFIX, Opened, Opener, OpeningFailure, WhatToOpen, remember_size, what_to_open
@@ -35,6 +39,15 @@ if TYPE_CHECKING:
     from hvgui.lab.running.session import Session
 
 _REPORTED_EVENTS = 30
+_PRELOADED = (
+    "hvgui.gui.graphs.graph_panel",
+    "hvgui.gui.graphs.metric_panels",
+    "hvgui.gui.graphs.live_migration_panel",
+    "hvgui.gui.vm_settings.memory_page",
+    "hvgui.gui.vm_settings.window",
+)
+_QT_NAMES_PER_STEP = 30
+_PRELOAD_REST_MS = 25
 
 
 class QtApplication(QApplication):
@@ -110,6 +123,7 @@ class Application(QObject):
         self._wanted = WhatToOpen()
         self._opener = Opener(self)
         self._collector = GarbageCollector(self)
+        self._preloader = Preloader(self)
         self._unsaved = UnsavedLab(self)
         self.faults = ErrorReporter(self)
         self._opener.opened.connect(self._take)
@@ -183,6 +197,7 @@ class Application(QObject):
     def close(self) -> None:
         """Stop everything that was started. A second call has no effect."""
         self._opener.close()
+        self._preloader.stop()
         self._leave()
         self._collector.stop()
         self.faults.stop()
@@ -216,6 +231,7 @@ class Application(QObject):
         if opened.findings:
             self._show_findings(opened)
         self._collector.settle()
+        self._preloader.start()
 
     def _plan_for_table(self, table: OpenedTable) -> None:
         """Open the planning wizard, because a table of VMs isn't a lab yet."""
@@ -312,6 +328,46 @@ class Application(QObject):
         if self.session is not None:
             self.session.close()
             self.session = None
+
+
+class Preloader(QObject):
+    """Imports what the first graph and the first settings window need, so that those clicks don't wait for it."""
+
+    def __init__(self, parent: QObject) -> None:
+        super().__init__(parent)
+        self._slices = Slices("preload", self, steps=1, rest_ms=_PRELOAD_REST_MS)
+        self._thread: threading.Thread | None = None
+
+    def start(self) -> None:
+        """Begin in small steps, unless pyqtgraph is there or on its way."""
+        if self._thread is None and "pyqtgraph" not in sys.modules:
+            self._slices.begin(self._steps(), at_once=False)
+
+    def stop(self) -> None:
+        """Skip the remaining steps, and wait for an import that has begun."""
+        self._slices.stop()
+        if self._thread is not None:
+            self._thread.join()
+
+    def _steps(self) -> Iterator[None]:
+        # PySide builds each class when it is first named, and pyqtgraph names them all. That is half of its import
+        # time, and it must happen on this thread, which could otherwise meet a class that is half built.
+        for module in (QtCore, QtGui, QtWidgets):
+            for number, name in enumerate(dir(module), start=1):
+                getattr(module, name)
+                if number % _QT_NAMES_PER_STEP == 0:
+                    yield
+        # The rest can't be divided into steps. It defines classes, but creates no QObject.
+        self._thread = threading.Thread(target=_import_pyqtgraph, name="hvgui-preload")
+        self._thread.start()
+        while self._thread.is_alive():
+            yield
+        yield from importing(*_PRELOADED)
+
+
+def _import_pyqtgraph() -> None:
+    with contextlib.suppress(ImportError):  # The first graph tries again and reports it.
+        importlib.import_module("pyqtgraph")
 
 
 class UnsavedLab(QObject):

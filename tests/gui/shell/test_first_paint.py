@@ -113,3 +113,27 @@ def test_the_overview_does_not_wait_for_pyqtgraph() -> None:
     code = "import sys, hvgui.gui.features.overview.tab; print('pyqtgraph' in sys.modules)"
     child = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, check=True)
     assert child.stdout.strip() == "False"
+
+
+_PRELOAD = """
+import sys
+import shiboken6
+from PySide6.QtCore import QEventLoop, QObject
+from PySide6.QtWidgets import QApplication
+from hvgui.gui.shell.application import Preloader
+
+application = QApplication([])
+preloader = Preloader(application)
+preloader.start()
+print("pyqtgraph" in sys.modules)
+while "hvgui.gui.vm_settings.window" not in sys.modules:
+    application.processEvents(QEventLoop.ProcessEventsFlag.WaitForMoreEvents)
+preloader.stop()
+objects = [one for one in shiboken6.getAllValidWrappers() if isinstance(one, QObject)]
+print("pyqtgraph" in sys.modules, all(one.thread() is application.thread() for one in objects))
+"""
+
+
+def test_preloading_imports_pyqtgraph_later_and_leaves_no_object_on_another_thread() -> None:
+    child = subprocess.run([sys.executable, "-c", _PRELOAD], capture_output=True, text=True, check=True, timeout=120)
+    assert child.stdout.split() == ["False", "True", "True"]
