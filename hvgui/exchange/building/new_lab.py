@@ -123,15 +123,9 @@ def _on_dedicated_lun(cluster: ClusterBuilder, vm: VirtualMachine, san: SanId) -
 
 
 def _add_volumes(cluster: ClusterBuilder, plan: LabPlan, layout: LabLayout) -> None:
-    """Add the planned volumes, each large enough for the disks and memory files of the fullest."""
+    """Add the planned volumes, which are all of one size."""
     used, files = cluster.disk_bytes()[1], memory_files(cluster.base.profile, cluster.vms.values())
-    needed = max(disks + files[VolumeId(row)] for row, disks in enumerate(clustered_disk_bytes(plan, layout)))
-    # Without VMs, leave space for the memory files of as many as the nodes can run.
-    size = plan.volume_bytes or _stepped(max(needed or plan.nodes * plan.memory_bytes, _STEP_BYTES))
-    if plan.is_direct and not (plan.volume_bytes or needed):
-        size = min(size, max(_STEP_BYTES, _usable_bytes(plan) // plan.volumes // _STEP_BYTES * _STEP_BYTES))
-    if plan.is_direct and (problem := next(_pool_room(plan, size), "")):
-        raise ValueError(problem)
+    size = _volume_bytes(plan, layout)
     for row in range(plan.volumes):
         san, used_bytes = SanId(row % plan.storage_systems), min(size, used[row] + files[VolumeId(row)])
         node = _coordinator(plan, row, san)
@@ -139,6 +133,22 @@ def _add_volumes(cluster: ClusterBuilder, plan: LabPlan, layout: LabLayout) -> N
         cluster.add_volume(
             name, lun_name_of(name) if plan.is_direct else f"LUN{row + 1}", size, node, san=san, used_bytes=used_bytes
         )
+
+
+def _volume_bytes(plan: LabPlan, layout: LabLayout) -> int:
+    """Return the size of each volume. Unless the plan gives it, the disks and memory files of the fullest fit."""
+    if plan.volume_bytes:
+        return plan.volume_bytes
+    needed = clustered_disk_bytes(plan, layout)
+    for number, vm in enumerate(layout.placed):
+        needed[plan.volume_of(number, vm.node)] += 0 if vm.is_controller else vm.memory_bytes
+    if any(needed):
+        return _stepped(max(needed))
+    # Without VMs, leave space for the memory files of as many as the nodes can run.
+    size = _stepped(plan.nodes * plan.memory_bytes)
+    if plan.is_direct:
+        return min(size, max(_STEP_BYTES, _usable_bytes(plan) // plan.volumes // _STEP_BYTES * _STEP_BYTES))
+    return size
 
 
 def drives_of(plan: LabPlan) -> tuple[Drive, ...]:
@@ -536,7 +546,7 @@ def _places(plan: LabPlan, layout: LabLayout) -> Iterator[str]:
 def _room(plan: LabPlan) -> Iterator[str]:
     """Check that the volumes are large enough for their disks at maximum size."""
     if plan.is_direct:
-        yield from _pool_room(plan, plan.volume_bytes or _stepped(max(clustered_disk_bytes(plan, layout_of(plan)))))
+        yield from _pool_room(plan, _volume_bytes(plan, layout_of(plan)))
     if not plan.shared_volumes or not plan.volume_bytes:
         return
     needed = max(clustered_disk_bytes(plan, layout_of(plan)))

@@ -147,7 +147,7 @@ def _article_with(**changes: object) -> LabPlan:
         (_article_with(volumes=0), PlanPart.STORAGE, "1 to 256 volumes"),
         (_article_with(volume_bytes=100 * GIB), PlanPart.STORAGE, "can grow to"),
         (_article_with(machines=(VmGroup("file server", 40),)), PlanPart.MACHINES, "don't fit"),
-        (_article_with(machines=(VmGroup("abacus", 1),)), PlanPart.MACHINES, "no type of virtual machine 'abacus'"),
+        (_article_with(machines=(VmGroup("abacus", 1),)), PlanPart.MACHINES, "no virtual machine type 'abacus'"),
         (_article_with(hardware_virtualisation=False), PlanPart.MACHINES, "no hardware virtualization"),
         (_article_with(processor="opteron-270"), PlanPart.MACHINES, "no hardware virtualization"),
         (_article_with(machines=typical_vm_mix(2000)), PlanPart.MACHINES, "up to 1,000 virtual machines"),
@@ -193,3 +193,15 @@ def test_each_site_has_storage_for_its_vms(shared_volumes: bool) -> None:
 def test_storage_of_several_sites_is_mirrored_by_default() -> None:
     cluster = Cluster(build_lab_cluster(replace(LARGER, machines=typical_vm_mix(20), sites=2)))
     assert [san.site for san in cluster.sans.values()] == [""]
+
+
+def test_a_pool_without_room_for_memory_files_is_refused_with_the_plan() -> None:
+    plan = LabPlan(
+        profile="2025", nodes=4, memory_bytes=256 * GIB, storage="direct", volume_bytes=0, machines=typical_vm_mix(40)
+    )
+    plans = [replace(plan, drive_bytes=size * 10**10) for size in range(10, 400)]
+    smallest = next(one for one in plans if not plan_problems(one))
+    assert "the pool holds only" in plan_problems(plans[plans.index(smallest) - 1])[0].sentence
+    record = build_lab_cluster(smallest)
+    needed = sum(vm.memory_bytes + sum(disk.size_bytes for disk in vm.disks) for vm in record.vms)
+    assert needed <= record.luns[0].size_bytes < needed + 64 * GIB
