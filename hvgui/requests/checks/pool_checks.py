@@ -38,7 +38,10 @@ def san_only_problems(cluster: Cluster, san: SanId) -> tuple[Problem, ...]:
 
 
 def unhealthy_problems(cluster: Cluster) -> tuple[Problem, ...]:
-    """Refuse to take a node out while a volume isn't healthy, and say what to wait for."""
+    """Refuse to take a node out while a volume isn't healthy, and say what to wait for.
+
+    That includes a node whose own drives are in storage maintenance mode: the drain comes first, then the mode.
+    """
     unhealthy = [lun for lun, state in health(cluster).items() if state is not Health.HEALTHY]
     if not unhealthy:
         return ()

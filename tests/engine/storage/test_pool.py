@@ -206,6 +206,8 @@ def test_storage_maintenance_mode_takes_the_drives_of_one_node_out() -> None:
     assert states(lab) == {Health.DEGRADED}
     with pytest.raises(RefusedError, match="NODE1 is in storage maintenance mode"):
         lab.ask("enable-storage-maintenance", node="NODE2")
+    with pytest.raises(RefusedError, match=r"NODE1 is in storage maintenance mode\. Turn off storage maintenance"):
+        lab.ask("drain-node", node="NODE1")
     lab.ask("disable-storage-maintenance", node="NODE1")
     assert states(lab) == {Health.REPAIRING}
 
