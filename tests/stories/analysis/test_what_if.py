@@ -100,6 +100,9 @@ def test_drives_of_a_pool_fail_and_their_cells_show_the_repair(qtbot: QtBot, fur
     qtbot.keyClick(picture, Qt.Key.Key_Down)
     assert window.page.title.text() == "NODE2 and drive 1 of NODE1 fail: VMs stay offline"
     assert "Volume1 and Volume2 go offline." in window.page.words.text()
+    window.banner.show_message("Verdict", "warning", "\n".join(["A warning."] * 12))
+    qtbot.waitUntil(lambda: window.banner.height() > 12 * window.fontMetrics().height())
+    assert window.minimumSizeHint().height() < 740, "Save and Close stay on a screen that is 800 pixels high"
     app.bridge.submit(FailDrive(NodeId(0), 1))
     qtbot.waitUntil(lambda: "the pool" in window.banner.moment.text())
     window.reject()

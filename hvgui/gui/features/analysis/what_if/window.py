@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING
 
 from PySide6.QtCore import Qt
 from PySide6.QtGui import QKeyEvent
-from PySide6.QtWidgets import QHBoxLayout, QProgressBar, QPushButton, QSplitter, QTabWidget, QWidget
+from PySide6.QtWidgets import QHBoxLayout, QProgressBar, QPushButton, QScrollArea, QSplitter, QTabWidget, QWidget
 
 from hvgui.cluster.results.what_if import WhatIfKind, WhatIfOutcome, WhatIfReport
 from hvgui.cluster.values.ids import VmId
@@ -102,7 +102,13 @@ class WhatIfWindow(SecondaryWindow):
         both.addWidget(self.tabs)
         both.setSizes([370, 900])
         both.setChildrenCollapsible(False)
-        return both
+        # Otherwise a long verdict makes the window taller than a small screen, and hides Save and Close.
+        area = QScrollArea(self)
+        area.setFrameShape(QScrollArea.Shape.NoFrame)
+        area.setFocusPolicy(Qt.FocusPolicy.NoFocus)
+        area.setWidgetResizable(True)
+        area.setWidget(both)
+        return area
 
     def _ending(self) -> QHBoxLayout:
         close = self._button(tr("Close"), "close")
