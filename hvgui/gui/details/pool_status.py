@@ -120,7 +120,8 @@ def _degraded(view: ClusterView, luns: list[LunId]) -> Status:
         text = tr("The pool has no room for the repair until the drive is replaced.")
     elif failed_ns is not None:
         next_ns, waits = failed_ns + nanoseconds(RETIRED_AFTER_SECONDS), True
-        text = tr("The pool retires the drive and rebuilds its data in {span}.", span=span(next_ns - view.time_ns))
+        left = span(next_ns - view.time_ns)
+        text = tr("The pool retires the drive in {span}, and then starts to rebuild its data.", span=left)
     else:
         text = ""
     text = joined(text, tr("No node can be drained until all volumes are healthy."))

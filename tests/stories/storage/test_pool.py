@@ -6,6 +6,7 @@ import re
 from collections.abc import Callable
 
 import pytest
+from msgspec.structs import replace
 from PySide6.QtCore import QPoint, Qt
 from PySide6.QtGui import QContextMenuEvent
 from PySide6.QtWidgets import QApplication, QLabel, QMenu, QRadioButton
@@ -13,6 +14,7 @@ from pytestqt.qtbot import QtBot
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.pool import DriveState, RepairSpeed, Resiliency
 from hvgui.cluster.records.settings import PlanStep
 from hvgui.cluster.rules.pool_capacity import capacity
@@ -20,7 +22,8 @@ from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import GIB
 from hvgui.gui.commands.command import verdict
 from hvgui.gui.features.overview.top_line import assess
-from hvgui.gui.features.storage.pool.tab import PoolTab, capacity_parts, outlook_rows
+from hvgui.gui.features.storage.pool.tab import PoolTab, capacity_parts, outlook_rows, room_text
+from hvgui.gui.model.labels.pool import node_drives_text
 from hvgui.gui.model.objects import Kind, Ref, drive_ref, node_ref
 from hvgui.gui.model.tree_text import state_text
 from hvgui.gui.shell.application import Application
@@ -116,6 +119,7 @@ def test_drive_fails_by_keyboard_and_is_rebuilt_and_replaced(qtbot: QtBot, furni
     run_command(app, "drive.fail")
     _confirm(qtbot, app)
     _band_says(qtbot, app, "2 volumes are degraded because drive 2 of NODE1 has failed. The pool retires the drive")
+    assert "and then starts to rebuild" in panes.page.band.text, "the time shown isn't that of the repair"
     qtbot.waitUntil(lambda: _fates(tab) == [ONLINE, ONLINE, AT_RISK, AT_RISK], timeout=_LONG_MS)
     assert tab.outlook.rows[0].fates[-1].tip == "For example, if NODE2 and NODE3 fail."
     assert tab.cards.cards[0].note == ("7 of 8 drives", "bad")
@@ -217,6 +221,15 @@ def test_second_node_is_forecast_to_take_the_volumes_offline(qtbot: QtBot, furni
     assert [one.text() for one in panes.page.band.buttons] == ["Power on NODE2", "End storage maintenance"]
     press(qtbot, panes.page.band, "band node.storage-maintenance-off")
     _band_says(qtbot, app, "No node can be drained")
+
+
+@pytest.mark.parametrize(("state", "note"), [(NodeState.DOWN, "Down"), (NodeState.JOINING, "Joining")])
+def test_no_rebuild_is_promised_while_a_node_is_away(state: NodeState, note: str) -> None:
+    record = pool_record(4)
+    assert room_text(Cluster(record))[0].startswith("A failed drive can be rebuilt")
+    cluster = Cluster(replace(record, nodes=(replace(record.nodes[0], state=state), *record.nodes[1:])))
+    assert room_text(cluster)[0].startswith("When all nodes are back")
+    assert node_drives_text(cluster, NodeId(0))[0] == note
 
 
 def test_rolling_maintenance_says_which_repair_it_waits_for(qtbot: QtBot, furnished: Furnish) -> None:

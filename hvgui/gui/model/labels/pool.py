@@ -99,8 +99,8 @@ def node_drives_text(cluster: Cluster, node: NodeId) -> tuple[str, str]:
     if not record.is_member:
         return tr("Evicted"), "bad"
     if node in present_outage(cluster).nodes:
-        if not record.has_power:
-            return tr("Down"), "bad"
+        if record.is_starting or not record.has_power:
+            return (tr("Joining"), "accent") if record.is_starting else (tr("Down"), "bad")
         return tr("Maintenance" if node in pool.in_maintenance else "Unavailable"), "warning"
     working = sum(drive.state is DriveState.OK for drive in drives)
     if working == len(drives) and any(one == node for one, _ in missing_bytes(pool)):

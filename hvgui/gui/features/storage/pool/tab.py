@@ -159,6 +159,9 @@ def room_text(cluster: Cluster) -> tuple[str, str]:
     if not has_room_for_repair(pool, one_more=True):
         return tr("If one more drive fails, there is no room to rebuild it until it's replaced."), "warning"
     said, room = tr("A failed drive can be rebuilt without a replacement."), capacity(pool)
+    if present_outage(cluster).nodes:
+        # The room counts the drives that are away, and one more failure may take the volumes offline.
+        said = tr("When all nodes are back, there is room to rebuild a failed drive without a replacement.")
     if room.reserve_left_bytes < room.reserve_bytes:
         short = tr("The reserve is smaller than the recommended {size}.", size=format_bytes(room.reserve_bytes))
         return f"{said} {short}", "warning"
