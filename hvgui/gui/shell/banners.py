@@ -12,11 +12,12 @@ from PySide6.QtGui import QAction
 from PySide6.QtWidgets import QFrame, QLabel, QPushButton, QSizePolicy, QWidget
 
 from hvgui.cluster.records.nodes import Node
+from hvgui.cluster.records.pool import Drive, DriveState
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.model.objects import node_ref
+from hvgui.gui.model.objects import Kind, Ref, drive_ref, node_ref
 from hvgui.gui.shell.start_page import SHOWN_IN_SAMPLES
 from hvgui.gui.style.icons import icon, pixmap
 from hvgui.gui.style.plain_text import escape_mnemonic
@@ -25,6 +26,7 @@ from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Label, hbox, push_button, spring, tool_button, vbox
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.nodes.failures import CrashNode
+from hvgui.requests.storage.pool import FailDrive
 
 if TYPE_CHECKING:
     from hvgui.gui.model.bridge import Submission
@@ -147,12 +149,13 @@ class TryStrip(QFrame):
         """A checked button keeps naming the object that it was used on."""
         self.migrate = push_button("", "try migrate", self._migrate, self)
         self.fail = push_button("", "try failure", self._fail, self)
+        self.fail_drive = push_button(tr("Simulate a drive failure"), "try drive failure", self._fail_drive, self)
         self.undo = push_button(tr("Undo it"), "try undo", self._undo, self)
         self._close = tool_button(
             "x", tr("Close, and don't suggest things to try"), "close things to try", self._dismiss
         )
         title = Label(tr("Try this"), self, role="strong")
-        buttons = (self.migrate, self.fail, self.undo)
+        buttons = (self.migrate, self.fail, self.fail_drive, self.undo)
         self.setLayout(hbox(title, *buttons, spring(), self._close, margins=(12, 3, 8, 3), spacing=10))
         self.hide()
 
@@ -176,6 +179,7 @@ class TryStrip(QFrame):
         words = "Live migrate {vm} while its video plays" if vm and vm.clients.video else "Live migrate {vm}"
         self.migrate.setText(escape_mnemonic(tr(words, vm=vm.name if vm else tr("a VM"))))
         self.fail.setText(escape_mnemonic(tr("Simulate a failure of {node}", node=node.name if node else tr("a node"))))
+        self.fail_drive.setVisible(context.cluster.pool.exists)
         last = "" if timeline is None else timeline.undo_title
         for button, drawing, tip, reason in (
             (
@@ -189,6 +193,12 @@ class TryStrip(QFrame):
                 "bolt",
                 tr("Cuts its power. Watch how the cluster fails over its virtual machines."),
                 _why_not_fail(node),
+            ),
+            (
+                self.fail_drive,
+                "bolt",
+                tr("Watch how the pool rebuilds the drive's data on other drives."),
+                "" if self._drive() else tr("No drive is working."),
             ),
             (self.undo, "undo", tr("Undo {what}", what=last), "" if last else tr("There is nothing to undo.")),
         ):
@@ -217,6 +227,12 @@ class TryStrip(QFrame):
         up = [node for node in cluster.nodes.values() if node.is_up]
         return next((node for node in up if cluster.vms_on(node.id)), up[0] if up else None)
 
+    def _drive(self) -> Drive | None:
+        """Return the first capacity drive that works."""
+        cluster = self._context.cluster
+        working = (one for one in cluster.pool.drives if one.state is DriveState.OK and not one.is_cache)
+        return next((one for one in working if cluster.nodes[one.node].is_up), None)
+
     def _migrate(self) -> None:
         vm = self._vm()
         if vm is not None:
@@ -226,6 +242,12 @@ class TryStrip(QFrame):
         node = self._node()
         if node is not None:
             self.command_wanted.emit("node.crash", (node_ref(node.id),))
+
+    def _fail_drive(self) -> None:
+        drive = self._drive()
+        if drive is not None:
+            self._context.window.reveal(Ref(Kind.POOL, self._context.cluster.pool.san))
+            self.command_wanted.emit("drive.fail", (drive_ref(drive.key),))
 
     def _undo(self) -> None:
         if self._context.past is not None:
@@ -244,6 +266,9 @@ class TryStrip(QFrame):
         elif isinstance(request, CrashNode) and self.fail not in self.tried:
             self._failed = request.node
             self.tried.add(self.fail)
+            self.refresh()
+        elif isinstance(request, FailDrive):
+            self.tried.add(self.fail_drive)
             self.refresh()
 
     def _note_undone(self, timeline: Timeline) -> None:

@@ -147,6 +147,21 @@ def test_the_guide_opens_from_the_first_page(qtbot: QtBot, start: Start) -> None
     guide.close()
 
 
+def test_the_hyperconverged_sample_offers_the_drive_failure_of_its_card(qtbot: QtBot, start: Start) -> None:
+    app = start()
+    _click(qtbot, app, "welcome hyperconverged")
+    _opens(qtbot, app, "Hyperconverged cluster")
+    strip, panes = app.window.things_to_try, app.window.panes
+    assert panes is not None
+    _click(qtbot, app, "try drive failure")
+    qtbot.waitUntil(lambda: app.window.findChild(ConfirmDialog) is not None, timeout=_LONG_MS)
+    confirm = app.window.findChild(ConfirmDialog)
+    assert confirm is not None
+    confirm.accept()
+    qtbot.waitUntil(lambda: "drive 1 of HCI01 has failed" in panes.page.band.text, timeout=_LONG_MS)
+    assert (strip.tried, panes.refs) == ({strip.fail_drive}, (Ref(Kind.POOL, 0),))
+
+
 def test_three_suggestions_work_and_the_strip_stays_closed(qtbot: QtBot, start: Start) -> None:
     app = start()
     _click(qtbot, app, "welcome todays-business")
@@ -156,6 +171,7 @@ def test_three_suggestions_work_and_the_strip_stays_closed(qtbot: QtBot, start: 
     assert recent_labs()[0].size == "4 nodes, 80 VMs"
     assert strip.migrate.text() == "Live migrate FILE01 while its video plays"
     assert (strip.undo.isEnabled(), strip.undo.toolTip()) == (False, "There is nothing to undo.")
+    assert strip.fail_drive.isHidden(), "it has no pool"
     _click(qtbot, app, "try migrate")
     dialog = app.window.findChild(MigrateDialog)
     assert dialog is not None

@@ -184,7 +184,9 @@ def _only_pool(context: CommandContext) -> str:
 
 
 def _no_san(context: CommandContext) -> str:
-    return "" if context.has_lab and context.cluster.sans else tr("This cluster has no storage system.")
+    if not context.has_lab:
+        return tr("No lab is open.")
+    return "" if context.cluster.sans else tr("This cluster has no storage system.")
 
 
 COMMANDS = (
