@@ -152,8 +152,11 @@ def _follow_volumes(world: World) -> None:
         world.tell("pool-volume-online", f"{_names_are(cluster, back)} online again")
     gone = [lun for lun in changed if not cluster.luns[lun].up]
     if gone and any(node.is_up for node in cluster.nodes.values()):
-        code = "pool-volume-offline" if pool_quorum(cluster).has_quorum else "pool-quorum-lost"
-        world.tell(code, f"{_names_are(cluster, gone)} offline because {why_offline(cluster, gone[0])}", Level.ERROR)
+        text = f"{_names_are(cluster, gone)} offline because {why_offline(cluster, gone[0])}"
+        if pool_quorum(cluster).has_quorum:
+            world.tell("pool-volume-offline", text, Level.ERROR)
+        else:
+            world.tell("pool-quorum-lost", text, Level.ERROR)
 
 
 def _track(world: World, outage: PoolOutage) -> None:

@@ -125,6 +125,8 @@ characters.
   `record-export` (vm, folder; snapshot_name) lists an export among the tasks, and writes no files
 - `fail-san`, `restore-san` (san), `fail-lun`, `restore-lun` (lun), `fail-path`, `restore-path` (node, san),
   `set-path-speed` (node, san, speed), `add-file-share` (lun, server, share: its name)
+- on a pool: `create-volume` (name, size; resiliency, mirror_share), `fail-drive`, `restore-drive`, `replace-drive`
+  (node, drive), `set-repair-speed` (speed), `enable-storage-maintenance`, `disable-storage-maintenance` (node)
 
 **[[vm]]** changes VMs of the sample or inventory by `name` or pattern; with `new = true`, or without sample and
 inventory, it adds one. All but `name` (and, for a new one, `node` and `memory`) may be left out.

@@ -9,7 +9,7 @@ import hvgui
 from hvgui.cluster.records.events import EVENT_NUMBERS, Event, Level, event_help, help_for
 from hvgui.cluster.records.tasks import TaskKind, TaskState
 
-TELLING = {"tell", "_tell", "_set_state"}
+TELLING = {"tell", "_tell", "_put_and_tell", "_set_state"}
 ENDS = [state.value for state in TaskState if state.has_ended]
 
 

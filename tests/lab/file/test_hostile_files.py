@@ -174,7 +174,7 @@ def test_damaged_name_leaves_no_file_open(path: Path, name: bytes, damaged: byte
 @pytest.mark.parametrize(
     ("statement", "reason"),
     [
-        ("DELETE FROM checkpoint", "doesn't contain a state"),
+        ("DELETE FROM checkpoint", "doesn't contain a saved cluster state"),
         ("DELETE FROM branch", "branch 1 is missing"),
         ("UPDATE lab SET value = 'x' WHERE key = 'branch'", "damaged"),
         ("UPDATE lab SET value = '7' WHERE key = 'branch'", "branch 7 is missing"),

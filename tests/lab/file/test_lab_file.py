@@ -144,7 +144,7 @@ def test_lab_continues_in_memory_when_the_disk_is_full(
     assert file is not None
     pages = file.connection.execute("PRAGMA page_count").fetchone()[0]
     file.connection.execute(f"PRAGMA max_page_count = {pages}")
-    with expect_log("goes on in memory"):
+    with expect_log("continues in memory"):
         one.loop.set_speed(10_000.0)
         one.go_on_until(8_000)
     (event,) = (event for frame in one.frames for event in frame.events if event.code == "lab-file")
@@ -179,7 +179,7 @@ def test_nothing_is_lost_where_the_first_of_two_writes_fails(
         return sqlite3.SQLITE_DENY if (action, table) == (sqlite3.SQLITE_INSERT, "sample") else sqlite3.SQLITE_OK
 
     file.connection.set_authorizer(judge)
-    with expect_log("goes on in memory"):
+    with expect_log("continues in memory"):
         one.autosave.save_state(one.loop.world)
     one.autosave.move_to(tmp_path / "saved.hvlab", one.loop.world, name="Saved", seed=7)
     one.loop.close()
@@ -202,7 +202,7 @@ def test_vanished_file_is_reported(
     if replaced:
         path.write_bytes(b"somebody else's")
     one.loop.play()
-    with expect_log("goes on in memory"):
+    with expect_log("continues in memory"):
         one.go_on_until(3)
     (event,) = (event for frame in one.frames for event in frame.events if event.code == "lab-file")
     assert str(path) in event.message

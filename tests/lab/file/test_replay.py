@@ -141,10 +141,10 @@ def test_busy_machine_does_not_cut_replay_short(record: ClusterRecord, tmp_path:
     waited: list[float] = []
 
     def others_have_the_processor(fraction: float) -> None:
-        if len(waited) < 30:
-            time.sleep(0.05)
-            waited.append(fraction)
+        if not waited:
+            time.sleep(1.1)
+        waited.append(fraction)
 
     world = restore_world(kept, tmp_path, max_seconds=1.0, on_progress=others_have_the_processor)
-    assert len(waited) == 30
+    assert waited[0] < 1, "the replay had to wait before its end"
     assert world.now_ns == two_minutes

@@ -197,7 +197,7 @@ def test_history_is_kept_and_saved_when_the_lab_file_is_deleted(
 ) -> None:
     session.submit(PauseVm(VmId(1))).result(PATIENCE_SECONDS)
     path.unlink()
-    with expect_log("goes on in memory"):
+    with expect_log("continues in memory"):
         receipt: Receipt = session.submit(LiveMigrate(VmId(0), NodeId(1))).result(PATIENCE_SECONDS)
     assert receipt.accepted
     assert [problem.code for problem in receipt.problems] == ["not-kept"]

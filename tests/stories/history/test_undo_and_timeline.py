@@ -225,7 +225,8 @@ def test_looking_back_shows_everything_as_it_was_and_nothing_can_be_changed(stor
         said = verdict(command, story.window.context)
         if command.changes_lab:
             assert not said.enabled
-            assert said.reason.startswith(("You are viewing 00:00:05.0", "Needs Windows Server"))
+            never = ("Needs Windows Server", "This cluster doesn't use Storage Spaces Direct")
+            assert said.reason.startswith(("You are viewing 00:00:05.0", *never))
     assert "the past can't be changed" in story.action("vm.pause").toolTip()
     assert not story.action("time.play").isEnabled()
     panes.model.vms_dropped.emit((vm,), target)
@@ -472,7 +473,7 @@ def test_lab_open_elsewhere_is_read_only_and_says_so(story: Story, tmp_path: Pat
 def test_a_lab_whose_file_vanished_says_so_until_it_is_saved_under_another_name(
     story: Story, tmp_path: Path, expect_log: Expectation
 ) -> None:
-    with expect_log("goes on in memory"):
+    with expect_log("continues in memory"):
         story.bridge.session.path.unlink()
         vm = story.running()[0]
         story.bridge.submit(PauseVm(vm=vm))

@@ -197,7 +197,7 @@ def test_dialogs_say_once_what_is_kept_and_who_is_affected(qtbot: QtBot, furnish
     page = visible_widget(app, ApplyPage)
     clients = "120 client connections will be lost, and its video stream will stop."
     qtbot.waitUntil(lambda: clients in _text(page), timeout=_LONG_MS)
-    assert _text(page).count("Start it to resume") == 1
+    assert _text(page).count("Start it to continue") == 1
     assert (main_button(page).text(), main_button(page).isDefault()) == ("Revert", True)
     press(qtbot, page)
     assert app.window.panes is not None

@@ -45,7 +45,7 @@ def _drive(world: World, request: DriveRequest) -> Drive:
     return next(one for one in world.cluster.pool.drives if one.key == (request.node, request.drive))
 
 
-def _put(world: World, drive: Drive, code: str, what: str, level: Level = Level.INFORMATION) -> None:
+def _put_and_tell(world: World, drive: Drive, code: str, what: str, level: Level = Level.INFORMATION) -> None:
     world.cluster.put(world.cluster.pool.with_drive(drive))
     world.tell(code, f"{capitalized(drive_name(world.cluster, drive.key))} {what}", level, node=drive.node)
     world.regroup = True
@@ -55,13 +55,15 @@ def _put(world: World, drive: Drive, code: str, what: str, level: Level = Level.
 def fail_drive(world: World, request: FailDrive) -> None:
     """Let a drive fail."""
     drive = replace(_drive(world, request), state=DriveState.FAILED, failed_ns=world.now_ns)
-    _put(world, drive, "drive-failed", "has failed", Level.ERROR)
+    _put_and_tell(world, drive, "drive-failed", "has failed", Level.ERROR)
 
 
 @handles(RestoreDrive)
 def restore_drive(world: World, request: RestoreDrive) -> None:
     """Bring a drive back with its data."""
-    _put(world, replace(_drive(world, request), state=DriveState.OK, failed_ns=None), "drive-restored", "works again")
+    _put_and_tell(
+        world, replace(_drive(world, request), state=DriveState.OK, failed_ns=None), "drive-restored", "works again"
+    )
 
 
 @handles(ReplaceDrive)
@@ -70,7 +72,9 @@ def replace_drive(world: World, request: ReplaceDrive) -> None:
     drive = _drive(world, request)
     if drive.state is DriveState.FAILED:
         lose_data(world, drive)
-    _put(world, replace(drive, state=DriveState.OK, failed_ns=None, serial=""), "drive-replaced", "was replaced")
+    _put_and_tell(
+        world, replace(drive, state=DriveState.OK, failed_ns=None, serial=""), "drive-replaced", "was replaced"
+    )
 
 
 @handles(SetRepairSpeed)
