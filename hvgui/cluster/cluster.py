@@ -226,7 +226,7 @@ class Cluster:
         self._changed[(kind, key)] = record
 
     def remove_vm(self, vm: VmId) -> None:
-        """Remove a VM. Its ID isn't used again."""
+        """Remove a VM. Its ID isn't reused."""
         record = self.vms.pop(vm)
         self._count_vm(record, -1)
         self._on_storage.count_vm(record, None)
@@ -236,13 +236,13 @@ class Cluster:
         self._removed_vms.append(vm)
 
     def remove_volume(self, volume: VolumeId) -> None:
-        """Remove a Cluster Shared Volume. Its ID isn't used again."""
+        """Remove a Cluster Shared Volume. Its ID isn't reused."""
         del self.volumes[volume]
         self._changed.pop((Volume, volume), None)
         self._removed_volumes.append(volume)
 
     def remove_node(self, node: NodeId) -> None:
-        """Remove a server without VMs, with its links and paths. Its ID isn't used again."""
+        """Remove a server without VMs, with its links and paths. Its ID isn't reused."""
         del self.nodes[node]
         self.remembered = {}
         self.memory_changes += 1
@@ -288,7 +288,7 @@ class Cluster:
         return changes
 
     def apply(self, changes: Changes) -> None:
-        """Apply the changes of another cluster, so that this one remains its copy."""
+        """Apply the changes of another cluster, to keep this copy in sync."""
         for task in changes.ended_tasks:
             if task in self.tasks:
                 self.end_task(task)
@@ -389,7 +389,7 @@ class Cluster:
 
     @property
     def vm_rows(self) -> int:
-        """Return the number of rows for a table by VM ID. Removed VMs count, because IDs aren't used again."""
+        """Return the number of rows for a table by VM ID. Removed VMs count, because IDs aren't reused."""
         return self.last_vm_id + 1
 
     def same_installation(self, identity: str) -> tuple[VmId, ...]:
@@ -401,7 +401,7 @@ class Cluster:
         return mac in self._macs
 
     def vms_on(self, node: NodeId) -> tuple[VmId, ...]:
-        """Return the VMs that a node owns, in the order in which they came."""
+        """Return the VMs that a node owns, in order of arrival."""
         return tuple(self._vms_on.get(node, ()))
 
     def tasks_on(self, node: NodeId) -> tuple[Task, ...]:
@@ -417,7 +417,7 @@ class Cluster:
         return len(self._vms_on.get(node, ()))
 
     def crowd_on(self, node: NodeId) -> int:
-        """Return the number of VMs that are on a node or on their way there, even if they wait for their turn."""
+        """Return the number of VMs that are on a node or on their way there, including queued ones."""
         return len(self._vms_on.get(node, ())) + self._coming_to.get(node, 0)
 
     def live_migrations_on(self, node: NodeId) -> int:
@@ -446,7 +446,7 @@ class Cluster:
         return self.nodes[node].memory_for_vms_bytes - used - self.shadow_bytes_on(node)
 
     def free_bytes(self) -> dict[NodeId, int]:
-        """Return the free memory of every node. It's faster than asking for each one."""
+        """Return the free memory of every node. This is faster than querying each node."""
         assigned, reserved, holding = self._assigned_on.get, self._reserved_on.get, self._holding_on.get
         found: dict[NodeId, int] = {}
         for one, node in self.nodes.items():
@@ -472,7 +472,7 @@ class Cluster:
 
     @property
     def pool_doubt(self) -> str:
-        """Return the sentences that verdicts include if the pool is assumed or isn't simulated. Empty: it's neither."""
+        """Return the caveats that verdicts include if the pool is assumed or isn't simulated. Empty otherwise."""
         return self.pool.doubt if self.pool.exists else POOL_NOT_SIMULATED if self.has_pool else ""
 
     @property
@@ -489,8 +489,7 @@ class Cluster:
         return self._on_storage.vms_on_lun(lun)
 
     def lun_used_bytes(self, lun: LunId) -> int:
-        """Return how much of a LUN without a Cluster Shared Volume the virtual disk files use, and the memory files
-        as far as there is room for them."""
+        """Return the space used by disk files, and memory files that fit, on a LUN without a Cluster Shared Volume."""
         disk_bytes = self._on_storage.lun_used_bytes(lun)
         vms = (self.vms[vm] for vm in self._on_storage.vms_on_lun(lun))
         memory_bytes = sum(memory_file_bytes(self.profile, vm) for vm in vms if memory_file_lun(vm) == lun)
@@ -502,9 +501,9 @@ class Cluster:
 
 
 def remembered(calculate: Callable[[Cluster, *_Arguments], _Result]) -> Callable[[Cluster, *_Arguments], _Result]:
-    """Keep the results of a function until a node, a network, a link or a SAN changes.
+    """Cache the results of a function until a node, a network, a link or a SAN changes.
 
-    It must read nothing else of the cluster, and nobody may change what it returns.
+    The function must not read any other part of the cluster, and callers must not modify its results.
     """
 
     @wraps(calculate)
@@ -520,7 +519,7 @@ def remembered(calculate: Callable[[Cluster, *_Arguments], _Result]) -> Callable
 
 
 class StorageIndex:
-    """Keeps the index up to date with each changed record. A VM whose disks haven't changed takes no time."""
+    """Keeps the index up to date with each changed record. VMs whose disks haven't changed are skipped."""
 
     __slots__ = ("_used", "_vms", "with_snapshots")
 
@@ -538,7 +537,7 @@ class StorageIndex:
         return copy
 
     def count_vm(self, before: VirtualMachine | None, after: VirtualMachine | None) -> None:
-        """Take a changed VM into account. None: there was no such VM before, or there is none after."""
+        """Update the index for a changed VM. None stands for a VM that was just added or removed."""
         old = before.disks if before is not None else ()
         new = after.disks if after is not None else ()
         if before is None or after is None or before.snapshots is not after.snapshots:
@@ -570,7 +569,7 @@ class StorageIndex:
                     self._used[disk.lun] = self._used.get(disk.lun, 0) + sign * one.memory_bytes
 
     def count_detached(self, before: DetachedDisk | None, after: DetachedDisk | None) -> None:
-        """Take a changed detached disk into account."""
+        """Update the index for a changed detached disk."""
         for record, sign in ((before, -1), (after, +1)):
             if record is not None:
                 self._count((record.disk,), sign)
@@ -584,7 +583,7 @@ class StorageIndex:
         return tuple(sorted(self._vms.get((False, lun), ())))
 
     def lun_used_bytes(self, lun: LunId) -> int:
-        """Return how much of a LUN files use."""
+        """Return the space that files use on a LUN."""
         return self._used.get(lun, 0)
 
     def _count(self, disks: Iterable[VirtualDisk], sign: int) -> None:
@@ -594,7 +593,7 @@ class StorageIndex:
 
 
 def _are_on_same_volumes(old: tuple[VirtualDisk, ...], new: tuple[VirtualDisk, ...]) -> bool:
-    """Return whether all disks are on the volumes that they were on. Volumes count their used space themselves."""
+    """Return whether all disks are still on the same volumes. Volumes track their own used space."""
     volumes = [disk.volume for disk in old]
     return None not in volumes and volumes == [disk.volume for disk in new]
 

@@ -98,7 +98,7 @@ def test_no_node_joins_while_all_networks_are_down(platform: str) -> None:
     assert lab.vms["APP"].is_running
 
 
-def test_half_that_wins_a_split_without_a_witness_stays_the_cluster() -> None:
+def test_winner_of_a_split_without_a_witness_remains_the_cluster() -> None:
     lab = new_lab(nodes=3)
     lab.ask("set-quorum", **SHARE)
     done(lab, "shut-down-node", node="NODE3")
@@ -189,7 +189,7 @@ def test_vm_stays_without_release_support_or_a_better_node(platform: str, nodes:
 
 
 @pytest.mark.parametrize(("platform", "without_save"), [("2008 R2 SP1", 2), ("2019", 0)])
-def test_memory_file_comes_and_goes_with_the_vm(platform: str, without_save: int) -> None:
+def test_memory_file_exists_only_while_the_vm_needs_it(platform: str, without_save: int) -> None:
     lab = new_lab("APP", platform=platform)
     lab.turn_off("APP")
     off = lab.volumes["Volume1"].used_bytes
@@ -220,7 +220,7 @@ def test_vm_cannot_start_without_room_for_its_memory_file() -> None:
         lab.quick_migrate("APP", "NODE2")
 
 
-def test_memory_file_takes_room_on_a_dedicated_lun() -> None:
+def test_memory_file_uses_space_on_a_dedicated_lun() -> None:
     lab = Lab.sample("article-lab")
     cluster, vm = lab.world.cluster, lab.world.cluster.vms[lab.vms["FS01"].id]
     lun = cluster.luns[vm.disks[0].lun or LunId(0)]

@@ -62,7 +62,7 @@ def owner(one: Lab, vm: VmId = OTHER) -> NodeId:
 # Affinity (New-ClusterAffinityRule, from 2022 on)
 
 
-def test_vms_of_a_rule_for_the_same_node_move_together() -> None:
+def test_vms_with_a_same_node_rule_move_together() -> None:
     one = lab()
     rule(one, AffinityKind.SAME_NODE)
     one.ask(LiveMigrate(VM, NODE2))
@@ -70,7 +70,7 @@ def test_vms_of_a_rule_for_the_same_node_move_together() -> None:
     assert (owner(one, VM), owner(one)) == (NODE2, NODE2)
 
 
-def test_a_rule_for_different_nodes_is_hard() -> None:
+def test_different_node_rule_is_enforced() -> None:
     one = lab(guest(0, owner=0), guest(1, owner=1))
     rule(one, AffinityKind.DIFFERENT_NODE)
     assert why_not(one, LiveMigrate(VM, NODE2)) == ["affinity"]
@@ -84,7 +84,7 @@ def test_vm_does_not_start_next_to_a_vm_it_must_avoid() -> None:
 
 
 @pytest.mark.parametrize("is_hard", [True, False])
-def test_whether_rules_are_hard_after_a_failure_is_a_setting(is_hard: bool) -> None:
+def test_rule_enforcement_after_a_failure_is_configurable(is_hard: bool) -> None:
     """Topic 11: the sources are inconclusive. Another node is preferred in any case."""
     profile = PROFILES["2022"]
     rules = replace(profile.failures, hard_affinity_rules=is_hard)
@@ -99,7 +99,7 @@ def test_whether_rules_are_hard_after_a_failure_is_a_setting(is_hard: bool) -> N
 
 
 @pytest.mark.parametrize("is_hard", [True, False])
-def test_a_drain_breaks_a_rule_that_is_not_hard_when_nothing_else_is_left(is_hard: bool) -> None:
+def test_drain_breaks_a_soft_rule_as_a_last_resort(is_hard: bool) -> None:
     profile = PROFILES["2022"]
     rules = replace(profile.failures, hard_affinity_rules=is_hard)
     one = Lab(lab_record(guest(0), guest(1, owner=1), profile=replace(profile, failures=rules)))
@@ -117,7 +117,7 @@ def in_sites(*vms: VirtualMachine, sites: tuple[str, ...] = ("North", "North", "
     return Lab(replace(record, nodes=nodes))
 
 
-def test_a_rule_for_different_fault_domains_counts_sites_and_is_named() -> None:
+def test_different_fault_domain_rule_compares_sites_and_is_named() -> None:
     one = in_sites(guest(0, owner=0), guest(1, owner=2))
     rule(one, AffinityKind.DIFFERENT_FAULT_DOMAIN)
     refused = LiveMigrate(VM, NodeId(3)).check(one.world.cluster)
@@ -135,7 +135,7 @@ def test_a_rule_for_different_fault_domains_counts_sites_and_is_named() -> None:
     assert "affinity rule Rule" in place(one.world.cluster, (one.vm,)).why
 
 
-def test_a_rule_for_the_same_fault_domain_keeps_vms_in_their_site() -> None:
+def test_same_fault_domain_rule_keeps_vms_in_their_site() -> None:
     one = in_sites(guest(0, owner=0), guest(1, owner=1))
     rule(one, AffinityKind.SAME_FAULT_DOMAIN)
     one.ask(DrainNode(NODE1))
@@ -146,7 +146,7 @@ def test_a_rule_for_the_same_fault_domain_keeps_vms_in_their_site() -> None:
     assert (owner(one, VM), owner(one)) == (NODE3, NODE3), "they move to another site together"
 
 
-def test_fault_domains_are_racks_in_one_site_and_nodes_without_any() -> None:
+def test_fault_domains_are_racks_within_one_site_or_else_nodes() -> None:
     one = in_sites(guest(0), guest(1), sites=("", "", ""))
     assert len(set(fault_domains(one.world.cluster).values())) == 3
     for node, rack in enumerate(("Rack 1", "Rack 1", "Rack 2")):
@@ -154,7 +154,7 @@ def test_fault_domains_are_racks_in_one_site_and_nodes_without_any() -> None:
     assert len(set(fault_domains(one.world.cluster).values())) == 2
 
 
-def test_balancing_keeps_rules_on_fault_domains() -> None:
+def test_balancing_respects_fault_domain_rules() -> None:
     one = in_sites(*(guest(number, owner=0) for number in range(6)), guest(6, owner=2))
     one.ask(AddAffinityRule("Apart", AffinityKind.DIFFERENT_FAULT_DOMAIN, (VM, VmId(6))))
     one.ask(AddAffinityRule("Together", AffinityKind.SAME_FAULT_DOMAIN, (OTHER, VmId(2))))
@@ -214,7 +214,7 @@ def test_balancing_respects_rules() -> None:
 # Devices
 
 
-def test_a_vm_with_a_gpu_partition_migrates_with_compression_whatever_is_set() -> None:
+def test_vm_with_a_gpu_partition_always_migrates_with_compression() -> None:
     """Topic 9: always TCP/IP with compression."""
     vm = guest(0)
     with_gpu = replace(vm, devices=(HostDevice(DeviceKind.PARTITION, "GPU"),))
@@ -294,7 +294,7 @@ def test_the_cluster_places_a_vm_where_its_rules_allow_it() -> None:
 
 
 @pytest.mark.parametrize(("profile", "code"), [("2012 R2", "vm-not-off"), ("2016", None)])
-def test_memory_of_a_running_vm_changes_from_2016_on(profile: str, code: str | None) -> None:
+def test_memory_of_a_running_vm_can_be_changed_from_2016_on(profile: str, code: str | None) -> None:
     """Without dynamic memory, and with a guest of 2016 or later."""
     vm = guest(0)
     one = lab(replace(vm, guest=Guest("Windows Server 2019")), profile=profile)
@@ -387,7 +387,7 @@ def test_clusters_need_no_domain_from_2016_on_and_live_migrate_without_one_from_
 @pytest.mark.parametrize(
     ("release", "kind"), [("2008 R2", TaskKind.QUICK_MIGRATION), ("2012 R2", TaskKind.LIVE_MIGRATION)]
 )
-def test_vms_leave_live_before_the_cluster_service_stops_from_2012_r2_on(release: str, kind: TaskKind) -> None:
+def test_vms_are_live_migrated_before_the_cluster_service_stops_from_2012_r2_on(release: str, kind: TaskKind) -> None:
     """`DrainOnShutdown`, which was added in 2012 R2."""
     one = lab(guest(0), profile=release)
     one.ask(StopClusterService(NODE1))

@@ -1,4 +1,4 @@
-"""A small cluster, a clock that tests move themselves, and the engine's loop without its thread."""
+"""A small cluster, a manually advanced clock, and the engine's loop without its thread."""
 
 from __future__ import annotations
 
@@ -47,7 +47,7 @@ class Bench:
     frames: list[Frame] = field(default_factory=list)
 
     def turn(self) -> float | None:
-        """One turn, and the rest that follows it."""
+        """Run one iteration and the pause that follows it."""
         rest = self.loop.turn()
         self.clock.now += rest or 0.0
         self.frames += self.outbox.drain()
@@ -74,7 +74,7 @@ def record() -> ClusterRecord:
 
 @pytest.fixture(scope="session")
 def hard_record(record: ClusterRecord) -> ClusterRecord:
-    """The same lab, but the file server writes a gigabyte over and over, at 300 MB/s and round and round."""
+    """The same lab, but the file server rewrites one gigabyte cyclically at 300 MB/s."""
     hot = MemoryRegion("working set", 1024**3, 300e6, WritePattern.CYCLIC)
     first, *others = record.vms
     hard = replace(first, memory=replace(first.memory, regions=(hot,)))

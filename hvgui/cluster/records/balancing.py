@@ -41,7 +41,7 @@ class Policy(enum.Enum):
 
 
 class WatchMode(enum.Enum):
-    """Whether recommendations are made at all, and carried out by people or automatically."""
+    """Whether recommendations are made, and whether they are implemented manually or automatically."""
 
     OFF = "off"
     MANUAL = "manual"
@@ -148,7 +148,7 @@ class LoadWatch(msgspec.Struct, frozen=True, omit_defaults=True):
 
     @property
     def sample_seconds(self) -> int:
-        """Return the whole seconds between two samples."""
+        """Return the interval between samples, in whole seconds."""
         return max(1, self.window_seconds // WINDOW_SAMPLES)
 
     def acts_at(self, time_ns: int) -> bool:
@@ -162,7 +162,7 @@ class LoadWatch(msgspec.Struct, frozen=True, omit_defaults=True):
 
 
 class TipState(enum.Enum):
-    """Whether a recommendation is open, dismissed or being carried out."""
+    """Whether a recommendation is open, dismissed or being implemented."""
 
     OPEN = "open"
     DISMISSED = "dismissed"
@@ -223,7 +223,7 @@ class BalancerMode(enum.Enum):
 
 
 class BalancerLevel(enum.Enum):
-    """How much load a node must have before VMs leave it (`AutoBalancerLevel`)."""
+    """The load above which VMs are moved off a node (`AutoBalancerLevel`)."""
 
     LOW = "low"
     """Above 80 % of its memory or processors."""

@@ -111,7 +111,7 @@ class Changes(msgspec.Struct, frozen=True):
 
 
 class NetChanges:
-    """Collects changes in their order. Records that were removed in the end are left out."""
+    """Collects changes in order. Records that end up removed are left out."""
 
     __slots__ = ("_disks", "_enabled", "_nodes", "_records", "_tasks", "_vms", "_volumes")
 
@@ -125,7 +125,7 @@ class NetChanges:
         self._enabled = False
 
     def add(self, changes: Changes) -> None:
-        """Add the next change. What it removes counts before what it adds."""
+        """Add the next change. Its removals are applied before its additions."""
         for kind, gone in (
             (Task, changes.ended_tasks),
             (VirtualMachine, changes.removed_vms),

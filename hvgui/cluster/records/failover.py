@@ -71,7 +71,7 @@ class AffinityRules(msgspec.Struct, frozen=True, omit_defaults=True):
 
     @property
     def in_force(self) -> tuple[AffinityRule, ...]:
-        """Return the rules that are turned on."""
+        """Return the enabled rules."""
         return tuple(rule for rule in self.rules if rule.enabled)
 
     def without(self, *, vm: VmId | None = None, volume: VolumeId | None = None) -> AffinityRules:
@@ -87,7 +87,7 @@ class AffinityRules(msgspec.Struct, frozen=True, omit_defaults=True):
         return replace(self, rules=tuple(left))
 
     def naming(self, vm: VmId) -> tuple[AffinityRule, ...]:
-        """Return the rules that a VM has to keep: those that name it, and those of the volumes that go with it."""
+        """Return the rules that a VM must follow: those that name it, and those of the volumes that move with it."""
         if not self.rules:
             return ()  # called for thousands of VMs at a time
         named = tuple(rule for rule in self.rules if rule.enabled and vm in rule.vms)
@@ -97,15 +97,15 @@ class AffinityRules(msgspec.Struct, frozen=True, omit_defaults=True):
         return (*named, *(one for one in self.in_force if one not in named and not volumes.isdisjoint(one.volumes)))
 
     def volumes_with(self, vm: VmId) -> frozenset[VolumeId]:
-        """Return the volumes whose coordinator goes where the VM goes."""
+        """Return the volumes whose coordinator follows the VM."""
         return _volumes_with(tuple(rule for rule in self.rules if rule.enabled and vm in rule.vms))
 
     def of_volume(self, volume: VolumeId) -> tuple[AffinityRule, ...]:
-        """Return the rules that the coordinator of a volume has to keep."""
+        """Return the rules that the coordinator of a volume must follow."""
         return tuple(rule for rule in self.rules if rule.enabled and volume in rule.volumes)
 
     def of(self, vm: VmId, kind: AffinityKind) -> tuple[VmId, ...]:
-        """Return the other VMs that rules of a kind name together with this one."""
+        """Return the other VMs that share a rule of this kind with this VM."""
         if not self.rules:
             return ()
         found = (other for rule in self.naming(vm) if rule.kind is kind for other in rule.vms)
@@ -204,7 +204,7 @@ class ResiliencySettings(msgspec.Struct, frozen=True, omit_defaults=True, gc=Fal
 
 
 def ends_by_itself(quarantined_until_ns: int) -> bool:
-    """Return whether a quarantine has an end, rather than lasting until it is cleared."""
+    """Return whether a quarantine expires, rather than lasting until it is cleared."""
     return quarantined_until_ns < nanoseconds(UNTIL_CLEARED_SECONDS)
 
 

@@ -56,7 +56,7 @@ class Network(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
 
 
 class Link(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
-    """The connection of a node to a network: adapter, cable and switch port, with the same speed both ways."""
+    """The connection of a node to a network: adapter, cable and switch port, with the same speed in both directions."""
 
     node: NodeId
     network: NetworkId
@@ -92,7 +92,7 @@ class SwitchKind(enum.Enum):
 
 
 class VirtualSwitch(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
-    """The virtual switches of one name. A VM moves only to nodes that have a switch of that name.
+    """The virtual switches that share a name. A VM can only move to nodes that have a switch with that name.
 
     Each network starts with an external switch of the same name on every node. That switch only gets a record once it
     has been changed.

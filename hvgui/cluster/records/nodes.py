@@ -15,7 +15,7 @@ MIN_NODE_BYTES = 2 * GIB
 
 
 def usual_root_reserve_bytes(memory_bytes: int) -> int:
-    """Return how much memory the parent partition usually keeps: an eighth of all, between 512 MB and 8 GB."""
+    """Return how much memory the parent partition usually keeps: an eighth of the total, between 512 MB and 8 GB."""
     return max(512 * MIB, min(8 * GIB, memory_bytes // 8 // MIB * MIB))
 
 
@@ -91,7 +91,7 @@ class Installation(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
 
     @property
     def release(self) -> str:
-        """Return operating system and service pack in one text, if they are known."""
+        """Return the operating system and service pack as one string, if known."""
         return " ".join(part for part in (self.system, self.service_pack) if part)
 
 
@@ -166,7 +166,7 @@ class Node(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
 
     @property
     def place(self) -> str:
-        """Its site, rack and chassis by name, with commas between them."""
+        """Return its site, rack and chassis names, separated by commas."""
         return ", ".join(filter(None, (self.site, self.rack, self.chassis)))
 
     @property
@@ -176,7 +176,7 @@ class Node(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
 
     @property
     def has_power(self) -> bool:
-        """Return whether the server is running, in the cluster or not. VMs that aren't clustered run on it then."""
+        """Return whether the server is running, in the cluster or not. If so, it can run nonclustered VMs."""
         stopped = self.state is NodeState.DOWN and self.service is ServiceState.STOPPED
         return self.is_up or self.state is NodeState.ISOLATED or stopped
 

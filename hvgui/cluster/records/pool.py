@@ -28,7 +28,7 @@ retired: the documentation leaves that open.
 
 
 class Media(enum.Enum):
-    """The type of a drive, the fastest first."""
+    """The type of a drive, ordered from fastest to slowest."""
 
     NVME = "NVMe"
     SSD = "SSD"
@@ -94,14 +94,14 @@ class Resiliency(enum.Enum):
 
     @property
     def min_nodes(self) -> int:
-        """Return over how many nodes it spreads each piece of data, at least."""
+        """Return the minimum number of nodes that each piece of data is spread over."""
         if self is Resiliency.TWO_WAY or self.is_nested:
             return 2
         return 3 if self is Resiliency.THREE_WAY else 4
 
     @property
     def survives(self) -> str:
-        """Return in words what the data survives. The pool's quorum may allow less."""
+        """Return a description of the failures that the data survives. The pool's quorum may allow fewer."""
         if self.is_nested:
             return "two drives, or a node and a drive of the other node"
         if self is Resiliency.FOUR_COPIES:
@@ -140,7 +140,7 @@ class Health(WordedState):
 
 
 class Repair(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
-    """What a volume lacks on one node or drive. Until all of it is copied, that node or drive doesn't count."""
+    """The data that a volume is missing on one node or drive, which doesn't count until all of it is copied."""
 
     node: NodeId
     drive: int = 0
@@ -192,7 +192,7 @@ class StoragePool(msgspec.Struct, frozen=True, omit_defaults=True):
 
     @property
     def doubt(self) -> str:
-        """Return what the pool's verdicts assume, as sentences. Empty: nothing."""
+        """Return the assumptions behind the pool's verdicts as sentences, if there are any."""
         if self.assumed:
             return f"The pool of Storage Spaces Direct is assumed. {self.assumed}"
         if any(repair.is_assumed for volume in self.volumes for repair in volume.repairs):

@@ -7,7 +7,7 @@ Node Majority                   one per node
 Node and Disk Majority          one per node, one for the disk witness
 Node and File Share Majority    one per node, one for the file share witness
 Node and Cloud Witness Majority one per node, one for the cloud witness (from 2016 on)
-No Majority: Disk Only          the disk's alone: the cluster lives as long as one node reaches it
+No Majority: Disk Only          only the disk: the cluster runs as long as one node can access it
 ==============================  ==========================================================================
 
 A cluster keeps running with more than half of the votes, floor(V / 2) + 1 (Microsoft's clustering blog, 2010/05/13);
@@ -55,7 +55,7 @@ class QuorumModel(enum.Enum):
 
 
 class QuorumSettings(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
-    """The configured quorum settings, and the present votes."""
+    """The configured quorum settings, and the current votes."""
 
     model: QuorumModel | None = None
     """None: not configured, so the recommended model is used (see `recommended_model`)."""
@@ -89,7 +89,7 @@ class QuorumSettings(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
 
 
 class Tally(msgspec.Struct, frozen=True, gc=False):
-    """How many votes are present, out of how many."""
+    """The number of votes present, and the total number."""
 
     present: int
     votes: int
@@ -230,7 +230,7 @@ BY_RELEASE = HeartbeatSettings(0, 0, 0, 0)
 
 
 def usual_heartbeat(profile: Profile) -> HeartbeatSettings:
-    """Return the settings with which a new cluster of a release begins."""
+    """Return the default settings of a new cluster on this release."""
     rules = profile.failures
     return HeartbeatSettings(
         same_subnet_threshold=rules.same_subnet_threshold, cross_subnet_threshold=rules.cross_subnet_threshold
@@ -251,8 +251,7 @@ def ranges_of(profile: Profile) -> HeartbeatRanges:
 
 
 def waiting_heartbeats(miss_share: float, threshold: int, luck: float) -> float:
-    """Return after how many heartbeats this many are lost in a row by chance, if each is lost with the same
-    probability.
+    """Return how many heartbeats pass before this many in a row are lost, if each is equally likely to be lost.
 
     Runs that break off before count as failed tries: their number is geometric with p = q^k, and one lasts on average
     (1 - q^k) / (1 - q) - k q^k over the tries that fail, plus the heartbeat that came (Feller, "An Introduction to

@@ -47,7 +47,7 @@ class PlanState(enum.Enum):
 
 
 class PlanStep(enum.Enum):
-    """What the plan is doing with its present node."""
+    """What the plan is doing with its current node."""
 
     WAITING = "waiting"
     """Volumes of the pool are being repaired, so it can't be drained yet."""
@@ -138,5 +138,8 @@ class Chaos(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
         return self.kinds_with(has_pool=False)
 
     def kinds_with(self, *, has_pool: bool) -> tuple[FaultKind, ...]:
-        """Return the kinds of failures that can happen. Unless they were chosen, drives only fail in a pool."""
+        """Return the kinds of failures that can happen.
+
+        By default, drive failures are only included if there is a pool.
+        """
         return self.kinds or tuple(kind for kind in FaultKind if has_pool or kind is not FaultKind.DRIVE)

@@ -37,7 +37,7 @@ class HeldSettings(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
 
 
 class Snapshot(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
-    """One snapshot. `disks` are those of its time. Their files don't change anymore."""
+    """One snapshot. `disks` are the VM's disks at that time, whose files no longer change."""
 
     id: int
     """Counted from 1 in each VM, never used again."""
@@ -126,7 +126,7 @@ def deleted(tree: Tree) -> Tree:
 
 
 def taken_up_again(tree: Tree) -> Tree:
-    """Return the snapshots with canceled merges planned again."""
+    """Return the snapshots with canceled merges rescheduled."""
     if not any(one.is_put_off for one in tree):
         return tree
     return tuple(msgspec.structs.replace(one, is_put_off=False) if one.is_put_off else one for one in tree)

@@ -112,14 +112,14 @@ class VirtualDisk(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
 
 
 def content_mark(disk: VirtualDisk, guid: str) -> str:
-    """Return what identifies the data on a disk. Copies have the same as their original. `guid` is the ID of its VM."""
+    """Return a value that identifies the data on a disk, shared by all its copies. `guid` is the ID of its VM."""
     return disk.origin or f"{guid.lower()} {disk.path.lower()}"
 
 
 class DetachedDisk(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     """A virtual disk file that isn't attached to any VM: a removed disk, a prepared one, or the parent of others.
 
-    Its controller fields mean nothing.
+    Its controller fields are unused.
     """
 
     disk: VirtualDisk
@@ -157,7 +157,7 @@ class San(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
 
     @property
     def place(self) -> str:
-        """Its site and rack by name, with a comma between them."""
+        """Return its site and rack names, separated by a comma."""
         return ", ".join(filter(None, (self.site, self.rack)))
 
 
@@ -249,7 +249,7 @@ class PartitionStyle(enum.Enum):
 
 
 class Partition(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
-    """One partition of a disk. A disk has them in the order of their positions."""
+    """One partition of a disk. A disk lists its partitions by position."""
 
     size_bytes: int
     file_system: str = ""
@@ -284,8 +284,10 @@ class DiskContents(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
         return max(0, self.most_bytes(size_bytes) - sum(one.size_bytes for one in self.partitions))
 
     def most_bytes(self, size_bytes: int) -> int:
-        """Return how much partitions can use of a disk: all except the partition table. MBR disks are limited to 2
-        TB."""
+        """Return the space available for partitions: the disk minus its partition table.
+
+        MBR disks are limited to 2 TB.
+        """
         if self.style is PartitionStyle.MBR:
             return min(size_bytes, MAX_MBR_BYTES) - MIB
         reserved = GPT_RESERVED_BYTES if size_bytes > 16 * GIB else 32 * MIB

@@ -60,7 +60,7 @@ class TaskState(enum.Enum):
 
 
 class Phase(enum.Enum):
-    """The step that a task is at."""
+    """The current step of a task."""
 
     QUEUED = "waiting in the queue"
     SETUP = "setting up"
@@ -138,8 +138,7 @@ class Task(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
 
     @property
     def can_cancel(self) -> bool:
-        """Return whether the task can be canceled. A live migration can be until the VM is paused for the
-        switchover."""
+        """Return whether the task can be canceled. For a live migration, that is until the switchover pause."""
         cancellable = (Phase.QUEUED, Phase.SETUP, Phase.COPYING, Phase.CREATING_DISKS, Phase.COPYING_FILES)
         if self.phase is Phase.FORMATTING:
             return True
@@ -148,7 +147,7 @@ class Task(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
 
 
 class EndedTask(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
-    """A finished task with the name that its VM had then."""
+    """A finished task, with its VM's name at that time."""
 
     task: Task
     vm_name: str = ""
@@ -187,7 +186,7 @@ class Operations(msgspec.Struct, frozen=True, omit_defaults=True):
         return next((one for one in (*self.running, *self.ended) if one.id == operation), None)
 
     def begun(self, operation: Operation) -> Operations:
-        """Return the operations with a new one."""
+        """Return the operations with a new one added."""
         return replace(self, running=(*self.running, operation))
 
     def with_end(self, operation: Operation) -> Operations:

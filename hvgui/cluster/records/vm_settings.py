@@ -74,7 +74,7 @@ class StartDevice(enum.Enum):
 
 
 def start_order_of(generation: int, order: tuple[StartDevice, ...]) -> tuple[StartDevice, ...]:
-    """Return the start order of a VM. Without one of its own, it's the default."""
+    """Return the start order of a VM, or the default if it has none."""
     if order:
         return order
     if generation == 2:
@@ -200,12 +200,12 @@ class MemorySettings(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
 
     @property
     def least_bytes(self) -> int:
-        """Return the least memory that the VM has while it is running."""
+        """Return the minimum memory that the VM has while it is running."""
         return (self.minimum_bytes or self.startup_bytes) if self.dynamic else self.startup_bytes
 
     @property
     def most_bytes(self) -> int:
-        """Return the most memory that the VM can have."""
+        """Return the maximum memory that the VM can have."""
         return (self.maximum_bytes or self.startup_bytes) if self.dynamic else self.startup_bytes
 
 
@@ -238,8 +238,10 @@ class HostDevice(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
 
 
 def first_level_of(kind: DeviceKind, *, is_clustered: bool) -> int:
-    """Return the functional level from which VMs can have such a device: whole ones from 2016 on, but clustered VMs and
-    partitions from 2025 on."""
+    """Return the lowest functional level that supports such a device.
+
+    That is 2016 for whole devices, and 2025 for clustered VMs and for partitions.
+    """
     return 12 if is_clustered or kind is DeviceKind.PARTITION else 9
 
 
@@ -324,7 +326,7 @@ class Load(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
         return self.cpu.usual if self.cpu_at_write_rates is None else self.cpu_at_write_rates
 
     def in_place_of(self, before: Load) -> Load:
-        """Return this load for a guest that had another one before.
+        """Return this load as a replacement for a guest's previous load.
 
         The write rates of its memory still refer to the previous usual load.
         """

@@ -290,7 +290,7 @@ class Copies:
         return copy
 
     def count(self, before: VirtualMachine | None, after: VirtualMachine | None) -> None:
-        """Take a changed VM into account. None: there was no such VM before, or there is none after."""
+        """Update the index for a changed VM. None stands for a VM that was just added or removed."""
         if before is not None and before.guest.identity:
             self._vms[identity_of(before)].pop(before.id, None)
         if after is not None and after.guest.identity:
@@ -307,7 +307,7 @@ def reserves_memory_file(profile: Profile, vm: VirtualMachine) -> bool:
 
 
 def memory_file_bytes(profile: Profile, vm: VirtualMachine) -> int:
-    """Return the size of a VM's memory file. That of a failed VM is still there."""
+    """Return the size of a VM's memory file. A failed VM keeps its file."""
     if vm.state is VmState.OFF:
         return 0
     is_written = vm.state in (VmState.SAVING, VmState.SAVED, VmState.RESTORING)
@@ -315,7 +315,7 @@ def memory_file_bytes(profile: Profile, vm: VirtualMachine) -> int:
 
 
 def memory_file_volume(vm: VirtualMachine) -> VolumeId | None:
-    """Return the volume with a VM's memory file: that of its first virtual disk. None: that isn't on a volume."""
+    """Return the volume with a VM's memory file and first virtual disk, or None if that disk isn't on a volume."""
     return next((disk.volume for disk in vm.disks if disk.kind is not DiskKind.PHYSICAL), None)
 
 

@@ -1,8 +1,8 @@
 """Platforms: the limits, features, terms and behavior of each Windows Server release, as data.
 
 Sources of the limits: Microsoft's "Requirements and Limits for Virtual Machines and Hyper-V in Windows Server 2008 R2"
-and its successors for the later releases; `R2 (article)` holds the figures of the article that hvgui began with
-(16 disks a SCSI controller, 32 logical processors) and the dynamic memory that it hoped for, which came with SP1. Times
+and its successors for the later releases; `R2 (article)` holds the figures of the article that hvgui began with (16
+disks a SCSI controller, 32 logical processors) and the dynamic memory that it anticipated, which came with SP1. Times
 of a migration's fixed parts are our own measurements and estimates, and a scenario may override every one of them.
 
 A lab keeps the profile that it was created with. A new field therefore goes at the end of its record, and its default
@@ -53,7 +53,7 @@ class StopRule(enum.Enum):
 
 
 class PassRule(msgspec.Struct, frozen=True):
-    """The values by which a live migration decides to stop copying."""
+    """The thresholds that determine when a live migration stops copying."""
 
     stop: StopRule = StopRule.HYPER_V
     max_passes: int = 10
@@ -116,7 +116,7 @@ class MigrationTimings(msgspec.Struct, frozen=True, cache_hash=True):
 
 
 class Limits(msgspec.Struct, frozen=True):
-    """The maximums of the platform."""
+    """The maximum values that the platform supports."""
 
     logical_processors: int
     """The maximum that Hyper-V uses on a host."""
@@ -201,7 +201,7 @@ class Features(msgspec.Struct, frozen=True):
 class FailureRules(msgspec.Struct, frozen=True):
     """How the platform reacts when nodes or storage fail.
 
-    The defaults are the rules of 2008 R2, by which the first version of hvgui ran every platform.
+    The defaults are the rules of 2008 R2, which the first version of hvgui used for every platform.
     """
 
     same_subnet_threshold: int = 5
@@ -452,7 +452,7 @@ def capabilities(profile: Profile) -> Profile:
 
 
 def in_terms_of(profile: Profile, text: str) -> str:
-    """Return a text with the terms of a platform. Fill in names afterwards, so that they stay as they are.
+    """Return a text in the terminology of a platform. Fill in names afterward, so that they aren't changed.
 
     Texts are written with the terms of Windows Server 2008 R2: "Take a snapshot of {vm}".
     """

@@ -31,7 +31,7 @@ class Rating(enum.Enum):
 
     @property
     def rank(self) -> int:
-        """Return 0 for the best rating, and more for worse ones."""
+        """Return 0 for the best rating, and higher numbers for worse ones."""
         return _RANKS[self]
 
     @property
@@ -153,7 +153,7 @@ class Assessment(msgspec.Struct, frozen=True):
         return msgspec.structs.replace(self, statements=tuple(s for s in self.statements if s.aspect not in aspects))
 
     def added_to(self, words: str, tone: str) -> tuple[str, str]:
-        """Return the words and the tone of a verdict together with these troubles. It's only good without any."""
+        """Return a verdict's text and tone with these problems added. The tone is only good if there are none."""
         return f"{words} {self.warning}".strip(), "warning" if tone == "good" and self.troubles else tone
 
     def for_programs(self) -> dict[str, object]:

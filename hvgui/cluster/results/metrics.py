@@ -1,6 +1,6 @@
 """Metrics: performance data of nodes, VMs, disks and migrations, for graphs and the lab's history.
 
-A guest's load says how many disk operations it needs in all. They are spread evenly over the disks that it can use,
+A guest's load says how many disk operations it needs in total. They are spread evenly over the disks that it can use,
 which is an estimate: hvgui doesn't know which files a guest opens.
 """
 
@@ -178,7 +178,7 @@ class BalancingMetrics(msgspec.Struct, frozen=True, eq=False):
     """By node: how many of the newest samples count; fewer than all of them after something has changed there."""
 
     def counted(self, node: int) -> int:
-        """Return how many samples of a node are used."""
+        """Return the number of samples used for a node."""
         return int(self.filled[node]) if node < len(self.filled) else 0
 
     def window(self, resource: WatchedResource, node: int) -> tuple[float, ...]:
@@ -189,7 +189,7 @@ class BalancingMetrics(msgspec.Struct, frozen=True, eq=False):
         return tuple(self.samples[len(self.samples) - counted :, RESOURCE_ROW[resource], node].tolist())
 
     def share(self, resource: WatchedResource, node: int) -> float:
-        """Return the average of the samples, or the present load if there are none."""
+        """Return the average of the samples, or the current load if there are none."""
         window = self.window(resource, node)
         if window:
             return sum(window) / len(window)

@@ -53,7 +53,7 @@ class ValidationFinding(msgspec.Struct, frozen=True, omit_defaults=True):
 
 
 class Listing(msgspec.Struct, frozen=True):
-    """The table that a test has made."""
+    """A table that a test produced."""
 
     heads: tuple[str, ...]
     rows: tuple[tuple[str, ...], ...] = ()

@@ -14,7 +14,7 @@ _MAX_OF_A_KIND = 2
 
 
 class WhatIfKind(enum.Enum):
-    """What is tried in a case."""
+    """The kind of event that a case simulates."""
 
     CRASH = "crash"
     DRAIN = "drain"
@@ -27,7 +27,7 @@ class WhatIfKind(enum.Enum):
 
     @property
     def is_loss(self) -> bool:
-        """Return whether nodes or SANs fail in this kind of case."""
+        """Return whether nodes or SANs fail in cases of this kind."""
         return self in (WhatIfKind.CRASH, WhatIfKind.NODE_AND_DRIVE) or self.is_place
 
     @property
@@ -79,7 +79,7 @@ class VmFate(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
 
     @property
     def clients_notice(self) -> bool:
-        """Return whether the clients of the VM notice it."""
+        """Return whether the VM's clients notice the interruption."""
         return bool(self.connections_lost or self.streams_stalled or self.is_cut_off)
 
 
@@ -196,7 +196,7 @@ class WhatIfReport(msgspec.Struct, frozen=True):
 
     @property
     def main_warnings(self) -> tuple[str, ...]:
-        """Return the warnings for a place with little room. Only the third and later ones of a kind are left out."""
+        """Return the warnings for a small display area: at most two of each kind."""
         of_kinds = (self.assessment.about(aspect)[_MAX_OF_A_KIND:] for aspect in Aspect)
         rest = {one.sentence for found in of_kinds for one in found}.intersection(self.warnings)
         if len(rest) < 2:
@@ -213,7 +213,7 @@ class WhatIfReport(msgspec.Struct, frozen=True):
 
 
 class Mishap(enum.Enum):
-    """What happens to a cluster."""
+    """The kind of incident that a cluster is subjected to."""
 
     NODE_FAILS = "node fails"
     NODE_CUT_OFF = "node is cut off"

@@ -1,1 +1,1 @@
-"""What follows from the records: connectivity, quorum, access to storage, versions and consistency."""
+"""Rules derived from the records: connectivity, quorum, storage access, versions and consistency."""

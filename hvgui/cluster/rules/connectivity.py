@@ -24,7 +24,7 @@ _Reach = frozenset[tuple[NetworkId, int]]
 
 
 def is_alive(cluster: Cluster, node: NodeId) -> bool:
-    """Return whether a node is up and sends heartbeats. A Cluster service that doesn't respond still does."""
+    """Return whether a node is up and sends heartbeats. An unresponsive Cluster service still sends them."""
     record = cluster.nodes[node]
     return record.is_member and record.state in (NodeState.UP, NodeState.PAUSED)
 
@@ -54,7 +54,7 @@ def is_cross_subnet(cluster: Cluster, one: NodeId, other: NodeId) -> bool:
 
 
 def distance(cluster: Cluster, one: NodeId, other: NodeId) -> Distance:
-    """Return which settings the heartbeats between two nodes have."""
+    """Return which heartbeat settings apply between two nodes."""
     sites = {cluster.nodes[node].site for node in (one, other)} if cluster.profile.failures.preferred_site else set()
     if len(sites) == 2 and "" not in sites:
         return Distance.CROSS_SITE
@@ -62,7 +62,7 @@ def distance(cluster: Cluster, one: NodeId, other: NodeId) -> Distance:
 
 
 def nearest_distance(cluster: Cluster, node: NodeId, others: Iterable[NodeId]) -> Distance:
-    """Return the distance to the nodes that notice first when a node falls silent."""
+    """Return the distance to the nodes that notice first when a node stops responding."""
     found = Distance.SAME_SUBNET
     soonest = inf
     for other in others:
@@ -76,7 +76,7 @@ def nearest_distance(cluster: Cluster, node: NodeId, others: Iterable[NodeId]) -
 
 
 def distance_of(cluster: Cluster, node: NodeId) -> Distance:
-    """Return which settings count when a node falls silent."""
+    """Return which heartbeat settings apply when a node stops responding."""
     return nearest_distance(cluster, node, (one for one in cluster.nodes if one != node and is_alive(cluster, one)))
 
 

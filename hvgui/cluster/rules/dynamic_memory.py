@@ -65,8 +65,7 @@ def is_dynamic(cluster: Cluster, vm: VirtualMachine) -> bool:
 
 
 def why_it_stands(cluster: Cluster, vm: VirtualMachine) -> str:
-    """Return why the assigned memory of a VM with dynamic memory doesn't change at the moment. Empty: it does, or its
-    memory is static."""
+    """Return why dynamic memory isn't adjusting a VM at the moment. Empty if it is, or if the memory is static."""
     if not vm.memory.settings.dynamic:
         return ""
     if not cluster.profile.features.dynamic_memory:

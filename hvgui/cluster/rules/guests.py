@@ -2,7 +2,7 @@
 
 With integration components, a guest talks to its host over VMBus. Without them, every device is emulated, which costs
 host processor time for each operation and limits the throughput. The costs are our own estimates, in the range that
-measurements from that time report. The emulated (legacy) network adapter is the DEC 21140, 100 Mbit/s.
+measurements of that period report. The emulated (legacy) network adapter is the DEC 21140, 100 Mbit/s.
 
 A disk that hasn't been changed in hvgui has no recorded contents. This module then says what a guest would show: the
 first disk is the boot disk, and every other disk has one NTFS volume with the next letter. D: is the DVD drive.
@@ -112,7 +112,7 @@ def starts_with_uefi(guest: Guest) -> bool:
 
 
 def emulation_processors(guest: Guest, load: Load) -> float:
-    """Return how many processors of the node emulating the guest's devices takes at its usual load."""
+    """Return how many of the node's processors are needed to emulate the guest's devices at its usual load."""
     if guest.integration_components:
         return 0.0
     iops = min(load.disk_iops.usual, MAX_EMULATED_IOPS)
@@ -187,8 +187,10 @@ def with_known_disks(vm: VirtualMachine) -> VirtualMachine:
 
 
 def arrived_disk(vm: VirtualMachine, disk: VirtualDisk) -> VirtualDisk:
-    """Return a disk as a guest shows it after it was attached. Volumes keep their letters and mount folders if these
-    are free, or get other letters as long as there are any."""
+    """Return a disk as a guest shows it after it was attached.
+
+    Volumes keep their letters and mount folders if these are free, or get other letters while any are available.
+    """
     if disk.contents is None:
         return disk
     taken, mounted = set(used_letters(vm)), mount_points(vm)

@@ -1,4 +1,4 @@
-"""Live migration: its speed and size on the wire, by the platform, the cluster's settings and the transport."""
+"""Live migration: its speed and size on the wire, depending on the platform, cluster settings and transport."""
 
 from __future__ import annotations
 
@@ -18,8 +18,10 @@ _PART_OF_PROCESSORS = 0.25
 
 
 def transport_of(cluster: Cluster, vm: VirtualMachine | None = None) -> Transport:
-    """Return how live migrations carry memory on this cluster; that of a VM with a GPU partition is always
-    compressed."""
+    """Return the transport that live migrations use on this cluster.
+
+    A VM with a GPU partition always uses compression.
+    """
     if vm is not None and vm.devices and _has_partition(vm):
         return Transport.COMPRESSION
     return cluster.migration.transport or cluster.profile.transport
@@ -77,7 +79,7 @@ def cores_to_compress(cluster: Cluster, vm: VirtualMachine, idle: float, link_by
 
 
 def max_cores_to_compress(cluster: Cluster, node: NodeId) -> float:
-    """Return how many logical processors of an idle node compress for one migration at most."""
+    """Return the maximum number of logical processors that an idle node uses to compress one migration."""
     return max(1.0, cluster.nodes[node].processor.logical * _PART_OF_PROCESSORS)
 
 
@@ -92,7 +94,7 @@ def move_type_threshold(cluster: Cluster) -> int:
 
 
 def live_migration_default(cluster: Cluster) -> int:
-    """Return the simultaneous live migrations of a node that has no setting of its own."""
+    """Return the default number of simultaneous live migrations per node."""
     return cluster.migration.simultaneous or cluster.profile.live_migrations_per_node
 
 

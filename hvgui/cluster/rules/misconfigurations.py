@@ -49,7 +49,7 @@ OTHER_DRIVE = "D:"
 
 
 def pattern_of(cluster: Cluster, node: Node) -> Node | None:
-    """Return another node that this one should be configured like. None: there is none."""
+    """Return another node whose configuration this one should match, or None if there is none."""
     return next((one for one in cluster.nodes.values() if one.id != node.id and one.is_member), None)
 
 
@@ -60,7 +60,7 @@ def domain_of(cluster: Cluster, node: Node) -> str:
 
 
 def lacks_domain(cluster: Cluster, node: Node) -> bool:
-    """Return whether a node is in another domain than the other nodes, or in none although they are in one."""
+    """Return whether a node is outside the domain of the other nodes."""
     if Misconfiguration.DOMAIN.value in node.set_up_wrongly:
         return True
     members = (one for one in cluster.nodes.values() if one.id != node.id and one.is_member)
@@ -111,7 +111,7 @@ def is_misconfigured(cluster: Cluster, node: Node, what: Misconfiguration) -> bo
 
 
 def _has_other_release(cluster: Cluster, node: Node) -> bool:
-    """Return whether a node has another release than the others. During a rolling upgrade that is intended."""
+    """Return whether a node runs a different release from the others. During a rolling upgrade that is intended."""
     if Misconfiguration.RELEASE.value in node.set_up_wrongly:
         return True
     pattern = pattern_of(cluster, node)
@@ -137,7 +137,7 @@ def misconfigured(node: Node, what: Misconfiguration) -> Node:
 
 
 def corrected(cluster: Cluster, node: Node, what: Misconfiguration) -> Node:
-    """Return the node without this misconfiguration. It's configured like another node where both must be alike."""
+    """Return the node without this misconfiguration. Settings that must match are copied from another node."""
     node = replace(node, set_up_wrongly=tuple(one for one in node.set_up_wrongly if one != what.value))
     if what is Misconfiguration.DOMAIN:
         return replace(node, domain=domain_of(cluster, node))

@@ -1,4 +1,4 @@
-"""How much a Storage Spaces Direct pool holds, whether there is room for a repair, and how fast it is.
+"""The capacity of a Storage Spaces Direct pool, whether there is room for a repair, and how fast it is.
 
 Efficiencies, the reserve and the limits are Microsoft's ("Fault tolerance and storage efficiency", "Plan volumes",
 "Nested resiliency", "Hardware requirements"). The share of metadata and all speeds are estimates.
@@ -133,7 +133,7 @@ def why_not_on(profile: Profile, racks: list[tuple[str, str]], resiliency: Resil
 
 
 class PoolCapacity(msgspec.Struct, frozen=True):
-    """What the capacity drives that aren't retired are used for."""
+    """How the space on the active (not retired) capacity drives is used."""
 
     raw_bytes: int
     footprint_bytes: int
@@ -164,7 +164,7 @@ def efficiency(pool: StoragePool, resiliency: Resiliency, mirror_share: float = 
 def footprint_bytes(
     pool: StoragePool, resiliency: Resiliency, size_bytes: int, mirror_share: float = USUAL_MIRROR_SHARE
 ) -> int:
-    """Return what a new volume of this size takes of the drives."""
+    """Return the raw drive space that a new volume of this size uses."""
     return round(size_bytes / efficiency(pool, resiliency, mirror_share))
 
 
@@ -196,7 +196,7 @@ def usable_bytes(
 
 
 def drive_used_bytes(pool: StoragePool, drive: Drive) -> int:
-    """Return how much of a drive the volumes take, if they are spread evenly."""
+    """Return how much of a drive the volumes use, if they are spread evenly."""
     if drive.is_cache or drive.state is DriveState.RETIRED:
         return 0
     found = capacity(pool)

@@ -1,4 +1,4 @@
-"""Which volumes of a Storage Spaces Direct pool are online, what else may fail, and how far repairs are.
+"""Which volumes of a Storage Spaces Direct pool are online, what else may fail, and the progress of repairs.
 
 A volume is online while it has its data *and* the pool has quorum (Microsoft, "Fault tolerance and storage efficiency",
 "Understanding cluster and pool quorum"). Every volume is spread over all drives, so any loss affects every volume.
@@ -42,7 +42,7 @@ from hvgui.cluster.values.units import in_seconds
 
 
 class PoolOutage(msgspec.Struct, frozen=True):
-    """Nodes and drives that the pool has to do without."""
+    """The nodes and drives that are unavailable to the pool."""
 
     nodes: frozenset[NodeId] = frozenset()
     drives: frozenset[DriveKey] = frozenset()
@@ -51,7 +51,7 @@ class PoolOutage(msgspec.Struct, frozen=True):
         return bool(self.nodes or self.drives)
 
     def plus(self, nodes: Iterable[NodeId] = (), drives: Iterable[DriveKey] = ()) -> PoolOutage:
-        """Return the outage with further nodes and drives."""
+        """Return the outage with more nodes and drives added."""
         return PoolOutage(self.nodes.union(nodes), self.drives.union(drives))
 
 
@@ -88,7 +88,7 @@ def has_data(cluster: Cluster, volume: PoolVolume, outage: PoolOutage) -> bool:
 
 
 def pool_quorum(cluster: Cluster, outage: PoolOutage | None = None) -> Tally:
-    """Return the votes of the pool, at present or in an outage."""
+    """Return the votes of the pool, now or in an outage."""
     pool, outage = cluster.pool, present_outage(cluster) if outage is None else outage
     has_witness = model_of(cluster).has_witness
     whole = _votes(pool, frozenset(pool.nodes), outage, has_witness=has_witness)
@@ -117,7 +117,7 @@ def _racks(cluster: Cluster) -> list[frozenset[NodeId]]:
 
 
 def is_online(cluster: Cluster, volume: PoolVolume, outage: PoolOutage | None = None) -> bool:
-    """Return whether a volume has its data and the pool has quorum, at present or in an outage."""
+    """Return whether a volume has its data and the pool has quorum, now or in an outage."""
     outage = present_outage(cluster) if outage is None else outage
     return has_data(cluster, volume, outage) and pool_quorum(cluster, outage).has_quorum
 
@@ -143,7 +143,7 @@ def health(cluster: Cluster) -> dict[LunId, Health]:
 
 
 def follow_pool(cluster: Cluster) -> list[LunId]:
-    """Make the pool's LUNs available exactly if their volumes are online, and return those that have changed."""
+    """Set the availability of the pool's LUNs to match their volumes, and return the LUNs that changed."""
     if not cluster.pool.exists:
         return []
     online = online_volumes(cluster, present_outage(cluster))
@@ -157,7 +157,7 @@ def follow_pool(cluster: Cluster) -> list[LunId]:
 
 
 class Loss(enum.Enum):
-    """A kind of further failure."""
+    """A kind of additional failure."""
 
     DRIVE = "a drive"
     NODE = "a node"
@@ -177,14 +177,16 @@ def offline_without(
 
 
 def losses_of(cluster: Cluster) -> tuple[Loss, ...]:
-    """Return the kinds of failures that can be asked about. A rack is one of them if the nodes are in several."""
+    """Return the kinds of failures that can be evaluated. Racks are included if the nodes are in more than one."""
     has_racks = len(_racks(cluster)) > 1 and any(cluster.nodes[node].rack for node in cluster.pool.nodes)
     return tuple(loss for loss in Loss if has_racks or loss is not Loss.RACK)
 
 
 def outlook(cluster: Cluster, loss: Loss) -> dict[LunId, PoolOutage | None]:
-    """Return for every volume one further failure of this kind that takes it offline. None: it stays online, whichever
-    fails. For a volume that is offline already, the failure is empty."""
+    """Return, for each volume, one additional failure of this kind that takes it offline, or None if none does.
+
+    For a volume that is already offline, the failure is empty.
+    """
     outage = present_outage(cluster)
     alike: dict[object, list[PoolVolume]] = {}
     for volume in cluster.pool.volumes:
@@ -207,7 +209,7 @@ def outlook(cluster: Cluster, loss: Loss) -> dict[LunId, PoolOutage | None]:
 
 
 def _cases(cluster: Cluster, loss: Loss, outage: PoolOutage) -> Iterator[PoolOutage]:
-    """Return every failure of a kind. Of the drives of a node that are alike, one stands for all."""
+    """Return every failure of a kind. Identical drives in a node are represented by one of them."""
     nodes = [node for node in cluster.pool.nodes if node not in outage.nodes]
     repaired = {(one.node, one.drive) for volume in cluster.pool.volumes for one in volume.repairs}
     working = (one for one in cluster.pool.drives if one.state is DriveState.OK and one.node not in outage.nodes)
@@ -237,7 +239,7 @@ def would_survive(cluster: Cluster, resiliency: Resiliency, loss: Loss) -> bool:
 
 
 class RepairProgress(msgspec.Struct, frozen=True):
-    """How far repairs are."""
+    """The progress of repairs."""
 
     done_bytes: float
     total_bytes: float
@@ -247,8 +249,10 @@ class RepairProgress(msgspec.Struct, frozen=True):
 
 
 def repair_progress(pool: StoragePool, now_ns: int | None = None, lun: LunId | None = None) -> RepairProgress:
-    """Return the progress of one volume's repairs, or of all that aren't finished. Without `now_ns`, it's that of the
-    last count, which is a little behind."""
+    """Return the progress of one volume's repairs, or of all that aren't finished.
+
+    Without `now_ns`, the last recorded progress is used, which lags slightly.
+    """
     passed = 0.0 if now_ns is None else max(0.0, in_seconds(now_ns - pool.counted_ns))
     running: dict[NodeId, list[tuple[float, float]]] = {}
     asked: list[tuple[Repair, float]] = []
@@ -284,7 +288,7 @@ def pool_volume_name(cluster: Cluster, lun: LunId) -> str:
 
 
 def drive_name(cluster: Cluster, drive: DriveKey) -> str:
-    """Return a drive's name for the inside of a sentence: `drive 3 of NODE1`."""
+    """Return a drive's name for use in a sentence: `drive 3 of NODE1`."""
     return f"drive {drive[1]} of {_node_name(cluster, drive[0])}"
 
 

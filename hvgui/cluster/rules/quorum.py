@@ -22,7 +22,7 @@ _Domain = tuple[str, str, str, int]
 
 
 class QuorumStatus(msgspec.Struct, frozen=True, gc=False):
-    """Which nodes are the cluster at the moment, with how many votes. For diagrams and sentences."""
+    """The nodes that currently form the cluster, and their votes. Used for diagrams and messages."""
 
     model: QuorumModel
     active: Side
@@ -54,7 +54,7 @@ def members(cluster: Cluster) -> tuple[NodeId, ...]:
 
 
 def voters(cluster: Cluster, among: Iterable[NodeId]) -> list[NodeId]:
-    """Return the nodes that can have a vote: all whose vote no administrator has removed."""
+    """Return the nodes that can vote: all except those whose vote an administrator has removed."""
     return [node for node in among if cluster.nodes[node].may_vote]
 
 
@@ -79,7 +79,7 @@ def reaches_witness(cluster: Cluster, node: NodeId) -> bool:
 
 
 def witness_host(cluster: Cluster) -> Node | None:
-    """Return the server of the lab that has the file share witness. None: it's on another one, as it should be."""
+    """Return the lab server that hosts the file share witness, or None if it's hosted elsewhere, as it should be."""
     server = cluster.quorum.witness_share.strip("\\").partition("\\")[0].partition(".")[0].casefold()
     if not server or cluster.quorum.model is not QuorumModel.NODE_AND_SHARE:
         return None
@@ -87,7 +87,10 @@ def witness_host(cluster: Cluster) -> Node | None:
 
 
 def witness_site(cluster: Cluster) -> str:
-    """Return the site that the file share witness fails with. Empty: there is none, or it's in no site."""
+    """Return the site whose failure takes down the file share witness.
+
+    Empty if there is no witness or it has no site.
+    """
     return cluster.quorum.witness_site if cluster.quorum.model is QuorumModel.NODE_AND_SHARE else ""
 
 
@@ -268,13 +271,12 @@ def may_leave(cluster: Cluster, node: NodeId) -> bool:
 
 
 def quorum_status(cluster: Cluster) -> QuorumStatus:
-    """Return which of the present nodes are the cluster, whether or not it has noticed yet."""
+    """Return which nodes currently form the cluster, even if it hasn't detected a change yet."""
     return quorum_status_among(cluster, (node for node in cluster.nodes if is_alive(cluster, node)))
 
 
 def shown_quorum_status(cluster: Cluster) -> QuorumStatus:
-    """Like `standing`, but if all nodes stopped because quorum was lost, count the votes of the nodes that wait for
-    it."""
+    """Like `quorum_status`, but count the votes of the waiting nodes if all nodes stopped after losing quorum."""
     now = quorum_status(cluster)
     if now.active or any(is_alive(cluster, node) for node in cluster.nodes):
         return now
@@ -294,7 +296,7 @@ class FaultDomain(msgspec.Struct, frozen=True, omit_defaults=True, gc=False, ord
 
     @property
     def name(self) -> str:
-        """Return the name of the chassis, else of the rack, else of the site."""
+        """Return the name of the chassis, or failing that, the rack or the site."""
         return self.chassis or self.rack or self.site
 
     @property
@@ -303,7 +305,7 @@ class FaultDomain(msgspec.Struct, frozen=True, omit_defaults=True, gc=False, ord
         return "chassis" if self.chassis else "rack" if self.rack else "site"
 
     def holds(self, record: Node | San) -> bool:
-        """Return whether a node or SAN is in it. A SAN is in no chassis."""
+        """Return whether a node or SAN is in it. A SAN is never in a chassis."""
         chassis = record.chassis if isinstance(record, Node) else ""
         pairs = ((self.site, record.site), (self.rack, record.rack), (self.chassis, chassis))
         return bool(self.name) and all(not wanted or wanted == has for wanted, has in pairs)
@@ -331,12 +333,12 @@ def sans_in(cluster: Cluster, place: FaultDomain) -> tuple[SanId, ...]:
 
 
 def has_witness(cluster: Cluster, place: FaultDomain) -> bool:
-    """Return whether the file share witness fails with a place. That's only known of whole sites."""
+    """Return whether the file share witness fails along with a place. This is only known for whole sites."""
     return place.kind == "site" and bool(place.site) and place.site == witness_site(cluster)
 
 
 def sans_of(cluster: Cluster, vm: VirtualMachine) -> tuple[San, ...]:
-    """Return the SANs that hold disks of a VM, that of its first disk first."""
+    """Return the SANs that hold disks of a VM, starting with the SAN of its first disk."""
     found: dict[SanId, None] = {}
     for disk in vm.disks:
         lun: LunId | None = cluster.volumes[disk.volume].lun if disk.volume is not None else disk.lun
@@ -370,7 +372,7 @@ def _alone(node: Node) -> _Domain:
 
 
 def stays_until_ns(cluster: Cluster, vm: VirtualMachine) -> int | None:
-    """Return until when a VM stays with its isolated node; None: its node isn't isolated."""
+    """Return the time until which a VM stays on its isolated node, or None if the node isn't isolated."""
     since_ns = cluster.nodes[vm.owner].isolated_since_ns
     if since_ns is None:
         return None

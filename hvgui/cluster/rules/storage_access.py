@@ -96,7 +96,7 @@ def storage_networks(cluster: Cluster, node: NodeId | None = None) -> tuple[Netw
 
 
 def storage_link_bytes_per_second(cluster: Cluster, node: NodeId) -> float:
-    """Return the speed of a node's links to the storage networks together."""
+    """Return the combined speed of a node's links to the storage networks."""
     return sum(cluster.links[(node, one)].goodput_bytes_per_second for one in storage_networks(cluster, node))
 
 
@@ -172,7 +172,10 @@ def disk_access(cluster: Cluster, node: NodeId, disk: VirtualDisk) -> Access:
 
 
 def keeps_storage(cluster: Cluster, vm: VirtualMachine) -> bool:
-    """Whether a VM could reach all of its disks if its node were isolated: those on SMB 3 shares and local disks."""
+    """Return whether a VM could access all its disks if its node were isolated.
+
+    SMB 3 shares and local disks qualify.
+    """
     disks = needed_disks(cluster, vm)
     on_volumes = all(disk.volume is None or bool(cluster.volumes[disk.volume].share) for disk in disks)
     return on_volumes and all(disk.lun is None for disk in disks)
@@ -208,7 +211,7 @@ def has_failed(cluster: Cluster, volume: Volume) -> bool:
 
 
 def _all_reach(cluster: Cluster, volume: Volume) -> bool:
-    """Return whether all nodes access a volume directly. This is the usual case, and quicker to find out."""
+    """Return whether all nodes access a volume directly. This is the usual case, and quicker to check."""
     if volume.share or volume.moving_to is not None or volume.state is not VolumeState.DIRECT:
         return False
     lun = cluster.luns[volume.lun]
@@ -261,7 +264,7 @@ def needed_disks(cluster: Cluster, vm: VirtualMachine) -> tuple[VirtualDisk, ...
 
 
 def attached_again(vm: VirtualMachine) -> VirtualMachine:
-    """Return the VM with all disks that were detached because their storage was lost."""
+    """Return the VM after reattaching all disks that were detached when their storage was lost."""
     if not any(disk.away for disk in vm.disks):
         return vm
     return replace(vm, disks=tuple(replace(disk, away=False) for disk in vm.disks))
@@ -288,7 +291,7 @@ def _extra_seconds(cluster: Cluster, disks: Iterable[VirtualDisk]) -> float:
 
 
 def max_bytes_per_second(cluster: Cluster, disks: Iterable[VirtualDisk]) -> float:
-    """Return how fast one file can be read or written where these disks are, whatever the bandwidth."""
+    """Return the maximum speed for reading or writing one file on these disks' storage, regardless of bandwidth."""
     san = slow_san(cluster, disks)
     return inf if san is None else OUTSTANDING * COPIED_BYTES / san.latency_seconds
 

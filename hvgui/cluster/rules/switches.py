@@ -24,7 +24,7 @@ _HYPER_V = 0x00155D << 24
 
 
 def every_switch(cluster: Cluster) -> tuple[VirtualSwitch, ...]:
-    """Return the switches that any node has: those of networks, as far as VMs or clients use them, then the others."""
+    """Return the switches on any node: first the network switches that VMs or clients use, then the others."""
     used = {adapter.switch or adapter.network for vm in cluster.vms.values() for adapter in vm.adapters}
     unused = {
         one.name
@@ -41,7 +41,7 @@ def possible_switches(cluster: Cluster) -> tuple[VirtualSwitch, ...]:
 
 
 def default_switch(network: Network) -> VirtualSwitch:
-    """Return the external switch that a network has from the beginning."""
+    """Return the external switch that a network starts with."""
     return VirtualSwitch(network.name, network=network.id)
 
 
@@ -56,8 +56,10 @@ def switch_named(cluster: Cluster, name: str) -> VirtualSwitch | None:
 def joined_to_switch(
     cluster: Cluster, adapter: NetworkAdapter, network: NetworkId | None, node: NodeId
 ) -> NetworkAdapter:
-    """Return an adapter that comes to a node from elsewhere, connected to a network: by the switch that it names, if
-    there is one of that name, or else by the one that the node has for the network."""
+    """Return an adapter of an incoming VM, connected to a network.
+
+    It uses the switch that it names if that exists, or else the node's switch for the network.
+    """
     named = switch_named(cluster, adapter.switch) if adapter.switch else None
     if named is not None and named.network == network:
         return replace(adapter, network=network)
@@ -182,7 +184,7 @@ def lost_networks(cluster: Cluster, vm: VirtualMachine, node: NodeId) -> tuple[N
 
 
 def loses_networks(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tuple[NetworkId, ...]:
-    """Return the protected networks that a VM has where it is, and wouldn't have on another node."""
+    """Return the protected networks that a VM would lose by moving to another node."""
     there = lost_networks(cluster, vm, to)
     return tuple(one for one in there if one not in lost_networks(cluster, vm, vm.owner)) if there else ()
 
@@ -277,7 +279,7 @@ def free_macs(cluster: Cluster, node: NodeId, wanted: int) -> tuple[str, ...]:
 
 @lru_cache(maxsize=128)
 def _texts(pool: range) -> tuple[str, ...]:
-    """Return the addresses of a pool. They're cached, because every VM that fails over asks for one."""
+    """Return the addresses of a pool. They're cached, because every VM that fails over needs one."""
     return tuple(mac_text(number) for number in pool)
 
 

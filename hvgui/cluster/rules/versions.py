@@ -89,7 +89,7 @@ def has_version(cluster: Cluster, vm: VirtualMachine, needed: float) -> bool:
 
 
 def sees_common_processors(cluster: Cluster, vm: VirtualMachine) -> bool:
-    """Return whether processor compatibility shows a VM what all nodes have in common, rather than a fixed minimum."""
+    """Return whether processor compatibility exposes the features common to all nodes, rather than a fixed minimum."""
     rescales = cluster.profile.features.rescales_dynamic_processors and not vm.minimum_features
     return rescales and has_version(cluster, vm, COMMON_PROCESSORS_VERSION)
 
@@ -149,7 +149,7 @@ def _with_what_it_has(record: ClusterRecord, profile: Profile) -> ClusterRecord:
 
 
 def _installed_anew(node: Node) -> Node:
-    """Return the node with the system of the platform. Otherwise it would count as a part of a rolling upgrade."""
+    """Return the node with the platform's operating system, so that it doesn't appear to be in a rolling upgrade."""
     if not node.installation.system:
         return node
     return replace(node, installation=replace(node.installation, system="", service_pack=""))

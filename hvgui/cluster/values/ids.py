@@ -1,4 +1,4 @@
-"""How records are identified: their IDs, the words of their states, and the tags of their classes.
+"""How records are identified: their IDs, state names and class tags.
 
 IDs are small integers that are never used twice. They start at 0 and are handed out in order, so that a VM's or node's
 id is also its row in the engine's columns.

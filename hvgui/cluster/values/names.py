@@ -1,4 +1,4 @@
-"""Lists of names in sentences, and names that aren't in use yet."""
+"""Formats lists of names for sentences, and generates unique names."""
 
 from __future__ import annotations
 

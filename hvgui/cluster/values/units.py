@@ -1,4 +1,4 @@
-"""Units, hours of the day and names: how they are read from text and written for people.
+"""Units, hours of the day and names: parsing them from text and formatting them for display.
 
 Internally, sizes are bytes (int), rates are bytes per second (float), durations are seconds (float) and moments are
 nanoseconds since the lab's start (int). Conversions happen only where text comes in or goes out, and here. Sizes follow
@@ -58,7 +58,7 @@ def parse_drive_bytes(text: str) -> int:
 
 
 def parse_rate(text: str | float) -> float:
-    """Bytes per second from `1 Gbit/s`, `125 MB/s`, `64 MiB/s` or a plain number of bytes per second.
+    """Parse bytes per second from `1 Gbit/s`, `125 MB/s`, `64 MiB/s` or a plain number. Raises ValueError.
 
     Raises ValueError.
     """
@@ -138,7 +138,7 @@ def _in_two(large: int, unit: str, small: int, small_unit: str) -> str:
 
 
 def format_clock(moment_nanoseconds: int) -> str:
-    """A moment of the lab's clock: `00:00:30.0`, with days in front once there are any: `2 d 00:00:30.0`."""
+    """Format a time on the lab's clock: `00:00:30.0`, or `2 d 00:00:30.0` after the first day."""
     tenths = moment_nanoseconds // (NANOSECONDS // 10)
     days, rest = divmod(tenths, 864_000)
     hours, rest = divmod(rest, 36_000)

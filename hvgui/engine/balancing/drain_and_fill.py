@@ -38,8 +38,10 @@ _COUNTED = [
 
 
 def drain(placement: ChangingOwners) -> list[BalancingMove]:
-    """Move the VMs of nodes that are being emptied, largest first, each to where the score is best. VMs without a
-    suitable node stay. Changes the placement."""
+    """Move the VMs of nodes that are being emptied, largest first, each to the node with the best score.
+
+    VMs without a suitable node stay. Changes the placement.
+    """
     of = placement.of
     vms = [vm for node in np.flatnonzero(~of.serves).tolist() for vm in placement.on[node]]
     steps: list[BalancingMove] = []
@@ -167,7 +169,7 @@ def _emptied(
 
 
 def _taker(placement: ChangingOwners, vm: int, ceilings: Column, *, evenly: bool) -> int | None:
-    """Return the node for a VM, among those that it doesn't fill beyond a ceiling."""
+    """Return the target node for a VM, among those that would stay within their ceilings."""
     of, targets = placement.of, _targets(placement, vm)
     filled: Column = placement.share[:, targets] + of.use[:, vm, np.newaxis] * of.scale[:, targets]
     suited = (filled <= ceilings[:, np.newaxis]).all(axis=0)
@@ -178,8 +180,10 @@ def _taker(placement: ChangingOwners, vm: int, ceilings: Column, *, evenly: bool
 
 
 def fill(placement: ChangingOwners, empty: list[int], most_moves: int) -> list[BalancingMove]:
-    """Return moves to these nodes, each from a fuller one. No node loses its N-1 capacity, and each VM moves only once.
-    Changes the placement."""
+    """Return moves that fill these nodes from fuller ones.
+
+    No node loses its N-1 capacity, and each VM moves only once. Changes the placement.
+    """
     guard, moved, steps = NMinus1Capacity(placement), set[int](), list[BalancingMove]()
     closed: Mask = np.zeros(placement.of.nodes, dtype=np.bool_)
     closed[empty] = True

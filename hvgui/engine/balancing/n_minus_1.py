@@ -1,4 +1,4 @@
-"""N-1 capacity while a plan is made, and how many more VMs a cluster can host with and without it.
+"""Tracks N-1 capacity during planning, and how many more VMs a cluster can host with and without it.
 
 A quick test that is never too optimistic decides almost every case: the other nodes can host at least as many VMs of
 the node's largest size as it has VMs. If that test fails, or if a VM can't run on every node, the VMs are placed one by
@@ -210,8 +210,10 @@ class Headroom(NamedTuple):
 
 
 def more_like(cluster: Cluster, vm: VmId) -> Headroom:
-    """Return how many more VMs like this one fit. Memory, virtual processors and the platform's maximums count. The
-    VM's possible owners don't."""
+    """Return how many more VMs like this one fit.
+
+    Memory, virtual processors and the platform's maximums are considered. The VM's possible owners are ignored.
+    """
     of, record = population(cluster, usual_loads(cluster)), cluster.vms[vm]
     memory, vcpus = float(record.memory_bytes), float(record.vcpus)
     places, ends = _places(of, memory, vcpus)
@@ -255,7 +257,7 @@ def _places(of: Population, memory: float, vcpus: float) -> tuple[list[int], dic
 
 
 def _with_more(of: Population, places: list[int], memory: float, vcpus: float) -> Mask:
-    """Return which nodes have N-1 capacity with this many more VMs."""
+    """Return which nodes have N-1 capacity after this many VMs are added."""
     more, newest = len(places), max(of.vm_ids, default=VmId(-1))
     taken = np.bincount(np.array(places, dtype=np.int64), minlength=of.nodes) if more else np.zeros(of.nodes)
     anywhere = np.ones((1, of.nodes), dtype=np.bool_)

@@ -1,4 +1,4 @@
-"""Makes load balancing plans in rounds for a whole cluster, and finds the one move that relieves a node.
+"""Plans rounds of load balancing moves for a whole cluster, and finds the single move that relieves a node.
 
 While a move runs, its VM counts on both nodes: the target reserves memory for it from the beginning, and the source
 keeps it to the end. If VMs wait for each other's memory, one of them moves to a third node first. If that isn't
@@ -123,7 +123,7 @@ def _with_those_left(cluster: Cluster, made: BalancePlan, wish: Wish, place: Cha
 
 
 def _as_assessed(cluster: Cluster, made: BalancePlan) -> BalancePlan:
-    """Clear the plan's N-1 capacity where the assessment, which also considers quorum and priorities, denies it."""
+    """Clear the plan's N-1 flags where the assessment, which also considers quorum and priorities, disagrees."""
     before, after = SpareCapacity(cluster), SpareCapacity(_moved(cluster, made.moves))
     doubt = memory_doubt(cluster) if made.assessment.n_minus_1 == "unknown" else ""
     rows = (
@@ -145,7 +145,7 @@ def _moved(cluster: Cluster, moves: tuple[PlannedMove, ...]) -> Cluster:
 
 
 def _with_present_cover(made: BalancePlan, now: Population) -> BalancePlan:
-    """Return the N-1 capacity as it is before the plan, when nodes that are to be emptied still count."""
+    """Return the plan with its initial N-1 capacity, counting the nodes that are to be emptied."""
     covered = NMinus1Capacity(ChangingOwners(now)).covered()
     rows = [replace(row, covered_before=bool(one)) for row, one in zip(made.nodes, covered, strict=True)]
     return replace(made, nodes=tuple(rows))
@@ -228,7 +228,7 @@ class Timing:
         return seconds, blackouts
 
     def cores(self, steps: list[BalancingMove], busy: Column) -> Column:
-        """Return how many logical processors compress for each move. 0: its memory is sent uncompressed."""
+        """Return how many logical processors each move uses for compression. 0: its memory is sent uncompressed."""
         of, found = self._of, np.zeros(len(steps))
         for row, step in enumerate(steps if self._timings.idle_compression > 1.0 else ()):
             source = of.node_ids[step.source]
@@ -282,7 +282,7 @@ def _written(
 
 
 def _assumed_of_times(cluster: Cluster, moves: tuple[PlannedMove, ...], cores: Column) -> tuple[str, ...]:
-    """Return what the forecasts of the moves assume. `cores`: the processors that compress for each one."""
+    """Return the assumptions behind the move forecasts. `cores`: the processors used for compression in each move."""
     steady = ("guests change their memory at their average rate",) if moves else ()
     if not moves or migration_timings(cluster).idle_compression <= 1.0:
         return steady
@@ -306,7 +306,7 @@ def _assessed(
 
 
 def _sharing(of: Population, order: Order) -> Column:
-    """Return how many migrations of the same round share the links of each one."""
+    """Return, for each migration, how many migrations in the same round share its links."""
     leave, come = np.zeros((2, 1 + max((timed.round for timed in order.timed), default=0), of.nodes))
     for timed in order.timed:
         leave[timed.round, timed.step.source] += 1
@@ -355,7 +355,7 @@ def _balances(
 
 
 class Timed(NamedTuple):
-    """A move with its round, from 1."""
+    """A move and its round number, starting at 1."""
 
     step: BalancingMove
     round: int
@@ -397,7 +397,7 @@ class _Rounds:
         """VMs that have already moved to a third node, which each may do only once."""
 
     def is_empty(self) -> bool:
-        """Return whether the present round has no moves."""
+        """Return whether the current round has no moves."""
         return not self._running
 
     def fill(self, waiting: list[BalancingMove]) -> list[BalancingMove]:
@@ -429,7 +429,7 @@ class _Rounds:
         self._number += 1
 
     def make_way(self, waiting: list[BalancingMove]) -> list[BalancingMove]:
-        """Move the smallest possible VM to a third node for a while, because no other move is possible."""
+        """Temporarily move the smallest possible VM to a third node, when no other move is possible."""
         for step in sorted(waiting, key=lambda one: (self._of.memory_bytes[one.vm], one.vm)):
             third = self._third(step)
             if third is not None:
@@ -472,7 +472,7 @@ class _Rounds:
 
 
 def ceilings(cluster: Cluster, place: ChangingOwners) -> Column | None:
-    """Return the maximum share that a plan may fill, by measure and node. None if there is no automatic balancing."""
+    """Return the maximum share that a plan may fill, by resource and node. None if there is no automatic balancing."""
     found = _limits(cluster, place)
     if found is None:
         return None
@@ -511,7 +511,7 @@ def undone(cluster: Cluster, after: ChangingOwners) -> Iterator[Statement]:
 
 
 def _limits(cluster: Cluster, place: ChangingOwners) -> Column | None:
-    """Return the share above which VMs are moved away automatically, by measure and node."""
+    """Return the share above which VMs are moved away automatically, by resource and node."""
     of, watch, own = place.of, cluster.load_watch, cluster.auto_balancer
     if not of.serves.any():
         return None
@@ -557,7 +557,9 @@ class ReliefFinder:
         return NMinus1Capacity(self._place)
 
     def find(self, source: int, watched: int, limits: Column, margin: float, targets: Mask) -> Relief | None:
-        """Return the best migration for a node that is overloaded in resource number `watched`. None: none helps.
+        """Return the best migration for a node that is overloaded in resource number `watched`.
+
+        None if no migration helps.
 
         It is the quickest migration that brings the node below its limit. If no single one does, it is the one that
         helps most. `limits`: by watched resource. `targets`: nodes that may be given VMs.
@@ -604,7 +606,7 @@ class ReliefFinder:
 
 
 def _possible(place: ChangingOwners, source: int, targets: Mask) -> tuple[Rows, Rows]:
-    """Return every VM of the node with every node that it can move to."""
+    """Return all possible (VM, target node) pairs for the VMs of this node."""
     on = np.array(place.on[source], dtype=np.int64)
     there = np.flatnonzero(targets)
     vms, nodes = np.repeat(on, len(there)), np.tile(there, len(on))

@@ -45,7 +45,7 @@ _Claims = tuple[object, ...]
 
 
 class Bound(msgspec.Struct, frozen=True):
-    """A clustered VM that can't be moved, but counts if its node fails."""
+    """A clustered VM that can't be moved, but must be restarted elsewhere if its node fails."""
 
     vm: VmId
     memory_bytes: float
@@ -245,7 +245,7 @@ def _uses(movable: list[VirtualMachine], loads: Loads) -> Column:
 
 
 def scales(cluster: Cluster, nodes: list[Node]) -> Column:
-    """Return what one unit of each resource is as a share of each node."""
+    """Return one unit of each resource as a share of each node's capacity."""
     logical = np.array([cluster.logical_processors_of(node.id) for node in nodes], dtype=np.float64)
     whole = np.array([node.memory_bytes for node in nodes], dtype=np.float64)
     for_vms = np.array([node.memory_for_vms_bytes for node in nodes], dtype=np.float64)
@@ -268,7 +268,7 @@ def scales(cluster: Cluster, nodes: list[Node]) -> Column:
 
 
 class _Held:
-    """Tracks the capacity that the VMs leave on each node."""
+    """Tracks the remaining capacity of each node."""
 
     def __init__(self, cluster: Cluster, nodes: list[Node], row_of: dict[NodeId, int]) -> None:
         limits = cluster.profile.limits
@@ -348,7 +348,7 @@ class Reach:
         self._no_network: list[Mask] = []
 
     def class_of(self, vm: VirtualMachine) -> int:
-        """Return the number of the VM's class."""
+        """Return the index of the VM's class."""
         homes = _homes(vm)
         seen = binding_features(self._cluster, vm)
         vendor = vm.booted_vendor or self._cluster.nodes[vm.owner].processor.vendor
@@ -424,7 +424,7 @@ class Reach:
         return np.array([node.id in owners for node in self._nodes], dtype=np.bool_)
 
     def network_of(self, vm: VirtualMachine) -> int:
-        """Return the number of the VM's order of migration networks."""
+        """Return the index of the VM's migration network order."""
         order = vm.migration_networks
         number = self._networks.get(order)
         if number is None:
@@ -439,19 +439,19 @@ class Reach:
         )
 
     def allowed(self) -> Mask:
-        """Return which class of VMs can run on which node."""
+        """Return a table of which VM classes can run on which nodes."""
         return np.array(self._rows, dtype=np.bool_).reshape(len(self._rows), len(self._nodes))
 
     def goes(self) -> Mask:
-        """Return which class of VMs load balancing may move to which node."""
+        """Return a table of the nodes to which load balancing may move each VM class."""
         return np.array(self._goes, dtype=np.bool_).reshape(len(self._goes), len(self._nodes))
 
     def may_start(self) -> Mask:
-        """Return which class of VMs can start on which node. The processor that a VM used before doesn't count."""
+        """Return a table of which VM classes can start on which nodes, ignoring the processor that a VM last ran on."""
         return np.array(self._starts, dtype=np.bool_).reshape(len(self._starts), len(self._nodes))
 
     def no_network(self) -> Mask | None:
-        """Return which class of VMs lacks a network on which node. None: no class does."""
+        """Return a table of which VM classes lack a network on which nodes, or None if no class does."""
         found = np.array(self._no_network, dtype=np.bool_).reshape(len(self._no_network), len(self._nodes))
         return found if found.any() else None
 

@@ -1,4 +1,4 @@
-"""The loads of all VMs, and the balancing score of Ganeti's `hbal`: the more unequal the nodes, the higher.
+"""The loads of all VMs, and the balancing score of Ganeti's `hbal`: a higher score means a less even load.
 
 From hbal(1), "Cluster scoring", and the weights that `hbal -v -v -v` prints (Ganeti 3.0): free memory, free disk and
 the ratio of virtual to physical processors count 0.5 as they are and 0.5 as forthcoming, which is the same here; loads
@@ -72,7 +72,7 @@ class Loads(msgspec.Struct, frozen=True, eq=False):
 
 
 def present_loads(world: World) -> Loads:
-    """Return what the guests need in the present second."""
+    """Return the guests' demand in the current second."""
     cpu, disk, network = (world.guests.wanted_now(use, world.cluster, world.seed) for use in _USES)
     return _loads(world, cpu, dynamic_memory.demand_of(world), disk, network)
 
@@ -105,7 +105,7 @@ def basis_of(world: World) -> tuple[int | bytes, ...]:
 
 
 def usual_loads(cluster: Cluster) -> Loads:
-    """Return the average needs of the guests."""
+    """Return the guests' average demand."""
     columns = np.zeros((4, cluster.vm_rows))
     for vm in cluster.vms.values():
         if vm.state.holds_memory:

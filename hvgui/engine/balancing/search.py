@@ -43,7 +43,7 @@ _ROUNDING = 1e-12
 
 
 class BalancingMove(NamedTuple):
-    """A move of one VM, by rows of the population."""
+    """A move of one VM, given as row indexes of the population."""
 
     vm: int
     source: int
@@ -182,7 +182,7 @@ class Descent:
             score = table.score()
 
     def _deal(self) -> None:
-        """Improve one group of nodes after the other, until new groups hardly help."""
+        """Improve one group of nodes at a time, until regrouping makes little difference."""
         groups = -(-len(self._serving) // GROUP_NODES)
         for deal in range(DEALS):
             before = self.placement.score()
@@ -319,7 +319,7 @@ class PossibleMoves:
         return estimate
 
     def _costs(self) -> Column:
-        """Return the cost of moving each VM. A VM that has already left its first node costs nothing more."""
+        """Return the cost of moving each VM. A VM that has already left its original node has no additional cost."""
         first = self.placement.of.owner[self.vms]
         costs: Column = self._cost * (self.nodes[self._home] == first)
         return costs
@@ -351,7 +351,7 @@ def cheaper(placement: ChangingOwners, seconds: Column, guard: Guard | None = No
 
 
 def _swap(placement: ChangingOwners, back: BalancingMove, instead: BalancingMove, guard: Guard | None) -> None:
-    """Make both moves of an exchange, or none if one of them isn't allowed."""
+    """Make both moves of a swap, or neither if one of them isn't allowed."""
     if guard is not None and not guard(back):
         return
     placement.move(back)
@@ -393,7 +393,7 @@ def _fit_in_place(placement: ChangingOwners, vm: int, others: Rows, source: int,
 
 
 def _worsening(placement: ChangingOwners, vm: int, others: Rows, source: int, target: int) -> Column:
-    """Return how much each exchange would worsen the score."""
+    """Return how much each swap would worsen the score."""
     of = placement.of
     nodes = np.flatnonzero(of.serves)
     worse = np.zeros(len(others))

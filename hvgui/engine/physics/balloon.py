@@ -1,8 +1,8 @@
 """The formulas of dynamic memory for all VMs at once: how much each one should have, and how fast that changes.
 
 A guest asks for demand x (1 + buffer), within its limits. If a node has less than its guests ask for, each keeps its
-minimum, and what is left is shared by weight: guest i gets its minimum and min(1, L x weight) of what it asks beyond
-it, with the one L that uses up the available memory (weighted max-min, by "water filling"; Bertsekas and Gallager,
+minimum, and what is left is shared by weight: guest i gets its minimum plus min(1, L x weight) of the rest of its
+request, where L is chosen to use up the available memory (weighted max-min, by "water filling"; Bertsekas and Gallager,
 *Data Networks*, 6.5.2). Memory is added by hot-add and taken by the balloon, both at a finite rate; the rates are our
 own estimates. Small changes in a guest's demand are ignored: see `BAND_SHARE`.
 """
@@ -62,21 +62,23 @@ def wanted(average: Column, factor: Column, low: Column, high: Column) -> Column
 
 
 def shared_out(want: Column, low: Column, weight: Column, room: float) -> Column:
-    """Return how much memory the guests of a node that is short of it get. `room`: memory for all its guests with
-    dynamic memory."""
+    """Return how much memory each guest gets when its node is short of memory.
+
+    `room`: the memory available to all of the node's guests with dynamic memory.
+    """
     floor = np.minimum(low, want)
     return floor + in_whole_pieces(water_fill(want - floor, weight, room - float(floor.sum())))
 
 
 def heard(average: Column, demand: Column, before: Column, assigned: Column) -> Column:
-    """Return the demand that the node uses: the present one if it's steady or not met, or else the moving average."""
+    """Return the demand that the node acts on: the current one if it's steady or unmet, else the moving average."""
     mean = average + AVERAGED_SHARE * (demand - average)
     at_once = (demand == before) | (average <= 0.0) | (demand > assigned)
     return np.where(at_once, demand, mean)
 
 
 def heard_at_once(before: Column, demand: Column, assigned: Column) -> NDArray[np.bool_]:
-    """Return where a demand is steady or not met (row: second, column: VM)."""
+    """Return a mask of the demands that are steady or unmet (row: second, column: VM)."""
     at_once = demand > assigned
     at_once[:1] |= demand[:1] == before
     at_once[1:] |= demand[1:] == demand[:-1]
@@ -126,7 +128,7 @@ def course(guest: GuestState, demands: list[float]) -> tuple[list[float], list[t
     """Return the demand that the node uses in each second, and the changes (second, bytes) of the guest's memory.
 
     These are `heard`, `wanted` and `steps` for one guest on a node that has enough memory, bit for bit. A change
-    of 0 bytes means that the memory has come to rest.
+    of 0 bytes means that the memory has stopped changing.
     """
     average, before, assigned, visible, moving, factor, low, high = guest
     averages, changes, rests = [], [], False

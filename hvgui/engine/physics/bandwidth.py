@@ -1,6 +1,6 @@
 """Shares the bandwidth of links fairly among data transfers (flows), as transfers begin and end.
 
-An allocation is max-min fair when no flow's rate can be raised without lowering that of another which has no more:
+An allocation is max-min fair when no flow's rate can be raised without lowering that of another flow that is no faster:
 every flow below its own cap has a *bottleneck*, a full link on which no flow gets more than it does (Bertsekas and
 Gallager, *Data Networks*, 2nd ed., 6.5.2). Seen from the links: each full link has a level, and a flow's rate is the
 least of its cap and the levels of its links. A link's level follows from the limits that its flows meet elsewhere, by
@@ -99,7 +99,7 @@ class Sharing:
     # Changing
 
     def open(self, flow: int, links: FlowLinks, cap: float = inf) -> None:
-        """Begin a flow. Its speed is 0 until `settle`."""
+        """Start a flow. Its speed is 0 until `settle` is called."""
         self.links_of[flow], self.caps[flow], self.rates[flow] = links, cap, 0.0
         for link in links:
             self.members.setdefault(link, {})[flow] = self._other(links, link)
@@ -158,7 +158,7 @@ class Sharing:
         return changed
 
     def _ripple(self) -> bool:
-        """Update only the flows that a change affects. Returns False if starting from the beginning is faster."""
+        """Update only the flows that a change affects. Returns False if a full recalculation is faster."""
         levels, members, caps, moved, spare = self.levels, self.members, self.caps, self._moved, self._spare
         waiting = [(levels[link], link) for link in self._changed]
         heapq.heapify(waiting)
@@ -230,7 +230,7 @@ class Sharing:
 def progressive_filling(
     capacities: NDArray[np.float64], ends: NDArray[np.int64], caps: NDArray[np.float64]
 ) -> NDArray[np.float64]:
-    """Return the speed that each link allows its flows, calculated from the beginning. Infinite: the link isn't full.
+    """Return the speed that each link allows its flows, calculated from scratch. Infinite: the link isn't full.
 
     In each pass, every link that is the tightest limit for all its flows is frozen at its fair share, and every flow
     whose cap is no more than its links offer is frozen at its cap. Both are final, because offers only grow from pass

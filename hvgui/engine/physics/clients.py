@@ -7,7 +7,7 @@ everything is linear.
 
 Eleven measured migrations with blackouts up to 0.75 s lost no TCP connection; the longest gap that a client saw was the
 blackout and 6 to 75 ms more. TCP gives up after its time-out (about 20 s), the heartbeat between members of a guest
-cluster after about 5 s: both are the profile's.
+cluster after about 5 s: both values come from the profile.
 """
 
 from __future__ import annotations
@@ -123,7 +123,7 @@ def pass_edge(player: Player, now_ns: int) -> Player:
 
 
 def deliver(player: Player, bytes_per_second: float, now_ns: int) -> Player:
-    """Return the client with another speed from this moment on."""
+    """Return the client with a new delivery rate from now on."""
     mode = player.mode
     if mode is Mode.WAITING and bytes_per_second > 0.0:
         mode = Mode.OPENING
@@ -137,7 +137,7 @@ def deliver(player: Player, bytes_per_second: float, now_ns: int) -> Player:
 
 
 def closed(player: Player, now_ns: int) -> Player:
-    """Return the client after the server has ended the video. It would begin again from the start."""
+    """Return the client after the server has ended the video. Playback would restart from the beginning."""
     return msgspec.structs.replace(
         player,
         mode=Mode.WAITING,

@@ -13,8 +13,8 @@ goes through W bytes in turn at r bytes per second dirties min(W, r t) in t seco
 (1 - exp(-r t / W)): the chance that a page stays untouched by n writes into N pages is (1 - 1/N)^n = exp(-n/N) for
 large N. Of 78 measured migrations, the total time is within 5 % for 73 with this saturation, and for 25 without it.
 
-Time here is always *work seconds*: the integral of delivered over usual processor time, so that a guest that starves
-for CPU dirties less.
+Time here is always *work seconds*: the integral of delivered over usual processor time, so that a guest that is starved
+of CPU time dirties fewer pages.
 """
 
 from __future__ import annotations
@@ -36,7 +36,7 @@ page of the next pass at the end of its walk.
 
 
 class DirtySpan(msgspec.Struct, frozen=True, array_like=True, gc=False):
-    """The pages from `first_page` to before `end_page`. `share` (0..1) of them have changed."""
+    """The pages from `first_page` up to but excluding `end_page`. `share` (0..1) of them have changed."""
 
     first_page: float
     end_page: float
@@ -60,7 +60,7 @@ def page_count(spans: Iterable[DirtySpan]) -> float:
 
 
 def wire_bytes(spans: Iterable[DirtySpan]) -> float:
-    """Return how much data sending all changed pages takes."""
+    """Return the number of bytes needed to send all changed pages."""
     total = 0.0
     for span in spans:
         total += (span.end_page - span.first_page) * span.share * span.page_bytes
@@ -68,7 +68,7 @@ def wire_bytes(spans: Iterable[DirtySpan]) -> float:
 
 
 def walk_from(spans: DirtySet, cursor_page: float) -> list[DirtySpan]:
-    """Return the pages in the order in which they're sent, beginning at `cursor_page` and going around once."""
+    """Return the pages in sending order, starting at `cursor_page` and wrapping around once."""
     ahead: list[DirtySpan] = []
     behind: list[DirtySpan] = []
     for span in spans:
@@ -151,7 +151,7 @@ def _swept(older: DirtySet, newer: DirtySet) -> DirtySet:
 
 
 def _append(spans: list[DirtySpan], low: float, high: float, old: DirtySpan | None, new: DirtySpan | None) -> None:
-    """Add a range, or extend the last one if it continues."""
+    """Append a range, or extend the last one if the two are contiguous."""
     if old is None:
         if new is None:
             return
@@ -184,13 +184,12 @@ class WrittenRegion(msgspec.Struct, frozen=True, array_like=True, gc=False):
 
 
 def unique_cyclic(size: float, writes_per_second: float, work_seconds: float) -> float:
-    """Return how many different pages (or bytes) a guest changes that writes in order: min(W, r t)."""
+    """Return how many distinct pages (or bytes) a sequential writer changes: min(W, r t)."""
     return min(size, writes_per_second * work_seconds)
 
 
 def unique_random(size: float, writes_per_second: float, work_seconds: float) -> float:
-    """Return how many different pages (or bytes) a guest is expected to change that writes randomly: W (1 - exp(-r t /
-    W))."""
+    """Return the expected number of distinct pages (or bytes) that a random writer changes: W (1 - exp(-r t / W))."""
     if size <= 0.0:
         return 0.0
     return -size * expm1(-writes_per_second * work_seconds / size)
@@ -200,7 +199,7 @@ def place_writers(regions: Sequence[MemoryRegion], memory_pages: float) -> tuple
     """Return the regions that are written to, one after the other from address 0. What doesn't fit into the memory is
     cut off.
 
-    The write rate of a region that is cut off stays: the guest then writes the same amount into less.
+    A truncated region keeps its write rate, so the guest writes the same amount to fewer pages.
     """
     writers: list[WrittenRegion] = []
     first = 0.0
@@ -216,7 +215,7 @@ def place_writers(regions: Sequence[MemoryRegion], memory_pages: float) -> tuple
 
 
 def unique_pages(writers: Sequence[WrittenRegion], work_seconds: float) -> float:
-    """Return how many different pages all regions together change."""
+    """Return the total number of distinct pages changed in all regions."""
     total = 0.0
     for writer in writers:
         unique = unique_cyclic if writer.cyclic else unique_random
@@ -225,14 +224,14 @@ def unique_pages(writers: Sequence[WrittenRegion], work_seconds: float) -> float
 
 
 def unique_bytes_per_second(writers: Sequence[WrittenRegion], work_seconds: float) -> float:
-    """Return how many different bytes change per second on average. Over no time, it's the write rate."""
+    """Return the average number of distinct bytes changed per second. For a zero interval, this is the write rate."""
     if work_seconds <= 0.0:
         return PAGE_BYTES * sum(writer.pages_per_second for writer in writers)
     return PAGE_BYTES * unique_pages(writers, work_seconds) / work_seconds
 
 
 def phases_after(writers: Sequence[WrittenRegion], phases: Sequence[float], work_seconds: float) -> tuple[float, ...]:
-    """Return how far the guest has come in each region (0..1) when it writes in order."""
+    """Return the guest's position in each region (0..1), for sequential writes."""
     after = []
     for number, writer in enumerate(writers):
         after.append((phases[number] + writer.pages_per_second * work_seconds / writer.pages) % 1.0)

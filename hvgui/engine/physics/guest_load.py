@@ -1,4 +1,4 @@
-"""What all guests need by their load curves, and how a node shares its processors among them.
+"""Calculates the demand of all guests from their load curves, and how a node shares its processors among them.
 
 A curve's value is a pure function of (curve, VM id, seed, whole second), so a block of seconds can be calculated ahead
 and discarded.
@@ -53,7 +53,9 @@ class Use(enum.Enum):
 
 
 class Curves:
-    """The load curves of VMs for one resource. They never change. `vms`: their IDs in rising order, if it isn't all.
+    """The load curves of VMs for one resource.
+
+    They never change. `vms`: their IDs in ascending order, if only some VMs are included.
 
     The non-random part is the same for all VMs with the same curve, and even a large cluster has only a few dozen
     curves. It is calculated once per curve and copied to the VMs.

@@ -77,7 +77,7 @@ def guests_of(
 
 
 def dirtied_bytes(guests: GuestMemoryColumns, work_seconds: Column) -> Column:
-    """Return how many different bytes each guest changes in a given time."""
+    """Return how many distinct bytes each guest changes in a given time."""
     written = guests.rate * work_seconds[:, np.newaxis]
     size = np.maximum(guests.size, 1.0)
     spread = -size * expm1_each(-written / size)
@@ -149,7 +149,7 @@ class _Course:
             size, wire = rest, rest * self.wire_share
 
     def _pass(self, wire: Column, going: NDArray[np.bool_], *, first: bool) -> Column:
-        """Calculate one pass, and return what has changed meanwhile."""
+        """Calculate one pass, and return the memory that changed during it."""
         unsent = np.zeros(len(wire))
         if self.rule.stop is not StopRule.HYPER_V:
             unsent = np.minimum(self._threshold * self.wire_share, wire)

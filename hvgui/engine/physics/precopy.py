@@ -7,7 +7,7 @@ How a procedure drives it
     state = begin(guest, assigned_bytes, rule, timings, phases=..., bandwidth_bytes_per_second=...,
                   line_bytes_per_second=...)
     flow of state.flow_bytes on the link            # may be 0: then continue at once
-    state = advance(state, work_seconds)            # any time the guest's processor share changes, or a graph asks
+    state = advance(state, work_seconds)            # any time the guest's processor share changes, or for a graph
     ... the flow has ended ...
     state = advance(state, work_seconds)            # up to this moment
     step = end_flow(state, bandwidth)
@@ -154,7 +154,7 @@ class Blackout(msgspec.Struct, frozen=True, gc=False):
 
 
 class Course(msgspec.Struct, frozen=True, gc=False):
-    """What stays the same during a migration: how the guest writes, when to stop, and fixed durations."""
+    """The constants of a migration: the guest's write pattern, the stop rule, and fixed durations."""
 
     memory_pages: float
     writers: tuple[WrittenRegion, ...]
@@ -169,13 +169,15 @@ class Course(msgspec.Struct, frozen=True, gc=False):
 
     @property
     def page_bytes(self) -> float:
-        """Return how much data sending a changed page takes, with its header. It's a float, because saved labs have
-        floats."""
+        """Return the bytes needed to send a changed page, with its header.
+
+        It's a float because saved labs store floats.
+        """
         return float(PAGE_BYTES + self.timings.page_overhead_bytes) / self.timings.busy_compression
 
     @property
     def idle_page_bytes(self) -> float:
-        """Return how much data sending an unchanged page takes."""
+        """Return the bytes needed to send an unchanged page."""
         return float(PAGE_BYTES + self.timings.page_overhead_bytes) / self.timings.idle_compression
 
 
@@ -275,13 +277,13 @@ def sent_bytes(state: Precopy, flow_left_bytes: float) -> float:
 
 
 def rest_bytes(state: Precopy, flow_left_bytes: float) -> float:
-    """Return how much memory would still have to be sent if the guest was paused at this moment."""
+    """Return how much memory would still have to be sent if the guest were paused now."""
     left = dirty_pages.in_address_order(dirty_pages.after_bytes(state.walk, _walked_bytes(state, flow_left_bytes)))
     return PAGE_BYTES * dirty_pages.page_count(dirty_pages.union(left, _log(state)))
 
 
 def pass_memory_bytes(state: Precopy) -> float:
-    """Return how much of the guest's memory the present pass has to copy."""
+    """Return how much of the guest's memory the current pass has to copy."""
     return PAGE_BYTES * dirty_pages.page_count(state.walk)
 
 
@@ -294,7 +296,7 @@ def threshold_bytes(course: Course, bandwidth_bytes_per_second: float) -> float:
 
 
 def dirty_bytes_per_second(state: Precopy) -> float:
-    """Return how many different bytes the guest changes per second, at its usual load."""
+    """Return how many distinct bytes the guest changes per second, at its usual load."""
     return unique_bytes_per_second(state.course.writers, state.work_seconds)
 
 
@@ -334,7 +336,7 @@ def _threshold_pages(rule: PassRule, bandwidth_bytes_per_second: float) -> float
 
 
 def _plan(course: Course, walk: Sequence[DirtySpan], bandwidth_bytes_per_second: float, sent: float = 0.0) -> float:
-    """Return how much data a pass sends until it may end."""
+    """Return how much data a pass must send before it can end."""
     whole = dirty_pages.wire_bytes(walk)
     if course.rule.stop is StopRule.HYPER_V or bandwidth_bytes_per_second <= 0.0:
         return whole

@@ -1,4 +1,4 @@
-"""Random values that only depend on the seed, the purpose, the object and a number. So a lab always runs the same way.
+"""Random values that depend only on the seed, purpose, object and index, so that a lab always runs the same way.
 
 Forks and replays get the same random values, and an object's values do not depend on how many other objects there are.
 `uniform_rows` gives many values in a row (numpy's Philox 4x64, keyed by seed and stream; Salmon et al., "Parallel

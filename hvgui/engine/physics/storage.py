@@ -2,7 +2,7 @@
 
 Disks serve their queues first come, first served, so under contention every guest gets the same share of its demand.
 The time of one operation is L = base / (1 - u), the mean time in an M/M/1 queue at utilization u (Kleinrock, *Queueing
-Systems*, vol. 1, 3.2). It is capped at the point where a real queue is full and its initiators hold back.
+Systems*, vol. 1, 3.2). It is capped at the point where a real queue is full and its initiators are throttled.
 
 A differencing disk grows when its guest replaces data of the parent. The writes go anywhere into the hot part of that
 data (`cluster.records.storage`), a write touches one block, and the first one into a block takes the whole block of the
@@ -59,7 +59,7 @@ class StorageLayout(msgspec.Struct, frozen=True, eq=False):
 
 
 class Wanted(msgspec.Struct, frozen=True, eq=False):
-    """What the guests need at one moment."""
+    """The guests' disk demand at one moment."""
 
     iops: Column
     bytes_per_second: Column
@@ -71,7 +71,7 @@ class Wanted(msgspec.Struct, frozen=True, eq=False):
 
 
 class Served(msgspec.Struct, frozen=True, eq=False):
-    """What the guests get, and how busy the storage is."""
+    """The disk throughput that the guests get, and the utilization of the storage."""
 
     part: Column
     """By entry: the share of the demand that is served, 0..1."""
@@ -135,7 +135,7 @@ def _part(capacity: Column, wanted_there: Column) -> Column:
 
 
 def differencing_growth_bytes(rewritten_bytes: float, hot_bytes: float, writes: float) -> float:
-    """Return how much writing adds to a file that already contains `rewritten_bytes` of the frequently written data."""
+    """Return how much a file grows when it already contains `rewritten_bytes` of the frequently written data."""
     left = hot_bytes - rewritten_bytes
     if left <= 0.0 or writes <= 0.0:
         return 0.0

@@ -5,12 +5,11 @@ change to a saved state's contents (a field's name, type or meaning, or a new fi
 existing labs would no longer open:
 
 1. Raise `FORMAT` by one.
-2. Write what turns a saved state of the format before into one of the new. It gets the whole saved state as plain data:
-   dictionaries by the fields' names, lists, numbers, text and bytes, just as `saved_world.py` and the records of
-   `hvgui/cluster` were written then. It changes that in place, and uses none of today's types: they will change again.
-3. Enter it in `STEPS` under the format that it begins with. Steps that are there already stay as they are.
-4. `tests/lab/compatibility/test_released_labs.py` opens labs of the formats before. Put one of the format that you
-   leave behind to them.
+2. Write a function that converts the previous format to the new one. It gets the whole saved state as plain data:
+   dictionaries keyed by field name, lists, numbers, text and bytes, just as `saved_world.py` and the records of
+   `hvgui/cluster` were written then. It edits the data in place, and must not use current types, which will change.
+3. Add it to `STEPS` under the format that it converts from. Leave the existing steps unchanged.
+4. `tests/lab/compatibility/test_released_labs.py` opens labs in earlier formats. Add a lab in the outgoing format.
 
 A saved state may come from an untrusted file. Data that passes these checks can be run. Anything else is refused with a
 message before any object is built from it.
@@ -61,7 +60,7 @@ _HEADS = msgspec.msgpack.Decoder(_Headed)
 
 
 def in_our_format(data: bytes) -> bytes:
-    """Convert data of any older format. Raises ValueError with a sentence, msgspec.DecodeError."""
+    """Convert data of any older format. Raises ValueError with a message for the user, or msgspec.DecodeError."""
     number = _HEADS.decode(data).format
     if number == FORMAT:
         return data
@@ -110,7 +109,7 @@ def check_ids(cluster: ClusterRecord) -> None:
 
 
 def check_clock(now_ns: int, tick: int, agenda: Iterable[Item]) -> None:
-    """Check the clock, and that nothing is planned for the past."""
+    """Check the clock, and that nothing is scheduled in the past."""
     if not (0 <= now_ns < _MAX_NS and tick * NANOSECONDS <= now_ns <= (tick + 1) * NANOSECONDS):
         raise ContradictionError("its clock doesn't match its seconds")
     if any(not now_ns <= item[0] < _MAX_NS for item in agenda):
@@ -198,7 +197,7 @@ def check_under_way(
     flows: Sequence[FlowRecord],
     redirected: AbstractSet[tuple[int, int]],
 ) -> None:
-    """Check that every task has its procedure, and every data transfer its owner."""
+    """Check that every task has a procedure, and every data transfer an owner."""
     tasks, vms = {task.id for task in cluster.tasks}, {vm.id for vm in cluster.vms}
     by_task = {procedure.task: procedure for procedure in procedures}
     if len(by_task) != len(procedures) or set(by_task) != tasks:
@@ -267,7 +266,7 @@ def check_storage(cluster: ClusterRecord, plain: PlainState, redirected: Iterabl
 
 
 def check_silence(cluster: ClusterRecord, missing: dict[NodeId, int], now_ns: int) -> None:
-    """Check since when heartbeats have been missed."""
+    """Check the times at which nodes started missing heartbeats."""
     since = {node.id: node.silent_since_ns for node in cluster.nodes if node.silent_since_ns is not None}
     contradicts = any(missing.get(node) != moment for node, moment in since.items())
     if contradicts or not all(0 <= moment <= now_ns for moment in missing.values()):
@@ -304,7 +303,7 @@ def _check_plan(cluster: ClusterRecord) -> None:
 
 
 def check_entries(entries: Iterable[AgendaEntry], cluster: ClusterRecord, plain: PlainState) -> None:
-    """Check that planned events refer to existing VMs and nodes."""
+    """Check that scheduled events refer to existing VMs and nodes."""
     vms, nodes = {vm.id for vm in cluster.vms}, {node.id for node in cluster.nodes}
     _all_in("a halted VM", (*plain.halted, *plain.unreachable), vms)
     _all_in("a node that boots", plain.joining, nodes)

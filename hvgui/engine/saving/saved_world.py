@@ -128,8 +128,10 @@ def snapshot(world: World) -> bytes:
 
 
 def in_pieces(world: World, vms_a_piece: int = 256) -> Iterator[bytes]:
-    """Save the simulation a few VMs at a time: yields empty bytes, and the result at the end. Other threads can work in
-    between, and the simulation may continue."""
+    """Save the simulation a few VMs at a time: yield empty bytes after each step, then the result.
+
+    Other threads can work in between, and the simulation may continue.
+    """
     return _pieces(world.fork(), vms_a_piece)
 
 
@@ -189,7 +191,7 @@ def _record(world: World, cluster: ClusterRecord) -> _Columns:
 
 
 def restore(data: bytes) -> World:
-    """Load a simulation. It continues exactly like the saved one. Raises ValueError with a sentence."""
+    """Load a simulation. It continues exactly like the saved one. Raises ValueError with a message for the user."""
     if len(data) > MAX_BYTES:
         raise ValueError(f"The saved state has {len(data):,} bytes, which is more than hvgui supports.")
     try:
@@ -201,7 +203,7 @@ def restore(data: bytes) -> World:
 
 
 def record_of(data: bytes) -> msgspec.Struct:
-    """Return the saved values by name, to compare them. Raises ValueError, msgspec.DecodeError."""
+    """Return the saved values by name, for comparison. Raises ValueError or msgspec.DecodeError."""
     return _DECODER.decode(loading.in_our_format(data))
 
 
@@ -393,7 +395,7 @@ def watch_record(columns: LoadColumns) -> WatchRecord | None:
 
 
 def restored_watch(record: WatchRecord | None, cluster: ClusterRecord) -> LoadColumns:
-    """Load the measurements. Raises ValueError if they make no sense."""
+    """Load the measurements. Raises ValueError if they are invalid."""
     _check_settings(cluster)
     if record is None:
         return LoadColumns()

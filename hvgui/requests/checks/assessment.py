@@ -115,7 +115,7 @@ def assess(cluster: Cluster, cpu_shares: CpuShares | None = None, *, failures: b
 
 
 def _assumed(cluster: Cluster) -> Iterator[str]:
-    """Return the assumptions that stand in for facts that the lab doesn't have."""
+    """Return the assumptions made in place of facts that the lab doesn't have."""
     if doubt := memory_doubt(cluster):
         yield f"VMs need no more memory than they have in the lab, although {doubt}"
     if any(volume.is_use_estimated for volume in cluster.volumes.values()):
@@ -133,8 +133,10 @@ def _assumed(cluster: Cluster) -> Iterator[str]:
 def worsened(
     before: Cluster, after: Cluster, cpu_shares: CpuShares | None = None, *, failures: bool = True
 ) -> Assessment:
-    """Return the assessment of `after` with only the troubles that are new or greater. `cpu_shares`: those of `after`.
-    Processors only count where a node has a higher load, because loads also change by themselves.
+    """Return the assessment of `after` with only the problems that are new or worse.
+
+    `cpu_shares`: those of `after`. Processors only count where a node has a higher load, because loads also vary on
+    their own.
     """
     now = assess(after, cpu_shares, failures=failures)
     if failures and now.n_minus_1 == "unknown":
@@ -237,7 +239,7 @@ def _of_node(cluster: Cluster, node: Node, cpu_shares: CpuShares) -> Iterator[St
 
 
 def memory_overload(node: str, used_bytes: int, for_vms_bytes: int, limit: float) -> Statement | None:
-    """Return the statement that the VMs of a node use more of its memory than the limit, if they do."""
+    """Return a statement if the VMs on a node use more memory than its limit allows."""
     share = used_bytes / max(1, for_vms_bytes)
     if share <= limit:
         return None
@@ -306,7 +308,7 @@ def _unavailable(cluster: Cluster) -> Iterator[Statement]:
 
 
 def lost_clients(cluster: Cluster, ended: Iterable[Task]) -> tuple[Statement, ...]:
-    """Return the statement that these tasks have cost connections or stalled video streams, if they have."""
+    """Return a statement if these tasks have dropped connections or stalled video streams."""
     vms: dict[VmId, None] = {}
     for task in ended:
         vm, result = cluster.vms.get(task.vm), task.result
@@ -512,7 +514,7 @@ def _pool_reserve(cluster: Cluster) -> Iterator[Statement]:
 
 
 def _pool_failures(cluster: Cluster) -> Iterator[Statement]:
-    """Return the statement on what else may fail while the pool's volumes stay online."""
+    """Return a statement on which additional failures the pool's volumes can survive."""
     states = health(cluster)
     online = [lun for lun, state in states.items() if state is not Health.OFFLINE]
     if not online:

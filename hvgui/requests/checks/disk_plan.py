@@ -1,6 +1,6 @@
 """Plans the disks that are added to a VM: controller locations, files, sizes, sharing, and all problems.
 
-The check shows the problems; the engine carries out the very same plan.
+The check shows the problems; the engine carries out the same plan.
 """
 
 from __future__ import annotations
@@ -48,7 +48,7 @@ IDE_PLACES = 2
 
 
 class NewDisk(msgspec.Struct, frozen=True, omit_defaults=True, tag_field="is", tag="new"):
-    """A virtual disk to create. Exactly one of `volume`, `lun` and `local_node` says where."""
+    """A virtual disk to create. Exactly one of `volume`, `lun` and `local_node` gives its location."""
 
     kind: DiskKind
     """FIXED, DYNAMIC or DIFFERENCING."""
@@ -115,8 +115,7 @@ def folder(cluster: Cluster, vm: VirtualMachine, disk: NewDisk) -> str:
 
 
 def lun_root(lun: LunId) -> str:
-    """Return where the owner of a LUN finds its files: the drive letters E: to Z: for the first LUNs, folders for the
-    others."""
+    """Return the root path of a LUN on its owner: drive letters E: to Z: for the first LUNs, folders for the rest."""
     letters = "EFGHIJKLMNOPQRSTUVWXYZ"
     return f"{letters[lun]}:" if lun < len(letters) else f"C:\\LUNs\\{lun}"
 
@@ -428,7 +427,7 @@ def _home_name(cluster: Cluster, volume: VolumeId | None, lun: LunId | None) -> 
 
 
 def slot_text(slot: Slot) -> str:
-    """Return a controller location as people write it: `SCSI 0:3`."""
+    """Return a controller location for display: `SCSI 0:3`."""
     return f"{label(slot[0])} {slot[1]}:{slot[2]}"
 
 
@@ -544,7 +543,7 @@ def available_problems(cluster: Cluster, lun: Lun) -> tuple[Problem, ...]:
 def with_frozen_files(
     cluster: Cluster, *, volume: VolumeId | None = None, lun: LunId | None = None
 ) -> tuple[VmId, ...]:
-    """Return the VMs that only have disks of snapshots there."""
+    """Return the VMs that have only snapshot disks in this location."""
     return tuple(
         vm.id
         for vm in cluster.vms.values()

@@ -80,7 +80,7 @@ _OTHERWISE = ("{nodes} can't host it", "{nodes} can't host it")
 
 
 class Stay(msgspec.Struct, frozen=True):
-    """Why a VM can't leave its node, and what to do."""
+    """Why a VM can't leave its node, and what to do about it."""
 
     reason: str
     """A clause to follow "because", without a period."""
@@ -145,7 +145,7 @@ def is_saved_by_drains(cluster: Cluster, vm: VirtualMachine) -> bool:
 
 
 def not_clustered(cluster: Cluster, node: NodeId) -> list[VmId]:
-    """Return the VMs on a node that stay there in any case because they aren't clustered."""
+    """Return the nonclustered VMs on a node, which a drain never moves."""
     vms = (cluster.vms[vm] for vm in cluster.vms_on(node))
     return [vm.id for vm in vms if not vm.highly_available and vm.state.holds_memory]
 
@@ -154,7 +154,7 @@ def bound_vms(cluster: Cluster, node: NodeId) -> dict[VmId, Stay]:
     """Return the clustered VMs that no other node could host however much memory is free.
 
     Reasons are possible owners, processors, virtual switches, affinity rules and the releases of the nodes.
-    This is fast, because checks ask it again and again.
+    This is fast, because checks call it repeatedly.
     """
     found: dict[VmId, Stay] = {}
     known: dict[object, Stay | None] = {}
@@ -185,7 +185,7 @@ def bound_vms(cluster: Cluster, node: NodeId) -> dict[VmId, Stay]:
 
 
 def _others(cluster: Cluster, vm: VirtualMachine) -> list[NodeId]:
-    """Return the possible owners of the VM, except the present one."""
+    """Return the possible owners of the VM, except the current one."""
     allowed = vm.possible_owners
     return [node for node in members(cluster) if node != vm.owner and (allowed is None or node in allowed)]
 
@@ -256,7 +256,7 @@ def _clause(cluster: Cluster, vm: VirtualMachine, code: str, nodes: list[NodeId]
 
 
 def _remedy(cluster: Cluster, vm: VirtualMachine, found: dict[str, list[NodeId]]) -> str:
-    """Return the one action that helps soonest."""
+    """Return the single action that resolves the problem fastest."""
     if "processor-features" in found or "processor-vendor" in found:
         return _move_instead(cluster, vm, found)
     if "local-dvd" in found:
@@ -301,7 +301,7 @@ def pool_problems(cluster: Cluster) -> tuple[Problem, ...]:
 def bound_vm_problems(
     cluster: Cluster, node: NodeId, stays: Mapping[VmId, Stay], *, service_stops: bool = False, saves: bool = False
 ) -> Iterator[Problem]:
-    """Warn of VMs that can't leave the node in any case. Those with the same reason share a warning."""
+    """Warn about VMs that can never leave the node. Those with the same reason share a warning."""
     found: dict[Stay, list[VmId]] = {}
     for vm, stay in stays.items():
         found.setdefault(stay, []).append(vm)
@@ -320,7 +320,7 @@ def bound_vm_problems(
 
 
 def drain_save_problems(cluster: Cluster, node: NodeId, stays: Mapping[VmId, Stay]) -> Iterator[Problem]:
-    """Warn of VMs that a drain saves instead of keeping them running."""
+    """Warn about VMs that a drain saves instead of keeping them running."""
     vms = [vm.id for vm in still_there(cluster, node) if is_saved_by_drains(cluster, vm)]
     return saved_problems(cluster, [vm for vm in vms if vm not in stays])
 
@@ -347,7 +347,7 @@ def saved_problems(cluster: Cluster, vms: Sequence[VmId]) -> Iterator[Problem]:
 
 
 def drain_restart_problems(cluster: Cluster, node: NodeId, stays: Mapping[VmId, Stay]) -> Iterator[Problem]:
-    """Warn of VMs that are shut down and started elsewhere, because they have exclusive use of a device of the node."""
+    """Warn about VMs that are shut down and restarted elsewhere because they have exclusive use of a host device."""
     vms = [vm.id for vm in still_there(cluster, node) if vm.id not in stays and restarts_to_move(vm)]
     if vms:
         one = len(vms) == 1

@@ -100,7 +100,7 @@ class Rooms:
         return self._free[node] - self._held.get(node, 0)
 
     def hold(self, held_bytes: Mapping[NodeId, int]) -> None:
-        """Keep free memory for VMs for which others are being saved, by node."""
+        """Reserve free memory, by node, for VMs that are waiting for others to be saved."""
         self._held = held_bytes
 
     def crowd(self, node: NodeId) -> int:
@@ -129,7 +129,7 @@ class Rooms:
         return [node for node in self._cluster.nodes if not self.unwilling(node)]
 
     def fits(self, node: NodeId, wanted_bytes: int) -> bool:
-        """Return whether a node has this much memory, if need be after its VMs have released some."""
+        """Return whether a node has this much memory, counting what its VMs could release."""
         lacks = wanted_bytes - self.free(node)
         return lacks <= 0 or lacks <= self.given_up(node)
 
@@ -156,8 +156,10 @@ class Rooms:
         return self._cut_off[home]
 
     def why_homeless(self, group: Sequence[VirtualMachine]) -> dict[str, list[str]] | None:
-        """Return why no node could host an identical VM moments ago. These reasons still hold, because free capacity
-        only shrinks here."""
+        """Return the cached reasons why no node could host an identical VM.
+
+        They still hold, because free capacity only shrinks here.
+        """
         return self._homeless.get(self._alike(group[0])) if len(group) == 1 else None
 
     def is_homeless(self, group: Sequence[VirtualMachine], reasons: dict[str, list[str]]) -> None:
@@ -333,7 +335,7 @@ def refusal(cluster: Cluster, group: Sequence[VirtualMachine], node: NodeId, cou
 def _refusal(
     cluster: Cluster, group: Sequence[VirtualMachine], node: NodeId, could_give_bytes: int, lacks_bytes: int, tied: Ties
 ) -> str:
-    """Do the same as `refusal`, with values that are calculated once for many nodes."""
+    """Like `refusal`, but with values that are precomputed for many nodes."""
     why = _not_taking(cluster.nodes[node], at_home=all(vm.owner == node for vm in group))
     if why:
         return why
@@ -349,7 +351,7 @@ def _refusal(
 
 
 def _not_taking(node: Node, *, at_home: bool) -> str:
-    """Return why a node doesn't accept any VMs. A paused node still starts its own ones."""
+    """Return why a node doesn't accept any VMs. A paused node still starts its own VMs."""
     reasons = (
         (not node.is_member, "not in the cluster"),
         (node.drain is not DrainState.NONE, "being drained"),
@@ -379,7 +381,7 @@ def _tied(cluster: Cluster, group: Sequence[VirtualMachine]) -> Ties:
 
 
 def _bound_elsewhere(tied: Ties, node: NodeId) -> str:
-    """Return the refusal that a VM on another node uses the same LUN."""
+    """Return the refusal for a LUN that a VM on another node also uses."""
     return next((f"{name} uses the LUN on another node" for name, place in tied if place != node), "")
 
 
@@ -410,8 +412,10 @@ def _no_room(
 
 @lru_cache(maxsize=256)
 def _short_of(wanted_bytes: int) -> str:
-    """Return the words for a lack of memory. They're cached, because a full cluster needs them for every VM and
-    node."""
+    """Return the message for insufficient memory.
+
+    It's cached, because a full cluster needs it for every VM and node.
+    """
     return f"less than {format_bytes(wanted_bytes)} of memory available"
 
 
@@ -463,7 +467,7 @@ def hosts_anti_affined(cluster: Cluster, vm: VirtualMachine, node: NodeId) -> bo
 
 
 def fault_domain_release_problems(cluster: Cluster) -> tuple[Problem, ...]:
-    """Check that the cluster's release has sites and racks."""
+    """Check that the cluster's release supports sites and racks."""
     if cluster.profile.failures.preferred_site:
         return ()
     text = f"Windows Server {cluster.profile.title} doesn't support sites and racks."
@@ -479,7 +483,7 @@ def place_name_problems(what: str, name: str) -> tuple[Problem, ...]:
 
 
 def site_problems(cluster: Cluster, site: str) -> tuple[Problem, ...]:
-    """Check that the release has sites, and that this can be the name of one."""
+    """Check that the release supports sites, and that this is a valid site name."""
     return fault_domain_release_problems(cluster) or place_name_problems("site", site)
 
 

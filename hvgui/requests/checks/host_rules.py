@@ -40,7 +40,10 @@ def rule_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> Iterator[
 
 
 def size_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> Iterator[Problem]:
-    """Check that the node has a logical processor for each virtual one of the VM. Hyper-V doesn't run it otherwise."""
+    """Check that the node has a logical processor for each of the VM's virtual processors.
+
+    Hyper-V doesn't run it otherwise.
+    """
     logical = cluster.logical_processors_of(to)
     if vm.vcpus > logical:
         text = f"{cluster.nodes[to].name} can't run {vm.name}, which has {vm.vcpus} virtual processors, because the"
@@ -49,7 +52,7 @@ def size_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> Iterator[
 
 
 def release_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> Iterator[Problem]:
-    """Check whether the release of Windows on the node can run the VM, and runs VMs on its processor at all."""
+    """Check that the node's Windows release can run the VM, and supports the node's processor."""
     node, version, release = cluster.nodes[to], version_of(cluster, vm), release_of(cluster, to)
     # Labs of older versions run VMs on any processor, as they always have.
     if cluster.profile.functional_level and needs_slat(release) and not node.processor.slat:
@@ -88,7 +91,7 @@ def is_held(cluster: Cluster, vm: VirtualMachine) -> bool:
 
 
 def older_version(cluster: Cluster, vm: VirtualMachine, what: str, needed: float) -> Problem:
-    """Return the problem that a VM's configuration version is too old for something."""
+    """Return the problem reported when a VM's configuration version is too old for a feature."""
     text = f"{vm.name} needs configuration version {needed:.1f} for {what}, and has {version_of(cluster, vm):.1f}."
     return Problem("vm-version", text, "Update its configuration version first.")
 
@@ -102,8 +105,10 @@ class Conflict(msgspec.Struct, frozen=True):
 
 
 def affinity_conflict(cluster: Cluster, vm: VirtualMachine, to: NodeId, *, alone: bool = False) -> Conflict | None:
-    """Return the first affinity rule that the VM would break on the node. `alone`: those that a rule keeps together
-    with it don't come along."""
+    """Return the first affinity rule that the VM would break on the node.
+
+    `alone`: the VMs that a rule keeps with it don't move too.
+    """
     for rule in cluster.affinity.naming(vm.id):
         conflict = _against(cluster, rule, vm, to, alone=alone or not vm.state.holds_memory)
         if conflict is not None:
@@ -135,7 +140,7 @@ def _against(cluster: Cluster, rule: AffinityRule, vm: VirtualMachine, to: NodeI
 
 
 def _runs(cluster: Cluster, vm: VmId) -> bool:
-    """Return whether a VM is running, or on its way to where it will."""
+    """Return whether a VM is running, or on its way to a node where it will run."""
     record = cluster.vms.get(vm)
     task = cluster.tasks.get(record.task) if record is not None and record.task is not None else None
     starts = task is not None and (task.kind is TaskKind.FAILOVER or task.kind is TaskKind.START)
@@ -152,7 +157,7 @@ def _coordinator(cluster: Cluster, volume: VolumeId) -> NodeId:
 
 
 def coordinator_conflict(cluster: Cluster, volume: VolumeId, to: NodeId) -> Conflict | None:
-    """Return the first affinity rule that the coordinator of a volume breaks on a node, as the VMs are."""
+    """Return the first affinity rule that a volume's coordinator breaks on a node, given where the VMs are now."""
     for rule in cluster.affinity.of_volume(volume):
         domains = _domains(cluster, rule)
         for one in rule.vms:
@@ -179,7 +184,7 @@ def place_of_vm(cluster: Cluster, vm: VmId) -> NodeId:
 
 
 def _reason(cluster: Cluster, conflict: Conflict) -> str:
-    """What a rule does: `keeps it on a different node from SQL02, which is on NODE2`."""
+    """Describe what a rule does: `keeps it on a different node from SQL02, which is on NODE2`."""
     if conflict.other is not None:
         other, place = cluster.vms[conflict.other].name, place_of_vm(cluster, conflict.other)
     else:
@@ -189,7 +194,7 @@ def _reason(cluster: Cluster, conflict: Conflict) -> str:
 
 
 def affinity_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tuple[Problem, ...]:
-    """Whether affinity rules, and anti-affinity classes where they are enforced, allow the VM on the node."""
+    """Check whether affinity rules and enforced anti-affinity classes allow the VM on the node."""
     conflict = affinity_conflict(cluster, vm, to)
     if conflict is not None:
         text = f"Can't run {vm.name} on {cluster.nodes[to].name}: the affinity rule {conflict.rule.name}"
@@ -224,7 +229,7 @@ def ignored_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tuple[
 
 
 def coordinator_problems(cluster: Cluster, volume: VolumeId, to: NodeId) -> tuple[Problem, ...]:
-    """Whether affinity rules allow a node to coordinate a volume."""
+    """Check whether affinity rules allow a node to coordinate a volume."""
     conflict = coordinator_conflict(cluster, volume, to)
     if conflict is None or conflict.other is None:
         return ()

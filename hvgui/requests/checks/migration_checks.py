@@ -110,7 +110,7 @@ def target_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tuple[P
 
 
 def _ratio(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tuple[Problem, ...]:
-    """Check that the node can run the VM's virtual processors in addition to its present ones."""
+    """Check that the node can run the VM's virtual processors in addition to its current ones."""
     if not vm.state.holds_memory or to == vm.owner:
         return ()
     if cluster.vcpus_on(to) + vm.vcpus <= min_vcpus(cluster, cluster.nodes[to]):
@@ -272,7 +272,7 @@ def _in_usual_order(cluster: Cluster, prefers_faster: bool) -> tuple[Network, ..
 
 
 def _speeds(cluster: Cluster) -> dict[NetworkId, float]:
-    """Return the speed of the fastest adapter on each network. Links that are down don't change it."""
+    """Return the speed of the fastest adapter on each network, whether or not its link is up."""
     found: dict[NetworkId, float] = {}
     for (_, network), link in cluster.links.items():
         found[network] = max(found.get(network, 0.0), link.bytes_per_second)
@@ -301,7 +301,7 @@ def migration_network(
 
 
 def _who_refuses(cluster: Cluster, network: Network, nodes: Iterable[NodeId]) -> list[NodeId]:
-    """Return the nodes that accept no live migrations on a network."""
+    """Return the nodes that don't accept live migrations on a network."""
     refusing = []
     for node in nodes:
         accepted = cluster.nodes[node].migration_networks
@@ -311,7 +311,7 @@ def _who_refuses(cluster: Cluster, network: Network, nodes: Iterable[NodeId]) ->
 
 
 def _host_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId, network: Network) -> Iterator[Problem]:
-    """Warn if the hosts' own settings lead a live migration over the management network."""
+    """Warn if the hosts' own settings route a live migration over the management network."""
     if cluster.nodes[vm.owner].migration_networks is None and cluster.nodes[to].migration_networks is None:
         return
     joined = (one for one in network_order(cluster, vm) if are_joined(cluster, one.id, vm.owner, to))
@@ -381,7 +381,7 @@ def overridden_limit(cluster: Cluster, node: NodeId) -> str:
 def live_migration_limit(cluster: Cluster, node: NodeId) -> int:
     """Return the maximum number of simultaneous live migrations of a node.
 
-    From 2022 on the cluster's number counts, whatever its hosts are set to (`MaximumParallelMigrations`).
+    From 2022 on the cluster's setting overrides those of its hosts (`MaximumParallelMigrations`).
     """
     own = cluster.nodes[node].live_migrations
     if cluster.migration.simultaneous is not None or own is None or cluster.profile.functional_level >= SETS_HOSTS:

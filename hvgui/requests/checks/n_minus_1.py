@@ -4,8 +4,9 @@ Totals decide almost every case, and are only used if the order of restarts can'
 one by one on a copy, by the function that places them after a real failure. The answer is therefore the same as that of
 What if, or `unknown`.
 
-For one more VM, the answers are those of the assessment for the cluster with the VM there. Asking it about every pair
-of target and failing node would take too long, so its own sums first sort out the failures that are surely sustained.
+For one more VM, the answers are those of the assessment for the cluster with the VM there. Evaluating every pair of
+target and failing node would take too long, so its own sums first filter out the failures that the cluster can
+certainly sustain.
 """
 
 from __future__ import annotations
@@ -60,7 +61,7 @@ _SUSTAINED = LossResult("yes")
 
 
 def memory_doubt(cluster: Cluster) -> str:
-    """Return why no loss can be called sustained, as a clause. Empty: the memory of all VMs is known."""
+    """Return why no failure can be confirmed as survivable, as a clause. Empty if the memory of all VMs is known."""
     vms = [vm.id for vm in cluster.vms.values() if UNKNOWN_MEMORY_NOTE in vm.notes]
     return f"the imported table doesn't specify the memory of {vm_names(cluster, vms)}" if vms else ""
 
@@ -80,8 +81,10 @@ def volumes_go_offline(cluster: Cluster, luns: Collection[LunId]) -> str:
 
 
 def surely_fit(needs: _Numbers, room: _Numbers) -> bool:
-    """Return whether VMs fit on nodes in whichever order they come and whichever node with room each one takes.
-    `needs` has a row for each VM, `room` one for each node. The first column is memory."""
+    """Return whether VMs are guaranteed to fit on nodes, regardless of their order and of which node each one gets.
+
+    `needs` has a row for each VM, and `room` a row for each node. The first column is memory.
+    """
     if not len(needs):
         return True
     room = np.maximum(room, 0.0)
@@ -95,8 +98,10 @@ def surely_fit(needs: _Numbers, room: _Numbers) -> bool:
 
 
 def left_without_node(needs: _Numbers, room: _Numbers, crowd: NDArray[np.intp]) -> list[int]:
-    """Return the rows of the VMs that find no node after a failure, for a cluster that is only planned. As in `place`,
-    each one in turn goes to the node with the fewest VMs (`crowd`) that has room."""
+    """Return the rows of the VMs that no node can host after a failure, for a planned cluster.
+
+    As in `place`, each VM in turn goes to the node with the fewest VMs (`crowd`) that has room.
+    """
     if surely_fit(needs, room):
         return []
     room, crowd, lost = room.copy(), crowd.copy(), []
@@ -112,10 +117,10 @@ def left_without_node(needs: _Numbers, room: _Numbers, crowd: NDArray[np.intp]) 
 
 
 class SpareCapacity:
-    """Answers for one state of a cluster. Migrations and restarts in progress count as complete."""
+    """Answers N-1 queries for one state of a cluster. Migrations and restarts in progress count as complete."""
 
     def __init__(self, cluster: Cluster, placed: int = 0) -> None:
-        """`placed`: how much of `MAX_PLACED` is used up, where many states are asked about."""
+        """`placed`: how much of `MAX_PLACED` is already used, when many states are evaluated."""
         self.cluster = cluster = _settled(cluster)
         self.hosts = [node.id for node in cluster.nodes.values() if node.takes_vms]
         self._alive = [node for node in cluster.nodes if is_alive(cluster, node)]
@@ -179,8 +184,7 @@ class SpareCapacity:
         return _restarted(self.cluster, vms, nodes)
 
     def needs_of(self, vms: Sequence[VirtualMachine]) -> tuple[_Numbers, int]:
-        """Return what VMs need to restart, with the columns of `room`, and the `hosts` that surely accept all of them,
-        as bits."""
+        """Return what VMs need to restart, in the columns of `room`, and a bit mask of the `hosts` that accept all."""
         # After a failure, a VM with Dynamic Memory begins with its startup memory again.
         rows = [(vm.memory.settings.startup_bytes + SHADOW_BYTES_A_VM, vm.vcpus, 1) for vm in vms]
         able = -1
@@ -209,7 +213,7 @@ class SpareCapacity:
     # Nodes that can run a VM if they have the room, as bits in the order of `hosts`
 
     def _hosts_of(self, vm: VirtualMachine) -> int:
-        """Return the nodes that surely accept the VM. None, if that depends on where other VMs go."""
+        """Return the nodes that are certain to accept the VM, or None if that depends on where other VMs go."""
         cluster = self.cluster
         is_ruled = vm.id in self._ruled or (vm.anti_affinity and cluster.affinity.enforces_classes)
         if is_ruled or vm.devices or vm.scheduling.reserve_percent:
@@ -313,7 +317,7 @@ def _without_lower(cluster: Cluster, priority: Priority) -> Cluster:
 
 
 class NMinus1Check:
-    """Answers for one cluster how placing a VM would change its N-1 capacity."""
+    """Determines how placing a VM would change a cluster's N-1 capacity."""
 
     def __init__(self, cluster: Cluster) -> None:
         self._now = now = SpareCapacity(cluster)
@@ -328,12 +332,14 @@ class NMinus1Check:
         self._is_in_doubt = bool(memory_doubt(cluster))
 
     def lost_by(self, vm: VirtualMachine, to: NodeId, *, leaves: bool) -> tuple[NodeId, ...]:
-        """Return the nodes whose failure the cluster could no longer sustain if the VM ran on that node. `leaves`: the
-        VM runs on its present owner and frees its memory there."""
+        """Return the nodes whose failure the cluster could no longer sustain if the VM ran on that node.
+
+        `leaves`: the VM runs on its current owner and frees its memory there.
+        """
         return tuple(node for node, answer in self.changed_by(vm, to, leaves=leaves).items() if answer == "no")
 
     def changed_by(self, vm: VirtualMachine, to: NodeId, *, leaves: bool) -> dict[NodeId, Answer]:
-        """Return the nodes of `lost_by` with `no`, and with `unknown` those that may belong to them."""
+        """Return the nodes of `lost_by` marked `no`, and those that might belong there marked `unknown`."""
         found: dict[NodeId, Answer] = {}
         unsure: dict[NodeId, Answer] = {to: "unknown"} if self._is_in_doubt else {}
         after: SpareCapacity | None = None
@@ -355,7 +361,7 @@ class NMinus1Check:
         return [host != node and bool(able >> row & 1) for row, host in enumerate(self._now.hosts)]
 
     def _doubtful(self, vm: VirtualMachine, to: NodeId) -> list[NodeId]:
-        """Return the nodes whose VMs don't surely fit on the others. What the VM frees on its owner isn't counted."""
+        """Return the nodes whose VMs might not fit on the others. What the VM frees on its owner isn't counted."""
         now = self._now
         room = now.room.copy()
         if to in now.hosts:

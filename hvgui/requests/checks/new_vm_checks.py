@@ -68,7 +68,7 @@ def name_problems(cluster: Cluster, name: str) -> Iterator[Problem]:
 
 
 def name_taken(name: str) -> Problem:
-    """Return the problem that another VM has the same name."""
+    """Return the problem reported when another VM has the same name."""
     return Problem(
         "name-taken",
         f"A virtual machine named {one_line(name)[:60]} already exists in this cluster.",
@@ -211,7 +211,7 @@ def _mac_problems(cluster: Cluster, machine: VirtualMachine) -> Iterator[Problem
 
 
 def no_mac(cluster: Cluster, machine: VirtualMachine, wanted: int) -> Problem:
-    """Return the problem that the owner has too few free MAC addresses for the VM."""
+    """Return the problem reported when the owner has too few free MAC addresses for the VM."""
     node, pool = cluster.nodes[machine.owner].name, pool_of(cluster, machine.owner)
     text = (
         f"All {len(pool)} MAC addresses of {node} ({mac_text(pool.start)} to {mac_text(pool.stop - 1)}) are in "
@@ -242,7 +242,7 @@ def _file_problems(cluster: Cluster, machine: VirtualMachine) -> Iterator[Proble
 
 
 def file_exists(disk: VirtualDisk) -> Problem:
-    """Return the problem that a file of the VM already exists."""
+    """Return the problem reported when a file of the VM already exists."""
     text = f"The file {disk.path} already exists."
     return Problem("file-exists", text, "Select another folder or enter another name.")
 
@@ -261,8 +261,7 @@ def files_of(cluster: Cluster) -> set[DiskKey]:
 
 
 def reach_problems(cluster: Cluster, machine: VirtualMachine) -> Iterator[Problem]:
-    """Check that the node can access the locations of the disks, that they may be there, and that it has the virtual
-    switches."""
+    """Check that the disks' locations are allowed, and that the node can access them and has the virtual switches."""
     node = cluster.nodes[machine.owner].name
     for volume, lun in needs_of(machine):
         name = _home_name(cluster, (volume, lun))
@@ -282,7 +281,7 @@ def reach_problems(cluster: Cluster, machine: VirtualMachine) -> Iterator[Proble
 
 
 def no_way(cluster: Cluster, node: NodeId, home: Home) -> Problem:
-    """Return the problem that a node can't access a location."""
+    """Return the problem reported when a node can't access a location."""
     text = f"{cluster.nodes[node].name} can't access {_home_name(cluster, home)}."
     return Problem("no-way", text, "Select another node or another location.")
 
@@ -361,7 +360,7 @@ def next_id(cluster: Cluster) -> VmId:
 
 
 class Arrivals:
-    """Checks new VMs in their order, and remembers what the earlier ones use."""
+    """Checks new VMs in order, and tracks the resources that the earlier ones use."""
 
     def __init__(self, cluster: Cluster) -> None:
         self._cluster = cluster

@@ -30,7 +30,7 @@ def volume_names(cluster: Cluster, luns: Iterable[LunId]) -> str:
 
 
 def san_only_problems(cluster: Cluster, san: SanId) -> tuple[Problem, ...]:
-    """Refuse what can only be done to a SAN if the storage system is the pool."""
+    """Refuse SAN-only operations if the storage system is the pool."""
     if not cluster.pool.is_san(san):
         return ()
     text = f"{san_name(cluster, san)} consists of the nodes' own drives, and has no LUNs, paths or settings of a SAN."
@@ -72,7 +72,7 @@ def rounded(seconds: float) -> float:
 
 
 def heals_by_itself(cluster: Cluster) -> bool:
-    """Return whether every volume will be healthy without anybody's help."""
+    """Return whether every volume will be healthy without intervention."""
     if present_outage(cluster).nodes or Health.OFFLINE in health(cluster).values():
         return False
     is_rebuilding = any(one.is_rebuild for volume in cluster.pool.volumes for one in volume.repairs)
@@ -83,7 +83,7 @@ def heals_by_itself(cluster: Cluster) -> bool:
 def offline_warnings(
     cluster: Cluster, nodes: Collection[NodeId] = (), drives: Collection[DriveKey] = ()
 ) -> tuple[Problem, ...]:
-    """Warn of the volumes that go offline without these nodes and drives."""
+    """Warn about the volumes that go offline without these nodes and drives."""
     luns = offline_without(cluster, nodes, drives)
     if not luns:
         return ()
@@ -100,7 +100,7 @@ def offline_warnings(
 
 
 def leaving_warnings(cluster: Cluster, nodes: Collection[NodeId]) -> tuple[Problem, ...]:
-    """Warn of what becomes of the volumes without these nodes, if they go offline or aren't healthy already."""
+    """Warn about volumes that go offline without these nodes, or that are already unhealthy."""
     offline = offline_warnings(cluster, nodes)
     if offline or not cluster.pool.exists or present_outage(cluster).nodes.issuperset(nodes):
         return offline

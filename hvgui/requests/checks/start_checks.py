@@ -52,7 +52,7 @@ def start_problems(cluster: Cluster, vm: VirtualMachine) -> tuple[Problem, ...]:
 
 
 def small_node_problems(cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
-    """Warn of the nodes that have too few logical processors for a VM."""
+    """Warn about the nodes that have too few logical processors for a VM."""
     nodes = members(cluster) if vm.highly_available else (vm.owner,)
     small = [node for node in nodes if cluster.logical_processors_of(node) < vm.vcpus]
     if small:
@@ -70,7 +70,7 @@ def virtualisation_problems(node: Node, vm: VirtualMachine) -> tuple[Problem, ..
 
 
 def switch_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tuple[Problem, ...]:
-    """Check that a node has the virtual switches of a VM, and warn of those without a connection to other nodes."""
+    """Check that a node has the virtual switches of a VM, and warn about those without a connection to other nodes."""
     node, found = cluster.nodes[to].name, []
     for name in lacking_switches(cluster, vm, to):
         text = f"{node} has no virtual switch named {name}, which {vm.name} uses."
@@ -180,8 +180,10 @@ def _places(cluster: Cluster, vm: VirtualMachine, node: Node) -> tuple[Problem, 
 
 
 def min_vcpus(cluster: Cluster, node: Node) -> int:
-    """Return the number of virtual processors that a node may run whatever its guests are. Below it, guests needn't be
-    examined."""
+    """Return the number of virtual processors that a node may always run, regardless of its guests.
+
+    Below this number, the guests don't need to be examined.
+    """
     limits = cluster.profile.limits
     ratio = limits.vcpus_per_logical_processor
     return (
@@ -262,7 +264,7 @@ def _can_start(vm: VirtualMachine) -> bool:
 
 
 def is_started_for_others(cluster: Cluster, vm: VirtualMachine) -> bool:
-    """Return whether a VM of a set is being started."""
+    """Return whether a VM in a group set is being started."""
     task = cluster.tasks.get(vm.task) if vm.task is not None else None
     is_starting = task is not None and task.kind is TaskKind.START
     return is_starting and any(vm.id in one.vms for one in cluster.group_sets.sets)

@@ -33,7 +33,7 @@ DISK_TIMEOUT_SECONDS = 60.0
 
 
 def place_of(cluster: Cluster, disk: VirtualDisk) -> tuple[str, int, int] | None:
-    """Return name, size and free bytes of the volume or LUN that has a file. None: it's on a node's own disk."""
+    """Return the name, size and free bytes of the volume or LUN that holds a file, or None for a node's local disk."""
     if disk.volume is not None:
         volume = cluster.volumes[disk.volume]
         return (volume.name, volume.size_bytes, max(0, volume.size_bytes - volume.used_bytes))
@@ -62,7 +62,7 @@ def without_room(cluster: Cluster, vm: VirtualMachine) -> str:
 
 
 def _place_below(cluster: Cluster, vm: VirtualMachine, least_bytes: int) -> str:
-    """The name of a volume or LUN with less free space on which a disk of the VM can still grow."""
+    """Return the name of a volume or LUN with less than `least_bytes` free, where a disk of the VM can still grow."""
     for disk in vm.disks:
         if disk.kind not in GROWING or disk.file_bytes >= disk.size_bytes:
             continue
@@ -80,7 +80,7 @@ def _place_below(cluster: Cluster, vm: VirtualMachine, least_bytes: int) -> str:
 
 
 def start_room_problems(cluster: Cluster, vm: VirtualMachine) -> tuple[Problem, ...]:
-    """Check that a VM that is off finds room for its memory file."""
+    """Check that a VM that is off has room for its memory file."""
     if vm.state is not VmState.OFF or not reserves_memory_file(cluster.profile, vm):
         return ()
     other = ", or change its automatic stop action" if cluster.profile.features.drain else ""
@@ -105,7 +105,7 @@ def _file_problems(cluster: Cluster, vm: VirtualMachine, refusal: str, remedy: s
 
 
 def slow_storage_problems(cluster: Cluster, vm: VirtualMachine) -> tuple[Problem, ...]:
-    """Warn if the storage of a VM answers so slowly that everything takes longer."""
+    """Warn if the storage of a VM responds so slowly that everything takes longer."""
     san = slow_san(cluster, vm.disks)
     if san is None:
         return ()
@@ -143,7 +143,7 @@ def vms_above(cluster: Cluster, lun: LunId) -> tuple[VmId, ...]:
 
 
 def worst_access(cluster: Cluster, vm: VirtualMachine) -> Access:
-    """Return how the VM's owner accesses the disks that the VM can't do without. The worst one counts."""
+    """Return the worst access that the VM's owner has to any of the VM's required disks."""
     order = (Access.DIRECT, Access.REDIRECTED, Access.WAITING, Access.NONE)
     ways = (disk_access(cluster, vm.owner, disk) for disk in needed_disks(cluster, vm))
     return max(ways, key=order.index, default=Access.DIRECT)

@@ -51,7 +51,7 @@ def test_node_above_its_limit_moves_one_vm_away(level: BalancerLevel, gigabytes:
 
 
 @pytest.mark.parametrize("profile", ["2012 R2", "2016"])
-def test_the_cluster_balances_by_itself_from_2016_on(profile: str) -> None:
+def test_cluster_balances_automatically_from_2016_on(profile: str) -> None:
     one = lab(25, AutoBalancer(), profile)
     one.until(HALF_HOUR + 60.0)
     assert moved(one) == (profile == "2016")

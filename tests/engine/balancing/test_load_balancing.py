@@ -340,7 +340,7 @@ def overload_seconds(record: ClusterRecord, watch: LoadWatch | None, seconds: in
 
 
 @pytest.mark.parametrize("seed", range(4))
-def test_balancing_shortens_overload_on_every_node_under_random_load(seed: int) -> None:
+def test_balancing_shortens_overloads_on_every_node_under_random_load(seed: int) -> None:
     dice = Random(seed)
     vms = []
     for number in range(26):

@@ -86,7 +86,7 @@ def test_forecast_of_each_move_matches_the_engine() -> None:
         assert move.blackout_seconds == pytest.approx(result.blackout_seconds, rel=0.02)
 
 
-def test_a_packed_cluster_has_empty_nodes_and_still_survives_the_loss_of_one() -> None:
+def test_packed_cluster_has_empty_nodes_and_still_survives_a_node_failure() -> None:
     record = spread_over(5, *(small_vm(number, number % 5, gigabytes=2) for number in range(20)))
     made = plan_of(record, Wish(policy=Policy.PACK))
     lab = run_plan(record, made)

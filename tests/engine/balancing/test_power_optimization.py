@@ -173,7 +173,7 @@ def overloaded_seconds(lab: Lab, until: float, limit: float) -> int:
 
 
 @pytest.mark.parametrize("period_hours", [1.5, 2.0])
-def test_a_node_is_back_before_the_load_reaches_a_limit(period_hours: float) -> None:
+def test_node_is_powered_on_before_the_load_reaches_a_limit(period_hours: float) -> None:
     curve = LoadCurve(CurveKind.DAILY, level=0.38, swing=0.36, period_seconds=period_hours * HOUR, noise=0.1)
     vms = (replace(guest(number, number % 8, 1, cpu=curve), vcpus=2) for number in range(64))
     lab = saving(lab_record(*vms, nodes=8), replace(SAVING, window_seconds=300))
@@ -184,7 +184,7 @@ def test_a_node_is_back_before_the_load_reaches_a_limit(period_hours: float) -> 
     assert len(event_messages(lab, "power-on")) <= 2 * 2 * 2
 
 
-def test_a_crash_brings_the_node_back() -> None:
+def test_crash_powers_the_spare_node_back_on() -> None:
     lab = saving(quiet())
     lab.until(900.0)
     (node,) = off(lab)
@@ -199,7 +199,7 @@ def test_a_crash_brings_the_node_back() -> None:
     assert lab.world.cluster.nodes[other].state is NodeState.DOWN, "who has failed is never switched on"
 
 
-def test_vms_without_room_bring_the_node_back_within_its_boot() -> None:
+def test_unplaced_vms_power_the_node_back_on_within_its_boot_time() -> None:
     vms = [small(number, number, 12) for number in range(5)]
     lab = saving(lab_record(*vms, nodes=5))
     lab.until(900.0)
@@ -372,7 +372,7 @@ def test_load_that_turns_a_node_off_never_turns_it_back_on(percent: int) -> None
     assert (len(off(lab)) > 0) == (percent <= 45)
 
 
-def test_vms_that_share_a_lun_and_find_no_room_bring_the_node_back() -> None:
+def test_unplaced_vms_that_share_a_lun_power_the_node_back_on() -> None:
     """N-1 capacity is calculated without them. They wait, and a node is turned on for them."""
     own = LunId(7)
     shared = (replace(small(number, 0, 10), disks=(VirtualDisk("d", GIB, lun=own),)) for number in range(2))
@@ -420,7 +420,7 @@ def test_no_vm_is_named_twice() -> None:
     assert {vm for vm, _ in targets} <= {VmId(number) for number in range(10)}
 
 
-def test_power_saving_mark_on_a_running_node_powers_nothing_on() -> None:
+def test_power_saving_flag_on_a_running_node_powers_nothing_on() -> None:
     """An imported file may claim this, although the node runs VMs."""
     record = quiet()
     nodes = (replace(record.nodes[0], saving_since_ns=0), *record.nodes[1:])

@@ -110,7 +110,7 @@ def run_random_failures(seed: int, minutes: int) -> tuple[World, Recorder]:
 
 
 @pytest.mark.parametrize("seed", range(6))
-def test_power_saving_leaves_no_vm_without_room_and_all_run_in_the_end(seed: int) -> None:
+def test_power_saving_leaves_no_vm_unplaced_and_all_run_eventually(seed: int) -> None:
     """A few of the runs that `tests/bench/chaos_runs.py` makes by the hundred."""
     world, sink = run_random_failures(seed, 60)
     assert settle(switched_off(world, sink), sink) == []

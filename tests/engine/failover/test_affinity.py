@@ -63,7 +63,7 @@ def owner(one: Lab, vm: VmId = VM) -> NodeId:
 
 
 @pytest.mark.parametrize("move", MOVES)
-def test_the_coordinator_follows_a_vm_that_a_rule_keeps_on_its_node(move: type[LiveMigrate]) -> None:
+def test_coordinator_follows_a_vm_with_a_same_node_rule(move: type[LiveMigrate]) -> None:
     """Topic 8: a rule can name a VM with a CSV, and all members move together."""
     one = lab()
     rule(one, TOGETHER)
@@ -108,7 +108,7 @@ def test_coordinator_moves_only_together_with_its_vm() -> None:
     assert coordinator(one) == owner(one) != NODE1
 
 
-def test_the_coordinator_follows_a_vm_after_a_crash_and_returns_with_the_path() -> None:
+def test_coordinator_follows_a_vm_after_a_crash_and_returns_when_the_path_is_restored() -> None:
     one = lab()
     rule(one, TOGETHER)
     one.ask(CrashNode(NODE1))
@@ -197,7 +197,7 @@ def test_move_that_ignores_rules_takes_no_other_vms_along(move: type[LiveMigrate
     assert (owner(one), owner(one, OTHER), coordinator(one)) == (NODE3, NODE3, NODE3)
 
 
-def test_a_queued_migration_still_ignores_rules_when_its_turn_comes() -> None:
+def test_queued_migration_still_ignores_rules_when_it_starts() -> None:
     one = lab(guest(0), guest(1, owner=1), guest(2))
     rule(one, APART, (VM, OTHER), ())
     one.ask(LiveMigrate(VmId(2), NODE3))
@@ -238,7 +238,7 @@ def test_vm_fails_back_only_with_its_affinity_group(state: VmState, home: NodeId
 
 
 @pytest.mark.parametrize("kind", [AffinityKind.DIFFERENT_NODE, AffinityKind.DIFFERENT_FAULT_DOMAIN])
-def test_a_rule_that_leaves_no_node_for_a_coordinator_has_a_warning(kind: AffinityKind) -> None:
+def test_rule_that_leaves_no_node_for_a_coordinator_gives_a_warning(kind: AffinityKind) -> None:
     cluster = Lab(lab_record(guest(0), guest(1), profile=PROFILES["2022"])).world.cluster
     vms = (VM, VmId(1))
     assert AddAffinityRule("Apart", kind, vms).check(cluster) == ()

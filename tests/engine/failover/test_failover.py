@@ -77,7 +77,7 @@ def test_vm_without_preferences_goes_to_the_node_with_the_fewest_vms() -> None:
     assert (lab.vm.owner, lab.vm.state) == (NODE3, VmState.RUNNING)
 
 
-def test_many_vms_spread_over_the_nodes_that_are_left() -> None:
+def test_vms_are_spread_over_the_remaining_nodes() -> None:
     lab = failover_lab(*(guest(number, gigabytes=1) for number in range(9)), nodes=4)
     lab.ask(CrashNode(NODE1))
     lab.until(60.0)
@@ -192,7 +192,7 @@ def test_a_vm_that_is_not_clustered_waits_for_its_node() -> None:
     assert vm_locations(lab)[0] == (0, VmState.RUNNING)
 
 
-def test_a_start_delay_lets_others_come_first() -> None:
+def test_start_delay_lets_other_vms_start_first() -> None:
     lab = failover_lab(replace(guest(0), start_delay_seconds=30.0), guest(1))
     lab.ask(CrashNode(NODE1))
     removed = lab.until_event("node-removed").time_ns

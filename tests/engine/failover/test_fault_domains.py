@@ -165,7 +165,7 @@ def test_a_node_is_placed_with_new_clusterfaultdomain() -> None:
     ]
 
 
-def test_a_node_that_gets_a_rack_stays_in_the_site_that_the_cluster_knows() -> None:
+def test_node_assigned_to_a_rack_keeps_its_existing_site() -> None:
     record = two_sites()
     alone = replace(record.nodes[0], site="East", rack="R7")
     cluster = Lab(replace(record, nodes=(alone, *record.nodes[1:]))).world.cluster

@@ -27,7 +27,7 @@ BOOT = PROFILES["2016"].timings.boot_seconds
 
 
 @pytest.mark.parametrize(("startup", "apart"), [(StartupSetting.DELAY, 20.0), (StartupSetting.ONLINE, BOOT + 20.0)])
-def test_a_set_starts_after_the_one_before_and_its_delay(startup: StartupSetting, apart: float) -> None:
+def test_set_starts_after_the_previous_set_and_its_delay(startup: StartupSetting, apart: float) -> None:
     """By default, all groups of the previous set must be starting, and 20 seconds must pass."""
     lab = failover_lab(guest(0), guest(1), nodes=4, profile=PROFILES["2016"])
     lab.ask(SetGroupSet("Base", (BASE,), startup=startup))
@@ -93,7 +93,7 @@ def test_sets_depend_on_others_and_global_ones_start_before_all() -> None:
     ("startup", "delay_seconds", "late_seconds", "apart"),
     [(StartupSetting.DELAY, 20.0, 60.0, 80.0), (StartupSetting.ONLINE, 0.0, 0.0, BOOT)],
 )
-def test_the_last_of_three_sets_waits_for_a_vm_whose_turn_has_just_come(
+def test_last_of_three_sets_waits_for_a_vm_that_is_just_due_to_start(
     startup: StartupSetting, delay_seconds: float, late_seconds: float, apart: float
 ) -> None:
     lab = failover_lab(
@@ -121,7 +121,7 @@ def test_vms_start_in_order_when_their_storage_is_back() -> None:
     assert moments[BASE] - moments[APP] == pytest.approx(20.0, abs=2.0)
 
 
-def test_a_paused_vm_keeps_no_other_set_from_starting() -> None:
+def test_paused_vm_does_not_block_other_sets() -> None:
     """The cluster considers a VM online if a user has paused it."""
     lab = failover_lab(guest(0, owner=1), guest(1), nodes=3, profile=PROFILES["2016"])
     lab.ask(SetGroupSet("Base", (BASE,), startup=StartupSetting.ONLINE))
@@ -250,7 +250,7 @@ def in_turn(delay_seconds: float) -> Lab:
     return lab
 
 
-def test_a_vm_that_waits_for_its_turn_can_be_turned_off() -> None:
+def test_queued_vm_can_be_turned_off() -> None:
     lab = in_turn(80_000.0)
     assert "Stop-ClusterGroup" in TurnOffVm(APP).powershell(lab.world.cluster)
     lab.ask(TurnOffVm(APP))
@@ -258,7 +258,7 @@ def test_a_vm_that_waits_for_its_turn_can_be_turned_off() -> None:
     assert (vm.state, vm.task) == (VmState.OFF, None)
 
 
-def test_a_drain_does_not_wait_for_the_turn_of_a_vm() -> None:
+def test_drain_does_not_wait_for_a_queued_vm_to_start() -> None:
     """It starts on another node when its turn comes."""
     lab = in_turn(600.0)
     lab.ask(DrainNode(NODE1))

@@ -12,7 +12,7 @@ from hvgui.requests.failover.quorum import SetNodeVote, SetQuorum
 from hvgui.requests.nodes.failures import CrashNode
 
 
-def test_nodes_without_a_vote_never_decide_about_quorum() -> None:
+def test_nodes_without_a_vote_never_affect_quorum() -> None:
     """`NodeWeight` 0, as for the nodes of a recovery site: dynamic quorum doesn't give them a vote."""
     lab = failover_lab(guest(), nodes=4, profile=PROFILES["2022"])
     lab.ask(SetQuorum(QuorumModel.NODE_AND_SHARE, witness_share="\\\\files\\witness"))

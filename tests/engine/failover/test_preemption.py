@@ -37,7 +37,7 @@ def full(year: str, lost: Priority, *others: Priority) -> Lab:
         ("2008 R2", Priority.HIGH, (Priority.LOW, Priority.LOW), [CRITICAL, RUNNING, RUNNING]),
     ],
 )
-def test_only_less_important_vms_make_room(
+def test_only_lower_priority_vms_are_preempted(
     year: str, lost: Priority, others: tuple[Priority, ...], states: list[VmState]
 ) -> None:
     lab = full(year, lost, *others)
@@ -56,7 +56,7 @@ def test_freed_memory_is_reserved_for_the_waiting_vm() -> None:
     assert [state for _, state in vm_locations(lab)] == [RUNNING, CRITICAL, RUNNING, SAVED]
 
 
-def test_vms_wait_for_memory_that_a_vm_still_has_while_it_is_saved() -> None:
+def test_vms_wait_for_the_memory_of_a_vm_that_is_being_saved() -> None:
     """16 GB will be free, and 4 GB of it is for the most important VM. Until then, no VM can start there."""
     sizes = ((0, 4, Priority.HIGH), (0, 5, Priority.MEDIUM), (1, 14, Priority.HIGH), (1, 16, Priority.LOW))
     vms = (replace(guest(row, owner, size), priority=one) for row, (owner, size, one) in enumerate(sizes))
@@ -84,7 +84,7 @@ def test_no_more_vms_are_saved_than_the_others_need() -> None:
     assert violations(lab.world) == []
 
 
-def test_vms_of_sets_that_start_first_make_no_room_for_later_ones() -> None:
+def test_vms_in_earlier_sets_are_not_preempted_for_later_ones() -> None:
     """Otherwise they would be restarted and saved in an endless loop."""
     vms = (guest(0, 0, 16), guest(1, 1, 10), guest(2, 1, 10))
     ranked = (replace(vm, priority=Priority.LOW if vm.id else Priority.HIGH, failover=PATIENT) for vm in vms)
@@ -97,7 +97,7 @@ def test_vms_of_sets_that_start_first_make_no_room_for_later_ones() -> None:
     assert [state for _, state in vm_locations(lab)] == [CRITICAL, RUNNING, RUNNING]
 
 
-def test_a_vm_is_deleted_while_another_one_makes_room_for_it() -> None:
+def test_vm_is_deleted_while_another_is_being_preempted_for_it() -> None:
     lab = full("2012 R2", Priority.HIGH, Priority.MEDIUM, Priority.LOW)
     lab.until_event("preempted", 30.0)
     lab.ask(DeleteVm(VM))

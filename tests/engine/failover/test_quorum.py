@@ -127,7 +127,7 @@ def test_one_network_is_enough_for_heartbeats() -> None:
     assert node_states(lab)[0] is ISOLATED
 
 
-def test_without_quorum_every_service_stops_and_the_cluster_forms_again_by_itself() -> None:
+def test_services_stop_without_quorum_and_the_cluster_reforms_automatically() -> None:
     lab = failover_lab(guest(0), guest(1, owner=1), guest(2, owner=2), nodes=5)
     for node in (NODE1, NODE2):
         lab.ask(CrashNode(node))
@@ -185,7 +185,7 @@ def test_side_with_the_witness_wins_a_two_node_split() -> None:
     assert node_states(lab) == [ISOLATED, ISOLATED]
 
 
-def test_a_witness_share_that_fails_matters_once_a_node_does() -> None:
+def test_witness_share_failure_only_matters_when_a_node_fails_too() -> None:
     lab = failover_lab(nodes=2)
     lab.ask(FailWitnessShare())
     lab.until(60.0)
@@ -237,7 +237,7 @@ def test_force_quorum_starts_a_node_that_was_away_when_the_others_failed() -> No
     assert vm_locations(lab) == [(0, VmState.RUNNING)]
 
 
-def test_dynamic_quorum_lets_the_last_node_go_on_where_2008_r2_stops() -> None:
+def test_dynamic_quorum_keeps_the_last_node_running_unlike_2008_r2() -> None:
     for profile, left in (("2012 R2", UP), ("2008 R2", ISOLATED)):
         lab = failover_lab(guest(0, owner=3), nodes=4, profile=PROFILES[profile])
         for number, moment in ((0, 0.0), (1, 20.0), (2, 40.0)):
@@ -287,7 +287,7 @@ def test_only_a_disk_witness_lets_a_stale_node_start_alone(model: QuorumModel) -
     assert lab.world.cluster.quorum.informed == ()
 
 
-def test_dynamic_quorum_gives_votes_back() -> None:
+def test_dynamic_quorum_restores_votes() -> None:
     lab = failover_lab(nodes=3, profile=PROFILES["2016"])
     lab.ask(CrashNode(NODE1))
     lab.until(20.0)
@@ -322,7 +322,7 @@ def test_hung_node_receives_no_vms() -> None:
     assert lab.vm.owner == NODE3
 
 
-def test_lost_heartbeats_remove_a_node_now_and_then_and_it_comes_back() -> None:
+def test_lost_heartbeats_occasionally_remove_a_node_and_it_rejoins() -> None:
     lab = failover_lab(guest(0), guest(1, owner=2), nodes=3)
     lab.ask(SetHeartbeatLoss(CLIENTS, 1.0))
     lab.until(20.0)
@@ -338,7 +338,7 @@ def test_lost_heartbeats_remove_a_node_now_and_then_and_it_comes_back() -> None:
     assert node_states(lab) == [UP] * 3
 
 
-def test_heartbeats_lost_between_sites_count_by_the_threshold_across_sites() -> None:
+def test_heartbeats_lost_between_sites_use_the_cross_site_threshold() -> None:
     """`CrossSiteThreshold`, from 2016 on."""
     beat = HeartbeatSettings(same_subnet_threshold=120, cross_subnet_threshold=120, cross_site_threshold=3)
     lab = failover_lab(guest(0), heartbeat=beat, profile=PROFILES["2016"])
@@ -359,7 +359,7 @@ def test_migration_across_a_partition_fails() -> None:
     assert LiveMigrate(VM, NODE2, MIGRATION).check(lab.world.cluster)[0].code == "no-network"
 
 
-def test_vms_that_are_not_clustered_run_on_where_the_service_has_stopped() -> None:
+def test_nonclustered_vms_keep_running_when_the_service_stops() -> None:
     record = lab_record(guest(0), replace(guest(1), highly_available=False, disks=()), nodes=3)
     lab = Lab(record)
     lab.ask(PartitionNetwork((nodes(0),)))

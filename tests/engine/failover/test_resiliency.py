@@ -79,7 +79,7 @@ def test_node_that_returns_in_time_keeps_its_vms() -> None:
     assert lab.world.cluster.nodes[NODE3].isolated_since_ns is None
 
 
-def test_a_node_that_is_not_back_in_time_loses_its_vms_to_the_others() -> None:
+def test_vms_fail_over_when_their_node_does_not_return_in_time() -> None:
     lab = lab_2022(2)
     cut_off(lab, NODE3)
     isolated = lab.seconds
@@ -92,7 +92,7 @@ def test_a_node_that_is_not_back_in_time_loses_its_vms_to_the_others() -> None:
     assert (owner in (0, 1), state) == (True, VmState.RUNNING)
 
 
-def test_a_vm_may_have_a_period_of_its_own() -> None:
+def test_vm_can_have_its_own_resiliency_period() -> None:
     lab = lab_2022(2, 2)
     lab.ask(SetVmResiliency(VM, resiliency_seconds=30.0))
     cut_off(lab, NODE3)
@@ -102,7 +102,7 @@ def test_a_vm_may_have_a_period_of_its_own() -> None:
     assert (second.vm, second.time_ns / 1e9) == (1, pytest.approx(isolated + ISOLATION))
 
 
-def test_vms_without_a_period_leave_an_isolated_node_at_once() -> None:
+def test_vms_without_a_resiliency_period_leave_an_isolated_node_immediately() -> None:
     """`ResiliencyDefaultPeriod` 0, and a VM whose group has its own `ResiliencyPeriod`."""
     lab = lab_2022(2, 2)
     lab.ask(SetResiliency(ResiliencySettings(default_period_seconds=0.0)))
@@ -138,7 +138,7 @@ def test_isolation_ends_without_promising_failover_when_quorum_is_lost() -> None
     assert machine(lab).state is VmState.CRITICAL
 
 
-def test_a_shorter_period_counts_for_nodes_that_are_isolated_already() -> None:
+def test_shorter_period_applies_to_nodes_that_are_already_isolated() -> None:
     lab = lab_2022(2)
     cut_off(lab, NODE3)
     lab.until(60.0)
@@ -208,7 +208,7 @@ def test_a_quarantined_node_whose_vms_are_gone_does_not_join(settings: Resilienc
     assert violations(lab.world) == []
 
 
-def test_a_quarantine_can_last_until_somebody_clears_it() -> None:
+def test_quarantine_can_last_until_it_is_cleared() -> None:
     """`QuarantineDuration` 0xFFFFFFFF."""
     lab = lab_2022(2)
     lab.ask(SetResiliency(ResiliencySettings(quarantine_threshold=1, quarantine_seconds=float(0xFFFF_FFFF))))
@@ -244,7 +244,7 @@ def test_returning_node_is_paused_only_if_paused_manually(before: tuple[Request,
     assert node_states(lab)[0] is state
 
 
-def test_no_more_than_a_quarter_of_the_nodes_is_quarantined_at_a_time() -> None:
+def test_at_most_a_quarter_of_the_nodes_are_quarantined_at_a_time() -> None:
     """This is an estimate: one node in clusters of up to seven."""
     lab = lab_2022()
     lab.ask(SetResiliency(ResiliencySettings(quarantine_threshold=1)))
@@ -255,7 +255,7 @@ def test_no_more_than_a_quarter_of_the_nodes_is_quarantined_at_a_time() -> None:
     assert [one.quarantined_until_ns is not None for one in lab.world.cluster.nodes.values()] == [False, True, False]
 
 
-def test_estimates_of_resiliency_are_settings_of_the_platform() -> None:
+def test_resiliency_estimates_are_platform_settings() -> None:
     """No published source says how many nodes can be quarantined, or when a crashed Cluster service restarts."""
     rules = replace(TODAY.failures, quarantined_share=0.7, service_restart_seconds=10.0)
     lab = failover_lab(guest(), profile=replace(TODAY, failures=rules))
@@ -296,7 +296,7 @@ def test_vm_set_not_to_pause_fails_without_its_disks() -> None:
     assert (machine(back).state, "paused-critical" in back.codes) == (VmState.RUNNING, False)
 
 
-def test_a_vm_that_runs_on_without_its_disks_pauses_when_it_is_set_to() -> None:
+def test_vm_running_without_its_disks_pauses_once_pausing_is_enabled() -> None:
     lab = Lab(lab_record(replace(guest(), storage_pause_seconds=0.0), profile=PROFILES["2022"]))
     lab.ask(FailSan(SanId(0)))
     assert lab.vm.state is VmState.RUNNING
@@ -334,7 +334,7 @@ def on_share(lab_record: ClusterRecord) -> ClusterRecord:
     return replace(lab_record, volumes=tuple(replace(one, share="\\\\SOFS1\\VMs") for one in lab_record.volumes))
 
 
-def test_vms_on_a_file_share_run_on_unmonitored_while_their_node_is_isolated() -> None:
+def test_vms_on_a_file_share_keep_running_unmonitored_while_their_node_is_isolated() -> None:
     lab = Lab(on_share(lab_2022(2, 0).world.cluster.record()))
     cut_off(lab, NODE3)
     assert "vms-unmonitored" in lab.codes
@@ -383,7 +383,7 @@ def test_vms_start_in_their_own_site_first() -> None:
         assert vm_locations(one)[0] == (owner, VmState.RUNNING)
 
 
-def test_what_if_counts_the_time_for_which_a_failed_node_is_isolated() -> None:
+def test_what_if_includes_the_isolation_period_of_a_failed_node() -> None:
     """Windows Server 2022, power off: five minutes were measured."""
     outcome = run_trial(lab_2022(0).world, WhatIfCase(WhatIfKind.CRASH, (NODE1,)))
     assert outcome.longest_down_seconds == pytest.approx(300.0, abs=3.0)
@@ -441,7 +441,7 @@ def test_crash_forecast_breaks_down_the_downtime() -> None:
 
 
 @pytest.mark.parametrize("year", ["2012 R2", "2022"])
-def test_a_crashed_cluster_service_is_a_short_pause_from_2016_on(year: str) -> None:
+def test_cluster_service_crash_causes_only_a_short_pause_from_2016_on(year: str) -> None:
     """The other nodes notice immediately, and Windows restarts the service. Before that, the VMs start elsewhere."""
     lab = failover_lab(replace(guest(0, 2), failover=PATIENT), profile=PROFILES[year])
     lab.ask(CrashClusterService(NODE3))
@@ -458,7 +458,7 @@ def test_a_crashed_cluster_service_is_a_short_pause_from_2016_on(year: str) -> N
     assert (machine(lab).state, vm_locations(lab)[0][0] == 2) == (VmState.RUNNING, year == "2022")
 
 
-def test_vms_on_a_file_share_run_on_while_the_cluster_service_restarts() -> None:
+def test_vms_on_a_file_share_keep_running_while_the_cluster_service_restarts() -> None:
     lab = Lab(on_share(lab_2022(2).world.cluster.record()))
     lab.ask(CrashClusterService(NODE3))
     assert vm_locations(lab) == [(2, VmState.RUNNING)]
@@ -481,7 +481,7 @@ def test_level_1_isolates_nodes_only_with_a_known_cause() -> None:
     assert "node-isolated" not in silent.codes
 
 
-def test_a_world_begins_with_the_isolated_nodes_of_its_record() -> None:
+def test_world_starts_with_the_isolated_nodes_from_its_record() -> None:
     """Their period restarts, and then expires."""
     lab = lab_2022(2)
     cut_off(lab, NODE3)

@@ -110,7 +110,7 @@ def test_working_set_that_outruns_the_link_is_forced_to_stop_and_still_moves() -
     assert_runs_at(lab, NODE2)
 
 
-def test_a_starving_guest_dirties_less() -> None:
+def test_cpu_starved_guest_dirties_fewer_pages() -> None:
     """With a demand of 64 processors on 16, the guest gets about a quarter of its usual work done."""
     hot = (MemoryRegion("hot", 1024 * MIB, 60e6),)
     alone = Lab(lab_record(guest(regions=hot, cpu=LoadCurve(level=1.0))))
@@ -187,7 +187,7 @@ def test_migration_fails_when_the_target_cannot_open_the_disks() -> None:
     assert (lab.vm.owner, lab.vm.state, lab.vm.task) == (NODE1, VmState.PAUSED_CRITICAL, None)
 
 
-def test_a_slower_link_in_mid_copy_only_takes_longer() -> None:
+def test_link_slowdown_mid_copy_only_delays_the_migration() -> None:
     lab = started(3.0 + FIRST_PASS_SECONDS / 2)
     lab.ask(SetLinkSpeed(NODE1, MIGRATION, 12.5e6))
     lab.until_quiet()
@@ -216,7 +216,7 @@ def test_cancel_is_refused_during_the_blackout(step: str) -> None:
 
 @pytest.mark.parametrize("end", [NODE1, NODE2])
 @pytest.mark.parametrize("step", ["setup", "copying", "sending"])
-def test_a_link_cut_before_all_is_sent_leaves_the_vm_at_the_source(step: str, end: NodeId) -> None:
+def test_link_failure_during_the_copy_leaves_the_vm_on_the_source(step: str, end: NodeId) -> None:
     lab = started(STEPS[step])
     lab.ask(CutLink(end, MIGRATION))
     lab.until_quiet()
@@ -227,7 +227,7 @@ def test_a_link_cut_before_all_is_sent_leaves_the_vm_at_the_source(step: str, en
 
 
 @pytest.mark.parametrize("step", ["handover", "arp"])
-def test_a_link_cut_when_all_is_sent_changes_nothing(step: str) -> None:
+def test_link_failure_after_the_copy_has_no_effect(step: str) -> None:
     lab = started(STEPS[step])
     lab.ask(CutLink(NODE1, MIGRATION))
     lab.until_quiet()
@@ -412,7 +412,7 @@ def test_simultaneous_migrations_share_the_link_and_take_twice_as_long() -> None
 # What clients see
 
 
-def test_a_normal_live_migration_is_not_noticed_by_a_viewer() -> None:
+def test_viewer_does_not_notice_a_normal_live_migration() -> None:
     lab = started(0.0, Clients(connections=3, video=VideoStream()))
     lab.until_quiet()
     done = result(lab)

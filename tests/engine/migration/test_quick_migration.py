@@ -47,7 +47,7 @@ def result(lab: Lab) -> MigrationResult:
     return found
 
 
-def test_all_of_a_quick_migration_is_blackout() -> None:
+def test_vm_is_unavailable_for_the_whole_quick_migration() -> None:
     lab = Lab(lab_record(guest(clients=Clients(connections=4, video=VideoStream(buffer_seconds=2.0)))))
     lab.ask(QuickMigrate(VM, NODE2))
     lab.until_quiet()
@@ -184,7 +184,7 @@ def test_saved_vm_resumes_after_its_target_fails() -> None:
 # Move
 
 
-def test_a_move_shuts_down_changes_the_group_and_boots() -> None:
+def test_move_shuts_the_vm_down_changes_its_owner_and_boots_it() -> None:
     lab = Lab(lab_record(guest(clients=Clients(connections=2))))
     lab.ask(MoveVm(VM, NODE2))
     lab.until_quiet()
@@ -232,7 +232,7 @@ def test_unresponsive_guest_is_turned_off() -> None:
     assert result(lab).duration_seconds == pytest.approx(TIMINGS.group_move_seconds + TIMINGS.boot_seconds)
 
 
-def test_a_vm_lost_with_its_node_is_moved_and_started_elsewhere() -> None:
+def test_vm_on_a_failed_node_is_moved_and_started_elsewhere() -> None:
     lab = Lab(lab_record(guest()))
     lab.ask(CrashNode(NODE1))
     assert lab.vm.state is VmState.CRITICAL

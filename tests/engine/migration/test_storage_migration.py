@@ -77,7 +77,7 @@ def test_nodes_share_the_san_that_they_write_to() -> None:
     assert (one.ended().ended_ns or 0) / 1e9 == pytest.approx(2 * 10 * GIB / 125e6, rel=0.01)
 
 
-def test_snapshots_move_along_with_their_memory() -> None:
+def test_snapshots_are_moved_together_with_their_memory() -> None:
     one = lab()
     one.ask(TakeSnapshot(VM))
     one.until_quiet()
@@ -145,7 +145,7 @@ def test_a_vm_that_is_off_moves_with_its_files_and_stays_off() -> None:
     assert "over Migration" in one.ended().message
 
 
-def test_files_go_to_a_disk_of_the_node_where_the_vm_is_and_back() -> None:
+def test_files_move_to_the_local_disk_of_the_owner_and_back() -> None:
     one = unclustered_lab()
     for request, local in ((TO_2, None), (MoveStorage(VM, to=NODE1), NODE1)):
         one.ask(request)
@@ -154,7 +154,7 @@ def test_files_go_to_a_disk_of_the_node_where_the_vm_is_and_back() -> None:
     assert [problem.code for problem in MoveStorage(VM, to=NODE1).check(one.world.cluster)] == ["same-place"]
 
 
-def test_the_target_counts_storage_migrations_as_well() -> None:
+def test_storage_migrations_also_count_on_the_target() -> None:
     """`MaximumStorageMigrations` is set per host."""
     (disk,) = unclustered_lab().vm.disks
     vms = []
@@ -234,7 +234,7 @@ def test_cut_link_ends_the_storage_migration() -> None:
 # What prevents it
 
 
-def test_vm_without_room_is_told_to_free_some_before_it_moves() -> None:
+def test_vm_without_space_is_told_to_free_some_before_moving() -> None:
     cluster = lab().world.cluster.fork()
     cluster.put(replace(cluster.vms[VM], state=VmState.PAUSED_CRITICAL, lacks_room=True))
     assert [one.remedy for one in blockers(TO_2.check(cluster))] == ["Free some space, then resume it."]

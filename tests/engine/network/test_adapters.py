@@ -20,7 +20,7 @@ def reaches_clients(lab: Lab) -> bool:
     return lab.world.streams[VM].flow is not None
 
 
-def test_clients_come_and_go_with_the_connection() -> None:
+def test_client_access_follows_the_adapter_connection() -> None:
     lab = Lab(lab_record(guest(clients=WATCHED)))
     lab.world.cluster.put(LAB)
     assert reaches_clients(lab)
@@ -33,7 +33,7 @@ def test_clients_come_and_go_with_the_connection() -> None:
     assert lab.vm.adapters[0] == replace(guest().adapters[0], switch="Clients", vlan=20)
 
 
-def test_clients_lose_a_vm_whose_switch_is_gone() -> None:
+def test_vm_is_unavailable_to_clients_when_its_switch_is_removed() -> None:
     lab = Lab(lab_record(guest(clients=WATCHED)))
     lab.world.cluster.put(VirtualSwitch("Clients", network=CLIENTS, nodes=()))
     lab.ask(SetAdapter(VM, 0, vlan=5))

@@ -26,7 +26,7 @@ def names(cluster: Cluster) -> list[str]:
     return [switch.name for switch in every_switch(cluster)]
 
 
-def test_each_network_has_a_switch_from_the_beginning() -> None:
+def test_each_network_starts_with_a_switch() -> None:
     record = lab_record(guest())
     cluster = Cluster(record)
     assert names(cluster) == ["Clients", "Migration"]
@@ -49,7 +49,7 @@ def test_renamed_switch_keeps_its_vms_and_their_snapshots() -> None:
     assert inconsistencies(cluster.record()) == ()
 
 
-def test_clients_lose_the_vms_of_a_switch_that_becomes_private() -> None:
+def test_vms_become_unavailable_to_clients_when_their_switch_becomes_private() -> None:
     lab = Lab(lab_record(guest(clients=Clients(video=VideoStream()))))
     lab.ask(SetSwitch("Clients", kind=SwitchKind.PRIVATE))
     assert lab.world.streams[VM].flow is None
@@ -82,7 +82,7 @@ def test_migration_succeeds_once_the_switch_is_added() -> None:
     assert lab.vm.owner == NODE2
 
 
-def test_network_that_no_vm_used_gives_its_adapter_to_a_new_switch() -> None:
+def test_new_switch_takes_over_the_adapter_of_an_unused_network() -> None:
     lab = Lab(lab_record(guest()))
     cluster = lab.world.cluster
     cluster.put(replace(cluster.networks[MIGRATION], role=NetworkRole.CLUSTER_ONLY))
@@ -91,7 +91,7 @@ def test_network_that_no_vm_used_gives_its_adapter_to_a_new_switch() -> None:
     assert names(cluster) == ["Clients", "VMs"]
 
 
-def test_server_that_leaves_takes_its_switches_along() -> None:
+def test_removing_a_server_removes_its_switches() -> None:
     lab = Lab(lab_record(guest(), nodes=3))
     lab.ask(AddSwitch("Lab", SwitchKind.PRIVATE, nodes=(NODE1, NODE3)))
     for request in (EvictNode(NODE3), RemoveServer(NODE3)):

@@ -132,7 +132,7 @@ def test_vms_that_share_a_lun_leave_by_quick_migration_together() -> None:
 
 
 @pytest.mark.parametrize("kind", [QuickMigrate, MoveVm])
-def test_vm_does_not_take_its_neighbor_on_the_lun_to_a_node_with_too_few_processors(kind: type) -> None:
+def test_vms_sharing_a_lun_do_not_move_to_a_node_with_too_few_processors(kind: type) -> None:
     record = lab_record()
     own = replace(record.luns[0], id=1, name="OWN", use=record.luns[0].use.VM)
     small, large = (replace(guest(n), disks=(VirtualDisk("system", 40 * GIB, lun=own.id),)) for n in range(2))

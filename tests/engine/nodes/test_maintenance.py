@@ -157,7 +157,7 @@ def test_invalid_requests_are_refused(wrong: PatchNodes, code: str) -> None:
     assert [one.code for one in blockers(wrong.check(failover_lab().world.cluster))] == [code]
 
 
-def test_two_nodes_without_a_witness_cannot_be_restarted_in_turn() -> None:
+def test_two_nodes_without_a_witness_cannot_do_a_rolling_restart() -> None:
     record = replace(lab_record(guest(0), nodes=2), quorum=QuorumSettings(QuorumModel.NODE_MAJORITY))
     world = new_world(record)
     assert "stops-cluster" in {one.code for one in blockers(PatchNodes().check(world.cluster))}

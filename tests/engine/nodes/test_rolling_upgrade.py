@@ -36,7 +36,7 @@ def why_not(one: Lab, request: Request) -> list[str]:
     return [problem.code for problem in blockers(request.check(one.world.cluster))]
 
 
-def test_vms_keep_running_while_one_node_after_the_other_is_upgraded() -> None:
+def test_vms_keep_running_during_a_rolling_upgrade() -> None:
     one = lab()
     assert why_not(one, UpdateFunctionalLevel()) == ["old-nodes"]
     one.ask(UpgradeNodes())
@@ -64,7 +64,7 @@ def test_raising_the_functional_level_keeps_vm_versions() -> None:
     assert version_of(cluster, one.vm) == 12.0
 
 
-def test_a_lab_of_an_older_version_is_upgraded_as_well() -> None:
+def test_lab_from_an_older_version_can_also_be_upgraded() -> None:
     """Its platform was written without a functional level."""
     old = replace(PROFILES["2019"], functional_level=0, vm_version=0.0, oldest_vm_version=0.0)
     one = Lab(replace(lab("2019").world.cluster.record(), profile=old))

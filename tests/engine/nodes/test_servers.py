@@ -372,7 +372,7 @@ def test_luns_presented_by_name_are_presented_to_the_new_server() -> None:
     assert lab.world.cluster.record() == replace(record, last_node_id=NODE3, tasks=())
 
 
-def test_a_partition_of_all_nodes_leaves_the_witness_where_it_was() -> None:
+def test_partitioning_all_nodes_does_not_move_the_witness() -> None:
     record = lab_record(guest(), nodes=2)
     parted = tuple(replace(one, partition=((NODE1,), (NODE2,))) for one in record.networks)
     lab = Lab(replace(record, networks=parted))
@@ -411,7 +411,7 @@ def test_evicted_server_is_removed_from_all_references(victim: NodeId) -> None:
     assert max(lab.world.cluster.nodes) == 3
 
 
-def test_a_node_that_is_off_for_its_patches_may_be_evicted_and_removed() -> None:
+def test_node_that_is_off_for_patching_can_be_evicted_and_removed() -> None:
     """The pending event that would turn it on again finds no node."""
     lab = failover_lab(nodes=3)
     lab.ask(PatchNodes((NODE3,), offline_seconds=60.0))

@@ -41,7 +41,7 @@ def test_a_gap_shorter_than_the_buffer_goes_unnoticed() -> None:
     assert buffer_at(player, nanoseconds(11.9)) == pytest.approx(0.1)
 
 
-def test_a_longer_gap_is_a_stall_until_a_quarter_of_the_buffer_is_back() -> None:
+def test_longer_gap_stalls_until_a_quarter_of_the_buffer_is_refilled() -> None:
     player = run(deliver(watching(FILM, 0), 0.0, nanoseconds(10.0)), nanoseconds(15.0))
     assert (player.mode, player.stalls) == (Mode.STALLED, 1)
     assert stall_seconds_at(player, nanoseconds(15.0)) == pytest.approx(3.0)

@@ -21,7 +21,7 @@ def values(
     return Curves(Use.CPU, [curve]).values(seed, first, ticks)[:, 0]
 
 
-def test_a_constant_curve_is_its_level() -> None:
+def test_constant_curve_equals_its_level() -> None:
     assert (values(LoadCurve(level=0.3)) == 0.3).all()
 
 
@@ -64,7 +64,7 @@ def test_noise_has_the_level_as_its_mean_and_is_never_negative() -> None:
 
 @settings(deadline=None, max_examples=30)
 @given(st.integers(0, 2**63), st.integers(0, 50), st.integers(1, 600))
-def test_a_value_depends_on_its_own_numbers_only(seed: int, block: int, objects: int) -> None:
+def test_random_value_depends_only_on_its_own_inputs(seed: int, block: int, objects: int) -> None:
     """The same object and tick give the same value, regardless of the number of objects and the starting point."""
     whole = uniform_rows(seed, RandomStream.CPU_NOISE, 0, block + 2, objects + 300)
     part = uniform_rows(seed, RandomStream.CPU_NOISE, block, 2, objects)

@@ -93,7 +93,7 @@ def test_all_nonzero_memory_is_sent(guest: GuestMemory, rule: PassRule, rate: fl
 
 @settings(max_examples=100, deadline=None)
 @given(guests, st.floats(20e6, 2e9))
-def test_the_log_of_passes_adds_up(guest: GuestMemory, rate: float) -> None:
+def test_pass_log_totals_add_up(guest: GuestMemory, rate: float) -> None:
     log = alone(guest, HYPER_V, rate).log
     assert log[0].set_bytes == GIB
     for number, record in enumerate(log, start=1):
@@ -170,7 +170,7 @@ def test_passes_capped_below_the_link_leave_nothing_in_flight() -> None:
     assert capped.blackout_seconds < 0.1
 
 
-def test_a_starving_guest_dirties_less() -> None:
+def test_cpu_starved_guest_dirties_fewer_pages() -> None:
     state = begun(busy(80e6))
     seconds = state.flow_bytes / GIGABIT
     full = precopy.end_flow(precopy.advance(state, seconds), GIGABIT).state.log[0]

@@ -64,7 +64,7 @@ def test_sent_bytes_are_within_5_percent() -> None:
 
 
 @pytest.mark.parametrize("row", [row for row in COMPLETED if row.link_limited], ids=lambda row: row.run_id)
-def test_a_blackout_over_a_link_is_within_15_percent_or_50_ms(row: MeasuredRow) -> None:
+def test_blackout_over_a_link_is_within_15_percent_or_50_ms(row: MeasuredRow) -> None:
     allowed = max(0.15 * row.blackout_seconds, 0.05)
     for outcome in forecast(row.run_id):
         assert outcome.blackout_seconds == pytest.approx(row.blackout_seconds, abs=allowed)

@@ -190,7 +190,7 @@ def test_independent_twin_reaches_the_same_result(load: float, share: float, pat
 
 
 @pytest.mark.parametrize("pattern", [WritePattern.CYCLIC, WritePattern.RANDOM])
-def test_a_set_that_outruns_the_link_never_ends_in_model_and_twin(pattern: WritePattern) -> None:
+def test_set_that_outruns_the_link_never_converges_in_model_or_twin(pattern: WritePattern) -> None:
     by_model, by_twin = at_sixteen_positions(2.0, 0.75, pattern)
     assert not any(outcome.completed for outcome in by_model)
     assert not any(outcome.completed for outcome in by_twin)

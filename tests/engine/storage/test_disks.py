@@ -91,7 +91,7 @@ def activity(lab: Lab) -> dict[Slot, float]:
     return disks.of(VM)
 
 
-def test_a_new_disk_gets_a_part_of_the_load_once_it_is_formatted() -> None:
+def test_new_disk_gets_a_share_of_the_load_once_it_is_formatted() -> None:
     lab = lab_with(busy_guest(iops=500.0))
     lab.until(lab.seconds + 2)
     system, whole = lab.vm.disks[0].slot, sum(activity(lab).values())
@@ -168,7 +168,7 @@ def test_controllers_and_disks_are_added_atomically() -> None:
     assert (lab.vm.scsi_controllers, lab.vm.disks[-1].slot) == (3, (SCSI, 2, 0))
 
 
-def test_a_fixed_disk_is_written_at_the_storages_speed() -> None:
+def test_fixed_disk_is_written_at_storage_speed() -> None:
     lab = lab_with()
     task = lab.ask(AddDisks(VM, (fixed(), dynamic("logs")))).task
     assert task is not None

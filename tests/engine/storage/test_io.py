@@ -291,7 +291,7 @@ def test_trimmed_world_keeps_the_read_load_of_other_vms() -> None:
     assert small.ended().ended_ns == lab.ended().ended_ns
 
 
-def test_a_vm_that_is_starting_is_paused_only_when_it_runs() -> None:
+def test_starting_vm_is_not_paused_until_it_is_running() -> None:
     off = replace(busy_guest(0, growth=10 * MIB), state=VmState.OFF, assigned_bytes=0)
     record = replace(storage_record(off), profile=PROFILES["2022"])
     beside_its_memory = record.volumes[0].size_bytes - off.memory_bytes

@@ -61,7 +61,7 @@ def rebuilding(nodes: int = 4, **plan: Any) -> Lab:
     return lab
 
 
-def test_a_node_that_was_away_catches_up_with_what_was_written() -> None:
+def test_returning_node_catches_up_on_missed_writes() -> None:
     missed = []
     for minutes in (5, 60):
         lab = lab_of()
@@ -95,7 +95,7 @@ def test_three_nodes_do_not_survive_two_failures() -> None:
     assert (states(lab), vm_states(lab)) == ({Health.DEGRADED}, {"running"})
 
 
-def test_the_node_with_old_data_does_not_bring_a_volume_back() -> None:
+def test_node_with_stale_data_does_not_bring_a_volume_online() -> None:
     lab = lab_of(4, Resiliency.TWO_WAY)
     for node in ("NODE1", "NODE2"):
         lab.ask("crash-node", node=node)
@@ -116,7 +116,7 @@ def test_the_side_of_a_partition_that_has_quorum_keeps_the_pool() -> None:
     assert all(len(volume.repairs) == 2 for volume in lab.pool.volumes)
 
 
-def test_four_copies_stay_online_without_a_rack() -> None:
+def test_four_copies_survive_the_loss_of_a_rack() -> None:
     lab = lab_of(4, Resiliency.FOUR_COPIES)
     lab.ask("fail-fault-domain", rack="Site1")
     lab.run(minutes=10)
@@ -249,7 +249,7 @@ def test_a_pool_is_not_treated_as_a_san(request_: str) -> None:
         lab_of(vms=0).ask(request_, san="Pool on CLUSTER1", **more)
 
 
-def test_faster_repairs_leave_less_to_the_guests() -> None:
+def test_faster_repairs_leave_less_bandwidth_for_guests() -> None:
     lab, seen = rebuilding(), []
     for speed in (RepairSpeed.VERY_LOW, RepairSpeed.VERY_HIGH):
         fork = lab.fork()
@@ -271,7 +271,7 @@ def test_repairs_and_migrations_share_the_storage_networks() -> None:
     assert 0.7 * alone < repair_progress(lab.pool).bytes_per_second < 0.8 * alone
 
 
-def test_the_copies_of_guests_cross_the_storage_networks() -> None:
+def test_guest_writes_are_replicated_over_the_storage_networks() -> None:
     lab = lab_of()
     lab.run(seconds=1)
     by_link = dict(
@@ -297,7 +297,7 @@ def test_saving_a_vm_to_the_pool_slows_a_migration_down() -> None:
 
 
 @pytest.mark.parametrize("seed", range(8))
-def test_a_repair_never_ends_before_its_bytes_fit_through_links_and_drives(seed: int) -> None:
+def test_repair_is_never_faster_than_links_and_drives_allow(seed: int) -> None:
     random = Random(seed)
     drives, link, media = random.randint(2, 6), random.choice([125e6, 1250e6, 12.5e9]), random.choice(list(Media))
     lab = lab_of(random.randint(2, 6), vms=4, drives=drives, drive_media=media, cache_drives=2 * (media is Media.HDD))
@@ -333,7 +333,7 @@ def test_a_new_simulation_continues_a_repair() -> None:
 
 
 @pytest.mark.parametrize("number", range(4))
-def test_volumes_follow_the_rules_in_chaos_and_all_is_well_afterward(number: int) -> None:
+def test_volumes_follow_the_rules_during_chaos_and_recover_afterward(number: int) -> None:
     outcome = chaos_run.run(number, chaos_run.HOUR, has_pool=True)
     assert outcome.wrong == ()
     assert outcome.events["pool-volume-degraded"]

@@ -74,7 +74,7 @@ def test_before_2016_a_vm_pauses_without_its_shared_disk() -> None:
     assert states(lab) == {VmState.PAUSED_CRITICAL}
 
 
-def test_a_vm_that_starts_has_its_shared_disks() -> None:
+def test_shared_disks_are_attached_when_a_vm_starts() -> None:
     lab = sharing()
     lab.ask(FailLun(LUN2))
     lab.ask(TurnOffVm(VM))

@@ -167,7 +167,7 @@ def test_volume_stays_online_when_a_vm_cannot_be_saved() -> None:
     assert "volume-stays" in lab.codes
 
 
-def test_a_free_lun_changes_its_owner_in_seconds() -> None:
+def test_unused_lun_changes_owner_in_seconds() -> None:
     lab = Lab(storage_record(busy_guest(lun=OWN)))
     lab.ask(MoveLun(SPARE, NODE2))
     assert lab.world.cluster.luns[SPARE].moving_to == NODE2

@@ -22,7 +22,7 @@ ALONE = replace(guest(0), highly_available=False)
     ("stop", "code"),
     [(StopAction.SAVE, "save-began"), (StopAction.SHUT_DOWN, "shut-down-began"), (StopAction.TURN_OFF, "turned-off")],
 )
-def test_node_stops_its_vm_as_set_and_starts_it_again(stop: StopAction, code: str) -> None:
+def test_node_applies_the_stop_action_and_restarts_its_vm(stop: StopAction, code: str) -> None:
     lab = failover_lab(ALONE, guest(1, owner=1))
     lab.ask(SetAutomaticActions(VM, stop=stop))
     lab.ask(PatchNodes((NODE1,), offline_seconds=10.0))
@@ -48,7 +48,7 @@ def test_vm_that_was_still_starting_runs_after_its_node_restarts(before: VmState
     assert lab.vm.state is VmState.RUNNING
 
 
-def test_vm_that_cant_be_shut_down_is_saved() -> None:
+def test_vm_that_cannot_be_shut_down_is_saved() -> None:
     actions = AutomaticActions(stop=StopAction.SHUT_DOWN)
     lab = failover_lab(
         replace(ALONE, automatic=actions, services_off=(IntegrationService.SHUTDOWN,)), guest(1, owner=1)

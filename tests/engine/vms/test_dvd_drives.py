@@ -26,7 +26,7 @@ def test_vm_migrates_with_an_image_that_all_nodes_can_access(path: str) -> None:
     lab.ask(LiveMigrate(VM, NODE2))
 
 
-def test_vm_cant_leave_its_node_with_an_image_on_its_disk() -> None:
+def test_vm_cannot_leave_its_node_with_an_image_on_a_local_disk() -> None:
     lab = Lab(lab_record(guest()))
     lab.ask(SetDvdDrive(VM, LOCAL))
     assert lab.vm.dvd == DvdImage(LOCAL, NODE1)

@@ -49,7 +49,7 @@ def test_vm_gets_its_demand_plus_buffer() -> None:
     assert pressure(1000, assigned_mib(lab)) == pytest.approx(83.3, abs=0.05)
 
 
-def test_memory_moves_at_its_rates_and_does_not_jump() -> None:
+def test_memory_changes_gradually_at_its_rates() -> None:
     lab = memory_lab(dynamic_guest(demand_mib=1000))
     lab.run(30)
     demand(lab, 0, 4000)
@@ -77,7 +77,7 @@ def test_guest_without_integration_components_keeps_its_memory_and_reports_why()
     assert "integration services aren't installed" in why_it_stands(lab.world.cluster, vm)
 
 
-def test_a_platform_without_dynamic_memory_has_none() -> None:
+def test_dynamic_memory_has_no_effect_on_platforms_without_it() -> None:
     record = replace(
         memory_record([dynamic_guest(demand_mib=3000)]), profile=replace(SP1, features=type(SP1.features)())
     )
@@ -102,7 +102,7 @@ def test_live_migration_copies_and_freezes_assigned_memory() -> None:
     assert (lab.world.cluster.vms[VmId(0)].owner, assigned_mib(lab)) == (NODE2, 4800)
 
 
-def test_a_saved_state_holds_what_was_assigned() -> None:
+def test_saved_state_contains_the_assigned_memory() -> None:
     lab = memory_lab(dynamic_guest(demand_mib=2000))
     lab.run(30)
     lab.ask(SaveVm(VmId(0)))
@@ -127,7 +127,7 @@ def test_weight_decides_when_the_host_is_short_of_memory() -> None:
     assert "Warning" in statuses
 
 
-def test_a_noisy_demand_leaves_memory_alone() -> None:
+def test_noisy_demand_does_not_change_assigned_memory() -> None:
     lab = memory_lab(dynamic_guest(demand_mib=2000, noise=0.03))
     lab.run(120)
     seen = {_after(lab, 1) for _ in range(300)}

@@ -78,7 +78,7 @@ def test_releases_that_support_gpus_for_clustered_vms(profile: str, kind: Device
     assert why_not(one, AssignDevice(VM, "GPU", kind)) == ([code] if code else [])
 
 
-def test_a_vm_that_is_not_clustered_has_a_gpu_from_2016_on() -> None:
+def test_nonclustered_vm_can_have_a_gpu_from_2016_on() -> None:
     one = lab(replace(guest(0, state=VmState.OFF), highly_available=False), profile="2016")
     assert why_not(one, AssignDevice(VM)) == []
 
@@ -165,7 +165,7 @@ def test_a_vm_that_is_not_clustered_waits_for_a_gpu_of_its_node() -> None:
     assert one.world.cluster.vms[OTHER].pending == "VM01 can't start on NODE1 (no GPU available)."
 
 
-def test_a_partition_migrates_live_to_a_node_with_the_same_gpus_only() -> None:
+def test_gpu_partition_live_migrates_only_to_a_node_with_the_same_gpus() -> None:
     one = lab(with_gpu(0, PART), gpus=(1, 1, 1), partitions=4)
     assert why_not(one, LiveMigrate(VM, NODE2)) == []
     one.ask(SetGpus(NODE2, name="NVIDIA L4", partitions=4))
@@ -176,7 +176,7 @@ def test_a_partition_migrates_live_to_a_node_with_the_same_gpus_only() -> None:
     assert (owner(one), one.ended().kind) == (NODE2, TaskKind.MOVE), "it restarts with a partition of the other GPU"
 
 
-def test_gpus_are_divided_for_as_many_vms_as_they_have_partitions() -> None:
+def test_gpus_host_as_many_vms_as_they_have_partitions() -> None:
     vms = [with_gpu(number, PART, state=VmState.OFF) for number in range(3)]
     one = lab(*vms, gpus=(1,), partitions=2)
     for number in range(2):

@@ -159,7 +159,7 @@ def test_duplicate_id_name_or_file_is_refused() -> None:
     assert "COMES already has the unique ID" in str(blockers(ImportVm(machine=other).check(one.world.cluster))[0])
 
 
-def test_an_adapter_gets_the_next_free_address_of_its_hosts_pool_until_it_is_used_up() -> None:
+def test_adapter_gets_the_next_free_address_until_the_host_pool_is_exhausted() -> None:
     many = tuple(NetworkAdapter(f"A{number}", f"00-15-5D-00-00-{number:02X}", CLIENTS) for number in range(8))
     crowd = []
     for number in range(32):
@@ -175,7 +175,7 @@ def test_an_adapter_gets_the_next_free_address_of_its_hosts_pool_until_it_is_use
     assert blockers(ImportVm(machine=elsewhere).check(one.world.cluster)) == ()
 
 
-def test_a_clone_has_everything_but_ids_names_addresses_and_clients() -> None:
+def test_clone_copies_everything_except_ids_names_addresses_and_clients() -> None:
     source = replace(off(), clients=Clients(connections=4, video=VideoStream()), notes="as it is", tags=("web",))
     source = replace(source, dvd=DvdImage("C:\\ISO\\setup.iso", source.owner), services_off=(IntegrationService.TIME,))
     one = lab(source)
@@ -397,7 +397,7 @@ def _sum_of_files(one: Lab) -> int:
 
 
 @pytest.mark.parametrize("release", PROFILES)
-def test_a_running_vm_is_copied_from_2012_r2_on(release: str) -> None:
+def test_running_vm_can_be_copied_from_2012_r2_on(release: str) -> None:
     one = Lab(replace(storage_record(busy_guest()), profile=PROFILES[release]))
     codes = [problem.code for problem in clone(generalised=True).check(one.world.cluster)]
     if release[:4] not in ("2012", "2016", "2019", "2022", "2025"):
@@ -423,7 +423,7 @@ def test_a_copy_is_started_once_its_files_are_complete(asked: Request) -> None:
     assert not metrics_sample(one.world).vm_copy_bytes_per_second.any()
 
 
-def test_an_unused_lun_goes_to_the_node_of_the_copy_and_is_free_again_after_a_cancel() -> None:
+def test_unused_lun_moves_to_the_node_of_the_copy_and_is_released_on_cancel() -> None:
     one = lab()
     luns = one.world.cluster.luns
     assert luns[SPARE].owner != NODE2

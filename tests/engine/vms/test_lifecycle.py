@@ -78,7 +78,7 @@ def test_save_and_restore_go_over_the_san() -> None:
     assert lab.vm.state is VmState.RUNNING
 
 
-def test_shut_down_gives_the_memory_back() -> None:
+def test_shutdown_releases_memory() -> None:
     lab = Lab(lab_record(guest()))
     lab.ask(ShutDownVm(VM))
     assert lab.vm.state is VmState.STOPPING
@@ -244,7 +244,7 @@ def test_overloaded_node_gives_all_vms_the_same_share() -> None:
     assert sample.node_cpu_share[0] == pytest.approx(1.0)
 
 
-def test_a_changed_load_counts_from_the_next_second() -> None:
+def test_load_change_applies_from_the_next_second() -> None:
     lab = Lab(lab_record(guest(cpu=LoadCurve(level=0.5))))
     lab.until(5.5)
     lab.ask(SetLoad(VM, Load(cpu=LoadCurve(level=0.25))))
@@ -314,7 +314,7 @@ def test_empty_cluster_runs() -> None:
     assert lab.world.fork().now_ns == 10_000_000_000
 
 
-def test_ids_with_gaps_do_no_harm() -> None:
+def test_gaps_in_ids_are_harmless() -> None:
     lab = Lab(lab_record(guest(3), guest(9, owner=1)))
     lab.until(5.0)
     sample = metrics_sample(lab.world)

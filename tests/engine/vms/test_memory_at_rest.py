@@ -54,7 +54,7 @@ def test_hour_of_faults_ends_the_same_when_every_second_is_computed(seed: int, m
 
 
 @pytest.mark.parametrize(("gigabytes", "least"), [(12, 1400), (5, 1), (4, 0)])
-def test_demands_that_fluctuate_move_memory_in_the_same_seconds(
+def test_fluctuating_demand_changes_memory_in_the_same_seconds(
     gigabytes: int, least: int, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """With enough memory, and on nodes that are short of it."""

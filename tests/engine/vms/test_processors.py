@@ -184,7 +184,7 @@ def test_emulated_devices_use_host_time_and_limit_throughput() -> None:
     assert (served[True], served[False]) == (4000, MAX_EMULATED_IOPS)
 
 
-def test_drivers_work_from_the_next_start_on() -> None:
+def test_drivers_take_effect_at_the_next_start() -> None:
     lab = Lab(lab_record(emulated(1000.0)))
     assert ShutDownVm(VM).check(lab.world.cluster)[0].code == "no-integration-components"
     lab.ask(InstallIntegrationServices(VM))

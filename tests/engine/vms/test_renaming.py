@@ -30,7 +30,7 @@ def test_vm_is_renamed_in_any_state_and_keeps_files_and_computer_name(state: VmS
     assert computer_name_of(vm) == computer_name_of(before)
 
 
-def test_old_computer_name_comes_back_with_an_older_snapshot() -> None:
+def test_applying_an_older_snapshot_restores_the_old_computer_name() -> None:
     before = replace(guest(0), state=VmState.OFF)
     lab = Lab(lab_record(before))
     lab.ask(TakeSnapshot(VM, "before"))
@@ -44,7 +44,7 @@ def problem(lab: Lab, name: str) -> str:
     return " ".join(str(one) for one in blockers(RenameVm(VM, name).check(lab.world.cluster)))
 
 
-def test_renaming_is_refused_with_its_reason() -> None:
+def test_refused_rename_gives_a_reason() -> None:
     lab = Lab(lab_record(guest(0), guest(1)))
     name, other = (vm.name for vm in lab.world.cluster.vms.values())
     assert f"A virtual machine named {other.upper()} already exists" in problem(lab, other.upper())
@@ -57,7 +57,7 @@ def test_renaming_is_refused_with_its_reason() -> None:
     assert "busy" in problem(lab, "Mail")
 
 
-def test_renaming_needs_the_owner() -> None:
+def test_renaming_requires_the_owner_node() -> None:
     record = lab_record(replace(guest(0), state=VmState.OFF))
     down = tuple(replace(one, state=NodeState.DOWN, service=ServiceState.RUNNING) for one in record.nodes)
     name = record.nodes[0].name

@@ -37,7 +37,7 @@ def test_tags_change_while_the_vm_migrates(lab: Lab) -> None:
         (("WEB",), "already has these tags"),
     ],
 )
-def test_tags_are_refused_with_the_reason(lab: Lab, add: tuple[str, ...], said: str) -> None:
+def test_invalid_tags_are_refused_with_a_reason(lab: Lab, add: tuple[str, ...], said: str) -> None:
     assert said in " ".join(str(one) for one in blockers(ChangeTags(VM, add).check(lab.world.cluster)))
 
 

@@ -93,7 +93,7 @@ def test_drain_says_why_vms_are_saved() -> None:
         assert said.message.startswith(start)
 
 
-def test_drain_of_a_paused_vm_says_that_it_has_to_run() -> None:
+def test_drain_says_that_a_paused_vm_must_be_running() -> None:
     lab = failover_lab(guest(0), guest(1))
     lab.ask(PauseVm(VmId(1)))
     drain = start_operation(lab, DrainNode(NODE1))
@@ -105,7 +105,7 @@ def test_drain_of_a_paused_vm_says_that_it_has_to_run() -> None:
     )
 
 
-def test_service_has_stopped_once_its_vms_have_left() -> None:
+def test_service_stop_completes_once_its_vms_have_left() -> None:
     lab = failover_lab(guest(0))
     stop = start_operation(lab, StopClusterService(NODE1))
     lab.until(5.0)
@@ -115,7 +115,7 @@ def test_service_has_stopped_once_its_vms_have_left() -> None:
     assert stop().message == "The Cluster service on NODE1 has stopped. VM00 was moved to NODE2."
 
 
-def test_node_is_powered_on_once_it_has_joined_or_fails_when_it_crashes_again() -> None:
+def test_power_on_completes_when_the_node_joins_or_fails_if_it_crashes_again() -> None:
     lab = failover_lab()
     lab.ask(CrashNode(NODE1))
     lab.until(30.0)
@@ -129,7 +129,7 @@ def test_node_is_powered_on_once_it_has_joined_or_fails_when_it_crashes_again() 
     assert (again().state, again().message) == (TaskState.SUCCEEDED, "NODE1 has joined the cluster.")
 
 
-def test_start_of_a_service_waits_as_long_as_its_node_finds_no_quorum() -> None:
+def test_service_start_waits_until_its_node_has_quorum() -> None:
     lab = failover_lab()
     for node in (NODE2, NODE3):
         lab.ask(CrashNode(node))
@@ -174,7 +174,7 @@ def test_volume_stays_online_when_a_vm_cannot_be_saved() -> None:
     assert leave().message == "Volume1 stays online because VM00 couldn't be saved."
 
 
-def test_coordinator_and_lun_have_moved_when_their_new_owner_has_them() -> None:
+def test_coordinator_and_lun_moves_complete_when_the_new_owner_takes_over() -> None:
     lab = Lab(storage_record(busy_guest(0)))
     to = NODE2 if lab.world.cluster.volumes[VOLUME1].coordinator == NODE1 else NODE1
     volume = start_operation(lab, MoveCoordinator(VOLUME1, to))
@@ -228,7 +228,7 @@ def test_operations_are_kept_in_checkpoints_and_the_oldest_are_dropped() -> None
         (AddDisks(VM, (NewDisk(DiskKind.DYNAMIC, "data", GIB, volume=VOLUME1),)), ": data.vhd"),
     ],
 )
-def test_work_that_takes_no_time_leaves_a_finished_operation(request_: Request, said: str) -> None:
+def test_instant_work_leaves_a_finished_operation(request_: Request, said: str) -> None:
     lab = snapshot_lab(profile=TODAY)
     take_snapshot(lab, "first")
     outcome = lab.ask(request_)

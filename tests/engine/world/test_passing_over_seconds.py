@@ -122,7 +122,7 @@ def _lived(seed: int, sink: Watcher, step_ns: Callable[[], int] | None = None) -
 
 
 @pytest.mark.parametrize("seed", [*SEEDS, *POOL_SEEDS])
-def test_result_depends_neither_on_steps_nor_on_a_watcher(seed: int) -> None:
+def test_result_is_independent_of_step_size_and_watchers(seed: int) -> None:
     each, none, some, random = Watcher(1), Watcher(0), Watcher(97), Random(seed)
     expected = _lived(seed, each)
     assert each.seconds == list(range(1, SECONDS + 1))
@@ -132,7 +132,7 @@ def test_result_depends_neither_on_steps_nor_on_a_watcher(seed: int) -> None:
     assert set(range(97, SECONDS, 97)) <= set(some.seconds)
 
 
-def test_drawn_clusters_reach_every_kind_of_threshold() -> None:
+def test_generated_clusters_reach_every_kind_of_threshold() -> None:
     sink = Watcher(0)
     for seed in SEEDS:
         _lived(seed, sink)
@@ -141,16 +141,14 @@ def test_drawn_clusters_reach_every_kind_of_threshold() -> None:
 
 
 @pytest.mark.parametrize("seed", POOL_SEEDS)
-def test_drawn_pools_are_repaired(seed: int) -> None:
+def test_generated_pools_are_repaired(seed: int) -> None:
     sink = Watcher(0)
     _lived(seed, sink)
     assert {"pool-volume-degraded", "repair-began", "repair-ended"} <= {event.code for event in sink.events}
 
 
 @pytest.mark.parametrize(("seed", "gigabytes"), [(0, 30), (1, 12), (2, 9), (3, 7), (4, 6), (5, 8)])
-def test_memory_that_is_calculated_ahead_follows_migrations(
-    seed: int, gigabytes: int, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_precomputed_memory_follows_migrations(seed: int, gigabytes: int, monkeypatch: pytest.MonkeyPatch) -> None:
     def lived() -> list[object]:
         random, sink = Random(seed), Recorder()
         world, states = new_world(memory_record([_vm(random, one, 0.3) for one in range(9)], gigabytes, 3), seed), []
@@ -166,7 +164,7 @@ def test_memory_that_is_calculated_ahead_follows_migrations(
     assert lived() == ahead
 
 
-def test_arriving_vm_takes_the_room_that_was_calculated_ahead() -> None:
+def test_arriving_vm_uses_precomputed_free_memory() -> None:
     rising = LoadCurve(CurveKind.RAMP, 0.8, 2.0, 30.0, 200.0)
     grower = replace(dynamic_guest(0), load=Load(memory=rising))
     world = new_world(memory_record([grower, guest(1, 1, 2)], gigabytes=4))
@@ -177,7 +175,7 @@ def test_arriving_vm_takes_the_room_that_was_calculated_ahead() -> None:
     assert world.cluster.free_bytes_on(grower.owner) == 0
 
 
-def test_callers_that_name_no_interval_see_every_second() -> None:
+def test_callers_without_an_interval_see_every_second() -> None:
     class Counting(Recorder):
         seconds = 0
 
@@ -197,7 +195,7 @@ def _values(lab: Lab) -> list[object]:
 
 
 @pytest.mark.parametrize("most_values", [4_000_000, 3_000])
-def test_postponed_figures_equal_those_taken_at_once(most_values: int, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_deferred_metrics_equal_immediate_ones(most_values: int, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("hvgui.simulation.figures.MAX_VALUES", most_values)
     found = []
     for steps in (1, 8):
@@ -220,7 +218,7 @@ def test_postponed_figures_equal_those_taken_at_once(most_values: int, monkeypat
         ("r2-maximum", 1, 250_000),
     ],
 )
-def test_quiet_hours_take_few_calls(name: str, hours: int, most_calls: int) -> None:
+def test_idle_hours_need_few_calls(name: str, hours: int, most_calls: int) -> None:
     """Calls of Python and numpy per hour are counted, not seconds. The limits are about twice today's numbers."""
     lab, calls = Lab.sample(name), Counter[str]()
     lab.run(minutes=10)

@@ -84,7 +84,7 @@ def storm(nodes: int, vms_per_node: int, transport: Transport, smb_limit_share: 
 @pytest.mark.parametrize(
     ("transport", "limit"), [(Transport.TCP_IP, 0.0), (Transport.COMPRESSION, 0.0), (Transport.SMB, 0.25)]
 )
-def test_a_migration_in_a_storm_takes_no_more_work_in_a_large_cluster(transport: Transport, limit: float) -> None:
+def test_work_per_migration_in_a_storm_is_independent_of_cluster_size(transport: Transport, limit: float) -> None:
     assert storm(48, 3, transport, limit) <= 1.1 * storm(12, 3, transport, limit)
 
 
@@ -119,7 +119,7 @@ def site_failure(nodes: int) -> Run:
     return run
 
 
-def test_a_site_failure_grows_no_faster_than_the_cluster() -> None:
+def test_site_failure_work_grows_no_faster_than_the_cluster() -> None:
     assert site_failure(24).lines <= 1.25 * 4 * site_failure(6).lines
 
 

@@ -61,7 +61,7 @@ def test_blackouts_over_a_link_are_within_fifteen_percent_or_fifty_milliseconds(
     assert errors.within == errors.rows == 9
 
 
-def test_runs_near_the_limit_lie_in_the_range_of_the_writers_phases() -> None:
+def test_runs_near_the_limit_are_within_the_range_of_writer_phases() -> None:
     summary = comparison().summary
     assert summary.lottery_in_range == summary.lottery_rows >= 3
     assert summary.holds

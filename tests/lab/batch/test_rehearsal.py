@@ -217,14 +217,14 @@ def test_cancel_is_refused_when_idle_and_keeps_the_vm_on_the_source_mid_copy(tmp
     assert (migration.result, migration.ended_at_seconds) == ("cancelled", 20.0)
 
 
-def test_a_link_that_is_cut_fails_the_migration_and_the_vm_runs_on(tmp_path: Path) -> None:
+def test_link_failure_fails_the_migration_and_the_vm_keeps_running(tmp_path: Path) -> None:
     cut = '[[request]]\nat = "15s"\ndo = "cut-link"\nnode = "NODE2"\nnetwork = "Cluster"\n'
     migration, link = rehearsed(tmp_path, LAB + MIGRATION + cut).requests
     assert (migration.result, link.result, link.node) == ("failed", "succeeded", "NODE2")
     assert "keeps running on NODE1" in migration.message
 
 
-def test_starting_and_shutting_down_take_their_time(tmp_path: Path) -> None:
+def test_starting_and_shutting_down_take_time(tmp_path: Path) -> None:
     text = (
         LAB + '[[request]]\ndo = "start"\nvm = "TEST01"\n[[request]]\nat = "5 min"\ndo = "shut-down"\nvm = "TEST01"\n'
     )
@@ -303,7 +303,7 @@ def test_any_requests_end_and_are_deterministic(
             assert outcome.ended_at_seconds >= outcome.at_seconds
 
 
-def test_refused_new_vm_leaves_later_requests_to_the_vms_that_they_name(tmp_path: Path) -> None:
+def test_refused_new_vm_does_not_redirect_later_requests(tmp_path: Path) -> None:
     """IDs are assigned in order of creation, so NEW2 gets the one that was expected for NEW1."""
     asked = rehearsed(
         tmp_path,

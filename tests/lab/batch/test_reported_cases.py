@@ -26,12 +26,12 @@ def machine(cluster: Cluster, name: str) -> VirtualMachine:
 
 
 def where(cluster: Cluster, name: str) -> tuple[str, VmState]:
-    """The VM's owner, and its state."""
+    """Return the VM's owner and state."""
     vm = machine(cluster, name)
     return cluster.nodes[vm.owner].name, vm.state
 
 
-def test_a_quick_migration_whose_target_dies_leaves_the_vm_running() -> None:
+def test_target_failure_in_a_quick_migration_leaves_the_vm_running() -> None:
     course = played("quick_migration_interrupted")
     assert course.requests[0].result == "failed"
     assert "East failed. The cluster restores Mail from its saved state." in course.requests[0].message
@@ -77,17 +77,19 @@ def test_plan_respects_rules_and_skips_vms_that_fail_back() -> None:
     assert all(balance.covered_before for balance in found.nodes), "in a failure they may run on any node"
 
 
-def test_less_important_vms_make_room_after_a_crash() -> None:
-    """2012 and later: VMs of lower priority are taken offline where one of higher priority lacks memory."""
+def test_lower_priority_vms_are_preempted_after_a_crash() -> None:
+    """From 2012 on, lower-priority VMs are taken offline when a higher-priority VM needs their memory."""
     cluster = played("preemption").world.cluster
     assert where(cluster, "SQL") == ("N2", VmState.RUNNING)
     others = sorted((where(cluster, name) for name in ("TEST1", "TEST2")), key=lambda one: one[1].value)
     assert others == [("N2", VmState.RUNNING), ("N2", VmState.SAVED)]
 
 
-def test_a_silent_node_keeps_its_vms_for_four_minutes() -> None:
-    """Windows Server 2022: VMs of a node that was switched off are back after five minutes; a node that loses the
-    others for half a minute has its VMs where they were."""
+def test_unresponsive_node_keeps_its_vms_for_four_minutes() -> None:
+    """On Windows Server 2022, the VMs of a powered-off node restart after five minutes.
+
+    A node that is isolated for half a minute keeps its VMs.
+    """
     course = played("compute_resiliency")
     events = {(event.code, event.vm): event.time_ns / 1e9 for event in course.incidents}
     cluster = course.world.cluster

@@ -65,7 +65,7 @@ def test_stopping_a_service_promises_no_move_when_a_vm_has_no_other_owner() -> N
     assert [(one.vm, one.node, one.state) for one in stop.vms or ()] == [("BILLING", "HOST1", "saved")]
 
 
-def test_started_service_has_succeeded_when_its_node_has_joined() -> None:
+def test_service_start_succeeds_when_its_node_has_joined() -> None:
     start = asked(played("drain-with-a-bound-vm"), "start-cluster-service")
     assert (start.result, start.message) == ("succeeded", "HOST1 has joined the cluster.")
     assert start.duration_seconds == 15.0
@@ -132,7 +132,7 @@ def test_merge_without_space_warns_and_finishes_once_space_is_freed() -> None:
     assert rehearsal.world.cluster.vms[next(iter(rehearsal.world.cluster.vms))].snapshots == ()
 
 
-def test_drain_keeps_vms_apart_as_long_as_a_node_is_left_for_that() -> None:
+def test_drain_keeps_vms_apart_while_another_node_is_available() -> None:
     rehearsal = played("kept-apart")
     first, second = (asked(rehearsal, "drain-node", number) for number in (0, 1))
     assert places(first) == {"DNS1": "HOST3"}, "though HOST2 has fewer VMs"

@@ -1,4 +1,4 @@
-"""A rehearsal becomes a script that runs in a real PowerShell against a cluster that behaves like one."""
+"""A rehearsal is exported as a script, which runs in real PowerShell against a mock cluster."""
 
 from __future__ import annotations
 
@@ -131,7 +131,7 @@ def test_report_shows_names_as_text(found: Runbook) -> None:
 
 @pytest.fixture
 def script(found: Runbook, tmp_path: Path) -> Iterator[Path]:
-    """The script as a file."""
+    """Write the script to a file."""
     path = tmp_path / "night.ps1"
     path.write_bytes((MARK + runbook_script(found, path.name)).encode())
     yield path
@@ -160,8 +160,8 @@ def test_no_node_is_evicted_with_vms_on_it() -> None:
     assert "Assert-Drained 'NODE2'" in step_of(EvictNode(NODE2), cluster).before
 
 
-def test_no_state_is_expected_of_a_quarantined_node() -> None:
-    """Sources disagree about the state that it shows: a check for one could stop the script wrongly."""
+def test_script_expects_no_state_for_a_quarantined_node() -> None:
+    """Sources disagree about the state shown, so checking for one could stop the script by mistake."""
     step = step_of(ClearQuarantine(NODE2), Cluster(lab_record(profile=PROFILES["2019"])))
     assert step.before == ()
     assert "-ClearQuarantine" in step.run[0]

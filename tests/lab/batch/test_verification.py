@@ -26,7 +26,7 @@ PATIENCE_SECONDS = 20.0
 
 @pytest.fixture
 def path(tmp_path: Path, bench: Callable[..., Any]) -> Path:
-    """A minute of a lab, with a state at its end."""
+    """A one-minute lab with a saved state at its end."""
     path = tmp_path / "lab.hvlab"
     one = bench(path=path)
     one.loop.set_speed(100.0)

@@ -33,8 +33,10 @@ STATES = (0, 30)
 
 
 def _lived(path: Path, record: ClusterRecord, *commands: tuple[int, Request], engine: int = 0) -> Path:
-    """A lab of 90 s with these commands, kept as a whole now and then, by an engine of that generation. A command that
-    this engine refuses the other one accepted, and did nothing."""
+    """Create a 90 s lab with these commands and periodic saved states, as written by an engine of that generation.
+
+    If this engine refuses a command, the other one is assumed to have accepted it with no effect.
+    """
     file = LabFile.create(path, name="Before", seed=4)
     world, told = new_world(record, seed=4), Recorder()
     todo = sorted([*((second, None) for second in STATES), *commands], key=lambda one: one[0])
@@ -111,7 +113,7 @@ def test_only_new_commands_can_be_undone(tmp_path: Path, record: ClusterRecord) 
 
 
 def test_commands_that_cannot_be_replayed_stay_on_their_branch(tmp_path: Path, record: ClusterRecord) -> None:
-    """The other engine accepted a command that this one refuses, and was killed before it kept another state."""
+    """The other engine accepted a command that this one refuses, and was killed before it saved another state."""
     path = _lived(tmp_path / "old.hvlab", record, (10, PauseVm(WEB)), (40, PauseVm(WEB)), (50, ResumeVm(WEB)))
     session = _opened(path)
     assert "The last 2 commands" in session.notice

@@ -34,8 +34,10 @@ def _night(record: ClusterRecord, *requests: Request) -> list[str]:
 
 
 def test_changed_results_require_a_higher_generation() -> None:
-    """If this fails because the engine has changed on purpose: raise GENERATION, if it has not been raised since the
-    last release, and put what the message says here. Labs of before then say that their past can't be replayed."""
+    """If the engine was changed on purpose, raise GENERATION (once per release) and paste the new value here.
+
+    The failure message has the value. Older labs then report that their past can't be replayed.
+    """
     vms = [VmId(number) for number in range(3)]
     asked = (LiveMigrate(vms[0], NodeId(1)), QuickMigrate(vms[1], NodeId(1)), MoveVm(vms[2], NodeId(1)))
     happened = _night(sample("small-business"), *asked) + _night(first_lab(), asked[0])

@@ -32,7 +32,7 @@ def is_released() -> bool:
 
 
 def kinds_of(*roots: Any) -> set[str]:
-    """One line for each record, field and enum value that these types can contain."""
+    """Return one line for each record, field and enum value that these types can contain."""
     lines: set[str] = set()
     seen: set[type] = set()
 

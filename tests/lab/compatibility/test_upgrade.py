@@ -49,7 +49,7 @@ CREATE TABLE sample (branch INTEGER NOT NULL REFERENCES branch (number), step_se
 
 @pytest.fixture
 def path(tmp_path: Path, record: ClusterRecord) -> Path:
-    """A VM was paused at 5 s and resumed at 60 s; the lab came to 90 s; three rows of figures were kept."""
+    """A 90 s lab with three rows of metrics, in which a VM was paused at 5 s and resumed at 60 s."""
     path = tmp_path / "old.hvlab"
     world, told = new_world(record, seed=4), Recorder()
     first = saved_world.snapshot(world)

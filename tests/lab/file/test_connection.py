@@ -31,7 +31,7 @@ from hvgui.requests.vms.lifecycle import PauseVm
     ],
 )
 def test_address_has_no_authority(path: PurePath, address: str) -> None:
-    """SQLite refuses `file://server/...`, which `as_uri` makes of a share."""
+    """SQLite refuses `file://server/...`, which is what `as_uri` returns for a share."""
     assert sqlite_uri(path, mode="ro") == address
 
 
@@ -137,10 +137,10 @@ def test_network_lab_applies_the_log_of_a_killed_session(
     assert read_lab(left).last_command == 1
 
 
-def test_lab_with_log_is_read_where_no_file_can_be_made(
+def test_lab_with_a_log_is_readable_in_a_read_only_location(
     lab: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """As in a backup or on a DVD: SQLite makes no index of the log there. (Root may write to any folder.)"""
+    """SQLite can't create the log's index in a backup or on a DVD. (Root can write to any folder.)"""
     left = killed(lab, tmp_path / "backup")
     before = {path.name: path.read_bytes() for path in left.parent.iterdir()}
     monkeypatch.setattr(LabLock, "taken", lambda _: None)
@@ -153,7 +153,7 @@ def test_lab_with_log_is_read_where_no_file_can_be_made(
 
 @pytest.mark.skipif(sys.platform == "win32", reason="links need a right of their own on Windows")
 @pytest.mark.parametrize("link", [os.symlink, os.link])
-def test_lab_has_one_writer_under_all_its_names(lab: Path, tmp_path: Path, link: object) -> None:
+def test_lab_has_one_writer_across_all_its_paths(lab: Path, tmp_path: Path, link: object) -> None:
     other = tmp_path / "other.hvlab"
     link(lab, other)  # type: ignore[operator]
     for first, second in ((lab, other), (other, lab)):

@@ -30,9 +30,9 @@ Limit = Callable[[int], None]
 
 @pytest.fixture
 def disk(monkeypatch: pytest.MonkeyPatch) -> Limit:
-    """Lets lab files grow to so many pages of 4 KB: SQLite then says what it says of a full disk.
+    """Limit lab files to a number of 4 KB pages, so that SQLite reports a full disk.
 
-    With 0, it's full when all is written and waits for the disk.
+    With 0, the error occurs only when the written data is flushed.
     """
 
     def limit(pages: int) -> None:
@@ -52,7 +52,7 @@ def disk(monkeypatch: pytest.MonkeyPatch) -> Limit:
 
 @pytest.fixture
 def lab(tmp_path: Path, record: ClusterRecord) -> Path:
-    """The only file of its folder."""
+    """A lab that is the only file in its folder."""
     path = tmp_path / "old.hvlab"
     write_new_lab(record, path, seed=1, name="Old")
     return path
@@ -155,7 +155,7 @@ main(["rehearse", "chaos-night", "--lab", sys.argv[1]])
 
 
 @pytest.mark.skipif(sys.platform == "win32", reason="SIGKILL is POSIX's")
-def test_next_writer_removes_what_a_killed_rehearsal_left(tmp_path: Path, record: ClusterRecord) -> None:
+def test_next_writer_cleans_up_after_a_killed_rehearsal(tmp_path: Path, record: ClusterRecord) -> None:
     others = [".notes.txt.0123abcd.part", ".x.hvlab.part", "mine.part"]
     for name in others:
         (tmp_path / name).write_text("mine")
@@ -173,7 +173,7 @@ def test_next_writer_removes_what_a_killed_rehearsal_left(tmp_path: Path, record
     assert {path.name for path in tmp_path.iterdir()} == {*others, "one.hvlab", "two.hvlab"}
 
 
-def test_draft_of_the_released_version_is_left_while_it_is_open(
+def test_draft_from_the_released_version_is_kept_while_it_is_open(
     lab: Path, record: ClusterRecord, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """The other program has the file open, but holds no lock."""

@@ -85,7 +85,7 @@ def test_acknowledged_commands_survive_a_kill(tmp_path: Path, receipts: int) -> 
 
 @pytest.mark.skipif(sys.platform == "win32", reason="SIGKILL is POSIX's")
 def test_forecast_process_ends_when_its_parent_is_killed(tmp_path: Path) -> None:
-    """The process that makes forecasts ends with the one it works for: it has the same pipe open, which then closes."""
+    """The forecast process exits with its parent, because the pipe between them closes."""
     root = Path(__file__).parents[3]
     script = tmp_path / "foretold.py"
     script.write_text(FORETOLD, encoding="utf-8")

@@ -1,4 +1,4 @@
-"""Logs that killed sessions leave: applied to their own lab, and to no other."""
+"""Logs left behind by killed sessions are applied only to their own lab."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ def left_by_a_kill(session: Session) -> dict[str, bytes]:
 
 
 def put(folder: Path, files: dict[str, bytes]) -> None:
-    """Puts files into a folder that has nothing else."""
+    """Write files to an otherwise empty folder."""
     for path in folder.iterdir():
         path.unlink()
     for name, data in files.items():
@@ -80,7 +80,7 @@ def test_own_log_is_applied_however_often_it_restarted(path: Path, monkeypatch: 
     session.close()
 
 
-def test_backup_that_is_copied_back_gets_no_log(path: Path) -> None:
+def test_log_is_not_applied_to_a_restored_backup(path: Path) -> None:
     backup = path.read_bytes()
     session = Session.open(path)
     ask(session, ResumeVm(VmId(1)), LiveMigrate(VmId(0), NodeId(1)))
@@ -100,7 +100,7 @@ def test_backup_that_is_copied_back_gets_no_log(path: Path) -> None:
     assert sorted(one.name for one in path.parent.iterdir()) == ["lab.hvlab", "lab.hvlab-wal.unused"]
 
 
-def test_another_lab_of_that_name_gets_no_log(path: Path, record: ClusterRecord) -> None:
+def test_log_is_not_applied_to_another_lab_with_the_same_name(path: Path, record: ClusterRecord) -> None:
     session = Session.open(path)
     ask(session, ResumeVm(VmId(1)))
     left = left_by_a_kill(session)
@@ -117,7 +117,7 @@ def test_another_lab_of_that_name_gets_no_log(path: Path, record: ClusterRecord)
     assert [one.name for one in path.parent.iterdir()] == ["lab.hvlab"]
 
 
-def test_copy_of_an_open_lab_gets_none_of_its_log(path: Path) -> None:
+def test_log_of_an_open_lab_is_not_applied_to_its_copy(path: Path) -> None:
     session = Session.open(path)
     file = session._loop.autosave.lab
     assert file is not None

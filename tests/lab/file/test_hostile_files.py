@@ -79,7 +79,7 @@ def test_changed_character_is_detected(path: Path, statement: str, row: str) -> 
 
 
 def is_open_here(path: Path) -> bool:
-    """Whether this process has a file open, as far as the system tells."""
+    """Return whether this process has a file open, if the system can tell."""
     handles = Path("/proc/self/fd")
     if sys.platform != "linux":
         return False
@@ -120,7 +120,7 @@ def test_wrong_file_type(tmp_path: Path, content: bytes) -> None:
     assert "isn't an hvgui lab" in refusal(path)
 
 
-def test_a_folder(tmp_path: Path) -> None:
+def test_folder_is_refused(tmp_path: Path) -> None:
     (tmp_path / "folder.hvlab").mkdir()
     with pytest.raises(LabError, match="Can't read"):
         Session.open(tmp_path / "folder.hvlab")
@@ -133,7 +133,7 @@ def test_another_programs_database(tmp_path: Path) -> None:
     assert "another program" in refusal(path)
 
 
-def test_a_newer_version_is_named(path: Path) -> None:
+def test_error_names_the_newer_version(path: Path) -> None:
     change(path, "PRAGMA user_version = 12")
     sentence = refusal(path)
     assert "newer version of hvgui" in sentence

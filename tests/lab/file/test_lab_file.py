@@ -1,4 +1,4 @@
-"""The lab file: what is kept, who may write it, and what happens where it can't be written."""
+"""The lab file: what is saved, write access, and what happens when it can't be written."""
 
 from __future__ import annotations
 
@@ -135,7 +135,7 @@ def test_lab_has_only_one_writer(path: Path) -> None:
 def test_lab_continues_in_memory_when_the_disk_is_full(
     bench: Callable[..., Bench], tmp_path: Path, expect_log: Callable[[str], AbstractContextManager[list[str]]]
 ) -> None:
-    """The file may grow no further: as on a full disk, the commit fails, and what was kept before stays."""
+    """When the file can't grow, as on a full disk, the commit fails and earlier data is preserved."""
     path = tmp_path / "full.hvlab"
     one = bench(path=path)
     one.loop.play()
@@ -161,7 +161,7 @@ def test_lab_continues_in_memory_when_the_disk_is_full(
     assert not lock_path(path).exists()
 
 
-def test_nothing_is_lost_where_the_first_of_two_writes_fails(
+def test_nothing_is_lost_when_the_first_of_two_writes_fails(
     bench: Callable[..., Bench], tmp_path: Path, expect_log: Callable[[str], AbstractContextManager[list[str]]]
 ) -> None:
     """If saving the state fails after the performance data, the history stays in memory."""
@@ -299,13 +299,13 @@ def test_chunk_round_trips(rows: int, nodes: int) -> None:
 
 
 @given(st.binary(max_size=200), st.integers(-1, 400))
-def test_a_damaged_chunk_is_a_value_error(data: bytes, rows: int) -> None:
+def test_damaged_chunk_raises_value_error(data: bytes, rows: int) -> None:
     with pytest.raises(ValueError, match="a block of performance data"):
         metric_chunks.unpack_node_chunk(data, rows)
 
 
 def thinned(moments: Iterable[tuple[int, float]]) -> list[SavedStateMark]:
-    """Return the saved states that remain of these, thinning after each one."""
+    """Return the saved states that remain when thinning runs after each one is added."""
     kept: list[SavedStateMark] = []
     for number, (seconds, work_seconds) in enumerate(moments):
         kept.append(SavedStateMark(number, round(seconds * NANOSECONDS), work_seconds))
@@ -318,7 +318,7 @@ def thinned(moments: Iterable[tuple[int, float]]) -> list[SavedStateMark]:
 
 @given(st.lists(st.tuples(st.integers(0, 3_600), st.floats(0.0, 0.25)), min_size=1, max_size=300))
 def test_thinned_checkpoints_stay_near_every_moment(gaps: list[tuple[int, float]]) -> None:
-    """The beginning and the newest two stay; gaps grow no faster than the age allows, in time and in work."""
+    """The first and the newest two are kept. Gaps in time and in work are bounded by age."""
     moments = list(itertools.accumulate(gap for gap, _ in gaps))
     kept = thinned(zip(moments, (work for _, work in gaps), strict=True))
     assert kept[0].number == 0
@@ -331,7 +331,7 @@ def test_thinned_checkpoints_stay_near_every_moment(gaps: list[tuple[int, float]
 
 
 def test_week_of_checkpoints_is_thinned_to_a_few_hundred() -> None:
-    """Every minute of an idle week: one a minute in the last hour, one in hours at its beginning."""
+    """An idle week saved every minute keeps one state per minute for the last hour, and hours between the oldest."""
     kept = thinned((60.0 * number, 0.002) for number in range(7 * 24 * 60))
     assert 100 < len(kept) < 300
     assert len([one for one in kept if one.time_ns > kept[-1].time_ns - 3_600 * NANOSECONDS]) == 60

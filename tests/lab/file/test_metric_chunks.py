@@ -72,7 +72,7 @@ def test_metric_that_was_not_recorded_is_unknown() -> None:
 
 
 @given(st.integers(1, 30), st.integers(0, 31), st.integers(1, 100))
-def test_a_chunk_can_be_cut_in_two(rows: int, cut: int, vms: int) -> None:
+def test_chunk_can_be_split_in_two(rows: int, cut: int, vms: int) -> None:
     dice = np.random.default_rng(rows * 1_000 + vms)
     chunk = chunk_of([sample_at(second + 1, vms, dice) for second in range(rows)])
     parts = [

@@ -28,7 +28,7 @@ VMS = 3
 
 
 def figures_at(second: int) -> MetricsSample:
-    """Memory grows by a mebibyte an hour; the processors' load says whether the hour is even."""
+    """Memory grows by 1 MiB per hour, and the processor load shows whether the hour is even."""
     shares = np.full(VMS, 1.0 if second // HOUR % 2 == 0 else 0.0)
     memory = np.full(VMS, (1_000 + second / HOUR) * MIB)
     nodes = np.full((4, 2), second / DAY)
@@ -37,7 +37,7 @@ def figures_at(second: int) -> MetricsSample:
 
 @pytest.fixture
 def file(tmp_path: Path) -> Iterator[LabFile]:
-    """A lab file that is open."""
+    """An open lab file."""
     file = LabFile.create(tmp_path / "lab.hvlab", name="A long lab", seed=1)
     yield file
     file.close()

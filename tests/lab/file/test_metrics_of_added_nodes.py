@@ -27,7 +27,7 @@ def sample(second: int, nodes: int) -> MetricsSample:
 
 @pytest.mark.parametrize("split", [False, True])
 def test_history_combines_rows_with_different_server_counts(split: bool) -> None:
-    """In one chunk, or in one for each number of servers."""
+    """The rows are in a single chunk, or in one chunk per server count."""
     chunks = [metric_chunks.NodeChunk()]
     for second, nodes in enumerate((2, 2, 3, 3, 2, 2), 1):
         if split and second in (3, 5):

@@ -77,7 +77,7 @@ def turn(loop: EngineLoop, clock: Hand) -> bool:
 
 @settings(max_examples=60)
 @given(MOVES, st.sampled_from([2e-5, 7e-4, 3e-3]))
-def test_the_journal_gives_the_same_world_again(
+def test_replaying_the_journal_gives_the_same_world(
     moves: list[tuple[float, float, bool, list[Request]]], reading: float
 ) -> None:
     clock, journal = Hand(reading), list[LoggedRequest]()
@@ -112,7 +112,7 @@ def test_the_journal_gives_the_same_world_again(
 
 @settings(max_examples=40)
 @given(MOVES, st.integers(0, 7))
-def test_a_checkpoint_in_between_changes_nothing(
+def test_intermediate_checkpoint_changes_nothing(
     moves: list[tuple[float, float, bool, list[Request]]], kept_after: int
 ) -> None:
     """Opening a lab restores a saved state and replays the later commands."""

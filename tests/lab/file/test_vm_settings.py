@@ -1,4 +1,4 @@
-"""Settings of VMs in a lab file: kept, replayed and undone like everything else."""
+"""VM settings in a lab file are saved, replayed and undone like everything else."""
 
 from __future__ import annotations
 

@@ -37,7 +37,7 @@ DAY_NS = 86_400 * NANOSECONDS
 
 @cache
 def company(*before: Request) -> World:
-    """The company after half a minute, and five minutes after each of these. Not to be changed."""
+    """The company after half a minute, and five minutes after each of these. Tests must not modify it."""
     world = new_world(sample("small-business"), 1)
     run.advance_to(world, 30 * NANOSECONDS, Silent())
     for request in before:
@@ -140,7 +140,7 @@ def test_merge_duration_matches_the_forecast(is_off: bool) -> None:
 
 
 def test_five_clones_take_five_times_as_long_as_one() -> None:
-    """They share the storage: the forecast of one says nothing of them all."""
+    """The clones share the storage, so the forecast for one doesn't apply to all five."""
     world = company(*OFF)
     one, five = (clone(), tuple(clone(number) for number in range(5)))
     spans = [forecast_of(reduced_state(world, asked), asked).duration_seconds for asked in (one, five)]

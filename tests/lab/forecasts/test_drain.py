@@ -17,7 +17,7 @@ from hvgui.requests.nodes.pause_and_drain import DrainNode
 
 
 def _drained(lab: Lab) -> float:
-    """Drains the first node; gives the seconds that took."""
+    """Drain the first node, and return how many seconds it took."""
     before = lab.world.now_ns
     lab.ask(DrainNode(NODE1))
     return (lab.until_event("drain-completed").time_ns - before) / 1e9

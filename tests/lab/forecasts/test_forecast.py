@@ -42,7 +42,7 @@ PATIENCE_SECONDS = 30.0
 
 
 class Inline(Executor):
-    """Does everything at once, in the caller's thread."""
+    """Runs everything immediately, in the caller's thread."""
 
     def submit(self, fn: Callable[..., Any], /, *args: Any, **kwargs: Any) -> Future[Any]:
         future: Future[Any] = Future()
@@ -70,7 +70,7 @@ class Later(Executor):
 
 
 def seen(world: World, request: Request) -> Future[bytes]:
-    """The world as a session's engine thread would hand it over."""
+    """Return the world as a session's engine thread would provide it."""
     future: Future[bytes] = Future()
     future.set_result(reduced_state(world, request))
     return future
@@ -167,7 +167,7 @@ def test_instant_request_takes_effect_immediately(record: ClusterRecord) -> None
     assert foretold.message == "Will take effect immediately."
 
 
-def test_a_shut_down_takes_its_time(record: ClusterRecord) -> None:
+def test_shutdown_takes_time(record: ClusterRecord) -> None:
     foretold = forecast(at(record, 1.0), ShutDownVm(VmId(1)))
     assert foretold.result == "succeeded"
     assert foretold.duration_seconds is not None
@@ -185,7 +185,7 @@ def test_forecast_shows_the_result_of_turning_off_a_migrating_vm(record: Cluster
     assert forecast(world, TurnOffVm(VmId(0))).result == "refused"
 
 
-def test_a_forecast_changes_nothing_in_its_world(record: ClusterRecord) -> None:
+def test_forecast_does_not_modify_its_world(record: ClusterRecord) -> None:
     world = at(record, 9.5)
     before = saved_world.snapshot(world)
     forecast(world, MIGRATE)
@@ -206,7 +206,7 @@ def test_reduced_world_gives_the_same_forecast() -> None:
 
 
 def test_unrelated_migration_is_left_out() -> None:
-    """Two nodes that share nothing with ours are left behind, and so is what happens there."""
+    """Two nodes that share nothing with ours are left out, along with their activity."""
     big = sample("r2-maximum")
     world = at(big, 2.0)
 
@@ -381,7 +381,7 @@ def test_dead_pool_is_shut_down_from_another_thread(record: ClusterRecord, monke
 def test_killed_forecast_process_loses_no_answer(
     hard_record: ClusterRecord, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """On the Python that runs the tests, with its real pool."""
+    """Uses the real process pool of the Python version that runs the tests."""
     # In the thread that takes over; the process has the two seconds to be killed in.
     monkeypatch.setattr("hvgui.lab.forecasts.forecast.MAX_SECONDS", 0.05)
     endless = replace(hard_record.profile.pass_rule, stop=StopRule.THRESHOLD, max_passes=0)

@@ -14,7 +14,7 @@ from hvgui.requests.vms.memory_and_processors import SetLoad, SetMemory
 from memory_labs import assigned_mib, dynamic_guest, memory_lab
 
 
-def test_memory_forecast_shows_who_gains_and_loses_and_comes_true() -> None:
+def test_memory_forecast_correctly_predicts_which_vms_gain_and_lose() -> None:
     lab = memory_lab(dynamic_guest(0, 3000, weight=9000), dynamic_guest(1, 3000, weight=1000), gigabytes=5)
     lab.run(60)
     settings = lab.world.cluster.vms[VmId(1)].memory.settings

@@ -1,4 +1,4 @@
-"""A preview is what the lab itself then does."""
+"""A preview matches what then happens in the lab."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ RECEIVED, NO_SUCH_VM = ("node_received_bytes_per_second", NODE2), ("vm_memory_by
 MIGRATION = LiveMigrate(VM, NODE2)
 
 
-def test_preview_has_the_values_and_the_duration_that_the_lab_reaches():
+def test_preview_matches_the_actual_values_and_duration():
     world = new_world(lab_record(guest(gigabytes=8)), 1)
     found = preview(world.fork(), PreviewQuestion((MIGRATION,), (RECEIVED, NO_SUCH_VM), (VM,)))
     told, values = Recorder(), []

@@ -39,9 +39,7 @@ CASES = [
 
 
 @pytest.mark.parametrize(("mishap", "release", "count", "least", "most"), CASES)
-def test_interruptions_differ_as_the_releases_do(
-    mishap: Mishap, release: str, count: int, least: float, most: float
-) -> None:
+def test_interruptions_differ_by_release(mishap: Mishap, release: str, count: int, least: float, most: float) -> None:
     vms = replace(guest(0, NODE1), priority=Priority.LOW), guest(1, NODE2)
     found = simulate_on_release(
         lab_record(*vms, nodes=3), PROFILES[release], MishapQuestion(mishap, NODE1), 1

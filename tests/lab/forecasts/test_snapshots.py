@@ -1,4 +1,4 @@
-"""Forecasts of requests on snapshots: what is written and freed, when merging begins, and how long it takes."""
+"""Forecasts of snapshot requests: space written and freed, when merging begins, and how long it takes."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The same VM on a volume and on a LUN of its own: nothing else of the cluster may differ."""
+"""Compares the same VM on a volume and on a dedicated LUN, with the rest of the cluster identical."""
 
 from __future__ import annotations
 

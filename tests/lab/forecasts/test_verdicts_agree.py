@@ -1,4 +1,4 @@
-"""Forecasts, the overview, What if, plans, the report, sizing and JSON rest on one assessment, and hide no trouble."""
+"""Forecasts, the overview, What if, plans, the report, sizing and JSON share one assessment, and hide no problems."""
 
 from __future__ import annotations
 
@@ -78,7 +78,7 @@ def _drained(name: str, node: str) -> Lab:
 
 
 def _small(*sizes: tuple[int, int], nodes: int = 3) -> ClusterRecord:
-    """VMs by node and gigabytes, on nodes with 30 GB for them."""
+    """Build a cluster from VM sizes in GB by node. Each node has 30 GB for VMs."""
     return small_record(tuple(small_vm(vm, node, gigabytes=size) for vm, (node, size) in enumerate(sizes)), nodes)
 
 
@@ -107,7 +107,7 @@ def test_forecast_what_if_overview_and_report_agree_on_a_drain(name: str, node: 
         assert any(verdict.why.startswith(one.sentence) for verdict in shown)
 
 
-def test_report_names_a_busy_node_and_a_site_that_cannot_fail() -> None:
+def test_report_names_a_busy_node_and_a_site_whose_failure_is_not_survived() -> None:
     cluster = Cluster(sample(MEDIUM))
     page = "".join(cluster_html(cluster, 0, cpu_shares={NodeId(1): 1.0}))
     assert "Nothing needs attention" not in page
@@ -225,7 +225,7 @@ def test_plan_says_when_the_balancer_will_undo_it() -> None:
     assert not plan_balance(world, empties).assessment.about(Aspect.BALANCER)
 
 
-def test_plan_knows_that_a_failure_costs_quorum() -> None:
+def test_plan_accounts_for_quorum_loss_after_a_failure() -> None:
     lab = Lab(replace(_small((0, 2), (1, 2), nodes=2), quorum=QuorumSettings(QuorumModel.NODE_MAJORITY)))
     plan = lab.balance_plan()
     assert [one.covered_after for one in plan.nodes] == [False, False]
@@ -233,7 +233,7 @@ def test_plan_knows_that_a_failure_costs_quorum() -> None:
 
 
 def _with_obstacles(seed: int) -> ClusterRecord:
-    """A small cluster that is nearly too full, with what else can keep a VM from restarting."""
+    """Build a small, nearly full cluster with other obstacles to restarting a VM."""
     dice = random.Random(seed)
     nodes = dice.randint(2, 4)
     record = _small(*((vm % nodes, dice.randint(1, 9)) for vm in range(3 * nodes)), nodes=nodes)
@@ -285,7 +285,7 @@ def test_host_rating_agrees_with_the_later_assessment_on_n_minus_1() -> None:
     assert min(costs.count(True), costs.count(False)) > 20
 
 
-def test_stars_say_when_they_have_not_checked_n_minus_1(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_host_rating_says_when_n_minus_1_was_not_checked(monkeypatch: pytest.MonkeyPatch) -> None:
     cluster = Cluster(_small((0, 12), (1, 14), (2, 14), (0, 14)))
     assert all(one.is_cover_known for one in rate_targets(cluster, VmId(0)))
     monkeypatch.setattr(n_minus_1, "MAX_LOOKED_AT", 0)
@@ -312,7 +312,7 @@ def test_sizing_and_its_proposal_never_promise_more_than_the_assessment(seed: in
             assert assess(Cluster(build_sized_lab(listed, one).record)).n_minus_1 == "yes"
 
 
-def test_json_of_a_table_has_one_answer_on_n_minus_1(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_table_json_has_one_answer_on_n_minus_1(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     table = tmp_path / "vms.csv"
     table.write_text("Name,Memory GB,Disk GB\nAPP,4,500\n")
     for storage, answer in (("100GB", "no"), ("1TB", "yes")):
@@ -399,7 +399,7 @@ def test_every_verdict_says_that_a_pool_is_not_simulated() -> None:
     assert escape(POOL_NOT_SIMULATED) in "".join(cluster_html(cluster, 0))
 
 
-def test_node_without_the_network_of_the_vms_is_no_spare_capacity(
+def test_node_without_the_vm_network_does_not_count_as_spare_capacity(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
     path = str(tmp_path / "cut.hvlab")
@@ -435,7 +435,7 @@ def test_node_without_the_network_of_a_vm_is_rated_last() -> None:
     assert HostRatings(cluster).ranked(vm)[-1] == 0
 
 
-def test_node_without_the_network_of_a_vm_has_no_room_for_more_like_it() -> None:
+def test_node_without_the_vm_network_has_no_room_for_similar_vms() -> None:
     lab = Lab.sample(MEDIUM)
     before = remaining_capacity(lab.world.cluster)
     lab.ask("cut-link", node="HOST1", network="Client")
@@ -448,7 +448,7 @@ def test_node_without_the_network_of_a_vm_has_no_room_for_more_like_it() -> None
     assert after.in_all < before.in_all
 
 
-def test_what_if_lists_every_present_trouble() -> None:
+def test_what_if_lists_every_current_problem() -> None:
     cluster = _drained(MEDIUM, "HOST1").world.cluster
     present = assess(cluster, dict.fromkeys(cluster.nodes, 1.0), failures=False)
     report = report_of(cluster, 0, (), 0, None, present)
@@ -505,7 +505,7 @@ def _with_spare_node_cut_off(cut: Request, *, protected: bool = True) -> Lab:
 
 
 def _has_spare_capacity(cluster: Cluster) -> bool:
-    """The check of power optimization and load balancing."""
+    """Run the check that power optimization and load balancing use."""
     return bool(NMinus1Capacity(ChangingOwners(population(cluster, usual_loads(cluster)))).covered().all())
 
 

@@ -1,4 +1,4 @@
-"""Outages are read from a lab's events, also those with more events than a window begins with."""
+"""Outages are read from a lab's events, even if there are more events than the window initially loads."""
 
 from __future__ import annotations
 
@@ -52,7 +52,7 @@ def test_abandoned_vm_counts_as_restarted_once_it_starts() -> None:
     assert (later.left_off, later.restarted, later.recovered_ns) == (set(), {7: 1}, 500 * NANOSECONDS)
 
 
-def test_skipping_ahead_keeps_a_playing_clock_playing_at_its_pace(tmp_path: Path) -> None:
+def test_skipping_ahead_keeps_the_playback_speed(tmp_path: Path) -> None:
     session = Session.new(small_record(), path=tmp_path / "small.hvlab")
     try:
         session.play()

@@ -37,7 +37,7 @@ ExpectLog = Callable[[str], AbstractContextManager[list[str]]]
 
 
 def ask(bench: Bench, request: Request) -> Receipt:
-    """Submits a request and takes the turn that answers it."""
+    """Submit a request and run the iteration that answers it."""
     answer: Future[Receipt] = Future()
     bench.loop.post(partial(bench.loop.submit, request, answer))
     bench.turn()
@@ -46,7 +46,7 @@ def ask(bench: Bench, request: Request) -> Receipt:
 
 
 def flat_out(record: ClusterRecord, seconds: float, *requests: Request) -> list[Event]:
-    """What happens when the engine runs by itself, in one go."""
+    """Return the result of running the engine without interruption."""
     world, told = new_world(record, seed=7), Recorder()
     for request in requests:
         assert run.apply(world, request, told).accepted
@@ -110,7 +110,7 @@ def test_progress_moves_smoothly_between_two_steps_of_a_migration(bench: Callabl
     assert max(after - before for before, after in itertools.pairwise(sent)) < 4_000_000
 
 
-def test_step_stops_where_something_happens(bench: Callable[..., Bench], record: ClusterRecord) -> None:
+def test_step_stops_at_the_next_event(bench: Callable[..., Bench], record: ClusterRecord) -> None:
     one = bench()
     ask(one, MIGRATE)
     wanted = {event.time_ns for event in flat_out(record, 60, MIGRATE) if event.time_ns > 0}
@@ -147,7 +147,7 @@ def test_a_refusal_names_its_reason_and_leaves_no_trace(bench: Callable[..., Ben
 
 
 def test_requests_during_playback_replay_to_the_same_world(bench: Callable[..., Bench], tmp_path: Path) -> None:
-    """Commands fall at whatever moment the slices have come to; the journal knows which, and that is enough."""
+    """Commands arrive at arbitrary points between slices. The journal records the times, which is enough to replay."""
     path = tmp_path / "busy.hvlab"
     one = bench(path=path, reading=3e-4)
     one.loop.set_speed(37.0)
@@ -186,7 +186,7 @@ def test_many_requests_at_once_are_all_answered(bench: Callable[..., Bench], tmp
 
 
 def test_flood_of_requests_is_handled_in_slices(bench: Callable[..., Bench]) -> None:
-    """A thousand at once: the thread rests in between, as with everything it does."""
+    """With a thousand requests at once, the thread still pauses in between."""
     one = bench(reading=1e-4)
     answers: list[Future[Receipt]] = []
     for number in range(1_000):

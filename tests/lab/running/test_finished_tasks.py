@@ -66,7 +66,7 @@ class Lived:
 
 @pytest.fixture
 def lived(tmp_path: Path, record: ClusterRecord) -> Iterator[Lived]:
-    """A live migration, a quick one, one that was cancelled; then a pause, which can be undone."""
+    """Run a live migration, a quick migration and a canceled one, then a pause that can be undone."""
     lived = Lived(tmp_path / "lab.hvlab", record)
     for request in (LiveMigrate(WEB, NodeId(0)), QuickMigrate(VmId(0), NodeId(1))):
         lived.go_on_until_ended(lived.ask(request))
@@ -86,7 +86,7 @@ def tasks_of(opening: Opening | None) -> dict[TaskId, Task]:
 
 
 def without_stalls(task: Task) -> Task:
-    """A stream may still stall when its VM's migration has ended: how long is told later."""
+    """A stream may still be stalled when its VM's migration ends, so the duration is reported later."""
     result = task.result
     return replace(task, result=result and replace(result, streams_stalled=0, stall_seconds=0.0))
 

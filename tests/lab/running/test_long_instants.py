@@ -47,7 +47,7 @@ def amid(bench: Callable[..., Bench], tmp_path: Path) -> Iterator[Bench]:
 
 
 def answer_of(bench: Bench, step: Callable[[Future[Receipt]], None]) -> Receipt:
-    """What is answered within a few turns."""
+    """Return the answer that arrives within a few iterations."""
     answer: Future[Receipt] = Future()
     bench.loop.post(partial(bench.loop.past.ask, step, answer))
     for _ in range(3):
@@ -57,7 +57,7 @@ def answer_of(bench: Bench, step: Callable[[Future[Receipt]], None]) -> Receipt:
 
 
 def lost(bench: Bench) -> int:
-    """How many VMs the world has lost so far."""
+    """Return how many VMs have failed so far."""
     return len(bench.loop.world.lost)
 
 

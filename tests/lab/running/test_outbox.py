@@ -54,7 +54,7 @@ def test_only_the_last_change_of_a_vm_is_sent(record: ClusterRecord) -> None:
 
 
 def test_mirror_that_follows_the_frames_equals_the_cluster(record: ClusterRecord) -> None:
-    """However often the window drains, its mirror ends up equal: VMs that go, tasks that come and end in between."""
+    """The window's mirror ends up identical however often it drains, even if VMs and tasks come and go in between."""
     for drain_every in (1, 2, 3, 7):
         source, mirror, outbox = Cluster(record), Cluster(record), Outbox()
         for step in range(12):

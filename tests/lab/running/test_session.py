@@ -1,4 +1,4 @@
-"""The session with its thread, as the window has it: opening, asking, playing, saving, closing."""
+"""The session with its thread, as the window uses it: opening, requests, playback, saving and closing."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ PATIENCE_SECONDS = 20.0
 
 
 class Watcher:
-    """Drains a session as the window does, until what it waits for has come."""
+    """Drains a session as the window does, until the expected update arrives."""
 
     def __init__(self, session: Session) -> None:
         self.session = session

@@ -88,7 +88,7 @@ class Lab:
 
     @property
     def mirror(self) -> Cluster:
-        """What the window has, from the last opening on."""
+        """Return the window's copy of the cluster, built from the updates since the lab was last opened."""
         frames = self.bench.frames
         begun = max(place for place, frame in enumerate(frames) if frame.opening is not None)
         cluster = Cluster(frames[begun].opening.record)
@@ -393,7 +393,7 @@ def test_no_undo_without_a_file(bench: Callable[..., Bench]) -> None:
 
 
 def test_branch_stores_no_state_from_before_its_start(lab: Lab, path: Path) -> None:
-    """Opened again and left again there: the branch must not get a state of before it began."""
+    """Reopening and leaving the branch at that point must not save a state from before its start."""
     lab.play_until(5)
     lab.submit(PauseVm(VmId(1)))
     lab.play_until(20)
@@ -413,7 +413,7 @@ def test_branch_stores_no_state_from_before_its_start(lab: Lab, path: Path) -> N
 
 
 def test_added_server_is_undone_redone_and_compared(lab: Lab) -> None:
-    """The file replays to the bit on every branch, whatever their servers; see `_agrees`."""
+    """Every branch replays bit for bit, whichever servers it has. See `_agrees`."""
     lab.play_until(65)
     before, new = lab.bytes(), NodeId(2)
     assert lab.submit(NewServer("NODE3")).accepted

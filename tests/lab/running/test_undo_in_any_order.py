@@ -62,11 +62,11 @@ class Clock:
 
 
 class AnyPast(RuleBasedStateMachine):
-    """A lab, and what its branches were when they were left."""
+    """A lab, and the state of each branch when it was left."""
 
     @initialize()
     def begin(self) -> None:
-        """A new lab."""
+        """Create a new lab."""
         self.folder = Path(tempfile.mkdtemp())
         self.path = self.folder / "lab.hvlab"
         self.clock, self.outbox = Clock(), Outbox()
@@ -123,7 +123,7 @@ class AnyPast(RuleBasedStateMachine):
 
     @rule()
     def undo(self) -> None:
-        """The last command is undone, or there is none."""
+        """Undo the last command, if there is one."""
         before_ns, title = self.loop.world.now_ns, self.timeline.undo_title
         receipt = self.ask(self.loop.past.undo)
         assert receipt.accepted == (title is not None)
@@ -132,7 +132,7 @@ class AnyPast(RuleBasedStateMachine):
 
     @rule()
     def redo(self) -> None:
-        """The next undone command is done again, or there is none."""
+        """Redo the next undone command, if there is one."""
         title = self.timeline.redo_title
         receipt = self.ask(self.loop.past.redo)
         assert receipt.accepted == (title is not None)
@@ -149,7 +149,7 @@ class AnyPast(RuleBasedStateMachine):
 
     @rule(share=st.floats(0.0, 1.2))
     def look_and_return(self, share: float) -> None:
-        """The past is looked at; the present stays what it was."""
+        """View the past, which must not change the present."""
         before = self.bytes
         self.ask(partial(self.loop.past.look_at, round(share * self.loop.world.now_ns), None))
         shown = self.loop.past.past
@@ -160,7 +160,7 @@ class AnyPast(RuleBasedStateMachine):
     @precondition(lambda self: len(self.timeline.branches) < MAX_BRANCHES)
     @rule(share=st.floats(0.0, 0.99), data=st.data())
     def go_on_from_the_past(self, share: float, data: st.DataObject) -> None:
-        """A branch is opened at a moment of any branch; the one before is left as it is."""
+        """Create a branch from any moment of any branch. The previous branch must not change."""
         mark = data.draw(st.sampled_from(self.timeline.branches))
         self.left[self.timeline.branch] = self.bytes
         self.ask(partial(self.loop.past.look_at, round(share * mark.last_ns), mark.id))
@@ -187,7 +187,7 @@ class AnyPast(RuleBasedStateMachine):
 
     @rule()
     def close_and_open(self) -> None:
-        """The lab is closed and opened again: the same world."""
+        """Close and reopen the lab, which must give the same world."""
         before, branch = self.bytes, self.timeline.branch
         self.loop.close()
         kept = read_lab(self.path)
@@ -199,7 +199,7 @@ class AnyPast(RuleBasedStateMachine):
 
     @invariant()
     def the_cluster_can_be(self) -> None:
-        """Each VM on one node, memory within the hosts', disks attached once, no id twice."""
+        """Each VM is on one node, memory fits the hosts, each disk is attached once, and IDs are unique."""
         if not hasattr(self, "loop"):
             return
         cluster = self.loop.world.cluster
@@ -214,7 +214,7 @@ class AnyPast(RuleBasedStateMachine):
 
     @invariant()
     def the_timeline_is_in_order(self) -> None:
-        """Numbers rise along the line; what is undone lies ahead of what is not."""
+        """Numbers increase along the timeline, and undone commands come after all others."""
         if not hasattr(self, "loop"):
             return
         line = [mark for mark in self.timeline.commands if mark.on_line]
@@ -223,7 +223,7 @@ class AnyPast(RuleBasedStateMachine):
         assert [mark.undone for mark in line] == sorted(mark.undone for mark in line)
 
     def teardown(self) -> None:
-        """Every branch replays to what was kept of it."""
+        """Check that every branch replays to its saved states."""
         if not hasattr(self, "loop"):
             return
         self.loop.close()

@@ -53,7 +53,7 @@ def session(record: ClusterRecord, path: Path) -> Iterator[Session]:
 
 
 def drained(session: Session) -> Frame:
-    """Everything that came since the last call, once the engine has told it."""
+    """Return all updates since the last call, once the engine has sent them."""
     session.return_to_present().result(PATIENCE_SECONDS)
     frames: tuple[Frame, ...] = ()
     while not frames:
@@ -62,7 +62,7 @@ def drained(session: Session) -> Frame:
 
 
 def let_time_pass(session: Session) -> None:
-    """To the next event or second."""
+    """Advance to the next event or second."""
     session.step()
     while True:
         session.return_to_present().result(PATIENCE_SECONDS)
@@ -147,7 +147,7 @@ def test_metrics_belong_to_the_branch_shown(bench: Callable[..., Any], path: Pat
 def test_metrics_of_a_new_server_start_when_it_is_added_and_others_have_no_gap(
     bench: Callable[..., Any], path: Path
 ) -> None:
-    """In the rows of the last hour and in those that stay; undone, there is no such server."""
+    """The new server appears in both recent and long-term rows, and disappears after undo."""
     one = bench(path=path)
     loop = one.loop
     loop.set_speed(100.0)
@@ -253,7 +253,7 @@ def test_verify_names_the_first_difference(
 @pytest.mark.skipif(sys.platform == "win32", reason="the harness kills as POSIX does")
 @pytest.mark.parametrize(("harness", "count"), [("kills.py", "--kills=3"), ("mutated_labs.py", "--files=60")])
 def test_fuzz_harnesses_find_nothing(harness: str, count: str) -> None:
-    """Killed eight times at random moments; sixty mutated files. By hand they run by the thousand."""
+    """Runs eight kills at random moments and sixty mutated files. Manual runs use thousands."""
     script = ROOT / "tests" / "bench" / harness
     done = subprocess.run(
         [sys.executable, str(script), count, "--seed", "2"],
@@ -270,7 +270,7 @@ def test_fuzz_harnesses_find_nothing(harness: str, count: str) -> None:
 def test_labs_from_another_numpy_must_agree_to_the_microsecond(
     session: Session, path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """An event half a microsecond off is the same one; two microseconds are a difference."""
+    """Events half a microsecond apart are treated as equal, but events two microseconds apart are not."""
     let_time_pass(session)
     session.submit(PauseVm(VmId(1))).result(PATIENCE_SECONDS)
     session.close()

@@ -67,7 +67,7 @@ def test_tip_is_implemented_by_its_number(tmp_path: Path) -> None:
         assert sum(done.world.cluster.vms[vm.id].owner != vm.owner for vm in story.record.vms) == moved
 
 
-def test_every_setting_can_be_written(tmp_path: Path) -> None:
+def test_every_setting_can_be_set_in_a_scenario(tmp_path: Path) -> None:
     text = """
     sample = "small-business"
     [[request]]

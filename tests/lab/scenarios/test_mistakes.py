@@ -171,7 +171,7 @@ def test_invalid_new_vm_settings(tmp_path: Path) -> None:
     assert "the SAN 'S9' wasn't found" in complaint(tmp_path, f'{nodes}{vm}san = "S9"')
 
 
-def test_another_platform_replaces_the_configuration_versions_that_it_does_not_run(tmp_path: Path) -> None:
+def test_changing_the_platform_replaces_unsupported_configuration_versions(tmp_path: Path) -> None:
     path = tmp_path / "night.toml"
     path.write_text(
         'profile = "2022"\n[[node]]\nname = "A"\n[[vm]]\nname = "V"\nnode = "A"\nmemory = "1 GB"\nversion = 9.0'
@@ -180,7 +180,7 @@ def test_another_platform_replaces_the_configuration_versions_that_it_does_not_r
     assert versions == [0.0, 9.0, 9.0]
 
 
-def test_the_preferred_site_is_that_of_the_cluster_unless_a_vm_is_named(tmp_path: Path) -> None:
+def test_preferred_site_applies_to_the_cluster_unless_a_vm_is_named(tmp_path: Path) -> None:
     path = tmp_path / "night.toml"
     asked = '[[request]]\ndo = "set-preferred-site"\nsite = "A"\n'
     path.write_text(f'{GOOD}{asked}{asked}vm = "FS01"\n')

@@ -1,4 +1,4 @@
-"""Scenarios that say how nodes are set up: what validation finds, and what it then refuses to start."""
+"""Scenarios that configure nodes: what validation finds, and what can't be started as a result."""
 
 from __future__ import annotations
 
@@ -44,7 +44,7 @@ address = "10.9.9.9"
 """
 
 
-def test_a_scenario_sets_nodes_up_and_validation_finds_it(tmp_path: Path) -> None:
+def test_validation_finds_the_node_setup_from_a_scenario(tmp_path: Path) -> None:
     (tmp_path / "one.toml").write_text(_TEXT, encoding="utf-8")
     record = read_scenario(tmp_path / "one.toml").record
     node = record.nodes[1]

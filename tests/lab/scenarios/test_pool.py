@@ -32,7 +32,9 @@ def _read(folder: Path, text: str) -> Scenario:
 @pytest.mark.parametrize(
     ("storage", "still_down"), [("", ()), ('storage = "san"', ()), ('storage = "direct"', ("MAIL",))]
 )
-def test_last_of_three_nodes_only_keeps_its_vms_on_a_san(storage: str, still_down: tuple[str], tmp_path: Path) -> None:
+def test_last_of_three_nodes_keeps_its_vms_only_with_a_san(
+    storage: str, still_down: tuple[str], tmp_path: Path
+) -> None:
     witness = "[[request]]\ndo = 'set-quorum'\nmodel = 'node and file share majority'\nshare = '\\\\FILER\\witness'\n"
     crashes = "".join(
         f'[[request]]\nat = {at}\ndo = "crash-node"\nnode = "{n}"\n' for at, n in ((60, "ELM"), (600, "OAK"))

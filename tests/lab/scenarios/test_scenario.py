@@ -93,7 +93,7 @@ def test_pattern_request_expands_to_one_per_vm_on_the_node(tmp_path: Path) -> No
 
 
 def test_live_migrations_queue_by_default_where_windows_has_a_queue(tmp_path: Path) -> None:
-    """2008 R2 refuses what its nodes have no place for. Both can be asked for on every platform."""
+    """2008 R2 refuses migrations when its nodes have no free slot. Either behavior can be selected on any platform."""
     text = 'profile = "{}"\nsample = "small-business"\n[[request]]\ndo = "live-migrate"\nvm = "DC01"\nto = "HV02"\n'
     found = {}
     for profile in ("2008 R2", "2012 R2", "2025"):
@@ -104,7 +104,7 @@ def test_live_migrations_queue_by_default_where_windows_has_a_queue(tmp_path: Pa
     assert all(queues is (asked == "true") for (_, asked), queues in found.items() if asked)
 
 
-def test_a_written_cluster_has_what_a_migration_needs(tmp_path: Path) -> None:
+def test_custom_cluster_has_everything_a_migration_needs(tmp_path: Path) -> None:
     read = scenario(
         tmp_path,
         TWO_NODES
@@ -295,7 +295,7 @@ def test_nodes_and_networks_of_a_sample_change_and_grow(tmp_path: Path) -> None:
     assert vm_of(record, "WEB01").seen_features == ("sse", "sse2")
 
 
-def test_a_cancel_names_the_vm_and_a_link_the_node_and_the_network(tmp_path: Path) -> None:
+def test_cancel_takes_a_vm_name_and_link_requests_take_a_node_and_network(tmp_path: Path) -> None:
     requests = scenario(
         tmp_path,
         """

@@ -1,5 +1,4 @@
-"""Scenarios with snapshots, named as a person names them; the shipped night with its growth, its full volume and its
-merges."""
+"""Scenarios that refer to snapshots by name, and the shipped night scenario with growth, a full volume and merges."""
 
 from __future__ import annotations
 
@@ -90,7 +89,7 @@ def test_mistakes_give_clear_errors(tmp_path: Path, line: str, sentence: str) ->
         _rehearsed(tmp_path, f'do = "delete-snapshot"\n{line}')
 
 
-def test_name_placeholder_knows_its_request() -> None:
+def test_name_placeholder_refers_to_its_request() -> None:
     found = [one.request for one in read_scenario(NIGHT).requests if isinstance(one.request, NamedSnapshot)]
     assert {type(one.request) for one in found} >= {ApplySnapshot, DeleteSnapshot}
     assert all(one.request.snapshot == 0 for one in found)

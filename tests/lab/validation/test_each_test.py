@@ -1,4 +1,4 @@
-"""Every test of the validation passes on a healthy cluster, and finds the faults that it is there for."""
+"""Every validation test passes on a healthy cluster, and finds the faults that it is meant to find."""
 
 from __future__ import annotations
 

@@ -21,7 +21,7 @@ from site_labs import MIRRORED, NORTH, SOUTH, stored, two_sites
 
 
 def four_nodes(gigabytes: int) -> ClusterRecord:
-    """Two nodes a site, in two racks in the north; a VM of that size on each node, and a file share witness."""
+    """Two nodes per site, with two racks in the north, one VM of this size per node, and a file share witness."""
     vms = (guest(row, row, gigabytes) for row in range(4))
     record = lab_record(*vms, nodes=4, profile=PROFILES["2022"])
     places = (("North", "R1"), ("North", "R2"), ("South", ""), ("South", ""))
@@ -60,7 +60,7 @@ def loss_of(record: ClusterRecord, place: str) -> tuple[WhatIfOutcome, str, str]
     return report.outcomes[0], report.conclusion, "".join(what_if_html(report, lab.world.cluster))
 
 
-def test_vms_whose_storage_is_in_a_lost_site_are_lost_wherever_they_run() -> None:
+def test_vms_fail_with_the_site_of_their_storage_wherever_they_run() -> None:
     """Storage belongs to a site. Only mirrored storage, or that of the other site, survives."""
     vms = (stored(0, 0, NORTH), stored(1, 0, MIRRORED), stored(2, 2, NORTH), stored(3, 0, SOUTH), stored(4, 3, SOUTH))
     outcome, conclusion, page = loss_of(two_sites(*vms), "North")
@@ -72,8 +72,8 @@ def test_vms_whose_storage_is_in_a_lost_site_are_lost_wherever_they_run() -> Non
     assert "VM02 stays offline because it is stored on FLASH-N in North." in page
 
 
-def test_memory_of_vms_that_lose_their_storage_is_waited_for() -> None:
-    """A VM without its disks stays paused for 30 minutes and keeps its memory. Others start when it is given up."""
+def test_failover_waits_for_the_memory_of_vms_that_lost_their_storage() -> None:
+    """A VM without its disks stays paused for 30 minutes and keeps its memory. Others start when it times out."""
     vms = (stored(0, 0, MIRRORED, 20), stored(1, 2, NORTH, 20), stored(2, 3, NORTH, 20))
     outcome = loss_of(two_sites(*vms), "North")[0]
     down = {int(fate.vm): fate.down_seconds for fate in outcome.fates}
@@ -82,7 +82,7 @@ def test_memory_of_vms_that_lose_their_storage_is_waited_for() -> None:
     assert 1800.0 < (down[0] or 0.0) < 2000.0
 
 
-def test_a_disk_witness_in_the_lost_site_costs_the_quorum() -> None:
+def test_losing_the_site_with_the_disk_witness_loses_quorum() -> None:
     record = two_sites(stored(0, 0))
     witness = replace(record.luns[1], id=LunId(3), name="Witness", use=LunUse.WITNESS)
     record = replace(record, luns=(*record.luns, witness), quorum=QuorumSettings(QuorumModel.NODE_AND_DISK))
@@ -90,7 +90,7 @@ def test_a_disk_witness_in_the_lost_site_costs_the_quorum() -> None:
     assert not loss_of(record, "North")[0].has_quorum
 
 
-def test_a_rack_with_storage_only_is_tried_too() -> None:
+def test_rack_with_only_storage_is_also_tested() -> None:
     record = two_sites(stored(0, 0, SOUTH))
     sans = (*record.sans[:2], replace(record.sans[2], rack="R9"))
     outcome = loss_of(replace(record, sans=sans), "R9")[0]

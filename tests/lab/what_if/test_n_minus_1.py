@@ -18,7 +18,7 @@ from random_clusters import SEEDS, random_cluster
 
 
 def verdicts(record: ClusterRecord) -> tuple[dict[NodeId, bool], dict[NodeId, bool]]:
-    """By node: what a plan says of its loss, and what comes of it."""
+    """Return, for each node, the plan's verdict on its failure and the actual outcome."""
     world = new_world(record, 1)
     said = {node.node: node.covered_before for node in plan_balance(world, Wish()).nodes}
     outcomes = (run_trial(world, case) for case in crashes_of(up_nodes(world.cluster), 1))

@@ -94,7 +94,7 @@ def test_repair_counts_until_it_has_finished() -> None:
     assert _statement(lab, Aspect.POOL_FAILURES).title == "Volumes can lose two nodes"
 
 
-def test_node_fails_together_with_the_drive_that_does_most_harm() -> None:
+def test_node_fails_together_with_the_worst_case_drive() -> None:
     report = _repairing(THREE_WAY).what_if(2, crashes_only=True)
     both = [(one.case.drive, one.is_survived) for one in report.outcomes if one.case.kind is WhatIfKind.NODE_AND_DRIVE]
     assert both == [((1, 1), True), ((2, 1), False), ((1, 1), False), ((1, 1), False)]
@@ -183,7 +183,7 @@ def test_pool_is_only_compared_on_releases_that_have_it() -> None:
     assert [one.name for one in compared_releases(_record(2))] == ["2016", "2019", "2022", "2025"]
 
 
-def test_python_names_drives_and_the_health_of_volumes() -> None:
+def test_python_api_names_drives_and_volume_health() -> None:
     lab = Lab.new(nodes=3, vms=2, storage="direct")
     lab.fail_drive(lab.nodes["NODE2"], 4)
     (drive,) = lab.drives.where(lambda one: one.state == "failed")

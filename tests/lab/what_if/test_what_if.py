@@ -105,7 +105,7 @@ def test_node_off_to_save_power_boots_for_vms_without_room() -> None:
     assert f"{world.cluster.nodes[off].name} was turned off by power optimization" in report.conclusion
 
 
-def test_a_node_that_is_off_to_save_power_is_woken_and_waited_for() -> None:
+def test_trial_powers_on_a_power_saving_node_and_waits_for_it() -> None:
     world = world_of((0, 20), (1, 20), (2, 20), nodes=4)
     asleep = replace(world.cluster.nodes[NodeId(3)], state=NodeState.DOWN, service=ServiceState.STOPPED)
     without = new_world(replace(world.cluster.record(), nodes=(*tuple(world.cluster.nodes.values())[:3], asleep)), 2)
@@ -237,7 +237,7 @@ def test_capacity_limit_is_exact() -> None:
         assert all(one.is_survived for one in outcomes) is is_survived
 
 
-def test_the_verdict_claims_no_more_than_was_tried() -> None:
+def test_verdict_claims_no_more_than_was_tested() -> None:
     world = world_of((0, 2), (1, 2), (2, 2), (3, 2), (4, 2), nodes=5)
     every = cases_of(world.cluster, 2, drains=False, load=False)
     assert run_study(world, every).survives == 2
@@ -307,7 +307,7 @@ if __name__ == "__main__":
 
 
 def test_dask_gives_the_same_result(tmp_path: Path) -> None:
-    """A scheduler and two workers in processes of their own."""
+    """Uses a scheduler and two workers in separate processes."""
     paths = [str(ROOT), str(ROOT / "tests" / "harness"), str(Path(__file__).parent)]
     script = tmp_path / "on_dask.py"
     script.write_text(DASK.format(paths=paths), encoding="utf-8")

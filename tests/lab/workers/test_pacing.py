@@ -23,13 +23,13 @@ from hvgui.lab.workers.pacing import (
 )
 
 
-def test_at_real_time_a_second_is_a_second() -> None:
+def test_real_time_speed_maps_one_second_to_one_second() -> None:
     pacer = Pacer()
     pacer.play(100.0, 5 * NANOSECONDS)
     assert pacer.due_ns(100.125, 5 * NANOSECONDS) == 5_125_000_000
 
 
-def test_without_a_pace_no_moment_is_due() -> None:
+def test_no_deadline_without_a_pace() -> None:
     pacer = Pacer()
     pacer.set_speed(AS_FAST_AS_POSSIBLE, 0.0, 0)
     pacer.play(0.0, 0)
@@ -73,7 +73,7 @@ def test_the_engine_never_works_more_than_a_quarter_of_the_time(worked_seconds: 
 
 
 @given(st.floats(0.001, 1e6), st.lists(st.floats(0.0, 2.0), min_size=1, max_size=20))
-def test_due_moments_never_go_back(speed: float, waits: list[float]) -> None:
+def test_deadlines_never_move_backward(speed: float, waits: list[float]) -> None:
     pacer = Pacer()
     pacer.set_speed(speed, 0.0, 0)
     pacer.play(0.0, 0)

@@ -24,7 +24,7 @@ BELOW_NORMAL = 0x4000
 
 
 class Foreign:
-    """A function of a library as ctypes calls it: what has no type is an int of 32 bits."""
+    """A mock library function as ctypes calls it: untyped values are 32-bit integers."""
 
     def __init__(self, does: Callable[..., int]) -> None:
         self.argtypes: tuple[Any, ...] | None = None
@@ -68,7 +68,7 @@ def test_a_pool_has_no_more_processes_than_the_system_allows(
     asked: list[int] = []
 
     class Pool:
-        """Counts, and starts nothing."""
+        """A mock pool that counts without starting anything."""
 
         def __init__(self, size: int, **_: object) -> None:
             asked.append(size)
@@ -87,7 +87,7 @@ def test_a_pool_has_no_more_processes_than_the_system_allows(
     assert pool_size(0) == 1
 
 
-def test_thread_repeats_all_work_that_a_crashed_process_left(tmp_path: Path) -> None:
+def test_thread_redoes_all_work_left_by_a_crashed_process(tmp_path: Path) -> None:
     data = saved_world.snapshot(Lab.new(nodes=2, vms=2).world)
     with process_pool.WorkerPool(1) as pool:
         first, waiting = pool.calculate(partial(crashing, data, marks=tmp_path)), pool.submit(abs, -3)

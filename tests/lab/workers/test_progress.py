@@ -49,7 +49,7 @@ def far(tmp_path: Path, record: ClusterRecord) -> Path:
 
 
 def until(condition: Callable[[], bool]) -> None:
-    """Asks again and again, on a thread that gives way in between."""
+    """Poll repeatedly, yielding to other threads in between."""
     turn, deadline = threading.Event(), time.monotonic() + PATIENCE_SECONDS
     while not condition():
         assert time.monotonic() < deadline, "it never came to that"

@@ -105,7 +105,7 @@ def test_snapshot_from_an_older_lab_leaves_unrecorded_settings_alone() -> None:
     ("state", "kind"),
     [(VmState.RUNNING, TakenOf.RUNNING), (VmState.PAUSED, TakenOf.RUNNING), (VmState.OFF, TakenOf.OFF)],
 )
-def test_the_kind_of_state_is_kept(state: VmState, kind: TakenOf) -> None:
+def test_snapshot_records_the_vm_state(state: VmState, kind: TakenOf) -> None:
     lab = snapshot_lab(state=state)
     take_snapshot(lab)
     assert machine(lab).snapshots[0].state_of is kind
