@@ -1,0 +1,471 @@
+"""A maintenance plan: what the user chooses, and the forecast of that night with its findings and their ways out.
+
+`hvgui.lab.maintenance` makes the forecast. The window, the report and the command line all show these records, and
+have no limits or sentences of their own. Moments are nanoseconds on the lab's clock.
+"""
+
+from __future__ import annotations
+
+import enum
+import re
+
+import msgspec
+
+from hvgui.cluster.records.pool import RepairSpeed
+from hvgui.cluster.releases.profiles import Transport
+from hvgui.cluster.results.assessment import Answer, Rating
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.values.units import NANOSECONDS, format_seconds, in_seconds
+
+MINUTE_NS = 60 * NANOSECONDS
+DAY_NS = 24 * 60 * MINUTE_NS
+WEEKDAYS = ("Saturday", "Sunday", "Monday", "Tuesday", "Wednesday", "Thursday", "Friday")
+"""A lab has no calendar. Its first day counts as a Saturday, so a new lab reaches the usual window on that day."""
+RUNS = 20
+"""How many seeds give the range of the end."""
+
+_MOMENT = re.compile(r"(?:([a-z]{2,9})\.?,?\s*)?([0-9]{1,2})(?:[:.]([0-9]{2}))?")
+
+
+# Clock times
+
+
+def format_time_of_day(time_ns: int) -> str:
+    """Format a moment as a clock shows it: `23:39`."""
+    hours, minutes = divmod(time_ns % DAY_NS // MINUTE_NS, 60)
+    return f"{hours:02d}:{minutes:02d}"
+
+
+def format_day_and_time(time_ns: int) -> str:
+    """Format a moment with its weekday: `Sat 22:00`."""
+    return f"{WEEKDAYS[time_ns // DAY_NS % len(WEEKDAYS)][:3]} {format_time_of_day(time_ns)}"
+
+
+def format_minutes(duration_seconds: float) -> str:
+    """Format a duration to the minute: `47 min`, `1 h 46 min`. Less than a minute is given in seconds."""
+    return format_seconds(round(duration_seconds / 60) * 60 if duration_seconds >= 60 else duration_seconds)
+
+
+def parse_day_and_time(text: str, earliest_ns: int) -> int:
+    """Return the first moment from `earliest_ns` on at which the clock shows `Sat 22:00`, or `22:00` on any day.
+
+    Raises ValueError with a sentence for the user.
+    """
+    found = _MOMENT.fullmatch(text.strip().lower())
+    days = [day for day, name in enumerate(WEEKDAYS) if found and name.lower().startswith(found[1] or "")]
+    if found is None or not days or int(found[2]) > 23 or int(found[3] or 0) > 59:
+        raise ValueError(f"'{text}' isn't a day and a time. Use a format such as Sat 22:00 or 22:00.")
+    wanted_ns = (60 * int(found[2]) + int(found[3] or 0)) * MINUTE_NS
+    return earliest_ns + min((day * DAY_NS + wanted_ns - earliest_ns) % (len(WEEKDAYS) * DAY_NS) for day in days)
+
+
+# Choices
+
+
+class Unmovable(enum.Enum):
+    """What happens to a clustered VM that can't leave its node."""
+
+    SHUT_DOWN = "shut-down"
+    """It is shut down, and starts again with its node."""
+    STOP_RUN = "stop"
+    """The drain fails and maintenance stops, as in Cluster-Aware Updating."""
+
+
+class MaintenanceChoices(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
+    """What the user chooses. In a forecast, the nodes, the window and the times are filled in."""
+
+    is_upgrade: bool = False
+    """Whether each node gets the next release of Windows Server instead of updates."""
+    nodes: tuple[NodeId, ...] = ()
+    """In this order. Empty: all that are up, those with the fewest roles first, as in Cluster-Aware Updating."""
+    start_ns: int | None = None
+    """None: the next time that the lab's clock shows 22:00."""
+    end_ns: int | None = None
+    """None: five hours after the start."""
+    install_seconds: float | None = None
+    """None: the usual time for updates, or for an upgrade."""
+    restart_seconds: float | None = None
+    """From the shutdown of a node until it has joined the cluster again. None: the usual time."""
+    nodes_at_once: int = 1
+    moves_back: bool = True
+    """Whether VMs return to their node before the next one is drained. They never do in an upgrade."""
+    waits_for_repair: bool = True
+    protected_vms: tuple[VmId, ...] = ()
+    """VMs that must not be interrupted."""
+    protected_tags: tuple[str, ...] = ()
+    """VMs with one of these tags must not be interrupted either."""
+    unmovable: Unmovable = Unmovable.SHUT_DOWN
+    simultaneous_migrations: int | None = None
+    """This and the following settings are changed when the window starts, and stay. None: as the cluster has it."""
+    transport: Transport | None = None
+    repair_speed: RepairSpeed | None = None
+    live_migrates_all: bool = False
+    """Whether drains also live-migrate the VMs that they would save because of their priority or move type."""
+
+
+class WayOut(msgspec.Struct, frozen=True):
+    """Other choices to plan with, which remove a finding or shorten the night."""
+
+    label: str
+    """For a button: `Leave out HCI03`."""
+    choices: MaintenanceChoices
+    effect: str = ""
+    """A sentence on what changes."""
+
+
+# The night
+
+
+class NightStep(enum.Enum):
+    """What is done with a node."""
+
+    DRAIN = "drain"
+    INSTALL = "install"
+    RESTART = "restart"
+    REPAIR = "repair"
+    MOVE_BACK = "move-back"
+
+    @property
+    def title(self) -> str:
+        """Return the name for legends and tables."""
+        return "Storage repair" if self is NightStep.REPAIR else self.value.replace("-", " ").capitalize()
+
+
+class StepSpan(msgspec.Struct, frozen=True, gc=False):
+    """When a step of a node begins and ends."""
+
+    step: NightStep
+    start_ns: int
+    end_ns: int
+
+    @property
+    def seconds(self) -> float:
+        """Return how long it takes."""
+        return in_seconds(self.end_ns - self.start_ns)
+
+
+class NodeResult(enum.Enum):
+    """How far maintenance gets with a node."""
+
+    DONE = "done"
+    IN_PROGRESS = "in progress"
+    FAILED = "failed"
+    NOT_REACHED = "not reached"
+
+
+class NodeNight(msgspec.Struct, frozen=True):
+    """The maintenance of one node."""
+
+    node: NodeId
+    name: str
+    result: NodeResult
+    steps: tuple[StepSpan, ...] = ()
+    """In the order of time. Steps that take no time are left out."""
+    vms_moved: int = 0
+    """How many VMs its drain moves."""
+    vms_interrupted: int = 0
+    """How many VMs are unavailable, or have clients that notice, during its steps."""
+    longest_blackout_seconds: float = 0.0
+
+    @property
+    def seconds(self) -> float:
+        """Return the time from its first step until the end of its last."""
+        return in_seconds(max(one.end_ns for one in self.steps) - self.steps[0].start_ns) if self.steps else 0.0
+
+    def seconds_of(self, step: NightStep) -> float:
+        """Return how long one kind of step takes."""
+        return sum(one.seconds for one in self.steps if one.step is step)
+
+
+class Downtime(msgspec.Struct, frozen=True, gc=False):
+    """A time in which a VM is off, saved or paused. The blackout of a live migration isn't one."""
+
+    start_ns: int
+    end_ns: int | None
+    """None: it is still unavailable when the night is over."""
+    node: NodeId
+    """The node on which it stops running."""
+
+
+class VmNight(msgspec.Struct, frozen=True, gc=False):
+    """What happens to one VM."""
+
+    vm: VmId
+    name: str
+    first_node: NodeId
+    last_node: NodeId
+    """Its owner when maintenance ends."""
+    moves: int = 0
+    longest_blackout_seconds: float = 0.0
+    """Of its live migrations."""
+    downtimes: tuple[Downtime, ...] = ()
+    clients_notice: bool = False
+    """Whether connections are lost, a video stream stalls, or it runs on a node that lacks its network."""
+
+    @property
+    def is_interrupted(self) -> bool:
+        """Return whether it is unavailable at some time, or its clients notice a migration."""
+        return bool(self.downtimes) or self.clients_notice
+
+
+class FullestNode(msgspec.Struct, frozen=True, gc=False):
+    """The node whose memory is fullest, from a moment until the next such record."""
+
+    time_ns: int
+    share: float
+    """Of its memory for VMs, 0..1."""
+    node: NodeId
+
+
+class Night(msgspec.Struct, frozen=True):
+    """One run of a plan, with one seed."""
+
+    seed: int
+    start_ns: int
+    end_ns: int
+    """When maintenance is done, or stops."""
+    stopped: str = ""
+    """Why it is refused or doesn't complete, in whole sentences. Empty: it completes."""
+    nodes: tuple[NodeNight, ...] = ()
+    """All that were chosen, in their order."""
+    vms: tuple[VmNight, ...] = ()
+    """All of the cluster, by ID."""
+    fullest: tuple[FullestNode, ...] = ()
+    """From the start. The last one holds until the window ends."""
+    offline_volumes: tuple[str, ...] = ()
+    """The names of the volumes that go offline at some time."""
+
+    @property
+    def is_completed(self) -> bool:
+        """Return whether every node is done."""
+        return not self.stopped
+
+    @property
+    def seconds(self) -> float:
+        """Return how long it takes."""
+        return in_seconds(self.end_ns - self.start_ns)
+
+    @property
+    def fullest_share(self) -> float:
+        """Return the highest share of a node's memory that is used at any time."""
+        return max((one.share for one in self.fullest), default=0.0)
+
+
+class OtherRun(msgspec.Struct, frozen=True, gc=False):
+    """The same plan with another seed, and so with other loads."""
+
+    seed: int
+    end_ns: int
+    stopped: str = ""
+    interrupted: tuple[VmId, ...] = ()
+
+
+class CanLose(msgspec.Struct, frozen=True, gc=False):
+    """How many more nodes may fail at once during a time without a clustered VM staying offline."""
+
+    start_ns: int
+    end_ns: int
+    nodes: int | None
+    """None: unknown."""
+    label: str
+    """For the chart: `1 more node`."""
+    rating: Rating
+    why: str = ""
+    """A sentence on what one more would do."""
+
+
+# What to know
+
+
+class FindingKind(enum.Enum):
+    """What a finding is about. Of equally serious findings, the earlier kind comes first."""
+
+    STOPS = "stops"
+    VOLUME_OFFLINE = "volume-offline"
+    PROTECTED = "must-not-be-interrupted"
+    TOO_LONG = "exceeds-window"
+    DOWNTIME = "downtime"
+    CLIENTS = "clients-notice"
+    RULE = "rule-broken"
+    OVERLOAD = "overload"
+    NODE_STAYS_DOWN = "node-stays-down"
+    OTHER_NODE_FAILS = "other-node-fails"
+    OTHER_RUNS = "other-runs"
+    ASSUMED = "assumed"
+    NOTE = "note"
+    UNNOTICED = "unnoticed"
+
+
+class Finding(msgspec.Struct, frozen=True):
+    """One line of what to know."""
+
+    kind: FindingKind
+    rating: Rating
+    """BAD: the plan can't work. IN_PROGRESS: only information."""
+    text: str
+    """Whole sentences, as plain text."""
+    ways_out: tuple[WayOut, ...] = ()
+    """The best first."""
+    nodes: tuple[NodeId, ...] = ()
+    vms: tuple[VmId, ...] = ()
+    """All that it is about, also those that the text only counts."""
+    start_ns: int | None = None
+    end_ns: int | None = None
+    subject: str = ""
+    """With the kind, it identifies the finding in another forecast."""
+
+
+class Shortcut(msgspec.Struct, frozen=True):
+    """Other choices that were tried, and make the night shorter."""
+
+    text: str
+    way: WayOut
+    saved_seconds: float
+
+
+class Stage(enum.Enum):
+    """The parts of a forecast, in the order in which they are calculated."""
+
+    FIRST_RUN = "first run"
+    WAYS_OUT = "ways out"
+    RANGE = "range"
+    RISKS = "risks"
+    SHORTCUTS = "shortcuts"
+
+    @property
+    def activity(self) -> str:
+        """Return the text for a progress bar."""
+        return _ACTIVITIES[self]
+
+
+_ACTIVITIES = {
+    Stage.FIRST_RUN: "Simulating the night",
+    Stage.WAYS_OUT: "Trying ways out",
+    Stage.RANGE: "Simulating other loads",
+    Stage.RISKS: "Simulating failures",
+    Stage.SHORTCUTS: "Looking for a shorter night",
+}
+
+
+class MaintenanceForecast(msgspec.Struct, frozen=True, kw_only=True):
+    """What is known about a plan so far."""
+
+    cluster: str
+    title: str
+    """`Patch 4 nodes of HCI01`."""
+    time_ns: int
+    """The moment from which it was made."""
+    choices: MaintenanceChoices
+    start_ns: int
+    end_ns: int
+    """The end of the window. That of maintenance is the night's."""
+    night: Night
+    """With the lab's own seed, so this is what a rehearsal does."""
+    findings: tuple[Finding, ...] = ()
+    """The worst first."""
+    headline: str = ""
+    """A short sentence on the worst finding, for the verdict."""
+    other_runs: tuple[OtherRun, ...] = ()
+    can_lose: tuple[CanLose, ...] = ()
+    shortcuts: tuple[Shortcut, ...] = ()
+    stages: tuple[Stage, ...] = (Stage.FIRST_RUN,)
+    """Those that are complete. What the others would find isn't known."""
+    basis: str = ""
+    """What was assumed and what wasn't checked, as sentences."""
+
+    @property
+    def is_complete(self) -> bool:
+        """Return whether all stages have been calculated."""
+        return len(self.stages) == len(Stage)
+
+    @property
+    def runs(self) -> int:
+        """Return how many seeds have been tried."""
+        return 1 + len(self.other_runs)
+
+    @property
+    def end_range_ns(self) -> tuple[int, int] | None:
+        """Return the earliest and the latest end of the runs that complete. None: fewer than two do."""
+        every: tuple[Night | OtherRun, ...] = (self.night, *self.other_runs)
+        ends = [one.end_ns for one in every if not one.stopped]
+        return (min(ends), max(ends)) if len(ends) > 1 else None
+
+    @property
+    def runs_that_fit(self) -> int:
+        """Return how many runs complete within the window."""
+        every: tuple[Night | OtherRun, ...] = (self.night, *self.other_runs)
+        return sum(not one.stopped and one.end_ns <= self.end_ns for one in every)
+
+    @property
+    def fits_window(self) -> bool:
+        """Return whether every run so far completes within the window."""
+        return self.runs_that_fit == self.runs
+
+    @property
+    def can_work(self) -> bool:
+        """Return whether nothing is known that prevents the plan."""
+        return not any(one.rating is Rating.BAD for one in self.findings)
+
+    @property
+    def answer(self) -> Answer:
+        """Return whether the plan works and fits with every seed."""
+        if not (self.can_work and self.fits_window):
+            return "no"
+        is_in_doubt = any(one.kind is FindingKind.ASSUMED for one in self.findings)
+        return "yes" if Stage.RANGE in self.stages and not is_in_doubt else "unknown"
+
+    @property
+    def rating(self) -> Rating:
+        """Return the color of the verdict. It's only good once the range and the risks are known."""
+        worst = max((one.rating for one in self.findings), key=lambda one: one.rank, default=Rating.GOOD)
+        if worst.is_trouble:
+            return worst
+        return Rating.GOOD if self.answer == "yes" and Stage.RISKS in self.stages else Rating.UNKNOWN
+
+    @property
+    def verdict(self) -> str:
+        """Return when maintenance ends, and the worst that happens."""
+        night = self.night
+        if night.stopped:
+            stops = f"stops at {self.clock(night.end_ns)}" if night.end_ns > night.start_ns else "can't start"
+            return f"This plan can't work: maintenance {stops}. {self.headline}".rstrip()
+        spare = self.end_ns // MINUTE_NS - night.end_ns // MINUTE_NS
+        side = "before" if night.end_ns <= self.end_ns else "after"
+        margin = f"{format_minutes(60 * abs(spare))} {side}" if spare else f"just {side}"
+        text = f"Done at {self.clock(night.end_ns)}, {margin} the window ends"
+        if self.end_range_ns is not None:
+            first, last = map(self.clock, self.end_range_ns)
+            if first != last:
+                text += f" ({first} to {last} over {self.runs} runs)"
+            elif not any(one.stopped for one in self.other_runs):
+                text += f" (the same in {self.runs} runs)"
+        return f"{text}. {self.headline}".rstrip()
+
+    @property
+    def not_known(self) -> str:
+        """Return a sentence on what hasn't been calculated. Empty: everything has."""
+        missing = [words for stage, words in _MISSING.items() if stage not in self.stages]
+        return f"Not known yet: {'; '.join(missing)}." if missing else ""
+
+    def clock(self, time_ns: int) -> str:
+        """Format a moment of this night, with its weekday if it's a day or more after the start."""
+        return format_night_time(time_ns, self.start_ns)
+
+
+_MISSING = {
+    Stage.WAYS_OUT: "ways out",
+    Stage.RANGE: "the range of the end",
+    Stage.RISKS: "what happens if a node fails",
+    Stage.SHORTCUTS: "what would make it shorter",
+}
+
+
+def format_night_time(time_ns: int, start_ns: int) -> str:
+    """Format a moment of a night, with its weekday if it's a day or more after the start."""
+    return format_time_of_day(time_ns) if time_ns - start_ns < DAY_NS else format_day_and_time(time_ns)
+
+
+def worst_first(findings: tuple[Finding, ...]) -> tuple[Finding, ...]:
+    """Return findings by rating, and then in the order of the kinds."""
+    kinds = list(FindingKind)
+    return tuple(sorted(findings, key=lambda one: (-one.rating.rank, kinds.index(one.kind))))
