@@ -20,6 +20,7 @@ from hvgui.old_calls import CALLS, OLD_KEYWORDS, OLD_MEMBERS, SAME_NAMES, VALUES
 
 if TYPE_CHECKING:
     from importlib.abc import Loader
+    from inspect import Signature
 
 _RELEASED = ("hvgui.cluster", "hvgui.requests", "hvgui.engine", "hvgui.exchange", "hvgui.lab", "hvgui.simulation")
 """The packages whose modules programs could import."""
@@ -128,7 +129,17 @@ def _accept_old_keywords(module: ModuleType) -> None:
         present = getattr(holder, name)
         renaming = SameName(partial(_call_renamed, present, keywords), lambda _, named: bool(named))
         either = _either_function(present, renaming)
+        vars(either)["__signature__"] = _signature_with_old_keywords(present, keywords)
         setattr(holder, name, staticmethod(either) if isinstance(vars(holder)[name], staticmethod) else either)
+
+
+def _signature_with_old_keywords(function: Callable[..., Any], keywords: dict[str, str]) -> Signature:
+    """Return what `help` shows: the parameters with their released names, followed by today's names as keywords."""
+    signature: Signature = importlib.import_module("inspect").signature(function)
+    today, old_names = signature.parameters, {new: old for old, new in keywords.items()}
+    released = [one.replace(name=old_names.get(name, name)) for name, one in today.items()]
+    renamed = [today[name].replace(kind=today[name].KEYWORD_ONLY, default=...) for name in old_names]
+    return signature.replace(parameters=sorted((*released, *renamed), key=lambda one: one.kind))
 
 
 def _call_renamed(function: Callable[..., Any], keywords: dict[str, str], /, *values: Any, **named: Any) -> Any:

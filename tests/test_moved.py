@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import importlib
+import inspect
 import subprocess
 import sys
 from pathlib import Path
@@ -155,6 +156,11 @@ def test_renamed_keyword_is_accepted(tmp_path: Path) -> None:
     calls: list[int] = []
     old("exchange.whole_file:write_whole")(["text"], tmp_path / "a.txt", breathe=lambda: calls.append(1))
     assert ((tmp_path / "a.txt").read_text(encoding="utf-8"), calls) == ("text", [1])
+
+
+def test_function_with_a_renamed_keyword_shows_its_parameters() -> None:
+    shown = list(inspect.signature(old("exchange.whole_file:write_whole")).parameters)
+    assert shown[-2:] == ["breathe", "yield_control"]
 
 
 def test_method_can_be_overridden_by_its_old_name() -> None:
