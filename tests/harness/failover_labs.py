@@ -8,7 +8,7 @@ from engine_world import Lab, guest, lab_record
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.quorum import HeartbeatSettings, QuorumModel
-from hvgui.cluster.records.settings import FaultKind
+from hvgui.cluster.records.settings import FaultKind, RepairWait, Unmovable
 from hvgui.cluster.records.vms import Failback, FailoverPolicy, Priority, VirtualMachine, VmState
 from hvgui.cluster.releases.profiles import DEFAULT_PROFILE, Profile
 from hvgui.cluster.values.ids import NodeId, SanId, VmId
@@ -62,6 +62,15 @@ ONE_OF_EACH_ON_THE_CLUSTER: tuple[Request, ...] = (
     StartChaos(faults_per_hour=6.0, kinds=(FaultKind.CRASH,), chaos_seed=7, mended_after_seconds=60.0),
     StopChaos(),
     PatchNodes(nodes=(NodeId(1), NodeId(0)), restarts=False, offline_seconds=60.0),
+    PatchNodes(
+        install_seconds=60.0,
+        restart_seconds=90.0,
+        spread=0.25,
+        repair_wait=RepairWait.BEFORE_FAILBACK,
+        unmovable=Unmovable.SAVE,
+        protected=(VmId(0),),
+        restart_timeout_seconds=900.0,
+    ),
     CancelMaintenance(),
     SetOwners(vm=VmId(0), preferred=(NodeId(1),), possible=(NodeId(0), NodeId(1))),
     SetFailoverPolicy(

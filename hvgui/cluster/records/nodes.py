@@ -19,6 +19,10 @@ def usual_root_reserve_bytes(memory_bytes: int) -> int:
     return max(512 * MIB, min(8 * GIB, memory_bytes // 8 // MIB * MIB))
 
 
+NODE_BOOT_SECONDS = 180.0
+"""From the power button to a node that has joined its cluster: a server of 2009 checks its memory first."""
+
+
 class NodeState(WordedState):
     """The state of a node, as Failover Cluster Manager shows it."""
 

@@ -12,6 +12,7 @@ import msgspec
 
 from hvgui.cluster.releases.profiles import Transport
 from hvgui.cluster.values.ids import NetworkId, NodeId, VmId
+from hvgui.cluster.values.units import in_seconds
 
 SETS_HOSTS = 11
 """The functional level from which a cluster overrides its hosts' number of live migrations."""
@@ -47,15 +48,110 @@ class PlanState(enum.Enum):
 
 
 class PlanStep(enum.Enum):
-    """What the plan is doing with its current node."""
+    """What the plan is doing with its current nodes."""
 
     WAITING = "waiting"
     """Volumes of the pool are being repaired, so it can't be drained yet."""
     DRAINING = "draining"
+    INSTALLING = "installing"
+    """It is up and paused while it gets its updates. In an upgrade, it is away."""
     RESTARTING = "restarting"
-    """It is being patched and boots."""
+    """It shuts down, boots and joins the cluster."""
+    REPAIRING = "repairing"
+    """It has been resumed, and the pool copies what its drives have missed."""
     RETURNING = "returning"
-    """It has been resumed, and its VMs move back."""
+    """It has been resumed, and its VMs move back or start again."""
+
+    @property
+    def keeps_node_out(self) -> bool:
+        """Return whether the node is paused or off during this step."""
+        return self in (PlanStep.DRAINING, PlanStep.INSTALLING, PlanStep.RESTARTING)
+
+
+class RepairWait(enum.Enum):
+    """When a plan waits for the storage repair that follows a restart. No node is drained before it has finished."""
+
+    BEFORE_NEXT_DRAIN = "before-next-drain"
+    """Only when another node follows. The plan may end while the last repair runs."""
+    BEFORE_FAILBACK = "before-failback"
+    """After each node, before its VMs move back."""
+    AFTER_FAILBACK = "after-failback"
+    """After each node. Its VMs move back while the repair runs, as in Cluster-Aware Updating."""
+
+
+class Unmovable(enum.Enum):
+    """What a plan does about clustered VMs that can't leave their node."""
+
+    STOP_PLAN = "stop-plan"
+    SHUT_DOWN = "shut-down"
+    """They are shut down for the turn of their node, and started on it again."""
+    SAVE = "save"
+    """Likewise, but they are saved. A VM with a GPU of its own can't be, and is shut down."""
+
+
+class NodeOutcome(enum.Enum):
+    """What has become of a node in a plan."""
+
+    PENDING = "pending"
+    """Its turn hasn't begun."""
+    RUNNING = "running"
+    DONE = "done"
+    FAILED = "failed"
+    """The plan stopped because of this node."""
+    NOT_BACK = "not-back"
+    """It didn't come back from its restart in time, which stopped the plan."""
+    CANCELLED = "cancelled"
+    """The plan was canceled during its turn, or stopped because of another node."""
+
+
+class StepTime(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
+    """When one step of a node began and ended."""
+
+    step: PlanStep
+    began_ns: int
+    ended_ns: int | None = None
+    """None: it is in progress."""
+
+
+class NodeTurn(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
+    """The turn of one node in a plan. The VMs that it names may have been deleted since."""
+
+    node: NodeId
+    steps: tuple[StepTime, ...] = ()
+    """In their order. Between them, the node may wait for others of its batch, or for VMs to stop or start."""
+    outcome: NodeOutcome = NodeOutcome.PENDING
+    message: str = ""
+    """Why the plan stopped at this node."""
+    vms: tuple[VmId, ...] = ()
+    """The clustered VMs that ran on it when its drain began."""
+    moved: tuple[VmId, ...] = ()
+    """Those that the drain took to other nodes."""
+    stopped: tuple[VmId, ...] = ()
+    """The VMs that the plan shut down or saved, clustered or not."""
+    returned: tuple[VmId, ...] = ()
+    """The moved VMs that were back at the end of its turn."""
+    held_back: tuple[VmId, ...] = ()
+    """The VMs that wait for the storage repair before they move back."""
+
+    @property
+    def step(self) -> PlanStep | None:
+        """Return the step that is in progress, or None."""
+        return self.steps[-1].step if self.steps and self.steps[-1].ended_ns is None else None
+
+    @property
+    def began_ns(self) -> int | None:
+        """Return when its first step began. None: it hasn't."""
+        return self.steps[0].began_ns if self.steps else None
+
+    @property
+    def ended_ns(self) -> int | None:
+        """Return when its last step ended. None: its turn isn't over."""
+        return self.steps[-1].ended_ns if self.steps and self.outcome is not NodeOutcome.RUNNING else None
+
+    def seconds_of(self, step: PlanStep) -> float:
+        """Return how long a step took. 0: it didn't apply, or hasn't ended."""
+        ended = (one.ended_ns - one.began_ns for one in self.steps if one.step is step and one.ended_ns is not None)
+        return in_seconds(sum(ended))
 
 
 class MaintenancePlan(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
@@ -63,7 +159,7 @@ class MaintenancePlan(msgspec.Struct, frozen=True, omit_defaults=True, gc=False)
 
     state: PlanState = PlanState.NONE
     nodes: tuple[NodeId, ...] = ()
-    """The remaining nodes. The first is the current one."""
+    """The remaining nodes. The first `at_once` are the current ones."""
     done: tuple[NodeId, ...] = ()
     restarts: bool = True
     """Whether each node is restarted; else it is only drained and resumed."""
@@ -80,11 +176,36 @@ class MaintenancePlan(msgspec.Struct, frozen=True, omit_defaults=True, gc=False)
     """The Windows Server release that each node gets meanwhile; empty: it keeps its own."""
     failback: bool = False
     """Whether the VMs of each node return to it before the next one is drained."""
+    install_seconds: float = 0.0
+    """This and the next nine are the choices of the request: see `PatchNodes`."""
+    restart_seconds: float | None = None
+    spread: float = 0.0
+    at_once: int = 1
+    repair_wait: RepairWait = RepairWait.BEFORE_NEXT_DRAIN
+    unmovable: Unmovable = Unmovable.STOP_PLAN
+    protected: tuple[VmId, ...] = ()
+    restart_limit_seconds: float | None = None
+    stays_down: tuple[NodeId, ...] = ()
+    also_fails: tuple[NodeId, ...] = ()
+    turns: tuple[NodeTurn, ...] = ()
+    """One for each node of the plan, in their order."""
+    resting: tuple[tuple[VmId, NodeId], ...] = ()
+    """Clustered VMs that were stopped because they can't leave their node, with the node: they start again on it."""
+    ended_ns: int | None = None
 
     @property
     def present(self) -> NodeId | None:
-        """Return the node that the plan is working on. None: no plan is in progress."""
+        """Return the node that the plan is working on, or the first of them. None: no plan is in progress."""
         return self.nodes[0] if self.nodes and self.state is PlanState.RUNNING else None
+
+    @property
+    def batch(self) -> tuple[NodeId, ...]:
+        """Return the nodes that the plan is working on."""
+        return self.nodes[: self.at_once] if self.state is PlanState.RUNNING else ()
+
+    def turn_of(self, node: NodeId) -> NodeTurn:
+        """Return the turn of a node. It is empty if the plan has none for it."""
+        return next((turn for turn in self.turns if turn.node == node), None) or NodeTurn(node)
 
     def title(self, nodes: str = "") -> str:
         """Return what the plan does, as the start of a sentence. `nodes`: their names, or their number."""

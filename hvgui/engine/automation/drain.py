@@ -46,6 +46,7 @@ from hvgui.engine.storage import coordinators
 from hvgui.requests.checks.drain_checks import is_saved_by_drains, not_clustered, stay_texts, still_there
 from hvgui.requests.checks.failover_placement import hosts_anti_affined, in_order_of_preference
 from hvgui.requests.checks.host_rules import affinity_conflict, belongs_with_vms_of, restarts_to_move
+from hvgui.requests.checks.maintenance_checks import is_protected
 from hvgui.requests.checks.migration_checks import free_places, kept_apart, neighbours
 from hvgui.requests.core.problems import Problem, blockers, vm_names
 from hvgui.requests.migration.live_migration import LiveMigrate
@@ -172,7 +173,7 @@ def _tell_together(world: World, vm: VirtualMachine, to: NodeId) -> None:
 def _is_only_kept_apart(world: World, vm: VirtualMachine) -> bool:
     """Return whether another node could host the VM if anti-affinity wasn't enforced."""
     cluster = world.cluster
-    if not cluster.affinity.enforces_classes or blockers(SaveVm(vm.id).check(cluster)):
+    if not cluster.affinity.enforces_classes or is_protected(cluster, vm) or blockers(SaveVm(vm.id).check(cluster)):
         return False
     codes = ({one.code for one in blockers(LiveMigrate(vm.id, node).check(cluster))} for node in _takers(world))
     return any("anti-affinity-conflict" in found and found <= _KEPT_APART for found in codes)
@@ -266,6 +267,8 @@ def _kinds(cluster: Cluster, vm: VirtualMachine, drain: Drain) -> tuple[type[Way
     if kind is DrainKind.STOP_SERVICE and _uses_network(cluster, drain):
         kind = DrainKind.PAUSE
     kinds = _KINDS[kind]
+    if kind is DrainKind.PAUSE and is_protected(cluster, vm):
+        return (LiveMigrate,)
     if restarts_to_move(vm):
         return () if kind is DrainKind.SAVE_POWER else (MoveVm,)
     if vm.devices and kind is not DrainKind.SAVE_POWER:

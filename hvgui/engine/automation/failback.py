@@ -30,6 +30,7 @@ from hvgui.engine.state import operations, register
 from hvgui.engine.state.agenda import handles
 from hvgui.engine.state.in_progress import Return
 from hvgui.requests.checks.drain_checks import is_saved_by_drains
+from hvgui.requests.checks.maintenance_checks import is_protected
 from hvgui.requests.checks.migration_checks import free_places, neighbours
 from hvgui.requests.core.problems import Problem, blockers, vm_names
 from hvgui.requests.migration.live_migration import LiveMigrate
@@ -115,10 +116,11 @@ def ways_back(
 ) -> tuple[LiveMigrate | QuickMigrate, ...]:
     """Return the failback methods for a running VM, in order of preference.
 
-    If it would lose its network, only the method refused for that reason is returned.
+    If it would lose its network, only the method refused for that reason is returned. A VM that maintenance must not
+    interrupt is only live migrated.
     """
     live, quick = LiveMigrate(vm.id, home), QuickMigrate(vm.id, home)
-    if loses_networks(world.cluster, vm, home):
+    if loses_networks(world.cluster, vm, home) or is_protected(world.cluster, vm):
         return (live,)
     return (quick,) if is_quick else (live, quick)
 

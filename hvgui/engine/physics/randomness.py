@@ -42,6 +42,7 @@ class RandomStream(enum.IntEnum):
     HEARTBEAT_LOSS = 13
     CHAOS = 14
     CHAOS_MENDING = 15
+    MAINTENANCE = 16
 
 
 class _Philox(threading.local):

@@ -297,8 +297,11 @@ def check_membership(cluster: ClusterRecord, watched: Iterable[NodeId]) -> None:
 
 def _check_plan(cluster: ClusterRecord) -> None:
     plan = cluster.maintenance
-    _all_in("a node of the plan", (*plan.nodes, *plan.done), {node.id for node in cluster.nodes})
-    if not 0 <= plan.offline_seconds < _MAX_ROWS or not 0 <= plan.began_ns < _MAX_NS:
+    named = (*plan.nodes, *plan.done, *(turn.node for turn in plan.turns))
+    _all_in("a node of the plan", named, {node.id for node in cluster.nodes})
+    times = (plan.offline_seconds, plan.install_seconds, plan.restart_seconds or 0, plan.restart_limit_seconds or 0)
+    is_in_range = all(0 <= seconds < _MAX_ROWS for seconds in times) and 0 <= plan.spread < 1 <= plan.at_once
+    if not is_in_range or not 0 <= plan.began_ns < _MAX_NS:
         raise ContradictionError("its maintenance plan is out of range")
 
 

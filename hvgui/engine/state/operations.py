@@ -311,7 +311,7 @@ def waits_for(cluster: Cluster, operation: Operation) -> str:
     node = cluster.nodes.get(about) if about is not None else None
     if node is None:
         return ""
-    if operation.node is None and cluster.maintenance.step is PlanStep.WAITING:
+    if operation.node is None and cluster.maintenance.step in (PlanStep.WAITING, PlanStep.REPAIRING):
         return " ".join(map(str, unhealthy_problems(cluster)))
     if node.drain is DrainState.IN_PROGRESS:
         left = [vm.id for vm in still_there(cluster, node.id)]

@@ -187,7 +187,7 @@ class World(PlainState, kw_only=True, eq=False):
         plan = self.cluster.maintenance
         moves = self.procedures or self.drains or self.cut_off or self.returns or self.shutdowns
         waits = self.lost or self.preempted or self.cluster.operations.running
-        return bool(moves or waits or plan.saved or plan.present is not None)
+        return bool(moves or waits or plan.saved or plan.resting or plan.present is not None)
 
     def tell(
         self,

@@ -54,6 +54,11 @@ _PLAN_TITLES = {
     (False, PlanStep.DRAINING): "Rolling maintenance: {node} is draining. {done} of {all} nodes are done.",
     (False, PlanStep.RESTARTING): "Rolling maintenance: {node} is restarting. {done} of {all} nodes are done.",
     (False, PlanStep.RETURNING): "Rolling maintenance: VMs are failing back to {node}. {done} of {all} nodes are done.",
+    (False, PlanStep.INSTALLING): "Rolling maintenance: {node} is installing. {done} of {all} nodes are done.",
+    (False, PlanStep.REPAIRING): "Rolling maintenance: {node} waits for repairs. {done} of {all} nodes are done.",
+    (True, PlanStep.INSTALLING): "Upgrade: {node} is being upgraded. {done} of {all} nodes are done.",
+    (True, PlanStep.REPAIRING): "Upgrade: {node} waits for repairs. {done} of {all} nodes are done.",
+    (True, PlanStep.RETURNING): "Upgrade: VMs are starting on {node}. {done} of {all} nodes are done.",
     (True, PlanStep.DRAINING): "Upgrade: {node} is draining. {done} of {all} nodes are done.",
     (True, PlanStep.RESTARTING): "Upgrade: {node} is being upgraded. {done} of {all} nodes are done.",
 }
@@ -204,9 +209,11 @@ def _plan(view: ClusterView, node: Node) -> Status:
         progress = DrainProgress(view, [node])
         end_ns, share = progress.end_ns, progress.share / (2 if plan.restarts else 1)
         text, then = progress.words(cluster), "The drain ends in about {span}."
-    elif plan.step is PlanStep.WAITING:
+    elif plan.step in (PlanStep.WAITING, PlanStep.REPAIRING):
         pool = pool_status(view) or Status("", "")
         end_ns, share, text, then = pool.next_ns, 0.0, joined(pool.title, pool.text), ""
+    elif plan.step is PlanStep.INSTALLING:
+        end_ns, share, text, then = None, 0.5, "", ""
     elif plan.step is PlanStep.RETURNING:
         end_ns, share, then = None, 1.0, ""
         back = len(cluster.vms_on(node.id))

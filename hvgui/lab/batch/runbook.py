@@ -104,7 +104,7 @@ class _Witness(Recorder):
             self._watcher(world.now_ns, self._until_ns, format_clock(world.now_ns))
         self._each_second()
         plan = world.cluster.maintenance
-        if plan.present is not None and plan.step is not PlanStep.WAITING:
+        if plan.present is not None and plan.step in (PlanStep.DRAINING, PlanStep.RESTARTING, PlanStep.RETURNING):
             part = {PlanStep.DRAINING: DRAIN, PlanStep.RESTARTING: RESTART, PlanStep.RETURNING: RETURN}[plan.step]
             self.parts.setdefault((plan.present, part), plan.step_since_ns)
 

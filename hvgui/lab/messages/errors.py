@@ -24,6 +24,8 @@ NOT_IN_THE_PAST = Problem("not-in-the-past", "You are already in the present.", 
 NOTHING_KEPT = Problem(
     "nothing-kept", "The past of this lab isn't available.", "Save the lab as a file to keep its past from now on."
 )
+REHEARSAL_CANCELED = Problem("rehearsal-canceled", "The rehearsal was canceled before it began.")
+TOO_LATE = Problem("too-late", "The time at which the rehearsal begins has passed.", "Choose a later time.")
 NOTHING_TO_UNDO = Problem("nothing-to-undo", "There is nothing to undo.")
 NOTHING_TO_REDO = Problem("nothing-to-redo", "There is nothing to redo.")
 OLDER_BRANCH = Problem(

@@ -11,7 +11,7 @@ import logging
 import platform
 import traceback
 from collections import deque
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from concurrent.futures import Future
 from pathlib import Path
 from typing import TypeVar
@@ -23,9 +23,17 @@ from hvgui import __version__
 from hvgui.cluster.records.events import Event, Level
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.engine import metrics, run
-from hvgui.engine.state.world import World
+from hvgui.engine.state.world import Silent, World
 from hvgui.lab.file.autosave import Autosave
-from hvgui.lab.messages.errors import IN_THE_PAST, NOT_KEPT, READ_ONLY, STOPPED, resolve_future
+from hvgui.lab.messages.errors import (
+    IN_THE_PAST,
+    NOT_KEPT,
+    READ_ONLY,
+    REHEARSAL_CANCELED,
+    STOPPED,
+    TOO_LATE,
+    resolve_future,
+)
 from hvgui.lab.messages.frames import Opening, Receipt
 from hvgui.lab.running.outbox import Outbox, OutboxSink
 from hvgui.lab.running.undo import Carrier, UndoHistory, restore_now
@@ -85,6 +93,8 @@ class EngineLoop:
         self._stepping = False
         self._skip_to_ns: int | None = None
         """While stepping: the moment to reach. None: the next event."""
+        self._rehearsal: tuple[tuple[Request, ...], Future[Receipt]] | None = None
+        """The requests to make when that moment is reached, and who waits for them."""
         self.is_amid = False
         """Whether the current instant is unfinished.
 
@@ -113,6 +123,51 @@ class EngineLoop:
         self._batch.append((answer, Receipt(False, (STOPPED,))))
         self._batch[-1] = (answer, self._apply(request, undo_step))
 
+    def rehearse(self, time_ns: int | None, requests: tuple[Request, ...], answer: Future[Receipt]) -> None:
+        """See Session.rehearse."""
+        time_ns = self.world.now_ns if time_ns is None else time_ns
+        problem = self._in_the_way() or (TOO_LATE if time_ns < self.world.now_ns else None)
+        if problem is not None:
+            resolve_future(answer, Receipt(False, (problem,)))
+        elif time_ns == self.world.now_ns:
+            self._cancel_rehearsal()
+            self._submit_all(requests, answer)
+        else:
+            self.skip_to(time_ns)
+            self._rehearsal = (requests, answer)
+
+    def _cancel_rehearsal(self) -> None:
+        if self._rehearsal is not None:
+            (_, answer), self._rehearsal = self._rehearsal, None
+            resolve_future(answer, Receipt(False, (STOPPED if self.has_crashed else REHEARSAL_CANCELED,)))
+
+    def _submit_all(self, requests: Sequence[Request], answer: Future[Receipt]) -> None:
+        """Make all of the requests now, as one undo step, or none if any would be refused."""
+        self._batch.append((answer, Receipt(False, (STOPPED,))))
+        self.settle()
+        receipt = self._first_refusal(requests)
+        if receipt is None:
+            undo_step = object()
+            receipts = [self._apply(request, undo_step) for request in requests]
+            problems = dict.fromkeys(problem for one in receipts for problem in one.problems)
+            receipt = replace(receipts[-1], problems=tuple(problems))
+        self._batch[-1] = (answer, receipt)
+
+    def _first_refusal(self, requests: Sequence[Request]) -> Receipt | None:
+        """Try the requests on a fork, because each one is checked against what those before it have done."""
+        trial = self.world.fork()
+        for request in requests:
+            title, outcome = request.title(trial.cluster), run.apply(trial, request, Silent())
+            if not outcome.accepted:
+                return self._refuse(title, outcome.problems)
+            run.advance_to(trial, trial.now_ns, Silent())
+        return None
+
+    def _refuse(self, title: str, stopped_by: tuple[Problem, ...]) -> Receipt:
+        # The world isn't told, because it would record the refusal as an event that no replay could repeat.
+        self._own_event("request-refused", f"Refused: {title}. {stopped_by[0]}", Level.WARNING)
+        return Receipt(False, stopped_by)
+
     def _in_the_way(self) -> Problem | None:
         if self.has_crashed:
             return STOPPED
@@ -124,10 +179,7 @@ class EngineLoop:
         self.settle()
         stopped_by = blockers(request.check(self.world.cluster))
         if stopped_by:
-            # Don't pass it to the world, which would record the refusal as an event that no replay could repeat.
-            text = f"Refused: {request.title(self.world.cluster)}. {stopped_by[0]}"
-            self._own_event("request-refused", text, Level.WARNING)
-            return Receipt(False, stopped_by)
+            return self._refuse(request.title(self.world.cluster), stopped_by)
         if self._skip_to_ns is not None:
             # The request may change what the user is skipping to.
             self._end_step()
@@ -163,6 +215,7 @@ class EngineLoop:
     def pause(self) -> None:
         """Stop time."""
         self._stepping = False
+        self._cancel_rehearsal()
         if self._pacer.playing:
             self.past.stands()
         self._pacer.pause()
@@ -178,6 +231,7 @@ class EngineLoop:
 
     def skip_to(self, time_ns: int | None) -> None:
         """See Session.skip_to."""
+        self._cancel_rehearsal()
         self._stepping, self._skip_to_ns = self._may_go_on(), time_ns
 
     def answer(self, question: Callable[[World], _T], answer: Future[_T]) -> None:
@@ -286,7 +340,10 @@ class EngineLoop:
         if self._skip_to_ns is not None:
             self._advance(max(self._skip_to_ns, self.world.now_ns))
             if self.world.now_ns >= self._skip_to_ns:
+                rehearsal, self._rehearsal = self._rehearsal, None
                 self._end_step()
+                if rehearsal is not None:
+                    self._submit_all(*rehearsal)
             return
         before = self._sink.notable
         target_ns = run.next_notable_ns(self.world)
@@ -298,6 +355,7 @@ class EngineLoop:
 
     def _end_step(self) -> None:
         self._stepping, self._skip_to_ns = False, None
+        self._cancel_rehearsal()
         # A clock that is playing keeps its pace from here on.
         self._pacer.set_speed(self._pacer.wanted_speed, self._clock(), self.world.now_ns)
 

@@ -11,7 +11,7 @@ import sqlite3
 import tempfile
 import threading
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from concurrent.futures import CancelledError, Future, ThreadPoolExecutor
 from functools import partial
 from pathlib import Path
@@ -251,6 +251,19 @@ class Session(QuestionsOnCopies):
         From there, time runs or stays paused as before. A request or `pause` ends it early.
         """
         self._post(partial(self._loop.skip_to, time_ns))
+
+    def rehearse(self, time_ns: int | None, requests: Sequence[Request]) -> Future[Receipt]:
+        """Skip to a moment as `skip_to` does, and make requests exactly then: all or none, as one undo step.
+
+        `time_ns` None: now. The receipt is that of the last request, with the warnings of all. It is refused with the
+        reasons of the first request that can't be made, with `too-late` if the moment has passed, or with
+        `rehearsal-canceled` if anything ends the skip early. Raises ValueError if there is no request.
+        """
+        if not requests:
+            raise ValueError("A rehearsal needs at least one request.")
+        answer: Future[Receipt] = Future()
+        self._post(partial(self._loop.rehearse, time_ns, tuple(requests), answer), answer)
+        return answer
 
     def drain(self) -> tuple[Frame, ...]:
         """Return what has happened since the last call. It never waits."""

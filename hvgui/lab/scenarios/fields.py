@@ -52,6 +52,7 @@ _OTHER_KEYS = {
 _UNITS = ("_bytes_per_second", "_seconds", "_bytes")
 _RANGES: dict[str, tuple[float, float]] = {
     "aggressiveness": (1, 5),
+    "at_once": (1, MAX_NODES),
     "buffer_percent": (5, 2000),
     "burst_share": (0, 1),
     "busy_compression": (1, 1000),
@@ -90,6 +91,7 @@ _RANGES: dict[str, tuple[float, float]] = {
     "simultaneous": (1, 1000),
     "smb_limit_share": (0, 1),
     "sockets": (1, 256),
+    "spread": (0, 0.9),
     "storage_simultaneous": (1, 1000),
     "threads_per_core": (1, 8),
     "tip": (1, 2**31),
@@ -137,7 +139,8 @@ def choice_names(kind: type[Enum]) -> Mapping[str, Enum]:
 
 def read_field(table: Table, name: str, kind: Any, cluster: ClusterRecord, key: str = "") -> Any:
     """Return the value of a field. None: it isn't given. Raises ScenarioError."""
-    key = key or key_of(name)
+    # The VMs that maintenance protects only share the name of an adapter's protected network.
+    key = key or (name if (name, kind) == ("protected", tuple[VmId, ...]) else key_of(name))
     if NoneType in get_args(kind):
         kind = next(one for one in get_args(kind) if one is not NoneType)
     if get_origin(kind) is tuple:

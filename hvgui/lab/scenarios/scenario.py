@@ -80,7 +80,11 @@ characters.
 - `start-chaos` (faults_per_hour, kinds: a list of crash, link, partition, hang, heartbeats, san, lun, path, witness,
   service, default all; chaos_seed; mended_after, on average), `stop-chaos`
 - `patch-nodes` (nodes: a list in its order, default all that are up; restarts, default true; offline: how long each is
-  off before it boots; failback, default true), `cancel-maintenance`
+  off before it boots; failback, default true; install and restart: how long each takes, the restart until the node has
+  joined, instead of offline; spread: a share by which both differ with the seed; at_once; repair_wait
+  "before-next-drain", "before-failback" or "after-failback"; unmovable "stop-plan", "shut-down" or "save"; protected:
+  VMs that must not be interrupted; restart_timeout; stays_down: nodes that don't come back; also_fails: a node, and one
+  that crashes while it restarts), `cancel-maintenance`
 - `set-move-type` (vm, move_type "live" or "quick")
 - `set-owners` (vm, preferred_owners, possible_owners: lists of nodes; left out: none preferred, every node possible),
   `set-failover-policy` (vm, and `failover`, `anti_affinity`, `start_delay`, `priority` as of a VM; what is left out

@@ -2,19 +2,44 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+import math
+from collections.abc import Iterable, Iterator
+from itertools import islice
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.nodes import NodeState
-from hvgui.cluster.records.settings import PlanState
+from hvgui.cluster.records.nodes import NODE_BOOT_SECONDS, NodeState
+from hvgui.cluster.records.settings import PlanState, RepairWait, Unmovable
 from hvgui.cluster.releases.profiles import Profile, capabilities
-from hvgui.cluster.rules.quorum import members, quorum_status, tally_of
+from hvgui.cluster.rules.quorum import members
 from hvgui.cluster.rules.versions import has_next, needs_slat, next_release, runs_version, version_of
 from hvgui.cluster.values.ids import NodeId, VmId
-from hvgui.cluster.values.units import format_bytes
+from hvgui.cluster.values.units import format_bytes, format_seconds
 from hvgui.requests.checks.drain_checks import bound_vms, is_saved_by_drains, pool_problems, saved_problems, still_there
+from hvgui.requests.checks.host_rules import restarts_to_move
+from hvgui.requests.checks.maintenance_checks import (
+    FEWER_AT_ONCE,
+    batch_names,
+    interruption_text,
+    interruptions,
+    restart_problems,
+    together_problems,
+)
 from hvgui.requests.checks.pool_checks import heals_by_itself, unhealthy_problems
-from hvgui.requests.core.powershell import comment, is_2012, is_2016, on_drives, on_node, quoted_list, steps
+from hvgui.requests.core.powershell import (
+    comment,
+    get_vm,
+    indented,
+    is_2012,
+    is_2016,
+    on_drives,
+    on_node,
+    on_role,
+    quoted,
+    quoted_list,
+    role_name,
+    steps,
+    stop_if,
+)
 from hvgui.requests.core.problems import Problem, blockers, vm_names, warning
 from hvgui.requests.core.request import Request, node_name, node_names
 from hvgui.requests.nodes.membership import AddNode
@@ -24,27 +49,65 @@ RESTART_MINUTES = 45
 """How long a real node may take to restart and join: firmware, updates and all."""
 UNTIL_RESTARTED = f"-Wait -For PowerShell -Timeout {60 * RESTART_MINUTES} -ErrorAction Stop"
 """The parameters of Restart-Computer that wait for it."""
+USUAL_SPREAD = 0.25
+"""By how much the times to install and restart differ from one node and night to another: an estimate."""
+MAX_SPREAD = 0.9
+_REBOOT_TIMEOUT_MINUTES = 15
+"""What Cluster-Aware Updating allows for a restart. A restart that is planned to be long gets as much on top."""
 _LONGEST_SECONDS = 7 * 86_400.0
 _PER_NODE = ("cannot-leave", "anti-affinity-conflict", "restarted-by-drain", "hosts-overridden")
 """Warnings of each drain that name VMs that stay or are interrupted."""
 
 INSTALLATION_SECONDS = 2700.0
 """What a clean installation of a node takes, with its drivers and its return to the cluster."""
+_NODE = "Get-ClusterNode -Name $node"
 _STORAGE_JOBS = (
-    "Get-StorageJob -CimSession $node | Where-Object { 'New', 'Running', 'Suspended' -contains $_.JobState }"
+    "Get-StorageJob -CimSession $node | Where-Object { "
+    "'Completed', 'Terminated', 'Killed', 'Exception' -notcontains $_.JobState }"
 )
 
 
 class PatchNodes(Request, frozen=True, tag="patch-nodes"):
-    """Drain, restart and resume one node after the other. The plan stops at a node that can't be drained."""
+    """Drain, update, restart and resume one node after the other, or several at once."""
 
     nodes: tuple[NodeId, ...] = ()
     """In this order; empty: every node that is up, in the order of their numbers."""
     restarts: bool = True
     offline_seconds: float = 300.0
-    """How long a node is off before it boots again."""
+    """How long a node is off before it boots again. It only counts without `restart_seconds`."""
     failback: bool = True
     """Whether the VMs of each node return to it before the next one is drained, as in Cluster-Aware Updating."""
+    install_seconds: float = 0.0
+    """How long a drained node installs its updates. It is up and paused meanwhile."""
+    restart_seconds: float | None = None
+    """From the command to restart until the node has joined the cluster again, as a transcript measures it."""
+    spread: float = 0.0
+    """The share by which each node's two times may be shorter or longer, depending on the seed."""
+    at_once: int = 1
+    """How many nodes make a batch. They take each step together, and the next batch begins when all are done."""
+    repair_wait: RepairWait = RepairWait.BEFORE_NEXT_DRAIN
+    unmovable: Unmovable = Unmovable.STOP_PLAN
+    protected: tuple[VmId, ...] = ()
+    """VMs that must not be interrupted. The plan stops rather than save them or shut them down."""
+    restart_timeout_seconds: float | None = None
+    """How long the plan waits for a node that restarts before it stops. None: see `restart_limit_seconds`."""
+    stays_down: tuple[NodeId, ...] = ()
+    """A simulated failure: these nodes don't come back from their restart."""
+    also_fails: tuple[NodeId, ...] = ()
+    """A simulated failure, as two nodes: when the first has shut down for its turn, the second crashes."""
+
+    @property
+    def longest_restart_seconds(self) -> float:
+        """Return how long a restart takes at most, with any seed."""
+        usual = self.offline_seconds + NODE_BOOT_SECONDS if self.restart_seconds is None else self.restart_seconds
+        return usual * (1.0 + self.spread)
+
+    @property
+    def restart_limit_seconds(self) -> float:
+        """Return how long the plan and its PowerShell wait for a node that restarts."""
+        if self.restart_timeout_seconds is not None:
+            return self.restart_timeout_seconds
+        return 60.0 * max(RESTART_MINUTES, math.ceil(self.longest_restart_seconds / 60.0) + _REBOOT_TIMEOUT_MINUTES)
 
     def title(self, cluster: Cluster) -> str:
         names = node_names(cluster, self.nodes) if self.nodes else "all nodes"
@@ -54,8 +117,13 @@ class PatchNodes(Request, frozen=True, tag="patch-nodes"):
         """Return the nodes in the order in which they are updated."""
         return self.nodes or tuple(node.id for node in cluster.nodes.values() if node.is_up)
 
+    def batches(self, cluster: Cluster) -> tuple[tuple[NodeId, ...], ...]:
+        """Return the groups of nodes that are updated together, in their order."""
+        nodes, size = self.meant(cluster), max(1, self.at_once)
+        return tuple(nodes[first : first + size] for first in range(0, len(nodes), size))
+
     def check(self, cluster: Cluster) -> tuple[Problem, ...]:
-        unknown = [node for node in self.nodes if node not in cluster.nodes]
+        unknown = [node for node in (*self.nodes, *self.stays_down, *self.also_fails) if node not in cluster.nodes]
         if unknown:
             return (Problem("no-such-node", f"{node_name(cluster, unknown[0])} wasn't found in this cluster."),)
         if len(set(self.nodes)) < len(self.nodes):
@@ -66,11 +134,32 @@ class PatchNodes(Request, frozen=True, tag="patch-nodes"):
                     "plan-runs", "Maintenance is already in progress.", "Wait until it has finished, or cancel it."
                 ),
             )
-        if not 0.0 <= self.offline_seconds <= _LONGEST_SECONDS:
-            return (Problem("offline", "A node can't be off for longer than a week."),)
+        if wrong := next(self._choice_problems(cluster), None):
+            return (wrong,)
         if not self.meant(cluster):
             return (Problem("no-node", "No nodes are up.", "Bring a node up first."),)
         return tuple(self._node_problems(cluster))
+
+    def _choice_problems(self, cluster: Cluster) -> Iterator[Problem]:
+        if not 0.0 <= self.offline_seconds <= _LONGEST_SECONDS:
+            yield Problem("offline", "A node can't be off for longer than a week.")
+        if not 0.0 <= self.install_seconds <= _LONGEST_SECONDS:
+            yield Problem("install", "The time to install isn't valid.", "Enter up to a week.")
+        for code, what, seconds in (
+            ("restart", "time to restart", self.restart_seconds),
+            ("restart-timeout", "time limit for a restart", self.restart_timeout_seconds),
+        ):
+            if seconds is not None and not 1.0 <= seconds <= _LONGEST_SECONDS:
+                yield Problem(code, f"The {what} isn't valid.", "Enter a second to a week.")
+        if not 0.0 <= self.spread <= MAX_SPREAD:
+            yield Problem("spread", "The spread of the times isn't valid.", f"Enter 0 to {100 * MAX_SPREAD:.0f} %.")
+        if self.at_once < 1:
+            yield Problem("at-once", f"Can't update {self.at_once:,} nodes at once.", "Enter 1 or more.")
+        if self.also_fails and (len(self.also_fails), len(set(self.also_fails))) != (2, 2):
+            text = "The simulated failure needs two different nodes."
+            yield Problem("also-fails", text, "Name the node that restarts, and then the one that fails meanwhile.")
+        if (gone := next((vm for vm in self.protected if vm not in cluster.vms), None)) is not None:
+            yield Problem("no-such-vm", f"Virtual machine no. {gone} wasn't found in this cluster.")
 
     def _node_problems(self, cluster: Cluster) -> Iterator[Problem]:
         unhealthy = unhealthy_problems(cluster)
@@ -81,12 +170,19 @@ class PatchNodes(Request, frozen=True, tag="patch-nodes"):
         for number, node in enumerate(self.meant(cluster)):
             found = tuple(one for one in DrainNode(node).check(cluster) if one not in unhealthy)
             yield from (one for one in blockers(found) if one.code != "no-other" or not number)
-            yield from (problem for problem in found if problem.code in _PER_NODE)
+            yield from (self._as_planned(problem) for problem in found if problem.code in _PER_NODE)
+        yield from islice((one for batch in self.batches(cluster) for one in together_problems(cluster, batch)), 1)
+        if interrupted := interruptions(cluster, self.meant(cluster), self.protected, restarts=self.restarts):
+            yield warning("protected", interruption_text(cluster, interrupted), "Maintenance stops before that.")
         yield from saved_problems(cluster, self._saved(cluster))
         yield from self._room(cluster)
         yield from pool_problems(cluster)
         if self.restarts:
-            yield from self._votes(cluster)
+            yield from islice((one for batch in self.batches(cluster) for one in restart_problems(cluster, batch)), 1)
+            if self.longest_restart_seconds > self.restart_limit_seconds:
+                takes, limit = format_seconds(self.longest_restart_seconds), format_seconds(self.restart_limit_seconds)
+                text = f"A restart takes up to {takes}, but maintenance stops if a node isn't back after {limit}."
+                yield warning("restart-timeout", text, "Raise the time limit.")
             apart = [vm.id for vm in cluster.vms.values() if not vm.highly_available and vm.state.holds_memory]
             apart = [vm for vm in apart if cluster.vms[vm].owner in self.meant(cluster)]
             if apart:
@@ -96,6 +192,17 @@ class PatchNodes(Request, frozen=True, tag="patch-nodes"):
                     f"{'It is' if one else 'They are'} stopped while the node restarts, and started again afterwards."
                 )
                 yield warning("not-clustered", f"{text} {then}")
+
+    def _as_planned(self, problem: Problem) -> Problem:
+        """Return a warning of a drain, with what the plan does about VMs that can't leave."""
+        if problem.code != "cannot-leave" or self.unmovable is Unmovable.STOP_PLAN:
+            return problem
+        return warning(problem.code, f"{problem.message} {self._stops_text}", problem.remedy)
+
+    @property
+    def _stops_text(self) -> str:
+        stopped = "saved" if self.unmovable is Unmovable.SAVE else "shut down"
+        return f"Virtual machines that can't move are {stopped} until their node is back."
 
     def _saved(self, cluster: Cluster) -> list[VmId]:
         """Return the VMs whose clients lose their connections because a drain saves them."""
@@ -110,78 +217,154 @@ class PatchNodes(Request, frozen=True, tag="patch-nodes"):
         """Check that the other nodes have enough memory for the VMs of a node. Nodes that were updated before it can
         host VMs again by then."""
         free = {node: max(0, cluster.free_bytes_on(node)) for node, one in cluster.nodes.items() if one.takes_vms}
-        for node in self.meant(cluster):
-            leaving = (cluster.vms[vm] for vm in cluster.vms_on(node) if cluster.vms[vm].highly_available)
-            wanted = sum(vm.assigned_bytes for vm in leaving)
-            there = sum(size for one, size in free.items() if one != node)
+        for batch in self.batches(cluster):
+            vms = (cluster.vms[vm] for node in batch for vm in cluster.vms_on(node))
+            wanted = sum(vm.assigned_bytes for vm in vms if vm.highly_available)
+            there = sum(size for one, size in free.items() if one not in batch)
             if wanted > there:
                 text = (
-                    f"{node_name(cluster, node)} has virtual machines with {format_bytes(wanted)} of memory to move, "
-                    "and the other nodes have"
+                    f"{batch_names(cluster, batch)} {'has' if len(batch) == 1 else 'have'} virtual machines with "
+                    f"{format_bytes(wanted)} of memory to move, and the other nodes have {format_bytes(there)} "
+                    "available."
                 )
-                text = f"{text} {format_bytes(there)} available."
-                yield warning(
-                    "no-room",
-                    text,
-                    "Shut down some virtual machines first. Maintenance stops if a node can't be drained.",
-                )
-            free[node] = max(0, cluster.free_bytes_on(node))
-
-    def _votes(self, cluster: Cluster) -> Iterator[Problem]:
-        now = quorum_status(cluster)
-        for node in self.meant(cluster):
-            left = [one for one in now.active if one != node]
-            votes = tally_of(cluster, left, with_witness=now.has_witness)
-            if not votes.has_quorum and not cluster.profile.features.dynamic_quorum:
-                text = f"Can't restart {node_name(cluster, node)} because the cluster would lose quorum ({votes})."
-                yield Problem("stops-cluster", text, "Bring other nodes up first, or configure a quorum witness.")
-                return
+                if self.unmovable is not Unmovable.STOP_PLAN:
+                    yield warning("no-room", f"{text} {self._stops_text}")
+                elif len(batch) > 1:
+                    yield Problem("batch-no-room", text, FEWER_AT_ONCE)
+                else:
+                    remedy = "Shut down some virtual machines first. Maintenance stops if a node can't be drained."
+                    yield warning("no-room", text, remedy)
+            free.update((node, max(0, cluster.free_bytes_on(node))) for node in batch)
 
     def powershell(self, cluster: Cluster) -> str:
         """See Request.powershell. Cluster-Aware Updating can't do this for some of the nodes, hence a loop."""
-        names = quoted_list(node_name(cluster, node) for node in self.meant(cluster))
-        if is_2012(cluster):
-            repairs = "Get-VirtualDisk -CimSession $node | Where-Object { $_.HealthStatus -ne 'Healthy' }"
-            leave: tuple[str, ...] = (
-                f"    while ((Get-Cluster).S2DEnabled -and ({repairs})) {{ Start-Sleep -Seconds 30 }}"
-                if is_2016(cluster)
-                else "",
-                "    Suspend-ClusterNode -Name $node -Drain -Wait -ErrorAction Stop",
-            )
-            restart: tuple[str, ...] = (f"    Restart-Computer -ComputerName $node -Force {UNTIL_RESTARTED}",)
-        else:
-            leave = (
-                "    Suspend-ClusterNode -Name $node",
-                f"    $resources = @(Get-ClusterNode -Name $node | {VM_RESOURCES})" if self.failback else "",
-                f"    Get-ClusterNode -Name $node | {VMS_LEAVE}",
-            )
-            restart = (
-                "    Restart-Computer -ComputerName $node -Force",
-                "    Start-Sleep -Seconds 120  # until Windows is down",
-            )
-        back = "    while ((Get-ClusterNode -Name $node).State -eq 'Down') { Start-Sleep -Seconds 10 }"
-        has_pool = cluster.pool.exists
-        return steps(
-            f"foreach ($node in {names}) {{",
-            *leave,
-            f"    {on_drives(cluster, 'Enable-StorageMaintenanceMode', '$node')}" if has_pool else "",
-            *((*restart, back) if self.restarts else ('    Read-Host -Prompt "Maintain $node, then press Enter"',)),
-            f"    {on_drives(cluster, 'Disable-StorageMaintenanceMode', '$node')}" if has_pool else "",
-            *self._resume(cluster),
-            f"    do {{ Start-Sleep -Seconds 30 }} while ({_STORAGE_JOBS})" if has_pool else "",
-            "}",
-        )
+        return _Loop(self, cluster).text()
 
-    def _resume(self, cluster: Cluster) -> tuple[str, ...]:
-        """Return the end of the loop. Roles that fail back are waited for, because the next drain needs their room."""
-        resume = "    Resume-ClusterNode -Name $node"
-        if not self.failback:
-            return (resume,)
+
+class _Loop:
+    """The PowerShell loop of a plan. A part has lines for one `$node`, and is run for each node of a batch."""
+
+    def __init__(self, request: PatchNodes, cluster: Cluster) -> None:
+        self._plan, self._cluster = request, cluster
+        self._batches = request.batches(cluster)
+        self._is_batched = any(len(batch) > 1 for batch in self._batches)
+        self._stops = request.unmovable is not Unmovable.STOP_PLAN
+        self._has_pool = cluster.pool.exists
+        self._repairs_first = self._has_pool and request.repair_wait is RepairWait.BEFORE_FAILBACK
+        # The cluster only knows where the VMs came from until the node is resumed, and not at all before 2012.
+        self._moves_back = request.failback and (self._repairs_first or not is_2012(cluster))
+
+    def text(self) -> str:
+        """Return the whole loop."""
+        cluster = self._cluster
+        names = [quoted_list(node_name(cluster, node) for node in batch) for batch in self._batches]
+        if not self._is_batched:
+            head = f"foreach ($node in {', '.join(names)}) {{"
+        else:
+            # A leading comma keeps a single batch from being taken for the list of batches.
+            head = f"foreach ($batch in {',' * (len(names) == 1)}{', '.join(f'@({one})' for one in names)}) {{"
+        tables = (name for name, is_used in (("resources", self._moves_back), ("stopped", self._stops)) if is_used)
+        body = (*self._drain(), *self._work(), *self._resume())
+        return steps(*(f"${name} = @{{}}" for name in tables), head, *indented(*body), "}")
+
+    def _each(self, *lines: str) -> tuple[str, ...]:
+        if self._is_batched and any(lines):
+            return ("foreach ($node in $batch) {", *indented(*lines), "}")
+        return lines
+
+    def _drain(self) -> Iterator[str]:
+        cluster = self._cluster
+        if is_2016(cluster):
+            repairs = "Get-VirtualDisk -CimSession $node | Where-Object { $_.HealthStatus -ne 'Healthy' }"
+            yield from self._each(f"while ((Get-Cluster).S2DEnabled -and ({repairs})) {{ Start-Sleep -Seconds 30 }}")
+        yield from self._each(
+            *self._guard(),
+            "Suspend-ClusterNode -Name $node" if self._is_batched or not is_2012(cluster) else "",
+            f"$resources[$node] = @({_NODE} | {VM_RESOURCES})" if self._moves_back else "",
+        )
+        drain = "Suspend-ClusterNode -Name $node -Drain"
+        if not is_2012(cluster):
+            yield from self._each(f"{_NODE} | {VMS_LEAVE}")
+        elif self._is_batched or self._stops:
+            yield from self._each(drain)
+            yield from self._each(f"while (({_NODE}).DrainStatus -eq 'InProgress') {{ Start-Sleep -Seconds 5 }}")
+        if self._stops:
+            yield from self._each(*self._stop_unmovable())
         if is_2012(cluster):
-            moving = "Get-ClusterGroup | Where-Object { $_.State -eq 'Pending' }"
-            return f"{resume} -Failback Immediate", f"    do {{ Start-Sleep -Seconds 10 }} while ({moving})"
+            # After a drain without waiting, this finds nothing to move, or fails.
+            yield from self._each(f"{drain} -Wait -ErrorAction Stop")
+
+    def _is_protected(self, vms: Iterable[VmId]) -> str:
+        names = quoted_list(role_name(self._cluster, vm) for vm in vms)
+        return f"Where-Object {{ @({names}) -contains $_.OwnerGroup.Name }}"
+
+    def _guard(self) -> Iterator[str]:
+        """Stop at a node whose turn would interrupt a VM that must not be interrupted."""
+        plan, cluster = self._plan, self._cluster
+        for node in plan.meant(cluster) if plan.protected else ():
+            if node in cluster.nodes and (
+                found := interruptions(cluster, (node,), plan.protected, restarts=plan.restarts)
+            ):
+                yield stop_if(f"$node -eq {quoted(node_name(cluster, node))}", interruption_text(cluster, found))
+
+    def _stop_unmovable(self) -> Iterator[str]:
+        yield f"$stopped[$node] = @({_NODE} | {VM_RESOURCES} | Where-Object {{ $_.State -eq 'Online' }})"
+        if self._plan.protected:
+            left = f"$stopped[$node] | {self._is_protected(self._plan.protected)}"
+            yield stop_if(left, "A virtual machine that must not be interrupted can't leave its node.")
+        saves, vms = (
+            self._plan.unmovable is Unmovable.SAVE,
+            "$stopped[$node] | ForEach-Object { Get-VM -ClusterObject $_ }",
+        )
+        if not is_2012(self._cluster):
+            prompt = f"{'Save' if saves else 'Shut down'} the VMs that are left on $node, then press Enter"
+            yield f'if ($stopped[$node]) {{ Read-Host -Prompt "{prompt}" }}'
+        elif saves and is_2016(self._cluster):
+            stop = "if (Get-VMAssignableDevice -VM $_) { Stop-VM -VM $_ -Force } else { Save-VM -VM $_ }"
+            yield f"{vms} | ForEach-Object {{ {stop} }}"
+        else:
+            yield f"{vms} | ForEach-Object {{ {'Save-VM -VM $_' if saves else 'Stop-VM -VM $_ -Force'} }}"
+
+    def _work(self) -> Iterator[str]:
+        plan, nodes = self._plan, "$batch" if self._is_batched else "$node"
+        if plan.install_seconds and plan.restarts:
+            yield f'Read-Host -Prompt "Install the updates on {nodes}, then press Enter"'
+        yield from self._storage_mode("Enable")
+        if plan.restarts:
+            seconds = math.ceil(plan.restart_limit_seconds)
+            yield f"$end = (Get-Date).AddSeconds({seconds})"
+            restart = f"Restart-Computer -ComputerName {nodes} -Force"
+            if is_2012(self._cluster):
+                yield f"{restart} -Wait -For PowerShell -Timeout {seconds} -ErrorAction Stop"
+            else:
+                yield from (restart, "Start-Sleep -Seconds 120  # until Windows is down")
+            late = 'if ((Get-Date) -gt $end) { throw "$node is not back from its restart." }'
+            is_away = f"'Down', 'Joining' -contains ({_NODE}).State"
+            yield from self._each(f"while ({is_away}) {{ {late}; Start-Sleep -Seconds 10 }}")
+        else:
+            yield f'Read-Host -Prompt "Maintain {nodes}, then press Enter"'
+        yield from self._storage_mode("Disable")
+
+    def _storage_mode(self, verb: str) -> tuple[str, ...]:
+        return self._each(on_drives(self._cluster, f"{verb}-StorageMaintenanceMode", "$node") if self._has_pool else "")
+
+    def _resume(self) -> Iterator[str]:
+        """Yield the end of the loop. Roles that fail back are waited for, because the next drain needs their room."""
+        fails_back = self._plan.failback and not self._moves_back
+        yield from self._each(f"Resume-ClusterNode -Name $node{' -Failback Immediate' if fails_back else ''}")
+        if fails_back:
+            yield "do { Start-Sleep -Seconds 10 } while (Get-ClusterGroup | Where-Object { $_.State -eq 'Pending' })"
+        if self._stops:
+            roles = "$stopped[$node] | ForEach-Object { Get-ClusterGroup -Name $_.OwnerGroup.Name }"
+            elsewhere = "Where-Object { $_.OwnerNode.Name -ne $node }"
+            yield from self._each(
+                f"{roles} | {elsewhere} | ForEach-Object {{ Move-ClusterGroup -InputObject $_ -Node $node }}",
+                "$stopped[$node] | ForEach-Object { Start-ClusterGroup -InputObject $_.OwnerGroup }",
+            )
+        repaired = self._each(f"do {{ Start-Sleep -Seconds 30 }} while ({_STORAGE_JOBS})" if self._has_pool else "")
         move = "Move-ClusterVirtualMachineRole -InputObject $_.OwnerGroup -Node $node"
-        return resume, f"    $resources | ForEach-Object {{ {move} }}"
+        moved = self._each(f"$resources[$node] | ForEach-Object {{ {move} }}" if self._moves_back else "")
+        yield from (*repaired, *moved) if self._repairs_first else (*moved, *repaired)
 
 
 class CancelMaintenance(Request, frozen=True, tag="cancel-maintenance"):
@@ -283,9 +466,26 @@ class UpgradeNodes(PatchNodes, frozen=True, tag="upgrade-nodes"):
         if _next(cluster) is None:
             return comment(f"Windows Server {cluster.profile.title} doesn't support rolling upgrades.")
         found: list[str] = []
-        for node in self.meant(cluster):
-            found += (on_node(cluster, "Suspend-ClusterNode", node, "-Drain -Wait"), *installation_of(cluster, node))
+        for batch in self.batches(cluster):
+            found += (on_node(cluster, "Suspend-ClusterNode", node) for node in batch if len(batch) > 1)
+            resting = self._resting(cluster, batch)
+            found += (self._stop(cluster, vm) for vm in resting)
+            found += (on_node(cluster, "Suspend-ClusterNode", node, "-Drain -Wait") for node in batch)
+            # Each step is taken for all nodes of the batch before the next one.
+            found += (
+                line for step in zip(*(installation_of(cluster, node) for node in batch), strict=True) for line in step
+            )
+            found += (on_role(cluster, vm, "Start-ClusterGroup") for vm in resting)
         return steps(*found) or comment(f"All nodes already run {name_of_next(cluster)}.")
+
+    def _resting(self, cluster: Cluster, batch: Iterable[NodeId]) -> list[VmId]:
+        """Return the VMs that the plan stops because no other node can host them."""
+        nodes = [node for node in batch if node in cluster.nodes and self.unmovable is not Unmovable.STOP_PLAN]
+        return [vm for node in nodes for vm in bound_vms(cluster, node) if vm not in self.protected]
+
+    def _stop(self, cluster: Cluster, vm: VmId) -> str:
+        saves = self.unmovable is Unmovable.SAVE and not restarts_to_move(cluster.vms[vm])
+        return f"{get_vm(cluster, vm)} | {'Save-VM' if saves else 'Stop-VM -Force'}"
 
 
 class UpdateFunctionalLevel(Request, frozen=True, tag="update-functional-level"):

@@ -14,7 +14,7 @@ from msgspec.structs import replace
 from engine_world import NODE1, Lab, guest, lab_record
 from hvgui.cluster.records.balancing import LoadWatch, PowerSaving, PowerStep, WatchMode, saved_kilowatt_hours
 from hvgui.cluster.records.changes import ClusterRecord
-from hvgui.cluster.records.nodes import NodeState
+from hvgui.cluster.records.nodes import NODE_BOOT_SECONDS, NodeState
 from hvgui.cluster.records.storage import Lun, LunUse, VirtualDisk
 from hvgui.cluster.records.vm_settings import CurveKind, LoadCurve
 from hvgui.cluster.records.vms import VirtualMachine, VmState
@@ -23,7 +23,6 @@ from hvgui.cluster.rules.quorum import quorum_status
 from hvgui.cluster.values.ids import LunId, NodeId, SanId, VmId
 from hvgui.cluster.values.units import GIB
 from hvgui.engine.metrics import metrics_sample
-from hvgui.engine.procedures.nodes.failures import NODE_BOOT_SECONDS
 from hvgui.engine.run import advance_to, apply
 from hvgui.engine.saving.saved_world import restore, snapshot
 from hvgui.engine.state.world import Recorder, World

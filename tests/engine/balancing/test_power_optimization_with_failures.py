@@ -14,11 +14,11 @@ from engine_world import NODE1, Lab, guest, lab_record
 from failover_labs import PATIENT
 from hvgui.cluster.records.balancing import LoadWatch, PowerSaving, WatchMode
 from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.nodes import NODE_BOOT_SECONDS
 from hvgui.cluster.records.vm_settings import LoadCurve
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.values.ids import NodeId
 from hvgui.engine.new_world import new_world
-from hvgui.engine.procedures.nodes.failures import NODE_BOOT_SECONDS
 from hvgui.engine.run import advance_to, apply
 from hvgui.engine.saving.saved_world import restore, snapshot
 from hvgui.engine.state.world import Recorder, World

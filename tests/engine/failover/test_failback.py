@@ -9,13 +9,13 @@ from msgspec.structs import replace
 
 from engine_world import NODE1, NODE2, NODE3, VM, Lab, guest
 from failover_labs import failover_lab, machine, vm_locations
+from hvgui.cluster.records.nodes import NODE_BOOT_SECONDS
 from hvgui.cluster.records.storage import LunUse, VirtualDisk
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vms import Failback, FailoverPolicy, Priority, VirtualMachine, VmState
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import GIB
 from hvgui.engine.automation.failback import seconds_to_window
-from hvgui.engine.procedures.nodes.failures import NODE_BOOT_SECONDS
 from hvgui.engine.run import advance_to
 from hvgui.engine.saving.saved_world import restore, snapshot
 from hvgui.engine.state.world import Recorder

@@ -9,7 +9,7 @@ from msgspec.structs import replace
 
 from engine_world import NODE1, NODE2, NODE3, VM, Lab, guest, lab_record
 from failover_labs import BOOT, MOVE, PATIENT, failover_lab, machine, node_states, vm_locations
-from hvgui.cluster.records.nodes import NodeState
+from hvgui.cluster.records.nodes import NODE_BOOT_SECONDS, NodeState
 from hvgui.cluster.records.quorum import HeartbeatSettings
 from hvgui.cluster.records.storage import LunUse, VirtualDisk
 from hvgui.cluster.records.tasks import TaskKind, TaskState
@@ -18,7 +18,6 @@ from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import GIB
 from hvgui.engine.cluster_service import failover
 from hvgui.engine.new_world import new_world
-from hvgui.engine.procedures.nodes.failures import NODE_BOOT_SECONDS
 from hvgui.engine.run import advance_to
 from hvgui.engine.saving.saved_world import restore, snapshot
 from hvgui.engine.state.world import Recorder, World

@@ -10,7 +10,7 @@ from msgspec.structs import replace
 
 from engine_world import CLIENTS, MIGRATION, NODE1, NODE2, NODE3, VM, Lab, guest, lab_record
 from failover_labs import BOOT, MOVE, PATIENT, failover_lab, machine, node_states, vm_locations
-from hvgui.cluster.records.nodes import NodeState, ServiceState
+from hvgui.cluster.records.nodes import NODE_BOOT_SECONDS, NodeState, ServiceState
 from hvgui.cluster.records.quorum import HeartbeatSettings, QuorumModel, QuorumSettings, Tally
 from hvgui.cluster.records.storage import Lun, LunUse
 from hvgui.cluster.records.vms import VmState
@@ -20,7 +20,7 @@ from hvgui.cluster.rules.quorum import quorum_status
 from hvgui.cluster.values.ids import LunId, NodeId, SanId, VmId
 from hvgui.cluster.values.units import GIB
 from hvgui.engine.cluster_service.membership import REJOIN_SECONDS
-from hvgui.engine.procedures.nodes.failures import HANG_SECONDS, NODE_BOOT_SECONDS
+from hvgui.engine.procedures.nodes.failures import HANG_SECONDS
 from hvgui.engine.run import advance_to, apply
 from hvgui.engine.saving.saved_world import restore, snapshot
 from hvgui.engine.state.world import Recorder

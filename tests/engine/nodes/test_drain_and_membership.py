@@ -8,7 +8,7 @@ from msgspec.structs import replace
 from engine_world import CLIENTS, MIGRATION, NODE1, NODE2, NODE3, VM, Lab, guest, lab_record
 from failover_labs import failover_lab, machine, node_states, vm_locations
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.nodes import DrainState, NodeState, ServiceState
+from hvgui.cluster.records.nodes import NODE_BOOT_SECONDS, DrainState, NodeState, ServiceState
 from hvgui.cluster.records.storage import VirtualDisk
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vms import Priority, VmState
@@ -17,7 +17,6 @@ from hvgui.cluster.rules.quorum import members, quorum_status
 from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
 from hvgui.cluster.values.units import GIB
 from hvgui.engine.cluster_service.membership import REJOIN_SECONDS
-from hvgui.engine.procedures.nodes.failures import NODE_BOOT_SECONDS
 from hvgui.engine.run import advance_to
 from hvgui.engine.saving.saved_world import restore, snapshot
 from hvgui.engine.state.world import Recorder

@@ -7,7 +7,7 @@ from msgspec.structs import replace
 
 from engine_world import NODE1, NODE2, NODE3, VM, guest, lab_record
 from failover_labs import failover_lab, node_states, vm_locations
-from hvgui.cluster.records.nodes import DrainState, NodeState
+from hvgui.cluster.records.nodes import NODE_BOOT_SECONDS, DrainState, NodeState
 from hvgui.cluster.records.quorum import QuorumModel, QuorumSettings
 from hvgui.cluster.records.settings import PlanState, PlanStep
 from hvgui.cluster.records.tasks import TaskKind, TaskState
@@ -15,7 +15,6 @@ from hvgui.cluster.records.vms import Priority, VmState
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.engine.new_world import new_world
-from hvgui.engine.procedures.nodes.failures import NODE_BOOT_SECONDS
 from hvgui.engine.run import advance_to, is_quiet
 from hvgui.engine.saving.saved_world import restore, snapshot
 from hvgui.engine.state.world import Recorder

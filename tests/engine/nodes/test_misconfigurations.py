@@ -7,13 +7,12 @@ from msgspec.structs import replace
 
 from engine_world import NODE1, NODE2, Lab, guest
 from failover_labs import failover_lab, node_states, vm_locations
-from hvgui.cluster.records.nodes import NodeState
+from hvgui.cluster.records.nodes import NODE_BOOT_SECONDS, NodeState
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.rules.misconfigurations import Misconfiguration, is_misconfigured
 from hvgui.cluster.values.ids import NodeId
 from hvgui.engine.cluster_service.membership import REJOIN_SECONDS
-from hvgui.engine.procedures.nodes.failures import NODE_BOOT_SECONDS
 from hvgui.engine.run import advance_to
 from hvgui.engine.saving.saved_world import restore, snapshot
 from hvgui.engine.state.world import Recorder

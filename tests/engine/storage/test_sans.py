@@ -6,6 +6,7 @@ import pytest
 from msgspec.structs import replace
 
 from engine_world import NODE1, NODE2, NODE3, VM, Lab, guest
+from hvgui.cluster.records.nodes import NODE_BOOT_SECONDS
 from hvgui.cluster.records.storage import VolumeState
 from hvgui.cluster.records.tasks import TaskKind, TaskState
 from hvgui.cluster.records.vms import VmState
@@ -13,7 +14,6 @@ from hvgui.cluster.releases.profiles import DEFAULT_PROFILE, PROFILES
 from hvgui.cluster.rules.consistency import inconsistencies
 from hvgui.cluster.rules.storage_access import Access, volume_access, volume_state
 from hvgui.cluster.values.ids import VmId
-from hvgui.engine.procedures.nodes.failures import NODE_BOOT_SECONDS
 from hvgui.engine.saving.saved_world import restore, snapshot
 from hvgui.engine.storage.coordinators import COORDINATOR_MOVE_SECONDS
 from hvgui.requests.core.problems import blockers

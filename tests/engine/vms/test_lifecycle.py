@@ -7,7 +7,7 @@ import pytest
 from msgspec.structs import replace
 
 from engine_world import CLIENTS, LINK, MIGRATION, NODE1, NODE2, VM, Lab, guest, lab_record
-from hvgui.cluster.records.nodes import NodeState
+from hvgui.cluster.records.nodes import NODE_BOOT_SECONDS, NodeState
 from hvgui.cluster.records.tasks import Phase, TaskState
 from hvgui.cluster.records.vm_settings import Clients, Load, LoadCurve, MemoryRegion, VideoStream
 from hvgui.cluster.records.vms import VmState
@@ -17,7 +17,6 @@ from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import GIB, MIB
 from hvgui.engine.metrics import metrics_sample, migration_progress, stream_progress
 from hvgui.engine.new_world import new_world
-from hvgui.engine.procedures.nodes.failures import NODE_BOOT_SECONDS
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.network.cluster_networks import CutLink, RestoreLink
 from hvgui.requests.nodes.failures import CrashNode, PowerOnNode

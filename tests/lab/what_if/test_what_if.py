@@ -16,7 +16,7 @@ import hvgui
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.balancing import LoadWatch, PowerSaving, WatchMode
 from hvgui.cluster.records.failover import GroupSet, GroupSets
-from hvgui.cluster.records.nodes import NodeState, ServiceState
+from hvgui.cluster.records.nodes import NODE_BOOT_SECONDS, NodeState, ServiceState
 from hvgui.cluster.records.vm_settings import Clients, Load, LoadCurve
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.releases.profiles import DEFAULT_PROFILE, PROFILES
@@ -24,7 +24,6 @@ from hvgui.cluster.results.what_if import RoomLeft, VmFate, WhatIfCase, WhatIfKi
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.engine.balancing.n_minus_1 import Scarce, more_like
 from hvgui.engine.new_world import new_world
-from hvgui.engine.procedures.nodes.failures import NODE_BOOT_SECONDS
 from hvgui.engine.run import advance_to, apply
 from hvgui.engine.saving.saved_world import snapshot
 from hvgui.engine.state.world import Recorder, World

@@ -14,6 +14,7 @@ from every_request import ONE_OF_EACH
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.network import SwitchKind
 from hvgui.cluster.records.quorum import QuorumModel
+from hvgui.cluster.records.settings import Unmovable
 from hvgui.cluster.records.snapshots import Snapshot
 from hvgui.cluster.records.storage import Controller, DiskKind
 from hvgui.cluster.records.vm_settings import DeviceKind, HostDevice, MemorySettings
@@ -73,6 +74,8 @@ _FURTHER = (
     NewVm("new", "", _ONE, vcpus=2, volume=_VOLUME, is_fixed=True, iso="C:\\ISO\\a.iso", switch="VMs", then_start=True),
     NewVm("new", "", _ONE, size_bytes=0, generation=2, iso="C:\\ISO\\a.iso"),
     PatchNodes(),
+    PatchNodes(install_seconds=60.0, at_once=2, unmovable=Unmovable.SAVE, protected=(_VM,)),
+    PatchNodes(restarts=False, unmovable=Unmovable.SHUT_DOWN),
     SetOwners(_VM),
     SetFailoverPolicy(_VM),
     *(SetQuorum(model) for model in QuorumModel),

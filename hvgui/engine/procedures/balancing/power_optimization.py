@@ -34,7 +34,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.labels import label
 from hvgui.cluster.records.balancing import PATIENCE, WINDOW_SAMPLES, LoadWatch, PowerStep, WatchedResource, WatchMode
 from hvgui.cluster.records.events import Level
-from hvgui.cluster.records.nodes import DrainState, NodeState, ServiceState
+from hvgui.cluster.records.nodes import NODE_BOOT_SECONDS, DrainState, NodeState, ServiceState
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.results.metrics import Column
@@ -51,7 +51,6 @@ from hvgui.engine.cluster_service.failover import home_for_resting
 from hvgui.engine.procedures import dispatch
 from hvgui.engine.procedures.migration.live_migration import make_optional
 from hvgui.engine.procedures.nodes import failures, membership, pause_and_drain
-from hvgui.engine.procedures.nodes.failures import NODE_BOOT_SECONDS
 from hvgui.engine.state.in_progress import DrainKind
 from hvgui.requests.checks.failover_placement import moving_group, refusal
 from hvgui.requests.core.problems import blockers, vm_names

@@ -13,6 +13,7 @@ from hvgui.cluster.values.ids import TaskId, VmId
 from hvgui.engine.procedures.migration.live_migration import make_optional
 from hvgui.engine.state.agenda import HANDLERS, handles
 from hvgui.engine.state.procedure import keep
+from hvgui.requests.checks.maintenance_checks import is_protected
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.failover.affinity import AddAffinityRule, RemoveAffinityRule, SetAffinityRule, SetAntiAffinity
 from hvgui.requests.migration.live_migration import LiveMigrate
@@ -67,7 +68,7 @@ def _follow(world: World, other: VmId, request: LiveMigrate | QuickMigrate | Mov
         take_along(world, live, task)
         return
     quick = QuickMigrate(other, request.to)
-    if not blockers(quick.check(world.cluster)):
+    if not is_protected(world.cluster, vm) and not blockers(quick.check(world.cluster)):
         take_along(world, quick, HANDLERS[QuickMigrate](world, quick))
         return
     text = f"{vm.name} stays on {world.cluster.nodes[vm.owner].name}, although an affinity rule keeps it together with"

@@ -18,7 +18,7 @@ from typing import TYPE_CHECKING
 from msgspec.structs import replace
 
 from hvgui.cluster.records.events import Level
-from hvgui.cluster.records.nodes import DrainState, NodeState, ServiceState
+from hvgui.cluster.records.nodes import NODE_BOOT_SECONDS, DrainState, NodeState, ServiceState
 from hvgui.cluster.records.vm_settings import StartAction
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.rules import connectivity
@@ -40,9 +40,6 @@ from hvgui.requests.nodes.failures import (
 
 if TYPE_CHECKING:
     from hvgui.engine.state.world import World
-
-NODE_BOOT_SECONDS = 180.0
-"""From the power button to a node that has joined its cluster: a server of 2009 checks its memory first."""
 
 HANG_SECONDS = 60.0
 """`ClusSvcHangTimeout`: the kernel stops the node if the Cluster service doesn't respond for this long."""
@@ -68,7 +65,7 @@ def crash_node(world: World, node: NodeId) -> None:
     world.regroup = True
 
 
-def power_on_node(world: World, node: NodeId) -> None:
+def power_on_node(world: World, node: NodeId, boot_seconds: float = NODE_BOOT_SECONDS) -> None:
     """Start a node. It joins the cluster when it has started."""
     membership.count_power_saved(world, node)
     record = world.cluster.nodes[node]
@@ -78,7 +75,7 @@ def power_on_node(world: World, node: NodeId) -> None:
     world.cluster.put(replace(record, state=NodeState.JOINING))
     world.joining[node] = world.now_ns
     world.tell("node-boots", f"{world.cluster.nodes[node].name} is starting", node=node)
-    due = world.now_ns + nanoseconds(NODE_BOOT_SECONDS)
+    due = world.now_ns + nanoseconds(boot_seconds)
     world.agenda.add(due, Class.NODE, NodeDue(node, world.now_ns))
     for vm in [world.cluster.vms[one] for one in world.cluster.vms_on(node)]:
         rests = vm.state in (VmState.OFF, VmState.SAVED) and vm.task is None and vm.can_run

@@ -1,38 +1,73 @@
-"""Rolling maintenance and rolling upgrades: drains, restarts and resumes one node after the other.
+"""Rolling maintenance and rolling upgrades: drains, updates, restarts and resumes one batch of nodes after the other.
+
+The nodes of a batch take each step together, as a script can do it: the next step begins when all have finished.
 
 ==========  ===================================  ==================================================================
 Step        What happens                         The node crashes, or can't be drained; a user resumes it
 ==========  ===================================  ==================================================================
 WAITING     the pool's volumes are repaired      the plan fails, as whenever the pool can't get healthy by itself
-DRAINING    its VMs move to other nodes, those   the plan fails, a node that works is resumed; the plan fails
-            that are not clustered are saved
-RESTARTING  it is off, boots, joins, starts      continues as soon as it is up again; continues
-            those again, is resumed
-RETURNING   its VMs move back, with failback     those that haven't yet stay where they are, and the plan continues
+DRAINING    its VMs move to other nodes; those   the plan fails, a node that works is resumed; the plan fails
+            that can't may be stopped
+INSTALLING  it is paused; in an upgrade, off     the plan fails; the plan fails
+RESTARTING  VMs that aren't clustered have been  continues as soon as it is up again, and fails at the time limit;
+            stopped. It is off, boots, joins,    continues
+            starts those again, is resumed
+REPAIRING   the pool repairs its drives, before  as in WAITING
+            or after RETURNING
+RETURNING   its VMs move back, with failback;    those that haven't yet stay where they are, and the plan continues
+            those that were stopped start
 ==========  ===================================  ==================================================================
+
+The plan's record notes when each step of each node began and ended. Forecasts, progress and results all read that.
 """
 
 from __future__ import annotations
 
+from collections.abc import Iterable, Mapping
 from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
 from hvgui.cluster.records.events import Level
-from hvgui.cluster.records.nodes import DrainState, NodeState
+from hvgui.cluster.records.nodes import NODE_BOOT_SECONDS, DrainState, NodeState
 from hvgui.cluster.records.quorum import usual_heartbeat
-from hvgui.cluster.records.settings import MaintenancePlan, PlanState, PlanStep
+from hvgui.cluster.records.settings import (
+    MaintenancePlan,
+    NodeOutcome,
+    NodeTurn,
+    PlanState,
+    PlanStep,
+    RepairWait,
+    StepTime,
+    Unmovable,
+)
+from hvgui.cluster.records.tasks import Phase, TaskKind
+from hvgui.cluster.records.vm_settings import StopAction
+from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.releases.profiles import capabilities
 from hvgui.cluster.rules.versions import next_release
-from hvgui.cluster.values.ids import NodeId
+from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import format_seconds, nanoseconds
+from hvgui.engine.cluster_service import failover
+from hvgui.engine.physics.randomness import RandomStream, uniform
+from hvgui.engine.procedures import dispatch
 from hvgui.engine.procedures.nodes import failures, membership, pause_and_drain, shutdown
+from hvgui.engine.procedures.vms import lifecycle
 from hvgui.engine.state import register
 from hvgui.engine.state.agenda import AgendaEntry, Class, handles
 from hvgui.engine.state.in_progress import DrainKind
-from hvgui.requests.checks.drain_checks import stay_texts, still_there
+from hvgui.requests.checks.drain_checks import bound_vms, not_clustered, stay_texts, still_there, why_it_stays
+from hvgui.requests.checks.maintenance_checks import (
+    batch_names,
+    interruption_text,
+    interruptions,
+    restart_problems,
+    together_problems,
+)
+from hvgui.requests.checks.migration_checks import neighbours
 from hvgui.requests.checks.pool_checks import heals_by_itself, unhealthy_problems
-from hvgui.requests.core.problems import blockers
+from hvgui.requests.checks.start_checks import start_problems
+from hvgui.requests.core.problems import blockers, vm_names
 from hvgui.requests.core.request import node_names
 from hvgui.requests.nodes.maintenance import CancelMaintenance, PatchNodes, UpdateFunctionalLevel, UpgradeNodes
 from hvgui.requests.nodes.pause_and_drain import DrainNode
@@ -40,12 +75,13 @@ from hvgui.requests.nodes.pause_and_drain import DrainNode
 if TYPE_CHECKING:
     from hvgui.engine.state.world import World
 
+_STOP_ACTIONS = {Unmovable.SHUT_DOWN: StopAction.SHUT_DOWN, Unmovable.SAVE: StopAction.SAVE}
+
 
 @handles(PatchNodes)
 def begin(world: World, request: PatchNodes) -> None:
-    """Begin a plan with its first node."""
-    wanted = request.meant(world.cluster)
-    names = node_names(world.cluster, wanted)
+    """Begin a plan with its first nodes."""
+    wanted, before = request.meant(world.cluster), world.cluster.maintenance
     release = _release(world, request)
     plan = MaintenancePlan(
         PlanState.RUNNING,
@@ -53,12 +89,25 @@ def begin(world: World, request: PatchNodes) -> None:
         restarts=request.restarts or bool(release),
         offline_seconds=request.offline_seconds,
         began_ns=world.now_ns,
-        saved=world.cluster.maintenance.saved,
+        saved=before.saved,
         release=release,
         failback=request.failback,
+        install_seconds=request.install_seconds,
+        restart_seconds=request.restart_seconds,
+        spread=request.spread,
+        at_once=min(request.at_once, len(wanted)),
+        repair_wait=request.repair_wait,
+        unmovable=request.unmovable,
+        protected=request.protected,
+        restart_limit_seconds=request.restart_limit_seconds,
+        stays_down=request.stays_down,
+        also_fails=request.also_fails,
+        turns=tuple(NodeTurn(node) for node in wanted),
+        resting=before.resting,
     )
-    world.tell("maintenance-began", f"{plan.title(names)} started")
-    _begin_node(world, plan)
+    world.cluster.put(plan)
+    world.tell("maintenance-began", f"{plan.title(node_names(world.cluster, wanted))} started")
+    _begin_batch(world)
 
 
 def _release(world: World, request: PatchNodes) -> str:
@@ -68,78 +117,353 @@ def _release(world: World, request: PatchNodes) -> str:
 
 @handles(CancelMaintenance)
 def cancel(world: World, _request: CancelMaintenance) -> None:
-    """Cancel a plan and resume its present node."""
-    plan = world.cluster.maintenance
-    _end(world, plan, PlanState.CANCELLED, f"{plan.title()} was canceled")
-
-
-def _begin_node(world: World, plan: MaintenancePlan) -> None:
-    cluster, node = world.cluster, plan.nodes[0]
-    if (unhealthy := unhealthy_problems(cluster)) and heals_by_itself(cluster):
-        if plan.step is not PlanStep.WAITING:
-            cluster.put(replace(plan, step=PlanStep.WAITING, step_since_ns=world.now_ns))
-            text = f"{plan.title()} waits before it drains {cluster.nodes[node].name}. {unhealthy[0].message}"
-            world.tell("maintenance-waits", text, node=node)
-        return
-    cluster.put(replace(plan, step=PlanStep.DRAINING, step_since_ns=world.now_ns))
-    problems = blockers(DrainNode(node).check(cluster))
-    if problems:
-        _fail(world, cluster.maintenance, problems[0].message)
-        return
-    pause_and_drain.drain(world, node, DrainKind.PAUSE)
+    """Cancel a plan and resume its present nodes."""
+    _end(world, PlanState.CANCELLED, f"{world.cluster.maintenance.title()} was canceled")
 
 
 def go_on(world: World) -> None:
     """Continue the plan if the present step is finished."""
     if world.cluster.maintenance.saved:
         shutdown.start_again(world)
+    if world.cluster.maintenance.resting:
+        _start_resting(world)
     plan = world.cluster.maintenance
-    node = plan.present
-    if node is None:
+    if plan.present is not None:
+        _GO_ON[plan.step](world)
+
+
+# The record
+
+
+def _note(world: World, turn: NodeTurn) -> None:
+    plan = world.cluster.maintenance
+    turns = {one.node: one for one in plan.turns} | {turn.node: turn}
+    world.cluster.put(replace(plan, turns=tuple(turns.values())))
+
+
+def _begin_step(world: World, step: PlanStep, nodes: Iterable[NodeId] | None = None) -> None:
+    """Take the batch to its next step. `nodes`: those that it applies to, if not all."""
+    plan = world.cluster.maintenance
+    world.cluster.put(replace(plan, step=step, step_since_ns=world.now_ns))
+    for node in plan.batch:
+        _end_step(world, node)
+    for node in plan.batch if nodes is None else nodes:
+        turn = world.cluster.maintenance.turn_of(node)
+        _note(world, replace(turn, steps=(*turn.steps, StepTime(step, world.now_ns)), outcome=NodeOutcome.RUNNING))
+
+
+def _end_step(world: World, node: NodeId) -> None:
+    """Note that a node has finished its step, unless that is known."""
+    turn, vms = world.cluster.maintenance.turn_of(node), world.cluster.vms
+    if turn.step is None:
         return
-    if plan.step is PlanStep.WAITING:
-        _begin_node(world, plan)
-        world.unplaced = world.unplaced or world.cluster.maintenance.step is PlanStep.DRAINING
-    elif plan.step is PlanStep.RETURNING:
-        if node not in world.returns:
-            _next(world, plan, node)
-    elif plan.step is PlanStep.RESTARTING:
-        if world.cluster.nodes[node].is_up and not shutdown.is_coming_back(world, node):
-            _next(world, plan, node)
-    else:
-        _after_drain(world, plan, node)
+    if turn.step is PlanStep.DRAINING:
+        away = (vm for vm in turn.vms if vm in vms and vms[vm].owner != node)
+        turn = replace(turn, moved=tuple(vm for vm in away if vm not in turn.stopped))
+    _note(world, replace(turn, steps=(*turn.steps[:-1], replace(turn.steps[-1], ended_ns=world.now_ns))))
 
 
-def _after_drain(world: World, plan: MaintenancePlan, node: NodeId) -> None:
-    """Continue the plan if the drain of its node has ended."""
-    record = world.cluster.nodes[node]
-    match record.drain:
-        case DrainState.COMPLETED if record.state is NodeState.PAUSED:
-            if plan.restarts:
-                if not shutdown.save_rest(world, node):
-                    _restart(world, world.cluster.maintenance, node)
-            else:
-                _next(world, plan, node)
-        case DrainState.FAILED:
-            why = stay_texts(world.cluster, still_there(world.cluster, node), world.missing)
-            _fail(world, plan, why or f"{record.name} couldn't be drained.")
-        case DrainState.NONE:
+def _end_turn(world: World, node: NodeId, outcome: NodeOutcome, message: str = "") -> None:
+    _end_step(world, node)
+    turn, vms = world.cluster.maintenance.turn_of(node), world.cluster.vms
+    returned = tuple(vm for vm in turn.moved if vm in vms and vms[vm].owner == node)
+    _note(world, replace(turn, outcome=outcome, message=message, returned=returned, held_back=()))
+
+
+def _note_stopped(world: World, node: NodeId, vms: Iterable[VmId]) -> None:
+    turn = world.cluster.maintenance.turn_of(node)
+    if new := tuple(vm for vm in vms if vm not in turn.stopped):
+        _note(world, replace(turn, stopped=(*turn.stopped, *new)))
+
+
+# Waiting and draining
+
+
+def _begin_batch(world: World) -> None:
+    """Drain the next nodes, as soon as the pool is healthy."""
+    cluster, plan = world.cluster, world.cluster.maintenance
+    if (unhealthy := unhealthy_problems(cluster)) and heals_by_itself(cluster):
+        if plan.step is not PlanStep.WAITING:
+            _begin_step(world, PlanStep.WAITING)
+            text = f"{plan.title()} waits before it drains {batch_names(cluster, plan.batch)}. {unhealthy[0].message}"
+            world.tell("maintenance-waits", text, node=plan.present)
+        return
+    _begin_step(world, PlanStep.DRAINING)
+    if reasons := _why_not_drained(world):
+        _fail(world, reasons)
+        return
+    # All are paused before the first VM leaves, so that none moves to another node of the batch.
+    for node in plan.batch:
+        vms = tuple(sorted(vm.id for vm in still_there(cluster, node)))
+        _note(world, replace(cluster.maintenance.turn_of(node), vms=vms))
+        pause_and_drain.drain(world, node, DrainKind.PAUSE)
+    for node in plan.batch if plan.unmovable is not Unmovable.STOP_PLAN else ():
+        _stop_unmovable(world, node, bound_vms(cluster, node))
+
+
+def _why_not_drained(world: World) -> dict[NodeId, str]:
+    """Return the nodes that keep the batch from beginning, with the reasons."""
+    cluster, plan = world.cluster, world.cluster.maintenance
+    for node in plan.batch:
+        if problems := blockers(DrainNode(node).check(cluster)):
+            return {node: problems[0].message}
+        if interrupted := interruptions(cluster, (node,), plan.protected, restarts=plan.restarts):
+            return {node: interruption_text(cluster, interrupted)}
+    votes = restart_problems(cluster, plan.batch) if plan.restarts else ()
+    problem = next(iter((*together_problems(cluster, plan.batch), *votes)), None)
+    return {} if problem is None else dict.fromkeys(plan.batch, str(problem))
+
+
+def _after_drain(world: World) -> None:
+    """Continue the plan if the drains of all of its nodes have ended."""
+    cluster, plan = world.cluster, world.cluster.maintenance
+    for node in plan.batch:
+        record = cluster.nodes[node]
+        if record.drain is DrainState.NONE or (record.drain is DrainState.COMPLETED and not _is_paused(world, node)):
             why = "was resumed" if record.is_up else record.fate
-            _fail(world, plan, f"{record.name} {why} while it was being drained.")
+            _fail(world, {node: f"{record.name} {why} while it was being drained."})
+            return
+        if record.drain is DrainState.COMPLETED:
+            _end_step(world, node)
+        elif record.drain is DrainState.FAILED and not _drain_again(world, node):
+            return
+    if any(cluster.nodes[node].drain is not DrainState.COMPLETED for node in plan.batch):
+        return
+    if not plan.install_seconds:
+        _finish_work(world)
+    elif not plan.release or _may_switch_off(world):
+        _install(world)
 
 
-def _restart(world: World, plan: MaintenancePlan, node: NodeId) -> None:
-    """Shut down the node in an orderly way."""
-    cluster = world.cluster
-    cluster.put(replace(plan, step=PlanStep.RESTARTING, step_since_ns=world.now_ns))
-    membership.switch_off(world, node, resumes_paused=True)
-    name = cluster.nodes[node].name
+def _is_paused(world: World, node: NodeId) -> bool:
+    return world.cluster.nodes[node].state is NodeState.PAUSED
+
+
+def _drain_again(world: World, node: NodeId) -> bool:
+    """Stop the VMs that a drain has left behind, if the plan may. Returns False if the plan has failed instead."""
+    cluster, plan = world.cluster, world.cluster.maintenance
+    left = still_there(cluster, node)
+    if protected := [vm for vm in left if vm.id in plan.protected]:
+        why = interruption_text(cluster, {vm.id: why_it_stays(cluster, vm, world.missing) for vm in protected})
+    elif _is_paused(world, node) and _stop_unmovable(world, node, [vm.id for vm in left]):
+        pause_and_drain.drain(world, node, DrainKind.PAUSE)
+        return True
+    else:
+        why = stay_texts(cluster, left, world.missing) or f"{cluster.nodes[node].name} couldn't be drained."
+    _fail(world, {node: why})
+    return False
+
+
+# VMs that can't move
+
+
+def _stop_unmovable(world: World, node: NodeId, vms: Iterable[VmId]) -> bool:
+    """Shut down or save VMs for the turn of their node. Each is tried once. Returns whether any is being stopped."""
+    cluster, plan = world.cluster, world.cluster.maintenance
+    action, spared = _STOP_ACTIONS.get(plan.unmovable), (*plan.protected, *plan.turn_of(node).stopped)
+    stopped: list[VmId] = []
+    for vm_id in vms:
+        vm = cluster.vms[vm_id]
+        if action is None or vm_id in spared or vm.state is not VmState.RUNNING:
+            continue
+        if (request := shutdown.stop_of(cluster, vm, action)) is not None:
+            dispatch.begin(world, request)
+            stopped.append(vm_id)
+    if stopped:
+        cluster.put(replace(plan, resting=(*plan.resting, *((vm, node) for vm in stopped))))
+        _note_stopped(world, node, stopped)
+        they_are, name = "it is" if len(stopped) == 1 else "they are", cluster.nodes[node].name
+        text = f"{vm_names(cluster, stopped)} can't leave {name}, so {they_are} stopped until the node is back"
+        world.tell("maintenance-stops-vms", text, Level.WARNING, node=node)
+    return bool(stopped)
+
+
+def _start_resting(world: World) -> None:
+    """Start the VMs that were stopped for a node's turn when the node is back, even if the plan has ended."""
+    before = world.cluster.maintenance.resting
+    left = tuple((vm, home) for vm, home in before if _still_rests(world, vm, home))
+    if left != before:
+        world.cluster.put(replace(world.cluster.maintenance, resting=left))
+
+
+def _still_rests(world: World, vm_id: VmId, home: NodeId) -> bool:
+    """Start a VM on its node if possible. Returns whether it still has to wait."""
+    cluster, plan = world.cluster, world.cluster.maintenance
+    vm = cluster.vms.get(vm_id)
+    if vm is None or vm.state not in (VmState.STOPPING, VmState.OFF, VmState.SAVING, VmState.SAVED):
+        return False
+    home = home if home in cluster.nodes else vm.owner
+    is_out = home in plan.batch and plan.step.keeps_node_out and plan.turn_of(home).outcome is NodeOutcome.RUNNING
+    if vm.task is not None or not cluster.nodes[home].takes_vms or is_out:
+        return True
+    # The drain has given the stopped VM to another node.
+    is_tied = any(one.state.holds_memory or one.task is not None for one in neighbours(cluster, vm))
+    others = [node for node in cluster.nodes if node != home]
+    if vm.owner != home and not is_tied and failover.home_for_resting(world, vm, others) == home:
+        register.change_owner(world, replace(vm, owner=home, fails_back_to=None))
+        vm = cluster.vms[vm_id]
+    if problems := blockers(start_problems(cluster, vm)):
+        failover.wait(world, vm, f"{vm.name} can't start: {problems[0].message}")
+        return True
+    lifecycle.start(world, vm_id)
+    return False
+
+
+def _are_starting(world: World, node: NodeId) -> bool:
+    """Return whether VMs that were stopped for a node's turn are starting. One that lacks memory may never."""
+    stopped = world.cluster.maintenance.turn_of(node).stopped
+    tasks = (task for task in world.cluster.tasks.values() if task.vm in stopped) if stopped else ()
+    return any(task.kind is TaskKind.START and task.phase is not Phase.WAITING_FOR_MEMORY for task in tasks)
+
+
+# Installing and restarting
+
+
+def _factor(world: World, node: NodeId, step: PlanStep) -> float:
+    """Return how much longer than planned a step takes on a node."""
+    drawn = uniform(world.seed, RandomStream.MAINTENANCE, node, int(step is PlanStep.RESTARTING))
+    return 1.0 + world.cluster.maintenance.spread * (2.0 * drawn - 1.0)
+
+
+def _installed_ns(world: World, node: NodeId) -> int:
+    """Return when a node of the batch that is installing has finished."""
+    plan = world.cluster.maintenance
+    return plan.step_since_ns + nanoseconds(plan.install_seconds * _factor(world, node, PlanStep.INSTALLING))
+
+
+def _install(world: World) -> None:
+    plan = world.cluster.maintenance
+    _begin_step(world, PlanStep.INSTALLING)
+    for node in plan.batch:
+        if plan.release:
+            _switch_off(world, node)
+        else:
+            world.tell("node-installs", f"{world.cluster.nodes[node].name} is installing updates", node=node)
+        world.agenda.add(_installed_ns(world, node), Class.NODE, StepDue(PlanStep.INSTALLING, world.now_ns))
     if plan.release:
-        world.tell("node-installed-anew", f"Windows Server {plan.release} is being installed on {name}", node=node)
+        _fail_another(world)
+
+
+class StepDue(AgendaEntry, frozen=True, gc=False, tag="maintenance-step"):
+    """Timer for the end of an installation, or for the time limit of a restart. It only applies to that step."""
+
+    step: PlanStep
+    since_ns: int
+
+    def counts(self, world: World) -> bool:
+        plan = world.cluster.maintenance
+        return plan.present is not None and (plan.step, plan.step_since_ns) == (self.step, self.since_ns)
+
+
+handles(StepDue)(lambda world, _entry: go_on(world))
+
+
+def _after_install(world: World) -> None:
+    """Continue the plan if all of its nodes have their updates."""
+    plan = world.cluster.maintenance
+    for node in plan.batch:
+        record = world.cluster.nodes[node]
+        if record.has_power if plan.release else not _is_paused(world, node):
+            why = "was turned on" if plan.release else "was resumed" if record.is_up else record.fate
+            what = f"Windows Server {plan.release} was" if plan.release else "its updates were"
+            _fail(world, {node: f"{record.name} {why} while {what} being installed."})
+            return
+        if world.now_ns >= _installed_ns(world, node):
+            _end_step(world, node)
+    if all(world.cluster.maintenance.turn_of(node).step is None for node in plan.batch):
+        if plan.release:
+            _restart(world)
+        else:
+            _finish_work(world)
+
+
+def _finish_work(world: World) -> None:
+    """Restart the paused nodes, or resume them if the plan has no restarts."""
+    if not world.cluster.maintenance.restarts:
+        _resume(world)
+    elif _may_switch_off(world):
+        _restart(world)
+
+
+def _may_switch_off(world: World) -> bool:
+    """Check once more that the cluster can do without the batch, and stop the VMs that aren't clustered.
+
+    Returns False if the plan has to wait, or has failed.
+    """
+    cluster, plan = world.cluster, world.cluster.maintenance
+    unhealthy = unhealthy_problems(cluster)
+    if unhealthy and heals_by_itself(cluster):
+        return False
+    if reasons := _why_not_restarted(world):
+        _fail(world, reasons)
+        return False
+    is_busy = False
+    for node in plan.batch:
+        running = [vm for vm in not_clustered(cluster, node) if cluster.vms[vm].is_running]
+        is_busy = shutdown.save_rest(world, node) or is_busy
+        _note_stopped(world, node, running)
+    return not is_busy
+
+
+def _why_not_restarted(world: World) -> dict[NodeId, str]:
+    """Return the nodes that mustn't restart after all, with the reasons."""
+    cluster, plan = world.cluster, world.cluster.maintenance
+    if unhealthy := unhealthy_problems(cluster):
+        return dict.fromkeys(plan.batch, f"Can't restart {batch_names(cluster, plan.batch)}. {unhealthy[0]}")
+    if problem := next(restart_problems(cluster, plan.batch), None):
+        return dict.fromkeys(plan.batch, str(problem))
+    for node in plan.batch:
+        if started := [vm.id for vm in still_there(cluster, node)]:
+            text = f"Can't restart {cluster.nodes[node].name} because {vm_names(cluster, started)}"
+            return {node: f"{text} {'was' if len(started) == 1 else 'were'} started on it after its drain."}
+        if interrupted := interruptions(cluster, (node,), plan.protected):
+            return {node: interruption_text(cluster, interrupted)}
+    return {}
+
+
+def _switch_off(world: World, node: NodeId) -> None:
+    """Shut down a node in an orderly way."""
+    membership.switch_off(world, node, resumes_paused=True)
+    name, release = world.cluster.nodes[node].name, world.cluster.maintenance.release
+    if release:
+        world.tell("node-installed-anew", f"Windows Server {release} is being installed on {name}", node=node)
     else:
         world.tell("node-restarts", f"{name} is restarting to install updates", node=node)
-    due = world.now_ns + nanoseconds(plan.offline_seconds)
-    world.agenda.add(due, Class.NODE, PatchedDue(node, world.now_ns))
+
+
+def _fail_another(world: World) -> None:
+    """Crash the node that is meant to fail while one of the batch is off."""
+    plan, nodes = world.cluster.maintenance, world.cluster.nodes
+    if plan.also_fails and plan.also_fails[0] in plan.batch:
+        world.cluster.put(replace(plan, also_fails=()))
+        if (other := plan.also_fails[-1]) in nodes and nodes[other].has_power:
+            failures.crash_node(world, other)
+
+
+def _restart(world: World) -> None:
+    plan = world.cluster.maintenance
+    _begin_step(world, PlanStep.RESTARTING)
+    for node in plan.batch:
+        if world.cluster.nodes[node].has_power:
+            _switch_off(world, node)
+        _boot_later(world, node, world.now_ns)
+    _fail_another(world)
+    if plan.restart_limit_seconds is not None:
+        # A node that joins at the very limit is in time.
+        due_ns = world.now_ns + nanoseconds(plan.restart_limit_seconds)
+        world.agenda.add(due_ns, Class.SETTLED, StepDue(PlanStep.RESTARTING, world.now_ns))
+
+
+def _boot_later(world: World, node: NodeId, since_ns: int) -> None:
+    """Let a node that is off boot so that it joins when its restart is over."""
+    plan, factor = world.cluster.maintenance, _factor(world, node, PlanStep.RESTARTING)
+    if plan.restart_seconds is None:
+        off_seconds, boot_seconds = plan.offline_seconds, NODE_BOOT_SECONDS
+    else:
+        boot_seconds = min(NODE_BOOT_SECONDS, plan.restart_seconds)
+        off_seconds = plan.restart_seconds - boot_seconds
+    entry = PatchedDue(node, world.now_ns, boot_seconds * factor)
+    world.agenda.add(since_ns + nanoseconds(off_seconds * factor), Class.NODE, entry)
 
 
 class PatchedDue(AgendaEntry, frozen=True, gc=False, tag="patched"):
@@ -147,6 +471,7 @@ class PatchedDue(AgendaEntry, frozen=True, gc=False, tag="patched"):
 
     node: NodeId
     since_ns: int
+    boot_seconds: float = NODE_BOOT_SECONDS
 
     def counts(self, world: World) -> bool:
         return self.node in world.cluster.nodes
@@ -154,51 +479,162 @@ class PatchedDue(AgendaEntry, frozen=True, gc=False, tag="patched"):
 
 @handles(PatchedDue)
 def patched(world: World, entry: PatchedDue) -> None:
-    """Start the node, unless it was already turned on."""
+    """Start the node, unless it was already turned on or is meant to fail."""
     node = entry.node
     record = world.cluster.nodes[node]
     plan = world.cluster.maintenance
-    if plan.release and plan.present == node:
+    if node in plan.stays_down and not record.has_power:
+        world.tell("node-stays-down", f"{record.name} doesn't start after its updates", Level.ERROR, node=node)
+        return
+    if plan.release and node in plan.batch:
         installed = replace(record.installation, system=f"Windows Server {plan.release}", service_pack="")
         world.cluster.put(replace(record, installation=installed))
         world.tell("node-upgraded", f"{record.name} has Windows Server {plan.release}", node=node)
     if record.state is NodeState.DOWN and not record.has_power:
-        failures.power_on_node(world, node)
+        failures.power_on_node(world, node, entry.boot_seconds)
 
 
-def _next(world: World, plan: MaintenancePlan, node: NodeId) -> None:
-    """Resume the finished node, and begin with the next one once its VMs are back."""
-    if world.cluster.nodes[node].state is NodeState.PAUSED and plan.step is not PlanStep.RETURNING:
-        pause_and_drain.resume(world, node, failback=plan.failback)
-        if node in world.returns:
-            world.cluster.put(replace(plan, step=PlanStep.RETURNING, step_since_ns=world.now_ns))
-            return
-    plan = replace(plan, nodes=plan.nodes[1:], done=(*plan.done, node))
+def _after_restart(world: World) -> None:
+    """Continue the plan if all of its nodes are back, and stop it if one isn't by the time limit."""
+    cluster, plan = world.cluster, world.cluster.maintenance
+    away = [node for node in plan.batch if not cluster.nodes[node].is_up]
+    for node in plan.batch:
+        if node not in away:
+            _end_step(world, node)
+    limit = plan.restart_limit_seconds
+    is_late = limit is not None and world.now_ns >= plan.step_since_ns + nanoseconds(limit)
+    if away and limit is not None and is_late:
+        one = len(away) == 1
+        text = f"{batch_names(cluster, away)} {'wasn' if one else 'weren'}'t back {format_seconds(limit)} after"
+        text = f"{text} {'its' if one else 'their'} restart began."
+        _fail(world, dict.fromkeys(away, text), NodeOutcome.NOT_BACK)
+    elif not away and (is_late or not any(shutdown.is_coming_back(world, node) for node in plan.batch)):
+        _resume(world)
+
+
+# Resuming, repairing and moving back
+
+
+def _resume(world: World) -> None:
+    """Resume the nodes, start the VMs that were stopped for them, and continue with the repair or the way back."""
+    cluster, plan = world.cluster, world.cluster.maintenance
+    repairs_first = plan.repair_wait is RepairWait.BEFORE_FAILBACK and bool(unhealthy_problems(cluster))
+    for node in plan.batch:
+        _end_step(world, node)
+        if _is_paused(world, node):
+            if plan.failback and repairs_first:
+                _note(world, replace(cluster.maintenance.turn_of(node), held_back=cluster.nodes[node].drained_vms))
+            pause_and_drain.resume(world, node, failback=plan.failback and not repairs_first)
+    # The nodes aren't out anymore. Their stopped VMs get memory before others move back.
+    cluster.put(replace(cluster.maintenance, step=PlanStep.RETURNING))
+    _start_resting(world)
+    if repairs_first:
+        _repair(world)
+    else:
+        _return(world)
+
+
+def _repair(world: World) -> None:
+    plan, unhealthy = world.cluster.maintenance, unhealthy_problems(world.cluster)
+    _begin_step(world, PlanStep.REPAIRING)
+    text = f"{plan.title()} waits for the repair after {batch_names(world.cluster, plan.batch)}."
+    world.tell("maintenance-waits", f"{text} {unhealthy[0].message}", node=plan.present)
+    _after_repair(world)
+
+
+def _after_repair(world: World) -> None:
+    """Continue the plan if the pool is healthy, and stop it if the pool can't get healthy by itself."""
+    cluster, plan = world.cluster, world.cluster.maintenance
+    if unhealthy := unhealthy_problems(cluster):
+        if not heals_by_itself(cluster):
+            _fail(world, dict.fromkeys(plan.batch, str(unhealthy[0])))
+        return
+    for node in plan.batch:
+        turn = cluster.maintenance.turn_of(node)
+        if turn.held_back:
+            pause_and_drain.move_back(world, node, turn.held_back)
+            _note(world, replace(turn, held_back=()))
+    _return(world)
+
+
+def _is_returning(world: World, node: NodeId) -> bool:
+    return node in world.returns or _are_starting(world, node)
+
+
+def _return(world: World) -> None:
+    if nodes := [node for node in world.cluster.maintenance.batch if _is_returning(world, node)]:
+        _begin_step(world, PlanStep.RETURNING, nodes)
+    else:
+        _finish_batch(world)
+
+
+def _after_return(world: World) -> None:
+    """Continue the plan if no more VMs return to its nodes."""
+    batch = world.cluster.maintenance.batch
+    finished = [node for node in batch if not _is_returning(world, node)]
+    for node in finished:
+        _end_step(world, node)
+    if len(finished) == len(batch):
+        _finish_batch(world)
+
+
+def _finish_batch(world: World) -> None:
+    """Wait for the rest of the repair if the plan does that, and then begin with the next nodes."""
+    cluster, plan = world.cluster, world.cluster.maintenance
+    if plan.repair_wait is RepairWait.AFTER_FAILBACK and unhealthy_problems(cluster):
+        _repair(world)
+        return
+    for node in plan.batch:
+        _end_turn(world, node, NodeOutcome.DONE)
+    plan = replace(cluster.maintenance, nodes=plan.nodes[plan.at_once :], done=(*plan.done, *plan.batch))
+    cluster.put(plan)
     if plan.nodes:
-        _begin_node(world, plan)
+        _begin_batch(world)
         return
-    took, names = format_seconds((world.now_ns - plan.began_ns) / 1e9), node_names(world.cluster, plan.done)
-    _end(world, plan, PlanState.COMPLETED, f"{plan.title(names)} succeeded in {took}")
+    took, names = format_seconds((world.now_ns - plan.began_ns) / 1e9), node_names(cluster, plan.done)
+    _end(world, PlanState.COMPLETED, f"{plan.title(names)} succeeded in {took}")
 
 
-def _fail(world: World, plan: MaintenancePlan, why: str) -> None:
-    _end(world, replace(plan, message=why), PlanState.FAILED, f"{plan.title()} stopped. {why}")
+_GO_ON = {
+    PlanStep.WAITING: _begin_batch,
+    PlanStep.DRAINING: _after_drain,
+    PlanStep.INSTALLING: _after_install,
+    PlanStep.RESTARTING: _after_restart,
+    PlanStep.REPAIRING: _after_repair,
+    PlanStep.RETURNING: _after_return,
+}
+"""For each step, the function that continues the plan if the step is finished."""
 
 
-def _end(world: World, plan: MaintenancePlan, state: PlanState, text: str) -> None:
-    node = plan.present
-    world.cluster.put(replace(plan, state=state))
+# The end
+
+
+def _fail(world: World, reasons: Mapping[NodeId, str], outcome: NodeOutcome = NodeOutcome.FAILED) -> None:
+    """Stop the plan because of some of its present nodes."""
+    for node, reason in reasons.items():
+        _end_turn(world, node, outcome, reason)
+    node, why = next(iter(reasons.items()))
+    world.cluster.put(replace(world.cluster.maintenance, message=why))
+    _end(world, PlanState.FAILED, f"{world.cluster.maintenance.title()} stopped. {why}", node)
+
+
+def _end(world: World, state: PlanState, text: str, about: NodeId | None = None) -> None:
+    """End the plan. Its present nodes are resumed, or come back from their restart without being paused."""
+    cluster, plan = world.cluster, world.cluster.maintenance
+    for node in plan.batch:
+        if plan.turn_of(node).outcome is NodeOutcome.RUNNING:
+            _end_turn(world, node, NodeOutcome.CANCELLED)
+    cluster.put(replace(cluster.maintenance, state=state, ended_ns=world.now_ns))
     level = Level.ERROR if state is PlanState.FAILED else Level.INFORMATION
-    world.tell(f"maintenance-{state.value}", text, level, node=node)
-    if node is None:
-        return
-    record = world.cluster.nodes[node]
-    if plan.step in (PlanStep.WAITING, PlanStep.RETURNING):
-        return
-    if record.state is NodeState.PAUSED:
-        pause_and_drain.resume(world, node)
-    elif record.resumes_paused:
-        world.cluster.put(replace(record, resumes_paused=False))
+    world.tell(f"maintenance-{state.value}", text, level, node=plan.present if about is None else about)
+    for node in plan.batch if plan.step.keeps_node_out else ():
+        record = cluster.nodes[node]
+        if record.state is NodeState.PAUSED:
+            pause_and_drain.resume(world, node)
+        elif record.resumes_paused:
+            cluster.put(replace(record, resumes_paused=False))
+        if plan.release and plan.step is PlanStep.INSTALLING and not record.has_power:
+            _boot_later(world, node, max(world.now_ns, _installed_ns(world, node)))
 
 
 @handles(UpdateFunctionalLevel)

@@ -29,12 +29,7 @@ def resume(world: World, node: NodeId, *, failback: bool = False) -> None:
     world.drains.pop(node, None)
     record = world.cluster.nodes[node]
     if failback:
-        vms = [world.cluster.vms[vm] for vm in record.drained_vms if vm in world.cluster.vms]
-        away = tuple(
-            vm.id for vm in sorted(vms, key=lambda vm: -vm.priority) if vm.owner != node or vm.task is not None
-        )
-        if away:
-            world.returns[node] = Return(away, away)
+        move_back(world, node, record.drained_vms)
     world.cluster.put(replace(record, drain=DrainState.NONE, resumes_paused=False, drained_vms=()))
     _set_state(world, node, NodeState.UP, "node-resumed", "was resumed")
     world.freed[node] = None
@@ -42,6 +37,15 @@ def resume(world: World, node: NodeId, *, failback: bool = False) -> None:
     check_failback_now(world)
     failover.node_takes_vms(world)
     coordinators.spread_soon(world)
+
+
+def move_back(world: World, node: NodeId, drained: tuple[VmId, ...]) -> None:
+    """Let the VMs that were drained from a node return to it."""
+    vms = [world.cluster.vms[vm] for vm in drained if vm in world.cluster.vms]
+    away = tuple(vm.id for vm in sorted(vms, key=lambda vm: -vm.priority) if vm.owner != node or vm.task is not None)
+    if away:
+        world.returns[node] = Return(away, away)
+        world.unplaced = True
 
 
 def drain(world: World, node: NodeId, kind: DrainKind, targets: tuple[tuple[VmId, NodeId], ...] = ()) -> None:

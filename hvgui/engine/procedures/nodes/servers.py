@@ -87,7 +87,8 @@ def _forget_settings(world: World, node: NodeId) -> None:
         cluster.put(replace(cluster.quorum, forced=_without(cluster.quorum.forced, node)))
     plan = cluster.maintenance
     if node in plan.nodes or node in plan.done:
-        cluster.put(replace(plan, nodes=_without(plan.nodes, node), done=_without(plan.done, node)))
+        turns = tuple(turn for turn in plan.turns if turn.node != node)
+        cluster.put(replace(plan, nodes=_without(plan.nodes, node), done=_without(plan.done, node), turns=turns))
     power = cluster.power
     if node in (power.node, *power.serving, *power.woken, *power.kept_on):
         if power.node == node:

@@ -305,7 +305,7 @@ def _is_still_to_start(world: World, vm_id: VmId) -> bool:
     if vm is None or vm.state not in _stopped_states(vm):
         return False
     node = cluster.nodes[vm.owner]
-    goes_down = plan.present == node.id and plan.step is PlanStep.DRAINING
+    goes_down = node.id in plan.batch and plan.step in (PlanStep.DRAINING, PlanStep.INSTALLING)
     if vm.task is not None or goes_down or not node.is_up:
         return True
     problems = blockers(start_problems(cluster, vm))

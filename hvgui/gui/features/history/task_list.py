@@ -239,7 +239,10 @@ def _phase(view: ClusterView, row: TaskRow) -> str:
     if (repair := _repair(view, task)) is not None:
         return repair_text(repair)
     if isinstance(task, Operation):
-        waits = task.request in ("patch-nodes", "upgrade-nodes") and view.cluster.maintenance.step is PlanStep.WAITING
+        waits = task.request in ("patch-nodes", "upgrade-nodes") and view.cluster.maintenance.step in (
+            PlanStep.WAITING,
+            PlanStep.REPAIRING,
+        )
         running = "Waiting for repairs" if waits else "In progress"
         return tr(running) if task.state is TaskState.RUNNING else tr(TASK_STATES[task.state])
     if task.state.has_ended:

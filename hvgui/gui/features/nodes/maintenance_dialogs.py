@@ -37,12 +37,16 @@ _MINUTE = 60.0
 _STEPS = {
     PlanStep.WAITING: "Waiting for repairs for {span}",
     PlanStep.DRAINING: "Draining for {span}",
+    PlanStep.INSTALLING: "Installing for {span}",
+    PlanStep.REPAIRING: "Repairing storage for {span}",
     PlanStep.RESTARTING: "Restarting for {span}",
     PlanStep.RETURNING: "Failing roles back for {span}",
 }
 _ICONS = {
     PlanStep.WAITING: "hourglass",
     PlanStep.DRAINING: "stairs-down",
+    PlanStep.INSTALLING: "hourglass",
+    PlanStep.REPAIRING: "hourglass",
     PlanStep.RESTARTING: "power",
     PlanStep.RETURNING: "undo",
 }

@@ -1,0 +1,114 @@
+"""Checks of rolling maintenance: which nodes can be away together, and which VMs their turn would interrupt."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator, Mapping, Sequence
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.quorum import Tally
+from hvgui.cluster.records.vm_settings import MoveType
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.rules.pool_health import offline_without
+from hvgui.cluster.rules.quorum import quorum_status, tally_of
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.values.names import list_names
+from hvgui.requests.checks.drain_checks import MAX_NAMED, Stay, bound_vms, is_saved_by_drains
+from hvgui.requests.checks.host_rules import restarts_to_move
+from hvgui.requests.checks.migration_checks import neighbours
+from hvgui.requests.checks.pool_checks import volume_names
+from hvgui.requests.core.problems import Problem
+from hvgui.requests.core.request import node_name
+
+FEWER_AT_ONCE = "Update fewer nodes at once."
+
+
+def batch_names(cluster: Cluster, batch: Sequence[NodeId]) -> str:
+    """Return the names of nodes that are updated together as `A`, `A and B`, or `A, B, C, D and 5 more`."""
+    return list_names([node_name(cluster, node) for node in batch], 4)
+
+
+def together_problems(cluster: Cluster, batch: Sequence[NodeId]) -> Iterator[Problem]:
+    """Check that the pool allows several nodes to be away together, and that a node is left for their VMs."""
+    if len(batch) < 2:
+        return
+    refusal = f"Can't update {batch_names(cluster, batch)} at once because"
+    if offline := offline_without(cluster, batch):
+        text = f"{refusal} {volume_names(cluster, offline)} would go offline."
+        yield Problem("batch-pool", text, "Update one node at a time.")
+    elif cluster.has_pool or cluster.pool.exists:
+        text = f"{refusal} Storage Spaces Direct only lets a node be drained while all of its volumes are healthy."
+        yield Problem("batch-pool", text, "Update one node at a time.")
+    elif not any(one.takes_vms and one.id not in batch for one in cluster.nodes.values()):
+        yield Problem("batch-no-other", f"{refusal} no other node can host their virtual machines.", FEWER_AT_ONCE)
+
+
+def restart_problems(cluster: Cluster, batch: Sequence[NodeId]) -> Iterator[Problem]:
+    """Check that the cluster keeps quorum while these nodes restart.
+
+    Dynamic quorum lets a single node hand over its vote. Several nodes may stop in the same moment, so the others need
+    a majority of their own, whichever node's vote has been taken away by then.
+    """
+    now, is_dynamic = quorum_status(cluster), cluster.profile.features.dynamic_quorum
+    left = [one for one in now.active if one not in batch]
+    votes = tally_of(cluster, left, with_witness=now.has_witness)
+    refusal = f"Can't restart {batch_names(cluster, batch)}"
+    if len(batch) == 1:
+        if not (left if is_dynamic else votes.has_quorum):
+            text = f"{refusal} because the cluster would lose quorum ({votes})."
+            yield Problem("stops-cluster", text, "Bring other nodes up first, or configure a quorum witness.")
+        return
+    if is_dynamic and votes.has_quorum and votes.votes > 1:
+        voters = [one for one in now.active if cluster.nodes[one].may_vote]
+        votes = Tally(sum(one in left for one in voters) + now.has_witness, len(voters) + now.has_witness)
+    if not votes.has_quorum:
+        text = f"{refusal} at once because the cluster would lose quorum ({votes})."
+        yield Problem("batch-quorum", text, FEWER_AT_ONCE)
+
+
+def is_protected(cluster: Cluster, vm: VirtualMachine) -> bool:
+    """Return whether maintenance is in progress that must not interrupt this VM, or one that moves with it."""
+    plan = cluster.maintenance
+    if not plan.protected or plan.present is None:
+        return False
+    return any(one.id in plan.protected and one.state.holds_memory for one in (vm, *neighbours(cluster, vm)))
+
+
+def interruptions(
+    cluster: Cluster, nodes: Collection[NodeId], protected: Collection[VmId], *, restarts: bool = True
+) -> dict[VmId, Stay]:
+    """Return those of the VMs that the turns of these nodes would save or shut down, however much memory is free."""
+    found: dict[VmId, Stay] = {}
+    wanted = set(protected)
+    for node in nodes:
+        vms = [cluster.vms[vm] for vm in cluster.vms_on(node) if vm in wanted and cluster.vms[vm].state.holds_memory]
+        bound = bound_vms(cluster, node) if vms else {}
+        for vm in vms:
+            stay = bound.get(vm.id) or _interruption(cluster, vm, restarts=restarts)
+            if stay is not None:
+                found[vm.id] = stay
+    return found
+
+
+def _interruption(cluster: Cluster, vm: VirtualMachine, *, restarts: bool) -> Stay | None:
+    if not vm.highly_available:
+        return Stay("it isn't clustered", "Make it highly available.") if restarts else None
+    if restarts_to_move(vm):
+        return Stay("it uses a GPU of the node, and only moves by being shut down", "Allow it to be interrupted.")
+    if vm.move_type is MoveType.QUICK:
+        return Stay("its move type is quick migration, which saves it", "Change its move type.")
+    if is_saved_by_drains(cluster, vm):
+        remedy = "Raise its priority, or change which VMs a drain quick-migrates."
+        return Stay("a drain saves VMs of its priority to move them", remedy)
+    return None
+
+
+def interruption_text(cluster: Cluster, found: Mapping[VmId, Stay]) -> str:
+    """Return sentences that say why VMs that must not be interrupted would be, and what to do."""
+    told = [
+        f"{vm.name} must not be interrupted, but can't leave {node_name(cluster, vm.owner)} while it runs because "
+        f"{found[vm.id].reason}. {found[vm.id].remedy}".rstrip()
+        for vm in (cluster.vms[one] for one in list(found)[:MAX_NAMED])
+    ]
+    if (more := len(found) - MAX_NAMED) > 0:
+        told.append(f"{more} more would be interrupted.")
+    return " ".join(told)
