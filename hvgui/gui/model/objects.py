@@ -5,6 +5,7 @@ from __future__ import annotations
 import enum
 import zlib
 from collections.abc import Callable, Iterable, Mapping
+from functools import cache
 from operator import attrgetter
 from typing import Any, NamedTuple
 
@@ -112,8 +113,9 @@ _SEARCH_SHIFT = 53
 _OBJECT_MASK = _ON_NODE - 1
 
 
+@cache
 def vm_ref(vm: int) -> Ref:
-    """Return the Ref of a VM."""
+    """Return the Ref of a VM. Looking it up is faster than creating it, and tables need thousands."""
     return Ref(Kind.VM, vm)
 
 
@@ -179,11 +181,6 @@ def ref_of(key: int) -> Ref:
     """Return the object with this tree key."""
     key &= _OBJECT_MASK
     return Ref(_KINDS[key >> _KIND_SHIFT], key & _NUMBER_MASK)
-
-
-def kind_of(key: int) -> Kind:
-    """Return the kind of the object with this tree key, without creating its Ref."""
-    return _KINDS[(key & _OBJECT_MASK) >> _KIND_SHIFT]
 
 
 def vm_keys(vms: Iterable[int], *, on_node: bool = False) -> list[int]:

@@ -26,6 +26,7 @@ from hvgui.gui.tables.table_model import Column, Number, TableKind
 CONNECTED_VM_TABLE = TableKind(
     id="connected-vms",
     rows="Connected VMs",
+    can_drag=True,
     columns=(
         Column(
             "name", "Name", lambda _, vm: vm.name, 22, order=name_key, icon=lambda view, vm: vm_icon(view.cluster, vm)

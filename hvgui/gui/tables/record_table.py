@@ -22,8 +22,6 @@ _REFRESHES_A_SORT = 4
 class RecordTable(TableModel):
     """The rows are Refs that a scope function returns."""
 
-    can_drag = True
-
     def __init__(self, kind: TableKind, cluster_view: ClusterView, parent: QObject | None = None) -> None:
         super().__init__(kind, cluster_view, parent)
         self._cluster_view = cluster_view
@@ -46,7 +44,7 @@ class RecordTable(TableModel):
     def record(self, row: Ref) -> Any:
         """Return a row's record. For a disk, this is its VM and the disk itself."""
         if row[0] is _VM:  # There are thousands of them.
-            return self._cluster_view.cluster.vms.get(row.vm)
+            return self._cluster_view.cluster.vms.get(row[1])  # type: ignore[call-overload]  # `row.vm` takes 5 times as long
         if row.kind is Kind.DRIVE:
             return self._cluster_view.cluster.pool.drive(*row.drive)
         if row.kind is not Kind.DISK:

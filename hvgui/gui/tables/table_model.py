@@ -1,6 +1,9 @@
 """The model of every table: columns defined as data, sorting, filtering and check boxes.
 
 Subclasses provide the rows. Views are only notified about the range of rows that has changed.
+
+A view asks for the index and the flags of every row whenever it lays them out, which takes Python 40 ms for 8,000 rows.
+So the model is a `QStandardItemModel` without items: Qt knows the number of rows and answers these questions itself.
 """
 
 from __future__ import annotations
@@ -11,8 +14,8 @@ from functools import partial
 from itertools import count
 from typing import Any
 
-from PySide6.QtCore import QAbstractTableModel, QMimeData, QModelIndex, QObject, QPersistentModelIndex, Qt, Signal
-from PySide6.QtGui import QColor
+from PySide6.QtCore import QMimeData, QModelIndex, QObject, QPersistentModelIndex, QSignalBlocker, Qt, Signal
+from PySide6.QtGui import QColor, QStandardItemModel
 
 from hvgui.gui.style.icons import icon
 from hvgui.gui.style.theme import colors
@@ -35,13 +38,11 @@ Drawing = tuple[str, str]
 _TICK, _TOOL_TIP_ROLE = int(Qt.ItemDataRole.CheckStateRole), int(Qt.ItemDataRole.ToolTipRole)
 
 
-class TableModel(QAbstractTableModel):
+class TableModel(QStandardItemModel):
     """Shows rows that were added (`show_rows`, `put`, `append`), or those that a subclass provides (`source`)."""
 
-    can_drag = False
-
     def __init__(self, kind: TableKind, world: Any = None, parent: QObject | None = None) -> None:
-        super().__init__(parent)
+        super().__init__(0, len(kind.columns), parent)
         self.kind, self.columns, self.world = kind, kind.columns, world
         self.empty = tr(kind.empty)
         self.known: dict[Hashable, Any] = {}
@@ -106,7 +107,13 @@ class TableModel(QAbstractTableModel):
         """Show entirely different rows and clear the selection."""
         self.beginResetModel()
         self._rows, self._numbers = self._ordered(), None
+        self._count_rows(len(self._rows))
         self.endResetModel()
+
+    def _count_rows(self, number: int) -> None:
+        """Tell Qt the number of rows, as part of a change that the caller announces."""
+        with QSignalBlocker(self):
+            self.setRowCount(number)
 
     def put(self, rows: Iterable[Any]) -> None:
         """Add rows or replace those with the same key."""
@@ -141,7 +148,8 @@ class TableModel(QAbstractTableModel):
 
     def row_at(self, index: Index) -> Any:
         """Return a row, or None if the index is invalid."""
-        return self._rows[index.row()] if 0 <= index.row() < len(self._rows) else None
+        number = index.row()
+        return self._rows[number] if 0 <= number < len(self._rows) else None
 
     def row_of(self, key: Hashable) -> int | None:
         """Return the position of the row with this key, or None if it is hidden."""
@@ -189,8 +197,11 @@ class TableModel(QAbstractTableModel):
         kept = [(keys[index.row()], index.column()) for index in before]
         self._rows, self._numbers = rows, None
         numbers = [(self.row_of(key), column) for key, column in kept]
-        after = [QModelIndex() if row is None else self.createIndex(row, column) for row, column in numbers]
+        # Both the old and the new indexes must exist while they are exchanged.
+        self._count_rows(max(len(keys), len(rows)))
+        after = [QModelIndex() if row is None else self.index(row, column) for row, column in numbers]
         self.changePersistentIndexList(before, after)
+        self._count_rows(len(rows))
         self.layoutChanged.emit()
 
     def _ordered(self) -> list[Any]:
@@ -205,18 +216,7 @@ class TableModel(QAbstractTableModel):
         told = [rows[number] for number in said]
         return told + silent if self._descending else silent + told
 
-    # QAbstractTableModel
-
-    def index(self, row: int, column: int, parent: Index = QModelIndex()) -> QModelIndex:  # noqa: B008  Qt's signature
-        if parent.isValid() or not (0 <= row < len(self._rows) and 0 <= column < len(self.columns)):
-            return QModelIndex()
-        return self.createIndex(row, column)
-
-    def rowCount(self, parent: Index = QModelIndex()) -> int:  # noqa: B008  Qt's signature
-        return 0 if parent.isValid() else len(self._rows)
-
-    def columnCount(self, parent: Index = QModelIndex()) -> int:  # noqa: B008  Qt's signature
-        return 0 if parent.isValid() else len(self.columns)
+    # QAbstractItemModel
 
     def headerData(self, section: int, orientation: Qt.Orientation, role: int = _DISPLAY) -> object:
         """Return the titles and tooltips of the columns."""
@@ -261,10 +261,8 @@ class TableModel(QAbstractTableModel):
             column.is_name,
         )
 
-    # There is no `flags` here: a layout needs those of every row, and Qt's own answer is faster.
-
     def dragged(self, rows: tuple[Any, ...]) -> tuple[QMimeData, str] | None:
-        """Return rows as data for dragging with a description, or None if they can't be dragged (see `can_drag`)."""
+        """Return rows as data for dragging with a description, or None if they can't be dragged (see `TableKind`)."""
         del rows
         return None
 
@@ -340,6 +338,8 @@ class TableKind:
     """Whether only one row can be selected."""
     is_filled: bool = False
     """Whether the last column takes the remaining width."""
+    can_drag: bool = False
+    """Whether rows can be dragged (see `TableModel.dragged`). Otherwise dragging selects rows."""
 
 
 class CheckableTable(TableModel):

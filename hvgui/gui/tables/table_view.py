@@ -69,7 +69,7 @@ class TableView(QTreeView):
         modes = QAbstractItemView.SelectionMode
         self.setSelectionMode(modes.SingleSelection if kind.one_at_a_time else modes.ExtendedSelection)
         self.setEditTriggers(QAbstractItemView.EditTrigger.NoEditTriggers)
-        if model.can_drag:
+        if kind.can_drag:
             self.setDragEnabled(True)
             self.setDragDropMode(QAbstractItemView.DragDropMode.DragOnly)
         self.setFrameShape(QTreeView.Shape.NoFrame)
@@ -331,6 +331,7 @@ class NewestFirst(TableModel):
         self.beginInsertRows(QModelIndex(), 0, len(fresh) - 1)
         self._rows[:0] = fresh
         self._numbers = None
+        self._count_rows(len(self._rows))
         self.endInsertRows()
 
     def note_new(self, count: int) -> None:

@@ -1,24 +1,25 @@
 """The model of the tree, with two columns (name and state), sorting and filtering.
 
-Every row in the tree has an integer key (`objects.tree_key`) as its internal ID. A VM with a new owner moves as a row;
-if there are many, the whole layout changes once.
+Every row in the tree has an integer key (`objects.tree_key`). As in the tables, Qt holds the shape of the tree, so that
+it lays out thousands of rows without calling Python. Only rows that aren't VMs have an item, and no item has data.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
+from contextlib import contextmanager
 
 from PySide6.QtCore import (
-    QAbstractItemModel,
     QByteArray,
     QMimeData,
     QModelIndex,
     QObject,
     QPersistentModelIndex,
+    QSignalBlocker,
     Qt,
     Signal,
 )
-from PySide6.QtGui import QColor
+from PySide6.QtGui import QColor, QStandardItem, QStandardItemModel
 
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.quorum import places
@@ -31,7 +32,6 @@ from hvgui.gui.model.objects import (
     exists,
     is_on_node,
     key_in_search,
-    kind_of,
     node_ref,
     place_ref,
     ref_of,
@@ -53,18 +53,16 @@ VMS_MIME = "application/x-hvgui-vms"
 REF_ROLE = int(Qt.ItemDataRole.UserRole)
 """Returns the Ref of a row."""
 MAX_MOVES = 8
-"""If more VMs have moved, the layout changes once instead of row by row."""
+"""If more VMs have moved, the tree is built again, which is quicker than finding their places."""
 
 _DISPLAY = int(Qt.ItemDataRole.DisplayRole)
 _DECORATION = int(Qt.ItemDataRole.DecorationRole)
 _TOOL_TIP = int(Qt.ItemDataRole.ToolTipRole)
 _FOREGROUND = int(Qt.ItemDataRole.ForegroundRole)
 _ACCESSIBLE = int(Qt.ItemDataRole.AccessibleTextRole)
-# Combining flags takes a microsecond, and a layout needs those of every row.
-_NO_FLAGS = Qt.ItemFlag.NoItemFlags
+_FLAGS = Qt.ItemFlag.NoItemFlags
 _FLAGS = Qt.ItemFlag.ItemIsEnabled | Qt.ItemFlag.ItemIsSelectable
 _FLAGS_BY_KIND = {
-    Kind.VM: _FLAGS | Qt.ItemFlag.ItemIsDragEnabled | Qt.ItemFlag.ItemNeverHasChildren,
     Kind.NODE: _FLAGS | Qt.ItemFlag.ItemIsDropEnabled,
     Kind.SERVICES: _FLAGS | Qt.ItemFlag.ItemIsDropEnabled,
     Kind.FOLDER: _FLAGS | Qt.ItemFlag.ItemIsDropEnabled | Qt.ItemFlag.ItemIsDragEnabled,
@@ -74,17 +72,22 @@ _MAX_SINGLE_VMS = 500
 _ROOT = tree_key(Ref(Kind.CLUSTER))
 
 
-class TreeModel(QAbstractItemModel):
+class TreeModel(QStandardItemModel):
     """The cluster as a tree that follows `ClusterView`."""
 
     vms_dropped = Signal(object, object)
     """Emitted with VMs and the node that they were dropped on."""
 
     def __init__(self, cluster_view: ClusterView, parent: QObject | None = None) -> None:
-        super().__init__(parent)
+        super().__init__(0, 2, parent)
         self._cluster_view = cluster_view
         self._inventory = Inventory(cluster_view)
         self._branches: Branches = self._inventory.branches()
+        self._items: dict[int, QStandardItem] = {}
+        """The items of the rows that have children, by key."""
+        self._keys: dict[int, list[int]] = {}
+        """The keys of rows, by the internal ID that Qt gives to all rows of one parent."""
+        self._add_shape()
         self._unseen = ("", "")
         cluster_view.refreshed.connect(self.follow)
 
@@ -93,7 +96,14 @@ class TreeModel(QAbstractItemModel):
     def index_of(self, key: int, column: int = 0) -> QModelIndex:
         """Return the index for a key. It is invalid if the row is hidden by the filter or no longer exists."""
         row = self._branches.row_of(key)
-        return QModelIndex() if row is None else self.createIndex(row, column, key)
+        if row is None:
+            return QModelIndex()
+        parent = self._branches.parent_of(key)
+        if parent is None:
+            return self._items[_ROOT].index().siblingAtColumn(column)
+        # A branch may be left out although its contents match the filter.
+        item = self._items.get(parent)
+        return QModelIndex() if item is None else self.index(row, column, item.index())
 
     def index_of_ref(self, ref: Ref) -> QModelIndex:
         """Return the index of an object. For VMs, this is the one below Services and applications."""
@@ -101,17 +111,17 @@ class TreeModel(QAbstractItemModel):
 
     def ref_at(self, index: Index) -> Ref | None:
         """Return the object of a row."""
-        return ref_of(index.internalId()) if index.isValid() else None
+        return ref_of(self.key_at(index)) if index.isValid() else None
 
     def key_at(self, index: Index) -> int:
-        """Return the key of a row."""
-        return index.internalId()
+        """Return the key of a row. The index must be valid."""
+        return self._keys[index.internalId()][index.row()]
 
     def rows_below(self, parent: Index, first: int, last: int) -> list[tuple[int, int]]:
         """Return a range of child rows with their keys."""
         if not parent.isValid():
             return [(0, _ROOT)]
-        return list(enumerate(self._branches.children(parent.internalId())[first : last + 1], first))
+        return list(enumerate(self._branches.children(self.key_at(parent))[first : last + 1], first))
 
     @property
     def filter_text(self) -> str:
@@ -142,32 +152,6 @@ class TreeModel(QAbstractItemModel):
 
     # QAbstractItemModel
 
-    def index(self, row: int, column: int, parent: Index = QModelIndex()) -> QModelIndex:  # noqa: B008  Qt's signature
-        if column not in (0, 1) or row < 0:
-            return QModelIndex()
-        if not parent.isValid():
-            return self.createIndex(0, column, _ROOT) if row == 0 else QModelIndex()
-        children = self._branches.children(parent.internalId())
-        return self.createIndex(row, column, children[row]) if row < len(children) else QModelIndex()
-
-    def parent(self, index: Index = QModelIndex()) -> QModelIndex:  # type: ignore[override]  # noqa: B008  two of Qt's overloads
-        if not index.isValid():
-            return QModelIndex()
-        key = self._branches.parent_of(index.internalId())
-        return QModelIndex() if key is None else self.index_of(key)
-
-    def rowCount(self, parent: Index = QModelIndex()) -> int:  # noqa: B008  Qt's signature
-        if not parent.isValid():
-            return 1
-        return len(self._branches.children(parent.internalId())) if parent.column() == 0 else 0
-
-    def hasChildren(self, parent: Index = QModelIndex()) -> bool:  # noqa: B008  Qt's signature
-        return self.rowCount(parent) > 0
-
-    def columnCount(self, parent: Index = QModelIndex()) -> int:  # noqa: B008  Qt's signature
-        """Name and state."""
-        return 2
-
     def headerData(self, section: int, orientation: Qt.Orientation, role: int = _DISPLAY) -> object:
         if orientation is Qt.Orientation.Horizontal and role == _DISPLAY:
             return (tr("Name"), tr("State"))[section] if section in (0, 1) else None
@@ -176,7 +160,7 @@ class TreeModel(QAbstractItemModel):
     def data(self, index: Index, role: int = _DISPLAY) -> object:
         if role not in (_DISPLAY, _DECORATION, _FOREGROUND, _TOOL_TIP, _ACCESSIBLE, REF_ROLE) or not index.isValid():
             return None
-        ref = ref_of(index.internalId())
+        ref = ref_of(self.key_at(index))
         if not exists(self._cluster_view.cluster, ref):
             return None
         return self._cell(ref, index.column(), role)
@@ -185,7 +169,7 @@ class TreeModel(QAbstractItemModel):
         """Return name and state of a row, or None if the index is no longer valid."""
         if not index.isValid():
             return None
-        cluster_view, ref = self._cluster_view, ref_of(index.internalId())
+        cluster_view, ref = self._cluster_view, ref_of(self.key_at(index))
         if not exists(cluster_view.cluster, ref):
             return None
         drawing, tint = cell_icon(cluster_view, ref)
@@ -219,11 +203,6 @@ class TreeModel(QAbstractItemModel):
             return QColor(colors().muted) if column == 1 else None
         return tool_tip(self._cluster_view, ref) if role == _TOOL_TIP else ref
 
-    def flags(self, index: Index) -> Qt.ItemFlag:
-        """VMs and folders can be dragged to nodes and folders."""
-        key = index.internalId()  # An invalid index has 0.
-        return _FLAGS_BY_KIND.get(kind_of(key), _FLAGS) if key or index.isValid() else _NO_FLAGS
-
     # Drag and drop
 
     def mimeTypes(self) -> list[str]:
@@ -231,7 +210,7 @@ class TreeModel(QAbstractItemModel):
 
     def mimeData(self, indexes: list[QModelIndex]) -> QMimeData:  # type: ignore[override]  # Qt's stub says Sequence
         """Return the IDs of the VMs and the numbers of the folders in these rows."""
-        return refs_as_mime(ref_of(index.internalId()) for index in indexes if index.column() == 0)
+        return refs_as_mime(ref_of(self.key_at(index)) for index in indexes if index.column() == 0)
 
     def supportedDragActions(self) -> Qt.DropAction:
         return Qt.DropAction.MoveAction | Qt.DropAction.CopyAction
@@ -262,8 +241,13 @@ class TreeModel(QAbstractItemModel):
         return False
 
     def _folder_at(self, index: Index) -> int | None:
-        """Return the folder of a row, or 0 for Services and applications, which contains VMs without a folder."""
+        """Return the folder of a row, or 0 for Services and applications, which contains VMs without a folder.
+
+        A VM's row stands for the folder that contains it.
+        """
         ref = self.ref_at(index)
+        if ref is not None and ref.kind is Kind.VM:
+            ref = self.ref_at(index.parent())
         if ref is None or ref.kind not in (Kind.FOLDER, Kind.SERVICES):
             return None
         return ref.number
@@ -286,7 +270,7 @@ class TreeModel(QAbstractItemModel):
         ref = self.ref_at(index)
         if ref is None:
             return None
-        if ref.kind is Kind.VM and is_on_node(index.internalId()):
+        if ref.kind is Kind.VM and is_on_node(self.key_at(index)):
             vm = self._cluster_view.cluster.vms.get(ref.vm)
             return vm.owner if vm is not None else None
         return ref.node if ref.kind is Kind.NODE else None
@@ -294,7 +278,7 @@ class TreeModel(QAbstractItemModel):
     # Updates
 
     def follow(self, refresh: Refresh) -> None:
-        """Apply a refresh: a few moves row by row, many as one change of layout, other changes as ranges."""
+        """Apply a refresh: moves as one change of layout, other changes as ranges."""
         moved = None if refresh.replaced else self._inventory.moved(refresh)
         if refresh.replaced and self._inventory.names_hold:
             self._rearrange()
@@ -302,8 +286,7 @@ class TreeModel(QAbstractItemModel):
             self._inventory.forget_order()
             self._rearrange()
         elif moved:
-            for vm in moved:
-                self._move(vm)
+            self._move(moved)
         if refresh.things and self._inventory.things_differ():
             self._rearrange()
         if self._inventory.searches_differ():
@@ -312,36 +295,65 @@ class TreeModel(QAbstractItemModel):
             self._rearrange()
         self._notify_changed(refresh)
 
-    def _move(self, vm: VmId) -> None:
-        """Move a VM from its previous owner's row to the new one."""
-        key = tree_key(vm_ref(vm), on_node=True)
-        source = self._branches.parent_of(key)
-        owner = self._cluster_view.cluster.vms[vm].owner
-        target = tree_key(node_ref(owner))
-        self._inventory.note_owner(vm)
-        if source is None or source == target:
-            return
-        before, after = self.index_of(source), self.index_of(target)
-        row = self._branches.row_of(key)
-        if row is None or not (before.isValid() and after.isValid()):
+    def _move(self, vms: list[VmId]) -> None:
+        """Move VMs from the rows of their previous owners to the new ones."""
+        moves = []
+        for vm in vms:
+            key = tree_key(vm_ref(vm), on_node=True)
+            source, target = self._branches.parent_of(key), tree_key(node_ref(self._cluster_view.cluster.vms[vm].owner))
+            self._inventory.note_owner(vm)
+            if source is not None and source != target:
+                moves.append((vm, key, source, target))
+        if any(self._branches.row_of(target) is None for *_, target in moves):
             self._rearrange()
-            return
-        place = self._inventory.place_on(self._branches.children(target), vm)
-        self.beginMoveRows(before, row, row, after, place)
-        self._branches.move(key, source, target, place)
-        self.endMoveRows()
+        elif moves:
+            with self._changing_layout():
+                for vm, key, source, target in moves:
+                    place = self._inventory.place_on(self._branches.children(target), vm)
+                    self._branches.move(key, source, target, place)
 
     def _rearrange(self) -> None:
-        """Rebuild the tree, and keep the selection and the expanded rows."""
+        """Rebuild the tree."""
         branches = self._inventory.branches()
-        if branches == self._branches:
-            return
+        if branches != self._branches:
+            with self._changing_layout():
+                self._branches = branches
+
+    @contextmanager
+    def _changing_layout(self) -> Iterator[None]:
+        """Let the branches be changed, and keep the selection and the expanded rows."""
         self.layoutAboutToBeChanged.emit()
         before = self.persistentIndexList()
-        self._branches = branches
-        after = [self.index_of(index.internalId(), index.column()) for index in before]
-        self.changePersistentIndexList(before, after)
+        kept = [(self.key_at(index), index.column()) for index in before]
+        yield
+        # Both the old and the new indexes must exist while they are exchanged.
+        with QSignalBlocker(self):
+            self._add_shape()
+            self.changePersistentIndexList(before, [self.index_of(key, column) for key, column in kept])
+            self.removeRow(0)
         self.layoutChanged.emit()
+
+    def _add_shape(self) -> None:
+        """Append the cluster's row with everything below it."""
+        self._items = {}
+        root = self._item(_ROOT)
+        self.appendRow(root)
+        self._keys = {root.index().internalId(): [_ROOT]}
+        for key, item in self._items.items():
+            self._keys[self.index(0, 0, item.index()).internalId()] = self._branches.children(key)
+
+    def _item(self, key: int) -> QStandardItem:
+        """Return the item of a row with those below it. Qt lets rows without an item, the VMs, be dragged."""
+        children = self._branches.children(key)
+        item = QStandardItem(len(children), 2 if children else 0)
+        item.setFlags(_FLAGS_BY_KIND.get(ref_of(key).kind, _FLAGS))
+        if children:
+            self._items[key] = item
+        for row, child in enumerate(children):
+            if ref_of(child).kind is Kind.VM:  # They come last.
+                break
+            item.setChild(row, self._item(child))
+        return item
 
     def _notify_changed(self, refresh: Refresh) -> None:
         if refresh.replaced or len(refresh.vms) > _MAX_SINGLE_VMS:

@@ -94,6 +94,7 @@ def clients_of(vm: VirtualMachine) -> str:
 VM_TABLE = TableKind(
     id="vms",
     rows="Virtual machines",
+    can_drag=True,
     columns=(
         Column(
             "name", "Name", lambda _, vm: vm.name, 18, order=name_key, icon=lambda view, vm: vm_icon(view.cluster, vm)

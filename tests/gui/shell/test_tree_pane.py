@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import cProfile
+
 import msgspec
 import pytest
 from PySide6.QtCore import QPoint, QPointF, Qt
@@ -15,10 +17,11 @@ from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.gui.model.bridge import Bridge
-from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
+from hvgui.gui.model.objects import Kind, Ref, node_ref, tree_key, vm_ref
 from hvgui.gui.shell.main_window import MainWindow
 from hvgui.gui.shell.panes.tree_pane import TreePane
 from hvgui.gui.style.theme import Theme
+from hvgui.gui.tables.tree_model import vms_as_mime
 from stand_in import StandInSession
 
 LONG = "ERP production database: accounting and payroll, Amsterdam 2"
@@ -218,15 +221,28 @@ def test_tree_begins_right_below_the_filter(window: MainWindow, inventory: TreeP
     assert inventory.tree.y() == top
 
 
-def test_a_change_of_several_rows_visits_none_of_the_rows_expanded_between_them(
-    inventory: TreePane, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    model, visited = inventory._model, []
-    inventory.tree.expandAll()
+def test_rows_are_laid_out_and_changed_without_a_call_to_python_for_each(inventory: TreePane) -> None:
+    model, tree = inventory._model, inventory.tree
     root = model.index(0, 0)
     first, last = model.index(0, 0, root), model.index(model.rowCount(root) - 1, 1, root)
-    monkeypatch.setattr("hvgui.gui.tables.tree_model.kind_of", lambda key: visited.append(key) or Kind.VM)
-    model.dataChanged.emit(first, last)
-    assert not visited
-    model.dataChanged.emit(first, first.siblingAtColumn(1))
-    assert visited
+    with cProfile.Profile() as profile:
+        tree.expandAll()
+        tree.doItemsLayout()
+        model.dataChanged.emit(first, last)
+    calls = sum(one.callcount for one in profile.getstats() if not isinstance(one.code, str))
+    assert calls < model.vms_shown
+
+
+def test_vm_dropped_on_another_vm_goes_to_its_node_or_folder(inventory: TreePane) -> None:
+    model, dropped = inventory._model, []
+    model.vms_dropped.connect(lambda vms, node: dropped.append((vms, node)))
+    vms, folders = model.cluster_view.cluster.vms, model.cluster_view.folders
+    data, move = vms_as_mime((VmId(0),)), Qt.DropAction.MoveAction
+    model.dropMimeData(data, move, -1, -1, model.index_of(tree_key(vm_ref(1), on_node=True)))
+    assert dropped == [((VmId(0),), vms[VmId(1)].owner)]
+    assert not model.canDropMimeData(data, move, -1, -1, model.index_of_ref(vm_ref(1)))
+    folder = folders.add_folder("Web").number
+    folders.put([vms[VmId(1)]], folder)
+    model.cluster_view.flush()
+    model.dropMimeData(data, move, -1, -1, model.index_of_ref(vm_ref(1)))
+    assert folders.folder_of(vms[VmId(0)]) == folder

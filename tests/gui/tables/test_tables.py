@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+import cProfile
+
 import msgspec
 import numpy as np
 import pytest
-from PySide6.QtCore import QPersistentModelIndex, Qt
+from PySide6.QtCore import QPersistentModelIndex, QPoint, Qt
 from PySide6.QtTest import QAbstractItemModelTester
 from PySide6.QtWidgets import QApplication
 from pytestqt.qtbot import QtBot
@@ -234,3 +236,38 @@ def test_empty_values_sort_first() -> None:
     assert kept.row() == 1
     table.sort(-1)
     assert [name for name, _ in table.rows] == ["a", "b", "c"]
+
+
+def _calls_to_show(qtbot: QtBot, rows: int) -> int:
+    """Count the calls of Python functions while a view lays out and paints a table."""
+    model = TableModel(TableKind("numbers", "Numbers", (Column("number", "Number", lambda _, row: row),)))
+    view = TableView(model)
+    qtbot.addWidget(view)
+    view.grab()
+    model.show_rows(range(1, rows + 1))
+    with cProfile.Profile() as profile:
+        view.doItemsLayout()
+        view.grab()
+    return sum(one.callcount for one in profile.getstats())
+
+
+def test_laying_out_a_table_takes_no_calls_for_rows_out_of_sight(qtbot: QtBot) -> None:
+    few = _calls_to_show(qtbot, 100)
+    assert 0 < _calls_to_show(qtbot, 8_000) < few + 100
+
+
+def test_vm_is_dragged_out_of_its_table_with_the_mouse(
+    qtbot: QtBot, office_facts: ClusterView, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    dragged: list[str] = []
+    monkeypatch.setattr("hvgui.gui.tables.table_view.drag_many", lambda _view, _data, words: dragged.append(words))
+    table = _vm_table(office_facts)
+    view = TableView(table)
+    qtbot.addWidget(view)
+    view.show()
+    place = view.visualRect(table.index(1, 0)).center()
+    qtbot.mousePress(view.viewport(), Qt.MouseButton.LeftButton, pos=place)
+    for pixels in (15, 30):
+        qtbot.mouseMove(view.viewport(), place - QPoint(pixels, 0))
+    qtbot.mouseRelease(view.viewport(), Qt.MouseButton.LeftButton, pos=place)
+    assert dragged == ["1 virtual machine"]

@@ -213,7 +213,7 @@ class TreePane(QWidget):
         """Save what is expanded and selected."""
         remember("tree/open", [str(key) for key in self._open_before or self.tree.open_keys()])
         current = self.tree.currentIndex()
-        remember("tree/chosen", str(current.internalId()) if current.isValid() else "")
+        remember("tree/chosen", str(self._model.key_at(current)) if current.isValid() else "")
         remember("tree/lab", self._model.cluster_view.bridge.name)
 
     def _filter(self, text: str) -> None:

@@ -99,6 +99,7 @@ class Tree(QTreeView):
         self.setIndentation(12)
         self.setIconSize(QSize(16, 16))
         self.setSelectionMode(QAbstractItemView.SelectionMode.ExtendedSelection)
+        self.setEditTriggers(QAbstractItemView.EditTrigger.NoEditTriggers)
         self.setDragEnabled(True)
         self.setAcceptDrops(True)
         self.setDropIndicatorShown(True)
@@ -128,7 +129,7 @@ class Tree(QTreeView):
         rows.sort(key=itemgetter(0))
         found = [ref_of(key) for _, key in rows]
         if current.isValid() and self.selectionModel().isSelected(current):
-            found.insert(0, ref_of(current.internalId()))
+            found.insert(0, ref_of(self._model.key_at(current)))
         return tuple(dict.fromkeys(found))
 
     def choose(self, ref: Ref) -> None:
@@ -136,7 +137,7 @@ class Tree(QTreeView):
         index = self._model.index_of_ref(ref)
         if index.isValid():
             self.setCurrentIndex(index)
-            self.scrollTo(index)
+            self.scrollTo(self.currentIndex())
 
     def dataChanged(
         self,
