@@ -12,6 +12,7 @@ import re
 import msgspec
 
 from hvgui.cluster.records.pool import RepairSpeed
+from hvgui.cluster.records.settings import Unmovable
 from hvgui.cluster.releases.profiles import Transport
 from hvgui.cluster.results.assessment import Answer, Rating
 from hvgui.cluster.values.ids import NodeId, VmId
@@ -62,15 +63,6 @@ def parse_day_and_time(text: str, earliest_ns: int) -> int:
 # Choices
 
 
-class Unmovable(enum.Enum):
-    """What happens to a clustered VM that can't leave its node."""
-
-    SHUT_DOWN = "shut-down"
-    """It is shut down, and starts again with its node."""
-    STOP_RUN = "stop"
-    """The drain fails and maintenance stops, as in Cluster-Aware Updating."""
-
-
 class MaintenanceChoices(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
     """What the user chooses. In a forecast, the nodes, the window and the times are filled in."""
 
@@ -90,17 +82,22 @@ class MaintenanceChoices(msgspec.Struct, frozen=True, kw_only=True, forbid_unkno
     moves_back: bool = True
     """Whether VMs return to their node before the next one is drained. They never do in an upgrade."""
     waits_for_repair: bool = True
+    """Whether storage is repaired before VMs move back, instead of meanwhile. The next drain waits in any case."""
     protected_vms: tuple[VmId, ...] = ()
     """VMs that must not be interrupted."""
     protected_tags: tuple[str, ...] = ()
     """VMs with one of these tags must not be interrupted either."""
     unmovable: Unmovable = Unmovable.SHUT_DOWN
+    """What happens to clustered VMs that can't leave their node."""
     simultaneous_migrations: int | None = None
     """This and the following settings are changed when the window starts, and stay. None: as the cluster has it."""
     transport: Transport | None = None
+    smb_limit_share: float | None = None
     repair_speed: RepairSpeed | None = None
     live_migrates_all: bool = False
     """Whether drains also live-migrate the VMs that they would save because of their priority or move type."""
+    stays_down: tuple[NodeId, ...] = ()
+    """A simulated failure: these nodes don't come back from their restart."""
 
 
 class WayOut(msgspec.Struct, frozen=True):
@@ -150,6 +147,7 @@ class NodeResult(enum.Enum):
     DONE = "done"
     IN_PROGRESS = "in progress"
     FAILED = "failed"
+    CANCELED = "canceled"
     NOT_REACHED = "not reached"
 
 
@@ -200,7 +198,7 @@ class VmNight(msgspec.Struct, frozen=True, gc=False):
     """Of its live migrations."""
     downtimes: tuple[Downtime, ...] = ()
     clients_notice: bool = False
-    """Whether connections are lost, a video stream stalls, or it runs on a node that lacks its network."""
+    """Whether it has downtime, loses connections, stalls a video, or runs on a node that lacks its network."""
 
     @property
     def is_interrupted(self) -> bool:

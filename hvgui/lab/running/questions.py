@@ -14,6 +14,7 @@ from functools import partial
 from typing import Any, Generic, TypeVar
 
 from hvgui.cluster.results.balance_plan import BalancePlan
+from hvgui.cluster.results.maintenance_plan import MaintenanceChoices
 from hvgui.cluster.results.what_if import (
     MishapQuestion,
     ReleaseCourse,
@@ -32,6 +33,7 @@ from hvgui.lab.forecasts.comparisons import releases_from, side_by_side_from
 from hvgui.lab.forecasts.forecast_pool import ForecastPool, Work
 from hvgui.lab.forecasts.nodes import destinations_from_state, milestones_from
 from hvgui.lab.forecasts.preview import Preview, PreviewQuestion, preview_from
+from hvgui.lab.maintenance.background import Planning, PlanRunner
 from hvgui.lab.messages.errors import LabError, fail_future, resolve_future
 from hvgui.lab.messages.frames import Milestones
 from hvgui.lab.what_if.background import Study, StudyRunner
@@ -49,6 +51,7 @@ class QuestionsOnCopies(ABC):
     def __init__(self, pool: ForecastPool, reader: Executor) -> None:
         self._pool, self._reader = pool, reader
         self._studies = StudyRunner()
+        self._nights = PlanRunner()
         self._plans: LongQuestions[BalancePlan] = LongQuestions(pool, reader)
         self._rooms: LongQuestions[RoomLeft | None] = LongQuestions(pool, reader)
         self._pairs: LongQuestions[SideBySide] = LongQuestions(pool, reader)
@@ -77,6 +80,14 @@ class QuestionsOnCopies(ABC):
         """Start a what-if analysis on copies of the simulation. It also finds out how many more VMs fit. A newer one
         cancels an older one."""
         return self._studies.begin(self._forked(), cases, like)
+
+    def plan_maintenance(self, choices: MaintenanceChoices) -> Planning:
+        """Start planning maintenance on copies of the simulation. A newer plan cancels an older one."""
+        return self._nights.begin(self._forked(), choices)
+
+    def end_planning(self) -> None:
+        """Cancel planning, and end the processes that were kept for the next plan."""
+        self._nights.release()
 
     def try_case(self, case: WhatIfCase) -> Future[WhatIfOutcome]:
         """Return the result of one case, independently of any analysis. A newer call cancels an older one."""

@@ -442,6 +442,7 @@ class Session(QuestionsOnCopies):
             if not answer.cancel() and not answer.done():
                 answer.set_exception(LabError(CLOSED))
         self._studies.close()
+        self._nights.close()
         self._reader.shutdown()
         self._pool.close()
 

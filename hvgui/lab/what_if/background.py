@@ -10,7 +10,7 @@ import os
 import threading
 import time
 from collections import deque
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from concurrent.futures import Future
 from functools import partial
 from queue import SimpleQueue
@@ -161,7 +161,7 @@ class StudyRunner:
     def _work(self, world: World, study: Study) -> None:
         """Run the study. This runs on the study's thread."""
         try:
-            data = _encoded(world, study)
+            data = encoded(world, lambda: study.is_called_off)
             if data is not None:
                 _run_trials(world, data, study, min(self._workers, len(study.cases) + 1))
             if not study.answer.done():
@@ -170,11 +170,11 @@ class StudyRunner:
             fail_future(study.answer, error)
 
 
-def _encoded(world: World, study: Study) -> bytes | None:
-    """Encode the world as bytes, pausing in between. Returns None if the study is canceled in the meantime."""
+def encoded(world: World, is_canceled: Callable[[], bool]) -> bytes | None:
+    """Encode the world as bytes, pausing in between. Returns None if it is canceled in the meantime."""
     duty, data = DutyCycle(), b""
     for data in saved_world.in_pieces(world):  # noqa: B007 - the last piece is the whole
-        if study.is_called_off:
+        if is_canceled():
             return None
         duty()
     return data

@@ -1,0 +1,1 @@
+"""Plans maintenance: simulates the night on copies of the lab, and says what to know about it."""

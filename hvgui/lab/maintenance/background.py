@@ -1,0 +1,167 @@
+"""Plans maintenance for the window, one plan at a time, and shows each result as soon as it's there.
+
+A user tries one choice after the other, so the processes and the state at the window's start are kept until `release`.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import itertools
+import os
+import threading
+from collections.abc import Sequence
+from concurrent.futures import Future, ThreadPoolExecutor
+from functools import partial
+from queue import SimpleQueue
+from typing import Any
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.results.maintenance_plan import MaintenanceChoices, MaintenanceForecast, Stage
+from hvgui.engine.state.world import World
+from hvgui.lab.maintenance.choices import filled_in, window_of
+from hvgui.lab.maintenance.night import Job
+from hvgui.lab.maintenance.planning import PlanCanceledError, Planner, Results, run_job
+from hvgui.lab.messages.errors import LabError, fail_future, resolve_future
+from hvgui.lab.what_if.background import MAX_WORKERS, encoded
+from hvgui.lab.workers.process_pool import CLOSED, WorkerPool, pool_size
+from hvgui.lab.workers.progress import RemoteCalculation
+
+_SHARES = {Stage.FIRST_RUN: 0.05, Stage.WAYS_OUT: 0.05, Stage.RANGE: 0.45, Stage.RISKS: 0.2, Stage.SHORTCUTS: 0.25}
+"""Roughly how much of the time each stage takes."""
+
+
+class Planning:
+    """A plan that is being calculated. Any thread may use it."""
+
+    def __init__(self, choices: MaintenanceChoices) -> None:
+        self.choices = choices
+        self.answer: Future[MaintenanceForecast] = Future()
+        """If planning was canceled, it has the results up to then. It may hold a LabError."""
+        self.cluster: Cluster | None = None
+        """The cluster that it is made for. It must not be changed. None until the world has been received."""
+        self.state: bytes | None = None
+        """The saved state that it is made from."""
+        self.progress = (Stage.FIRST_RUN, 0, 1)
+        """The present stage, and the numbers of its finished and total jobs."""
+        self.fraction = 0.0
+        """The progress of all stages, 0..1."""
+        self.is_called_off = False
+        self._planner: Planner | None = None
+        self._came: SimpleQueue[Future[Any] | None] = SimpleQueue()
+
+    @property
+    def forecast(self) -> MaintenanceForecast | None:
+        """Return what is known so far. It's another object whenever there is news."""
+        return None if self._planner is None else self._planner.forecast
+
+    def cancel(self) -> None:
+        """Cancel planning. Its results so far are kept."""
+        self.is_called_off = True
+        self._came.put(None)
+
+    # For the thread that plans
+
+    def planner(self, world: World, pool: WorkerPool, workers: int) -> Planner:
+        """Return what calculates this plan in a pool. Raises PlanError if the choices aren't valid."""
+        self.cluster, self.choices = world.cluster, filled_in(world.cluster, world.now_ns, self.choices)
+        self._planner = Planner(world, self.choices, partial(self._results, pool, workers), self._watch)
+        return self._planner
+
+    def _watch(self, stage: Stage, done: int, whole: int) -> bool:
+        before = sum(_SHARES[one] for one in itertools.takewhile(lambda one: one is not stage, Stage))
+        self.progress = (stage, done, whole)
+        self.fraction = max(self.fraction, before + _SHARES[stage] * done / max(1, whole))
+        return not self.is_called_off
+
+    def _results(self, pool: WorkerPool, workers: int, state: bytes, jobs: Sequence[Job]) -> Results:
+        """Only as many jobs as there are workers are submitted, so that each can be canceled while it runs."""
+        waiting = enumerate(jobs)
+        running: dict[Future[Any], tuple[int, RemoteCalculation[object]]] = {}
+        try:
+            while not self.is_called_off:
+                for number, job in itertools.islice(waiting, workers - len(running)):
+                    calculation = pool.calculate(partial(run_job, state, job))
+                    running[calculation.future] = (number, calculation)
+                    calculation.future.add_done_callback(self._came.put)
+                if not running:
+                    return
+                come = self._came.get()
+                if come is not None and come in running:
+                    yield running.pop(come)[0], come.result()
+            raise PlanCanceledError
+        finally:
+            for future, (_, calculation) in running.items():
+                calculation.cancel()
+                future.cancel()
+
+
+class PlanRunner:
+    """Calculates plans. A newer one cancels the one before. Any thread may call it."""
+
+    def __init__(self, workers: int | None = None) -> None:
+        self._workers = pool_size(workers or min(MAX_WORKERS, os.cpu_count() or 1))
+        self._lock = threading.Lock()
+        self._newest: Planning | None = None
+        self._thread = ThreadPoolExecutor(1, thread_name_prefix="hvgui-maintenance")
+        self._pool: WorkerPool | None = None
+        self._kept: tuple[bytes, int, bytes] | None = None
+        """A saved state, the start of a window, and the saved state at that time."""
+
+    def begin(self, seen: Future[World], choices: MaintenanceChoices) -> Planning:
+        """Start planning for a state that is passed later."""
+        planning = Planning(choices)
+        self._replace(planning)
+        seen.add_done_callback(partial(self._start, planning))
+        return planning
+
+    def release(self) -> None:
+        """Cancel planning and end the processes, without waiting. Another plan starts them again."""
+        if self._replace(None):
+            with contextlib.suppress(RuntimeError):  # It has been closed.
+                self._thread.submit(self._end_processes)
+
+    def close(self) -> None:
+        """Cancel everything, and wait until all processes have ended."""
+        self._replace(None)
+        self._thread.shutdown()
+        self._end_processes()
+
+    def _replace(self, planning: Planning | None) -> bool:
+        """Cancel the newest plan, and return whether there was one."""
+        with self._lock:
+            before, self._newest = self._newest, planning
+        if before is not None:
+            before.cancel()
+        return before is not None
+
+    def _end_processes(self) -> None:
+        pool, self._pool, self._kept = self._pool, None, None
+        if pool is not None:
+            pool.shutdown()
+
+    def _start(self, planning: Planning, seen: Future[World]) -> None:
+        try:
+            self._thread.submit(self._work, planning, seen)
+        except RuntimeError:
+            fail_future(planning.answer, LabError(CLOSED))
+
+    def _work(self, planning: Planning, seen: Future[World]) -> None:
+        try:
+            if seen.cancelled():
+                raise LabError(CLOSED)  # noqa: TRY301 - it takes the same way as the others
+            resolve_future(planning.answer, self._plan(planning, seen.result()))
+        except Exception as error:  # noqa: BLE001 - whatever it is, it belongs to whoever asked
+            fail_future(planning.answer, error)
+
+    def _plan(self, planning: Planning, world: World) -> MaintenanceForecast:
+        if planning.is_called_off:
+            raise PlanCanceledError
+        self._pool = self._pool or WorkerPool(self._workers, is_low_priority=True, closed_error=PlanCanceledError)
+        planner = planning.planner(world, self._pool, self._workers)
+        state = planning.state = encoded(world, lambda: planning.is_called_off)
+        if state is None:
+            raise PlanCanceledError
+        start_ns = window_of(planning.choices)[0]
+        if self._kept is None or self._kept[:2] != (state, start_ns):
+            self._kept = (state, start_ns, planner.state_at_start(state))
+        return planner.plan(self._kept[2])

@@ -1,0 +1,228 @@
+"""Fills in the choices of a maintenance plan, turns them into requests, and reads the steps that these have taken."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterator
+
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.settings import NodeOutcome, NodeTurn, PlanStep, RepairWait
+from hvgui.cluster.records.vm_settings import MoveType
+from hvgui.cluster.results.maintenance_plan import (
+    DAY_NS,
+    MINUTE_NS,
+    MaintenanceChoices,
+    NightStep,
+    NodeNight,
+    NodeResult,
+    StepSpan,
+    format_day_and_time,
+    parse_day_and_time,
+)
+from hvgui.cluster.rules.live_migration import move_type_threshold
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.values.names import list_names
+from hvgui.lab.messages.errors import LabError
+from hvgui.requests.core.problems import blockers
+from hvgui.requests.core.request import Request, node_name
+from hvgui.requests.failover.failover_policy import SetMoveType
+from hvgui.requests.migration.settings import SetMigrationSettings
+from hvgui.requests.nodes.maintenance import INSTALLATION_SECONDS, USUAL_SPREAD, PatchNodes, UpgradeNodes
+from hvgui.requests.storage.pool import SetRepairSpeed
+
+USUAL_START = "22:00"
+USUAL_WINDOW_NS = 5 * 60 * MINUTE_NS
+USUAL_INSTALL_SECONDS = 600.0
+USUAL_RESTART_SECONDS = 480.0
+"""Estimates: installing updates and restarting take 5 to 10 minutes each."""
+MAX_DAYS = 7
+"""The longest window, and how far ahead it can start. Beyond that, a weekday wouldn't identify a moment."""
+_MAX_STEP_SECONDS = 86_400.0
+_MIN_RESTART_SECONDS = 60.0
+_USUAL = MaintenanceChoices()
+
+
+class PlanError(LabError):
+    """The choices of a plan aren't valid."""
+
+
+def filled_in(cluster: Cluster, now_ns: int, choices: MaintenanceChoices = _USUAL) -> MaintenanceChoices:
+    """Return the choices with their nodes, their window and their times. Raises PlanError if they aren't valid."""
+    start_ns = parse_day_and_time(USUAL_START, now_ns) if choices.start_ns is None else choices.start_ns
+    end_ns = start_ns + USUAL_WINDOW_NS if choices.end_ns is None else choices.end_ns
+    usual_install = INSTALLATION_SECONDS if choices.is_upgrade else USUAL_INSTALL_SECONDS
+    install = usual_install if choices.install_seconds is None else choices.install_seconds
+    restart = USUAL_RESTART_SECONDS if choices.restart_seconds is None else choices.restart_seconds
+    filled = replace(
+        choices,
+        nodes=choices.nodes or usual_order(cluster, is_upgrade=choices.is_upgrade),
+        start_ns=start_ns,
+        end_ns=end_ns,
+        install_seconds=install,
+        restart_seconds=restart,
+        moves_back=choices.moves_back and not choices.is_upgrade,
+    )
+    for mistakes in (
+        _in_window(now_ns, start_ns, end_ns),
+        _in_times(install, restart),
+        _in_nodes(cluster, filled),
+        _in_vms(cluster, filled),
+        _in_settings(cluster, filled),
+    ):
+        if mistake := next(mistakes, ""):
+            raise PlanError(mistake)
+    return filled
+
+
+def usual_order(cluster: Cluster, *, is_upgrade: bool = False) -> tuple[NodeId, ...]:
+    """Return the nodes that are up, those with the fewest roles first, as Cluster-Aware Updating orders them."""
+    roles = Counter(vm.owner for vm in cluster.vms.values() if vm.highly_available)
+    nodes = (UpgradeNodes() if is_upgrade else PatchNodes()).meant(cluster)
+    return tuple(sorted(nodes, key=lambda node: (roles[node], node)))
+
+
+def window_of(choices: MaintenanceChoices) -> tuple[int, int]:
+    """Return the start and the end of the window of choices that are filled in."""
+    if choices.start_ns is None or choices.end_ns is None:
+        raise ValueError("the choices haven't been filled in")
+    return choices.start_ns, choices.end_ns
+
+
+def _in_window(now_ns: int, start_ns: int, end_ns: int) -> Iterator[str]:
+    if start_ns < now_ns:
+        yield f"The window can't start in the past. Enter a time after {format_day_and_time(now_ns)}."
+    if start_ns - now_ns > MAX_DAYS * DAY_NS:
+        yield "The window must start within a week. Enter an earlier start."
+    if end_ns <= start_ns:
+        yield f"The window must end after it starts. Enter an end after {format_day_and_time(start_ns)}."
+    if end_ns - start_ns > MAX_DAYS * DAY_NS:
+        yield "The window can't be longer than a week. Enter an earlier end."
+
+
+def _in_times(install_seconds: float, restart_seconds: float) -> Iterator[str]:
+    if not 0.0 <= install_seconds <= _MAX_STEP_SECONDS:
+        yield f"Installing can't take {install_seconds / 60:,g} minutes. Enter 0 to 1,440."
+    if not _MIN_RESTART_SECONDS <= restart_seconds <= _MAX_STEP_SECONDS:
+        yield f"A restart can't take {restart_seconds / 60:,g} minutes. Enter 1 to 1,440."
+
+
+def _in_nodes(cluster: Cluster, choices: MaintenanceChoices) -> Iterator[str]:
+    if not choices.nodes:
+        yield str(blockers((UpgradeNodes() if choices.is_upgrade else PatchNodes()).check(cluster))[0])
+    for node, count in Counter(choices.nodes).items():
+        if node not in cluster.nodes:
+            yield f"{node_name(cluster, node)} wasn't found in this cluster."
+        if count > 1:
+            yield f"{node_name(cluster, node)} is listed twice. List each node once."
+    if not 1 <= choices.nodes_at_once <= len(choices.nodes):
+        allowed = "1" if len(choices.nodes) == 1 else f"1 to {len(choices.nodes):,}"
+        yield f"Can't maintain {choices.nodes_at_once:,} nodes at once. Enter {allowed}."
+    for node in choices.stays_down:
+        if node not in choices.nodes:
+            yield f"{node_name(cluster, node)} can't stay down after its restart because it isn't part of the plan."
+
+
+def _in_vms(cluster: Cluster, choices: MaintenanceChoices) -> Iterator[str]:
+    """An unknown name must not silently protect nothing."""
+    for vm in choices.protected_vms:
+        if vm not in cluster.vms:
+            yield f"Virtual machine {vm} wasn't found in this cluster."
+    tags = tags_of(cluster) if choices.protected_tags else []
+    for tag in choices.protected_tags:
+        if tag.casefold() not in map(str.casefold, tags):
+            known = f"Use {list_names(tags, 5, word='or')}." if tags else "Select the VMs by name."
+            yield f"No virtual machine has the tag '{tag}'. {known}"
+
+
+def _in_settings(cluster: Cluster, choices: MaintenanceChoices) -> Iterator[str]:
+    for request in _changes_of_settings(cluster, choices):
+        yield from map(str, blockers(request.check(cluster)))
+
+
+def tags_of(cluster: Cluster) -> list[str]:
+    """Return the tags that VMs have, in alphabetical order."""
+    return sorted({tag for vm in cluster.vms.values() for tag in vm.tags}, key=lambda tag: (tag.casefold(), tag))
+
+
+def protected_vms(cluster: Cluster, choices: MaintenanceChoices) -> set[VmId]:
+    """Return the VMs that must not be interrupted."""
+    tags = {tag.casefold() for tag in choices.protected_tags}
+    tagged = (vm.id for vm in cluster.vms.values() if not tags.isdisjoint(map(str.casefold, vm.tags))) if tags else ()
+    return {*choices.protected_vms, *tagged}
+
+
+def plan_title(cluster: Cluster, choices: MaintenanceChoices) -> str:
+    """Return `Patch 4 nodes of HCI01`."""
+    nodes = choices.nodes or usual_order(cluster, is_upgrade=choices.is_upgrade)
+    which = node_name(cluster, nodes[0]) if len(nodes) == 1 else f"{len(nodes):,} nodes"
+    return f"{'Upgrade' if choices.is_upgrade else 'Patch'} {which} of {cluster.name}"
+
+
+def requests_of(cluster: Cluster, choices: MaintenanceChoices) -> tuple[Request, ...]:
+    """Return what to request when the window starts: changes of settings, and then the maintenance itself."""
+    if choices.install_seconds is None or choices.restart_seconds is None:
+        raise ValueError("the choices haven't been filled in")
+    maintenance = (UpgradeNodes if choices.is_upgrade else PatchNodes)(
+        choices.nodes,
+        failback=choices.moves_back,
+        install_seconds=choices.install_seconds,
+        restart_seconds=choices.restart_seconds,
+        spread=USUAL_SPREAD,
+        at_once=choices.nodes_at_once,
+        repair_wait=RepairWait.BEFORE_FAILBACK if choices.waits_for_repair else RepairWait.AFTER_FAILBACK,
+        unmovable=choices.unmovable,
+        protected=tuple(sorted(protected_vms(cluster, choices))),
+        stays_down=choices.stays_down,
+    )
+    return (*_changes_of_settings(cluster, choices), maintenance)
+
+
+def _changes_of_settings(cluster: Cluster, choices: MaintenanceChoices) -> Iterator[Request]:
+    migration = SetMigrationSettings(
+        transport=choices.transport,
+        simultaneous=choices.simultaneous_migrations,
+        smb_limit_share=choices.smb_limit_share,
+        move_type_threshold=0 if choices.live_migrates_all and move_type_threshold(cluster) else None,
+    )
+    if migration != SetMigrationSettings():
+        yield migration
+    if choices.live_migrates_all:
+        quick = (vm for vm in cluster.vms.values() if vm.move_type is MoveType.QUICK and vm.highly_available)
+        yield from (SetMoveType(vm.id, MoveType.LIVE) for vm in quick if vm.owner in choices.nodes)
+    if choices.repair_speed is not None and choices.repair_speed is not cluster.pool.repair_speed:
+        yield SetRepairSpeed(choices.repair_speed)
+
+
+# What the requests have done
+
+_STEPS = {
+    PlanStep.WAITING: NightStep.REPAIR,
+    PlanStep.DRAINING: NightStep.DRAIN,
+    PlanStep.INSTALLING: NightStep.INSTALL,
+    PlanStep.RESTARTING: NightStep.RESTART,
+    PlanStep.REPAIRING: NightStep.REPAIR,
+    PlanStep.RETURNING: NightStep.MOVE_BACK,
+}
+_RESULTS = {
+    NodeOutcome.PENDING: NodeResult.NOT_REACHED,
+    NodeOutcome.RUNNING: NodeResult.IN_PROGRESS,
+    NodeOutcome.DONE: NodeResult.DONE,
+    NodeOutcome.FAILED: NodeResult.FAILED,
+    NodeOutcome.NOT_BACK: NodeResult.FAILED,
+    NodeOutcome.CANCELLED: NodeResult.CANCELED,
+}
+
+
+def node_nights(cluster: Cluster, now_ns: int) -> tuple[NodeNight, ...]:
+    """Return the steps of each node in the cluster's present or last maintenance. A step in progress ends now."""
+    return tuple(_node_night(cluster, turn, now_ns) for turn in cluster.maintenance.turns)
+
+
+def _node_night(cluster: Cluster, turn: NodeTurn, now_ns: int) -> NodeNight:
+    spans = (
+        StepSpan(_STEPS[one.step], one.began_ns, now_ns if one.ended_ns is None else one.ended_ns) for one in turn.steps
+    )
+    steps = tuple(one for one in spans if one.end_ns > one.start_ns)
+    return NodeNight(turn.node, node_name(cluster, turn.node), _RESULTS[turn.outcome], steps, len(turn.moved))

@@ -1,0 +1,498 @@
+"""What to know about a night of maintenance, and which other choices might remove each finding.
+
+VMs with the same trouble share a finding, so the number of findings doesn't grow with the cluster. The ways out that
+findings have here are candidates: `planning` tries each one, and only offers those that help.
+"""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Collection, Iterable, Iterator, Sequence
+
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.settings import Unmovable
+from hvgui.cluster.releases.profiles import Transport, capabilities
+from hvgui.cluster.results.assessment import Aspect, Rating
+from hvgui.cluster.results.maintenance_plan import (
+    DAY_NS,
+    MINUTE_NS,
+    RUNS,
+    Downtime,
+    Finding,
+    FindingKind,
+    MaintenanceChoices,
+    Night,
+    NodeResult,
+    OtherRun,
+    WayOut,
+    format_day_and_time,
+    format_minutes,
+    format_night_time,
+    worst_first,
+)
+from hvgui.cluster.rules.live_migration import live_migration_default, transport_of
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.values.names import list_names
+from hvgui.cluster.values.units import format_seconds, in_seconds, nanoseconds
+from hvgui.lab.maintenance.choices import MAX_DAYS, protected_vms, window_of
+from hvgui.lab.maintenance.watching import Cause, Misplacement, NightWatch, Spell, Stop, Trouble
+from hvgui.requests.checks.assessment import worsened
+from hvgui.requests.checks.drain_checks import bound_vms, is_saved_by_drains
+from hvgui.requests.checks.maintenance_checks import interruption_text, interruptions
+from hvgui.requests.checks.n_minus_1 import memory_doubt
+from hvgui.requests.core.problems import vm_names
+from hvgui.requests.core.request import node_name, node_names
+from hvgui.requests.nodes.maintenance import USUAL_SPREAD
+
+MAX_OF_A_KIND = 3
+"""More findings of one kind than this are told as one."""
+_QUARTER_HOUR_NS = 15 * MINUTE_NS
+_CAUSES = {
+    Cause.NOT_CLUSTERED: ("isn't clustered and can't move", "aren't clustered and can't move"),
+    Cause.STAYS: ("can't move", "can't move"),
+    Cause.RESTARTED: (
+        "uses a GPU of its node, so it's shut down and started on another one",
+        "use GPUs of their nodes, so they're shut down and started on other ones",
+    ),
+    Cause.LOW_PRIORITY: (
+        "is saved, moved and restored because of its priority",
+        "are saved, moved and restored because of their priority",
+    ),
+    Cause.MOVE_TYPE: (
+        "is saved, moved and restored because its move type is quick migration",
+        "are saved, moved and restored because their move type is quick migration",
+    ),
+    Cause.NOT_LIVE: (
+        "can't be live-migrated, so it's saved, moved and restored",
+        "can't be live-migrated, so they're saved, moved and restored",
+    ),
+    Cause.STORAGE: ("is paused because it can't use its storage", "are paused because they can't use their storage"),
+    Cause.OTHER: ("stops running", "stop running"),
+}
+"""What follows the names, for one VM and for several."""
+_ON_THEIR_NODE = (Cause.STAYS, Cause.NOT_CLUSTERED)
+
+
+def findings_of(choices: MaintenanceChoices, night: Night, watch: NightWatch, after: Cluster) -> tuple[Finding, ...]:
+    """Return what to know about a night, the worst first. `after`: the cluster when maintenance ended."""
+    teller = _Teller(choices, night, watch)
+    found = (
+        *teller.stop(),
+        *teller.offline_volumes(),
+        *teller.protected(),
+        *teller.downtimes(),
+        *teller.clients(),
+        *teller.troubles(),
+        *teller.misplaced(),
+        *teller.afterward(after),
+        *_assumptions(watch.before),
+    )
+    return with_runs(found, watch.before, choices, night, ())
+
+
+def new_troubles(before: Iterable[Finding], after: Iterable[Finding]) -> tuple[Finding, ...]:
+    """Return the warnings of `after` that are new or more serious, or that interrupt other VMs."""
+    earlier = [one for one in before if one.rating.is_trouble]
+    ranks = {(one.kind, one.subject): one.rating.rank for one in earlier}
+    of_vms = (FindingKind.DOWNTIME, FindingKind.CLIENTS)
+    vms = {(one.kind, vm) for one in earlier if one.kind in of_vms for vm in one.vms}
+
+    def is_new(one: Finding) -> bool:
+        if one.kind in of_vms:
+            return any((one.kind, vm) not in vms for vm in one.vms)
+        return one.rating.rank > ranks.get((one.kind, one.subject), -1)
+
+    return tuple(one for one in after if one.rating.is_trouble and is_new(one))
+
+
+def is_removed(finding: Finding, others: Iterable[Finding]) -> bool:
+    """Return whether the findings of another night have nothing like this one, also not in other words."""
+    vms = set(finding.vms) if finding.kind is not FindingKind.RULE else set()
+    alike = (one for one in others if one.kind is finding.kind)
+    return not any(one.subject == finding.subject or not vms.isdisjoint(one.vms) for one in alike)
+
+
+class _Teller:
+    """Makes the findings of one night."""
+
+    def __init__(self, choices: MaintenanceChoices, night: Night, watch: NightWatch) -> None:
+        self._choices, self._night, self._watch, self._cluster = choices, night, watch, watch.before
+        self._protected = protected_vms(watch.before, choices)
+        self._threatened = interruptions(watch.before, choices.nodes, sorted(self._protected), restarts=True)
+        """The protected VMs for which maintenance stops."""
+
+    def _clock(self, time_ns: int) -> str:
+        return format_night_time(time_ns, self._night.start_ns)
+
+    # What prevents the plan
+
+    def stop(self) -> Iterator[Finding]:
+        night, choices, cluster = self._night, self._choices, self._cluster
+        failed = tuple(one.node for one in night.nodes if one.result is NodeResult.FAILED)
+        if night.is_completed or any(cluster.vms[vm].owner in failed for vm in self._threatened):
+            return
+        ways = [*self._one_at_a_time()]
+        if choices.stays_down:
+            ways.insert(0, WayOut("Assume that it comes back", replace(choices, stays_down=())))
+        elif failed:
+            bound = [node for node in choices.nodes if bound_vms(cluster, node)]
+            if choices.unmovable is Unmovable.STOP_PLAN:
+                ways.append(WayOut("Shut down VMs that can't move", replace(choices, unmovable=Unmovable.SHUT_DOWN)))
+                failed_again = (*failed, *bound)
+            else:
+                failed_again = failed
+            ways += (*self._moving_back(), *self._leaving_out(failed_again))
+        else:
+            ways += self._leaving_out([node for node in choices.nodes if not cluster.nodes[node].takes_vms])
+        has_begun = night.end_ns > night.start_ns or failed
+        text = f"Maintenance stops at {self._clock(night.end_ns)}. {night.stopped}" if has_begun else night.stopped
+        yield Finding(FindingKind.STOPS, Rating.BAD, text, tuple(ways), failed, start_ns=night.end_ns)
+
+    def offline_volumes(self) -> Iterator[Finding]:
+        if spells := self._watch.offline:
+            names, when = list_names(sorted(spells)), self._when(spells.values())
+            text = f"{names} {'is' if len(spells) == 1 else 'are'} offline {when}."
+            ways = tuple(self._one_at_a_time())
+            yield self._during(Finding(FindingKind.VOLUME_OFFLINE, Rating.BAD, text, ways), spells.values())
+
+    def protected(self) -> Iterator[Finding]:
+        cluster, choices = self._cluster, self._choices
+        vms = sorted({*self._threatened, *(self._protected & self._watch.interrupted())})
+        if not vms:
+            return
+        first = min(vms, key=lambda vm: cluster.vms[vm].name)
+        name = cluster.vms[first].name
+        text = f"{vm_names(cluster, vms)} must not be interrupted, but"
+        if self._threatened:
+            text = interruption_text(cluster, self._threatened)
+        elif first in self._watch.downtimes:
+            text += f" {'it' if len(vms) == 1 else name} is unavailable {self._times(self._watch.downtimes[first])}."
+        else:
+            text += f" {'its clients' if len(vms) == 1 else f'clients of {name}'} notice"
+            text += f" {self._what_clients_notice(first)}."
+        nodes = tuple(dict.fromkeys(cluster.vms[vm].owner for vm in vms))
+        rest = tuple(sorted(self._protected.difference(vms)))
+        allow = f"Allow interrupting {name if len(vms) == 1 else 'them'}"
+        ways = (
+            *self._live_migrating(vms),
+            *(() if self._threatened else self._shorter_blackouts()),
+            *self._leaving_out(nodes),
+            WayOut(allow, replace(choices, protected_vms=rest, protected_tags=())),
+        )
+        yield Finding(FindingKind.PROTECTED, Rating.BAD, text, ways, nodes, tuple(vms))
+
+    # VMs
+
+    def downtimes(self) -> Iterator[Finding]:
+        by_cause: defaultdict[Cause, dict[VmId, Stop]] = defaultdict(dict)
+        for vm, stop in self._watch.stops.items():
+            by_cause[stop.cause][vm] = stop
+        for cause, stops in by_cause.items():
+            by_node: defaultdict[NodeId, dict[VmId, Stop]] = defaultdict(dict)
+            for vm, stop in stops.items():
+                by_node[stop.node][vm] = stop
+            if cause in _ON_THEIR_NODE and len(by_node) <= MAX_OF_A_KIND:
+                yield from (self._downtime(cause, some, f"{cause.value} {node}") for node, some in by_node.items())
+            else:
+                yield self._downtime(cause, stops, cause.value)
+
+    def _downtime(self, cause: Cause, stops: dict[VmId, Stop], subject: str) -> Finding:
+        cluster, vms = self._cluster, sorted(stops)
+        nodes = tuple(dict.fromkeys(stop.node for stop in stops.values()))
+        times = [one for vm in vms for one in self._watch.downtimes[vm]]
+        is_one, first = len(vms) == 1, min(vms, key=lambda vm: cluster.vms[vm].name)
+        text, stay = f"{vm_names(cluster, vms)} {_CAUSES[cause][not is_one]}.", stops[first].stay
+        if stay is not None:
+            why = f"{cluster.vms[first].name} can't leave {node_name(cluster, stops[first].node)} because {stay.reason}."
+            text = why if is_one else f"{text} For example, {why}"
+        ends = [one.end_ns for one in times if one.end_ns is not None]
+        start_ns, end_ns = min(one.start_ns for one in times), max(ends) if len(ends) == len(times) else None
+        word = "off" if cause is Cause.STAYS and self._choices.unmovable is Unmovable.SHUT_DOWN else "unavailable"
+        if is_one:
+            text += f" It's {word} {self._times(times)}."
+        elif end_ns is None:
+            left = [vm for vm in vms if self._watch.downtimes[vm][-1].end_ns is None]
+            text += f" They're {word} from {self._clock(start_ns)}, and {vm_names(cluster, left)}"
+            text += f" {'does' if len(left) == 1 else 'do'}n't run again."
+        else:
+            between = f"between {self._clock(start_ns)} and {self._clock(end_ns)}"
+            text += f" They're {word} for up to {format_minutes(max(map(_seconds, times)))} at a time, {between}."
+        ways = [*self._live_migrating(vms)] if cause in (Cause.LOW_PRIORITY, Cause.MOVE_TYPE) else []
+        if cause is Cause.STAYS:
+            ways += (*self._one_at_a_time(), *self._moving_back())
+        if not ways or cause is Cause.STAYS:
+            ways += self._leaving_out({cluster.vms[vm].owner for vm in vms})
+        rating = Rating.BAD if end_ns is None else Rating.WARNING
+        return Finding(FindingKind.DOWNTIME, rating, text, tuple(ways), nodes, tuple(vms), start_ns, end_ns, subject)
+
+    def _times(self, times: Sequence[Downtime]) -> str:
+        """Return when one VM is unavailable: `from 23:39 to 00:07`."""
+        last = times[-1]
+        if last.end_ns is None:
+            return f"from {self._clock(last.start_ns)}, and doesn't run again"
+        if len(times) > 2:
+            between = f"between {self._clock(times[0].start_ns)} and {self._clock(last.end_ns)}"
+            return f"{len(times)} times {between}, for {format_minutes(sum(map(_seconds, times)))} in total"
+        return " and ".join(
+            f"for {format_seconds(_seconds(one))} at {self._clock(one.start_ns)}"
+            if one.end_ns is None or _seconds(one) < 120
+            else f"from {self._clock(one.start_ns)} to {self._clock(one.end_ns)}"
+            for one in times
+        )
+
+    def clients(self) -> Iterator[Finding]:
+        cluster, watch = self._cluster, self._watch
+        if vms := sorted(watch.noticed):
+            worst = max(vms, key=lambda vm: watch.blackouts[vm])
+            task, names = watch.noticed[worst], vm_names(cluster, vms)
+            text = f"Clients of {names} notice {self._what_clients_notice(worst)}."
+            if len(vms) > 1:
+                text = f"Clients of {names} notice live migrations. Those of {cluster.vms[worst].name} notice"
+                text = f"{text} {self._what_clients_notice(worst)}."
+            nodes = tuple(dict.fromkeys(cluster.vms[vm].owner for vm in vms))
+            ways = (*self._shorter_blackouts(), *self._leaving_out(nodes))
+            yield Finding(FindingKind.CLIENTS, Rating.WARNING, text, ways, nodes, tuple(vms), task.ended_ns)
+        if vms := sorted(watch.cut_off):
+            text = f"Clients can't reach {vm_names(cluster, vms)} after a move because {watch.cut_off[vms[0]]}."
+            nodes = tuple(dict.fromkeys(cluster.vms[vm].owner for vm in vms))
+            ways = tuple(self._leaving_out(nodes))
+            yield Finding(FindingKind.CLIENTS, Rating.WARNING, text, ways, nodes, tuple(vms), subject="network")
+
+    def _what_clients_notice(self, vm: VmId) -> str:
+        task = self._watch.noticed.get(vm)
+        if task is None or task.result is None:
+            return f"that {self._watch.cut_off[vm]}"
+        result = task.result
+        is_only_video = result.streams_stalled and not result.connections_lost
+        effect = f"stalls a video for {format_seconds(result.stall_seconds)}" if is_only_video else "ends connections"
+        when = self._clock(task.ended_ns or task.asked_ns)
+        return f"a blackout of {format_seconds(result.blackout_seconds)} at {when}, which {effect}"
+
+    # Rules
+
+    def troubles(self) -> Iterator[Finding]:
+        for aspect in (Aspect.RULES, Aspect.MEMORY, Aspect.PROCESSORS):
+            found = [one for one in self._watch.troubles.values() if one.worst.aspect is aspect]
+            if aspect is Aspect.RULES and len(found) <= MAX_OF_A_KIND:
+                yield from (self._trouble([one], one.worst.subject) for one in found)
+            elif found:
+                yield self._trouble(found, aspect.value)
+
+    def _trouble(self, found: Sequence[Trouble], subject: str) -> Finding:
+        worst = max(found, key=lambda one: (one.worst.badness, one.spell.total_ns))
+        is_rule = worst.worst.aspect is Aspect.RULES
+        nodes = tuple(sorted({one.worst.node for one in found if one.worst.node is not None}))
+        when = self._when([worst.spell])
+        text = f"{worst.worst.sentence} {'The rule is broken' if is_rule else 'It is above its limit'} {when}."
+        if more := [one.worst for one in found if one is not worst]:
+            others = list_names([one.subject for one in more])
+            text += f" {len(more):,} more rules are broken." if is_rule else f" The same happens to {others}."
+        kind, vms = FindingKind.RULE if is_rule else FindingKind.OVERLOAD, {vm for one in found for vm in one.vms}
+        ways = (*self._one_at_a_time(), *self._moving_back())
+        finding = Finding(kind, Rating.WARNING, text, ways, nodes, tuple(sorted(vms)), subject=subject)
+        return self._during(finding, [one.spell for one in found])
+
+    def misplaced(self) -> Iterator[Finding]:
+        for kind, spells in self._watch.misplaced.items():
+            remaining = {vm: spell for vm, spell in spells.items() if spell.since_ns is not None}
+            told = remaining or spells
+            if not told:
+                continue
+            runs, its = ("runs", "its") if len(told) == 1 else ("run", "their")
+            where = f"outside {its} site" if kind is Misplacement.OTHER_SITE else f"away from {its} preferred owners"
+            text = f"{vm_names(self._cluster, list(told))} {runs} {where} {self._when(told.values())}."
+            # A preferred owner is expected to be unavailable during its own maintenance.
+            rating = Rating.WARNING if remaining or kind is Misplacement.OTHER_SITE else Rating.IN_PROGRESS
+            ways = (*self._one_at_a_time(), *self._moving_back()) if rating.is_trouble else ()
+            subject = f"{kind.value} afterward" if remaining else kind.value
+            finding = Finding(FindingKind.RULE, rating, text, ways, vms=tuple(sorted(told)), subject=subject)
+            yield self._during(finding, told.values())
+
+    def afterward(self, after: Cluster) -> Iterator[Finding]:
+        """Tell if the cluster has lost its reserve, because VMs haven't moved back."""
+        if self._night.is_completed and any(one.first_node != one.last_node for one in self._night.vms):
+            for one in worsened(self._cluster, after).about(Aspect.N_MINUS_1, Aspect.SITES):
+                text, ways = f"Afterward, {one.sentence[:1].lower()}{one.sentence[1:]}", tuple(self._moving_back())
+                yield Finding(FindingKind.RULE, Rating.WARNING, text, ways, subject=f"{one.aspect.value} {one.subject}")
+
+    def _when(self, spells: Collection[Spell]) -> str:
+        """Return when something is wrong: `from 22:03 to 22:31`."""
+        first = self._clock(min(one.first_ns for one in spells))
+        if any(one.since_ns is not None for one in spells):
+            return f"from {first}, and still when maintenance ends"
+        last = self._clock(max(one.last_ns for one in spells))
+        longest = max(spells, key=lambda one: one.total_ns)
+        if len(spells) == 1 and longest.total_ns == longest.last_ns - longest.first_ns and first != last:
+            return f"from {first} to {last}"
+        length = f"{'up to ' if len(spells) > 1 else ''}{format_minutes(in_seconds(longest.total_ns))}"
+        return f"for {length} at {first}" if first == last else f"for {length} between {first} and {last}"
+
+    @staticmethod
+    def _during(finding: Finding, spells: Collection[Spell]) -> Finding:
+        has_ended = all(one.since_ns is None for one in spells)
+        end_ns = max(one.last_ns for one in spells) if has_ended else None
+        return replace(finding, start_ns=min(one.first_ns for one in spells), end_ns=end_ns)
+
+    # Ways out
+
+    def _leaving_out(self, nodes: Collection[NodeId]) -> Iterator[WayOut]:
+        choices = self._choices
+        rest, out = tuple(n for n in choices.nodes if n not in nodes), [n for n in choices.nodes if n in nodes]
+        if rest and 0 < len(out) <= MAX_OF_A_KIND:
+            names = node_names(self._cluster, out)
+            stays_down = tuple(node for node in choices.stays_down if node in rest)
+            at_once = min(choices.nodes_at_once, len(rest))
+            then = f"{names} {'isn' if len(out) == 1 else 'aren'}'t {'upgraded' if choices.is_upgrade else 'patched'}."
+            label = f"Leave out {names if len(out) == 1 else f'{len(out)} nodes'}"
+            yield WayOut(label, replace(choices, nodes=rest, nodes_at_once=at_once, stays_down=stays_down), then)
+
+    def _one_at_a_time(self) -> Iterator[WayOut]:
+        if self._choices.nodes_at_once > 1:
+            yield WayOut("Take one node at a time", replace(self._choices, nodes_at_once=1))
+
+    def _moving_back(self) -> Iterator[WayOut]:
+        if not self._choices.moves_back and not self._choices.is_upgrade:
+            yield WayOut("Move VMs back", replace(self._choices, moves_back=True))
+
+    def _live_migrating(self, vms: Iterable[VmId]) -> Iterator[WayOut]:
+        cluster = self._cluster
+        has_settings = capabilities(cluster.profile).functional_level and not self._choices.live_migrates_all
+        if has_settings and any(is_saved_by_drains(cluster, cluster.vms[vm]) for vm in vms):
+            then = "Drains live-migrate VMs of every priority and move type from then on."
+            yield WayOut("Use live migration", replace(self._choices, live_migrates_all=True), then)
+
+    def _shorter_blackouts(self) -> Iterator[WayOut]:
+        cluster, choices = self._cluster, self._choices
+        if not capabilities(cluster.profile).functional_level:
+            return
+        if (choices.simultaneous_migrations or live_migration_default(cluster)) > 1:
+            yield WayOut("Migrate one VM at a time", replace(choices, simultaneous_migrations=1))
+        for transport, name in ((Transport.SMB, "SMB"), (Transport.COMPRESSION, "compression")):
+            if transport is not (choices.transport or transport_of(cluster)):
+                yield WayOut(f"Migrate with {name}", replace(choices, transport=transport))
+
+
+def _seconds(downtime: Downtime) -> float:
+    return 0.0 if downtime.end_ns is None else in_seconds(downtime.end_ns - downtime.start_ns)
+
+
+def _assumptions(cluster: Cluster) -> Iterator[Finding]:
+    if doubt := memory_doubt(cluster):
+        text = f"It isn't known whether the other nodes can host the VMs of a drained node: {doubt}."
+        yield Finding(FindingKind.ASSUMED, Rating.WARNING, text, subject="memory")
+    if cluster.pool_doubt:
+        yield Finding(FindingKind.ASSUMED, Rating.WARNING, cluster.pool_doubt, subject="pool")
+    if cluster.chaos.faults_per_hour:
+        text = "Random failures are on, and are part of this forecast. Stop them to see the maintenance alone."
+        yield Finding(FindingKind.NOTE, Rating.IN_PROGRESS, text, subject="random failures")
+
+
+# Findings that depend on all runs
+
+
+def with_runs(
+    findings: Iterable[Finding], cluster: Cluster, choices: MaintenanceChoices, night: Night, others: Sequence[OtherRun]
+) -> tuple[Finding, ...]:
+    """Return the findings with those about the window, the other runs and the VMs that no client misses."""
+    replaced = (FindingKind.TOO_LONG, FindingKind.OTHER_RUNS, FindingKind.UNNOTICED)
+    kept = [one for one in findings if one.kind not in replaced]
+    if night.is_completed:
+        kept += (*_too_long(choices, night, others), *_in_other_runs(cluster, choices, night, others))
+        kept += _unnoticed(night, others)
+    return worst_first(tuple(kept))
+
+
+def _too_long(choices: MaintenanceChoices, night: Night, others: Sequence[OtherRun]) -> Iterator[Finding]:
+    start_ns, end_ns = window_of(choices)
+    ends = [night.end_ns, *(one.end_ns for one in others if not one.stopped)]
+    late = sum(one > end_ns for one in ends)
+    if not late:
+        return
+    if night.end_ns > end_ns:
+        left = [one.name for one in night.nodes if one.steps and one.steps[-1].end_ns > end_ns]
+        text = f"Maintenance takes {format_minutes(night.seconds)}, and the window is"
+        text += f" {format_minutes(in_seconds(end_ns - start_ns))} long. {list_names(left)}"
+        text += f" {'isn' if len(left) == 1 else 'aren'}'t done at {format_night_time(end_ns, start_ns)}."
+    else:
+        text = f"{late} of {1 + len(others)} runs {'ends' if late == 1 else 'end'} after the window,"
+        text += f" by up to {format_minutes(in_seconds(max(ends) - end_ns))}."
+    # Leave room for the runs that haven't been made yet: the spread of a sum grows with the root of its terms.
+    node_seconds = (choices.install_seconds or 0.0) + (choices.restart_seconds or 0.0)
+    unseen_ns = 0 if len(others) + 1 >= RUNS else nanoseconds(2 * USUAL_SPREAD * node_seconds * len(night.nodes) ** 0.5)
+    needed_ns = -(-max(*ends, night.end_ns + unseen_ns) // _QUARTER_HOUR_NS) * _QUARTER_HOUR_NS
+    ways: tuple[WayOut, ...] = ()
+    if needed_ns - start_ns <= MAX_DAYS * DAY_NS:
+        then = f"The window is {format_minutes(in_seconds(needed_ns - end_ns))} longer."
+        ways = (WayOut(f"End at {format_day_and_time(needed_ns)}", replace(choices, end_ns=needed_ns), then),)
+    rating = Rating.BAD if night.end_ns > end_ns else Rating.WARNING
+    yield Finding(FindingKind.TOO_LONG, rating, text, ways, start_ns=end_ns, end_ns=max(ends))
+
+
+def _in_other_runs(
+    cluster: Cluster, choices: MaintenanceChoices, night: Night, others: Sequence[OtherRun]
+) -> Iterator[Finding]:
+    of_all = f"of {1 + len(others)} runs"
+    if stopped := [one for one in others if one.stopped]:
+        text = f"Maintenance stops in {len(stopped)} {of_all}, which have other loads. {stopped[0].stopped}"
+        yield Finding(FindingKind.OTHER_RUNS, Rating.WARNING, text, subject="stops")
+    more = {vm for one in others for vm in one.interrupted} - {one.vm for one in night.vms if one.is_interrupted}
+    protected = more & protected_vms(cluster, choices) if more else more
+    for vms, rating in ((protected, Rating.BAD), (more - protected, Rating.WARNING)):
+        if vms:
+            count = sum(not vms.isdisjoint(one.interrupted) for one in others)
+            names = vm_names(cluster, list(vms))
+            text = f"In {count} {of_all}, clients of {names} are interrupted{' too' if vms is not protected else ''}."
+            text += f" {'This VM' if len(vms) == 1 else 'These VMs'} must not be interrupted." * (vms is protected)
+            yield Finding(FindingKind.OTHER_RUNS, rating, text, vms=tuple(sorted(vms)), subject=rating.name.lower())
+
+
+def _unnoticed(night: Night, others: Sequence[OtherRun]) -> Iterator[Finding]:
+    elsewhere = {vm for one in others for vm in one.interrupted}
+    good = [one for one in night.vms if one.moves and not one.is_interrupted and one.vm not in elsewhere]
+    if not good or night.offline_volumes:
+        return
+    has_others = bool(elsewhere) or any(one.is_interrupted for one in night.vms)
+    which = f"{good[0].name} moves" if len(good) == 1 else f"{'The other ' * has_others}{len(good):,} VMs move"
+    blackout = format_seconds(max(one.longest_blackout_seconds for one in good))
+    text = f"{which} without a client noticing. The longest blackout is {blackout}."
+    yield Finding(FindingKind.UNNOTICED, Rating.GOOD, text, vms=tuple(one.vm for one in good))
+
+
+def headline_of(findings: Sequence[Finding], cluster: Cluster) -> str:
+    """Return a short sentence on the worst of a night, to follow its end in the verdict."""
+    troubles = [one for one in findings if one.rating.is_trouble and one.kind is not FindingKind.TOO_LONG]
+    of_kind = {one.kind: one for one in reversed(troubles)}
+    if one := of_kind.get(FindingKind.PROTECTED):
+        return f"{vm_names(cluster, one.vms)} must not be interrupted, but would be."
+    if one := of_kind.get(FindingKind.STOPS):
+        return f"{node_names(cluster, one.nodes)} can't be completed." if one.nodes else one.text
+    late = [one.text for one in findings if one.kind is FindingKind.TOO_LONG and one.rating is Rating.WARNING]
+    doubts = ["It rests on assumptions."] * (FindingKind.ASSUMED in of_kind)
+    return " ".join((*late, *([_in_short(troubles)] if troubles and troubles[0].kind in _SHORT else ()), *doubts))
+
+
+_SHORT = {
+    FindingKind.VOLUME_OFFLINE: "Volumes go offline.",
+    FindingKind.DOWNTIME: "",
+    FindingKind.CLIENTS: "",
+    FindingKind.RULE: "A rule is broken.",
+    FindingKind.OVERLOAD: "Nodes are above their limits for a time.",
+    FindingKind.NODE_STAYS_DOWN: "A node that doesn't come back would matter.",
+    FindingKind.OTHER_NODE_FAILS: "Another failure meanwhile would matter.",
+    FindingKind.OTHER_RUNS: "Some runs go worse.",
+}
+
+
+def _in_short(troubles: Sequence[Finding]) -> str:
+    kind = troubles[0].kind
+    alike = [one for one in troubles if one.kind is kind]
+    count = len({vm for one in alike for vm in one.vms})
+    if kind is FindingKind.DOWNTIME:
+        if troubles[0].end_ns is None:
+            return "Not all VMs run again."
+        return "One VM has downtime." if count == 1 else f"{count:,} VMs have downtime."
+    if kind is FindingKind.CLIENTS:
+        return f"Clients of {'one VM' if count == 1 else f'{count:,} VMs'} notice."
+    return "Rules are broken." if kind is FindingKind.RULE and len(alike) > 1 else _SHORT[kind]

@@ -1,0 +1,181 @@
+"""Simulates one night of a maintenance plan on a copy of the lab. This is what a rehearsal does in the lab itself."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Generator, Sequence
+from typing import Any, TypeVar
+
+import msgspec
+from msgspec.structs import replace
+
+from hvgui.cluster.records.settings import PlanState
+from hvgui.cluster.results.maintenance_plan import (
+    DAY_NS,
+    MINUTE_NS,
+    Finding,
+    MaintenanceChoices,
+    Night,
+    NodeNight,
+    NodeResult,
+    OtherRun,
+)
+from hvgui.engine import run
+from hvgui.engine.state.world import Silent, Sink, World
+from hvgui.lab.maintenance.choices import MAX_DAYS, node_nights, requests_of
+from hvgui.lab.maintenance.findings import findings_of
+from hvgui.lab.maintenance.watching import NightWatch, is_noticed
+from hvgui.lab.what_if.trial import Pause
+from hvgui.requests.core.problems import blockers
+from hvgui.requests.core.request import node_name
+
+_T = TypeVar("_T")
+Job = Callable[[World, Pause], Any]
+"""Work for another process. It gets the world at the window's start, and must not change it."""
+Rounds = Generator[Sequence[Job], list[Any], _T]
+"""Yields jobs that can run at the same time, and gets their results in the same order."""
+
+AFTERMATH_NS = 30 * MINUTE_NS
+"""How long VMs that aren't running when maintenance ends are waited for."""
+
+
+class Tried(msgspec.Struct, frozen=True):
+    """A night, and what to know about it."""
+
+    night: Night
+    findings: tuple[Finding, ...]
+
+
+class NightRun(msgspec.Struct, frozen=True):
+    """The same, with the world in which maintenance has just ended."""
+
+    night: Night
+    findings: tuple[Finding, ...]
+    world: World
+
+
+class _Hourly(Silent):
+    """Lets the engine pass over seconds although it's asked to pause now and then."""
+
+    every_seconds = 3600
+
+
+def _on() -> None:
+    """Continue without a pause."""
+
+
+def world_at_start(world: World, start_ns: int, pause: Pause = _on, seed: int | None = None) -> World:
+    """Return a copy of the world at the window's start."""
+    fork = world.fork(seed)
+    run.advance_to(fork, start_ns, _Hourly(), lambda: bool(pause()))
+    return fork
+
+
+def begin_night(world: World, choices: MaintenanceChoices, sink: Sink) -> str:
+    """Make the requests of a plan. Returns why one is refused, or an empty string."""
+    for request in requests_of(world.cluster, choices):
+        outcome = run.apply(world, request, sink)
+        if not outcome.accepted:
+            return str(blockers(outcome.problems)[0])
+        run.advance_to(world, world.now_ns, sink)
+    return ""
+
+
+def run_night(
+    start: World,
+    choices: MaintenanceChoices,
+    pause: Pause = _on,
+    *,
+    seed: int | None = None,
+    on_step: Callable[[World], None] | None = None,
+) -> NightRun:
+    """Return the night that begins in a world, which isn't changed.
+
+    `on_step` is called when maintenance has begun, and whenever its record has changed.
+    """
+    world = start.fork(seed)
+    watch = NightWatch(world)
+    refused = begin_night(world, choices, watch)
+    stopped = refused or _follow(world, watch, pause, on_step)
+    watch.check_rules(world)
+    ended = world.fork()
+    _await_vms(world, watch, pause)
+    not_reached = (NodeNight(node, node_name(start.cluster, node), NodeResult.NOT_REACHED) for node in choices.nodes)
+    nodes = not_reached if refused else node_nights(ended.cluster, ended.now_ns)
+    night = Night(
+        world.seed,
+        start.now_ns,
+        ended.now_ns,
+        stopped,
+        tuple(_with_vms(node, watch) for node in nodes),
+        watch.vm_nights(ended.cluster),
+        tuple(one for one in watch.fullest if one.time_ns <= ended.now_ns),
+        tuple(sorted(watch.offline)),
+    )
+    return NightRun(night, findings_of(choices, night, watch, ended.cluster), ended)
+
+
+def try_choices(start: World, pause: Pause, *, choices: MaintenanceChoices) -> Tried:
+    """The job that simulates a night."""
+    tried = run_night(start, choices, pause)
+    return Tried(tried.night, tried.findings)
+
+
+def try_seed(start: World, pause: Pause, *, choices: MaintenanceChoices, seed: int) -> OtherRun:
+    """The job that simulates a night with other loads and times, and only notes its end and the interrupted VMs."""
+    world = start.fork(seed)
+    watch = NightWatch(world, is_thorough=False)
+    stopped = begin_night(world, choices, watch) or _follow(world, watch, pause, None)
+    return OtherRun(seed, world.now_ns, stopped, tuple(sorted(watch.interrupted())))
+
+
+def _follow(world: World, watch: NightWatch, pause: Pause, on_step: Callable[[World], None] | None) -> str:
+    """Let time pass until maintenance ends. Returns why it hasn't completed, or an empty string."""
+    cluster, seen = world.cluster, None
+
+    def is_over() -> bool:
+        nonlocal seen
+        pause()
+        watch.look(world)
+        if on_step is not None and cluster.maintenance is not seen:
+            seen = cluster.maintenance
+            on_step(world)
+        return cluster.maintenance.state is not PlanState.RUNNING
+
+    if not is_over():
+        run.advance_to(world, world.now_ns + MAX_DAYS * DAY_NS, watch, is_over)
+    run.advance_to(world, world.now_ns, watch)
+    watch.look(world)
+    plan = cluster.maintenance
+    if plan.state is PlanState.RUNNING:
+        return "It isn't done after a week, so the simulation ends there."
+    return "" if plan.state is PlanState.COMPLETED else plan.message or "It is canceled."
+
+
+def _await_vms(world: World, watch: NightWatch, pause: Pause) -> None:
+    """Let time pass until the VMs that are still starting run again, and stalled streams have been counted."""
+
+    def is_over() -> bool:
+        pause()
+        watch.look(world)
+        return not watch.down and not world.recoveries
+
+    watch.stop_checking()
+    if not is_over():
+        run.advance_to(world, world.now_ns + AFTERMATH_NS, watch, is_over)
+
+
+def _with_vms(node: NodeNight, watch: NightWatch) -> NodeNight:
+    """Add what the drain of a node and the return of its VMs do to them."""
+    if not node.steps:
+        return node
+    first_ns, last_ns = node.steps[0].start_ns, node.steps[-1].end_ns
+    own = [
+        task
+        for task in watch.migrations
+        if node.node in (task.source, task.target) and first_ns <= task.asked_ns <= last_ns
+    ]
+    stopped = (vm for vm, times in watch.downtimes.items() for one in times if first_ns <= one.start_ns < last_ns)
+    interrupted = {task.vm for task in own if task.vm in watch.noticed and is_noticed(watch.before, task)}
+    interrupted.update(vm for vm in stopped if vm in watch.hosted[node.node])
+    blackout = max((task.result.blackout_seconds for task in own if task.result is not None), default=0.0)
+    return replace(node, vms_interrupted=len(interrupted), longest_blackout_seconds=blackout)

@@ -1,0 +1,251 @@
+"""Plans maintenance in stages: the night itself, ways out, other seeds, risks and shortcuts.
+
+The world is always passed as a saved state, so that the results are the same wherever they are calculated.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection, Generator, Sequence
+from concurrent.futures import Executor, as_completed
+from contextlib import closing
+from functools import lru_cache, partial
+from typing import Any, TypeVar
+
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.results.assessment import Assessment, Rating
+from hvgui.cluster.results.maintenance_plan import (
+    RUNS,
+    Finding,
+    FindingKind,
+    MaintenanceChoices,
+    MaintenanceForecast,
+    OtherRun,
+    Stage,
+    WayOut,
+)
+from hvgui.engine.saving import saved_world
+from hvgui.engine.state.world import World
+from hvgui.lab.maintenance.choices import filled_in, plan_title, window_of
+from hvgui.lab.maintenance.findings import headline_of, is_removed, new_troubles, with_runs
+from hvgui.lab.maintenance.night import Job, Rounds, Tried, try_choices, try_seed, world_at_start
+from hvgui.lab.messages.errors import LabError
+from hvgui.lab.what_if.trial import Pause
+from hvgui.lab.workers.process_pool import ProgressCallback, between_steps
+from hvgui.requests.checks.assessment import assess
+from hvgui.requests.nodes.maintenance import USUAL_SPREAD
+
+_T = TypeVar("_T")
+Results = Generator[tuple[int, Any], None, None]
+"""The number and the result of each job, as it ends. Closing it cancels the others."""
+Workers = Callable[[bytes, Sequence[Job]], Results]
+"""Runs jobs on a saved state."""
+PlanWatcher = Callable[[Stage, int, int], bool]
+"""Called with the numbers of finished and total jobs of a stage. Returning False cancels planning."""
+
+_USUAL = MaintenanceChoices()
+_LATER_STAGES: dict[Stage, Callable[[Cluster, MaintenanceForecast], Rounds[MaintenanceForecast]]] = {}
+_NEEDS_A_WHOLE_NIGHT = (Stage.RANGE, Stage.SHORTCUTS)
+
+
+class PlanCanceledError(LabError):
+    """Planning was canceled before there was a result."""
+
+    def __init__(self, message: str = "Planning was canceled.") -> None:
+        super().__init__(message)
+
+
+def plan_maintenance(
+    world: World,
+    choices: MaintenanceChoices = _USUAL,
+    executor: Executor | None = None,
+    watch: PlanWatcher | None = None,
+    *,
+    runs: int = RUNS,
+    stages: Collection[Stage] = tuple(Stage),
+) -> MaintenanceForecast:
+    """Return the forecast of a plan, without changing the simulation. If it's canceled, it has the results so far.
+
+    Raises PlanError if the choices aren't valid, and PlanCanceledError if it's canceled before the first result. If
+    workers fail, the executor's exception is raised.
+    """
+    choices = filled_in(world.cluster, world.now_ns, choices)
+    workers = _inline if executor is None else partial(_mapped, executor)
+    planner = Planner(world, choices, workers, watch or (lambda *_: True))
+    return planner.plan(planner.state_at_start(saved_world.snapshot(world)), runs, stages)
+
+
+class Planner:
+    """Calculates one forecast. Its own work is light: the jobs do the simulating."""
+
+    def __init__(self, world: World, choices: MaintenanceChoices, workers: Workers, watch: PlanWatcher) -> None:
+        """`choices` are filled in."""
+        self.forecast: MaintenanceForecast | None = None
+        """What is known so far. Any thread may read it."""
+        self._cluster, self._now_ns, self._seed = world.cluster, world.now_ns, world.seed
+        self._choices, self._workers, self._watch = choices, workers, watch
+
+    def state_at_start(self, state: bytes) -> bytes:
+        """Return the saved state at the window's start, given the present one."""
+        job = partial(_saved_at_start, start_ns=window_of(self._choices)[0])
+        with closing(self._workers(state, (job,))) as results:
+            at_start: bytes = next(results)[1]
+        return at_start
+
+    def plan(self, start: bytes, runs: int = RUNS, stages: Collection[Stage] = tuple(Stage)) -> MaintenanceForecast:
+        """Calculate the stages, given the saved state at the window's start."""
+        try:
+            self._report(Stage.FIRST_RUN, 0, 1)
+            with closing(self._workers(start, (partial(_first_run, choices=self._choices),))) as results:
+                tried, basis = next(results)[1]
+            forecast = self._publish(self._first_forecast(tried, basis))
+            self._report(Stage.FIRST_RUN, 1, 1)
+            for stage in (one for one in Stage if one in stages and one is not Stage.FIRST_RUN):
+                if stage in _NEEDS_A_WHOLE_NIGHT and not forecast.night.is_completed:
+                    pass
+                elif stage is Stage.WAYS_OUT:
+                    forecast = self._drive(stage, start, _with_ways_out(forecast, tried.findings))
+                elif stage is Stage.RANGE:
+                    forecast = self._with_range(forecast, start, runs)
+                elif stage in _LATER_STAGES:
+                    forecast = self._drive(stage, start, _LATER_STAGES[stage](self._cluster, forecast))
+                else:
+                    continue
+                forecast = self._publish(replace(forecast, stages=(*forecast.stages, stage)))
+        except PlanCanceledError:
+            if self.forecast is None:
+                raise
+            return self.forecast
+        return forecast
+
+    def _first_forecast(self, tried: Tried, basis: str) -> MaintenanceForecast:
+        start_ns, end_ns = window_of(self._choices)
+        return MaintenanceForecast(
+            cluster=self._cluster.name,
+            title=plan_title(self._cluster, self._choices),
+            time_ns=self._now_ns,
+            choices=self._choices,
+            start_ns=start_ns,
+            end_ns=end_ns,
+            night=tried.night,
+            findings=tuple(replace(one, ways_out=()) if _is_uncertain(one) else one for one in tried.findings),
+            basis=basis,
+        )
+
+    def _with_range(self, forecast: MaintenanceForecast, start: bytes, runs: int) -> MaintenanceForecast:
+        seeds = (self._seed + number for number in range(1, runs))
+        jobs = [partial(try_seed, choices=self._choices, seed=seed) for seed in seeds]
+        others: list[OtherRun] = []
+        self._report(Stage.RANGE, 0, len(jobs))
+        with closing(self._workers(start, jobs)) as results:
+            for _, other in results:
+                others = sorted((*others, other), key=lambda one: one.seed)
+                findings = with_runs(forecast.findings, self._cluster, self._choices, forecast.night, others)
+                forecast = self._publish(replace(forecast, other_runs=tuple(others), findings=findings))
+                self._report(Stage.RANGE, len(others), len(jobs))
+        return forecast
+
+    def _drive(self, stage: Stage, start: bytes, rounds: Rounds[_T]) -> _T:
+        done = whole = 0
+        try:
+            jobs = next(rounds)
+            while True:
+                whole += len(jobs)
+                self._report(stage, done, whole)
+                found: list[Any] = [None] * len(jobs)
+                with closing(self._workers(start, jobs)) as results:
+                    for number, result in results:
+                        found[number], done = result, done + 1
+                        self._report(stage, done, whole)
+                jobs = rounds.send(found)
+        except StopIteration as end:
+            value: _T = end.value
+            return value
+
+    def _publish(self, forecast: MaintenanceForecast) -> MaintenanceForecast:
+        self.forecast = forecast = replace(forecast, headline=headline_of(forecast.findings, self._cluster))
+        return forecast
+
+    def _report(self, stage: Stage, done: int, whole: int) -> None:
+        if not self._watch(stage, done, whole):
+            raise PlanCanceledError
+
+
+# Ways out
+
+
+def _is_uncertain(finding: Finding) -> bool:
+    """Return whether its ways out have to be tried. A longer window doesn't change the night."""
+    return finding.kind is not FindingKind.TOO_LONG
+
+
+def _with_ways_out(forecast: MaintenanceForecast, candidates: Sequence[Finding]) -> Rounds[MaintenanceForecast]:
+    """Try the ways out of the findings, and keep those that remove their finding without preventing the plan."""
+    others = list(dict.fromkeys(way.choices for one in candidates if _is_uncertain(one) for way in one.ways_out))
+    nights = dict(zip(others, (yield [partial(try_choices, choices=one) for one in others]), strict=True))
+
+    def helping(finding: Finding) -> tuple[WayOut, ...]:
+        ways = ((way, nights[way.choices]) for way in finding.ways_out)
+        return tuple(_with_effect(way, tried, forecast) for way, tried in ways if _helps(finding, tried, forecast))
+
+    found = (replace(one, ways_out=helping(one)) if _is_uncertain(one) else one for one in candidates)
+    return replace(forecast, findings=tuple(found))
+
+
+def _helps(finding: Finding, tried: Tried, forecast: MaintenanceForecast) -> bool:
+    if not is_removed(finding, tried.findings):
+        return False
+    if tried.night.stopped and finding.rating is not Rating.BAD:
+        return False  # The night may just have ended before the finding.
+    worse = new_troubles(forecast.findings, tried.findings)
+    return not any(one.rating is Rating.BAD and one.kind is not FindingKind.TOO_LONG for one in worse)
+
+
+def _with_effect(way: WayOut, tried: Tried, forecast: MaintenanceForecast) -> WayOut:
+    end = f"{'Stops' if tried.night.stopped else 'Done'} at {forecast.clock(tried.night.end_ns)}."
+    price = [one.text for one in new_troubles(forecast.findings, tried.findings)[:1]]
+    return replace(way, effect=" ".join(filter(None, (way.effect, end, *price))))
+
+
+# Jobs
+
+
+def _saved_at_start(world: World, pause: Pause, *, start_ns: int) -> bytes:
+    return saved_world.snapshot(world_at_start(world, start_ns, pause))
+
+
+def _first_run(start: World, pause: Pause, *, choices: MaintenanceChoices) -> tuple[Tried, str]:
+    """Return the night with the lab's own seed, and what it rests on."""
+    general = assess(start.cluster, failures=False)
+    times = f"each node's times to install and restart vary by up to {100 * USUAL_SPREAD:.0f} %, which is an estimate"
+    # The first clause is about average loads, whereas the night has those of its hours.
+    assumed = ("guests have the load of those hours", times, "all updates succeed", *general.assumed[1:])
+    not_checked = tuple(one for one in general.not_checked if one != "N-1 capacity")
+    return try_choices(start, pause, choices=choices), Assessment(assumed=assumed, not_checked=not_checked).basis
+
+
+def run_job(state: bytes, job: Job, on_progress: ProgressCallback | None = None) -> object:
+    """Run a job on a saved state. `on_progress` raises if it is no longer wanted."""
+    return job(_restored(state), between_steps if on_progress is None else partial(on_progress, 0.0))
+
+
+@lru_cache(maxsize=1)
+def _restored(state: bytes) -> World:
+    return saved_world.restore(state)
+
+
+def _inline(state: bytes, jobs: Sequence[Job]) -> Results:
+    world = saved_world.restore(state)
+    for number, job in enumerate(jobs):
+        yield number, job(world, between_steps)
+
+
+def _mapped(executor: Executor, state: bytes, jobs: Sequence[Job]) -> Results:
+    numbers = {executor.submit(run_job, state, job): number for number, job in enumerate(jobs)}
+    try:
+        for future in as_completed(numbers):
+            yield numbers[future], future.result()
+    finally:
+        for future in numbers:
+            future.cancel()

@@ -1,0 +1,307 @@
+"""Watches a night of maintenance: which VMs stop and why, which rules are broken, and how full the nodes get."""
+
+from __future__ import annotations
+
+import enum
+from collections import Counter, defaultdict
+from dataclasses import dataclass, field
+
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.storage import Lun, Volume, VolumeState
+from hvgui.cluster.records.tasks import Task, TaskKind, TaskState
+from hvgui.cluster.records.vm_settings import MoveType
+from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.results.assessment import Aspect, Statement
+from hvgui.cluster.results.maintenance_plan import MINUTE_NS, Downtime, FullestNode, VmNight
+from hvgui.cluster.rules.quorum import storage_site
+from hvgui.cluster.rules.switches import NetworkOutages, is_any_link_down
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.values.units import NANOSECONDS
+from hvgui.engine.metrics import node_cpu_shares
+from hvgui.engine.physics.clients import connections_lost
+from hvgui.engine.state.world import Silent, World
+from hvgui.requests.checks.assessment import placement_troubles
+from hvgui.requests.checks.drain_checks import Stay, is_saved_by_drains, why_it_stays
+from hvgui.requests.checks.host_rules import restarts_to_move
+
+_FULLEST_EVERY_NS = 15 * NANOSECONDS
+"""Of the shares within this time, the highest is kept."""
+_VISIBLE_SHARE = 0.002
+
+
+class Cause(enum.Enum):
+    """Why a VM stops running."""
+
+    STAYS = "stays"
+    NOT_CLUSTERED = "not-clustered"
+    RESTARTED = "restarted"
+    LOW_PRIORITY = "low-priority"
+    MOVE_TYPE = "move-type"
+    NOT_LIVE = "not-live"
+    STORAGE = "storage"
+    OTHER = "other"
+
+
+class Misplacement(enum.Enum):
+    """Where a VM runs against its settings."""
+
+    NOT_PREFERRED = "preferred owners"
+    OTHER_SITE = "site"
+
+
+@dataclass
+class Stop:
+    """Why a VM stops running for the first time."""
+
+    cause: Cause
+    node: NodeId
+    stay: Stay | None = None
+
+
+@dataclass
+class Spell:
+    """The times for which something is wrong."""
+
+    first_ns: int
+    since_ns: int | None
+    """None: it isn't wrong at present."""
+    last_ns: int = 0
+    total_ns: int = 0
+    """Of the times that have ended."""
+
+    def mark(self, now_ns: int, *, is_wrong: bool) -> None:
+        """Note whether it is wrong from now on."""
+        if is_wrong and self.since_ns is None:
+            self.since_ns = now_ns
+        elif not is_wrong and self.since_ns is not None:
+            self.total_ns, self.last_ns, self.since_ns = self.total_ns + now_ns - self.since_ns, now_ns, None
+
+
+@dataclass
+class Trouble:
+    """A broken rule or an overloaded node, at its worst."""
+
+    worst: Statement
+    spell: Spell
+    vms: set[VmId] = field(default_factory=set)
+
+
+class NightWatch(Silent):
+    """Call `look` after every step of the simulation. Without `is_thorough`, it only notes what VMs go through."""
+
+    every_seconds = 60
+
+    def __init__(self, world: World, *, is_thorough: bool = True) -> None:
+        self.before = world.cluster.fork()
+        self.moves: Counter[VmId] = Counter()
+        self.blackouts: dict[VmId, float] = {}
+        self.noticed: dict[VmId, Task] = {}
+        """The live migration with the longest blackout of those that clients notice."""
+        self.migrations: list[Task] = []
+        self.cut_off: dict[VmId, str] = {}
+        """VMs that run on a node that lacks one of their networks, with the cause."""
+        self.downtimes: dict[VmId, list[Downtime]] = {}
+        self.down: set[VmId] = set()
+        self.stops: dict[VmId, Stop] = {}
+        self.offline: dict[str, Spell] = {}
+        self.misplaced: dict[Misplacement, dict[VmId, Spell]] = {one: {} for one in Misplacement}
+        self.troubles: dict[tuple[Aspect, str], Trouble] = {}
+        self.fullest: list[FullestNode] = []
+        self.hosted: defaultdict[NodeId, set[VmId]] = defaultdict(set)
+        """The VMs that run on each node at some time."""
+        for node in world.cluster.nodes:
+            self.hosted[node].update(world.cluster.vms_on(node))
+        self._is_thorough = is_thorough
+        self._running = {vm.id: vm for vm in world.cluster.vms.values() if vm.state is VmState.RUNNING}
+        """The VMs that run at the start, each as it was when it last ran."""
+        self._has_sites = len({node.site for node in world.cluster.nodes.values()}) > 1
+        self._plan, self._checked_ns, self._has_moved = world.cluster.maintenance, world.now_ns, False
+        self._known = {(one.aspect, one.subject): one.amount for one in _troubles(world)} if is_thorough else {}
+        world.cluster.drain_changes()
+        self._note_fullest(world)
+
+    def task_ended(self, task: Task) -> None:
+        """Count a migration, and note whether clients have noticed it."""
+        if not task.kind.is_migration or task.vm not in self._running:
+            return
+        self.moves[task.vm] += task.state is TaskState.SUCCEEDED
+        result = task.result
+        if task.kind is not TaskKind.LIVE_MIGRATION or result is None:
+            return
+        self.migrations.append(task)
+        blackout = result.blackout_seconds
+        self.blackouts[task.vm] = max(blackout, self.blackouts.get(task.vm, 0.0))
+        if is_noticed(self.before, task) and (task.vm not in self.noticed or blackout >= self.blackouts[task.vm]):
+            self.noticed[task.vm] = task
+
+    def look(self, world: World) -> None:
+        """Note what has changed since the last call."""
+        cluster, has_vm_changed = world.cluster, False
+        for record in cluster.drain_changes().records:
+            if isinstance(record, VirtualMachine):
+                has_vm_changed = True
+                if record.id in self._running:
+                    self._note_vm(world, record)
+            elif isinstance(record, (Lun, Volume)):
+                self._note_storage(world, record)
+        if not self._is_thorough:
+            return
+        if has_vm_changed:
+            self._note_fullest(world)
+        # Checking the rules takes all VMs, so during a drain it's done once a minute.
+        is_due = self._has_moved and world.now_ns - self._checked_ns >= MINUTE_NS
+        if is_due or (cluster.maintenance is not self._plan and cluster.maintenance.step is not self._plan.step):
+            self.check_rules(world)
+        self._plan = cluster.maintenance
+
+    def _note_vm(self, world: World, vm: VirtualMachine) -> None:
+        was = self._running[vm.id]
+        if vm.state is not VmState.RUNNING:
+            if vm.id not in self.down:
+                self.down.add(vm.id)
+                self.downtimes.setdefault(vm.id, []).append(Downtime(world.now_ns, None, was.owner))
+                if vm.id not in self.stops:
+                    self.stops[vm.id] = _why_it_stops(world.cluster, was, vm)
+            return
+        self._running[vm.id] = vm
+        if vm.id in self.down:
+            self.down.remove(vm.id)
+            self.downtimes[vm.id][-1] = replace(self.downtimes[vm.id][-1], end_ns=world.now_ns)
+        if vm.owner != was.owner:
+            self._has_moved = True
+            self.hosted[vm.owner].add(vm.id)
+            self._note_owner(world, vm)
+
+    def _note_owner(self, world: World, vm: VirtualMachine) -> None:
+        cluster, first = world.cluster, self.before.vms[vm.id].owner
+        outages = NetworkOutages(cluster) if _has_outages(cluster) else None
+        if outages is not None and outages.network(vm, vm.owner) and not outages.network(vm, first):
+            self.cut_off.setdefault(vm.id, outages.cause(vm, vm.owner))
+        wrong: dict[Misplacement, bool] = {}
+        if first in vm.preferred_owners:
+            wrong[Misplacement.NOT_PREFERRED] = vm.owner not in vm.preferred_owners
+        site = self._has_sites and (storage_site(cluster, vm) or vm.preferred_site or cluster.quorum.preferred_site)
+        if site and self.before.nodes[first].site == site:
+            wrong[Misplacement.OTHER_SITE] = cluster.nodes[vm.owner].site != site
+        for kind, is_wrong in wrong.items():
+            if is_wrong or vm.id in self.misplaced[kind]:
+                spell = self.misplaced[kind].setdefault(vm.id, Spell(world.now_ns, None))
+                spell.mark(world.now_ns, is_wrong=is_wrong)
+
+    def _note_storage(self, world: World, record: Lun | Volume) -> None:
+        cluster = world.cluster
+        volumes = [record] if isinstance(record, Volume) else [v for v in cluster.volumes.values() if v.lun == record.id]
+        for volume in volumes:
+            is_offline = _is_offline(cluster, volume)
+            was = self.before.volumes.get(volume.id)
+            if volume.name in self.offline or (is_offline and was is not None and not _is_offline(self.before, was)):
+                self.offline.setdefault(volume.name, Spell(world.now_ns, None)).mark(world.now_ns, is_wrong=is_offline)
+
+    def _note_fullest(self, world: World) -> None:
+        cluster = world.cluster
+        shares = (
+            (cluster.assigned_bytes_on(node.id) / max(1, node.memory_for_vms_bytes), node.id)
+            for node in cluster.nodes.values()
+        )
+        share, node = max(shares, default=(0.0, 0))
+        last = self.fullest[-1] if self.fullest else None
+        if last is None or share < last.share - _VISIBLE_SHARE:
+            self.fullest.append(FullestNode(world.now_ns, share, node))
+        elif share > last.share:
+            is_same_step = world.now_ns - last.time_ns < _FULLEST_EVERY_NS or share - last.share < _VISIBLE_SHARE / 10
+            if is_same_step and len(self.fullest) > 1:
+                self.fullest[-1] = FullestNode(last.time_ns, share, node)
+            else:
+                self.fullest.append(FullestNode(world.now_ns, share, node))
+
+    def check_rules(self, world: World) -> None:
+        """Note the broken rules and overloaded nodes that the cluster didn't have at the start."""
+        self._checked_ns, self._has_moved = world.now_ns, False
+        found = {(one.aspect, one.subject): one for one in _troubles(world) if self._is_new(world.cluster, one)}
+        for key, statement in found.items():
+            trouble = self.troubles.setdefault(key, Trouble(statement, Spell(world.now_ns, None)))
+            trouble.worst = max(trouble.worst, statement, key=lambda one: one.badness)
+            trouble.vms.update(statement.vms)
+        for key, trouble in self.troubles.items():
+            trouble.spell.mark(world.now_ns, is_wrong=key in found)
+
+    def stop_checking(self) -> None:
+        """From now on, only note what VMs go through."""
+        self._is_thorough = False
+
+    def _is_new(self, cluster: Cluster, one: Statement) -> bool:
+        if one.aspect is not Aspect.RULES and one.node is not None:
+            # Loads also vary on their own, so a node only counts while it hosts VMs of others.
+            firsts = (self.before.vms.get(vm) for vm in cluster.vms_on(one.node) if vm in self._running)
+            if all(vm is None or vm.owner == one.node for vm in firsts):
+                return False
+        return one.amount > self._known.get((one.aspect, one.subject), -1.0)
+
+    def interrupted(self) -> set[VmId]:
+        """Return the VMs that have been unavailable, or whose clients have noticed a migration."""
+        return {*self.downtimes, *self.noticed, *self.cut_off}
+
+    def vm_nights(self, after: Cluster) -> tuple[VmNight, ...]:
+        """Return what has happened to each VM. `after`: the cluster when maintenance ended."""
+        return tuple(
+            VmNight(
+                vm.id,
+                vm.name,
+                vm.owner,
+                after.vms.get(vm.id, vm).owner,
+                self.moves[vm.id],
+                self.blackouts.get(vm.id, 0.0),
+                tuple(self.downtimes.get(vm.id, ())),
+                vm.id in self.noticed or vm.id in self.cut_off or vm.id in self.downtimes,
+            )
+            for vm in sorted(self.before.vms.values(), key=lambda one: one.id)
+        )
+
+
+def is_noticed(cluster: Cluster, task: Task) -> bool:
+    """Return whether clients notice a live migration."""
+    result = task.result
+    if result is None:
+        return False
+    # Imported VMs have no clients in the lab, but their real ones would time out all the same.
+    one_client = replace(cluster.vms[task.vm].clients, connections=1)
+    times_out = connections_lost(one_client, result.blackout_seconds, cluster.profile)
+    return bool(result.connections_lost or result.streams_stalled or times_out)
+
+
+def _troubles(world: World) -> list[Statement]:
+    found = placement_troubles(world.cluster, world.cluster.nodes, node_cpu_shares(world))
+    return [one for one in found if one.aspect is not Aspect.NETWORK]
+
+
+def _has_outages(cluster: Cluster) -> bool:
+    return is_any_link_down(cluster) or any(one.partition for one in cluster.networks.values())
+
+
+def _is_offline(cluster: Cluster, volume: Volume) -> bool:
+    lun = cluster.luns.get(volume.lun)
+    return volume.state is VolumeState.OFFLINE or (lun is not None and not lun.up)
+
+
+def _why_it_stops(cluster: Cluster, was: VirtualMachine, now: VirtualMachine) -> Stop:
+    task = None if now.task is None else cluster.tasks.get(now.task)
+    if now.state is VmState.PAUSED_CRITICAL:
+        return Stop(Cause.STORAGE, was.owner)
+    if now.state is VmState.CRITICAL:
+        return Stop(Cause.OTHER, was.owner)
+    if not was.highly_available:
+        return Stop(Cause.NOT_CLUSTERED, was.owner)
+    if task is not None and task.kind is TaskKind.MOVE:
+        return Stop(Cause.RESTARTED, was.owner)
+    if task is not None and task.kind is TaskKind.QUICK_MIGRATION:
+        if was.move_type is MoveType.QUICK:
+            return Stop(Cause.MOVE_TYPE, was.owner)
+        return Stop(Cause.LOW_PRIORITY if is_saved_by_drains(cluster, was) else Cause.NOT_LIVE, was.owner)
+    if was.owner not in cluster.maintenance.batch:
+        return Stop(Cause.OTHER, was.owner)
+    stay = why_it_stays(cluster, was)
+    if restarts_to_move(was):
+        stay = replace(stay, reason=f"it uses a GPU of that node, and {stay.reason}")
+    return Stop(Cause.STAYS, was.owner, stay)

@@ -1,0 +1,55 @@
+"""How soon a maintenance plan has its first result and its range. Run by hand: `python tests/bench/maintenance_speed.py`.
+
+The aims for 16 nodes with 400 VMs on two cores are 2 s and 20 s. It's planned as the window does it, in an open lab
+that has to run to 22:00 first and to start its processes. Then it's planned again with another choice.
+"""
+
+from __future__ import annotations
+
+import tempfile
+import time
+from pathlib import Path
+
+from measuring import say, sized
+
+from hvgui.cluster.releases.profiles import PROFILES
+from hvgui.cluster.results.maintenance_plan import MaintenanceChoices, Stage
+from hvgui.exchange.building.generated import generate_cluster
+from hvgui.lab.running.session import Session
+
+NODES, VMS = sized((16, 400), (2, 4))
+_POLL_SECONDS = 0.005
+
+
+def measure(session: Session, choices: MaintenanceChoices, last: Stage) -> None:
+    """Print when each stage is complete, up to the last one."""
+    began, told = time.perf_counter(), set[Stage]()
+    planning = session.plan_maintenance(choices)
+    while last not in told:
+        has_ended, forecast = planning.answer.done(), planning.forecast
+        for stage in () if forecast is None else (one for one in forecast.stages if one not in told):
+            told.add(stage)
+            say(f"  {stage.value:<10} {time.perf_counter() - began:6.2f} s")
+        if has_ended:
+            break
+        time.sleep(_POLL_SECONDS)
+    planning.cancel()
+    say(f"  {planning.answer.result().verdict}")
+
+
+def main() -> None:
+    """Plan twice."""
+    with tempfile.TemporaryDirectory() as folder:
+        session = Session.new(generate_cluster(NODES, VMS, PROFILES["2022"]), path=Path(folder) / "bench.hvlab")
+        session.start()
+        try:
+            say(f"{NODES} nodes with {VMS} VMs")
+            measure(session, MaintenanceChoices(), sized(Stage.SHORTCUTS, Stage.RANGE))
+            say("again, with another choice")
+            measure(session, MaintenanceChoices(install_seconds=300.0), Stage.FIRST_RUN)
+        finally:
+            session.close()
+
+
+if __name__ == "__main__":
+    main()
