@@ -1,0 +1,258 @@
+"""A maintenance plan says what to know, the worst first, and each of its ways out removes its finding."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable
+from typing import Any
+
+import pytest
+from msgspec.structs import replace
+
+from engine_world import guest
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.settings import Unmovable
+from hvgui.cluster.records.vm_settings import Clients, DeviceKind, HostDevice, MemoryRegion, MoveType, WritePattern
+from hvgui.cluster.records.vms import Priority, VirtualMachine
+from hvgui.cluster.releases.profiles import PROFILES
+from hvgui.cluster.results.assessment import UNKNOWN_MEMORY_NOTE, Rating
+from hvgui.cluster.results.maintenance_plan import (
+    MINUTE_NS,
+    Finding,
+    FindingKind,
+    MaintenanceChoices,
+    MaintenanceForecast,
+    OtherRun,
+    Stage,
+)
+from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
+from hvgui.cluster.values.units import GIB
+from hvgui.engine.new_world import new_world
+from hvgui.lab.maintenance.findings import with_runs
+from hvgui.lab.maintenance.planning import plan_maintenance
+from site_labs import stored, two_sites
+from small_cluster import small_record
+
+START_NS = 10 * MINUTE_NS
+
+
+def cluster_of(*vms: VirtualMachine, nodes: int = 3) -> ClusterRecord:
+    return small_record(vms, nodes, PROFILES["2022"])
+
+
+def planned(record: ClusterRecord, choices: MaintenanceChoices | None = None, **values: Any) -> MaintenanceForecast:
+    choices = choices or MaintenanceChoices(start_ns=START_NS, **values)
+    return plan_maintenance(new_world(record, 1), choices, stages=(Stage.WAYS_OUT,))
+
+
+def of_kind(forecast: MaintenanceForecast, kind: FindingKind) -> list[Finding]:
+    return [one for one in forecast.findings if one.kind is kind]
+
+
+def bound(number: int = 0, owner: int = 0) -> VirtualMachine:
+    return replace(guest(number, owner), possible_owners=(NodeId(owner),))
+
+
+def with_gpu() -> ClusterRecord:
+    return cluster_of(replace(guest(0, 0), devices=(HostDevice(DeviceKind.ASSIGNED, "NVIDIA A2"),)), guest(1, 1))
+
+
+def busy(clients: Clients) -> ClusterRecord:
+    hot = MemoryRegion("working set", 6 * GIB, 900e6, WritePattern.CYCLIC)
+    return cluster_of(guest(0, 0, 8, (hot,), clients), guest(1, 1))
+
+
+def kept_apart() -> ClusterRecord:
+    return cluster_of(*(replace(guest(one, one), anti_affinity=("DC",)) for one in range(2)), nodes=2)
+
+
+CASES: dict[str, tuple[Callable[[], ClusterRecord], dict[str, Any], FindingKind, str, list[str]]] = {
+    "only one owner": (
+        lambda: cluster_of(bound(), guest(1, 1)),
+        {},
+        FindingKind.DOWNTIME,
+        r"VM00 can't leave NODE1 because NODE1 is its only possible owner\. It's off from 00:\d\d to 0\d:\d\d\.",
+        ["Leave out NODE1"],
+    ),
+    "GPU": (with_gpu, {}, FindingKind.DOWNTIME, "VM00 can't leave NODE1 because it uses a GPU", ["Leave out NODE1"]),
+    "not clustered": (
+        lambda: cluster_of(replace(guest(0, 0), highly_available=False), guest(1, 1)),
+        {},
+        FindingKind.DOWNTIME,
+        "VM00 isn't clustered and can't move. It's unavailable from",
+        ["Leave out NODE1"],
+    ),
+    "low priority": (
+        lambda: cluster_of(replace(guest(0, 0), priority=Priority.LOW), guest(1, 1)),
+        {},
+        FindingKind.DOWNTIME,
+        "VM00 is saved, moved and restored because of its priority",
+        ["Use live migration"],
+    ),
+    "move type": (
+        lambda: cluster_of(replace(guest(0, 0), move_type=MoveType.QUICK), guest(1, 1)),
+        {},
+        FindingKind.DOWNTIME,
+        "its move type is quick migration",
+        ["Use live migration"],
+    ),
+    "no room": (
+        lambda: cluster_of(guest(0, 0, 20), guest(1, 1, 8), guest(2, 1, 8), nodes=2),
+        {"nodes": (0,)},
+        FindingKind.DOWNTIME,
+        "NODE2 has 14 GB of memory available and it needs 20 GB",
+        [],
+    ),
+    "drain fails": (
+        lambda: cluster_of(bound(), guest(1, 1)),
+        {"unmovable": Unmovable.STOP_PLAN},
+        FindingKind.STOPS,
+        r"Maintenance stops at 00:\d\d\. VM00 can't leave NODE1 .* Select other possible owners",
+        ["Shut down VMs that can't move", "Leave out NODE1"],
+    ),
+    "no quorum": (
+        lambda: cluster_of(guest(0, 0)),
+        {"nodes_at_once": 2},
+        FindingKind.STOPS,
+        "would lose quorum",
+        ["Take one node at a time"],
+    ),
+    "protected on two nodes": (
+        lambda: cluster_of(bound(0, 0), bound(1, 1), guest(2, 2)),
+        {"protected_vms": (0, 1)},
+        FindingKind.PROTECTED,
+        "VM00 must not be interrupted.*VM01 must not be interrupted",
+        ["Leave out 2 nodes", "Allow interrupting them"],
+    ),
+    "protected by tag": (
+        lambda: cluster_of(replace(guest(0, 0), priority=Priority.LOW, tags=("production",)), guest(1, 1)),
+        {"protected_tags": ("production",)},
+        FindingKind.PROTECTED,
+        "VM00 must not be interrupted",
+        ["Use live migration", "Leave out NODE1", "Allow interrupting VM00"],
+    ),
+    "protected with a long blackout": (
+        lambda: busy(Clients(5)),
+        {"protected_vms": (0,)},
+        FindingKind.PROTECTED,
+        "VM00 must not be interrupted, but its clients notice a blackout of",
+        ["Leave out NODE1", "Allow interrupting VM00"],
+    ),
+    "long blackout": (
+        lambda: busy(Clients(5)),
+        {},
+        FindingKind.CLIENTS,
+        r"Clients of VM00 notice a blackout of \d+ s at .*, which ends connections",
+        ["Leave out NODE1"],
+    ),
+    "unknown clients": (lambda: busy(Clients()), {}, FindingKind.CLIENTS, "ends connections", ["Leave out NODE1"]),
+    "anti-affinity": (
+        kept_apart,
+        {"nodes": (0,)},
+        FindingKind.RULE,
+        r"VM00 and VM01 run together on NODE2.*'DC'\. The rule is broken from 00:1\d to 00:\d\d\.",
+        [],
+    ),
+    "preferred owner": (
+        lambda: cluster_of(replace(guest(0, 0), preferred_owners=(NodeId(0),))),
+        {"moves_back": False},
+        FindingKind.RULE,
+        "VM00 runs away from its preferred owners from .*, and still when maintenance ends",
+        ["Move VMs back"],
+    ),
+    "site": (
+        lambda: two_sites(stored(0, 0, VolumeId(1))),
+        {"nodes": (0, 1), "nodes_at_once": 2},
+        FindingKind.RULE,
+        "VM00 runs outside its site from",
+        ["Take one node at a time"],
+    ),
+    "memory limit": (
+        lambda: cluster_of(guest(0, 0, 15), guest(1, 1, 14), nodes=2),
+        {},
+        FindingKind.OVERLOAD,
+        "is low on memory: its VMs use 29 GB",
+        [],
+    ),
+    "short window": (
+        lambda: cluster_of(guest(0, 0)),
+        {"end_ns": 55 * MINUTE_NS},
+        FindingKind.TOO_LONG,
+        "the window is 45 min long. NODE1 isn't done at 00:55",
+        ["End at Sat 01:30"],
+    ),
+    "unknown memory": (
+        lambda: cluster_of(replace(guest(0, 0), notes=UNKNOWN_MEMORY_NOTE)),
+        {},
+        FindingKind.ASSUMED,
+        "doesn't specify the memory of VM00",
+        [],
+    ),
+}
+
+
+@pytest.mark.parametrize("case", CASES)
+def test_finding_is_told_and_each_way_out_removes_it(case: str) -> None:
+    make, values, kind, words, labels = CASES[case]
+    forecast = planned(make(), **values)
+    (finding,) = of_kind(forecast, kind)
+    assert re.search(words, finding.text), finding.text
+    assert [way.label for way in finding.ways_out] == labels
+    assert forecast.rating is finding.rating
+    assert forecast.answer != "yes"
+    assert forecast.can_work == (kind not in (FindingKind.STOPS, FindingKind.PROTECTED, FindingKind.TOO_LONG))
+    for way in finding.ways_out:
+        other = planned(make(), way.choices)
+        assert other.can_work, way.label
+        assert not [one for one in of_kind(other, kind) if one.rating.is_trouble], way.label
+
+
+def test_downtime_covers_the_restart_of_its_node() -> None:
+    forecast = planned(cluster_of(bound(), guest(1, 1), guest(2, 1)), nodes=(0, 1))
+    (downtime,) = forecast.night.vms[0].downtimes
+    first = forecast.night.nodes[0]
+    assert downtime.start_ns == first.steps[0].start_ns
+    assert (downtime.end_ns or 0) > first.steps[2].end_ns
+    assert [(one.vms_moved, one.vms_interrupted) for one in forecast.night.nodes] == [(0, 1), (2, 0)]
+    assert forecast.verdict.endswith("One VM has downtime.")
+    assert forecast.findings[-1].text.startswith("The other 2 VMs move without a client noticing.")
+
+
+def test_many_vms_share_a_finding() -> None:
+    forecast = planned(cluster_of(*(bound(number, number % 5) for number in range(20)), nodes=5))
+    (finding,) = forecast.findings
+    assert finding.text.startswith("VM00, VM01, VM02 and 17 more can't move.")
+    assert len(finding.vms) == 20
+
+
+def test_rule_that_is_already_broken_is_not_blamed_on_the_plan() -> None:
+    vms = (replace(guest(number, 0), anti_affinity=("DC",)) for number in range(2))
+    assert not of_kind(planned(cluster_of(*vms, guest(2, 1)), nodes=(1,)), FindingKind.RULE)
+
+
+def test_vm_of_a_node_that_stays_down_does_not_run_again() -> None:
+    forecast = planned(cluster_of(bound(), guest(1, 1)), nodes=(0, 1), stays_down=(0,))
+    assert forecast.verdict.startswith("This plan can't work: maintenance stops at")
+    assert of_kind(forecast, FindingKind.DOWNTIME)[0].text.endswith("and doesn't run again.")
+    assert not forecast.fits_window
+    assert not of_kind(forecast, FindingKind.UNNOTICED)
+
+
+def test_other_runs_take_back_good_news() -> None:
+    record = cluster_of(guest(0, 0), guest(1, 1), guest(2, 2))
+    forecast = planned(record, protected_vms=(0,))
+    assert [one.kind for one in forecast.findings] == [FindingKind.UNNOTICED]
+    others = (
+        OtherRun(2, forecast.end_ns + MINUTE_NS),
+        OtherRun(3, forecast.night.end_ns, interrupted=(VmId(0),)),
+        OtherRun(4, START_NS, stopped="NODE1 couldn't be drained."),
+    )
+    found = with_runs(forecast.findings, new_world(record, 1).cluster, forecast.choices, forecast.night, others)
+    assert [(one.rating, one.text.partition(".")[0]) for one in found] == [
+        (Rating.BAD, "In 1 of 4 runs, clients of VM00 are interrupted"),
+        (Rating.WARNING, "1 of 4 runs ends after the window, by up to 1 min"),
+        (Rating.WARNING, "Maintenance stops in 1 of 4 runs, which have other loads"),
+        (Rating.GOOD, "The other 2 VMs move without a client noticing"),
+    ]
+    assert not replace(forecast, other_runs=others[:1]).fits_window
+    assert not replace(forecast, other_runs=others[2:]).fits_window
