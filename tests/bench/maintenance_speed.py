@@ -1,4 +1,4 @@
-"""How soon a maintenance plan has its first result and its range. Run by hand: `python tests/bench/maintenance_speed.py`.
+"""How soon a maintenance plan has its results. Run by hand: `python tests/bench/maintenance_speed.py`.
 
 The aims for 16 nodes with 400 VMs on two cores are 2 s and 20 s. It's planned as the window does it, in an open lab
 that has to run to 22:00 first and to start its processes. Then it's planned again with another choice.

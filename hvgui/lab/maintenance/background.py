@@ -148,7 +148,7 @@ class PlanRunner:
     def _work(self, planning: Planning, seen: Future[World]) -> None:
         try:
             if seen.cancelled():
-                raise LabError(CLOSED)  # noqa: TRY301 - it takes the same way as the others
+                raise LabError(CLOSED)
             resolve_future(planning.answer, self._plan(planning, seen.result()))
         except Exception as error:  # noqa: BLE001 - whatever it is, it belongs to whoever asked
             fail_future(planning.answer, error)

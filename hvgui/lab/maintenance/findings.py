@@ -49,6 +49,8 @@ from hvgui.requests.nodes.maintenance import USUAL_SPREAD
 MAX_OF_A_KIND = 3
 """More findings of one kind than this are told as one."""
 _QUARTER_HOUR_NS = 15 * MINUTE_NS
+_SHORT_SECONDS = 120.0
+"""A shorter downtime is given to the second."""
 _CAUSES = {
     Cause.NOT_CLUSTERED: ("isn't clustered and can't move", "aren't clustered and can't move"),
     Cause.STAYS: ("can't move", "can't move"),
@@ -77,7 +79,7 @@ _ON_THEIR_NODE = (Cause.STAYS, Cause.NOT_CLUSTERED)
 
 def findings_of(choices: MaintenanceChoices, night: Night, watch: NightWatch, after: Cluster) -> tuple[Finding, ...]:
     """Return what to know about a night, the worst first. `after`: the cluster when maintenance ended."""
-    teller = _Teller(choices, night, watch)
+    teller = _Teller(choices, night, watch, after)
     found = (
         *teller.stop(),
         *teller.offline_volumes(),
@@ -86,7 +88,7 @@ def findings_of(choices: MaintenanceChoices, night: Night, watch: NightWatch, af
         *teller.clients(),
         *teller.troubles(),
         *teller.misplaced(),
-        *teller.afterward(after),
+        *teller.afterward(),
         *_assumptions(watch.before),
     )
     return with_runs(found, watch.before, choices, night, ())
@@ -117,11 +119,12 @@ def is_removed(finding: Finding, others: Iterable[Finding]) -> bool:
 class _Teller:
     """Makes the findings of one night."""
 
-    def __init__(self, choices: MaintenanceChoices, night: Night, watch: NightWatch) -> None:
+    def __init__(self, choices: MaintenanceChoices, night: Night, watch: NightWatch, after: Cluster) -> None:
         self._choices, self._night, self._watch, self._cluster = choices, night, watch, watch.before
-        self._protected = protected_vms(watch.before, choices)
-        self._threatened = interruptions(watch.before, choices.nodes, sorted(self._protected), restarts=True)
-        """The protected VMs for which maintenance stops."""
+        self._after, self._protected = after, protected_vms(watch.before, choices)
+        left = [one.node for one in night.nodes if one.result is not NodeResult.DONE]
+        self._threatened = interruptions(after, left, self._protected)
+        """The protected VMs for which maintenance stops, or would stop if it got that far."""
 
     def _clock(self, time_ns: int) -> str:
         return format_night_time(time_ns, self._night.start_ns)
@@ -131,7 +134,7 @@ class _Teller:
     def stop(self) -> Iterator[Finding]:
         night, choices, cluster = self._night, self._choices, self._cluster
         failed = tuple(one.node for one in night.nodes if one.result is NodeResult.FAILED)
-        if night.is_completed or any(cluster.vms[vm].owner in failed for vm in self._threatened):
+        if night.is_completed or any(self._after.vms[vm].owner in failed for vm in self._threatened):
             return
         ways = [*self._one_at_a_time()]
         if choices.stays_down:
@@ -144,6 +147,7 @@ class _Teller:
             else:
                 failed_again = failed
             ways += (*self._moving_back(), *self._leaving_out(failed_again))
+            ways += self._allowing([vm for vm in sorted(self._protected) if self._after.vms[vm].owner in failed])
         else:
             ways += self._leaving_out([node for node in choices.nodes if not cluster.nodes[node].takes_vms])
         has_begun = night.end_ns > night.start_ns or failed
@@ -158,7 +162,7 @@ class _Teller:
             yield self._during(Finding(FindingKind.VOLUME_OFFLINE, Rating.BAD, text, ways), spells.values())
 
     def protected(self) -> Iterator[Finding]:
-        cluster, choices = self._cluster, self._choices
+        cluster = self._cluster
         vms = sorted({*self._threatened, *(self._protected & self._watch.interrupted())})
         if not vms:
             return
@@ -166,20 +170,18 @@ class _Teller:
         name = cluster.vms[first].name
         text = f"{vm_names(cluster, vms)} must not be interrupted, but"
         if self._threatened:
-            text = interruption_text(cluster, self._threatened)
+            text = interruption_text(self._after, self._threatened)
         elif first in self._watch.downtimes:
             text += f" {'it' if len(vms) == 1 else name} is unavailable {self._times(self._watch.downtimes[first])}."
         else:
             text += f" {'its clients' if len(vms) == 1 else f'clients of {name}'} notice"
             text += f" {self._what_clients_notice(first)}."
         nodes = tuple(dict.fromkeys(cluster.vms[vm].owner for vm in vms))
-        rest = tuple(sorted(self._protected.difference(vms)))
-        allow = f"Allow interrupting {name if len(vms) == 1 else 'them'}"
         ways = (
             *self._live_migrating(vms),
             *(() if self._threatened else self._shorter_blackouts()),
             *self._leaving_out(nodes),
-            WayOut(allow, replace(choices, protected_vms=rest, protected_tags=())),
+            *self._allowing(vms),
         )
         yield Finding(FindingKind.PROTECTED, Rating.BAD, text, ways, nodes, tuple(vms))
 
@@ -205,7 +207,9 @@ class _Teller:
         is_one, first = len(vms) == 1, min(vms, key=lambda vm: cluster.vms[vm].name)
         text, stay = f"{vm_names(cluster, vms)} {_CAUSES[cause][not is_one]}.", stops[first].stay
         if stay is not None:
-            why = f"{cluster.vms[first].name} can't leave {node_name(cluster, stops[first].node)} because {stay.reason}."
+            why = (
+                f"{cluster.vms[first].name} can't leave {node_name(cluster, stops[first].node)} because {stay.reason}."
+            )
             text = why if is_one else f"{text} For example, {why}"
         ends = [one.end_ns for one in times if one.end_ns is not None]
         start_ns, end_ns = min(one.start_ns for one in times), max(ends) if len(ends) == len(times) else None
@@ -218,7 +222,9 @@ class _Teller:
             text += f" {'does' if len(left) == 1 else 'do'}n't run again."
         else:
             between = f"between {self._clock(start_ns)} and {self._clock(end_ns)}"
-            text += f" They're {word} for up to {format_minutes(max(map(_seconds, times)))} at a time, {between}."
+            longest = max(map(_seconds, times))
+            length = format_seconds(longest) if longest < _SHORT_SECONDS else format_minutes(longest)
+            text += f" They're {word} for up to {length} at a time, {between}."
         ways = [*self._live_migrating(vms)] if cause in (Cause.LOW_PRIORITY, Cause.MOVE_TYPE) else []
         if cause is Cause.STAYS:
             ways += (*self._one_at_a_time(), *self._moving_back())
@@ -237,7 +243,7 @@ class _Teller:
             return f"{len(times)} times {between}, for {format_minutes(sum(map(_seconds, times)))} in total"
         return " and ".join(
             f"for {format_seconds(_seconds(one))} at {self._clock(one.start_ns)}"
-            if one.end_ns is None or _seconds(one) < 120
+            if one.end_ns is None or _seconds(one) < _SHORT_SECONDS
             else f"from {self._clock(one.start_ns)} to {self._clock(one.end_ns)}"
             for one in times
         )
@@ -285,9 +291,9 @@ class _Teller:
         is_rule = worst.worst.aspect is Aspect.RULES
         nodes = tuple(sorted({one.worst.node for one in found if one.worst.node is not None}))
         when = self._when([worst.spell])
-        text = f"{worst.worst.sentence} {'The rule is broken' if is_rule else 'It is above its limit'} {when}."
+        text = f"{worst.worst.sentence} {'The rule is broken' if is_rule else 'That is the case'} {when}."
         if more := [one.worst for one in found if one is not worst]:
-            others = list_names([one.subject for one in more])
+            others = list_names(sorted(one.subject for one in more))
             text += f" {len(more):,} more rules are broken." if is_rule else f" The same happens to {others}."
         kind, vms = FindingKind.RULE if is_rule else FindingKind.OVERLOAD, {vm for one in found for vm in one.vms}
         ways = (*self._one_at_a_time(), *self._moving_back())
@@ -310,10 +316,10 @@ class _Teller:
             finding = Finding(FindingKind.RULE, rating, text, ways, vms=tuple(sorted(told)), subject=subject)
             yield self._during(finding, told.values())
 
-    def afterward(self, after: Cluster) -> Iterator[Finding]:
+    def afterward(self) -> Iterator[Finding]:
         """Tell if the cluster has lost its reserve, because VMs haven't moved back."""
         if self._night.is_completed and any(one.first_node != one.last_node for one in self._night.vms):
-            for one in worsened(self._cluster, after).about(Aspect.N_MINUS_1, Aspect.SITES):
+            for one in worsened(self._cluster, self._after).about(Aspect.N_MINUS_1, Aspect.SITES):
                 text, ways = f"Afterward, {one.sentence[:1].lower()}{one.sentence[1:]}", tuple(self._moving_back())
                 yield Finding(FindingKind.RULE, Rating.WARNING, text, ways, subject=f"{one.aspect.value} {one.subject}")
 
@@ -347,6 +353,12 @@ class _Teller:
             then = f"{names} {'isn' if len(out) == 1 else 'aren'}'t {'upgraded' if choices.is_upgrade else 'patched'}."
             label = f"Leave out {names if len(out) == 1 else f'{len(out)} nodes'}"
             yield WayOut(label, replace(choices, nodes=rest, nodes_at_once=at_once, stays_down=stays_down), then)
+
+    def _allowing(self, vms: Sequence[VmId]) -> Iterator[WayOut]:
+        if vms:
+            label = f"Allow interrupting {self._cluster.vms[vms[0]].name if len(vms) == 1 else f'{len(vms):,} VMs'}"
+            rest = tuple(sorted(self._protected.difference(vms)))
+            yield WayOut(label, replace(self._choices, protected_vms=rest, protected_tags=()))
 
     def _one_at_a_time(self) -> Iterator[WayOut]:
         if self._choices.nodes_at_once > 1:

@@ -66,7 +66,12 @@ def _on() -> None:
 def world_at_start(world: World, start_ns: int, pause: Pause = _on, seed: int | None = None) -> World:
     """Return a copy of the world at the window's start."""
     fork = world.fork(seed)
-    run.advance_to(fork, start_ns, _Hourly(), lambda: bool(pause()))
+
+    def should_stop() -> bool:
+        pause()
+        return False
+
+    run.advance_to(fork, start_ns, _Hourly(), should_stop)
     return fork
 
 

@@ -192,7 +192,9 @@ class NightWatch(Silent):
 
     def _note_storage(self, world: World, record: Lun | Volume) -> None:
         cluster = world.cluster
-        volumes = [record] if isinstance(record, Volume) else [v for v in cluster.volumes.values() if v.lun == record.id]
+        volumes = (
+            [record] if isinstance(record, Volume) else [v for v in cluster.volumes.values() if v.lun == record.id]
+        )
         for volume in volumes:
             is_offline = _is_offline(cluster, volume)
             was = self.before.volumes.get(volume.id)
@@ -205,7 +207,7 @@ class NightWatch(Silent):
             (cluster.assigned_bytes_on(node.id) / max(1, node.memory_for_vms_bytes), node.id)
             for node in cluster.nodes.values()
         )
-        share, node = max(shares, default=(0.0, 0))
+        share, node = max(shares, default=(0.0, NodeId(0)))
         last = self.fullest[-1] if self.fullest else None
         if last is None or share < last.share - _VISIBLE_SHARE:
             self.fullest.append(FullestNode(world.now_ns, share, node))
@@ -286,22 +288,24 @@ def _is_offline(cluster: Cluster, volume: Volume) -> bool:
 
 
 def _why_it_stops(cluster: Cluster, was: VirtualMachine, now: VirtualMachine) -> Stop:
-    task = None if now.task is None else cluster.tasks.get(now.task)
-    if now.state is VmState.PAUSED_CRITICAL:
-        return Stop(Cause.STORAGE, was.owner)
-    if now.state is VmState.CRITICAL:
-        return Stop(Cause.OTHER, was.owner)
-    if not was.highly_available:
-        return Stop(Cause.NOT_CLUSTERED, was.owner)
-    if task is not None and task.kind is TaskKind.MOVE:
-        return Stop(Cause.RESTARTED, was.owner)
-    if task is not None and task.kind is TaskKind.QUICK_MIGRATION:
-        if was.move_type is MoveType.QUICK:
-            return Stop(Cause.MOVE_TYPE, was.owner)
-        return Stop(Cause.LOW_PRIORITY if is_saved_by_drains(cluster, was) else Cause.NOT_LIVE, was.owner)
-    if was.owner not in cluster.maintenance.batch:
-        return Stop(Cause.OTHER, was.owner)
-    stay = why_it_stays(cluster, was)
-    if restarts_to_move(was):
+    cause = _cause(cluster, was, now)
+    stay = why_it_stays(cluster, was) if cause is Cause.STAYS else None
+    if stay is not None and restarts_to_move(was):
         stay = replace(stay, reason=f"it uses a GPU of that node, and {stay.reason}")
-    return Stop(Cause.STAYS, was.owner, stay)
+    return Stop(cause, was.owner, stay)
+
+
+def _cause(cluster: Cluster, was: VirtualMachine, now: VirtualMachine) -> Cause:
+    task = None if now.task is None else cluster.tasks.get(now.task)
+    is_quick = task is not None and task.kind is TaskKind.QUICK_MIGRATION
+    cases = (
+        (now.state is VmState.PAUSED_CRITICAL, Cause.STORAGE),
+        (now.state is VmState.CRITICAL, Cause.OTHER),
+        (not was.highly_available, Cause.NOT_CLUSTERED),
+        (task is not None and task.kind is TaskKind.MOVE, Cause.RESTARTED),
+        (is_quick and was.move_type is MoveType.QUICK, Cause.MOVE_TYPE),
+        (is_quick and is_saved_by_drains(cluster, was), Cause.LOW_PRIORITY),
+        (is_quick, Cause.NOT_LIVE),
+        (was.owner in cluster.maintenance.batch, Cause.STAYS),
+    )
+    return next((cause for applies, cause in cases if applies), Cause.OTHER)
