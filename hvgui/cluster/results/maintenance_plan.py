@@ -319,6 +319,33 @@ class Shortcut(msgspec.Struct, frozen=True):
     text: str
     way: WayOut
     saved_seconds: float
+    """In whole minutes: the difference between the two ends as a clock shows them."""
+
+
+class Risk(msgspec.Struct, frozen=True):
+    """What one failure during the maintenance of a node does."""
+
+    text: str
+    """Whole sentences."""
+    rating: Rating
+    """IN_PROGRESS: all clustered VMs keep running, or restart on other nodes."""
+    vms: tuple[VmId, ...] = ()
+    """Those that stay unavailable."""
+    has_quorum: bool = True
+    has_offline_volumes: bool = False
+    other: NodeId | None = None
+    """The other node whose failure was simulated."""
+    stops_ns: int | None = None
+    """When maintenance gives up on a node that doesn't come back."""
+
+
+class NodeRisk(msgspec.Struct, frozen=True):
+    """What happens if a node doesn't come back from its restart, and if another one fails while it is down."""
+
+    node: NodeId
+    name: str
+    stays_down: Risk
+    another_fails: Risk
 
 
 class Stage(enum.Enum):
@@ -365,7 +392,12 @@ class MaintenanceForecast(msgspec.Struct, frozen=True, kw_only=True):
     """A short sentence on the worst finding, for the verdict."""
     other_runs: tuple[OtherRun, ...] = ()
     can_lose: tuple[CanLose, ...] = ()
+    risks: tuple[NodeRisk, ...] = ()
+    """For each node that the night shuts down. Empty if the choices already have a simulated failure."""
     shortcuts: tuple[Shortcut, ...] = ()
+    """The one that saves most first."""
+    tried_in_vain: tuple[str, ...] = ()
+    """Sentences on the other choices that were tried, and why they aren't shortcuts."""
     stages: tuple[Stage, ...] = (Stage.FIRST_RUN,)
     """Those that are complete. What the others would find isn't known."""
     basis: str = ""
