@@ -150,6 +150,11 @@ class NodeResult(enum.Enum):
     CANCELED = "canceled"
     NOT_REACHED = "not reached"
 
+    @property
+    def title(self) -> str:
+        """Return the word for charts and tables."""
+        return self.value.capitalize()
+
 
 class NodeNight(msgspec.Struct, frozen=True):
     """The maintenance of one node."""

@@ -47,15 +47,16 @@ def uncompressed(timings: MigrationTimings) -> MigrationTimings:
 
 def smb_limit(cluster: Cluster, node: NodeId) -> float:
     """Return the total limit for a node's live migrations over SMB (bytes per second). Infinite: no limit is set."""
-    return _smb_limit_share(cluster) * _speed_of_all_links(cluster, node) if has_smb_limit(cluster) else inf
+    return smb_limit_share(cluster) * _speed_of_all_links(cluster, node) if has_smb_limit(cluster) else inf
 
 
 def has_smb_limit(cluster: Cluster) -> bool:
     """Return whether live migrations use SMB, and a limit is set for it."""
-    return bool(_smb_limit_share(cluster)) and transport_of(cluster) is Transport.SMB
+    return bool(smb_limit_share(cluster)) and transport_of(cluster) is Transport.SMB
 
 
-def _smb_limit_share(cluster: Cluster) -> float:
+def smb_limit_share(cluster: Cluster) -> float:
+    """Return the share of a node's bandwidth that live migrations over SMB may use. 0: there is no limit."""
     asked = cluster.migration.smb_limit_share
     return cluster.profile.smb_limit_share if asked is None else asked
 

@@ -76,6 +76,10 @@ class PaintedChart(QWidget):
         """Return the text for an item."""
         raise NotImplementedError
 
+    def tooltip_of(self, item: Any) -> str:
+        """Return the tooltip of an item."""
+        return self.text_of(item)
+
     def summary(self) -> str:
         """Return the text for the whole chart."""
         raise NotImplementedError
@@ -144,7 +148,7 @@ class PaintedChart(QWidget):
         """Show a tooltip for the item under the pointer."""
         if event.type() is QEvent.Type.ToolTip and isinstance(event, QHelpEvent):
             item = self.item_at(QPointF(event.pos()))
-            QToolTip.showText(event.globalPos(), "" if item is None else self.text_of(item), self)
+            QToolTip.showText(event.globalPos(), "" if item is None else self.tooltip_of(item), self)
             return True
         return super().event(event)
 

@@ -1,0 +1,657 @@
+"""Lays out the chart of a maintenance night as boxes, lines and captions, in pixels.
+
+The window paints these marks with Qt and the report writes them as SVG, so neither decides anything. Colors are names:
+those of the window's theme, or the keys of `CHART_COLORS`.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Sequence
+from dataclasses import dataclass
+from itertools import groupby, pairwise
+from statistics import median
+from typing import Literal, NamedTuple
+
+from msgspec.structs import replace
+
+from hvgui.cluster.results.assessment import Rating
+from hvgui.cluster.results.maintenance_plan import (
+    DAY_NS,
+    MINUTE_NS,
+    CanLose,
+    FullestNode,
+    MaintenanceForecast,
+    NightStep,
+    NodeNight,
+    NodeResult,
+    Stage,
+    StepSpan,
+    format_day_and_time,
+    format_minutes,
+    format_time_of_day,
+)
+from hvgui.cluster.values.units import format_seconds, in_seconds, one_line
+
+CHART_COLORS = {
+    NightStep.DRAIN.value: ("#1f5fbf", "#4a8cec"),
+    NightStep.INSTALL.value: ("#8fb5ee", "#b3d0fb"),
+    NightStep.RESTART.value: ("#5f6a7d", "#8b95a6"),
+    NightStep.REPAIR.value: ("#8a4fa8", "#bd8ad8"),
+    NightStep.MOVE_BACK.value: ("#e3edfc", "#1f3350"),
+    "memory": ("#dbe5f5", "#22334b"),
+}
+"""For a light and for a dark background. Steps of similar lightness also differ in their pattern."""
+
+Measure = Callable[[str, bool], float]
+"""Returns the width of a text in pixels, in the normal or the bold font."""
+Point = tuple[float, float]
+
+_GAP = 8.0
+_INSET = 4.0
+"""The margin at both sides, for the frame around a selected row."""
+_TICK_MINUTES = (1, 2, 5, 10, 15, 30, 60, 120, 180, 360, 720, 1440, 2880)
+_MIN_STEP_WIDTH = 3.0
+_MIN_TURN_WIDTH = 30.0
+"""If a node's steps usually get less than this on the time axis, they are repeated at a larger scale."""
+_MAX_WINDOW_RATIO = 3
+"""A window that is more than this many times as long as the night is cut off."""
+_MAX_ROWS_WITHOUT_GUIDES = 12
+"""More rows get lines that lead the eye from a name to its bar, and a second axis below them."""
+_BAND_FILLS = {Rating.GOOD: "green_band", Rating.WARNING: "amber_band", Rating.BAD: "red_band"}
+
+
+class ChartBox(NamedTuple):
+    """A rectangle. An empty color isn't drawn."""
+
+    x: float
+    y: float
+    width: float
+    height: float
+    fill: str = ""
+    edge: str = ""
+    radius: float = 0.0
+    is_dashed: bool = False
+
+
+class ChartPath(NamedTuple):
+    """Lines through each run of points, or the areas that they enclose."""
+
+    runs: Sequence[Sequence[Point]]
+    edge: str = ""
+    fill: str = ""
+    width: float = 1.0
+    is_dashed: bool = False
+
+
+class ChartCaption(NamedTuple):
+    """A line of text whose vertical center is at `y`. `anchor` is the part of it that is at `x`."""
+
+    x: float
+    y: float
+    text: str
+    color: str
+    is_bold: bool
+    anchor: Literal["start", "middle", "end"]
+    width: float
+
+    @property
+    def left(self) -> float:
+        """Return where the text begins."""
+        return self.x - self.width * {"start": 0.0, "middle": 0.5, "end": 1.0}[self.anchor]
+
+
+ChartMark = ChartBox | ChartPath | ChartCaption
+
+
+class ChartSpot(NamedTuple):
+    """An area that has a tooltip and can be selected."""
+
+    box: ChartBox
+    text: str
+    node: str | None = None
+    """The name of the node whose row it's in."""
+
+
+class TimeScale(NamedTuple):
+    """Converts moments to horizontal positions."""
+
+    start_ns: int
+    end_ns: int
+    left: float
+    right: float
+
+    def x(self, time_ns: int) -> float:
+        """Return the position of a moment, or of the nearer end if it's outside."""
+        share = (time_ns - self.start_ns) / max(1, self.end_ns - self.start_ns)
+        return self.left + min(1.0, max(0.0, share)) * (self.right - self.left)
+
+
+@dataclass(frozen=True)
+class NightChart:
+    """Everything that is drawn, from back to front."""
+
+    width: float
+    height: float
+    marks: tuple[ChartMark, ...]
+    spots: tuple[tuple[ChartSpot, ...], ...]
+    """By row. The first of a row covers it, and the others are its parts from left to right."""
+    scale: TimeScale
+    top: float
+    bottom: float
+    """With `top`, the extent of the lines that mark a moment."""
+    summary: str
+    """The chart in words."""
+
+
+def night_chart(
+    forecast: MaintenanceForecast,
+    width: float,
+    measure: Measure,
+    line_height: float,
+    actual: Sequence[NodeNight] = (),
+) -> NightChart:
+    """Lay out the chart for a width and a font. `actual` is what really happened, by the names of the nodes."""
+    return _ChartBuilder(forecast, width, measure, line_height, actual).chart()
+
+
+def step_edges(steps: Sequence[StepSpan], scale: TimeScale) -> list[Point]:
+    """Return the left and right edge of each step. Short steps take space from their neighbors to stay visible."""
+    first, last = scale.x(steps[0].start_ns), scale.x(max(one.end_ns for one in steps))
+    least = max(1.0, min(_MIN_STEP_WIDTH, (last - first) / len(steps)))
+    forward, x = [], first
+    for one in steps:
+        left = max(x, scale.x(one.start_ns))
+        x = max(left + least, scale.x(one.end_ns))
+        forward.append((left, x))
+    edges, x = [], max(last, first + least * len(steps))
+    for left, wanted in reversed(forward):
+        right = min(x, wanted)
+        x = min(left, right - least)
+        edges.append((x, right))
+    return edges[::-1]
+
+
+def visible_stretches(can_lose: Sequence[CanLose], scale: TimeScale) -> list[CanLose]:
+    """Join equal neighbors. A stretch that is too short to see is absorbed by a worse one, never by a better one."""
+    joined: list[CanLose] = []
+    for one in can_lose:
+        if one.start_ns >= scale.end_ns or one.end_ns <= scale.start_ns:
+            continue
+        if joined and joined[-1].end_ns >= one.start_ns:
+            last, is_short = joined[-1], scale.x(one.end_ns) - scale.x(one.start_ns) < _MIN_STEP_WIDTH
+            if (last.label, last.rating) == (one.label, one.rating) or (is_short and _danger(last) > _danger(one)):
+                joined[-1] = replace(last, end_ns=one.end_ns)
+                continue
+        joined.append(one)
+    return joined
+
+
+def _danger(stretch: CanLose) -> tuple[int, int]:
+    return stretch.rating.rank, -(stretch.nodes or 0)
+
+
+def _end_of(row: NodeNight) -> int:
+    return max(one.end_ns for one in row.steps)
+
+
+def _hatching(box: ChartBox, spacing: float) -> Iterator[tuple[Point, Point]]:
+    """Generate rising diagonals inside a box."""
+    for number in range(1, int((box.width + box.height) / spacing) + 1):
+        reach = number * spacing
+        down, across = min(reach, box.height), min(reach, box.width)
+        yield (box.x + reach - down, box.y + down), (box.x + across, box.y + reach - across)
+
+
+class _ChartBuilder:
+    """Adds the parts of the chart from top to bottom."""
+
+    def __init__(
+        self, forecast: MaintenanceForecast, width: float, measure: Measure, line: float, actual: Sequence[NodeNight]
+    ) -> None:
+        self._forecast, self._night, self._clock = forecast, forecast.night, forecast.clock
+        self._width, self._measure, self._line = width - _INSET, measure, line
+        names = {row.name.casefold() for row in forecast.night.nodes}
+        self._actual = {row.name.casefold(): row for row in actual if row.steps and row.name.casefold() in names}
+        self._marks: list[ChartMark] = []
+        self._spots: list[tuple[ChartSpot, ...]] = []
+        self._unlabeled: list[CanLose] = []
+        self._y = 0.0
+        self._enlarged: TimeScale | None = None
+        self._scale = self._time_scale()
+
+    def chart(self) -> NightChart:
+        ticks = self._ticks()
+        self._add_headings()
+        self._add_axis(ticks)
+        top = self._y
+        self._y += 4
+        is_long = len(self._night.nodes) > _MAX_ROWS_WITHOUT_GUIDES
+        for number, row in enumerate(self._night.nodes):
+            if is_long and number and number % 4 == 0:
+                self._marks.append(
+                    ChartPath([[(x, self._y - 0.5) for x in (_INSET, self._width)]], "border", width=0.7)
+                )
+            self._add_node(row)
+        self._y += 4
+        self._add_end()
+        self._add_can_lose()
+        self._add_fullest()
+        bottom = self._y
+        if is_long:
+            self._add_axis(ticks)
+        behind: list[ChartMark] = [*self._overrun(top, bottom), ChartPath(self._verticals([x for x, _ in ticks], top, bottom), "border")]
+        if self._forecast.end_ns <= self._scale.end_ns:
+            runs = self._verticals([self._scale.x(self._forecast.end_ns)], self._line + 2, bottom)
+            self._marks.append(ChartPath(runs, self._window_color(), width=1.5, is_dashed=True))
+        self._add_legend()
+        marks: tuple[ChartMark, ...] = (*behind, *self._marks)
+        return NightChart(
+            self._width + _INSET, self._y, marks, tuple(self._spots), self._scale, top, bottom, self._summary()
+        )
+
+    # The time axis
+
+    def _time_scale(self) -> TimeScale:
+        """Fit the axis between the names and the labels of the rows, and make room for enlarged steps if needed."""
+        forecast, rows, start_ns = self._forecast, self._night.nodes, self._forecast.start_ns
+        begun = [row for row in (*rows, *self._actual.values()) if row.steps]
+        last_ns = max(self._night.end_ns, *(forecast.end_range_ns or (0,)), *map(_end_of, begun))
+        end_ns = max(last_ns, forecast.end_ns)
+        if 0 < (last_ns - start_ns) * _MAX_WINDOW_RATIO < end_ns - start_ns:
+            end_ns = min(end_ns, start_ns + max(2 * MINUTE_NS, (last_ns - start_ns) * 5 // 4))
+        widest = max((self._measure(one_line(row.name), True) for row in rows), default=0.0)
+        left = round(max(self._measure("Fullest node", False), min(widest, self._width * 0.24)) + _INSET + 1.5 * _GAP)
+        scale = TimeScale(start_ns, end_ns, left, self._width - self._measure("00:00", False) / 2 - 2)
+        labels = [(row, self._measure(self._label(row)[0], False) + self._label_gap(row)) for row in rows if row.steps]
+        usual_ns = median(_end_of(row) - row.steps[0].start_ns for row in begun) if begun else end_ns
+        panel = self._measure("Steps, enlarged", False) + 3 * _GAP
+        panel_left = self._width - panel - max((room for _, room in labels), default=0.0)
+        is_crowded = len(labels) > 1 and scale.x(start_ns + round(usual_ns)) - left < _MIN_TURN_WIDTH
+        if is_crowded and panel_left - left > 2 * panel:
+            longest_ns = max(_end_of(row) - row.steps[0].start_ns for row in begun)
+            self._enlarged = TimeScale(0, longest_ns, panel_left, panel_left + panel)
+            return scale._replace(right=panel_left - 3 * _GAP)
+        for row, room in labels:
+            share = max(1, self._bars_end_ns(row) - start_ns) / (end_ns - start_ns)
+            scale = scale._replace(right=min(scale.right, left + max(_GAP, self._width - room - left - 1) / share))
+        return scale
+
+    def _ticks(self) -> list[tuple[float, str]]:
+        """Return the position and the label of round clock times, as close together as the labels allow."""
+        scale = self._scale
+        has_days = scale.end_ns - scale.start_ns >= DAY_NS
+        text = format_day_and_time if has_days else format_time_of_day
+        needed = self._measure("Wed 00:00" if has_days else "00:00", False) + 3 * _GAP
+        least_ns = needed * (scale.end_ns - scale.start_ns) / max(1.0, scale.right - scale.left)
+        fitting = (minutes * MINUTE_NS for minutes in _TICK_MINUTES if minutes * MINUTE_NS >= least_ns)
+        step_ns = next(fitting, (int(least_ns // DAY_NS) + 1) * DAY_NS)
+        moments = range(-(-scale.start_ns // step_ns) * step_ns, scale.end_ns + 1, step_ns)
+        later = [(scale.x(one), text(one)) for one in moments if scale.x(one) - scale.left >= needed - 2 * _GAP]
+        return [(scale.left, text(scale.start_ns)), *later]
+
+    def _add_headings(self) -> None:
+        scale, end_ns, y = self._scale, self._forecast.end_ns, self._line / 2 + 1
+        text = f"Window ends {self._clock(end_ns)}" + (" →" if end_ns > scale.end_ns else "")
+        half = self._measure(text, False) / 2
+        limit = self._width if self._enlarged is None else self._enlarged.left - 2.5 * _GAP
+        self._write(max(half, min(scale.x(end_ns), limit - half)), y, text, self._window_color(), anchor="middle")
+        self._y = self._line + 4
+        if self._enlarged is not None:
+            self._write(self._enlarged.left, y, "Steps, enlarged")
+
+    def _add_axis(self, ticks: Sequence[tuple[float, str]]) -> None:
+        for x, text in ticks:
+            inside = min(x, self._width - self._measure(text, False) / 2)
+            self._write(inside, self._y + self._line / 2 + 2, text, anchor="middle")
+        self._y += self._line + 4
+
+    def _window_color(self) -> str:
+        return "bad" if self._night.end_ns > self._forecast.end_ns else "muted"
+
+    def _overrun(self, top: float, bottom: float) -> Iterator[ChartBox]:
+        """Shade the time after the window: in red up to the end of this run, in amber up to the latest of all."""
+        x = self._scale.x(self._forecast.end_ns)
+        for end_ns, fill in (
+            ((self._forecast.end_range_ns or (0, 0))[1], "amber_band"),
+            (self._night.end_ns, "red_band"),
+        ):
+            if end_ns > self._forecast.end_ns:
+                yield ChartBox(x, top, self._scale.x(end_ns) - x, bottom - top, fill)
+
+    def _verticals(self, places: Sequence[float], top: float, bottom: float) -> list[tuple[Point, Point]]:
+        """Return vertical lines with gaps where they would cross a caption."""
+        runs, half = [], self._line / 2
+        captions = sorted((mark for mark in self._marks if isinstance(mark, ChartCaption)), key=lambda mark: mark.y)
+        for place in places:
+            x, y = int(place) + 0.5, top
+            for caption in captions:
+                if caption.left - 2 <= x <= caption.left + caption.width + 2 and top < caption.y < bottom:
+                    if caption.y - half > y:
+                        runs.append(((x, y), (x, caption.y - half)))
+                    y = max(y, caption.y + half)
+            runs.append(((x, y), (x, bottom)))
+        return runs
+
+    # A row for each node
+
+    def _add_node(self, row: NodeNight) -> None:
+        count, real = len(self._night.nodes), self._actual.get(row.name.casefold())
+        pitch = round(self._line * (2.4 if count <= 6 else 1.85 if count <= 12 else 1.4 if count <= 24 else 0.95))
+        height = round(pitch * 0.74)
+        thin = max(3, round(height / 3.5)) if self._actual else 0
+        pitch += thin + bool(thin)
+        top = self._y + (pitch - height - thin) // 2
+        middle = top + height / 2
+        name = self._elided(one_line(row.name), self._scale.left - _GAP - _INSET)
+        self._write(_INSET, middle, name, "text" if row.steps else "muted", is_bold=True)
+        spots = [ChartSpot(ChartBox(0, self._y, self._width + _INSET, pitch), self._node_text(row, real), row.name)]
+        text, color = self._label(row)
+        if real is not None:
+            self._add_bars(real, top + height + 1, thin)
+        if row.steps:
+            boxes = self._add_bars(row, top, height)
+            spots += [
+                ChartSpot(box, self._step_text(row, one, real), row.name)
+                for one, box in zip(row.steps, boxes, strict=True)
+            ]
+            x = max(boxes[-1].x + boxes[-1].width, self._scale.x(self._bars_end_ns(row)))
+            self._write(
+                (x if self._enlarged is None else self._enlarged.right) + self._label_gap(row), middle, text, color
+            )
+            if row.result is NodeResult.FAILED:
+                self._add_cross(self._scale.x(_end_of(row)) + _GAP, middle)
+        else:
+            x = self._scale.x(self._night.end_ns)
+            self._write_beside(x, x, middle, (text,), color)
+        self._spots.append(tuple(spots))
+        self._y += pitch
+
+    def _add_bars(self, row: NodeNight, top: float, height: float) -> list[ChartBox]:
+        """Draw the steps of a node, and return their boxes: the enlarged ones if there are any."""
+        scales = [self._scale]
+        if self._enlarged is not None:
+            start_ns = row.steps[0].start_ns
+            scales.append(self._enlarged._replace(start_ns=start_ns, end_ns=start_ns + self._enlarged.end_ns))
+        for scale in scales:
+            boxes = [ChartBox(left, top, right - left, height) for left, right in step_edges(row.steps, scale)]
+            # A line bridges the time in which a node waits for the others of its batch.
+            waits = [(a.x + a.width, b.x) for a, b in pairwise(boxes) if b.x - a.x - a.width > 1]
+            if waits:
+                self._marks.append(ChartPath([[(x, top + height / 2) for x in wait] for wait in waits], "muted"))
+            for one, box in zip(row.steps, boxes, strict=True):
+                self._add_step(one.step, box._replace(width=box.width - 1) if box.width >= _MIN_STEP_WIDTH else box)
+        return boxes
+
+    def _add_step(self, step: NightStep, box: ChartBox) -> None:
+        """Draw a step with the pattern that tells it from the others without color."""
+        box = box._replace(fill=step.value, radius=min(2.0, box.width / 4))
+        if step is NightStep.MOVE_BACK:
+            inside = ChartBox(box.x + 0.5, box.y + 0.5, max(0.1, box.width - 1), box.height - 1)
+            box = inside._replace(fill=box.fill, edge=NightStep.DRAIN.value, radius=box.radius)
+        self._marks.append(box)
+        if step is NightStep.REPAIR and box.width > _MIN_STEP_WIDTH:
+            self._marks.append(ChartPath(list(_hatching(box, 7.0)), "base", width=0.9))
+        elif step is NightStep.RESTART and box.width > _MIN_STEP_WIDTH:
+            count, size = max(1, int(box.width / 6)), min(2.5, box.height / 3)
+            y, places = box.y + box.height / 2, (box.x + box.width * (number + 0.5) / count for number in range(count))
+            self._marks.append(ChartPath([[(x - size / 2, y), (x + size / 2, y)] for x in places], "base", width=size))
+
+    def _add_cross(self, x: float, y: float) -> None:
+        runs = [[(x - 4, y - slope), (x + 4, y + slope)] for slope in (4, -4)]
+        self._marks.append(ChartPath(runs, "bad", width=2.0))
+
+    def _bars_end_ns(self, row: NodeNight) -> int:
+        return max(_end_of(row), _end_of(self._actual.get(row.name.casefold(), row)))
+
+    def _label_gap(self, row: NodeNight) -> float:
+        return 2.25 * _GAP if row.result is NodeResult.FAILED and self._enlarged is None else _GAP
+
+    def _label(self, row: NodeNight) -> tuple[str, str]:
+        """Return the text after a node's steps, and its color."""
+        if row.result is NodeResult.FAILED:
+            return "Stops here", "bad"
+        if not row.steps:
+            return "Not reached" if row.result is NodeResult.NOT_REACHED else "No steps", "muted"
+        real = self._actual.get(row.name.casefold())
+        if real is not None and real.result is NodeResult.FAILED:
+            return f"{format_minutes(row.seconds)}, actually failed", "bad"
+        if real is not None and real.result is NodeResult.DONE and self._width > 36 * self._line:
+            return f"{format_minutes(row.seconds)}, actual {format_minutes(real.seconds)}", "muted"
+        return format_minutes(row.seconds) + ("" if row.result is NodeResult.DONE else ", not finished"), "muted"
+
+    def _times(self, start_ns: int, end_ns: int) -> str:
+        first, last = self._clock(start_ns), self._clock(end_ns)
+        return f"{first if first == last else f'{first} to {last}'} ({format_seconds(in_seconds(end_ns - start_ns))})"
+
+    def _node_text(self, row: NodeNight, real: NodeNight | None) -> str:
+        lines = [
+            f"{row.name}: {self._times(row.steps[0].start_ns, _end_of(row)) if row.steps else self._label(row)[0]}"
+        ]
+        lines += [
+            f"{step.title}: {format_seconds(row.seconds_of(step))}"
+            for step in dict.fromkeys(one.step for one in row.steps)
+        ]
+        if row.vms_interrupted:
+            lines.append(f"VMs interrupted: {row.vms_interrupted:,}")
+        if real is not None:
+            lines.append(f"Actual: {self._times(real.steps[0].start_ns, _end_of(real))}, {real.result.title.lower()}")
+        if row.result is not NodeResult.DONE and self._night.stopped:
+            lines.append(self._night.stopped)
+        return "\n".join(lines)
+
+    def _step_text(self, row: NodeNight, span: StepSpan, real: NodeNight | None) -> str:
+        lines = [f"{row.name}: {span.step.title}", self._times(span.start_ns, span.end_ns)]
+        if span.step is NightStep.DRAIN:
+            lines.append(f"VMs moved: {row.vms_moved:,}")
+        if real is not None:
+            lines += [f"Actual: {self._times(one.start_ns, one.end_ns)}" for one in real.steps if one.step is span.step]
+        if row.result is NodeResult.FAILED and span is row.steps[-1]:
+            lines.append(self._night.stopped)
+        return "\n".join(lines)
+
+    # The rows below the nodes
+
+    def _begin_row(self, title: str, height: float, text: str, parts: Sequence[ChartSpot] = ()) -> float:
+        """Add the title and the spots of a row, and return its vertical center."""
+        self._spots.append((ChartSpot(ChartBox(0, self._y, self._width + _INSET, height), text), *parts))
+        self._y += height
+        self._write(_INSET, self._y - height / 2, title)
+        return self._y - height / 2
+
+    def _add_end(self) -> None:
+        """Draw the end of this run on the range of all runs."""
+        forecast, night, x = self._forecast, self._night, self._scale.x(self._night.end_ns)
+        y = self._begin_row("End", round(1.7 * self._line), forecast.verdict)
+        first, last = (x, x) if forecast.end_range_ns is None else map(self._scale.x, forecast.end_range_ns)
+        if last > first:
+            ends = [[(at, y - 5), (at, y + 5)] for at in (first, last)]
+            self._marks.append(ChartPath([[(first, y), (last, y)], *ends], "text", width=1.5))
+        color = "bad" if night.stopped or night.end_ns > forecast.end_ns else "text"
+        if night.stopped:
+            self._add_cross(x, y)
+        else:
+            self._marks.append(ChartPath([[(x - 5, y), (x, y - 5), (x + 5, y), (x, y + 5)]], fill=color))
+        self._write_beside(min(first, x - 5), max(last, x + 5), y, self._end_texts(), color)
+
+    def _end_texts(self) -> tuple[str, ...]:
+        """Return the caption of the end, and shorter ones."""
+        forecast, night, end = self._forecast, self._night, self._clock(self._night.end_ns)
+        if night.stopped:
+            return (f"Stops at {end}", end) if night.end_ns > night.start_ns else ("Can't start",)
+        head = end
+        if night.end_ns > forecast.end_ns:
+            minutes = night.end_ns // MINUTE_NS - forecast.end_ns // MINUTE_NS
+            head += f", {format_minutes(60 * minutes)} late" if minutes else ", just too late"
+        stops = sum(bool(one.stopped) for one in forecast.other_runs)
+        if forecast.end_range_ns is None and not stops:
+            return (head, end) if Stage.RANGE in forecast.stages else (f"{head} (range not known yet)", head, end)
+        first, last = map(self._clock, forecast.end_range_ns or (night.end_ns, night.end_ns))
+        spread = "the same" if first == last else f"{first} to {last}"
+        if stops:
+            stopping = f"{stops} of {forecast.runs} runs {'stops' if stops == 1 else 'stop'}"
+            return *([f"{head} ({spread}; {stopping})"] if first != last else []), f"{head} ({stopping})", stopping, end
+        return f"{head} ({spread} in {forecast.runs} runs)", f"{head} ({spread})", head, end
+
+    def _add_can_lose(self) -> None:
+        scale, forecast = self._scale, self._forecast
+        top, height = self._y + 4, round(1.55 * self._line)
+
+        def box_of(one: CanLose) -> ChartBox:
+            left = scale.x(one.start_ns)
+            return ChartBox(left, top, max(2.0, scale.x(one.end_ns) - left), height)
+
+        parts = [
+            ChartSpot(box_of(one), f"Can lose: {one.label}\n{self._times(one.start_ns, one.end_ns)}\n{one.why}".strip())
+            for one in forecast.can_lose
+            if one.start_ns < scale.end_ns
+        ]
+        y = self._begin_row("Can lose", height + 8, self._can_lose_text(), parts)
+        missing = "unknown" if Stage.RISKS in forecast.stages else "not known yet"
+        nothing_known = CanLose(scale.start_ns, scale.end_ns, None, missing, Rating.UNKNOWN)
+        stretches, labeled = visible_stretches(forecast.can_lose or (nothing_known,), scale), set()
+        for one in sorted(stretches, key=_danger):
+            box = box_of(one)
+            texts = (one.label, "?" if one.nodes is None else str(one.nodes))
+            is_known = one.nodes is not None
+            text = next((text for text in texts if self._measure(text, is_known) + _GAP <= box.width), "")
+            self._add_stretch(one, box, self._measure(text, is_known) if text else 0.0)
+            if text:
+                self._write(box.x + box.width / 2, y, text, one.rating.value, is_bold=is_known, anchor="middle")
+            if text == one.label:
+                labeled.add(text)
+        self._unlabeled = list({one.label: one for one in stretches if one.label not in labeled}.values())
+
+    def _add_stretch(self, stretch: CanLose, box: ChartBox, caption_width: float = 0.0) -> None:
+        """Draw a part of the band: dashed if it's unknown, and hatched beside its caption if nothing may fail."""
+        color, fill = stretch.rating.value, _BAND_FILLS.get(stretch.rating, "base")
+        inside = ChartBox(box.x + 0.5, box.y + 0.5, box.width - 1, box.height - 1)
+        self._marks.append(
+            inside._replace(fill=fill, edge=color, radius=min(3.0, box.width / 4), is_dashed=stretch.nodes is None)
+        )
+        if stretch.nodes == 0:
+            side = (inside.width - caption_width - _GAP) / 2
+            sides = [inside._replace(x=x, width=side) for x in (inside.x, inside.x + inside.width - side)]
+            runs = [
+                run for part in (sides if caption_width else [inside]) if part.width > 2 for run in _hatching(part, 7.0)
+            ]
+            self._marks.append(ChartPath(runs, color, width=0.6))
+
+    def _can_lose_text(self) -> str:
+        stretches = self._forecast.can_lose
+        if not stretches:
+            state = "is unknown" if Stage.RISKS in self._forecast.stages else "isn't known yet"
+            return f"What the cluster can lose {state}."
+        worst = max(stretches, key=_danger)
+        return f"Can lose at worst: {worst.label}, from {self._clock(worst.start_ns)}. {worst.why}".strip()
+
+    def _add_fullest(self) -> None:
+        scale, night = self._scale, self._night
+        if not night.fullest:
+            return
+        peak = max(night.fullest, key=lambda one: one.share)
+        color = "bad" if peak.share > 1 else "muted"
+        text = f"Maximum {peak.share:.0%} of memory"
+        room = scale.right - self._measure(text, False)
+        self._write(
+            max(0.0, min(max(scale.left + 4, scale.x(peak.time_ns)), room)), self._y + self._line / 2 + 2, text, color
+        )
+        self._y += self._line + 4
+        top, height = self._y, round(2.7 * self._line)
+        right = scale.x(max(night.end_ns, self._forecast.end_ns))
+        spots = []
+        for words, group in groupby(self._levels(right, 12.0), key=lambda level: self._fullest_text(level[2])):
+            levels = list(group)
+            box = ChartBox(levels[0][0], top, levels[-1][1] - levels[0][0], height)
+            spots.append(ChartSpot(box, f"{self._clock(max(levels[0][2].time_ns, scale.start_ns))}: {words}"))
+        self._begin_row(
+            "Fullest node", height, f"At worst ({self._clock(peak.time_ns)}), {self._fullest_text(peak)}", spots
+        )
+        full, bottom = max(1.0, peak.share), top + height
+        line = [(x, bottom - height * one.share / full) for *edges, one in self._levels(right, 1.5) for x in edges]
+        self._marks.append(ChartPath([[(line[0][0], bottom), *line, (right, bottom)]], fill="memory"))
+        limit = round(bottom - height / full) + 0.5
+        self._marks.append(ChartPath([[(scale.left, limit), (right, limit)]], "border"))
+        self._marks.append(ChartPath([line], "accent", width=1.5))
+        self._write(scale.left - 4, limit, "100%", anchor="end")
+
+    def _levels(self, right: float, least: float) -> list[tuple[float, float, FullestNode]]:
+        """Return the edges of each level of memory. Of those closer than `least` pixels, the highest counts."""
+        starts: list[tuple[float, FullestNode]] = []
+        places = [*(self._scale.x(one.time_ns) for one in self._night.fullest), right]
+        for one, (begin, end) in zip(self._night.fullest, pairwise(places), strict=True):
+            x = begin
+            if starts and x - starts[-1][0] < least:
+                left, before = starts[-1]
+                starts[-1] = (left, max(before, one, key=lambda level: level.share))
+                x = left + least
+                if starts[-1][1] is one or end <= x:
+                    continue
+            starts.append((x, one))
+        return [(x, end, one) for (x, one), end in zip(starts, [*(x for x, _ in starts[1:]), right], strict=True)]
+
+    def _fullest_text(self, level: FullestNode) -> str:
+        name = next((row.name for row in self._night.nodes if row.node == level.node), "a node outside the plan")
+        return f"{name} uses {level.share:.0%} of its memory for VMs."
+
+    def _add_legend(self) -> None:
+        used = {one.step for row in (*self._night.nodes, *self._actual.values()) for one in row.steps}
+        entries: list[tuple[NightStep | CanLose | None, str]] = [
+            (step, step.title) for step in NightStep if step in used
+        ]
+        entries += [(None, "Actual")] if self._actual else []
+        entries += [(one, f"Can lose: {one.label}") for one in self._unlabeled]
+        size = round(0.85 * self._line)
+        widths = [1.4 * size + 5 + self._measure(text, False) for _, text in entries]
+        fits = sum(widths) + 2 * _GAP * (len(widths) - 1) <= self._width - self._scale.left
+        x = left = self._scale.left if fits else _INSET
+        self._y += 1.25 * _GAP
+        for (key, text), width in zip(entries, widths, strict=True):
+            if x > left and x + width > self._width:
+                x, self._y = left, self._y + self._line + 4
+            box = ChartBox(round(x), round(self._y + (self._line - size) / 2), round(1.4 * size), size)
+            if isinstance(key, NightStep):
+                self._add_step(key, box)
+            elif key is not None:
+                self._add_stretch(key, box)
+            else:
+                self._marks.append(box._replace(height=size - 5, fill="border", radius=1.0))
+                self._marks.append(box._replace(y=box.y + size - 4, height=4, fill="text", radius=1.0))
+            self._write(box.x + box.width + 5, self._y + self._line / 2, text)
+            x += width + 2 * _GAP
+        self._y += self._line + 2 if entries else 0
+
+    def _summary(self) -> str:
+        rows = [row[0].text.partition("\n")[0] for row in self._spots]
+        count = len(self._night.nodes)
+        return " ".join((*rows[count:], *(f"{text}." for text in rows[:count])))
+
+    # Captions
+
+    def _write(
+        self,
+        x: float,
+        y: float,
+        text: str,
+        color: str = "muted",
+        *,
+        is_bold: bool = False,
+        anchor: Literal["start", "middle", "end"] = "start",
+    ) -> None:
+        self._marks.append(ChartCaption(x, y, text, color, is_bold, anchor, self._measure(text, is_bold)))
+
+    def _write_beside(self, left: float, right: float, y: float, texts: Sequence[str], color: str) -> None:
+        """Write the first of the texts that fits to the right or to the left of something."""
+        after, before = self._width - right - _GAP, left - _GAP - self._scale.left
+        text = next((text for text in texts if self._measure(text, False) <= max(after, before)), texts[-1])
+        if self._measure(text, False) <= after:
+            self._write(right + _GAP, y, text, color)
+        else:
+            self._write(left - _GAP, y, text, color, anchor="end")
+
+    def _elided(self, name: str, room: float) -> str:
+        """Shorten a name in the middle, since the names of nodes usually differ at their end."""
+        shown, kept = name, min(len(name), int(room / 2))
+        while kept > 1 and self._measure(shown, True) > room:
+            kept -= 1
+            shown = f"{name[: kept // 2]}…{name[kept // 2 - kept :]}"
+        return shown

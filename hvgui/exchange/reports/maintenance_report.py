@@ -1,0 +1,222 @@
+"""The HTML report of a maintenance plan, to attach to a change request."""
+
+from __future__ import annotations
+
+import unicodedata
+from collections import defaultdict
+from collections.abc import Iterator, Sequence
+from typing import NamedTuple
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.settings import Unmovable
+from hvgui.cluster.records.vm_settings import MoveType
+from hvgui.cluster.releases.profiles import Transport
+from hvgui.cluster.results.assessment import Rating
+from hvgui.cluster.results.maintenance_plan import (
+    Downtime,
+    MaintenanceForecast,
+    NightStep,
+    NodeNight,
+    NodeResult,
+    Stage,
+    format_day_and_time,
+    format_minutes,
+)
+from hvgui.cluster.rules.live_migration import (
+    live_migration_default,
+    move_type_threshold,
+    smb_limit_share,
+    transport_of,
+)
+from hvgui.cluster.values.names import list_names
+from hvgui.cluster.values.units import format_seconds, in_seconds
+from hvgui.exchange.reports.maintenance_chart import CHART_COLORS, ChartBox, ChartCaption, ChartPath, night_chart
+from hvgui.exchange.reports.rendering import render
+from hvgui.requests.core.problems import vm_names
+from hvgui.requests.core.request import node_name
+
+Cells = Sequence[str]
+
+_CHART_WIDTH, _FONT_PIXELS, _LINE_PIXELS = 820, 12, 15
+_MAX_NAMES = 64
+"""Names in one cell. The others are counted."""
+_SIGNS = {
+    Rating.BAD: ("✖", "Serious"),
+    Rating.WARNING: ("▲", "Warning"),
+    Rating.IN_PROGRESS: ("●", "Information"),
+    Rating.UNKNOWN: ("?", "Unknown"),
+    Rating.GOOD: ("✔", "Good"),
+}
+_TRANSPORTS = {Transport.TCP_IP: "TCP/IP", Transport.COMPRESSION: "Compression", Transport.SMB: "SMB"}
+_UNMOVABLE = {
+    Unmovable.SHUT_DOWN: "Are shut down, and start again with their node",
+    Unmovable.SAVE: "Are saved, and start again with their node",
+    Unmovable.STOP_PLAN: "Stop the maintenance",
+}
+
+
+class ScheduleRow(NamedTuple):
+    """A node in the schedule."""
+
+    node: NodeNight
+    steps: list[list[tuple[str, str]]]
+    """For each column, the start and the duration of each step of that kind."""
+    end: str
+    duration: str
+
+
+def maintenance_report(forecast: MaintenanceForecast, cluster: Cluster, *, lab_name: str = "") -> str:
+    """Return the HTML file. `cluster` is the one that the plan was made for, before any of its changes."""
+    rows, with_risks = forecast.night.nodes, {one.node for one in forecast.risks}
+    steps = [step for step in NightStep if any(one.step is step for row in rows for one in row.steps)]
+    return "".join(
+        render(
+            "maintenance.html",
+            forecast=forecast,
+            knows={stage.name.lower(): stage in forecast.stages for stage in Stage},
+            facts=list(_facts(forecast, cluster, lab_name)),
+            chart=night_chart(forecast, _CHART_WIDTH, text_width, _LINE_PIXELS),
+            font_pixels=_FONT_PIXELS,
+            chart_colors=CHART_COLORS,
+            tags={ChartBox: "rect", ChartPath: "path", ChartCaption: "text"},
+            signs=_SIGNS,
+            steps=steps,
+            schedule=[_schedule_row(forecast, row, steps) for row in rows],
+            without_risks=list_names([row.name for row in rows if row.node not in with_risks], _MAX_NAMES),
+            interrupted=list(_interrupted(forecast, cluster)),
+            elsewhere=_elsewhere(forecast, cluster),
+            settings=list(_settings(forecast, cluster)),
+            limits=list(_limits(forecast)),
+        )
+    )
+
+
+def text_width(text: str, is_bold: bool) -> float:
+    """Estimate the pixels that a caption needs in a wide font, since the reader's font isn't known."""
+
+    def ems(character: str) -> float:
+        if character in "MWmw@%…→&<>" or unicodedata.east_asian_width(character) in "WF":
+            return 1.0
+        if character in " .,:;'()-Iijlftr":
+            return 0.38
+        return 0.74 if character.isupper() else 0.64
+
+    return sum(map(ems, text)) * _FONT_PIXELS * (1.13 if is_bold else 1.0)
+
+
+def _facts(forecast: MaintenanceForecast, cluster: Cluster, lab_name: str) -> Iterator[tuple[str, str]]:
+    choices, night = forecast.choices, forecast.night
+    members, running = (
+        sum(node.is_member for node in cluster.nodes.values()),
+        sum(vm.is_running for vm in cluster.vms.values()),
+    )
+    yield "Cluster", f"{cluster.name}, Windows Server {cluster.profile.title}"
+    yield "Size", f"{members:,} {'node' if members == 1 else 'nodes'}, {running:,} of {len(cluster.vms):,} VMs running"
+    if lab_name:
+        yield "Lab", lab_name
+    length = format_minutes(in_seconds(forecast.end_ns - forecast.start_ns))
+    yield "Window", f"{format_day_and_time(forecast.start_ns)} to {format_day_and_time(forecast.end_ns)} ({length})"
+    if night.is_completed:
+        yield "Duration", format_minutes(night.seconds)
+    yield "Nodes, in order", list_names([row.name for row in night.nodes], _MAX_NAMES, commas_only=True)
+    yield "Nodes at once", f"{choices.nodes_at_once:,}"
+    for name, seconds in (("Install", choices.install_seconds), ("Restart", choices.restart_seconds)):
+        if seconds is not None:
+            yield name, f"{format_seconds(seconds)} per node"
+    when = ", after storage repair" if choices.waits_for_repair else ", during storage repair"
+    yield "Move VMs back", f"Yes{when if cluster.pool.exists else ''}" if choices.moves_back else "No"
+    protected = [f"VMs with the tag {tag}" for tag in choices.protected_tags]
+    protected += [cluster.vms[vm].name for vm in choices.protected_vms if vm in cluster.vms]
+    yield "Must not be interrupted", list_names(protected, _MAX_NAMES, commas_only=True) or "None selected"
+    yield "VMs that can't move", _UNMOVABLE[choices.unmovable]
+    for node in choices.stays_down:
+        yield "Simulated failure", f"{node_name(cluster, node)} doesn't come back from its restart"
+
+
+def _schedule_row(forecast: MaintenanceForecast, row: NodeNight, steps: Sequence[NightStep]) -> ScheduleRow:
+    cells = [
+        [(forecast.clock(one.start_ns), format_minutes(one.seconds)) for one in row.steps if one.step is step]
+        for step in steps
+    ]
+    end = forecast.clock(max(one.end_ns for one in row.steps)) if row.steps else ""
+    return ScheduleRow(
+        row, cells, end, format_minutes(row.seconds) if row.result is NodeResult.DONE else row.result.title
+    )
+
+
+def _interrupted(forecast: MaintenanceForecast, cluster: Cluster) -> Iterator[Cells]:
+    """Generate a row for each VM that is interrupted, the longest downtime first, and then those of other runs."""
+
+    def seconds(downtimes: Sequence[Downtime]) -> float:
+        return sum(float("inf") if one.end_ns is None else in_seconds(one.end_ns - one.start_ns) for one in downtimes)
+
+    def times(one: Downtime) -> str:
+        start, end = forecast.clock(one.start_ns), None if one.end_ns is None else forecast.clock(one.end_ns)
+        return f"from {start} on" if end is None else f"at {start}" if start == end else f"from {start} to {end}"
+
+    vms = forecast.night.vms
+    for vm in sorted((vm for vm in vms if vm.is_interrupted), key=lambda vm: -seconds(vm.downtimes)):
+        total = seconds(vm.downtimes)
+        what = (
+            f"Unavailable {list_names([times(one) for one in vm.downtimes], 6)}"
+            if vm.downtimes
+            else "Keeps running, but its clients notice"
+        )
+        downtime = "Doesn't end" if total == float("inf") else format_seconds(total) if vm.downtimes else ""
+        blackout = format_seconds(vm.longest_blackout_seconds) if vm.longest_blackout_seconds else ""
+        yield vm.name, node_name(cluster, vm.first_node), what, downtime, blackout
+    in_other_runs = [set(run.interrupted) for run in forecast.other_runs]
+    for vm in vms:
+        if not vm.is_interrupted and (count := sum(vm.vm in run for run in in_other_runs)):
+            yield vm.name, node_name(cluster, vm.first_node), f"Only in {count} of the {forecast.runs} runs", "", ""
+
+
+def _elsewhere(forecast: MaintenanceForecast, cluster: Cluster) -> list[Cells]:
+    """Return a row for each pair of nodes between which VMs have moved for good."""
+    moved = defaultdict(list)
+    for vm in forecast.night.vms:
+        if vm.last_node != vm.first_node:
+            moved[vm.first_node, vm.last_node].append(vm.name)
+    return [
+        (node_name(cluster, first), node_name(cluster, last), ", ".join(sorted(names)))
+        for (first, last), names in sorted(moved.items())
+    ]
+
+
+def _settings(forecast: MaintenanceForecast, cluster: Cluster) -> Iterator[Cells]:
+    """Generate the name, the present value and the planned value of each setting that changes."""
+    choices, simultaneous, speed = forecast.choices, live_migration_default(cluster), cluster.pool.repair_speed
+    if choices.simultaneous_migrations not in (None, simultaneous):
+        yield "Simultaneous live migrations per node", f"{simultaneous:,}", f"{choices.simultaneous_migrations:,}"
+    if choices.transport is not None and choices.transport is not transport_of(cluster):
+        yield "Performance option of live migration", _TRANSPORTS[transport_of(cluster)], _TRANSPORTS[choices.transport]
+    if choices.smb_limit_share is not None and choices.smb_limit_share != smb_limit_share(cluster):
+        limits = (f"{share:.0%}" if share else "None" for share in (smb_limit_share(cluster), choices.smb_limit_share))
+        yield "Bandwidth limit of live migrations over SMB", *limits
+    if choices.repair_speed is not None and choices.repair_speed is not speed:
+        yield "Storage repair speed", speed.value.capitalize(), choices.repair_speed.value.capitalize()
+    if choices.live_migrates_all:
+        if threshold := move_type_threshold(cluster):
+            yield "Priority below which drains use quick migration (MoveTypeThreshold)", str(threshold), "0"
+        vms = (vm for vm in cluster.vms.values() if vm.highly_available and vm.owner in choices.nodes)
+        if quick := [vm.id for vm in vms if vm.move_type is MoveType.QUICK]:
+            yield f"Move type of {vm_names(cluster, quick)}", "Quick migration", "Live migration"
+
+
+def _limits(forecast: MaintenanceForecast) -> Iterator[str]:
+    yield "hvgui simulated this plan on a model of the cluster. All times are estimates, not measurements."
+    seed = f"The chart and the tables show the run with seed {forecast.night.seed}, which a rehearsal repeats."
+    if forecast.runs == 1:
+        yield f"{seed} No other seed was tried, so it isn't known how much the end varies."
+    else:
+        yield (
+            f"{seed} The {forecast.runs} runs differ in their seed, and so in the load of the guests and the time that"
+            f" each node takes. Runs that complete within the window: {forecast.runs_that_fit} of {forecast.runs}."
+            " The real night can end outside their range."
+        )
+    if forecast.basis:
+        yield forecast.basis
+    yield (
+        f"The plan starts from the state of the lab at {format_day_and_time(forecast.time_ns)}. The lab's clock"
+        " has weekdays but no dates. Plan again if the cluster changes."
+    )

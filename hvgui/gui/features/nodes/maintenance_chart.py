@@ -1,0 +1,225 @@
+"""Paints the chart of a maintenance night, which `hvgui.exchange.reports.maintenance_chart` lays out."""
+
+from __future__ import annotations
+
+import textwrap
+from collections.abc import Sequence
+
+from PySide6.QtCore import QEvent, QPointF, QRectF, QSize, Qt
+from PySide6.QtGui import QBrush, QColor, QFont, QFontMetricsF, QPainter, QPen, QPolygonF, QRegion, QResizeEvent
+from PySide6.QtWidgets import QSizePolicy, QWidget
+
+from hvgui.cluster.results.maintenance_plan import MaintenanceForecast, NodeNight
+from hvgui.exchange.reports.maintenance_chart import (
+    CHART_COLORS,
+    ChartBox,
+    ChartCaption,
+    ChartPath,
+    ChartSpot,
+    NightChart,
+    night_chart,
+)
+from hvgui.gui.graphs.painted_chart import PaintedChart
+from hvgui.gui.style.theme import colors
+from hvgui.gui.style.translate import tr
+
+SpotIndex = tuple[int, int]
+"""The row of a spot, and its position in the row."""
+
+_MIN_WIDTH, _WIDTH, _EMPTY_HEIGHT = 420, 760, 300
+_STALE_OPACITY = 0.4
+_TOOLTIP_COLUMNS = 80
+
+
+class MaintenanceChart(PaintedChart):
+    """Shows the steps of each node over time. Its height follows from the rows, and its signals name a node."""
+
+    def __init__(self, parent: QWidget | None = None) -> None:
+        super().__init__("maintenance_chart", tr("Maintenance schedule"), parent)
+        self.setSizePolicy(QSizePolicy.Policy.Expanding, QSizePolicy.Policy.Fixed)
+        self.setFixedHeight(_EMPTY_HEIGHT)
+        self.chart: NightChart | None = None
+        self._forecast: MaintenanceForecast | None = None
+        self._actual: tuple[NodeNight, ...] = ()
+        self._now_ns: int | None = None
+        self._is_stale = False
+
+    def show_forecast(self, forecast: MaintenanceForecast | None, actual: Sequence[NodeNight] = ()) -> None:
+        """Show a forecast, or nothing. `actual` is what really happened, and is drawn as thin bars."""
+        if forecast is not self._forecast or tuple(actual) != self._actual:
+            self._forecast, self._actual = forecast, tuple(actual)
+            self._lay_out()
+
+    def set_stale(self, is_stale: bool) -> None:
+        """Dim the chart while it shows earlier choices."""
+        self._is_stale = is_stale
+        self.describe()
+        self.update()
+
+    def show_now(self, time_ns: int | None) -> None:
+        """Mark the present during a rehearsal."""
+        before, self._now_ns = self._now_x(), time_ns
+        if self._now_x() != before:
+            self.update()
+
+    def choose_node(self, name: str) -> None:
+        """Select the row of a node and scroll to it, without a signal."""
+        self.show_chosen(next((item for item in self.items() if self.told(item) == name), None))
+
+    # Items
+
+    def items(self) -> list[SpotIndex]:
+        return [(row, column) for row, spots in enumerate(self._rows()) for column in range(len(spots))]
+
+    def place_of(self, item: SpotIndex) -> QRectF:
+        return QRectF(*self._spot(item).box[:4])
+
+    def text_of(self, item: SpotIndex) -> str:
+        return self._spot(item).text
+
+    def tooltip_of(self, item: SpotIndex) -> str:
+        return "\n".join(textwrap.fill(line, _TOOLTIP_COLUMNS) for line in self.text_of(item).splitlines())
+
+    def told(self, item: SpotIndex) -> str | None:
+        return self._spot(item).node
+
+    def summary(self) -> str:
+        if self.chart is None:
+            return tr("There is no forecast yet.")
+        return tr("Out of date: {summary}", summary=self.chart.summary) if self._is_stale else self.chart.summary
+
+    def item_at(self, place: QPointF) -> SpotIndex | None:
+        """Return the narrowest spot at a position, so that short steps can be pointed at."""
+        found = [item for item in self.items() if self.place_of(item).adjusted(-1, 0, 1, 0).contains(place)]
+        return min(found, key=lambda item: self._spot(item).box.width, default=None)
+
+    def next_item(self, across: int, down: int) -> SpotIndex | None:
+        rows = self._rows()
+        if self.current is None:
+            return (0, 0) if rows else None
+        row = min(len(rows) - 1, max(0, self.current[0] + down))
+        return row, min(len(rows[row]) - 1, max(0, self.current[1] + across))
+
+    def _rows(self) -> Sequence[Sequence[ChartSpot]]:
+        return () if self.chart is None else self.chart.spots
+
+    def _spot(self, item: SpotIndex) -> ChartSpot:
+        return self._rows()[item[0]][item[1]]
+
+    # Size
+
+    def sizeHint(self) -> QSize:
+        return QSize(_WIDTH, self.height())
+
+    def minimumSizeHint(self) -> QSize:
+        return QSize(_MIN_WIDTH, self.height())
+
+    def resizeEvent(self, event: QResizeEvent) -> None:
+        if event.size().width() != event.oldSize().width():
+            self._lay_out()
+
+    def changeEvent(self, event: QEvent) -> None:
+        if event.type() is QEvent.Type.FontChange:
+            self._lay_out()
+        super().changeEvent(event)
+
+    def _lay_out(self) -> None:
+        node = None if self.current is None else self.told(self.current)
+        self.chart = None
+        if self._forecast is not None:
+            metrics = [QFontMetricsF(font) for font in self._fonts()]
+            self.chart = night_chart(
+                self._forecast,
+                max(_MIN_WIDTH, self.width()),
+                lambda text, is_bold: metrics[is_bold].horizontalAdvance(text),
+                round(metrics[0].height()),
+                self._actual,
+            )
+            self.setFixedHeight(round(self.chart.height))
+        if self.current not in self.items() or self.told(self.current) != node:
+            self.current = next((item for item in self.items() if node and self.told(item) == node), None)
+        self.describe()
+        self.update()
+
+    def _fonts(self) -> tuple[QFont, QFont]:
+        bold = QFont(self.font())
+        bold.setBold(True)
+        return self.font(), bold
+
+    # Painting
+
+    def paint(self, painter: QPainter, _sight: QRegion) -> None:
+        if self.chart is None:
+            return
+        painter.setOpacity(_STALE_OPACITY if self._is_stale else 1.0)
+        fonts = self._fonts()
+        for mark in self.chart.marks:
+            if isinstance(mark, ChartCaption):
+                painter.setFont(fonts[mark.is_bold])
+                _paint_caption(painter, mark)
+            elif isinstance(mark, ChartBox):
+                _paint_box(painter, mark)
+            else:
+                _paint_path(painter, mark)
+        painter.setFont(fonts[0])
+        self._paint_now(painter, self.chart)
+        item = self.current or ((0, 0) if self.hasFocus() else None)
+        if item is not None:
+            place = self.place_of(item).adjusted(-2, -1, 1, 1) & QRectF(self.rect()).adjusted(0.5, 0.5, -0.5, -0.5)
+            painter.setPen(_pen("text" if self.hasFocus() else "muted", 1.0, is_dashed=self.current is None))
+            painter.setBrush(Qt.BrushStyle.NoBrush)
+            painter.drawRoundedRect(place, 3, 3)
+
+    def _now_x(self) -> int | None:
+        chart, now_ns = self.chart, self._now_ns
+        if chart is None or now_ns is None or not chart.scale.start_ns <= now_ns <= chart.scale.end_ns:
+            return None
+        return round(chart.scale.x(now_ns))
+
+    def _paint_now(self, painter: QPainter, chart: NightChart) -> None:
+        x = self._now_x()
+        if x is not None:
+            text, height = tr("Now"), self.fontMetrics().height() + 2
+            width = self.fontMetrics().horizontalAdvance(text) + 12
+            left = min(x - width / 2, chart.width - width)
+            _paint_path(painter, ChartPath([[(x, chart.top), (x, chart.bottom)]], "text", width=1.5))
+            _paint_box(painter, ChartBox(left, chart.top - height, width, height, "text", radius=4.0))
+            _paint_caption(painter, ChartCaption(left + 6, chart.top - height / 2, text, "base", False, "start", width))
+
+
+def _color(name: str) -> QColor:
+    scheme = colors()
+    if name == "border" and scheme.name == "contrast":
+        return QColor(Qt.GlobalColor.gray)  # White grid lines would look like the marks.
+    return QColor(CHART_COLORS[name][scheme.is_dark] if name in CHART_COLORS else getattr(scheme, name))
+
+
+def _pen(color: str, width: float, *, is_dashed: bool) -> QPen:
+    if not color:
+        return QPen(Qt.PenStyle.NoPen)
+    return QPen(
+        _color(color), width, Qt.PenStyle.DashLine if is_dashed else Qt.PenStyle.SolidLine, Qt.PenCapStyle.FlatCap
+    )
+
+
+def _paint_box(painter: QPainter, box: ChartBox) -> None:
+    painter.setPen(_pen(box.edge, 1.0, is_dashed=box.is_dashed))
+    painter.setBrush(QBrush(_color(box.fill)) if box.fill else QBrush())
+    painter.drawRoundedRect(QRectF(*box[:4]), box.radius, box.radius)
+
+
+def _paint_path(painter: QPainter, path: ChartPath) -> None:
+    painter.setPen(_pen(path.edge, path.width, is_dashed=path.is_dashed))
+    painter.setBrush(QBrush(_color(path.fill)) if path.fill else QBrush())
+    for run in path.runs:
+        points = QPolygonF([QPointF(x, y) for x, y in run])
+        if path.fill:
+            painter.drawPolygon(points)
+        else:
+            painter.drawPolyline(points)
+
+
+def _paint_caption(painter: QPainter, caption: ChartCaption) -> None:
+    painter.setPen(_color(caption.color))
+    flags = Qt.AlignmentFlag.AlignVCenter | Qt.TextFlag.TextDontClip
+    painter.drawText(QRectF(caption.left, caption.y - 20, caption.width, 40), flags, caption.text)
