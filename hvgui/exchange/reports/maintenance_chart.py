@@ -239,7 +239,10 @@ class _ChartBuilder:
         bottom = self._y
         if is_long:
             self._add_axis(ticks)
-        behind: list[ChartMark] = [*self._overrun(top, bottom), ChartPath(self._verticals([x for x, _ in ticks], top, bottom), "border")]
+        behind: list[ChartMark] = [
+            *self._overrun(top, bottom),
+            ChartPath(self._verticals([x for x, _ in ticks], top, bottom), "border"),
+        ]
         if self._forecast.end_ns <= self._scale.end_ns:
             runs = self._verticals([self._scale.x(self._forecast.end_ns)], self._line + 2, bottom)
             self._marks.append(ChartPath(runs, self._window_color(), width=1.5, is_dashed=True))
