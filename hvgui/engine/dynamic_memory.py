@@ -21,7 +21,7 @@ from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.engine.physics import balloon
 from hvgui.engine.physics.balloon import Column, Rows
 from hvgui.engine.physics.guest_load import Use
-from hvgui.engine.state.columns import MemoryAhead, MemoryChange
+from hvgui.engine.state.columns import MemoryAhead, MemoryChange, MemoryRest
 from hvgui.engine.state.register import Home, follow_memory_file, leeway_bytes
 
 if TYPE_CHECKING:
@@ -43,8 +43,9 @@ def tick(world: World) -> None:
     """Move memory for one second, and start VMs that were waiting for it."""
     if world.memory.is_dynamic:
         second = world.guests.tick
-        outlook = _outlook(world, second)
-        if outlook is not None:
+        if (rest := _rest(world, second)) is not None:
+            rest.end_tick = second + 1
+        elif (outlook := _outlook(world, second)) is not None:
             _follow(world, outlook, second)
         else:
             _hear_and_move(world, world.memory.for_all_vms(_demands_from(world, second, 1)[0]))
@@ -55,7 +56,7 @@ def tick(world: World) -> None:
 def next_due(world: World, latest: int) -> int:
     """Return the next second, up to `latest`, in which dynamic memory may affect anything else."""
     following = world.guests.tick + 1
-    if not world.memory.is_dynamic:
+    if not world.memory.is_dynamic or _rest(world, following) is not None:
         return latest
     outlook = _outlook(world, following)
     if outlook is None:
@@ -67,8 +68,24 @@ def next_due(world: World, latest: int) -> int:
 
 def pass_over(world: World, due: int) -> None:
     """Move the memory of all seconds before one that `next_due` has allowed."""
-    if world.memory.is_dynamic and world.memory.outlook is not None:
-        _follow(world, world.memory.outlook, due - 1)
+    memory = world.memory
+    if memory.is_dynamic and memory.rest is not None:
+        memory.rest.end_tick = due
+    elif memory.is_dynamic and memory.outlook is not None:
+        _follow(world, memory.outlook, due - 1)
+
+
+def _rest(world: World, tick: int) -> MemoryRest | None:
+    """Return the seconds at rest that end just before this one. None: memory may change in it."""
+    memory, guests = world.memory, world.guests
+    if memory.rest is not None and memory.rest.end_tick == tick and memory.rest.holds_for == guests.curve_changes:
+        return memory.rest
+    memory.catch_up()
+    if not world.short and (memory.outlook is None or not memory.outlook.reaches(tick)):
+        curves, assigned = guests.memory_curves(memory.dynamic_vms, world.cluster), guests.assignment()[3]
+        if memory.can_rest(curves, assigned):
+            memory.rest, memory.outlook = MemoryRest(tick, guests.curve_changes, curves, world.seed, assigned), None
+    return memory.rest
 
 
 def _outlook(world: World, tick: int) -> MemoryAhead | None:

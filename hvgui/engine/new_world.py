@@ -114,6 +114,7 @@ def narrowed(world: World, vms: AbstractSet[VmId]) -> World:
     needed.update(world.stopped, world.suspects, world.preempted, world.preempted.values())
     for _, volume in world.redirected:
         needed.update(world.cluster.vms_on_volume(volume))
+    world.memory.catch_up()  # or else each copy would
     copy = world.fork()
     record = world.cluster.record()
     whole = storage_io.background_of(world)

@@ -176,7 +176,7 @@ class Node(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     @property
     def is_up(self) -> bool:
         """Return whether the node is in the cluster and can run VMs. A paused one counts."""
-        return self.state in (NodeState.UP, NodeState.PAUSED)
+        return self.state._value_ in ("up", "paused")  # by value, which is quicker: it's asked very often
 
     @property
     def has_power(self) -> bool:

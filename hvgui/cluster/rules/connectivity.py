@@ -7,16 +7,13 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from math import inf
-from typing import TYPE_CHECKING
 
+from hvgui.cluster.cluster import Cluster, remembered
 from hvgui.cluster.records.network import Link, NetworkRole
 from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.quorum import Distance
 from hvgui.cluster.values.ids import NetworkId, NodeId
 from hvgui.cluster.values.units import nanoseconds
-
-if TYPE_CHECKING:
-    from hvgui.cluster.cluster import Cluster
 
 Side = tuple[NodeId, ...]
 """Nodes that can all communicate with each other, in the order of their IDs."""
@@ -27,6 +24,12 @@ def is_alive(cluster: Cluster, node: NodeId) -> bool:
     """Return whether a node is up and sends heartbeats. An unresponsive Cluster service still sends them."""
     record = cluster.nodes[node]
     return record.is_member and record.state in (NodeState.UP, NodeState.PAUSED)
+
+
+@remembered
+def taking_vms(cluster: Cluster) -> tuple[NodeId, ...]:
+    """Return the nodes that the cluster can move VMs to."""
+    return tuple(node.id for node in cluster.nodes.values() if node.takes_vms)
 
 
 def are_joined(cluster: Cluster, network: NetworkId, one: NodeId, other: NodeId) -> bool:
@@ -162,6 +165,7 @@ def _largest_component(classes: dict[_Reach, list[NodeId]]) -> set[_Reach]:
     return best
 
 
+@remembered
 def _reach(cluster: Cluster, node: NodeId) -> _Reach:
     """Return the cluster networks that a node is connected to, each with its side of a partition."""
     if cluster.nodes[node].blocks_cluster_traffic:

@@ -121,7 +121,7 @@ def reaches_lun(cluster: Cluster, node: NodeId, lun: Lun) -> bool:
 def is_working(cluster: Cluster, node: NodeId) -> bool:
     """Return whether a node is up in the cluster."""
     record = cluster.nodes.get(node)
-    return record is not None and record.state in (NodeState.UP, NodeState.PAUSED)
+    return record is not None and record.is_up
 
 
 def volume_access(cluster: Cluster, node: NodeId, volume: Volume) -> Access:
@@ -218,6 +218,23 @@ def _all_reach(cluster: Cluster, volume: Volume) -> bool:
     return is_working(cluster, volume.coordinator) and all(
         reaches_lun(cluster, node.id, lun) for node in cluster.nodes.values() if node.is_up
     )
+
+
+def is_open_to_all(cluster: Cluster, volume: Volume) -> bool:
+    """Return whether every working node can access a volume, if need be after waiting for its coordinator."""
+    lun = cluster.luns[volume.lun]
+    if volume.share or volume.state is not VolumeState.DIRECT or lun.paths is not None or not lun.up:
+        return False
+    is_cut = any(not path.up and path.san == lun.san for path in cluster.paths.values())
+    return not is_cut and _is_linked_to_all(cluster, lun.san)
+
+
+@remembered
+def _is_linked_to_all(cluster: Cluster, san: SanId) -> bool:
+    """Return whether a SAN is up, and so is every node's link to it if it uses a network."""
+    network = cluster.sans[san].network
+    links = () if network is None else (cluster.links.get((node, network)) for node in cluster.nodes)
+    return cluster.sans[san].up and all(link is not None and link.up for link in links)
 
 
 def lun_is_online(cluster: Cluster, lun: LunId) -> bool:

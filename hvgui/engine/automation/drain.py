@@ -27,13 +27,14 @@ from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
-from hvgui.cluster.cluster import Cluster, remembered
+from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.events import Level
 from hvgui.cluster.records.nodes import DrainState
 from hvgui.cluster.records.storage import VolumeState
 from hvgui.cluster.records.tasks import Task, TaskKind, TaskState
 from hvgui.cluster.records.vm_settings import MoveType
 from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.rules.connectivity import taking_vms
 from hvgui.cluster.rules.switches import is_any_link_down, lost_networks
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.engine.cluster_service import failover
@@ -285,13 +286,8 @@ def _waits_for_one_of(cluster: Cluster, vm: VirtualMachine, nodes: list[NodeId])
 
 
 def _takers(world: World) -> Sequence[NodeId]:
-    nodes = _taking_vms(world.cluster)
+    nodes = taking_vms(world.cluster)
     return [node for node in nodes if node not in world.missing] if world.missing else nodes
-
-
-@remembered
-def _taking_vms(cluster: Cluster) -> tuple[NodeId, ...]:
-    return tuple(node.id for node in cluster.nodes.values() if node.takes_vms)
 
 
 def _passes(problems: tuple[Problem, ...]) -> bool:

@@ -197,15 +197,17 @@ class Timing:
 
     def __init__(self, cluster: Cluster, of: Population) -> None:
         self._cluster, self._of = cluster, of
-        self._vms = vms = [cluster.vms[vm] for vm in of.vm_ids]
-        self._timings = timings = migration_timings(cluster)
-        guests = guests_of([vm.memory for vm in vms], [vm.memory_bytes for vm in vms], timings)
+        self._vms = [cluster.vms[vm] for vm in of.vm_ids]
+        self._timings = migration_timings(cluster)
+
+    @cached_property
+    def usual_seconds(self) -> Column:
+        """Return by VM the duration of a single migration on the fastest network from its node."""
+        of, vms = self._of, self._vms
+        guests = guests_of([vm.memory for vm in vms], [vm.memory_bytes for vm in vms], self._timings)
         best = of.rate.max(axis=2) if of.rate.size else np.zeros((1, of.nodes))
         line = best[of.network, of.owner] if vms else np.zeros(0)
-        self.usual_seconds: Column = predicted(
-            guests, cluster.profile.pass_rule, timings, line, of.handover_seconds
-        ).seconds
-        """By VM: the duration of a single migration on the fastest network from its node."""
+        return predicted(guests, self._cluster.profile.pass_rule, self._timings, line, of.handover_seconds).seconds
 
     def of_steps(
         self, steps: list[BalancingMove], sharing: Column, busy: Column | None = None
@@ -221,6 +223,8 @@ class Timing:
         seconds, blackouts = np.zeros((2, len(steps)))
         for chosen, sent in ((cores > 0.0, timings), (cores <= 0.0, uncompressed(timings))):
             vms = [self._vms[row] for row in rows[chosen].tolist()]
+            if not vms:
+                continue
             guests = guests_of([vm.memory for vm in vms], [vm.memory_bytes for vm in vms], sent)
             handovers = of.handover_seconds[rows[chosen]]
             found = predicted(guests, self._cluster.profile.pass_rule, sent, rates[chosen], handovers)
@@ -557,7 +561,16 @@ class ReliefFinder:
         return NMinus1Capacity(self._place)
 
     def find(self, source: int, watched: int, limits: Column, margin: float, targets: Mask) -> Relief | None:
-        """Return the best migration for a node that is overloaded in resource number `watched`.
+        """Return the result of `choose` with the forecast of its duration and blackout."""
+        found = self.choose(source, watched, limits, margin, targets)
+        if found is None:
+            return None
+        busy = self._place.share[BalancedColumns.PROCESSOR_LOAD, [source]]
+        took, blackout = self._timing.of_steps([found.step], np.ones(1), busy)
+        return replace(found, seconds=float(took[0]), blackout_seconds=float(blackout[0]))
+
+    def choose(self, source: int, watched: int, limits: Column, margin: float, targets: Mask) -> Relief | None:
+        """Return the best migration for a node that is overloaded in resource number `watched`. Its times are NaN.
 
         None if no migration helps.
 
@@ -579,21 +592,17 @@ class ReliefFinder:
         if not len(vms):
             return None
         source_after = place.share[measure, source] - takes
-        timing = self._timing
-        seconds = timing.usual_seconds[vms]
         helps = source_after <= limits[watched]
+        seconds = self._timing.usual_seconds[vms] if helps.any() else 0.0
         worst = (after / limits[:, np.newaxis]).max(axis=0)
         keys = (nodes, vms, worst, np.where(helps, seconds, source_after), ~helps)
         for one in np.lexsort(keys).tolist():
             step = BalancingMove(int(vms[one]), source, int(nodes[one]))
             if self._guard.keeps(step):
-                took, blackout = timing.of_steps(
-                    [step], np.ones(1), place.share[BalancedColumns.PROCESSOR_LOAD, [source]]
-                )
                 return Relief(
                     step,
-                    float(took[0]),
-                    float(blackout[0]),
+                    np.nan,
+                    np.nan,
                     float(source_after[one]),
                     float(place.share[measure, nodes[one]]),
                     float(after[watched, one]),

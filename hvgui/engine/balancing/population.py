@@ -145,19 +145,21 @@ def population(
         held.add(vm, row_of[vm.owner])
         held.keeps[row_of[vm.owner]] = True
         fixed[:, row_of[vm.owner]] += _use_of(vm, loads) * scale[:, row_of[vm.owner]]
-    for vm in movable:
-        held.add(vm, row_of[vm.owner])
+    owner = np.array([row_of[vm.owner] for vm in movable], dtype=np.int64)
+    held.free_vcpus -= np.bincount(owner, weights=use[BalancedColumns.VCPUS], minlength=len(nodes))
+    held.free_places -= np.bincount(owner, minlength=len(nodes))
     held.expect()
     fixed[BalancedColumns.MEMORY] += held.reserved_bytes * scale[BalancedColumns.MEMORY]
     classes = [reach.class_of(vm) for vm in movable]
     bound = _bound(stays, reach, row_of)
     apart, apart_from_fixed = _kept_apart(cluster.affinity, movable, stays, row_of)
+    medium = Priority.MEDIUM
     return Population(
         vm_ids=tuple(vm.id for vm in movable),
         node_ids=tuple(node.id for node in nodes),
-        owner=np.array([row_of[vm.owner] for vm in movable], dtype=np.int64),
-        memory_bytes=np.array([vm.memory_bytes for vm in movable], dtype=np.float64),
-        vcpus=np.array([vm.vcpus for vm in movable], dtype=np.float64),
+        owner=owner,
+        memory_bytes=use[BalancedColumns.MEMORY].copy(),
+        vcpus=use[BalancedColumns.VCPUS].copy(),
         use=use,
         scale=scale,
         fixed=fixed,
@@ -176,7 +178,7 @@ def population(
         apart=apart,
         apart_from_fixed=apart_from_fixed,
         handover_seconds=_handovers(cluster, movable, reach),
-        priority={row: int(vm.priority) for row, vm in enumerate(movable) if vm.priority is not Priority.MEDIUM},
+        priority={row: int(vm.priority) for row, vm in enumerate(movable) if vm.priority is not medium},
         preferred={row: _rows_of(vm, row_of) for row, vm in enumerate(movable) if vm.preferred_owners},
         bound=bound,
         may_start=reach.may_start(),
@@ -308,6 +310,8 @@ def _kept_apart(
     members: dict[str, list[int]] = {}
     places: dict[str, set[int]] = {}
     classes = rules.classes_apart()
+    if not classes and not any(vm.anti_affinity for vm in movable):
+        return {}, {}
     of = {vm.id: (*vm.anti_affinity, *classes.get(vm.id, ())) for vm in (*movable, *stays)}
     for row, vm in enumerate(movable):
         for name in of[vm.id]:
@@ -397,22 +401,23 @@ class Reach:
     def _in_domains(self, vm: VirtualMachine) -> tuple[NodeId, ...] | None:
         """Return the nodes on which the VM breaks no rule about fault domains or volumes. None: there is no such rule
         for it."""
-        if not any(rule.kind.is_by_domain or rule.volumes for rule in self._cluster.affinity.naming(vm.id)):
+        rules = self._cluster.affinity.naming(vm.id)
+        if not rules or not any(rule.kind.is_by_domain or rule.volumes for rule in rules):
             return None
         nodes = (node.id for node in self._nodes)
         return tuple(node for node in nodes if affinity_conflict(self._cluster, vm, node, alone=True) is None)
 
     def _switches(self, vm: VirtualMachine) -> tuple[tuple[str, NetworkId | None], ...]:
         """Return the virtual switches that the VM uses, if not all nodes have them."""
-        found = ((one.switch or "", one.network) for one in vm.adapters if self._switches_differ or one.switch)
-        return tuple(dict.fromkeys(found))
+        found = [(one.switch or "", one.network) for one in vm.adapters if self._switches_differ or one.switch]
+        return tuple(dict.fromkeys(found) if len(found) > 1 else found)
 
     def _wanted(self, vm: VirtualMachine) -> tuple[NodeId, ...] | None:
         """Return the nodes to which load balancing may move the VM. None: any. A VM with failback only moves to a
         preferred owner, and one in the site of its storage stays there."""
-        if vm.owner in self._emptied or not self._cluster.nodes[vm.owner].takes_vms:
-            return None
         order = vm.preferred_owners
+        if not (order or self._has_sites) or vm.owner in self._emptied or not self._cluster.nodes[vm.owner].takes_vms:
+            return None
         if vm.failover.failback is not Failback.PREVENT and vm.owner in order:
             return order[: order.index(vm.owner) + 1]
         site = storage_site(self._cluster, vm) if self._has_sites else ""
@@ -434,9 +439,7 @@ class Reach:
 
     def owns_lun(self, vm: VirtualMachine) -> bool:
         """Return whether a LUN has to move with the VM."""
-        return any(disk.lun is not None and disk.volume is None for disk in vm.disks) and bool(
-            own_luns(self._cluster, vm)
-        )
+        return bool(own_luns(self._cluster, vm))
 
     def allowed(self) -> Mask:
         """Return a table of which VM classes can run on which nodes."""
@@ -525,4 +528,4 @@ def _homes(vm: VirtualMachine) -> tuple[_Home, ...]:
             found[("volume", disk.volume)] = None
         elif disk.lun is not None:
             found[("lun", disk.lun)] = None
-    return tuple(sorted(found))
+    return tuple(sorted(found) if len(found) > 1 else found)

@@ -93,11 +93,14 @@ def averaged(average: Column, demand: Column, at_once: NDArray[np.bool_]) -> Col
         return found[1:]
     # With an array instead of a number, numpy has nothing to convert in each second.
     has_zeros, share = not found.all(), np.full(len(average), AVERAGED_SHARE)
-    for last, wants, mean, anew in zip(found, demand, found[1:], at_once, strict=False):
-        np.subtract(wants, last, out=mean)
-        np.multiply(mean, share, out=mean)
-        np.add(mean, last, out=mean)
-        np.putmask(mean, anew | (last <= 0.0) if has_zeros else anew, wants)
+    last, has_anew = found[0], set(np.flatnonzero(at_once.any(axis=1)).tolist())
+    for second, (wants, mean) in enumerate(zip(demand, found[1:], strict=True)):
+        np.subtract(wants, last, mean)
+        np.multiply(mean, share, mean)
+        np.add(mean, last, mean)
+        if has_zeros or second in has_anew:
+            np.putmask(mean, at_once[second] | (last <= 0.0) if has_zeros else at_once[second], wants)
+        last = mean
     return found[1:]
 
 

@@ -28,6 +28,7 @@ from hvgui.engine.physics.randomness import RandomStream, uniform_at, uniform_ro
 
 OVERHEAD_WITH_SLAT = 0.02
 OVERHEAD_WITHOUT_SLAT = 0.10
+_ROUNDING = 1e-9
 
 
 class Use(enum.Enum):
@@ -83,6 +84,8 @@ class Curves:
         self._burst_share = np.array([curve.burst_share for curve in bursty], dtype=np.float64)
         self._noise = np.array([curve.noise for curve in curves], dtype=np.float64)
         self._is_noisy = bool(self._noise.any())
+        self.highest = np.array([_highest(curve) for curve in kinds], dtype=np.float64)[self._kind_of]
+        """What the value of each curve never exceeds."""
 
     def values(self, seed: int, first_tick: int, ticks: int, every: int = 1) -> NDArray[np.float64]:
         """Return the values of whole seconds from `first_tick` on: a row for each second, a column for each VM.
@@ -108,17 +111,23 @@ class Curves:
         rows = self._bursty
         if not rows.size:
             return
-        first, last = (np.floor(second / self._period).astype(np.int64) for second in (seconds[0], seconds[-1]))
+        first, last = np.floor(seconds[[0, -1]] / self._period).astype(np.int64)
         # Draw once per span, not per second, because most spans are longer than the block.
         most = int((last - first).max()) + 1
         drawn = uniform_at(seed, self.use.burst, self.vms[np.newaxis, rows], first + np.arange(most)[:, np.newaxis])
         bursts = self._swing * (drawn < self._burst_share)
-        goes_on = last == first
-        values[:, rows[goes_on]] += bursts[0, goes_on]
-        others = np.flatnonzero(~goes_on)
+        throughout = np.zeros(values.shape[1])
+        throughout[rows] = bursts[0] * (last == first)
+        values += throughout
+        (others,) = (last != first).nonzero()
         if others.size:
             spans = np.floor(seconds / self._period[others]).astype(np.int64) - first[others]
-            values[:, rows[others]] += np.take_along_axis(bursts[:, others], spans, axis=0)
+            values[:, rows[others]] += bursts[spans, others]
+
+
+def _highest(curve: LoadCurve) -> float:
+    calm = max([abs(curve.level) + abs(curve.swing), *map(abs, curve.recorded)])
+    return calm * (1.0 + abs(curve.noise)) * (1.0 + _ROUNDING)
 
 
 class _Calm:
@@ -140,7 +149,7 @@ class _Calm:
 
     def values(self, seconds: NDArray[np.float64]) -> NDArray[np.float64]:
         """Return a row for each second, with a column for each curve."""
-        values = np.broadcast_to(self._level, (len(seconds), len(self._level))).copy()
+        values = self._level[np.newaxis].repeat(len(seconds), axis=0)
         rows = self._of_kind[CurveKind.DAILY]
         if rows.size:
             turns = (seconds - self._peak[rows]) / self._period[rows]
@@ -185,8 +194,6 @@ def share_processors(
     node. Sums run in the order of the VMs, so a row's result does not depend on the other rows.
     """
     nodes = len(capacities)
-    if len(wanted) == 1 and not np.count_nonzero(np.bincount(owner, wanted[0], nodes) > capacities):
-        return wanted  # nearly always
     factors = np.empty((len(wanted), nodes))
     for row, wants in enumerate(wanted):
         totals = np.bincount(owner, weights=wants, minlength=nodes)

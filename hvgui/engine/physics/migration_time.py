@@ -54,13 +54,16 @@ def guests_of(
     memories: Sequence[GuestMemory], assigned_bytes: Sequence[int], timings: MigrationTimings
 ) -> GuestMemoryColumns:
     """Return the table for guests with this much memory. Regions beyond it are cut off."""
-    regions = max((len(memory.regions) for memory in memories), default=0)
-    shape = (len(memories), regions)
-    first, size, rate = np.zeros(len(memories)), np.zeros(shape), np.zeros(shape)
+    # Guests of one kind share their record, so it's read only once.
+    kinds: dict[tuple[int, int], tuple[int, GuestMemory]] = {}
+    guests = zip(memories, assigned_bytes, strict=True)
+    rows = [kinds.setdefault((id(memory), assigned), (len(kinds), memory))[0] for memory, assigned in guests]
+    shape = (len(kinds), max((len(memory.regions) for _, memory in kinds.values()), default=0))
+    first, size, rate = np.zeros(len(kinds)), np.zeros(shape), np.zeros(shape)
     cyclic = np.zeros(shape, dtype=np.bool_)
     whole, zero = float(PAGE_BYTES + timings.page_overhead_bytes), float(timings.zero_page_bytes)
     busy, idle = whole / timings.busy_compression, whole / timings.idle_compression
-    for row, (memory, assigned) in enumerate(zip(memories, assigned_bytes, strict=True)):
+    for (_, assigned), (row, memory) in kinds.items():
         left, wire = float(assigned), 0.0
         for column, region in enumerate(memory.regions):
             taken = min(float(region.size_bytes), left)
@@ -73,7 +76,8 @@ def guests_of(
             cyclic[row, column] = region.pattern is WritePattern.CYCLIC
         zero_share = max(memory.cold_zero_share, timings.least_zero_share)
         first[row] = wire + left / PAGE_BYTES * (idle + zero_share * (zero - idle))
-    return GuestMemoryColumns(first, size, rate, cyclic)
+    each = np.array(rows, dtype=np.int64)
+    return GuestMemoryColumns(first[each], size[each], rate[each], cyclic[each])
 
 
 def dirtied_bytes(guests: GuestMemoryColumns, work_seconds: Column) -> Column:

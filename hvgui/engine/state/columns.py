@@ -1,12 +1,14 @@
 """Tables for all VMs at once: the state of dynamic memory, and the measurements of load balancing.
 
 Both are calculated ahead for many seconds at once. That only saves time: each second alone would have the same result.
-It is discarded when a change from outside may affect it, and never saved.
+It is discarded when a change from outside may affect it, and never saved. While no guest can want more than its
+minimum memory, the averages of demands affect nothing, so they are only calculated when somebody reads them.
 """
 
 from __future__ import annotations
 
 from bisect import bisect_left
+from copy import copy
 from typing import NamedTuple
 
 import numpy as np
@@ -20,6 +22,8 @@ from hvgui.cluster.rules.dynamic_memory import takes_part
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.engine.physics import balloon
 from hvgui.engine.physics.balloon import Column, Rows
+from hvgui.engine.physics.guest_load import Curves
+from hvgui.engine.state.guests import longest_block
 
 _ONES = ("_factor", "_weight")
 
@@ -38,19 +42,21 @@ class MemoryColumns:
     of VMs with static memory isn't followed, and counts as 0."""
 
     _SETTINGS = ("_dynamic", "_factor", "_high", "_low", "_part", "_startup", "_weight")
-    _COLUMNS = (*_SETTINGS, "average", "before", "moving", "visible")
-    __slots__ = (*_COLUMNS, "_dynamic_vms", "_is_dynamic", "outlook")
+    _COLUMNS = (*_SETTINGS, "_average", "_before", "moving", "visible")
+    __slots__ = (*_COLUMNS, "_dynamic_vms", "_is_dynamic", "outlook", "rest")
 
     def __init__(self, cluster: Cluster) -> None:
         self.outlook: MemoryAhead | None = None
         """The coming seconds; None after a change that affects them."""
+        self.rest: MemoryRest | None = None
+        """The last seconds, if their averages haven't been calculated yet."""
         self._is_dynamic: bool | None = None
         self._dynamic_vms: Rows | None = None
         rows = cluster.vm_rows
         self._part, self._dynamic = np.zeros(rows, dtype=np.bool_), np.zeros(rows, dtype=np.bool_)
         self._startup, self._low, self._high = np.zeros(rows), np.zeros(rows), np.zeros(rows)
         self._factor, self._weight = np.ones(rows), np.ones(rows)
-        self.average, self.before, self.visible = np.zeros(rows), np.zeros(rows), np.zeros(rows)
+        self._average, self._before, self.visible = np.zeros(rows), np.zeros(rows), np.zeros(rows)
         self.moving = np.zeros(rows, dtype=np.bool_)
         for vm in cluster.vms.values():
             self.follow(cluster, vm)
@@ -60,8 +66,60 @@ class MemoryColumns:
         copy = MemoryColumns.__new__(MemoryColumns)
         for name in self._COLUMNS:
             setattr(copy, name, getattr(self, name).copy())
-        copy._look_again()
+        copy.outlook = copy._is_dynamic = copy._dynamic_vms = None
+        copy.rest = self.rest and self.rest.fork()
         return copy
+
+    @property
+    def average(self) -> Column:
+        """Return the demand that nodes use."""
+        self.catch_up()
+        return self._average
+
+    @average.setter
+    def average(self, values: Column) -> None:
+        self.catch_up()
+        self._average = values
+
+    @property
+    def before(self) -> Column:
+        """Return the demand of the last second."""
+        self.catch_up()
+        return self._before
+
+    @before.setter
+    def before(self, values: Column) -> None:
+        self.catch_up()
+        self._before = values
+
+    def can_rest(self, curves: Curves, assigned: Column) -> bool:
+        """Return whether all guests that take part have their minimum, and none can ever want more.
+
+        `curves` are those of `dynamic_vms`.
+        """
+        vms = self.dynamic_vms
+        if np.count_nonzero(self.moving | (self._part & (assigned != self._low))):
+            return False
+        highest = np.maximum(curves.highest * self._startup[vms], self.average[vms])
+        return bool((self.targets_of(vms, highest) == self._low[vms]).all())
+
+    def catch_up(self) -> None:
+        """Calculate the averages of the seconds at rest."""
+        rest, self.rest = self.rest, None
+        if rest is None:
+            return
+        vms, assigned, first = self.dynamic_vms, rest.assigned_at_first.copy(), rest.first_tick
+        for end, vm, assigned_bytes in (*rest.changes, (rest.end_tick, None, 0)):
+            while first < end:
+                seconds = min(end - first, longest_block(len(assigned)))
+                demand = rest.curves.values(rest.seed, first, seconds) * self._startup[vms]
+                at_once = balloon.heard_at_once(self._before[vms], demand, assigned[vms])
+                self._average = self.for_all_vms(balloon.averaged(self._average[vms], demand, at_once)[-1])
+                self._before, first = self.for_all_vms(demand[-1]), first + seconds
+            if vm is not None:
+                assigned[vm] = assigned_bytes
+                if not assigned_bytes:
+                    self._average[vm] = self._before[vm] = 0.0
 
     def narrow(self, rows: int) -> None:
         """Remove the VMs with higher IDs."""
@@ -90,7 +148,13 @@ class MemoryColumns:
         """Update a VM's settings, and whether its memory can change."""
         row, settings = vm.id, vm.memory.settings
         part = settings.dynamic and not stands_still and takes_part(cluster, vm)
-        if self.outlook is not None and self._is_as_known(vm, self.outlook):
+        if self.rest is not None and self._has_settings_of(vm) and (not part or vm.assigned_bytes == self._low[row]):
+            self.rest.follow(vm)
+            self._part[row], self._is_dynamic = part, part or None
+            self.visible[row] = max(self.visible[row], vm.assigned_bytes) if vm.assigned_bytes else 0.0
+            return
+        is_as_expected = self.outlook is not None and 0 < vm.assigned_bytes == self.outlook.assigned[row]
+        if self.outlook is not None and is_as_expected and self._has_settings_of(vm):
             if self._part[row] == part:
                 return
             self._part[row] = part
@@ -109,28 +173,27 @@ class MemoryColumns:
         if not self._part[row]:
             self.moving[row] = False
 
-    def _is_as_known(self, vm: VirtualMachine, outlook: MemoryAhead) -> bool:
-        """Return whether the VM's memory and its settings are those that `outlook` expects."""
+    def _has_settings_of(self, vm: VirtualMachine) -> bool:
+        """Return whether the VM's memory settings are those in the tables."""
         row, settings = vm.id, vm.memory.settings
         return (
-            vm.assigned_bytes > 0
-            and outlook.assigned[row] == vm.assigned_bytes
-            and self._dynamic[row] == settings.dynamic
-            and self._startup[row] == settings.startup_bytes
-            and (self._low[row], self._high[row]) == (settings.least_bytes, settings.most_bytes)
-            and self._factor[row] == 1.0 + settings.buffer_percent / 100.0
-            and self._weight[row] == settings.weight
+            self._dynamic.item(row) == settings.dynamic
+            and self._startup.item(row) == settings.startup_bytes
+            and (self._low.item(row), self._high.item(row)) == (settings.least_bytes, settings.most_bytes)
+            and self._factor.item(row) == 1.0 + settings.buffer_percent / 100.0
+            and self._weight.item(row) == settings.weight
         )
 
     def _look_again(self) -> None:
-        """Discard the precomputed values."""
+        """Discard the precomputed values, and calculate the postponed ones."""
+        self.catch_up()
         self.outlook = self._is_dynamic = self._dynamic_vms = None
 
     @property
     def is_dynamic(self) -> bool:
         """Return whether there is a VM whose memory can change."""
         if self._is_dynamic is None:
-            self._is_dynamic = bool(self._part.any())
+            self._is_dynamic = bool(np.count_nonzero(self._part))
         return self._is_dynamic
 
     @property
@@ -183,6 +246,10 @@ class MemoryColumns:
 
         `average`: the demand to use instead of the present one.
         """
+        rest = self.rest
+        # Whoever watches will also save, which must not have to catch up with hours at once.
+        if average is None and rest is not None and rest.end_tick - rest.first_tick < longest_block(len(assigned)):
+            return assigned.copy()
         want = balloon.wanted(self.average if average is None else average, self._factor, self._low, self._high)
         return np.where(self._part, want, assigned)
 
@@ -199,6 +266,34 @@ class MemoryColumns:
     def balloons(self, assigned: Column) -> Column:
         """Return how much memory each guest sees but can't use."""
         return np.where(self._part, np.maximum(self.visible - assigned, 0.0), 0.0)
+
+
+class MemoryRest:
+    """Seconds in which no memory could change, with what is needed to calculate their averages later.
+
+    It may be extended for one state of load curves (`holds_for`).
+    """
+
+    __slots__ = ("_assigned", "assigned_at_first", "changes", "curves", "end_tick", "first_tick", "holds_for", "seed")
+
+    def __init__(self, first_tick: int, holds_for: int, curves: Curves, seed: int, assigned: Column) -> None:
+        self.first_tick = self.end_tick = first_tick
+        self.holds_for, self.curves, self.seed = holds_for, curves, seed
+        self.assigned_at_first, self._assigned = assigned.copy(), assigned.copy()
+        self.changes: list[tuple[int, VmId, int]] = []
+        """The VMs that have stopped or started: the next second, the VM, and its memory."""
+
+    def fork(self) -> MemoryRest:
+        """Return an independent copy."""
+        fork = copy(self)
+        fork._assigned, fork.changes = self._assigned.copy(), self.changes.copy()
+        return fork
+
+    def follow(self, vm: VirtualMachine) -> None:
+        """Note a change of the VM's memory."""
+        if not vm.assigned_bytes or vm.assigned_bytes != self._assigned.item(vm.id):
+            self._assigned[vm.id] = vm.assigned_bytes
+            self.changes.append((self.end_tick, vm.id, vm.assigned_bytes))
 
 
 class MemoryChange(NamedTuple):

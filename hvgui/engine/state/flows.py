@@ -7,7 +7,7 @@ specific amount to send (a migration between two passes, a video stream).
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Container, Iterable
 from math import ceil, inf
 from typing import Any
 
@@ -234,6 +234,10 @@ class LinkRows:
     def san(self, san: SanId) -> int:
         """Return the number of a SAN's bandwidth."""
         return self._san[san]
+
+    def sans_among(self, rows: Container[int]) -> list[SanId]:
+        """Return the SANs whose bandwidth is one of these links."""
+        return [san for san, row in self._san.items() if row in rows]
 
     def path(self, node: NodeId, san: SanId) -> int:
         """Return the number of a node's path to a SAN."""

@@ -57,13 +57,17 @@ class _Terms(NamedTuple):
     running_vcpus: Column
     left_for_guests: Column
     claims: Claims | None
+    unusual: _Unusual
 
 
 class _Unusual(NamedTuple):
-    """Which rare settings any VM has. They change far less often than the terms."""
+    """Which rare settings any VM has, and the usual loads. They change far less often than the terms."""
 
     emulation: bool
     claims: bool
+    limits: bool
+    no_load: bool
+    usual: Column
 
 
 class Guests:
@@ -150,7 +154,8 @@ class Guests:
 
     def _before_change(self) -> None:
         """Calculate the current second's shares before a change takes effect."""
-        self._share()
+        if self._unshared is not None:
+            self._share()
         self._terms = None
 
     def follow(self, vm: VirtualMachine, *, stands_still: bool = False) -> None:
@@ -162,10 +167,12 @@ class Guests:
     def follow_motion(self, vm: VirtualMachine, *, stands_still: bool) -> None:
         """Take into account only whether and where a VM runs."""
         row, active = vm.id, float(vm.state in _RUNS and not stands_still)
-        if self._active.item(row) == active and self._owner.item(row) == vm.owner and self._vcpus[row] == vm.vcpus:
-            return
-        self._before_change()
-        self._owner[row], self._active[row], self._vcpus[row] = vm.owner, active, float(vm.vcpus)
+        if self._vcpus.item(row) != vm.vcpus:
+            self._before_change()
+            self._vcpus[row], self._unusual = vm.vcpus, None
+        if self._active.item(row) != active or self._owner.item(row) != vm.owner:
+            self._before_change()
+            self._owner[row], self._active[row] = vm.owner, active
 
     def grow(self, rows: int) -> None:
         """Add rows for new VMs."""
@@ -240,7 +247,9 @@ class Guests:
     def idle_processors(self, node: NodeId) -> float:
         """Return how many processors of a node are idle in the present second."""
         (mine,) = (self._owner == node).nonzero()
-        used = self.delivered.take(mine) + self._emulated.take(mine) * self._active.take(mine)
+        used = self.delivered[mine]
+        if self._unusual is None or self._unusual.emulation:
+            used += self._emulated[mine] * self._active[mine]
         return max(0.0, self._capacities.item(node) - (float(np.add.reduce(used)) + self._burden.item(node)))
 
     @property
@@ -276,7 +285,7 @@ class Guests:
     def forget_curves(self) -> None:
         """Read the load curves again, because a load has changed."""
         self.forget_values()
-        self._curves, self._of_some = {}, None
+        self._curves, self._of_some, self._terms, self._unusual = {}, None, None, None
 
     def forget_values(self) -> None:
         """Calculate the loads again, because the seed has changed."""
@@ -313,32 +322,44 @@ class Guests:
     def work_seconds(self, vm: VmId, now_ns: int) -> float:
         """Return the work that a VM has done since counting began, in seconds of its usual load."""
         since = now_ns - self.tick * NANOSECONDS
-        return self.work.item(vm) + self.pace.item(vm) * (since / NANOSECONDS)
+        if self._unshared is not None:
+            self._share()
+        return self.work.item(vm) + self._pace.item(vm) * (since / NANOSECONDS)
 
     def _share(self) -> None:
         """Calculate the shares of the present second, unless that has been done."""
         if self._unshared is None:
             return
         (curves, seed), self._unshared = self._unshared, None
-        running_vcpus, left, claims = self._terms = self._terms or self._read_terms()
-        wants = np.minimum(self._from(self.tick, curves, seed)[:1], self._limit) * running_vcpus
-        self._delivered = share_processors(wants, self._owner, left, claims)[0]
-        usual = curves.usual * self._vcpus
-        self._pace = np.divide(self._delivered, usual, out=self._active.copy(), where=usual > 0.0)
+        running_vcpus, left, claims, unusual = self._terms = self._terms or self._read_terms(curves)
+        wants = self._from(self.tick, curves, seed)[0]
+        wants = (np.minimum(wants, self._limit) if unusual.limits else wants) * running_vcpus
+        if np.count_nonzero(np.bincount(self._owner, wants, len(left)) > left):
+            wants = share_processors(wants[np.newaxis], self._owner, left, claims)[0]
+        self._delivered, usual = wants, unusual.usual
+        self._pace = (
+            np.divide(wants, usual, out=self._active.copy(), where=usual > 0.0) if unusual.no_load else wants / usual
+        )
 
-    def _read_terms(self) -> _Terms:
+    def _read_terms(self, curves: Curves) -> _Terms:
         """Return the terms. Guests get the processors that the nodes' own work and device emulation leave."""
-        if self._unusual is None:
-            has_claims = (self._weight != 1.0).any() or self._reserve.any()
-            self._unusual = _Unusual(bool(self._emulated.any()), bool(has_claims))
-        left = self._capacities
-        if np.count_nonzero(self._burden):
-            # Hyper-V gives VMs priority on the processors. Its own work gets at most half of them.
-            left = left - np.minimum(self._burden, left / 2.0)
-        if self._unusual.emulation:
+        unusual = self._unusual = self._unusual or self._read_unusual(curves)
+        # Hyper-V gives VMs priority on the processors. Its own work gets at most half of them.
+        left = self._capacities - np.minimum(self._burden, self._capacities / 2.0)
+        if unusual.emulation:
             left = np.maximum(left - np.bincount(self._owner, weights=self.emulation, minlength=len(left)), 0.0)
-        claims = Claims(self._weight, self._reserve * self._vcpus * self._active) if self._unusual.claims else None
-        return _Terms(self._vcpus * self._active, left, claims)
+        claims = Claims(self._weight.copy(), self._reserve * self._vcpus * self._active) if unusual.claims else None
+        return _Terms(self._vcpus * self._active, left, claims, unusual)
+
+    def _read_unusual(self, curves: Curves) -> _Unusual:
+        usual = curves.usual * self._vcpus
+        return _Unusual(
+            emulation=bool(self._emulated.any()),
+            claims=bool((self._weight != 1.0).any() or self._reserve.any()),
+            limits=bool((self._limit < 1.0).any()),
+            no_load=not (usual > 0.0).all(),
+            usual=usual,
+        )
 
     # Demand
 
@@ -363,12 +384,16 @@ class Guests:
 
     def memory_wanted_from(self, tick: int, vms: NDArray[np.int64], cluster: Cluster, seed: int) -> Column:
         """Return the memory demand of the given VMs from this second on. Don't change the result."""
+        return self._from(tick, self.memory_curves(vms, cluster), seed, each_second=True)
+
+    def memory_curves(self, vms: NDArray[np.int64], cluster: Cluster) -> Curves:
+        """Return the curves of the memory demand of the given VMs."""
         curves = self._of_some
         if curves is None or not (curves.vms is vms or np.array_equal(curves.vms, vms)):
             self._blocks = {known: block for known, block in self._blocks.items() if known is not curves}
             loads = [_load(cluster, vm) for vm in vms.tolist()]
             curves = self._of_some = Curves(Use.MEMORY, [load.memory for load in loads], vms=vms)
-        return self._from(tick, curves, seed, each_second=True)
+        return curves
 
     def _from(self, tick: int, curves: Curves, seed: int, *, each_second: bool = False) -> Column:
         """Return the rest of the block that has this second. A new block continues the intervals of the last ones."""
@@ -379,9 +404,10 @@ class Guests:
                 apart = tick - block.ticks[-1]
                 every = 1 if each_second else apart
                 count = _LONGER * len(block.ticks) if apart == block.ticks.step else count
+                count = max(count, _FIRST_SECONDS) if apart == 1 else count
             vms = max(1, len(self._owner))
             count = count if each_second else min(count, max(_BRIEF_SECONDS, _BRIEF_VALUES // vms))
-            count = max(1, min(count, _SECONDS_AHEAD, _VALUES_AHEAD // vms))
+            count = min(count, longest_block(vms))
             ticks = range(tick, tick + count * every, every)
             block = self._blocks[curves] = _Block(ticks, _values(curves, seed, ticks))
         return block.values[block.ticks.index(tick) :]
@@ -393,6 +419,11 @@ class Guests:
             usual = [load.usual_cpu for load in loads] if use is Use.CPU else None
             curves = self._curves[use] = Curves(use, [_curve(load, use) for load in loads], usual)
         return curves
+
+
+def longest_block(vms: int) -> int:
+    """Return for how many seconds the demands of so many VMs are calculated at once, at most."""
+    return max(1, min(_SECONDS_AHEAD, _VALUES_AHEAD // max(1, vms)))
 
 
 def _values(curves: Curves, seed: int, ticks: range) -> Column:

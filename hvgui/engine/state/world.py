@@ -137,6 +137,8 @@ class World(PlainState, kw_only=True, eq=False):
     """The flow of what each node reads and writes through a volume's coordinator."""
     layout: StorageLayout | None = None
     """Where each guest's disk traffic goes. None: it has to be rebuilt from the records."""
+    last_layout: StorageLayout | None = None
+    """The layout that was built last. Its parts are used again if they still apply."""
     freed: dict[NodeId, None] = {}
     """Nodes on which capacity has become free at this instant. Waiting VMs are examined, and then this is cleared."""
     finishing: bool = False

@@ -15,8 +15,8 @@ import msgspec
 import numpy as np
 from numpy.typing import NDArray
 
-from hvgui.cluster.cluster import Cluster, LinkKey
-from hvgui.cluster.records.storage import Lun, LunUse, Slot, Volume, VolumeState
+from hvgui.cluster.cluster import Cluster, LinkKey, remembered
+from hvgui.cluster.records.storage import Lun, LunUse, Slot, VirtualDisk, Volume, VolumeState
 from hvgui.cluster.records.vm_settings import Load
 from hvgui.cluster.results.metrics import DiskActivity, disks_in_use
 from hvgui.cluster.rules.storage_access import (
@@ -29,7 +29,7 @@ from hvgui.cluster.rules.storage_access import (
     storage_links,
     volume_access,
 )
-from hvgui.cluster.values.ids import LunId, NodeId, SanId, VmId, VolumeId
+from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, SanId, VmId, VolumeId
 from hvgui.engine.physics import storage
 from hvgui.engine.physics.guest_load import Use
 from hvgui.engine.physics.storage import DIRECT, NO_WAY, REDIRECTED, Column, Served, StorageLayout, Wanted
@@ -77,16 +77,22 @@ def _used_rows(world: World, *, with_repairs: bool) -> Collection[int]:
 def _busy_sans(world: World, *, with_repairs: bool = False) -> list[SanId]:
     """Return the SANs that transfers use besides the guests."""
     used = _used_rows(world, with_repairs=with_repairs)
-    return [san for san in sorted(world.cluster.sans) if world.rows.san(san) in used]
+    return world.rows.sans_among(used) if used else []
 
 
 def _shares_network(world: World, *, with_repairs: bool = False) -> bool:
     """Return whether a transfer uses a network that iSCSI or a pool uses too."""
-    networks = {san.network for san in world.cluster.sans.values() if san.network is not None}
-    if world.cluster.pool.exists and world.flows.sharing.members:
-        networks.update(network for _, network in storage_links(world.cluster))
-    used = map(world.rows.link_of, _used_rows(world, with_repairs=with_repairs)) if networks else ()
+    networks = _shared_networks(world.cluster, world.cluster.pool.exists) if world.flows.sharing.members else None
+    if not networks:
+        return False
+    used = map(world.rows.link_of, _used_rows(world, with_repairs=with_repairs))
     return any(key is not None and key[1] in networks for key in used)
+
+
+@remembered
+def _shared_networks(cluster: Cluster, has_pool: bool) -> set[NetworkId]:
+    networks = {san.network for san in cluster.sans.values() if san.network is not None}
+    return networks.union(network for _, network in storage_links(cluster)) if has_pool else networks
 
 
 def share(world: World, *, with_repairs: bool = False) -> None:
@@ -393,31 +399,35 @@ class _Volumes:
 def layout_of(world: World) -> StorageLayout:
     """Return the present layout."""
     if world.layout is None:
-        world.layout = _read(world.cluster, len(world.guests.work))
+        world.layout = world.last_layout = _read(world.cluster, len(world.guests.work), world.last_layout)
     return world.layout
 
 
-def _read(cluster: Cluster, vms: int) -> StorageLayout:
+def _read(cluster: Cluster, vms: int, last: StorageLayout | None) -> StorageLayout:
     carried = {volume.lun: volume for volume in cluster.volumes.values()}
     rows = max(cluster.luns, default=-1) + 1
-    entries = _entries(cluster)
     bytes_per_io = np.zeros(vms)
-    for vm in cluster.vms.values():
-        bytes_per_io[vm.id] = vm.load.disk_bytes_per_io
+    bytes_per_io[list(cluster.vms)] = [vm.load.disk_bytes_per_io for vm in cluster.vms.values()]
     san, volume, coordinator = (np.zeros(rows, dtype=np.int64) for _ in range(3))
     volume -= 1
     for lun in cluster.luns.values():
         san[lun.id] = lun.san
         if lun.id in carried:
             volume[lun.id], coordinator[lun.id] = carried[lun.id].id, carried[lun.id].coordinator
+    if last is not None and np.array_equal(last.volume, volume) and _has_same_entries(cluster, last):
+        entry_vm, entry_lun, entry_share = last.vm, last.lun, last.share
+    else:
+        entries = [(vm.id, *entry) for vm in cluster.vms.values() for entry in _shares_by_lun(cluster, vm.disks)]
+        entry_vm, entry_lun = (np.array([one[part] for one in entries], dtype=np.int64) for part in range(2))
+        entry_share = np.array([one[2] for one in entries], dtype=np.float64)
     way = _ways(cluster, carried, rows)
     sans = sorted(cluster.sans)
     nodes = max(cluster.nodes, default=-1) + 1
     paths = [path_bytes_per_second(cluster, NodeId(node), one) for node in range(nodes) for one in sans]
     return StorageLayout(
-        vm=np.array([one[0] for one in entries], dtype=np.int64),
-        lun=np.array([one[1] for one in entries], dtype=np.int64),
-        share=np.array([one[2] for one in entries], dtype=np.float64),
+        vm=entry_vm,
+        lun=entry_lun,
+        share=entry_share,
         bytes_per_io=bytes_per_io,
         san=san,
         volume=volume,
@@ -432,38 +442,47 @@ def _read(cluster: Cluster, vms: int) -> StorageLayout:
     )
 
 
-def _entries(cluster: Cluster) -> list[tuple[int, int, float]]:
-    """Return VM, LUN and share for each disk. The access of a guest is distributed evenly over its disks in use."""
-    found: list[tuple[int, int, float]] = []
-    for vm in cluster.vms.values():
-        count: dict[int, int] = {}
-        disks = disks_in_use(vm.disks)
-        for disk in disks:
-            lun = cluster.volumes[disk.volume].lun if disk.volume is not None else disk.lun
-            if lun is not None:
-                count[lun] = count.get(lun, 0) + 1
-        found.extend((vm.id, lun, number / len(disks)) for lun, number in sorted(count.items()))
-    return found
+def _shares_by_lun(cluster: Cluster, disks: tuple[VirtualDisk, ...]) -> list[tuple[LunId, float]]:
+    """Return the share of a guest's access that goes to each LUN. It's distributed evenly over the disks in use."""
+    count: dict[LunId, int] = {}
+    used = disks_in_use(disks)
+    for disk in used:
+        lun = cluster.volumes[disk.volume].lun if disk.volume is not None else disk.lun
+        if lun is not None:
+            count[lun] = count.get(lun, 0) + 1
+    return [(lun, number / len(used)) for lun, number in sorted(count.items())]
+
+
+def _has_same_entries(cluster: Cluster, last: StorageLayout) -> bool:
+    """Return whether all VMs use their LUNs as before. Most new layouts only have other ways to them."""
+    return list(cluster.vms) == list(last.disks) and all(
+        _shares_by_lun(cluster, new) == _shares_by_lun(cluster, old)
+        for vm, old in zip(cluster.vms.values(), last.disks.values(), strict=True)
+        if (new := vm.disks) is not old
+    )
 
 
 def _ways(cluster: Cluster, carried: dict[LunId, Volume], rows: int) -> NDArray[np.int8]:
     nodes = max(cluster.nodes, default=-1) + 1
     table = np.zeros((nodes, rows), dtype=np.int8)
+    broken = {path.san for path in cluster.paths.values() if not path.up}
     for lun in cluster.luns.values():
         volume = carried.get(lun.id)
         if volume is not None:
-            _volume_ways(cluster, lun, volume, table)
+            _volume_ways(cluster, lun, volume, broken, table)
         elif lun.use is not LunUse.SHARED_VOLUME and lun.owner is not None:
             table[lun.owner, lun.id] = _WAYS[lun_access(cluster, lun.owner, lun)]
     return table
 
 
-def _volume_ways(cluster: Cluster, lun: Lun, volume: Volume, table: NDArray[np.int8]) -> None:
-    """Record how each node accesses a volume. Nodes are only checked individually after a failure."""
+def _volume_ways(cluster: Cluster, lun: Lun, volume: Volume, broken: set[SanId], table: NDArray[np.int8]) -> None:
+    """Record how each node accesses a volume. Nodes are only checked individually after a failure.
+
+    `broken`: the SANs to which a path is down.
+    """
     plain = volume.state is VolumeState.DIRECT and volume.moving_to is None and lun.paths is None and not volume.share
-    amiss = any(not path.up for path in cluster.paths.values() if path.san == lun.san)
     coordinator = volume.coordinator
-    if plain and not amiss and is_working(cluster, coordinator) and reaches_lun(cluster, coordinator, lun):
+    if plain and lun.san not in broken and is_working(cluster, coordinator) and reaches_lun(cluster, coordinator, lun):
         table[:, lun.id] = DIRECT
         return
     for node in cluster.nodes:

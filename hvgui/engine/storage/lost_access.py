@@ -29,7 +29,7 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.events import Level
 from hvgui.cluster.records.vms import VirtualMachine, VmState
-from hvgui.cluster.rules.storage_access import needed_disks
+from hvgui.cluster.rules.storage_access import is_open_to_all, needed_disks
 from hvgui.cluster.values.ids import LunId, NodeId, VmId, VolumeId
 from hvgui.cluster.values.units import format_seconds, in_seconds, nanoseconds
 from hvgui.engine.state import register
@@ -69,11 +69,30 @@ def look_again(world: World) -> None:
     known: dict[_Home, str] = {}
     in_turn = sorted(found)
     later = in_turn[MAX_AT_ONCE:]
+    sound = _sound_volumes(world.cluster) if luns else None
     for vm in in_turn[:MAX_AT_ONCE]:
-        _look_at(world, vm, known)
+        if not (sound and _is_undisturbed(world, world.cluster.vms[vm], sound)):
+            _look_at(world, vm, known)
     world.suspects.update(dict.fromkeys(later))
     if not later:
         coordinators.finish_leaving(world)
+
+
+def _sound_volumes(cluster: Cluster) -> dict[NodeId, set[VolumeId]]:
+    """Return the volumes that each working node is sure to access, because all of them can."""
+    volumes = {volume.id for volume in cluster.volumes.values() if is_open_to_all(cluster, volume)}
+    return {node.id: volumes for node in cluster.nodes.values() if node.is_up}
+
+
+def _is_undisturbed(world: World, vm: VirtualMachine, sound: dict[NodeId, set[VolumeId]]) -> bool:
+    """Return whether a VM just runs on. That's true for nearly all when a node leaves or joins."""
+    if vm.task is not None or not vm.is_running or vm.id in world.stopped or vm.owner not in sound:
+        return False
+    volumes = sound[vm.owner]
+    for disk in vm.disks:
+        if disk.shared or disk.volume not in volumes:
+            return False
+    return not full_storage(world.cluster, vm)
 
 
 class DiskDue(AgendaEntry, frozen=True, gc=False, tag="disk"):

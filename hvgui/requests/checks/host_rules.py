@@ -87,7 +87,9 @@ def is_held(cluster: Cluster, vm: VirtualMachine) -> bool:
     migrated, or other VMs would have to follow."""
     if vm.move_type is MoveType.QUICK:
         return True
-    return any(device_problems(cluster, vm)) or bool(cluster.affinity.of(vm.id, AffinityKind.SAME_NODE))
+    if vm.devices and any(device_problems(cluster, vm)):
+        return True
+    return bool(cluster.affinity.rules and cluster.affinity.of(vm.id, AffinityKind.SAME_NODE))
 
 
 def older_version(cluster: Cluster, vm: VirtualMachine, what: str, needed: float) -> Problem:

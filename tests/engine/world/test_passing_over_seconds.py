@@ -23,6 +23,7 @@ from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import GIB, NANOSECONDS
 from hvgui.engine.metrics import metrics_sample
 from hvgui.engine.new_world import new_world
+from hvgui.engine.physics import balloon
 from hvgui.engine.run import advance_to, apply
 from hvgui.engine.saving.saved_world import restore, snapshot
 from hvgui.engine.state.world import Recorder, World
@@ -30,6 +31,7 @@ from hvgui.exchange.building.cluster_builder import with_pool
 from hvgui.requests.balancing.load_balancing import SetLoadWatch
 from hvgui.requests.core.request import Request
 from hvgui.requests.migration.live_migration import LiveMigrate
+from hvgui.requests.migration.quick_migration import QuickMigrate
 from hvgui.requests.network.cluster_networks import CutLink
 from hvgui.requests.nodes.failures import CrashNode, PowerOnNode
 from hvgui.requests.storage.pool import FailDrive
@@ -162,6 +164,53 @@ def test_precomputed_memory_follows_migrations(seed: int, gigabytes: int, monkey
     ahead = lived()
     monkeypatch.setattr("hvgui.engine.dynamic_memory._outlook", lambda *_: None)
     assert lived() == ahead
+
+
+def _modest_guest(number: int) -> VirtualMachine:
+    """Return a guest whose demand varies, but never needs more than its minimum."""
+    demand = LoadCurve(CurveKind.DAILY, 0.5, 0.2, 900.0, noise=0.1 * (number % 2))
+    return replace(dynamic_guest(number, minimum_mib=1024, owner=number % 3), load=Load(memory=demand))
+
+
+@pytest.mark.parametrize(("seed", "vms"), [(0, 1), (1, 2), (2, 5), (3, 30)])
+def test_postponed_averages_of_memory_equal_immediate_ones(
+    seed: int, vms: int, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    def lived() -> tuple[list[object], int]:
+        random, sink, rests = Random(seed), Recorder(), 0
+        world, states = (
+            new_world(memory_record([_modest_guest(one) for one in range(vms)], 30, 3), seed),
+            list[object](),
+        )
+        for step in range(40):
+            advance_to(world, world.now_ns + random.randrange(40 * NANOSECONDS), sink)
+            rests += world.memory.rest is not None
+            states.append(world.memory.targets(world.guests.assignment()[3]).tolist())
+            if step % 7 == 6:
+                states += [snapshot(world.fork()), snapshot(world.fork())]
+            vm, to = VmId(random.randrange(vms)), random.choice(list(world.cluster.nodes))
+            request = random.choice(
+                [LiveMigrate(vm, to), QuickMigrate(vm, to), TurnOffVm(vm), StartVm(vm), StartVm(vm)]
+            )
+            if step in (25, 30):
+                request = SetLoad(VmId(0), Load(memory=LoadCurve(level=0.95 if step == 25 else 0.3, noise=0.02)))
+            apply(world, request, sink)
+        return [sink.events, states, snapshot(world)], rests
+
+    postponed, rests = lived()
+    monkeypatch.setattr("hvgui.engine.dynamic_memory._rest", lambda *_: None)
+    assert lived() == (postponed, 0)
+    assert rests >= 10
+
+
+def test_demands_of_guests_at_their_minimum_are_only_calculated_for_a_reader(monkeypatch: pytest.MonkeyPatch) -> None:
+    seconds, averaged = [], balloon.averaged
+    monkeypatch.setattr(balloon, "averaged", lambda *values: seconds.append(len(values[1])) or averaged(*values))
+    world = new_world(memory_record([_modest_guest(one) for one in range(4)], 30, 3))
+    advance_to(world, 3_000 * NANOSECONDS, Recorder())
+    assert sum(seconds) <= 1
+    metrics_sample(world)
+    assert sum(seconds) >= 3_000, "a watched lab must not leave all the work to its next save"
 
 
 def test_arriving_vm_uses_precomputed_free_memory() -> None:

@@ -48,6 +48,7 @@ from hvgui.cluster.records.balancing import (
 from hvgui.cluster.records.events import Level
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.results.metrics import BalancingMetrics, Column
+from hvgui.cluster.rules.connectivity import taking_vms
 from hvgui.cluster.values.ids import NodeId, TaskId
 from hvgui.engine.balancing.planner import MEASURES_WATCHED, Relief, ReliefFinder
 from hvgui.engine.balancing.population import Mask, Population, population, scales
@@ -437,8 +438,8 @@ def tick_auto_balancer(world: World) -> None:
     if world.returns or world.shutdowns:
         return  # Balancing would take the capacity that returning VMs need, or keep moving VMs that are about to stop.
     settings = world.cluster.auto_balancer
-    here = {node.id: None for node in world.cluster.nodes.values() if node.takes_vms}
-    has_joined = bool(world.balanced) and any(node not in world.balanced for node in here)
+    here = dict.fromkeys(taking_vms(world.cluster))
+    has_joined = bool(world.balanced) and not here.keys() <= world.balanced.keys()
     world.balanced = here
     is_off = settings.mode is BalancerMode.OFF or world.cluster.load_watch.mode is not WatchMode.OFF
     is_due = settings.mode is BalancerMode.ALWAYS and tick > 0 and tick % EVERY_SECONDS == 0
@@ -452,7 +453,7 @@ def auto_balancer_due(world: World, latest: int) -> int:
     cluster, looks = world.cluster, world.next_multiple(_LOOKS_EVERY)
     if looks >= latest or not cluster.profile.features.auto_balancing:
         return latest
-    if list(world.balanced) != [node.id for node in cluster.nodes.values() if node.takes_vms]:
+    if tuple(world.balanced) != taking_vms(cluster):
         return looks
     return min(latest, world.next_multiple(EVERY_SECONDS))
 
@@ -486,8 +487,8 @@ def _balance(world: World, settings: AutoBalancer) -> None:
         watched = int(np.argmax(shares[:, row] - limits))
         share = float(shares[watched, row])
         for _ in range(world.cluster.profile.balanced_at_once):
-            found = finder.find(row, watched, every, 0.0, takes & (excess < 0.0))
-            if found is None or share <= limits[watched]:
+            found = finder.choose(row, watched, every, 0.0, takes & (excess < 0.0)) if share > limits[watched] else None
+            if found is None:
                 break
             move = LiveMigrate(of.vm_ids[found.step.vm], of.node_ids[found.step.target], queue=True)
             if not _begin(world, move, _WATCHED[watched], share):

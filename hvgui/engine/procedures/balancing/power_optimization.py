@@ -30,7 +30,7 @@ import msgspec
 import numpy as np
 from msgspec.structs import replace
 
-from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.cluster import Cluster, remembered
 from hvgui.cluster.labels import label
 from hvgui.cluster.records.balancing import PATIENCE, WINDOW_SAMPLES, LoadWatch, PowerStep, WatchedResource, WatchMode
 from hvgui.cluster.records.events import Level
@@ -82,8 +82,7 @@ NOTHING: Need = ((), "")
 def tick(world: World) -> None:
     """Continue power optimization in this second."""
     cluster = world.cluster
-    off = tuple([node.id for node in cluster.nodes.values() if node.saving_since_ns is not None and node.saves_power])
-    course = cluster.power
+    off, course = _turned_off(cluster), cluster.power
     if not (off or cluster.load_watch.saves_power or course.step is not PowerStep.NONE or course.woken):
         return
     _forget_who_stays(world)
@@ -97,7 +96,7 @@ def tick(world: World) -> None:
 def next_due(world: World, latest: int) -> int:
     """Return the next second, up to `latest`, in which power optimization may do something."""
     cluster, course, watch = world.cluster, world.cluster.power, world.cluster.load_watch
-    following, is_any_off = world.guests.tick + 1, any(node.saves_power for node in cluster.nodes.values())
+    following, is_any_off = world.guests.tick + 1, bool(_turned_off(cluster))
     if course.step is not PowerStep.NONE or course.woken or (course.kept_on and (is_any_off or watch.saves_power)):
         return following
     due = min(latest, world.next_multiple(watch.sample_seconds)) if watch.saves_power else latest
@@ -109,6 +108,11 @@ def next_due(world: World, latest: int) -> int:
     if watch.saves_power:
         waits = min(waits, watch.power.seconds_left(world.next_tick_ns) - NODE_BOOT_SECONDS)
     return min(due, following + max(0, int(waits) - 1))
+
+
+@remembered
+def _turned_off(cluster: Cluster) -> tuple[NodeId, ...]:
+    return tuple(node.id for node in cluster.nodes.values() if node.saves_power)
 
 
 def _samples_now(world: World) -> bool:
