@@ -92,7 +92,7 @@ COMMANDS = {
     ),
     "runbook": CommandEntry(
         "runbook:add_runbook_arguments",
-        "LAB.hvlab [-o OUT.ps1] [--steps 1-3] [--compare TRANSCRIPT.txt] [--json]",
+        "[LAB.hvlab] [-o OUT.ps1] [--steps 1-3] [--compare TRANSCRIPT.txt] [--json]",
         "write rehearsed changes as a PowerShell script for the real cluster, with a report",
     ),
 }

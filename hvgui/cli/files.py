@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 import os
+from collections.abc import Iterable, Sequence
 from pathlib import Path
 
 from hvgui.cli.terminal import BadInputError
 from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.exchange.files.atomic_write import write_files_atomically
 from hvgui.lab.file.opening import last_saved_world, write_new_lab
 from hvgui.lab.messages.errors import LabError
 
@@ -16,6 +18,27 @@ def check_output(path: Path, *, overwrite: bool) -> None:
     try:
         _check(path, overwrite=overwrite)
     except OSError as error:  # a parent folder that can't be accessed, or a name that is too long
+        raise BadInputError(f"Can't write {path}: {(error.strerror or str(error)).lower()}.") from None
+
+
+def check_outputs(outputs: Sequence[Path], inputs: Iterable[Path | None], *, overwrite: bool) -> None:
+    """Check several output files, none of which may be an input or another of them. Raises BadInputError."""
+    read = [path for path in inputs if path is not None and os.path.exists(path)]  # noqa: PTH110  it never raises
+    for number, path in enumerate(outputs):
+        check_output(path, overwrite=True)
+        if path.exists() and any(path.samefile(one) for one in read):
+            raise BadInputError(f"Can't write {path} because this command reads it. Enter another name.")
+        if any(path.resolve() == one.resolve() for one in outputs[:number]):
+            raise BadInputError(f"Can't write two different files as {path}. Enter another name for one of them.")
+        check_output(path, overwrite=overwrite)
+
+
+def write_outputs(files: dict[Path, bytes]) -> None:
+    """Write all of these files, or none. Raises BadInputError."""
+    try:
+        write_files_atomically(files)
+    except OSError as error:
+        path = error.filename2 or error.filename
         raise BadInputError(f"Can't write {path}: {(error.strerror or str(error)).lower()}.") from None
 
 

@@ -14,6 +14,11 @@ function Get-BootTime([string] $Node) {
     (Get-WmiObject -Class Win32_OperatingSystem -ComputerName $Node).LastBootUpTime
 }
 
+function Start-Migration($Role, [string] $Node) {
+    # A node takes part in only one live migration at a time, so this waits for its end.
+    Move-ClusterVirtualMachineRole -InputObject $Role -Node $Node
+}
+
 function Get-NodesWithoutPath($Volume) {
     if (@($Volume.SharedVolumeInfo | Where-Object { "$($_.FaultState)" -ne 'NoFaults' }).Count) { 'at least one node' }
 }

@@ -2,10 +2,13 @@
 
 $isPreview = [bool] $WhatIfPreference
 $isContinued = $PSBoundParameters.ContainsKey('From')
-# An unfinished run saves its last step and the online roles in this file, so that a later run can continue.
+$hasOwnTranscript = $PSBoundParameters.ContainsKey('Transcript')
+# An unfinished run saves its last step and what it knows about the roles in this file, so that a later run can continue.
 $progressFile = [IO.Path]::Combine([IO.Path]::GetDirectoryName($Transcript), "$($MyInvocation.MyCommand.Name).progress")
 $wasOnline = @{}
 $joining = @{}
+$script:homes = @{}
+$script:forecasts = @()
 $script:leftOut = @()
 $script:nothingChecked = $true
 
@@ -20,6 +23,9 @@ function Start-Runbook {
         if (-not $script:lastStep) { throw "There is no step $From or later." }
         $script:isFirstRound = $false
         Read-Progress
+        Write-Entry "The runbook $(if ($isContinued) { 'continues' } else { 'starts' }) on $Cluster."
+        # With these, hvgui compares a transcript with its forecast when neither the lab nor the plan is left.
+        foreach ($one in $script:forecasts) { Write-Entry $one -Quiet }
     }
     catch {
         Write-Entry "Nothing was run: $($_.Exception.Message)"
@@ -32,14 +38,16 @@ function Start-Runbook {
     else { Write-Entry 'The runbook is done.' }
 }
 
-function Write-Entry([string] $Text) {
+function Write-Entry([string] $Text, [switch] $Quiet) {
     $entry = '{0}  {1}' -f (Get-Date -Format s), $Text
-    Write-Host $entry
+    if (-not $Quiet) { Write-Host $entry }
     if (-not $isPreview) { Add-Content -LiteralPath $Transcript -Value $entry -Encoding UTF8 -Confirm:$false }
 }
 
 function Invoke-Step([int] $Number, [string] $Title, [string] $Forecast, [scriptblock] $Before, [scriptblock] $Run,
-    [scriptblock] $After, [int] $Minutes = 5, [string[]] $Hosts, [string[]] $Outside, [string] $TakesDown) {
+    [scriptblock] $After, [int] $Minutes = 5, [string[]] $Hosts, [string[]] $Outside, [string[]] $TakesDown,
+    [string] $Seconds = '0', [string] $Phase, [string[]] $Nodes) {
+    if ($script:isFirstRound) { $script:forecasts += "Forecast for step $($Number): $Seconds s | $Phase | $($Nodes -join ', ') | $Title" }
     if ($Number -lt $From) { return }
     if ($script:isFirstRound) {
         $script:lastStep = $Number
@@ -54,7 +62,7 @@ function Invoke-Step([int] $Number, [string] $Title, [string] $Forecast, [script
         return
     }
     $ConfirmPreference = 'None'
-    $script:began, $script:noted = (Get-Date), $null
+    $script:began, $script:noted = (Get-Date), @{}
     if ($Number -eq $script:unfinishedStep -and $Run -and $After -and "$Run" -notmatch 'Wait-ByHand|Invoke-Work') {
         $isThere = $true
         try { & $After } catch { $isThere = $false; Write-Entry "Step $Number is repeated: $($_.Exception.Message)" }
@@ -79,7 +87,12 @@ function Invoke-Step([int] $Number, [string] $Title, [string] $Forecast, [script
         Write-Entry $advice
         exit 1
     }
-    Write-Entry ('Step {0} done after {1:0} s: {2}' -f $Number, ((Get-Date) - $script:began).TotalSeconds, $Title)
+    Write-Entry ('Step {0} done after {1:0} s: {2}' -f $Number, (Get-SecondsSince $script:began), $Title)
+}
+
+function Get-SecondsSince($Moment) {
+    # The clocks change in the nights in which clusters are maintained.
+    ((Get-Date).ToUniversalTime() - $Moment.ToUniversalTime()).TotalSeconds
 }
 
 function Show-Step([scriptblock] $Before, [scriptblock] $Run) {
@@ -97,7 +110,12 @@ function Read-Progress {
         $lines = @(Get-Content -LiteralPath $progressFile)
         if ($lines[0] -eq $Cluster) {
             if ($From -eq $lines[1]) { $script:unfinishedStep = $From }
-            $lines | Select-Object -Skip 2 | ForEach-Object { $wasOnline[$_] = $true }
+            foreach ($line in @($lines | Select-Object -Skip 2)) {
+                $kind, $name, $rest = $line -split '\|'
+                if ($kind -eq 'home') { $script:homes[$name] = @($rest | Where-Object { $_ }) }
+                elseif ($kind -ne 'transcript') { $wasOnline[$line] = $true }
+                elseif (-not $hasOwnTranscript) { $script:Transcript = [IO.Path]::Combine([IO.Path]::GetDirectoryName($Transcript), $name) }
+            }
         }
     }
     if ($From -gt 1 -and $wasOnline.Count -eq 0) {
@@ -107,7 +125,9 @@ function Read-Progress {
 }
 
 function Save-Progress([int] $Step) {
-    Set-Content -LiteralPath $progressFile -Value (@($Cluster, $Step) + @($wasOnline.Keys)) -Encoding UTF8 -Confirm:$false
+    $lines = @($Cluster, $Step, "transcript|$([IO.Path]::GetFileName($Transcript))") + @($wasOnline.Keys)
+    foreach ($node in @($script:homes.Keys)) { $lines += (@('home', $node) + $script:homes[$node]) -join '|' }
+    Set-Content -LiteralPath $progressFile -Value $lines -Encoding UTF8 -Confirm:$false
 }
 
 function Get-Role {
@@ -145,13 +165,43 @@ function Find-Work([string] $Name) {
     throw "-Work names $Name, which is neither a file nor a command."
 }
 
-function Invoke-Work([string] $Node, [switch] $IfGiven) {
-    if ($Work) {
+function Invoke-Work([string[]] $Node, [switch] $IfGiven) {
+    $since = Get-Date
+    if ($Work -and $Node.Count -gt 1) { Invoke-WorkAtOnce $Node }
+    elseif ($Work) {
         $global:LASTEXITCODE = 0
-        & $Work $Node | Out-Host
+        & $Work $Node[0] | Out-Host
         if ($global:LASTEXITCODE) { throw "The work on $Node ended with exit code $global:LASTEXITCODE." }
     }
-    elseif (-not $IfGiven) { Wait-ByHand "$Node is drained. Do its maintenance now." }
+    elseif ($IfGiven) { Write-Entry "Step $Number has no work: without -Work, the restart only installs pending updates."; return }
+    else { Wait-ByHand "Drained: $($Node -join ', '). Do the maintenance now." }
+    Write-Entry ('Step {0} worked for {1:0} s.' -f $Number, (Get-SecondsSince $since))
+}
+
+function Invoke-WorkAtOnce([string[]] $Node) {
+    # Each node gets a PowerShell session of its own, which has this folder but none of these variables or functions.
+    $one = {
+        param($Command, $Text, $Node, $Folder)
+        $ErrorActionPreference, $global:LASTEXITCODE = 'Stop', 0
+        try {
+            $null = $ExecutionContext.SessionState.Path.SetLocation([Management.Automation.WildcardPattern]::Escape($Folder))
+            if ($Text) { $Command = [scriptblock]::Create($Text) }
+            & $Command $Node | Out-Host
+            if ($global:LASTEXITCODE) { "The work on $Node ended with exit code $global:LASTEXITCODE." }
+        }
+        catch { "The work on $Node failed: $($_.Exception.Message)" }
+    }
+    $command, $text = "$Work", ''
+    if ($Work -is [scriptblock]) { $text = "$Work" } elseif ($Work.Path) { $command = $Work.Path } else { $text = "$($Work.ScriptBlock)" }
+    $running = foreach ($name in $Node) {
+        $shell = [powershell]::Create()
+        $shell.Runspace = [runspacefactory]::CreateRunspace($Host)
+        $shell.Runspace.Open()
+        $null = $shell.AddScript("$one").AddArgument($command).AddArgument($text).AddArgument($name).AddArgument("$(Get-Location)")
+        @{ Shell = $shell; Call = $shell.BeginInvoke() }
+    }
+    $failures = @(foreach ($each in $running) { $each.Shell.EndInvoke($each.Call); $each.Shell.Runspace.Close() })
+    if ($failures) { throw ($failures -join ' ') }
 }
 
 function Wait-For([scriptblock] $Check, [int] $Minutes) {
@@ -163,6 +213,53 @@ function Wait-For([scriptblock] $Check, [int] $Minutes) {
             if ($told -ne $_.Exception.Message) { $told = $_.Exception.Message; Write-Entry "Waiting: $told" }
         }
         Start-Sleep -Seconds 5
+    }
+}
+
+# ----- Roles that leave a node and return
+
+function Save-Home([string[]] $Node) {
+    # The cluster forgets which VMs a node had as soon as it is resumed. A repeated drain keeps what the first one found.
+    $known = @{}
+    foreach ($name in $Node) { $known[$name] = @($script:homes[$name] | Where-Object { $_ }) }
+    $taken = @($known.Values | ForEach-Object { $_ })
+    foreach ($vm in @(Get-ClusterResource | Where-Object { (Get-NameOf $_.ResourceType) -eq 'Virtual Machine' })) {
+        $owner, $id = (Get-NameOf $vm.OwnerNode), "$($vm.OwnerGroup.Id)"
+        if (-not $owner -or -not $id) { throw "Can't determine the node and the role of $($vm.Name)." }
+        if ($Node -contains $owner -and "$($vm.State)" -eq 'Online' -and $taken -notcontains $id) { $known[$owner] += $id }
+    }
+    $script:homes = $known
+    Save-Progress $Number
+}
+
+function Get-RoleAway([string] $Node, [string[]] $Except) {
+    Get-Role | Where-Object { $script:homes[$Node] -contains "$($_.Id)" -and $Except -notcontains $_.Name -and -not (Test-Ignored $_.Name) } |
+        Where-Object { (Get-NameOf $_.OwnerNode) -ne $Node }
+}
+
+function Move-Home([string[]] $Node, [string[]] $Except) {
+    foreach ($name in $Node) {
+        if (-not $script:homes.ContainsKey($name)) {
+            throw "It isn't known which VMs $name had, because $progressFile is missing. Move them back by hand."
+        }
+        foreach ($role in @(Get-RoleAway $name $Except | Where-Object { "$($_.State)" -eq 'Online' })) { Start-Migration $role $name }
+    }
+}
+
+function Assert-Home([string[]] $Node, [string[]] $Except) {
+    foreach ($name in $Node) {
+        if (-not $script:homes.ContainsKey($name)) { throw "It isn't known which VMs $name had." }
+        foreach ($role in @(Get-RoleAway $name $Except)) { throw "$($role.Name) isn't back on $name. Move it, or add -Ignore '$($role.Name)'." }
+    }
+}
+
+function Start-Role([string] $Name, [string] $On) {
+    # A drain also moves roles that are offline, and a failback may be moving this one right now.
+    Wait-For -Minutes 5 -Check {
+        $role = Get-ClusterGroup | Where-Object { $_.Name -eq $Name } | Confirm-One
+        if ("$($role.State)" -eq 'Online') { return }
+        if ((Get-NameOf $role.OwnerNode) -ne $On) { Move-ClusterGroup -InputObject $role -Node $On }
+        Start-ClusterGroup -InputObject $role
     }
 }
 
@@ -204,17 +301,17 @@ function Assert-Below([string] $What, [string] $Path, [string] $Folder) {
     if (-not "$Path\".StartsWith("$Folder\", 'OrdinalIgnoreCase')) { throw "$What is at '$Path', not in $Folder." }
 }
 
-function Save-Value($Value) {
-    $script:noted = "$Value"
+function Save-Value($Value, [string] $Of = 'step') {
+    $script:noted[$Of] = "$Value"
 }
 
-function Assert-Changed([string] $What, $Value) {
-    if ($null -eq $script:noted -or -not "$Value") { throw "Can't determine whether $What has changed." }
-    if ("$Value" -eq $script:noted) { throw "There is no change in $What." }
+function Assert-Changed([string] $What, $Value, [string] $Of = 'step') {
+    if ($null -eq $script:noted[$Of] -or -not "$Value") { throw "Can't determine whether $What has changed." }
+    if ("$Value" -eq $script:noted[$Of]) { throw "There is no change in $What." }
 }
 
 function Assert-Started([string] $Name, $Seconds) {
-    if ($null -eq $Seconds -or $Seconds -gt ((Get-Date) - $script:began).TotalSeconds + 2) { throw "$Name wasn't restarted." }
+    if ($null -eq $Seconds -or $Seconds -gt (Get-SecondsSince $script:began) + 2) { throw "$Name wasn't restarted." }
 }
 
 function Assert-Hosts([string[]] $Member, [string[]] $Outside) {
@@ -230,8 +327,8 @@ function Assert-Hosts([string[]] $Member, [string[]] $Outside) {
     }
 }
 
-function Assert-Elsewhere([string] $Node) {
-    if ($env:COMPUTERNAME -eq $Node) { throw "This script takes $Node down. Run it on another computer." }
+function Assert-Elsewhere([string[]] $Node) {
+    foreach ($name in @($Node -eq $env:COMPUTERNAME)) { throw "This script takes $name down. Run it on another computer." }
 }
 
 function Assert-Node([string[]] $Name, [string[]] $State) {
@@ -289,8 +386,10 @@ function Assert-Memory([string[]] $Node, [int] $Megabytes) {
     if ($free -lt $Megabytes) { throw "$($Node -join ', '): $free MB of memory is free, and $Megabytes MB is needed." }
 }
 
-function Assert-Room([string] $For, [string[]] $On) {
-    Assert-Memory $On (Get-UsedMemory $For)
+function Assert-Room([string[]] $For, [string[]] $On, [int] $StayingMegabytes) {
+    $used = 0
+    foreach ($name in $For) { $used += Get-UsedMemory $name }
+    Assert-Memory $On ($used - $StayingMegabytes)
 }
 
 function Assert-Storage([string[]] $Except, [switch] $Direct) {

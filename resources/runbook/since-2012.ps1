@@ -12,6 +12,28 @@ function Get-BootTime([string] $Node) {
     (Get-CimInstance -ClassName Win32_OperatingSystem -ComputerName $Node).LastBootUpTime
 }
 
+function Start-Migration($Role, [string] $Node) {
+    # The cluster queues the migrations that exceed its limit.
+    Move-ClusterVirtualMachineRole -InputObject $Role -Node $Node -MigrationType Live -Wait 0
+}
+
+function Invoke-Drain([string[]] $Node) {
+    foreach ($name in $Node) { Suspend-ClusterNode -Name $name -Drain }
+    Wait-For -Minutes 720 -Check {
+        foreach ($one in @(Get-ClusterNode | Where-Object { $Node -contains $_.Name -and "$($_.DrainStatus)" -eq 'InProgress' })) {
+            throw "$($one.Name) is being drained."
+        }
+    }
+    # The first drain may have sent a VM to a node that wasn't paused yet.
+    foreach ($name in $Node) {
+        try { Assert-Drained $name }
+        catch {
+            Resume-ClusterNode -Name $name -Failback NoFailback
+            Suspend-ClusterNode -Name $name -Drain -Wait
+        }
+    }
+}
+
 function Get-VMCount([string] $Name) {
     @(Get-RunningNodes | ForEach-Object { Get-VM -ComputerName $_ } | Where-Object { $_.Name -eq $Name }).Count
 }

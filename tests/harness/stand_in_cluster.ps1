@@ -12,6 +12,7 @@
 #   reason = 'NoDiskConnectivity'  why that node's access is redirected
 #   loader = $true               generation 2 VMs start from a boot loader that their guest has entered
 #   answer = 'done'              what the administrator types; byHand is what they do first
+#   restartSeconds = 400         how long a restart takes; staysUp = 'NODE2' doesn't take part in it
 #   repairs = 3                  how many pauses a repair of the pool takes
 $ErrorActionPreference = 'Stop'
 
@@ -251,7 +252,7 @@ $Commands = @{
         $before, $global:RunsOn = $global:RunsOn, (Get-Server $b.ComputerName).Name
         try { & $b.ScriptBlock $b.ArgumentList } finally { $global:RunsOn = $before }
     }
-    'Add-Content' = { $Real.transcript += "$($b.Value)`n" }
+    'Add-Content' = { $Real.transcript += "$($b.Value)`n"; $Real.transcriptPath = $b.LiteralPath }
     'Set-Content' = { $Real.notes[$b.LiteralPath] = @($b.Value) }
     'Get-Content' = { $Real.notes[$b.LiteralPath] }
     'Test-Path' = {
@@ -274,13 +275,15 @@ $Commands = @{
         foreach ($one in $found) { $store.Remove($one) }
     }
     'Restart-Computer' = {
-        $node = Get-Server $b.ComputerName
         if ($b.Wait -and -not $b.Timeout) { $Real.harm += 'The wait for a restart has no end.' }
-        foreach ($one in $Real.vms.Where({ $_.role -and $_.ComputerName -eq $node.Name -and $_.State -eq 'Running' })) {
-            $Real.harm += "$($node.Name) was restarted under $($one.Name)."
+        foreach ($node in @($b.ComputerName).ForEach({ Get-Server $_ })) {
+            foreach ($one in $Real.vms.Where({ $_.role -and $_.ComputerName -eq $node.Name -and $_.State -eq 'Running' })) {
+                $Real.harm += "$($node.Name) was restarted under $($one.Name)."
+            }
+            if ($Real.quirks.staysUp -ne $node.Name) { $node.boots++ }
+            if ($Real.cluster.S2DEnabled -and $Real.pool.inMaintenance -notcontains $node.Name) { $Real.repairing = $Real.quirks.repairs }
         }
-        $node.boots++
-        if ($Real.cluster.S2DEnabled -and $Real.pool.inMaintenance -notcontains $node.Name) { $Real.repairing = $Real.quirks.repairs }
+        $Real.seconds += $Real.quirks.restartSeconds
     }
     'Stop-Computer' = {
         $node = Get-Server $b.ComputerName
@@ -409,7 +412,11 @@ $Commands = @{
     'Start-ClusterGroup' = { $one = Get-MachineOfRole (Select-Named (Get-Groups) $b 'role'); $one.State, $one.failed = 'Running', $false }
     'Stop-ClusterGroup' = { (Get-MachineOfRole (Select-Named (Get-Groups) $b 'role')).State = 'Saved' }
     'Move-ClusterGroup' = { $one = Move-Role $b; if ($one.State -eq 'Running' -and $one.role.parameters.OfflineAction -eq 2) { $one.State = 'Off' } }
-    'Move-ClusterVirtualMachineRole' = { $one = Move-Role $b; if ($b.MigrationType -eq 'Shutdown') { $one.State = 'Off' } }
+    'Move-ClusterVirtualMachineRole' = {
+        if ($Real.repairing) { $global:Log.Add('during a repair') }
+        $one = Move-Role $b
+        if ($b.MigrationType -eq 'Shutdown') { $one.State = 'Off' }
+    }
     'Remove-ClusterGroup' = { (Get-MachineOfRole (Select-Named (Get-Groups) $b 'role')).role = $null }
     'Add-ClusterVirtualMachineRole' = {
         $found = $Real.vms.Where({ $_.Id -eq "$($b.VMId)" -or $_.Name -eq $b.VMName })

@@ -110,7 +110,8 @@ def state_of(cluster: Cluster) -> State:
         "runsOn": "PC" if has_types else "NODE3",
         "witnessState": "Online",
         "quirks": {"answer": "done", "repairs": 3},
-        **{"seconds": 1_000_000, "repairing": 0, "harm": [], "orphans": [], "notes": {}, "transcript": ""},
+        **{"seconds": 1_000_000, "repairing": 0, "harm": [], "orphans": [], "notes": {}},
+        **{"transcript": "", "transcriptPath": ""},
     }
 
 

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import msgspec
 
-from hvgui.cli.files import check_output
+from hvgui.cli.files import check_outputs, write_outputs
 from hvgui.cli.terminal import (
     EXIT_CODES,
     FAILURE,
@@ -22,26 +22,27 @@ from hvgui.cli.terminal import (
     progress,
 )
 from hvgui.cluster.values.units import format_seconds
-from hvgui.exchange.files.atomic_write import write_files_atomically
-from hvgui.exchange.reports.runbook_report import runbook_html
-from hvgui.exchange.runbook.plan import Runbook, RunbookStep
-from hvgui.exchange.runbook.script import (
-    MARK,
+from hvgui.exchange.reports.runbook_report import runbook_files
+from hvgui.exchange.runbook.plan import FINAL_TITLE, Runbook, RunbookStep
+from hvgui.exchange.runbook.transcript import (
+    NIGHT_COLUMNS,
     ComparedStep,
+    RealNight,
     TranscriptError,
     compare_transcript,
-    read_transcript,
-    runbook_script,
+    night_of,
+    read_transcripts,
     total_seconds,
 )
-from hvgui.lab.batch.runbook import runbook_of
+from hvgui.lab.batch.runbook import NoStepsError, runbook_of
 from hvgui.lab.messages.errors import LabError
 
 
 def add_runbook_arguments(parser: argparse.ArgumentParser) -> None:
     """Declare the help and the arguments of `hvgui runbook`."""
     parser.description = (
-        "Saves the rehearsal in a lab as a PowerShell script for the real cluster, together with a report."
+        "Saves the rehearsal in a lab as a PowerShell script for the real cluster, together with a report, or compares "
+        "the\ntranscript of such a script with its forecast."
     )
     parser.epilog = (
         textwrap.dedent(
@@ -50,19 +51,28 @@ def add_runbook_arguments(parser: argparse.ArgumentParser) -> None:
               hvgui runbook night.hvlab                          # list the steps
               hvgui runbook night.hvlab -o night.ps1             # write night.ps1 and night.html
               hvgui runbook night.hvlab -o night.ps1 --steps 1-3,7
-              hvgui runbook night.hvlab --compare runbook-2026-12-24-2200.txt
+              hvgui runbook --compare runbook-2026-12-24-2200.txt
 
             JSON keys:
               title, cluster, platform, lab, rehearsed, inventory, seconds, left_out
               steps: list of number, title, run, before, after, seconds, interruption_seconds, connections_lost, moves,
                 remarks; with --compare: number, title, forecast_seconds, seconds, result, message
+              night (with --compare; null unless nodes were maintained): cluster, began, is_complete, is_upgrade,
+                summary, notes, install_seconds and restart_seconds (for the next plan; null if unknown),
+                phases (node, phase, forecast_seconds, seconds, result, start_seconds)
             The lab isn't changed. With --compare, the exit code is 1 if a step failed or didn't end.
 
             """
         )
         + EXIT_CODES
     )
-    parser.add_argument("file", type=Path, metavar="LAB.hvlab", help="the lab that contains the rehearsal")
+    parser.add_argument(
+        "file",
+        type=Path,
+        nargs="?",
+        metavar="LAB.hvlab",
+        help="the lab that contains the rehearsal; --compare doesn't need it",
+    )
     parser.add_argument(
         "-o",
         "--output",
@@ -76,8 +86,9 @@ def add_runbook_arguments(parser: argparse.ArgumentParser) -> None:
     parser.add_argument(
         "--compare",
         type=Path,
+        action="append",
         metavar="TRANSCRIPT.txt",
-        help="compare the forecast with the transcript of the script",
+        help="compare the forecast with the transcript of the script; repeat it if a night has several",
     )
     parser.add_argument("--json", action="store_true", help="print JSON instead of text")
     parser.add_argument("--force", action="store_true", help="replace existing files")
@@ -98,50 +109,60 @@ def _parse_steps(text: str) -> frozenset[int]:
 def run_runbook(options: argparse.Namespace) -> int:
     """Write, list or compare a runbook. Raises BadInputError."""
     script = options.output
-    report = None if script is None else script.with_suffix(".html")
-    for path in (script, report):
-        if path is not None:
-            check_output(path, overwrite=options.force)
+    if options.file is None and (script is not None or not options.compare):
+        raise BadInputError("Enter the lab that contains the rehearsal, or use --compare without -o.")
+    outputs = () if script is None else (script, script.with_suffix(".html"))
+    check_outputs(outputs, (options.file, *(options.compare or ())), overwrite=options.force)
     try:
-        transcript = "" if options.compare is None else read_transcript(options.compare)
-        with progress(f"Reading {options.file}") as bar:
-            found = runbook_of(options.file, bar.reached)
+        transcript = read_transcripts(options.compare or ())
+        whole = _read_runbook(options)
+        rows = compare_transcript(whole, transcript) if transcript else ()
+        night = night_of(transcript) if transcript else None
     except (LabError, TranscriptError) as error:
         raise BadInputError(str(error)) from None
-    if options.steps:
-        found = found.only(options.steps)
-        if not found.steps:
-            raise BadInputError(f"{options.file} doesn't contain this step. To list all steps, leave out --steps.")
-    rows = _compare_steps(found, transcript) if options.compare is not None else ()
-    if script is not None and report is not None:
-        _write(
-            {
-                script: (MARK + runbook_script(found, script.name)).encode(),
-                report: "".join(runbook_html(found)).encode(),
-            }
-        )
+    found = whole.only(options.steps) if whole is not None and options.steps else whole
+    rows = tuple(row for row in rows if not options.steps or row.number in options.steps or row.title == FINAL_TITLE)
+    is_needed = script is not None or not transcript
+    listed = found.steps if found is not None and is_needed else rows
+    if options.steps and options.steps.isdisjoint(step.number for step in listed):
+        named = options.file if is_needed else options.compare[0]
+        raise BadInputError(f"{named} doesn't contain this step. To list all steps, leave out --steps.")
+    if script is not None and found is not None:
+        write_outputs(runbook_files(found, script))
     if options.json:
-        print_json(_json_value(found, rows))
+        print_json(_json_value(found, rows, night))
     else:
-        print_lines(_comparison_lines(rows) if rows else _step_lines(found))
-        if script is not None:
-            print_line(f"The runbook was saved as {script}, and the report as {report}.")
+        print_lines(_step_lines(found) if found is not None and not rows else _comparison_lines(rows))
+        if night is not None and not options.steps:
+            print_lines(("", *night_lines(night)))
+        if outputs:
+            print_line(f"The runbook was saved as {outputs[0]}, and the report as {outputs[1]}.")
     return FAILURE if any(row.result in ("failed", "not finished") for row in rows) else SUCCESS
 
 
-def _compare_steps(found: Runbook, transcript: str) -> tuple[ComparedStep, ...]:
+def _read_runbook(options: argparse.Namespace) -> Runbook | None:
+    """Return the runbook of the lab, unless a transcript is compared without one. Raises LabError."""
+    if options.file is None:
+        return None
     try:
-        return compare_transcript(found, transcript)
-    except TranscriptError as error:
-        raise BadInputError(str(error)) from None
+        with progress(f"Reading {options.file}") as bar:
+            return runbook_of(options.file, bar.reached)
+    except NoStepsError:
+        if options.output is not None or not options.compare:
+            raise
+        return None  # the runbook was saved from a plan
 
 
-def _write(files: dict[Path, bytes]) -> None:
-    try:
-        write_files_atomically(files)
-    except OSError as error:
-        path = error.filename2 or error.filename
-        raise BadInputError(f"Can't write {path}: {(error.strerror or str(error)).lower()}.") from None
+def night_lines(night: RealNight) -> Iterator[str]:
+    """Return a real night by node, with the times for the next plan."""
+    yield from format_table(NIGHT_COLUMNS, night.rows())
+    yield ""
+    yield night.summary
+    yield from night.notes
+    times = (("install", night.install_seconds), ("restart", night.restart_seconds))
+    known = [f"{format_seconds(seconds)} to {what}" for what, seconds in times if seconds is not None]
+    if known:
+        yield f"Times for the next plan: {' and '.join(known)}."
 
 
 def _step_lines(found: Runbook) -> Iterator[str]:
@@ -184,14 +205,15 @@ def _comparison_lines(rows: Iterable[ComparedStep]) -> Iterator[str]:
     yield f"Forecast for the completed steps: {format_seconds(forecast)}. They took {format_seconds(took)}."
 
 
-def _json_value(found: Runbook, rows: tuple[ComparedStep, ...]) -> dict[str, object]:
-    summary: dict[str, object] = {
-        key: getattr(found, key)
-        for key in ("title", "cluster", "platform", "lab", "rehearsed", "inventory", "seconds", "left_out")
-    }
+def _json_value(found: Runbook | None, rows: tuple[ComparedStep, ...], night: RealNight | None) -> dict[str, object]:
+    names = ("title", "cluster", "platform", "lab", "rehearsed", "inventory")
+    if found is None:
+        known = {"cluster": night.cluster if night else "", "seconds": sum(row.forecast_seconds for row in rows)}
+        return {**dict.fromkeys(names, ""), **known, "left_out": (), "steps": rows, "night": night}
+    summary: dict[str, object] = {key: getattr(found, key) for key in (*names, "seconds", "left_out")}
     steps = [
         {key: getattr(step, key) for key in ("number", "title", "run", "before", "after", "remarks")}
         | msgspec.structs.asdict(step.forecast)
         for step in found.steps
     ]
-    return {**summary, "steps": rows or steps}
+    return {**summary, "steps": rows, "night": night} if rows else {**summary, "steps": steps}

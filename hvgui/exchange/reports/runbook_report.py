@@ -3,14 +3,30 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from pathlib import Path
 
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_seconds
+from hvgui.exchange.files.atomic_write import write_files_atomically
 from hvgui.exchange.reports.rendering import render
 from hvgui.exchange.runbook.plan import Runbook, RunbookStep
+from hvgui.exchange.runbook.script import MARK, runbook_script
 
 _MAX_VMS = 12
 """VMs named in one cell; the others are counted."""
+
+
+def runbook_files(runbook: Runbook, script: Path) -> dict[Path, bytes]:
+    """Return the contents of the script and of its report, which has the same name with `.html`."""
+    texts = (MARK + runbook_script(runbook, script.name), "".join(runbook_html(runbook)))
+    return {script: texts[0].encode(), script.with_suffix(".html"): texts[1].encode()}
+
+
+def save_runbook(runbook: Runbook, path: Path) -> tuple[Path, Path]:
+    """Write the script (`.ps1`) and its report (`.html`), both or neither, and return their paths. Raises OSError."""
+    script, report = files = runbook_files(runbook, path.with_suffix(".ps1"))
+    write_files_atomically(files)
+    return script, report
 
 
 def runbook_html(runbook: Runbook) -> Iterator[str]:

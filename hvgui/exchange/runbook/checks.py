@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.failover import AffinityKind, StartupSetting
@@ -111,14 +111,18 @@ def node_is(cluster: Cluster, node: NodeId, state: str) -> str:
     return f"Assert-Node {quoted(node_name(cluster, node))} {state}"
 
 
-def can_be_drained(cluster: Cluster, node: NodeId) -> Iterator[str]:
-    """Check that the other nodes are up and have memory for a node's VMs. The node may be paused by a failed drain."""
-    name = quoted(node_name(cluster, node))
-    others = quoted_list(one.name for one in cluster.nodes.values() if one.takes_vms and one.id != node)
-    yield f"Assert-Node {name} 'Up', 'Paused'"
+def can_be_drained(cluster: Cluster, nodes: Sequence[NodeId], staying_bytes: int = 0) -> Iterator[str]:
+    """Check that the other nodes are up and have memory for the VMs of these, which a failed drain may have paused.
+
+    `staying_bytes` is the memory of the VMs that are stopped instead.
+    """
+    names = quoted_list(node_name(cluster, node) for node in nodes)
+    others = quoted_list(one.name for one in cluster.nodes.values() if one.takes_vms and one.id not in nodes)
+    yield f"Assert-Node {names} 'Up', 'Paused'"
     if others:
         yield f"Assert-Node {others} Up"
-        yield f"Assert-Room -For {name} -On {others}"
+        staying = f" -StayingMegabytes {_megabytes(staying_bytes)}" if staying_bytes else ""
+        yield f"Assert-Room -For {names} -On {others}{staying}"
 
 
 def is_drained(cluster: Cluster, node: NodeId) -> str:

@@ -8,6 +8,7 @@ from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 import msgspec
 from msgspec.structs import replace
 
+from hvgui.cluster.results.maintenance_plan import NightStep
 from hvgui.cluster.values.units import format_seconds
 from hvgui.requests.core.powershell import commands_of
 
@@ -18,6 +19,8 @@ BY_HAND = "Wait-ByHand"
 """Pauses the script until the operator has done what the preceding comments say."""
 WORK = "Invoke-Work"
 """Runs the administrator's own script for a drained node, or waits for the administrator if there is none."""
+IF_GIVEN = "-IfGiven  # without -Work, the restart only installs pending updates"
+"""Makes `WORK` continue instead of waiting."""
 
 ONE = " | Confirm-One"
 """Stops the script unless exactly one object comes down the pipeline."""
@@ -82,18 +85,27 @@ class RunbookStep(msgspec.Struct, frozen=True):
     """The nodes that it names. They must belong to the cluster before the first step runs."""
     outside: tuple[str, ...] = ()
     """Servers that it names that aren't members when it runs, or don't stay members throughout."""
-    takes_down: str = ""
-    """The node that it restarts or reinstalls. The script must run on another computer."""
+    takes_down: tuple[str, ...] = ()
+    """The nodes that it restarts or reinstalls. The script must run on another computer."""
+    phase: NightStep | None = None
+    """The bar in the chart of a maintenance plan that it belongs to."""
+    nodes: tuple[str, ...] = ()
+    """The nodes whose bar that is."""
+
+    @property
+    def has_forecast(self) -> bool:
+        """Return whether it has a duration. Of manual steps, only an installation whose time was chosen has one."""
+        return not self.is_by_hand or (self.phase is NightStep.INSTALL and self.forecast.seconds > 0.0)
 
     @property
     def duration(self) -> str:
-        """Return the forecast duration in words. Manual steps have none."""
-        return "by hand" if self.is_by_hand else self.forecast.duration
+        """Return the forecast duration in words."""
+        return self.forecast.duration if self.has_forecast else "by hand"
 
     @property
     def is_by_hand(self) -> bool:
         """Return whether the release has no cmdlet for the step, so that its lines describe manual work."""
-        return all(line.startswith("#") or line.startswith((BY_HAND, WORK)) for line in self.run)
+        return all(line.startswith(("#", BY_HAND, WORK)) and not line.endswith(IF_GIVEN) for line in self.run)
 
 
 class FinalNode(msgspec.Struct, frozen=True):

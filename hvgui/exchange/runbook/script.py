@@ -1,12 +1,8 @@
-"""Writes a runbook as a PowerShell script, and compares the transcript of a run with the forecast."""
+"""Writes a runbook as a PowerShell script."""
 
 from __future__ import annotations
 
-import re
-from collections.abc import Iterable, Iterator, Sequence
-from pathlib import Path
-
-import msgspec
+from collections.abc import Iterable, Iterator
 
 from hvgui.cluster.values.units import format_seconds, one_line
 from hvgui.exchange.runbook.plan import FINAL_TITLE, Parameter, Runbook, RunbookStep, StepForecast
@@ -24,12 +20,6 @@ if ($PSVersionTable.PSVersion.Major -ge 6) {
 
 MARK = "\ufeff"
 """The byte order mark. Without it, Windows PowerShell reads a script in the legacy code page."""
-
-MAX_BYTES = 64 * 1024 * 1024
-_ENTRY = re.compile(
-    r"^\S+\s+Step (\d{1,6}) (?:(begins)|done after (\d{1,9}) s|(failed): (.*)|was (left out|done earlier))",
-    re.MULTILINE,
-)
 
 
 def runbook_script(runbook: Runbook, name: str = "runbook.ps1") -> str:
@@ -84,6 +74,7 @@ def _header(runbook: Runbook, name: str) -> Iterator[str]:
     for how, what in (
         ("-WhatIf", "shows the steps and changes nothing"),
         ("-Confirm", "asks before each step"),
+        ("-Work update.ps1", "runs your script for each drained node of a maintenance, to install its updates"),
         ("-From 4", "starts at step 4"),
     ):
         yield ""
@@ -145,12 +136,14 @@ def _steps(runbook: Runbook) -> Iterator[str]:
 def _step(step: RunbookStep) -> Iterator[str]:
     for remark in step.remarks:
         yield f"# {one_line(remark)}"
-    forecast = quoted(step.duration if step.is_by_hand else step_forecast_text(step.forecast))
+    forecast = quoted(step_forecast_text(step.forecast) if step.has_forecast else step.duration)
     head = f"Invoke-Step {step.number} {quoted(one_line(step.title))} -Forecast {forecast}"
     blocks = (("Before", step.before), ("Run", step.run), ("After", step.after))
-    end = f" -Minutes {step.patience_minutes}"
-    for name, hosts in (("Hosts", step.hosts), ("Outside", step.outside), ("TakesDown", (step.takes_down,))):
-        end += f" -{name} {quoted_list(hosts)}" if any(hosts) else ""
+    end = f" -Minutes {step.patience_minutes} -Seconds '{step.forecast.seconds:.1f}'"
+    end += "" if step.phase is None else f" -Phase {quoted(step.phase.value)}"
+    lists = {"Nodes": step.nodes, "Hosts": step.hosts, "Outside": step.outside, "TakesDown": step.takes_down}
+    for name, hosts in lists.items():
+        end += f" -{name} {quoted_list(hosts)}" if hosts else ""
     yield from _call(head, blocks, end)
 
 
@@ -162,62 +155,3 @@ def _call(head: str, blocks: Iterable[tuple[str, tuple[str, ...]]], end: str = "
             yield from (f"    {line}" for line in lines)
             head = "}"
     yield f"{head}{end}"
-
-
-class TranscriptError(Exception):
-    """Raised if a file isn't a transcript of this runbook. The message is one sentence."""
-
-
-class ComparedStep(msgspec.Struct, frozen=True):
-    """One step with its forecast and its actual result."""
-
-    number: int
-    title: str
-    forecast_seconds: float
-    seconds: float | None
-    """None: it didn't finish."""
-    result: str
-    """`done`, `done earlier` (a repeated step found its result), `failed`, `left out`, `not finished` or `not run`."""
-    message: str = ""
-
-
-def read_transcript(path: Path) -> str:
-    """Return the text of a transcript in any encoding that PowerShell uses. Raises TranscriptError."""
-    try:
-        if path.stat().st_size > MAX_BYTES:
-            raise TranscriptError(f"{path} is too large to be a runbook transcript.")
-        raw = path.read_bytes()
-    except OSError as error:
-        raise TranscriptError(f"Can't read {path}: {(error.strerror or str(error)).lower()}.") from None
-    encoding = "utf-16" if raw[:2] in (b"\xff\xfe", b"\xfe\xff") else "utf-8-sig"
-    return raw.decode(encoding, errors="replace").replace("\r\n", "\n")
-
-
-def compare_transcript(runbook: Runbook, transcript: str) -> tuple[ComparedStep, ...]:
-    """Return each step of a runbook with its result in the transcript. For a repeated step, the last run counts.
-
-    Raises TranscriptError if the transcript mentions no step.
-    """
-    found: dict[int, tuple[str, float | None, str]] = {}
-    for entry in _ENTRY.finditer(transcript):
-        number, begins, seconds, failed, message, left_out = entry.groups()
-        if begins:
-            found[int(number)] = ("not finished", None, "")
-        elif failed:
-            found[int(number)] = ("failed", None, message.strip())
-        elif left_out != "done earlier" or found.get(int(number), ("",))[0] != "done":
-            found[int(number)] = (left_out or "done", None if left_out else float(seconds), "")
-    if not found:
-        raise TranscriptError("That file contains no runbook entries. Select the transcript that the script wrote.")
-    steps = [(step.number, step.title, step.forecast.seconds) for step in runbook.steps]
-    return tuple(
-        ComparedStep(number, title, forecast_seconds, seconds, result, message)
-        for number, title, forecast_seconds in (*steps, (runbook.last_number, FINAL_TITLE, 0.0))
-        for result, seconds, message in [found.get(number, ("not run", None, ""))]
-    )
-
-
-def total_seconds(rows: Sequence[ComparedStep]) -> tuple[float, float]:
-    """Forecast and real seconds of all steps that were done."""
-    done = [row for row in rows if row.seconds is not None]
-    return sum(row.forecast_seconds for row in done), sum(row.seconds or 0.0 for row in done)

@@ -2,18 +2,29 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator
+import math
+from collections.abc import Collection, Iterator, Mapping, Sequence
 
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import NodeState
+from hvgui.cluster.records.settings import MaintenancePlan, NodeTurn, PlanStep, RepairWait
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.releases.profiles import capabilities
+from hvgui.cluster.results.maintenance_plan import NightStep
 from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.values.names import list_names
 from hvgui.exchange.inventory.nodes import first_build
 from hvgui.exchange.runbook import checks
-from hvgui.exchange.runbook.plan import WORK, RunbookStep, literals_and_comments, prompts_of, unattended_commands
+from hvgui.exchange.runbook.plan import (
+    IF_GIVEN,
+    WORK,
+    RunbookStep,
+    literals_and_comments,
+    prompts_of,
+    unattended_commands,
+)
 from hvgui.requests.balancing.load_balancing import DismissTip
 from hvgui.requests.cancel import CancelRequest
 from hvgui.requests.checks.drain_checks import bound_vms
@@ -22,13 +33,17 @@ from hvgui.requests.core.powershell import (
     commands_of,
     comment,
     get,
+    get_role,
     is_2012,
     on_node,
     quoted,
+    quoted_list,
+    role_name,
     steps,
     stop_if,
     wherever_it_is,
 )
+from hvgui.requests.core.problems import vm_names
 from hvgui.requests.core.request import NodeRequest, Request, node_name
 from hvgui.requests.failover.fault_domains import FailPlace, RestorePlace, SetSanFaultDomain
 from hvgui.requests.failover.quorum import FailWitnessShare, ForceQuorum, RestoreWitnessShare
@@ -54,7 +69,6 @@ from hvgui.requests.nodes.failures import (
 )
 from hvgui.requests.nodes.maintenance import (
     RESTART_MINUTES,
-    UNTIL_RESTARTED,
     CancelMaintenance,
     PatchNodes,
     UpgradeNodes,
@@ -62,7 +76,14 @@ from hvgui.requests.nodes.maintenance import (
     name_of_next,
 )
 from hvgui.requests.nodes.membership import AddNode, EvictNode, StartClusterService, StopClusterService
-from hvgui.requests.nodes.pause_and_drain import DrainNode, PauseNode, ResumeNode, resume_with_failback
+from hvgui.requests.nodes.pause_and_drain import (
+    VM_RESOURCES,
+    VMS_LEAVE,
+    DrainNode,
+    PauseNode,
+    ResumeNode,
+    resume_with_failback,
+)
 from hvgui.requests.nodes.random_failures import StartChaos, StopChaos
 from hvgui.requests.nodes.shutdown import ShutDownCluster, ShutDownNode, StartCluster
 from hvgui.requests.storage.pool import (
@@ -108,9 +129,18 @@ ONLY_SIMULATED: tuple[type[Request], ...] = (
 """Failures and loads, which are part of a rehearsal but are never applied to a real cluster."""
 LEAVES_NO_TRACE: tuple[type[Request], ...] = (CancelMaintenance, CancelRequest, DismissTip, MergeSnapshots)
 """Requests that only end something in the lab, or happen automatically on a real cluster. Runbooks omit them."""
-DRAIN, RESTART, RETURN = "drain", "restart", "return"
-"""The parts of a node's maintenance that take time."""
-_STORAGE_MODE = "storage maintenance mode"
+WAIT, DRAIN, INSTALL, RESTART, REPAIR, RETURN = "wait", "drain", "install", "restart", "repair", "return"
+TIMED_PARTS = {
+    WAIT: PlanStep.WAITING,
+    DRAIN: PlanStep.DRAINING,
+    INSTALL: PlanStep.INSTALLING,
+    RESTART: PlanStep.RESTARTING,
+    REPAIR: PlanStep.REPAIRING,
+    RETURN: PlanStep.RETURNING,
+}
+"""The parts of a node's maintenance that take time, with their steps in the lab's record."""
+_STOP_MINUTES = 15
+"""How long the script waits for a VM that it shuts down or saves."""
 
 _ENDS_ONLINE = (StartVm, ResetVm, PauseVm, ResumeVm)
 _ENDS_OFFLINE = (ShutDownVm, TurnOffVm, SaveVm, DeleteSavedState)
@@ -157,7 +187,7 @@ def step_of(
         step = _taking_out(step, request, cluster, stopped)
     if isinstance(request, ShutDownNode):
         step = replace(step, before=(*step.before, *checks.has_no_unclustered_vms(cluster, request.node)))
-        step = replace(step, patience_minutes=RESTART_MINUTES, takes_down=node_name(cluster, request.node))
+        step = replace(step, patience_minutes=RESTART_MINUTES, takes_down=(node_name(cluster, request.node),))
     if isinstance(request, ResumeNode) and request.failback:
         step = replace(step, after=(*step.after, checks.is_healthy(cluster, stopped)[0]), patience_minutes=60)
     return _with_hosts(step, cluster)
@@ -222,117 +252,313 @@ def _taking_out(step: RunbookStep, request: NodeRequest, cluster: Cluster, stopp
     return replace(step, before=(*step.before, *checks.is_healthy(cluster, stopped), *repaired))
 
 
-def maintenance_steps(
-    request: PatchNodes, cluster: Cluster, stopped: Collection[VmId] = ()
-) -> Iterator[tuple[NodeId, str, RunbookStep]]:
-    """Return the steps of rolling maintenance, each with its node and its phase."""
-    for node in request.meant(cluster):
-        drain = drain_step(cluster, node, stopped)
-        is_upgrade = isinstance(request, UpgradeNodes)
-        # A VM that can't leave its node is off while the node restarts.
-        resting = (*stopped, *bound_vms(cluster, node))
-        drained = (checks.node_is(cluster, node, "Paused"), checks.is_drained(cluster, node))
-        ready = (*drained, *checks.is_healthy(cluster, resting), *checks.pool_can_spare(cluster, node, is_paused=True))
-        if request.restarts or is_upgrade:
-            spared = checks.has_no_unclustered_vms(cluster, node)
-            drain = replace(drain, before=(checks.script_runs_elsewhere(cluster, node), *drain.before, *spared))
-            ready = (*ready, *spared)
-        yield node, DRAIN, drain
-        if is_upgrade:
-            yield node, RESTART, _installation_step(cluster, node, ready)
-            continue
-        work = _restart_step(cluster, node, ready) if request.restarts else _work_step(cluster, node, ready)
-        has_drives = node in cluster.pool.nodes
-        if has_drives:
-            yield node, _STORAGE_MODE, _storage_mode_step(cluster, EnableStorageMaintenance(node), is_paused=True)
-        yield node, RESTART, work
-        if has_drives:
-            yield node, _STORAGE_MODE, _storage_mode_step(cluster, DisableStorageMaintenance(node), is_paused=True)
-        yield node, RETURN, _resume_step(cluster, ResumeNode(node, request.failback), resting)
-
-
-def _resume_step(cluster: Cluster, request: ResumeNode, resting: Collection[VmId]) -> RunbookStep:
-    """Resume a node after its maintenance, and wait until all roles that fail back are online again."""
-    node, text = request.node, request.powershell(cluster)
-    if request.failback:
-        text = resume_with_failback(cluster, node, (vm for vm in cluster.vms_on(node) if vm not in resting))
-    moved = checks.is_healthy(cluster, resting)[:1] if request.failback else ()
-    after = (checks.node_is(cluster, node, "Up"), *checks.has_storage(cluster), *moved)
-    before = (checks.node_is(cluster, node, "Paused"),)
-    step = RunbookStep(request.title(cluster), unattended_commands(text), before, after, 60 if request.failback else 5)
-    return _with_hosts(step, cluster)
-
-
 def drain_step(cluster: Cluster, node: NodeId, stopped: Collection[VmId] = ()) -> RunbookStep:
     """Drain a node once the cluster is healthy and the other nodes can host its VMs."""
-    drain = f"{on_node(cluster, 'Suspend-ClusterNode', node)} -Drain -Wait"
+    return _drain_step(cluster, (node,), stopped, {})
+
+
+def _drain_step(
+    cluster: Cluster,
+    nodes: Sequence[NodeId],
+    stopped: Collection[VmId],
+    stops: Mapping[VmId, VmRequest],
+    *,
+    notes_vms: bool = False,
+) -> RunbookStep:
+    """Drain nodes together. `stops` has the VMs that can't move. `notes_vms`: the script moves the others back."""
     # A failed drain leaves the node paused. It is drained again, and a pool is only repaired with all of its nodes.
-    resume = on_node(cluster, "Resume-ClusterNode", node, "-Failback NoFailback" if is_2012(cluster) else "")
-    is_paused = f"({get('Get-ClusterNode', node_name(cluster, node))}).State -eq 'Paused'"
-    run = steps(
-        f"if ({is_paused}) {{ {resume} }}",
-        *checks.pool_can_spare(cluster, node, is_paused=False),
-        drain if is_2012(cluster) else DrainNode(node).powershell(cluster),
+    resumes = (
+        f"if (({get('Get-ClusterNode', node_name(cluster, node))}).State -eq 'Paused') "
+        f"{{ {on_node(cluster, 'Resume-ClusterNode', node, '-Failback NoFailback' if is_2012(cluster) else '')} }}"
+        for node in nodes
     )
-    still_online = checks.is_healthy(cluster, (*stopped, *bound_vms(cluster, node)))[0]
+    offline = [checks.vm_is(cluster, vm, "Offline") for vm in stops]
+    run = steps(
+        *resumes,
+        *checks.pool_can_spare(cluster, nodes[0], is_paused=False),
+        *(_stop_command(cluster, stop) for stop in stops.values()),
+        *(f"Wait-For {{ {check} }} {_STOP_MINUTES}" for check in offline),
+        f"Save-Home {_listed(cluster, nodes)}" if notes_vms else "",
+        *_drain_commands(cluster, nodes, only_running=bool(stops)),
+    )
+    bound = (vm for node in nodes for vm in bound_vms(cluster, node))
+    still_online = checks.is_healthy(cluster, dict.fromkeys((*stopped, *stops, *bound)))[0]
+    staying_bytes = sum(cluster.vms[vm].assigned_bytes for vm in stops)
+    verb = "Save" if all(isinstance(stop, SaveVm) for stop in stops.values()) else "Shut down"
     step = RunbookStep(
-        f"Drain {node_name(cluster, node)}",
+        f"{f'{verb} {vm_names(cluster, list(stops))} and drain' if stops else 'Drain'} {_named(cluster, nodes)}",
         unattended_commands(run),
-        (*checks.can_be_drained(cluster, node), *checks.is_healthy(cluster, stopped)),
-        (checks.node_is(cluster, node, "Paused"), checks.is_drained(cluster, node), still_online),
+        (*checks.can_be_drained(cluster, nodes, staying_bytes), *checks.is_healthy(cluster, (*stopped, *stops))),
+        (*_are_drained(cluster, nodes), *offline, still_online),
         60,
     )
     return _with_hosts(step, cluster)
 
 
-def _work_step(cluster: Cluster, node: NodeId, ready: tuple[str, ...]) -> RunbookStep:
-    name = node_name(cluster, node)
-    after = (checks.node_is(cluster, node, "Paused"),)
-    return RunbookStep(f"Maintain {name}", (f"{WORK} {quoted(name)}",), ready, after, RESTART_MINUTES, hosts=(name,))
+def _drain_commands(cluster: Cluster, nodes: Sequence[NodeId], *, only_running: bool) -> Iterator[str]:
+    if not is_2012(cluster):
+        # All are paused first, so that no VM moves to another one of them.
+        yield from (on_node(cluster, "Suspend-ClusterNode", node) for node in nodes)
+        running = f"{VM_RESOURCES} | Where-Object {{ $_.State -eq 'Online' }}"
+        leave = VMS_LEAVE.replace(VM_RESOURCES, running) if only_running else VMS_LEAVE
+        yield from (f"{get('Get-ClusterNode', node_name(cluster, node))} | {leave}" for node in nodes)
+    elif len(nodes) > 1:
+        yield f"Invoke-Drain {_listed(cluster, nodes)}"
+    else:
+        yield f"{on_node(cluster, 'Suspend-ClusterNode', nodes[0])} -Drain -Wait"
 
 
-def _restart_step(cluster: Cluster, node: NodeId, ready: tuple[str, ...]) -> RunbookStep:
-    name = node_name(cluster, node)
-    booted = f"(Get-BootTime {quoted(name)})"
-    restart = f"Restart-Computer -ComputerName {quoted(name)} -Force"
-    return RunbookStep(
-        f"Restart {name} for its updates",
-        (
-            f"{WORK} {quoted(name)} -IfGiven  # the restart only installs pending updates",
-            f"Save-Value {booted}",
-            f"{restart} {UNTIL_RESTARTED}" if is_2012(cluster) else restart,
-        ),
-        (*ready, checks.script_runs_elsewhere(cluster, node)),
-        (f"Assert-Changed {quoted(f'the boot time of {name}')} {booted}", checks.node_is(cluster, node, "Paused")),
-        RESTART_MINUTES,
-        hosts=(name,),
-        # On 2008 R2 the script runs on a node, so it has to be continued on another node when that one's turn comes.
-        takes_down=name if is_2012(cluster) else "",
-    )
+def _stop_command(cluster: Cluster, stop: VmRequest) -> str:
+    """Stop a clustered VM that still runs. It's found by its role and name, since its ID may only exist in the lab."""
+    named = cluster.fork()
+    named.put(replace(cluster.vms[stop.vm], guid=""))
+    command = wherever_it_is(named, stop.vm, stop.powershell(named))
+    return f"if (({get_role(cluster, stop.vm)}).State -eq 'Online') {{ {command} }}"
 
 
-def _installation_step(cluster: Cluster, node: NodeId, ready: tuple[str, ...]) -> RunbookStep:
-    """Evict a drained node, and add it again once the operator has installed the next release.
+def _are_drained(cluster: Cluster, nodes: Sequence[NodeId]) -> tuple[str, ...]:
+    return (_are(cluster, nodes, "Paused"), *(checks.is_drained(cluster, node) for node in nodes))
 
-    If the step is repeated after the eviction, it continues from there.
+
+def _are(cluster: Cluster, nodes: Sequence[NodeId], state: str) -> str:
+    return f"Assert-Node {_listed(cluster, nodes)} {state}"
+
+
+def _names(cluster: Cluster, nodes: Sequence[NodeId]) -> tuple[str, ...]:
+    return tuple(node_name(cluster, node) for node in nodes)
+
+
+def _listed(cluster: Cluster, nodes: Sequence[NodeId]) -> str:
+    """Return nodes as an argument in PowerShell."""
+    return quoted_list(_names(cluster, nodes))
+
+
+def _named(cluster: Cluster, nodes: Sequence[NodeId]) -> str:
+    """Return nodes for a title."""
+    return list_names(_names(cluster, nodes), len(nodes))
+
+
+def maintenance_steps(
+    request: PatchNodes,
+    cluster: Cluster,
+    stopped: Collection[VmId] = (),
+    plan: MaintenancePlan | None = None,
+    saved: Collection[VmId] = (),
+) -> Iterator[tuple[NodeId, str, RunbookStep]]:
+    """Return the steps of rolling maintenance, each with the first node of its batch and the part that takes its time.
+
+    `plan` is the record of how it went, which tells the VMs that can't move. Those in `saved` weren't shut down.
     """
-    name = node_name(cluster, node)
-    evict, *install = unattended_commands(steps(*installation_of(cluster, node)))
-    is_member = f"Test-Member {quoted(name)}"
-    build = f"([int] ({get('Get-ClusterNode', name)}).BuildNumber -gt {first_build(capabilities(cluster.profile))})"
-    return RunbookStep(
-        f"Install {name_of_next(cluster)} on {name}",
-        (f"if ({is_member}) {{ {evict} }}", stop_if(is_member, f"{name} wasn't evicted."), *install),
-        (f"if ({is_member}) {{ {'; '.join(ready)} }}", checks.script_runs_elsewhere(cluster, node)),
-        (
-            checks.node_is(cluster, node, "Up"),
-            checks.value_is(f"A later release on {name}", build, True),
-            *checks.has_storage(cluster),
-        ),
-        RESTART_MINUTES,
-        outside=(name,),
-        takes_down=name,
-    )
+    for nodes in request.batches(cluster):
+        turns = [(plan or MaintenancePlan()).turn_of(node) for node in nodes]
+        for part, phase, step in _Batch(request, cluster, turns, stopped, saved).steps():
+            yield nodes[0], part, replace(step, phase=phase, nodes=_names(cluster, nodes) if phase else ())
+
+
+class _Batch:
+    """The steps for nodes that are maintained together."""
+
+    def __init__(
+        self,
+        request: PatchNodes,
+        cluster: Cluster,
+        turns: Sequence[NodeTurn],
+        stopped: Collection[VmId],
+        saved: Collection[VmId],
+    ) -> None:
+        self._request, self._cluster, self._turns, self._stopped = request, cluster, turns, stopped
+        self._nodes = nodes = [turn.node for turn in turns]
+        self._names, self._listed = _names(cluster, nodes), _listed(cluster, nodes)
+        self._named = _named(cluster, nodes)
+        self._is_upgrade = isinstance(request, UpgradeNodes)
+        self._takes_down = request.restarts or self._is_upgrade
+        self._minutes = math.ceil(request.restart_limit_seconds / 60.0)
+        # Windows itself stops and starts the VMs that aren't clustered.
+        self._homes = {
+            vm: turn.node
+            for turn in turns
+            for vm in turn.stopped
+            if vm in cluster.vms and cluster.vms[vm].highly_available
+        }
+        self._stops = {vm: SaveVm(vm) if vm in saved else ShutDownVm(vm) for vm in self._homes}
+        # A VM that can't leave its node is off while the node restarts.
+        bound = (vm for node in nodes for vm in bound_vms(cluster, node))
+        self._resting = tuple(dict.fromkeys((*stopped, *self._homes, *bound)))
+        self._awaits_repair = cluster.pool.exists and request.repair_wait is not RepairWait.BEFORE_NEXT_DRAIN
+        self._repairs_first = self._awaits_repair and request.repair_wait is RepairWait.BEFORE_FAILBACK
+        self._moves_back_itself = request.failback and (self._repairs_first or len(nodes) > 1)
+        """The cluster's own failback only works at the moment of resuming, and not after a repeated drain."""
+
+    def steps(self) -> Iterator[tuple[str, NightStep | None, RunbookStep]]:
+        """Yield each step with the part of the lab's record that is its time, and with its bar in the chart."""
+        cluster, nodes = self._cluster, self._nodes
+        if self._awaits_repair and any(one.step is PlanStep.WAITING for one in self._turns[0].steps):
+            yield WAIT, NightStep.REPAIR, self._repair_step("before")
+        drain = _drain_step(cluster, nodes, self._stopped, self._stops, notes_vms=self._moves_back_itself)
+        if self._takes_down:
+            drain = replace(drain, before=(*self._elsewhere(), *drain.before, *self._spared(nodes)))
+        yield DRAIN, NightStep.DRAIN, drain
+        if self._is_upgrade:
+            yield from self._upgrade_steps()
+        else:
+            yield from self._update_steps()
+        yield from self._return_steps()
+
+    def _elsewhere(self) -> tuple[str, ...]:
+        return tuple(checks.script_runs_elsewhere(self._cluster, node) for node in self._nodes)
+
+    def _spared(self, nodes: Sequence[NodeId]) -> tuple[str, ...]:
+        return tuple(check for node in nodes for check in checks.has_no_unclustered_vms(self._cluster, node))
+
+    def _ready(self, nodes: Sequence[NodeId]) -> tuple[str, ...]:
+        """Check that the cluster can do without drained nodes."""
+        cluster = self._cluster
+        pool = (check for node in nodes for check in checks.pool_can_spare(cluster, node, is_paused=True))
+        healthy = (*_are_drained(cluster, nodes), *checks.is_healthy(cluster, self._resting), *dict.fromkeys(pool))
+        return (*healthy, *(self._spared(nodes) if self._takes_down else ()))
+
+    def _update_steps(self) -> Iterator[tuple[str, NightStep | None, RunbookStep]]:
+        cluster, request = self._cluster, self._request
+        with_drives = [node for node in self._nodes if node in cluster.pool.nodes]
+        phase = NightStep.RESTART if request.restarts else None
+        if request.restarts and request.install_seconds:
+            yield INSTALL, NightStep.INSTALL, self._work_step(f"Install updates on {self._named}", f" {IF_GIVEN}")
+        for node in with_drives:
+            yield "", phase, _storage_mode_step(cluster, EnableStorageMaintenance(node), is_paused=True)
+        if request.restarts:
+            yield RESTART, phase, self._restart_step()
+        else:
+            yield INSTALL, NightStep.INSTALL, self._work_step(f"Maintain {self._named}")
+        for node in with_drives:
+            yield "", phase, _storage_mode_step(cluster, DisableStorageMaintenance(node), is_paused=True)
+
+    def _work_step(self, title: str, more: str = "") -> RunbookStep:
+        run, after = (f"{WORK} {self._listed}{more}",), (_are(self._cluster, self._nodes, "Paused"),)
+        return RunbookStep(title, run, self._ready(self._nodes), after, self._minutes, hosts=self._names)
+
+    def _restart_step(self) -> RunbookStep:
+        cluster, names = self._cluster, self._names
+        booted = {name: f"(Get-BootTime {quoted(name)}) -Of {quoted(name)}" for name in names}
+        work = () if self._request.install_seconds else (f"{WORK} {self._listed} {IF_GIVEN}",)
+        wait = f" -Wait -For PowerShell -Timeout {60 * self._minutes} -ErrorAction Stop" if is_2012(cluster) else ""
+        return RunbookStep(
+            f"Restart {self._named} for {'its' if len(names) == 1 else 'their'} updates",
+            (
+                *work,
+                *(f"Save-Value {value}" for value in booted.values()),
+                f"Restart-Computer -ComputerName {self._listed} -Force{wait}",
+            ),
+            (*self._ready(self._nodes), *self._elsewhere()),
+            (
+                *(f"Assert-Changed {quoted(f'the boot time of {name}')} {value}" for name, value in booted.items()),
+                _are(cluster, self._nodes, "Paused"),
+            ),
+            self._minutes,
+            hosts=names,
+            # On 2008 R2 the script runs on a node, so it has to be continued on another one in that node's turn.
+            takes_down=names if is_2012(cluster) else (),
+        )
+
+    def _upgrade_steps(self) -> Iterator[tuple[str, NightStep | None, RunbookStep]]:
+        """Evict the drained nodes, and add them again once the operator has installed the next release.
+
+        If a step is repeated after an eviction, it continues from there.
+        """
+        cluster, first = self._cluster, first_build(capabilities(self._cluster.profile))
+        before, evict, say, add, left, upgraded = (list[str]() for _ in range(6))
+        for node, name in zip(self._nodes, self._names, strict=True):
+            evicts, says, adds = installation_of(cluster, node)
+            is_member = f"Test-Member {quoted(name)}"
+            before.append(f"if ({is_member}) {{ {'; '.join(self._ready((node,)))} }}")
+            evict += (f"if ({is_member}) {{ {evicts} }}", stop_if(is_member, f"{name} wasn't evicted."))
+            say.append(says)
+            add.append(adds if len(self._nodes) == 1 else f"if (-not ({is_member})) {{ {adds} }}")
+            left.append(checks.value_is(f"The membership of {name}", f"({is_member})", False))
+            build = f"([int] ({get('Get-ClusterNode', name)}).BuildNumber -gt {first})"
+            upgraded.append(checks.value_is(f"A later release on {name}", build, True))
+        install = RunbookStep(
+            f"Install {name_of_next(cluster)} on {self._named}",
+            unattended_commands(steps(*evict, *say)),
+            (*before, *self._elsewhere()),
+            outside=self._names,
+            takes_down=self._names,
+        )
+        back = (_are(cluster, self._nodes, "Up"), *upgraded, *checks.has_storage(cluster))
+        run = (*unattended_commands(steps(*add)), *self._starts())
+        title = f"Add {self._named} to the cluster again"
+        join = RunbookStep(title, run, (), (*back, *self._started()), self._minutes, outside=self._names)
+        if self._request.install_seconds:
+            yield INSTALL, NightStep.INSTALL, replace(install, after=tuple(left))
+            yield RESTART, NightStep.RESTART, join
+        else:
+            whole = replace(install, run=(*install.run, *run), after=join.after, patience_minutes=self._minutes)
+            yield RESTART, NightStep.INSTALL, whole
+
+    def _starts(self) -> Iterator[str]:
+        cluster = self._cluster
+        for vm, node in self._homes.items():
+            yield f"Start-Role {quoted(role_name(cluster, vm))} -On {quoted(node_name(cluster, node))}"
+
+    def _started(self) -> Iterator[str]:
+        return (checks.vm_is(self._cluster, vm, "Online") for vm in self._homes)
+
+    def _return_steps(self) -> Iterator[tuple[str, NightStep | None, RunbookStep]]:
+        """Resume the nodes, and wait for the repair and for their VMs in the order of the plan."""
+        later: list[tuple[str, NightStep, RunbookStep]] = []
+        if self._moves_back_itself:
+            later.append((RETURN, NightStep.MOVE_BACK, self._move_back_step()))
+        if self._awaits_repair:
+            later.insert(
+                0 if self._repairs_first else len(later), (REPAIR, NightStep.REPAIR, self._repair_step("after"))
+            )
+        if self._is_upgrade:
+            pass
+        elif self._moves_back_itself or self._repairs_first:
+            yield "", later[0][1], self._resume_step(failback=False)
+        elif self._request.failback or self._homes:
+            yield RETURN, NightStep.MOVE_BACK, self._resume_step(failback=self._request.failback)
+        else:
+            yield RETURN, NightStep.RESTART if self._takes_down else None, self._resume_step(failback=False)
+        yield from later
+
+    def _resume_step(self, *, failback: bool) -> RunbookStep:
+        """Resume the nodes, start the VMs that were stopped, and wait until roles that fail back are online again."""
+        cluster, nodes, resting = self._cluster, self._nodes, self._resting
+        texts = [ResumeNode(node).powershell(cluster) for node in nodes]
+        title = f"Resume {self._named}"
+        if failback:
+            (node,) = nodes
+            texts = [resume_with_failback(cluster, node, (vm for vm in cluster.vms_on(node) if vm not in resting))]
+            title = ResumeNode(node, failback=True).title(cluster)
+        before = _are(cluster, nodes, "Paused")
+        if self._homes or len(nodes) > 1:
+            # It can fail after a node has been resumed, and is then repeated.
+            paused = (f"({get('Get-ClusterNode', name)}).State -eq 'Paused'" for name in self._names)
+            texts = [
+                f"if ({is_paused}) {{ {'; '.join(commands_of(text))} }}"
+                for is_paused, text in zip(paused, texts, strict=True)
+            ]
+            before = _are(cluster, nodes, "'Paused', 'Up'")
+        if self._homes:
+            title += f"{', then' if failback else ' and'} start {vm_names(cluster, list(self._homes))}"
+        moved = checks.is_healthy(cluster, resting)[:1] if failback else ()
+        after = (_are(cluster, nodes, "Up"), *checks.has_storage(cluster), *self._started(), *moved)
+        run = (*unattended_commands(steps(*texts)), *self._starts())
+        return _with_hosts(RunbookStep(title, run, (before,), after, 60 if failback else 5), cluster)
+
+    def _repair_step(self, when: str) -> RunbookStep:
+        return RunbookStep(f"Wait for the storage repair {when} {self._named}", checks.pool_is_repaired(self._cluster))
+
+    def _move_back_step(self) -> RunbookStep:
+        """Move back the VMs that the real nodes had, except those that stay away in the lab."""
+        cluster = self._cluster
+        away = (vm for turn in self._turns for vm in turn.moved if vm not in turn.returned and vm in cluster.vms)
+        left = quoted_list(role_name(cluster, vm) for vm in away)
+        which = f"{self._listed} -Except {left}" if left else self._listed
+        after = (f"Assert-Home {which}", checks.is_healthy(cluster, self._resting)[0])
+        before = (_are(cluster, self._nodes, "Up"),)
+        title = f"Move VMs back to {self._named}"
+        return RunbookStep(title, (f"Move-Home {which}",), before, after, 60, hosts=self._names)
 
 
 def _before(request: Request, cluster: Cluster, *, is_placed: bool) -> Iterator[str]:

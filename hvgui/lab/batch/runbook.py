@@ -1,9 +1,9 @@
-"""Makes a runbook from a lab: replays its history, to find out what each request did and how long it took."""
+"""Makes a runbook from a lab or a plan: replays the requests, to find out what each did and how long it took."""
 
 from __future__ import annotations
 
 import sqlite3
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from pathlib import Path
 
 import msgspec
@@ -12,8 +12,8 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.labels import label
 from hvgui.cluster.records.nodes import Node, NodeState
-from hvgui.cluster.records.settings import PlanStep
-from hvgui.cluster.records.tasks import Task, TaskState
+from hvgui.cluster.records.settings import MaintenancePlan, PlanState, RepairWait
+from hvgui.cluster.records.tasks import Task, TaskKind, TaskState
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.values.ids import NodeId, TaskId, VmId
 from hvgui.cluster.values.units import NANOSECONDS, format_clock, format_seconds, in_seconds
@@ -27,8 +27,7 @@ from hvgui.exchange.runbook.steps import (
     DRAIN,
     LEAVES_NO_TRACE,
     ONLY_SIMULATED,
-    RESTART,
-    RETURN,
+    TIMED_PARTS,
     maintenance_steps,
     step_of,
     with_result_checks,
@@ -37,6 +36,7 @@ from hvgui.lab.file import branches
 from hvgui.lab.file.reading import LoggedRequest, commands_of, open_for_reading, read_description
 from hvgui.lab.file.schema import decompress_state, last_older_state
 from hvgui.lab.messages.errors import LabError
+from hvgui.lab.workers.pacing import wall_time
 from hvgui.requests.balancing.load_balancing import ImplementTip
 from hvgui.requests.checks.pool_checks import heals_by_itself
 from hvgui.requests.core.powershell import is_2012, is_2016, quoted
@@ -48,10 +48,12 @@ from hvgui.requests.nodes.maintenance import PatchNodes
 from hvgui.requests.storage.shared_volumes import LeaveRequest, users_of
 
 Watcher = Callable[[float, float, str], None]
-"""Called every simulated second with the lab's clock, its end and the clock in words. It may raise to stop."""
+"""Called at least every simulated minute with the lab's clock, its end and the clock in words. It may raise to stop."""
 _RESTING = (VmState.OFF, VmState.SAVED)
 
 _DAY_NS = 86_400 * NANOSECONDS
+_LONGEST_PLAN_NS = 365 * _DAY_NS
+_WATCH_SECONDS = 60
 _REHEARSED_AGAIN = (
     "The durations measured by another version of hvgui. Its steps were rehearsed again with this version."
 )
@@ -62,12 +64,13 @@ class _Lived(msgspec.Struct):
 
     title: str
     began_ns: int
-    steps: list[tuple[NodeId | None, str, RunbookStep]]
-    """Its steps. Steps of a maintenance also have their node and phase."""
+    steps: list[RunbookStep]
     task: TaskId | None = None
     operation: TaskId | None = None
     ended_ns: int | None = None
     failed: str = ""
+    times_ns: list[tuple[int, int]] = msgspec.field(default_factory=list)
+    """When each step of a maintenance began and ended."""
 
 
 class _Part(msgspec.Struct):
@@ -91,22 +94,37 @@ class _Open(msgspec.Struct, eq=False):
     """Checks of other requests on that VM that have finished in the meantime."""
 
 
-class _Witness(Recorder):
-    """Records when tasks and the steps of a maintenance plan finish."""
+class _Maintenance(msgspec.Struct):
+    """A maintenance in progress. Its steps depend on what happens in it."""
 
-    def __init__(self, watcher: Watcher | None, until_ns: int, each_second: Callable[[], None]) -> None:
+    asked: _Lived
+    request: PatchNodes
+    before: Cluster
+    stopped: tuple[VmId, ...]
+    remarks: tuple[str, ...]
+
+
+class _Witness(Recorder):
+    """Records the tasks that finish, and lets the replay look at every second in which one may."""
+
+    def __init__(
+        self, watcher: Watcher | None, until_ns: int, each_second: Callable[[], None], is_waiting: Callable[[], bool]
+    ) -> None:
         super().__init__()
-        self._watcher, self._until_ns, self._each_second = watcher, until_ns, each_second
-        self.parts: dict[tuple[NodeId, str], int] = {}
+        self._watcher, self._until_ns, self._each_second, self._is_waiting = watcher, until_ns, each_second, is_waiting
+
+    @property
+    def every_seconds(self) -> int:
+        return 1 if self._is_waiting() else _WATCH_SECONDS
 
     def tick(self, world: World) -> None:
         if self._watcher is not None:
             self._watcher(world.now_ns, self._until_ns, format_clock(world.now_ns))
         self._each_second()
-        plan = world.cluster.maintenance
-        if plan.present is not None and plan.step in (PlanStep.DRAINING, PlanStep.RESTARTING, PlanStep.RETURNING):
-            part = {PlanStep.DRAINING: DRAIN, PlanStep.RESTARTING: RESTART, PlanStep.RETURNING: RETURN}[plan.step]
-            self.parts.setdefault((plan.present, part), plan.step_since_ns)
+
+
+class NoStepsError(LabError):
+    """Nothing was done in a lab that a runbook could repeat."""
 
 
 def runbook_of(path: Path, watcher: Watcher | None = None, *, until_ns: int = 0) -> Runbook:
@@ -125,8 +143,43 @@ def runbook_of(path: Path, watcher: Watcher | None = None, *, until_ns: int = 0)
         rehearsed = _rehearsed(connection, line)
     found = _runbook(parts, max(place.time_ns, until_ns), watcher)
     if not found.steps:
-        raise LabError(f"{path} has no steps for a runbook. Rehearse the changes in it first.")
+        raise NoStepsError(f"{path} has no steps for a runbook. Rehearse the changes in it first.")
     return replace(found, title=facts.name or found.cluster, lab=path.name, rehearsed=rehearsed)
+
+
+def runbook_of_plan(
+    state: bytes,
+    start_ns: int,
+    requests: Sequence[Request],
+    watcher: Watcher | None = None,
+    *,
+    title: str = "",
+    lab: str = "",
+) -> Runbook:
+    """Return the runbook that a rehearsal of a plan would give, without the failures that the plan simulates.
+
+    `state` is the saved world that the plan was made for. `watcher` gets the numbers of finished and of all nodes.
+    Raises LabError if a request is refused, or if the maintenance doesn't complete.
+    """
+    world = saved_world.restore(state)
+    real = [replace(one, stays_down=(), also_fails=()) if isinstance(one, PatchNodes) else one for one in requests]
+    whole = sum(len(one.meant(world.cluster)) for one in real if isinstance(one, PatchNodes))
+
+    def watch(now_ns: float, _until_ns: float, clock: str) -> None:
+        if watcher is not None:
+            watcher(len(world.cluster.maintenance.done) if now_ns > start_ns else 0, whole, clock)
+
+    # Like a runbook of the lab itself, it knows the cluster from now on.
+    before = world.cluster.fork()
+    past = _Past(world, watch, start_ns, before)
+    for number, request in enumerate(real):
+        past.ask(LoggedRequest(number, start_ns, request), refusal="is refused")
+    past.finish_maintenance()
+    plan = world.cluster.maintenance
+    if plan.state is not PlanState.COMPLETED:
+        raise LabError(f"Can't save a runbook because maintenance doesn't complete. {plan.message}".rstrip())
+    found = _assembled(before, world.cluster, list(past.steps()), past.left_out, past)
+    return replace(found, title=title or found.cluster, lab=lab, rehearsed=wall_time()[:10])
 
 
 def replay_as_runbook(world: World, commands: Iterable[LoggedRequest], until_ns: int) -> Runbook:
@@ -145,8 +198,14 @@ def _runbook(parts: list[_Part], until_ns: int, watcher: Watcher | None) -> Runb
         past.go_through(part, end_ns, continues=part is not parts[-1])
         found += past.steps()
         left_out += past.left_out
+    return _assembled(before, world.cluster, found, left_out, past)
+
+
+def _assembled(
+    before: Cluster, cluster: Cluster, found: list[RunbookStep], left_out: list[str], past: _Past
+) -> Runbook:
+    """Return the runbook with these steps. `cluster` and `past` are those of the end."""
     steps = [replace(step, number=number) for number, step in enumerate(found, start=1)]
-    cluster = world.cluster
     return Runbook(
         title=cluster.name,
         cluster=cluster.name,
@@ -158,7 +217,7 @@ def _runbook(parts: list[_Part], until_ns: int, watcher: Watcher | None) -> Runb
         inventory=cluster.collected[:10],
         steps=tuple(with_unique_parameters(steps)),
         left_out=tuple(left_out),
-        final_checks=tuple(_final_checks(cluster, past.stopped())),
+        final_checks=tuple(_final_checks(cluster, past.stopped(), past.failed_nodes)),
         final_nodes=tuple(_final_node(cluster, node) for node in cluster.nodes.values()),
     )
 
@@ -205,7 +264,7 @@ class _Past:
     """A replay of the history."""
 
     def __init__(self, world: World, watcher: Watcher | None, until_ns: int, first: Cluster) -> None:
-        self._world, self._sink = world, _Witness(watcher, until_ns, self._settle)
+        self._world, self._sink = world, _Witness(watcher, until_ns, self._settle, lambda: bool(self._open))
         self._real = frozenset(first.vms) if first.collected else frozenset()
         """VMs whose IDs are those of the real cluster."""
         self._placed = {vm.id: vm.owner for vm in first.vms.values()}
@@ -215,7 +274,10 @@ class _Past:
         }
         self._asked: list[_Lived] = []
         self._open: list[_Open] = []
+        self._maintenance: _Maintenance | None = None
         self.left_out: list[str] = []
+        self.failed_nodes: set[NodeId] = set()
+        """Those whose failure a maintenance plan has simulated."""
 
     def go_through(self, part: _Part, end_ns: int, *, continues: bool) -> None:
         """Replay a part. `continues`: another one follows, so work in progress gets the time to finish."""
@@ -234,7 +296,13 @@ class _Past:
             run.advance_to(self._world, end_ns + _DAY_NS, self._sink, lambda: run.is_quiet(self._world))
         self.end(max(end_ns, self._world.now_ns))
 
-    def ask(self, command: LoggedRequest) -> None:
+    def finish_maintenance(self) -> None:
+        """Let time pass until the maintenance has ended."""
+        world = self._world
+        run.advance_to(world, world.now_ns + _LONGEST_PLAN_NS, self._sink, lambda: not world.cluster.maintenance.batch)
+        self.end(world.now_ns)
+
+    def ask(self, command: LoggedRequest, refusal: str = "can't be replayed") -> None:
         """Make one request at its time. Raises LabError if it's refused."""
         run.advance_to(self._world, command.time_ns, self._sink)
         self._settle()
@@ -244,37 +312,57 @@ class _Past:
         saved = users_of(cluster, meant.volume) if isinstance(meant, LeaveRequest) else ()
         before = self._as_real(vm, *saved)
         asked = _Lived(command.title or request.title(cluster), command.time_ns, self._steps_of(meant, before))
+        stopped = self.stopped() if isinstance(meant, PatchNodes) else ()
         outcome = run.apply(self._world, request, self._sink)
         if not outcome.accepted:
-            raise LabError(f"{asked.title} can't be replayed: {blockers(outcome.problems)[0]}")
+            raise LabError(f"{asked.title} {refusal}: {blockers(outcome.problems)[0]}")
         run.advance_to(self._world, self._world.now_ns, self._sink)
         asked.task, asked.operation = outcome.task, outcome.operation
         self._follow(meant)
         self._were_running.update(saved)
-        if not asked.steps:
-            return
         remarks = tuple(str(problem) for problem in outcome.problems)
-        node, part, first = asked.steps[0]
-        asked.steps[0] = (node, part, replace(first, remarks=remarks))
-        self._asked.append(asked)
-        if not isinstance(meant, PatchNodes):
+        if isinstance(meant, PatchNodes):
+            self._asked.append(asked)
+            self._maintenance = _Maintenance(asked, meant, before, stopped, remarks)
+        elif asked.steps:
+            asked.steps[0] = replace(asked.steps[0], remarks=remarks)
+            self._asked.append(asked)
             made = self._world.cluster.last_vm_id
             self._open.append(_Open(asked, meant, before, VmId(made) if made > before.last_vm_id else vm))
-            self._settle()
+        self._settle()
+
+    def _settle_maintenance(self, one: _Maintenance) -> None:
+        """Make the steps of a maintenance that has ended."""
+        asked, plan = one.asked, self._world.cluster.maintenance
+        if failed := (*one.request.stays_down, *one.request.also_fails[1:]):
+            # The failure has changed its times, and perhaps which VMs it stops.
+            self.failed_nodes.update(failed)
+            asked.failed = f"{asked.title}: it was rehearsed with a simulated failure. Save the runbook from its plan."
+        elif plan.state is PlanState.COMPLETED and plan.ended_ns is not None:
+            tasks = (task for task in self._sink.tasks if task.asked_ns >= asked.began_ns)
+            saved = {task.vm for task in tasks if task.kind is TaskKind.SAVE}
+            parts = list(maintenance_steps(one.request, one.before, one.stopped, plan, saved))
+            asked.steps = [step for *_, step in parts]
+            asked.steps[0] = replace(asked.steps[0], remarks=one.remarks)
+            batches = {batch[0]: batch for batch in one.request.batches(one.before)}
+            starts_ns = [_start_ns(plan, batches[node], part) for node, part, _ in parts]
+            asked.times_ns = _spans([asked.began_ns, *starts_ns[1:]], plan.ended_ns)
 
     def _settle(self) -> None:
         """Add result checks to the steps that have finished."""
+        if self._maintenance is not None and not self._world.cluster.maintenance.batch:
+            self._settle_maintenance(self._maintenance)
+            self._maintenance = None
         cluster = self._world.cluster
         running = {one.id for one in cluster.operations.running} if self._open else set()
         for one in [one for one in self._open if one.asked.task not in cluster.tasks]:
             if one.asked.operation in running:
                 continue
             self._open.remove(one)
-            node, part, step = one.asked.steps[0]
-            step = with_result_checks(step, one.request, one.before, self._as_real(one.vm), one.vm)
+            step = with_result_checks(one.asked.steps[0], one.request, one.before, self._as_real(one.vm), one.vm)
             # Changes that later requests made in the meantime don't exist yet when the script reaches this step.
             after = tuple(line for line in step.after if line not in one.of_others)
-            one.asked.steps[0] = (node, part, replace(step, after=after))
+            one.asked.steps[0] = replace(step, after=after)
             for other in self._open:
                 if other.vm == one.vm and one.vm is not None:
                     other.of_others.update(line for line in after if not line.startswith("$vm = "))
@@ -293,21 +381,19 @@ class _Past:
         found = (vms[vm] for vm in sorted(self._were_running) if vm in vms)
         return tuple(vm.id for vm in found if vm.highly_available and checks.state_of(vm) == "Offline")
 
-    def _steps_of(self, request: Request, cluster: Cluster) -> list[tuple[NodeId | None, str, RunbookStep]]:
+    def _steps_of(self, request: Request, cluster: Cluster) -> list[RunbookStep]:
         if isinstance(request, ONLY_SIMULATED):
             self.left_out.append(f"{request.title(cluster)}: this action exists only in the simulation.")
             return []
-        if isinstance(request, LEAVES_NO_TRACE):
+        if isinstance(request, (*LEAVES_NO_TRACE, PatchNodes)):
             return []
-        stopped = self.stopped() if isinstance(request, PatchNodes | NodeRequest) else ()
-        if isinstance(request, PatchNodes):
-            return list(maintenance_steps(request, cluster, stopped))
+        stopped = self.stopped() if isinstance(request, NodeRequest) else ()
         vm: VmId | None = getattr(request, "vm", None)
         machine = None if vm is None else cluster.vms.get(vm)
         if machine is not None and machine.state not in _RESTING:
             self._were_running.add(machine.id)
         is_placed = machine is not None and self._placed.get(machine.id) == machine.owner
-        return [(None, "", step_of(request, cluster, is_placed=is_placed, now_ns=self._world.now_ns, stopped=stopped))]
+        return [step_of(request, cluster, is_placed=is_placed, now_ns=self._world.now_ns, stopped=stopped)]
 
     def _follow(self, request: Request) -> None:
         """Record where the VMs will be on the real cluster."""
@@ -322,7 +408,7 @@ class _Past:
         self._settle()
         tasks = {task.id: task for task in self._sink.tasks}
         operations = self._world.cluster.operations
-        for asked in self._asked:
+        for asked in (one for one in self._asked if not one.failed):
             task = None if asked.task is None else tasks.get(asked.task)
             operation = None if asked.operation is None else operations.found(asked.operation)
             ended = task or operation
@@ -339,19 +425,9 @@ class _Past:
             if asked.failed:
                 self.left_out.append(asked.failed)
                 continue
-            for node, part, step in asked.steps:
-                began_ns, ended_ns = asked.began_ns, asked.ended_ns or asked.began_ns
-                if node is not None:
-                    began_ns, ended_ns = self._part(node, part, asked)
+            times_ns = asked.times_ns or [(asked.began_ns, asked.ended_ns or asked.began_ns)] * len(asked.steps)
+            for step, (began_ns, ended_ns) in zip(asked.steps, times_ns, strict=True):
                 yield replace(step, forecast=self._forecast(began_ns, ended_ns, asked.task))
-
-    def _part(self, node: NodeId, part: str, asked: _Lived) -> tuple[int, int]:
-        """Return when a step of a maintenance plan began and ended."""
-        began_ns = self._sink.parts.get((node, part))
-        if began_ns is None:
-            return asked.began_ns, asked.began_ns
-        ends = [moment for moment in self._sink.parts.values() if moment > began_ns]
-        return began_ns, min(ends, default=asked.ended_ns or began_ns)
 
     def _forecast(self, began_ns: int, ended_ns: int, task: TaskId | None) -> StepForecast:
         cluster = self._world.cluster
@@ -369,6 +445,23 @@ class _Past:
         )
 
 
+def _start_ns(plan: MaintenancePlan, batch: Sequence[NodeId], part: str) -> int | None:
+    """Return when a batch began a part of its maintenance. None: it takes no time."""
+    times = [one for node in batch for one in plan.turn_of(node).steps]
+    if part == DRAIN and plan.repair_wait is RepairWait.BEFORE_NEXT_DRAIN:
+        return times[0].began_ns  # the script waits for the repair in this step
+    return min((one.began_ns for one in times if one.step is TIMED_PARTS.get(part)), default=None)
+
+
+def _spans(starts_ns: Sequence[int | None], end_ns: int) -> list[tuple[int, int]]:
+    """Return the start and the end of steps that follow each other without a gap."""
+    found = []
+    for start_ns in reversed(starts_ns):
+        found.append((end_ns if start_ns is None else start_ns, end_ns))
+        end_ns = found[-1][0]
+    return found[::-1]
+
+
 def _move(cluster: Cluster, task: Task) -> str:
     text = f"{vm_name(cluster, task.vm)} to {node_name(cluster, task.target)}"
     if task.result is None or task.result.blackout_seconds < 1.0:
@@ -380,10 +473,14 @@ def _within(task: Task, began_ns: int, ended_ns: int) -> bool:
     return began_ns <= task.asked_ns and task.ended_ns is not None and task.ended_ns <= ended_ns != began_ns
 
 
-def _final_checks(cluster: Cluster, stopped: Iterable[VmId]) -> Iterator[str]:
-    """Return what the script checks at its end: nodes, VMs, witness, volumes and the pool."""
+def _final_checks(cluster: Cluster, stopped: Iterable[VmId], failed: Collection[NodeId]) -> Iterator[str]:
+    """Return what the script checks at its end: nodes, VMs, witness, volumes and the pool.
+
+    The nodes in `failed` may be down in the lab, but not in reality.
+    """
+    members = [node for node in cluster.nodes.values() if node.is_member]
     for state, said in ((NodeState.UP, "Up"), (NodeState.PAUSED, "Paused"), (NodeState.DOWN, "Down")):
-        names = [quoted(node.name) for node in cluster.nodes.values() if node.is_member and node.state is state]
+        names = [quoted(node.name) for node in members if (NodeState.UP if node.id in failed else node.state) is state]
         if names:
             yield f"Assert-Node {', '.join(names)} {said}"
     yield from checks.is_healthy(cluster, stopped)

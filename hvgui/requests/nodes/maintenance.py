@@ -47,8 +47,6 @@ from hvgui.requests.nodes.pause_and_drain import VM_RESOURCES, VMS_LEAVE, DrainN
 
 RESTART_MINUTES = 45
 """How long a real node may take to restart and join: firmware, updates and all."""
-UNTIL_RESTARTED = f"-Wait -For PowerShell -Timeout {60 * RESTART_MINUTES} -ErrorAction Stop"
-"""The parameters of Restart-Computer that wait for it."""
 USUAL_SPREAD = 0.25
 """By how much the times to install and restart differ from one node and night to another: an estimate."""
 MAX_SPREAD = 0.9

@@ -4,7 +4,9 @@ from __future__ import annotations
 
 import json
 from collections.abc import Iterator
+from itertools import product
 from pathlib import Path
+from typing import Any
 
 import pytest
 from msgspec.structs import replace
@@ -13,15 +15,24 @@ from engine_world import NODE1, NODE2, VM, guest, lab_record
 from html_page import HtmlPage
 from hvgui.cli import main
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.pool import RepairSpeed
 from hvgui.cluster.records.vm_settings import Clients, Load
 from hvgui.cluster.releases.profiles import PROFILES
+from hvgui.cluster.results.maintenance_plan import MINUTE_NS, MaintenanceChoices, NightStep
 from hvgui.cluster.values.units import NANOSECONDS
+from hvgui.engine.new_world import new_world
+from hvgui.engine.saving import saved_world
+from hvgui.exchange.building.samples import sample
 from hvgui.exchange.reports.runbook_report import runbook_html
 from hvgui.exchange.runbook.plan import Runbook
 from hvgui.exchange.runbook.script import MARK, runbook_script
 from hvgui.exchange.runbook.steps import maintenance_steps, step_of
+from hvgui.exchange.runbook.transcript import compare_transcript
 from hvgui.lab.batch.rehearsal import Rehearsal, rehearse
-from hvgui.lab.batch.runbook import runbook_of
+from hvgui.lab.batch.runbook import replay_as_runbook, runbook_of, runbook_of_plan
+from hvgui.lab.file.reading import LoggedRequest
+from hvgui.lab.maintenance.choices import requests_of
+from hvgui.lab.maintenance.planning import plan_maintenance
 from hvgui.lab.messages.errors import LabError
 from hvgui.lab.scenarios.requests import TimedRequest
 from hvgui.lab.scenarios.scenario import End, Scenario
@@ -184,3 +195,47 @@ def test_an_upgrade_installs_the_next_release_instead_of_restarting_nodes(tmp_pa
     assert what.startswith("# Install Windows Server 2022 on NODE1, with the domain")
     assert by_hand == "Wait-ByHand"
     assert (found.steps[-1].title, found.platform) == ("Update the cluster functional level", "2019")
+
+
+def test_transcript_keeps_its_own_steps_when_the_lab_has_moved_on(found: Runbook) -> None:
+    entry = "2026-12-24T22:00:00  Step 2 begins: Drain {} (forecast: 9 s)"
+    assert len(compare_transcript(found, entry.format("NODE2"))) == found.last_number
+    (step,) = compare_transcript(found, entry.format("NODE7"))
+    assert (step.title, step.forecast_seconds) == ("Drain NODE7", 9.0)
+
+
+@pytest.mark.parametrize(
+    ("name", "values"),
+    [
+        ("hyperconverged", {"nodes": (3, 0), "repair_speed": RepairSpeed.HIGH}),
+        ("hyperconverged", {"nodes": (1,), "waits_for_repair": False}),
+        ("todays-business", {"nodes": (0,), "live_migrates_all": True, "simultaneous_migrations": 4}),
+    ],
+)
+def test_runbook_of_a_plan_has_its_times_and_is_that_of_its_rehearsal(name: str, values: dict[str, Any]) -> None:
+    world = new_world(sample(name), 3)
+    forecast = plan_maintenance(world, MaintenanceChoices(start_ns=10 * MINUTE_NS, **values), stages=())
+    requests = requests_of(world.cluster, forecast.choices)
+    planned = runbook_of_plan(saved_world.snapshot(world), forecast.start_ns, requests)
+
+    assert [step.title for step in planned.steps[: len(requests) - 1]] == [
+        one.title(world.cluster) for one in requests[:-1]
+    ]
+    assert planned.seconds == pytest.approx(forecast.night.seconds)
+    for node, phase in product(forecast.night.nodes, NightStep):
+        steps = (step for step in planned.steps if step.phase is phase and node.name in step.nodes)
+        assert sum(step.forecast.seconds for step in steps) == pytest.approx(node.seconds_of(phase))
+    commands = [LoggedRequest(number, forecast.start_ns, one) for number, one in enumerate(requests)]
+    assert replay_as_runbook(world, commands, forecast.night.end_ns) == replace(planned, rehearsed="")
+
+
+def test_simulated_failure_of_a_plan_never_gets_into_a_runbook(tmp_path: Path) -> None:
+    usual = PatchNodes((NODE1,), restart_seconds=60.0, restart_timeout_seconds=120.0)
+    failing = replace(usual, stays_down=(NODE1,))
+    state = saved_world.snapshot(new_world(lab_record(guest(), profile=PROFILES["2019"]), 1))
+    assert runbook_of_plan(state, 0, [failing]) == runbook_of_plan(state, 0, [usual])
+    rehearsed = runbook_of(kept(tmp_path, SetNotes(VM, "first"), failing)[0])
+    assert (len(rehearsed.steps), rehearsed.final_checks[0]) == (1, "Assert-Node 'NODE1', 'NODE2' Up")
+    assert "rehearsed with a simulated failure" in rehearsed.left_out[0]
+    with pytest.raises(LabError, match=r"maintenance doesn't complete\. NODE1 wasn't back"):
+        runbook_of_plan(state, 0, [replace(usual, restart_timeout_seconds=30.0)])

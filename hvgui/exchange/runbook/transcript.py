@@ -1,0 +1,402 @@
+"""Reads the transcript of a runbook, and sets its forecast against what happened: by step, and by node.
+
+A transcript carries its own forecast, so neither the lab nor the plan is needed. Those of earlier releases of hvgui
+only have it in words, for the steps that began.
+"""
+
+from __future__ import annotations
+
+import re
+import statistics
+from collections.abc import Iterable, Iterator, Sequence
+from datetime import datetime
+from pathlib import Path
+
+import msgspec
+
+from hvgui.cluster.results.maintenance_plan import NightStep, format_minutes
+from hvgui.cluster.values.names import list_names
+from hvgui.cluster.values.units import format_seconds, one_line
+from hvgui.exchange.runbook.plan import FINAL_TITLE, Runbook
+
+MAX_BYTES = 64 * 1024 * 1024
+NIGHT_COLUMNS = ("Node", "Step", "Forecast", "Actual", "Difference")
+
+_LINE = re.compile(r"^\ufeff?(\S+)[ \t]+((?:Step|Forecast for step|The runbook|Nothing was run)\b.*)", re.MULTILINE)
+_RUN = re.compile(r"The runbook (starts|continues) on (.*)\.")
+_FORECAST = re.compile(r"Forecast for step (\d{1,6}): (\d{1,9}(?:\.\d+)?) s \| ([a-z-]*) \| (.*?) \| (.*)")
+_STEP = re.compile(
+    r"Step (\d{1,6}) (begins|failed|was left out|was done earlier|has no work|(?:done after|worked for) (\d{1,9}) s)"
+    r":? ?(.*)"
+)
+_IN_WORDS = re.compile(r"(\d{1,9}(?:\.\d+)?) (s|min|h|d)\b")
+_UNIT_SECONDS = {"s": 1.0, "min": 60.0, "h": 3600.0, "d": 86_400.0}
+_TITLES = (
+    (re.compile(r"(?:Drain|Shut down .* and drain|Save .* and drain) (.+)"), NightStep.DRAIN),
+    (re.compile(r"(?:Install .* on|Maintain) (.+)"), NightStep.INSTALL),
+    (re.compile(r"Restart (.+) for (?:its|their) updates|Add (.+) to the cluster again"), NightStep.RESTART),
+    (re.compile(r"Wait for the storage repair (?:after|before) (.+)"), NightStep.REPAIR),
+    (re.compile(r"Resume (.+) and fail roles back.*|Move VMs back to (.+)"), NightStep.MOVE_BACK),
+)
+"""How to tell node and phase if there is no list of forecasts: in an old transcript, or a copy of the console."""
+_WORST_FIRST = ("failed", "not finished", "left out", "not run", "done earlier", "done")
+
+
+class TranscriptError(Exception):
+    """Raised if a file isn't the transcript of a runbook. The message says so, and what to do."""
+
+
+class ComparedStep(msgspec.Struct, frozen=True):
+    """One step with its forecast and its actual result."""
+
+    number: int
+    title: str
+    forecast_seconds: float
+    seconds: float | None
+    """None: it didn't finish."""
+    result: str
+    """`done`, `done earlier` (a repeated step found its result), `failed`, `left out`, `not finished` or `not run`."""
+    message: str = ""
+
+
+class RealPhase(msgspec.Struct, frozen=True):
+    """One step of a node's maintenance, as the chart of a plan has it. Nodes of a batch share their times."""
+
+    node: str
+    phase: str
+    """The value of a `NightStep`."""
+    forecast_seconds: float | None
+    seconds: float | None
+    """None: unknown."""
+    result: str
+    """As in `ComparedStep`, or `no work` for an installation without `-Work`."""
+    start_seconds: float | None = None
+    """How long after the start of the night it began."""
+
+
+class RealNight(msgspec.Struct, frozen=True):
+    """A maintenance of the real cluster, beside its forecast."""
+
+    cluster: str
+    """Empty if the transcript doesn't name it."""
+    began: str
+    """`2026-12-24 22:00`."""
+    phases: tuple[RealPhase, ...]
+    """By node, then in the order of the night."""
+    install_seconds: float | None
+    """For the next plan: the median of the nodes. None: unknown."""
+    restart_seconds: float | None
+    is_complete: bool
+    summary: str
+    notes: tuple[str, ...]
+    """Sentences on what failed, and on what isn't known."""
+    is_upgrade: bool = False
+    """Whether the times are those of installing a release, not updates."""
+
+    def rows(self) -> list[tuple[str, ...]]:
+        """Return the cells under `NIGHT_COLUMNS`."""
+        return [_row(one) for one in self.phases]
+
+
+def _row(one: RealPhase) -> tuple[str, ...]:
+    forecast = "" if one.forecast_seconds is None else format_seconds(one.forecast_seconds)
+    head = (one.node, NightStep(one.phase).title, forecast)
+    if one.seconds is None:
+        return (*head, "unknown" if one.result in ("no work", "done earlier") else one.result, "")
+    more = 0 if one.forecast_seconds is None else round(one.seconds - one.forecast_seconds)
+    return (*head, _whole(one.seconds), f"{'+' if more > 0 else '-'}{_whole(abs(more))}" if more else "")
+
+
+def _whole(seconds: float) -> str:
+    """Format a time of a transcript, which has whole seconds."""
+    return f"{seconds:.0f} s" if seconds < 60 else format_seconds(seconds)
+
+
+# Reading
+
+
+class _Step(msgspec.Struct):
+    """What a transcript says about a step. If it was repeated, the last attempt counts."""
+
+    number: int
+    title: str = ""
+    forecast_seconds: float | None = None
+    phase: NightStep | None = None
+    nodes: tuple[str, ...] = ()
+    result: str = "not run"
+    message: str = ""
+    attempts: int = 0
+    start_seconds: float | None = None
+    seconds: float | None = None
+    work_seconds: float | None = None
+    has_no_work: bool = False
+
+
+class _Transcript:
+    """The entries of the last night in a text."""
+
+    def __init__(self, text: str) -> None:
+        self.refusal = ""
+        self._clear()
+        for stamp, entry in _LINE.findall(text):
+            self._read(_moment(stamp), entry.rstrip())
+        if not any(step.result != "not run" for step in self.steps.values()):
+            if self.refusal:
+                raise TranscriptError(f"The runbook of that transcript ran no step: {self.refusal}")
+            raise TranscriptError("That file contains no runbook entries. Select the transcript that the script wrote.")
+
+    def _clear(self) -> None:
+        self.steps: dict[int, _Step] = {}
+        self.cluster, self.has_forecasts, self.is_finished = "", False, False
+        self.began: datetime | None = None
+        self.seconds = 0.0
+        """From the first step until the last entry."""
+        self._last: datetime | None = None
+
+    def _read(self, moment: datetime | None, entry: str) -> None:
+        if run := _RUN.fullmatch(entry):
+            if run[1] == "starts":
+                self._clear()
+            self.cluster, self.is_finished = one_line(run[2]), False
+        elif forecast := _FORECAST.fullmatch(entry):
+            step = self.steps.setdefault(int(forecast[1]), _Step(int(forecast[1])))
+            step.title, step.forecast_seconds, self.has_forecasts = one_line(forecast[5]), float(forecast[2]), True
+            step.phase = next((one for one in NightStep if one.value == forecast[3]), None)
+            step.nodes = tuple(one_line(forecast[4]).split(", ")) if forecast[4] else ()
+        elif found := _STEP.fullmatch(entry):
+            if self.is_finished:  # a runbook of an earlier release doesn't say that it starts
+                self._clear()
+            step = self.steps.setdefault(int(found[1]), _Step(int(found[1])))
+            self._note(step, moment, found[2], float(found[3] or 0), one_line(found[4]))
+        elif entry.startswith(("The runbook is done", "The runbook finished")):
+            self.is_finished = True
+        elif entry.startswith("Nothing was run: "):
+            self.refusal = one_line(entry.removeprefix("Nothing was run: "))
+
+    def _note(self, step: _Step, moment: datetime | None, what: str, seconds: float, text: str) -> None:
+        if what == "has no work":
+            step.has_no_work = True
+        elif what.startswith("worked"):
+            step.work_seconds = seconds
+        elif what.startswith("done"):
+            # The script's own measure is right even if the clocks change in that night.
+            step.result, step.seconds, step.title = "done", seconds, step.title or text
+            step.start_seconds = self.seconds
+            self.began, self._last, self.seconds = self.began or moment, moment, self.seconds + seconds
+        else:
+            if moment is not None and self._last is not None:
+                self.seconds += max(0.0, (moment - self._last).total_seconds())
+            self.began, self._last = self.began or moment, moment
+            if what == "begins":
+                _begin(step, text, self.seconds)
+            elif what == "failed":
+                step.result, step.message = "failed", text
+            elif what == "was left out" or step.result != "done":
+                step.result, step.seconds, step.message = what.removeprefix("was "), None, ""
+                step.title = step.title or text
+
+    def in_order(self) -> list[_Step]:
+        return [self.steps[number] for number in sorted(self.steps)]
+
+
+def _begin(step: _Step, text: str, start_seconds: float) -> None:
+    step.result, step.message, step.start_seconds = "not finished", "", start_seconds
+    step.seconds, step.work_seconds, step.has_no_work = None, None, False
+    step.attempts += 1
+    if step.forecast_seconds is not None:
+        return
+    title, has_forecast, words = text.rpartition(" (forecast: ")
+    step.title = title if has_forecast else text
+    duration = words.partition(",")[0] if has_forecast else ""
+    if parts := _IN_WORDS.findall(duration):
+        is_instant = duration.startswith("under")
+        step.forecast_seconds = 0.0 if is_instant else sum(float(one) * _UNIT_SECONDS[unit] for one, unit in parts)
+    for pattern, phase in _TITLES:
+        if found := pattern.fullmatch(step.title):
+            step.phase, step.nodes = phase, tuple(re.split(", | and ", found[found.lastindex or 1]))
+            return
+
+
+def _moment(stamp: str) -> datetime | None:
+    try:
+        return datetime.fromisoformat(stamp).replace(tzinfo=None)
+    except ValueError:
+        return None
+
+
+def read_transcript(path: Path) -> str:
+    """Return the text of a transcript in any encoding that PowerShell uses. Raises TranscriptError."""
+    try:
+        if path.stat().st_size > MAX_BYTES:
+            raise TranscriptError(f"{path} is too large to be a runbook transcript.")
+        raw = path.read_bytes()
+    except OSError as error:
+        raise TranscriptError(f"Can't read {path}: {(error.strerror or str(error)).lower()}.") from None
+    encoding = "utf-8-sig"
+    if raw[:2] in (b"\xff\xfe", b"\xfe\xff"):
+        encoding = "utf-16"
+    elif 0 in raw[:2]:
+        encoding = "utf-16-le" if raw[0] else "utf-16-be"
+    return raw.decode(encoding, errors="replace").replace("\r\n", "\n")
+
+
+def read_transcripts(paths: Iterable[Path]) -> str:
+    """Return the transcripts of a run and of those that continued it as one text. Raises TranscriptError."""
+    texts: list[tuple[datetime, str]] = []
+    for path in paths:
+        text = read_transcript(path)
+        if not _LINE.search(text):
+            raise TranscriptError(f"{path} contains no runbook entries. Select the transcript that the script wrote.")
+        texts.append((_Transcript(text).began or datetime.max, text))
+    return "\n".join(text for _, text in sorted(set(texts)))
+
+
+# By step
+
+
+def compare_transcript(runbook: Runbook | None, transcript: str) -> tuple[ComparedStep, ...]:
+    """Return each step with its result. For a repeated step, the last run counts. Raises TranscriptError.
+
+    The runbook only adds the steps that an old transcript lacks, and only if it's the one that was run.
+    """
+    read = _Transcript(transcript)
+    planned = {step.number: (step.title, step.forecast_seconds or 0.0) for step in read.in_order()}
+    if runbook is not None and not read.has_forecasts:
+        own = {step.number: (one_line(step.title), step.forecast.seconds) for step in runbook.steps}
+        own[runbook.last_number] = (FINAL_TITLE, 0.0)
+        begun = (step for step in read.steps.values() if step.attempts)
+        if all(step.number in own and own[step.number][0] == step.title for step in begun):
+            planned = own
+    return tuple(
+        ComparedStep(number, title, forecast_seconds, step.seconds, step.result, step.message)
+        for number, (title, forecast_seconds) in planned.items()
+        for step in [read.steps.get(number, _Step(number))]
+    )
+
+
+def total_seconds(rows: Sequence[ComparedStep]) -> tuple[float, float]:
+    """Forecast and real seconds of all steps that were done."""
+    done = [row for row in rows if row.seconds is not None]
+    return sum(row.forecast_seconds for row in done), sum(row.seconds or 0.0 for row in done)
+
+
+# By node
+
+
+def read_night(path: Path, *more: Path) -> RealNight:
+    """Return the maintenance in a transcript and in those of runs that continued it. Raises TranscriptError."""
+    night = night_of(read_transcripts((path, *more)))
+    if night is None:
+        raise TranscriptError(f"{path} is the transcript of a runbook that doesn't maintain any node.")
+    return night
+
+
+def night_of(transcript: str) -> RealNight | None:
+    """Return the maintenance in a transcript, or None if its steps are about other things. Raises TranscriptError."""
+    read = _Transcript(transcript)
+    steps = read.in_order()
+    parts: dict[str, dict[NightStep, list[_Step]]] = {}
+    for step in (part for one in steps for part in _with_work_apart(one)):
+        if step.phase is not None:
+            for node in step.nodes:
+                parts.setdefault(node, {}).setdefault(step.phase, []).append(step)
+    if not parts:
+        return None
+    phases = tuple(_phase(node, phase, found) for node, own in parts.items() for phase, found in own.items())
+    install, restart = (_usual_seconds(parts.values(), phase) for phase in (NightStep.INSTALL, NightStep.RESTART))
+    is_whole = all(step.result in ("done", "done earlier") for step in steps)
+    is_complete = is_whole and steps[-1].title == FINAL_TITLE and (read.has_forecasts or steps[0].number == 1)
+    return RealNight(
+        cluster=read.cluster,
+        began="" if read.began is None else f"{read.began:%Y-%m-%d %H:%M}",
+        phases=phases,
+        install_seconds=install,
+        restart_seconds=restart,
+        is_complete=is_complete,
+        summary=_summary(read, is_complete=is_complete),
+        notes=(*_events(read), *_unknown_times(phases, install, restart)),
+        is_upgrade=any(step.title.startswith("Install Windows Server") for step in steps),
+    )
+
+
+def _with_work_apart(step: _Step) -> Iterator[_Step]:
+    """Yield a step, or two for one that both installed and restarted."""
+    work = step.work_seconds
+    if step.phase is not NightStep.RESTART or work is None:
+        yield step
+        return
+    replace = msgspec.structs.replace
+    yield replace(step, phase=NightStep.INSTALL, forecast_seconds=None, seconds=work, result="done")
+    rest = None if step.seconds is None else max(0.0, step.seconds - work)
+    yield replace(step, seconds=rest, start_seconds=(step.start_seconds or 0.0) + work)
+
+
+def _phase(node: str, phase: NightStep, steps: Sequence[_Step]) -> RealPhase:
+    result = min((step.result for step in steps), key=_WORST_FIRST.index)
+    if result == "not run" and any(step.result != result for step in steps):
+        result = "not finished"
+    if result == "done" and phase is NightStep.INSTALL and any(step.has_no_work for step in steps):
+        result = "no work"
+    forecasts = [step.forecast_seconds for step in steps if step.forecast_seconds is not None]
+    seconds = sum(step.seconds or 0.0 for step in steps) if result == "done" else None
+    start = next((step.start_seconds for step in steps if step.start_seconds is not None), None)
+    return RealPhase(node, phase.value, sum(forecasts) if forecasts else None, seconds, result, start)
+
+
+def _usual_seconds(nodes: Iterable[dict[NightStep, list[_Step]]], phase: NightStep) -> float | None:
+    """Return the median time of a phase. A repeated step doesn't count, since it may have found its work half done."""
+    once = (own[phase] for own in nodes if phase in own and all(step.attempts <= 1 for step in own[phase]))
+    times = [seconds for steps in once if (seconds := _phase("", phase, steps).seconds)]
+    return statistics.median(times) if times else None
+
+
+def _summary(read: _Transcript, *, is_complete: bool) -> str:
+    steps = read.in_order()
+    counted = steps if is_complete else [step for step in steps if step.seconds is not None]
+    forecast = format_minutes(sum(step.forecast_seconds or 0.0 for step in counted))
+    worked = sum(step.seconds or 0.0 for step in counted)
+    if not counted:
+        return "No step was completed."
+    if not is_complete:
+        return f"The completed steps took {format_minutes(worked)}; their forecast was {forecast}."
+    lost = read.seconds - worked
+    breaks = f", {format_minutes(lost)} of them for interruptions" if lost >= 60.0 else ""
+    return f"The night took {format_minutes(read.seconds)}{breaks}; the forecast was {forecast}."
+
+
+def _events(read: _Transcript) -> Iterator[str]:
+    """Yield a sentence for each step that didn't simply run."""
+    steps = read.in_order()
+    first = next(step for step in steps if step.result != "not run")
+    if first is not steps[0] or (first.number > 1 and not read.has_forecasts):
+        yield f"The transcript begins with step {first.number}. Earlier steps may be in another one."
+    for step in steps:
+        name = f"Step {step.number} ({step.title})"
+        if step.result == "failed":
+            yield f"{name} failed: {step.message}"
+        elif step.result == "not finished":
+            yield f"{name} began, but the transcript doesn't have its end."
+        elif step.result == "left out":
+            yield f"{name} was left out."
+        elif step.result == "done earlier":
+            yield f"{name} was finished while the runbook was stopped, so its time is unknown."
+        elif step.attempts > 1:
+            yield f"{name} was repeated. Its time is that of the last attempt."
+    last = next(step for step in reversed(steps) if step.result != "not run")
+    if last.title != FINAL_TITLE and not read.is_finished:
+        yield f"The transcript ends with step {last.number}, before the end of the runbook."
+
+
+def _unknown_times(phases: Sequence[RealPhase], install: float | None, restart: float | None) -> Iterator[str]:
+    installs = [one for one in phases if one.phase == NightStep.INSTALL.value]
+    without = [one.node for one in installs if one.result == "no work"]
+    if install is None and (without or not installs):
+        yield "The time to install is unknown, because the runbook ran without -Work."
+        if restart is not None:
+            yield "The time to restart includes the updates that Windows installed meanwhile."
+    elif install is None:
+        yield "The time to install is unknown, because no installation was completed at the first attempt."
+    elif without:
+        yield f"The time to install on {list_names(without)} is unknown, because the runbook ran without -Work."
+    if restart is None:
+        yield "The time to restart is unknown, because no restart was completed at the first attempt."
