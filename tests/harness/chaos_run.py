@@ -30,6 +30,7 @@ from hvgui.requests.migration.quick_migration import MoveVm, QuickMigrate
 from hvgui.requests.migration.storage_migration import MoveStorage
 from hvgui.requests.network.adapters import SetAdapter
 from hvgui.requests.nodes.failures import PowerOnNode
+from hvgui.cluster.records.settings import RepairWait, Unmovable
 from hvgui.requests.nodes.maintenance import PatchNodes
 from hvgui.requests.nodes.membership import StopClusterService
 from hvgui.requests.nodes.pause_and_drain import DrainNode, ResumeNode
@@ -163,7 +164,8 @@ def _random_request(random: Random, world: World) -> Request:
     if not any(one.is_up for one in world.cluster.nodes.values()) and random.random() < 0.5:
         return StartCluster()
     if random.random() < 0.05:
-        return PatchNodes(restarts=random.random() < 0.5, offline_seconds=30.0, failback=random.random() < 0.7)
+        plain = PatchNodes(restarts=random.random() < 0.5, offline_seconds=30.0, failback=random.random() < 0.7)
+        return _with_choices(plain, world, vm)
     if random.random() < 0.15:
         return _on_the_cluster(random, world, vm, node)
     if random.random() < 0.1:
@@ -171,6 +173,24 @@ def _random_request(random: Random, world: World) -> Request:
     if random.random() < 0.15:
         return random.choice([DrainNode, StopClusterService, ResumeNode])(node)
     return kind(vm, node) if kind in (LiveMigrate, QuickMigrate, MoveVm) else kind(vm)
+
+
+def _with_choices(plain: PatchNodes, world: World, vm: VmId) -> PatchNodes:
+    """Usually, add the choices of a plan. They are drawn apart, so that a run's other requests stay the same."""
+    random = Random(f"maintenance of {world.seed} at {world.now_ns}")
+    if random.random() < 0.3:
+        return plain
+    return msgspec.structs.replace(
+        plain,
+        install_seconds=random.choice([0.0, 45.0]),
+        restart_seconds=random.choice([None, 60.0]),
+        spread=random.choice([0.0, 0.5]),
+        at_once=random.choice([1, 1, 2]),
+        repair_wait=random.choice(list(RepairWait)),
+        unmovable=random.choice(list(Unmovable)),
+        protected=random.choice([(), (vm,)]),
+        restart_timeout_seconds=random.choice([None, 300.0]),
+    )
 
 
 def _on_the_pool(random: Random, world: World) -> Request | None:

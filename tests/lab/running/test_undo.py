@@ -6,6 +6,7 @@ from collections.abc import Callable, Iterator
 from concurrent.futures import Future
 from functools import partial
 from pathlib import Path
+from random import Random
 from typing import Any, TypeVar
 
 import pytest
@@ -14,12 +15,16 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import NANOSECONDS
+from hvgui.cluster.records.settings import PlanState
+from hvgui.engine import run
+from hvgui.engine.state.world import Silent
+from hvgui.requests.nodes.maintenance import PatchNodes
 from hvgui.engine.saving import saved_world
 from hvgui.lab.batch.verification import verify
 from hvgui.lab.file.opening import last_saved_world
 from hvgui.lab.file.reading import read_lab, restore_world
 from hvgui.lab.messages.errors import LabError
-from hvgui.lab.messages.frames import BranchComparison, Receipt, Timeline
+from hvgui.lab.messages.frames import AS_FAST_AS_POSSIBLE, BranchComparison, Receipt, Timeline
 from hvgui.lab.running.session import Session
 from hvgui.requests.core.request import Request
 from hvgui.requests.migration.live_migration import LiveMigrate
@@ -50,6 +55,17 @@ class Lab:
         answer: Future[Receipt] = Future()
         self.loop.post(partial(self.loop.submit, request, answer, undo_step))
         self.turn()
+        return answer.result(0)
+
+    def rehearse(self, seconds: float | None, *requests: Request) -> Future[Receipt]:
+        answer: Future[Receipt] = Future()
+        time_ns = None if seconds is None else round(seconds * NANOSECONDS)
+        self.loop.post(partial(self.loop.rehearse, time_ns, requests, answer))
+        return answer
+
+    def awaited(self, answer: Future[_T]) -> _T:
+        while not answer.done():
+            self.turn()
         return answer.result(0)
 
     def ask(self, step: Callable[[Future[_T]], None]) -> _T:
@@ -161,6 +177,58 @@ def test_requests_of_one_step_are_undone_and_redone_as_a_whole(lab: Lab) -> None
         assert lab.redo().accepted
         assert lab.bytes() == world
     assert (lab.timeline.undo_title, lab.timeline.redo_title) == (title, None)
+
+
+@pytest.mark.parametrize("speed", [None, 1.0, 700.0, AS_FAST_AS_POSSIBLE])
+def test_a_rehearsal_has_the_times_and_placement_of_a_fork(lab: Lab, speed: float | None) -> None:
+    random = Random(str(speed))
+    start_seconds = random.uniform(100.0, 300.0)
+    plan = PatchNodes(install_seconds=20.0, restart_seconds=30.0, spread=0.5, failback=random.random() < 0.7)
+    requests = (PauseVm(VmId(1)), ResumeVm(VmId(1)), plan)
+    lab.play_until(3)
+    fork = lab.loop.world.fork()
+    run.advance_to(fork, round(start_seconds * NANOSECONDS), Silent())
+    for request in requests:
+        assert run.apply(fork, request, Silent()).accepted
+        run.advance_to(fork, fork.now_ns, Silent())
+    while fork.cluster.maintenance.present is not None:
+        run.advance_to(fork, fork.now_ns + 100 * NANOSECONDS, Silent())
+    if speed is not None:
+        lab.loop.set_speed(speed)
+        lab.loop.play()
+    assert lab.awaited(lab.rehearse(start_seconds, *requests)).accepted
+    lab.loop.skip_to(fork.now_ns)
+    while lab.loop.world.now_ns < fork.now_ns:
+        lab.bench.turn()
+    cluster = lab.loop.world.cluster
+    assert cluster.maintenance == fork.cluster.maintenance
+    assert cluster.maintenance.state is PlanState.COMPLETED
+    assert [vm.owner for vm in cluster.vms.values()] == [vm.owner for vm in fork.cluster.vms.values()]
+    assert lab.undo().accepted
+    assert (lab.loop.world.now_ns, lab.timeline.undo_title) == (round(start_seconds * NANOSECONDS), None)
+
+
+def test_a_rehearsal_makes_all_of_its_requests_or_none(lab: Lab) -> None:
+    before = lab.bytes()
+    assert not lab.awaited(lab.rehearse(None, PauseVm(VmId(1)), PauseVm(VmId(1)))).accepted
+    assert (lab.bytes(), lab.timeline.undo_title) == (before, None)
+    lab.play_until(5)
+    assert lab.awaited(lab.rehearse(1.0, PauseVm(VmId(1)))).problems[0].code == "too-late"
+
+
+@pytest.mark.parametrize("way", ["pause", "play", "step", "skip", "request", "undo"])
+def test_whatever_ends_the_skip_cancels_a_rehearsal(lab: Lab, way: str) -> None:
+    assert lab.submit(PauseVm(VmId(0))).accepted
+    answer = lab.rehearse(30 * 86_400.0, PauseVm(VmId(1)))
+    ways: dict[str, Callable[[], object]] = {
+        "skip": partial(lab.loop.skip_to, NANOSECONDS),
+        "request": partial(lab.loop.submit, ResumeVm(VmId(0)), Future()),
+        "undo": partial(lab.loop.past.ask, lab.loop.past.undo, Future()),
+    }
+    lab.loop.post(ways.get(way) or getattr(lab.loop, way))
+    assert lab.awaited(answer).problems[0].code == "rehearsal-canceled"
+    lab.turn()
+    assert lab.loop.world.cluster.vms[VmId(1)].state is VmState.RUNNING
 
 
 def test_step_does_not_continue_after_an_undo(lab: Lab) -> None:

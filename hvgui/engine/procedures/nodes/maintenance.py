@@ -294,7 +294,10 @@ def _still_rests(world: World, vm_id: VmId, home: NodeId) -> bool:
         return False
     home = home if home in cluster.nodes else vm.owner
     is_out = home in plan.batch and plan.step.keeps_node_out and plan.turn_of(home).outcome is NodeOutcome.RUNNING
-    if vm.task is not None or not cluster.nodes[home].takes_vms or is_out:
+    if vm.task is not None or is_out:
+        return True
+    if not cluster.nodes[home].takes_vms:
+        failover.wait(world, vm, f"{vm.name} was stopped for maintenance, and starts when {cluster.nodes[home].name} is up")
         return True
     # The drain has given the stopped VM to another node.
     is_tied = any(one.state.holds_memory or one.task is not None for one in neighbours(cluster, vm))
@@ -303,6 +306,10 @@ def _still_rests(world: World, vm_id: VmId, home: NodeId) -> bool:
         register.change_owner(world, replace(vm, owner=home, fails_back_to=None))
         vm = cluster.vms[vm_id]
     if problems := blockers(start_problems(cluster, vm)):
+        if plan.present is None:
+            # The cluster may save other VMs to make room, which a plan in progress might have to protect.
+            register.start_again(world, vm_id)
+            return False
         failover.wait(world, vm, f"{vm.name} can't start: {problems[0].message}")
         return True
     lifecycle.start(world, vm_id)
@@ -321,7 +328,8 @@ def _are_starting(world: World, node: NodeId) -> bool:
 
 def _factor(world: World, node: NodeId, step: PlanStep) -> float:
     """Return how much longer than planned a step takes on a node."""
-    drawn = uniform(world.seed, RandomStream.MAINTENANCE, node, int(step is PlanStep.RESTARTING))
+    # The node is part of the index: as the object, it would get the times of its neighbor with the next seed.
+    drawn = uniform(world.seed, RandomStream.MAINTENANCE, 0, 2 * node + (step is PlanStep.RESTARTING))
     return 1.0 + world.cluster.maintenance.spread * (2.0 * drawn - 1.0)
 
 
@@ -635,6 +643,7 @@ def _end(world: World, state: PlanState, text: str, about: NodeId | None = None)
             cluster.put(replace(record, resumes_paused=False))
         if plan.release and plan.step is PlanStep.INSTALLING and not record.has_power:
             _boot_later(world, node, max(world.now_ns, _installed_ns(world, node)))
+    _start_resting(world)
 
 
 @handles(UpdateFunctionalLevel)
