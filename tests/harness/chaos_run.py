@@ -11,6 +11,7 @@ from chaos_labs import SAN, chaos_record, pool_chaos_record, settle, violations
 from expected_running import ExpectedRunning, waits_for_room
 from hvgui.cluster.records.pool import RepairSpeed
 from hvgui.cluster.records.quorum import QuorumModel
+from hvgui.cluster.records.settings import RepairWait, Unmovable
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vm_settings import MoveType, StopAction
 from hvgui.cluster.records.vms import memory_file_volume, memory_files
@@ -30,7 +31,6 @@ from hvgui.requests.migration.quick_migration import MoveVm, QuickMigrate
 from hvgui.requests.migration.storage_migration import MoveStorage
 from hvgui.requests.network.adapters import SetAdapter
 from hvgui.requests.nodes.failures import PowerOnNode
-from hvgui.cluster.records.settings import RepairWait, Unmovable
 from hvgui.requests.nodes.maintenance import PatchNodes
 from hvgui.requests.nodes.membership import StopClusterService
 from hvgui.requests.nodes.pause_and_drain import DrainNode, ResumeNode

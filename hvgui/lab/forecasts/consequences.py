@@ -20,6 +20,7 @@ from hvgui.cluster.values.units import in_seconds
 from hvgui.engine.metrics import node_cpu_shares
 from hvgui.engine.state.world import World
 from hvgui.requests.checks.assessment import assess, lost_clients, with_statements, worsened
+from hvgui.requests.checks.maintenance_checks import batch_names
 
 _NOTHING_ELSE = "nothing else changes meanwhile"
 
@@ -41,38 +42,39 @@ class MaintenanceWatch:
 
     def __init__(self, before: Cluster) -> None:
         self._before = before
-        self._draining: NodeId | None = None
-        self._down: NodeId | None = None
+        self._draining: tuple[NodeId, ...] = ()
+        self._down: tuple[NodeId, ...] = ()
         self._worst: dict[Aspect, Statement] = {}
 
     def look(self, world: World) -> None:
-        """Assess the cluster once when a node is drained, and once when it is down."""
-        nodes, present = world.cluster.nodes, world.cluster.maintenance.present
-        if self._draining is not None and nodes[self._draining].drain is not DrainState.IN_PROGRESS:
+        """Assess the cluster once when the nodes of a batch are drained, and once when they are down."""
+        nodes, batch = world.cluster.nodes, world.cluster.maintenance.batch
+        if self._draining and all(nodes[node].drain is not DrainState.IN_PROGRESS for node in self._draining):
             self._assess(world, self._draining)
-            self._draining = None
-        if present is not None and nodes[present].drain is DrainState.IN_PROGRESS:
-            self._draining = present
-        elif present is not None and not nodes[present].is_up and present != self._down:
-            self._assess(world, present)
-            self._down = present
+            self._draining = ()
+        if any(nodes[node].drain is DrainState.IN_PROGRESS for node in batch):
+            self._draining = batch
+        elif batch != self._down and not all(nodes[node].is_up for node in batch):
+            self._assess(world, batch)
+            self._down = batch
 
-    def _assess(self, world: World, node: NodeId) -> None:
+    def _assess(self, world: World, batch: tuple[NodeId, ...]) -> None:
         # Without a restart, the node is resumed and the next one paused within the same step.
         cluster = world.cluster.fork()
         for task in world.cluster.tasks.values():
             if task.kind.is_migration:
                 cluster.end_task(task.id)
         for one in world.cluster.nodes.values():
-            if one.is_up and (one.id == node or one.drain is DrainState.IN_PROGRESS):
-                state = NodeState.PAUSED if one.id == node else NodeState.UP
+            if one.is_up and (one.id in batch or one.drain is DrainState.IN_PROGRESS):
+                state = NodeState.PAUSED if one.id in batch else NodeState.UP
                 cluster.put(replace(one, state=state, drain=DrainState.NONE))
         # Once it's known to be lost, N-1 capacity needn't be checked for every further node.
         found = worsened(self._before, cluster, node_cpu_shares(world), failures=Aspect.N_MINUS_1 not in self._worst)
         for trouble in found.without(Aspect.POOL).troubles:
             known = self._worst.get(trouble.aspect)
             if known is None or trouble.badness > known.badness:
-                self._worst[trouble.aspect] = _at(f"While {cluster.nodes[node].name} is in maintenance", trouble)
+                they_are = f"{batch_names(cluster, batch)} {'is' if len(batch) == 1 else 'are'}"
+                self._worst[trouble.aspect] = _at(f"While {they_are} in maintenance", trouble)
 
     def added_to(self, at_the_end: Assessment) -> Assessment:
         """Return the problems at the end, together with the worst one of each aspect along the way."""

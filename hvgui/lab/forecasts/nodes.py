@@ -330,7 +330,7 @@ def _restarts(world: World) -> bool:
 def _nodes_wait(world: World) -> bool:
     """Return whether a node is about to be removed, to restart or to join."""
     plan, nodes = world.cluster.maintenance, world.cluster.nodes
-    is_patched = plan.present is not None and not nodes[plan.present].is_up
+    is_patched = not all(nodes[node].is_up for node in plan.batch)
     has_trouble = any(nodes[node].service in (ServiceState.HUNG, ServiceState.CRASHED) for node in world.hung)
     return bool(world.missing or world.joining) or has_trouble or is_patched
 

@@ -40,8 +40,8 @@ characters.
 - `set-auto-balancer` (mode "off", "when a node joins" or "always"; level "low", "medium" or "high")
 - `set-group-set` (name, vms: a list, after: a list of sets that start before; startup "delay" or "online",
   startup_count, startup_delay: when the next sets start; global: before all others), `remove-group-set` (name)
-- `upgrade-nodes` (nodes, default all that run the older release; offline: what the installation of each takes):
-  to the next release; `update-functional-level`, once all have it
+- `upgrade-nodes` (nodes, default all that run the older release; offline: what the installation of each takes;
+  the other keys of `patch-nodes`): to the next release; `update-functional-level`, once all have it
 - `set-migration` (transport "tcp/ip", "compression" or "smb"; simultaneous, storage_simultaneous: migrations per node;
   smb_limit_share 0..1; move_type_threshold; what is left out stays)
 - `start`, `shut-down`, `turn-off`, `save`, `pause`, `resume`, `reset`, `delete-saved-state` (vm)

@@ -76,7 +76,7 @@ class PatchNodes(Request, frozen=True, tag="patch-nodes"):
     failback: bool = True
     """Whether the VMs of each node return to it before the next one is drained, as in Cluster-Aware Updating."""
     install_seconds: float = 0.0
-    """How long a drained node installs its updates. It is up and paused meanwhile."""
+    """How long a drained node installs its updates. It is up and paused meanwhile, but away in an upgrade."""
     restart_seconds: float | None = None
     """From the command to restart until the node has joined the cluster again, as a transcript measures it."""
     spread: float = 0.0
@@ -366,7 +366,7 @@ class _Loop:
 
 
 class CancelMaintenance(Request, frozen=True, tag="cancel-maintenance"):
-    """Cancel a maintenance plan. Its present node is resumed after its restart, and the others stay as they are."""
+    """Cancel a maintenance plan. Its present nodes are resumed after their restart, and the others stay as they are."""
 
     def title(self, cluster: Cluster) -> str:
         return f"Cancel maintenance of {cluster.name}"
@@ -377,9 +377,10 @@ class CancelMaintenance(Request, frozen=True, tag="cancel-maintenance"):
         return (Problem("no-plan", "No maintenance is in progress."),)
 
     def powershell(self, cluster: Cluster) -> str:
-        node = cluster.maintenance.present
-        stop = comment("Press Ctrl+C where the loop over the nodes runs. Then resume the node that is paused.")
-        return stop if node is None else steps(stop, on_node(cluster, "Resume-ClusterNode", node))
+        plan = cluster.maintenance
+        stop = comment("Press Ctrl+C where the loop over the nodes runs. Then resume each node that is paused.")
+        paused = plan.batch if plan.step.keeps_node_out else ()
+        return steps(stop, *(on_node(cluster, "Resume-ClusterNode", node) for node in paused))
 
 
 class UpgradeNodes(PatchNodes, frozen=True, tag="upgrade-nodes"):

@@ -27,6 +27,7 @@ from hvgui.engine import run
 from hvgui.engine.saving.saved_world import restore, snapshot
 from hvgui.engine.state.world import Silent
 from hvgui.exchange.building.samples import sample
+from hvgui.lab.forecasts.forecast import forecast
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.migration.settings import SetMigrationSettings
 from hvgui.requests.network.cluster_networks import CutLink
@@ -87,6 +88,20 @@ def test_the_record_has_each_step_with_the_time_that_was_entered(restart_seconds
     steps = [step for turn in plan.turns for step in turn.steps]
     assert all(one.ended_ns == other.began_ns for one, other in pairwise(steps))
     assert (steps[0].began_ns, steps[-1].ended_ns) == (plan.began_ns, plan.ended_ns)
+
+
+def test_a_scenario_has_a_key_for_each_choice() -> None:
+    lab = lab_of()
+    keys: dict[str, Any] = {"install": "12 min", "restart": "8 min", "spread": 0.25, "restart_timeout": "15 min"}
+    lab.api.ask("patch-nodes", protected=["VM01"], unmovable="save", repair_wait="after-failback", **keys)
+    plan = plan_of(lab)
+    assert (plan.install_seconds, plan.restart_seconds, plan.restart_limit_seconds) == (720.0, 480.0, 900.0)
+    assert (plan.protected, plan.unmovable, plan.repair_wait) == ((1,), Unmovable.SAVE, RepairWait.AFTER_FAILBACK)
+
+
+def test_the_forecast_of_a_batch_judges_the_cluster_without_all_of_its_nodes() -> None:
+    lab = lab_of(*(guest(number, owner=number, gigabytes=14) for number in range(5)), nodes=5)
+    assert "While NODE1 and NODE2 are in maintenance" in str(forecast(lab.world, patch(NODE1, NODE2, at_once=2)))
 
 
 def test_a_node_is_paused_while_it_installs_and_off_while_it_is_upgraded() -> None:

@@ -12,14 +12,13 @@ from typing import Any, TypeVar
 import pytest
 
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.settings import PlanState
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import NANOSECONDS
-from hvgui.cluster.records.settings import PlanState
 from hvgui.engine import run
-from hvgui.engine.state.world import Silent
-from hvgui.requests.nodes.maintenance import PatchNodes
 from hvgui.engine.saving import saved_world
+from hvgui.engine.state.world import Silent
 from hvgui.lab.batch.verification import verify
 from hvgui.lab.file.opening import last_saved_world
 from hvgui.lab.file.reading import read_lab, restore_world
@@ -28,6 +27,7 @@ from hvgui.lab.messages.frames import AS_FAST_AS_POSSIBLE, BranchComparison, Rec
 from hvgui.lab.running.session import Session
 from hvgui.requests.core.request import Request
 from hvgui.requests.migration.live_migration import LiveMigrate
+from hvgui.requests.nodes.maintenance import PatchNodes
 from hvgui.requests.nodes.membership import AddNode, EvictNode
 from hvgui.requests.nodes.servers import NewServer, RemoveServer
 from hvgui.requests.storage.pool import FailDrive, ReplaceDrive

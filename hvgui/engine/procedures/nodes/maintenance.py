@@ -297,7 +297,9 @@ def _still_rests(world: World, vm_id: VmId, home: NodeId) -> bool:
     if vm.task is not None or is_out:
         return True
     if not cluster.nodes[home].takes_vms:
-        failover.wait(world, vm, f"{vm.name} was stopped for maintenance, and starts when {cluster.nodes[home].name} is up")
+        failover.wait(
+            world, vm, f"{vm.name} was stopped for maintenance, and starts when {cluster.nodes[home].name} is up"
+        )
         return True
     # The drain has given the stopped VM to another node.
     is_tied = any(one.state.holds_memory or one.task is not None for one in neighbours(cluster, vm))
