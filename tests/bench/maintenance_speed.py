@@ -1,7 +1,7 @@
 """How soon a maintenance plan has its results. Run by hand: `python tests/bench/maintenance_speed.py`.
 
 The aims for 16 nodes with 400 VMs on two cores are 2 s and 20 s. It's planned as the window does it, in an open lab
-that has to run to 22:00 first and to start its processes. Then it's planned again with another choice.
+that has to run to 22:00 first and to start its workers. Then it's planned again with another choice.
 """
 
 from __future__ import annotations
@@ -18,6 +18,7 @@ from hvgui.exchange.building.generated import generate_cluster
 from hvgui.lab.running.session import Session
 
 NODES, VMS = sized((16, 400), (2, 4))
+_TEN_GIGABIT = 1.25e9
 _POLL_SECONDS = 0.005
 
 
@@ -40,11 +41,13 @@ def measure(session: Session, choices: MaintenanceChoices, last: Stage) -> None:
 def main() -> None:
     """Plan twice."""
     with tempfile.TemporaryDirectory() as folder:
-        session = Session.new(generate_cluster(NODES, VMS, PROFILES["2022"]), path=Path(folder) / "bench.hvlab")
+        record = generate_cluster(NODES, VMS, PROFILES["2022"], link_bytes_per_second=_TEN_GIGABIT)
+        session = Session.new(record, path=Path(folder) / "bench.hvlab")
         session.start()
         try:
+            session.room_left().result()  # By the time a user plans, the process for forecasts has started.
             say(f"{NODES} nodes with {VMS} VMs")
-            measure(session, MaintenanceChoices(), sized(Stage.SHORTCUTS, Stage.RANGE))
+            measure(session, MaintenanceChoices(), sized(Stage.SHORTCUTS, Stage.FIRST_RUN))
             say("again, with another choice")
             measure(session, MaintenanceChoices(install_seconds=300.0), Stage.FIRST_RUN)
         finally:

@@ -467,14 +467,17 @@ class MaintenanceForecast(msgspec.Struct, frozen=True, kw_only=True):
         spare = self.end_ns // MINUTE_NS - night.end_ns // MINUTE_NS
         side = "before" if night.end_ns <= self.end_ns else "after"
         margin = f"{format_minutes(60 * abs(spare))} {side}" if spare else f"just {side}"
-        text = f"Done at {self.clock(night.end_ns)}, {margin} the window ends"
+        text = f"at {self.clock(night.end_ns)}, {margin} the window ends"
         if self.end_range_ns is not None:
             first, last = map(self.clock, self.end_range_ns)
             if first != last:
                 text += f" ({first} to {last} over {self.runs} runs)"
             elif not any(one.stopped for one in self.other_runs):
                 text += f" (the same in {self.runs} runs)"
-        return f"{text}. {self.headline}".rstrip()
+        of_the_night = (one for one in self.findings if one.kind is not FindingKind.TOO_LONG)
+        if any(one.rating is Rating.BAD for one in of_the_night):
+            return f"This plan can't work. {self.headline} It would be done {text}."
+        return f"Done {text}. {self.headline}".rstrip()
 
     @property
     def not_known(self) -> str:

@@ -9,7 +9,7 @@ import contextlib
 import itertools
 import os
 import threading
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from concurrent.futures import Future, ThreadPoolExecutor
 from functools import partial
 from queue import SimpleQueue
@@ -18,14 +18,18 @@ from typing import Any
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.maintenance_plan import MaintenanceChoices, MaintenanceForecast, Stage
 from hvgui.engine.state.world import World
+from hvgui.lab.forecasts.forecast_pool import ForecastPool
 from hvgui.lab.maintenance.choices import filled_in, window_of
 from hvgui.lab.maintenance.night import Job
 from hvgui.lab.maintenance.planning import PlanCanceledError, Planner, Results, run_job
 from hvgui.lab.messages.errors import LabError, fail_future, resolve_future
 from hvgui.lab.what_if.background import MAX_WORKERS, encoded
-from hvgui.lab.workers.process_pool import CLOSED, WorkerPool, pool_size
+from hvgui.lab.workers.process_pool import CLOSED, ProgressCallback, WorkerPool, pool_size
 from hvgui.lab.workers.progress import RemoteCalculation
 
+_Calculate = Callable[[bytes, Job], RemoteCalculation[object]]
+_MAX_VMS_BESIDE_FORECASTS = 1000
+"""The night of a larger cluster would keep forecasts waiting for longer than a process takes to start."""
 _SHARES = {Stage.FIRST_RUN: 0.05, Stage.WAYS_OUT: 0.05, Stage.RANGE: 0.45, Stage.RISKS: 0.2, Stage.SHORTCUTS: 0.25}
 """Roughly how much of the time each stage takes."""
 
@@ -61,10 +65,10 @@ class Planning:
 
     # For the thread that plans
 
-    def planner(self, world: World, pool: WorkerPool, workers: int) -> Planner:
-        """Return what calculates this plan in a pool. Raises PlanError if the choices aren't valid."""
+    def planner(self, world: World, calculate: _Calculate, workers: int) -> Planner:
+        """Return what calculates this plan. Raises PlanError if the choices aren't valid."""
         self.cluster, self.choices = world.cluster, filled_in(world.cluster, world.now_ns, self.choices)
-        self._planner = Planner(world, self.choices, partial(self._results, pool, workers), self._watch)
+        self._planner = Planner(world, self.choices, partial(self._results, calculate, workers), self._watch)
         return self._planner
 
     def _watch(self, stage: Stage, done: int, whole: int) -> bool:
@@ -73,14 +77,14 @@ class Planning:
         self.fraction = max(self.fraction, before + _SHARES[stage] * done / max(1, whole))
         return not self.is_called_off
 
-    def _results(self, pool: WorkerPool, workers: int, state: bytes, jobs: Sequence[Job]) -> Results:
+    def _results(self, calculate: _Calculate, workers: int, state: bytes, jobs: Sequence[Job]) -> Results:
         """Only as many jobs as there are workers are submitted, so that each can be canceled while it runs."""
         waiting = enumerate(jobs)
         running: dict[Future[Any], tuple[int, RemoteCalculation[object]]] = {}
         try:
             while not self.is_called_off:
                 for number, job in itertools.islice(waiting, workers - len(running)):
-                    calculation = pool.calculate(partial(run_job, state, job))
+                    calculation = calculate(state, job)
                     running[calculation.future] = (number, calculation)
                     calculation.future.add_done_callback(self._came.put)
                 if not running:
@@ -98,7 +102,9 @@ class Planning:
 class PlanRunner:
     """Calculates plans. A newer one cancels the one before. Any thread may call it."""
 
-    def __init__(self, workers: int | None = None) -> None:
+    def __init__(self, workers: int | None = None, forecasts: ForecastPool | None = None) -> None:
+        """`forecasts` has a process that is running already. It calculates the first result while the others start."""
+        self._forecasts = forecasts
         self._workers = pool_size(workers or min(MAX_WORKERS, os.cpu_count() or 1))
         self._lock = threading.Lock()
         self._newest: Planning | None = None
@@ -156,8 +162,20 @@ class PlanRunner:
     def _plan(self, planning: Planning, world: World) -> MaintenanceForecast:
         if planning.is_called_off:
             raise PlanCanceledError
-        self._pool = self._pool or WorkerPool(self._workers, is_low_priority=True, closed_error=PlanCanceledError)
-        planner = planning.planner(world, self._pool, self._workers)
+        is_cold = self._pool is None and len(world.cluster.vms) <= _MAX_VMS_BESIDE_FORECASTS
+        pool = self._pool = self._pool or WorkerPool(
+            self._workers, is_low_priority=True, closed_error=PlanCanceledError
+        )
+        warm = self._forecasts if is_cold and self._forecasts is not None and self._forecasts.are_in_processes else None
+
+        def calculate(state: bytes, job: Job) -> RemoteCalculation[object]:
+            if warm is not None and planning.forecast is None:
+                return warm.beside(partial(_run_beside, job), state)
+            return pool.calculate(partial(run_job, state, job))
+
+        planner = planning.planner(world, calculate, self._workers)
+        for _ in range(0 if warm is None else self._workers - 1):
+            pool.submit(_be_warm)
         state = planning.state = encoded(world, lambda: planning.is_called_off)
         if state is None:
             raise PlanCanceledError
@@ -165,3 +183,11 @@ class PlanRunner:
         if self._kept is None or self._kept[:2] != (state, start_ns):
             self._kept = (state, start_ns, planner.state_at_start(state))
         return planner.plan(self._kept[2])
+
+
+def _run_beside(job: Job, state: bytes, on_progress: ProgressCallback) -> object:
+    return run_job(state, job, on_progress)
+
+
+def _be_warm() -> None:
+    """Do nothing. Calling it makes a process start, and import everything that it needs."""

@@ -23,6 +23,7 @@ from hvgui.cluster.results.maintenance_plan import (
     Finding,
     FindingKind,
     MaintenanceChoices,
+    MaintenanceForecast,
     Night,
     NodeResult,
     OtherRun,
@@ -36,7 +37,7 @@ from hvgui.cluster.rules.live_migration import live_migration_default, transport
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_seconds, in_seconds, nanoseconds
-from hvgui.lab.maintenance.choices import MAX_DAYS, protected_vms, window_of
+from hvgui.lab.maintenance.choices import MAX_DAYS, protected_vms, requests_of, window_of
 from hvgui.lab.maintenance.watching import Cause, Misplacement, NightWatch, Spell, Stop, Trouble
 from hvgui.requests.checks.assessment import worsened
 from hvgui.requests.checks.drain_checks import bound_vms, is_saved_by_drains
@@ -74,6 +75,7 @@ _CAUSES = {
     Cause.OTHER: ("stops running", "stop running"),
 }
 """What follows the names, for one VM and for several."""
+_OF_UPGRADES = {"mixed-mode": Rating.IN_PROGRESS, "old-vm-version": Rating.WARNING}
 _ON_THEIR_NODE = (Cause.STAYS, Cause.NOT_CLUSTERED)
 
 
@@ -85,11 +87,13 @@ def findings_of(choices: MaintenanceChoices, night: Night, watch: NightWatch, af
         *teller.offline_volumes(),
         *teller.protected(),
         *teller.downtimes(),
+        *teller.paused(),
         *teller.clients(),
         *teller.troubles(),
         *teller.misplaced(),
         *teller.afterward(),
         *_assumptions(watch.before),
+        *_notes(watch.before, choices),
     )
     return with_runs(found, watch.before, choices, night, ())
 
@@ -232,6 +236,18 @@ class _Teller:
             ways += self._leaving_out({cluster.vms[vm].owner for vm in vms})
         rating = Rating.BAD if end_ns is None else Rating.WARNING
         return Finding(FindingKind.DOWNTIME, rating, text, tuple(ways), nodes, tuple(vms), start_ns, end_ns, subject)
+
+    def paused(self) -> Iterator[Finding]:
+        """Tell of VMs that have no downtime because they aren't running, but that are stopped all the same."""
+        has_begun = any(one.steps for one in self._night.nodes)
+        stopped = {vm for turn in self._after.maintenance.turns for vm in turn.stopped} if has_begun else set()
+        if vms := sorted(stopped - self._watch.stops.keys()):
+            how = "saved" if self._choices.unmovable is Unmovable.SAVE else "stopped"
+            verb, it = ("is", "it") if len(vms) == 1 else ("are", "them")
+            text = f"{vm_names(self._cluster, vms)} {verb} {how} because only running VMs can move. Resume {it} first."
+            nodes = tuple(dict.fromkeys(self._cluster.vms[vm].owner for vm in vms))
+            ways = tuple(self._leaving_out(nodes))
+            yield Finding(FindingKind.DOWNTIME, Rating.WARNING, text, ways, nodes, tuple(vms), subject="paused")
 
     def _times(self, times: Sequence[Downtime]) -> str:
         """Return when one VM is unavailable: `from 23:39 to 00:07`."""
@@ -396,6 +412,17 @@ def _assumptions(cluster: Cluster) -> Iterator[Finding]:
         yield Finding(FindingKind.ASSUMED, Rating.WARNING, text, subject="memory")
     if cluster.pool_doubt:
         yield Finding(FindingKind.ASSUMED, Rating.WARNING, cluster.pool_doubt, subject="pool")
+
+
+def _notes(cluster: Cluster, choices: MaintenanceChoices) -> Iterator[Finding]:
+    away = [one.id for one in cluster.nodes.values() if one.is_member and not one.is_up and one.id not in choices.nodes]
+    if away:
+        is_not = "isn't" if len(away) == 1 else "aren't"
+        text = f"{node_names(cluster, away, 3)} {is_not} up, and {is_not} part of this plan."
+        yield Finding(FindingKind.NOTE, Rating.IN_PROGRESS, text, nodes=tuple(away), subject="nodes away")
+    for problem in requests_of(cluster, choices)[-1].check(cluster) if choices.is_upgrade else ():
+        if (rating := _OF_UPGRADES.get(problem.code)) is not None:
+            yield Finding(FindingKind.NOTE, rating, str(problem), subject=problem.code)
     if cluster.chaos.faults_per_hour:
         text = "Random failures are on, and are part of this forecast. Stop them to see the maintenance alone."
         yield Finding(FindingKind.NOTE, Rating.IN_PROGRESS, text, subject="random failures")
@@ -472,14 +499,15 @@ def _unnoticed(night: Night, others: Sequence[OtherRun]) -> Iterator[Finding]:
     yield Finding(FindingKind.UNNOTICED, Rating.GOOD, text, vms=tuple(one.vm for one in good))
 
 
-def headline_of(findings: Sequence[Finding], cluster: Cluster) -> str:
+def headline_of(forecast: MaintenanceForecast, cluster: Cluster) -> str:
     """Return a short sentence on the worst of a night, to follow its end in the verdict."""
+    findings = forecast.findings
     troubles = [one for one in findings if one.rating.is_trouble and one.kind is not FindingKind.TOO_LONG]
     of_kind = {one.kind: one for one in reversed(troubles)}
     if one := of_kind.get(FindingKind.PROTECTED):
         return f"{vm_names(cluster, one.vms)} must not be interrupted, but would be."
-    if one := of_kind.get(FindingKind.STOPS):
-        return f"{node_names(cluster, one.nodes)} can't be completed." if one.nodes else one.text
+    if forecast.night.stopped:
+        return f"{forecast.night.stopped.partition('. ')[0].rstrip('.')}."
     late = [one.text for one in findings if one.kind is FindingKind.TOO_LONG and one.rating is Rating.WARNING]
     doubts = ["It rests on assumptions."] * (FindingKind.ASSUMED in of_kind)
     return " ".join((*late, *([_in_short(troubles)] if troubles and troubles[0].kind in _SHORT else ()), *doubts))
@@ -502,9 +530,11 @@ def _in_short(troubles: Sequence[Finding]) -> str:
     alike = [one for one in troubles if one.kind is kind]
     count = len({vm for one in alike for vm in one.vms})
     if kind is FindingKind.DOWNTIME:
-        if troubles[0].end_ns is None:
+        if troubles[0].rating is Rating.BAD:
             return "Not all VMs run again."
         return "One VM has downtime." if count == 1 else f"{count:,} VMs have downtime."
     if kind is FindingKind.CLIENTS:
         return f"Clients of {'one VM' if count == 1 else f'{count:,} VMs'} notice."
+    if kind is FindingKind.OTHER_RUNS and troubles[0].rating is Rating.BAD:
+        return "In some runs, VMs are interrupted that must not be."
     return "Rules are broken." if kind is FindingKind.RULE and len(alike) > 1 else _SHORT[kind]

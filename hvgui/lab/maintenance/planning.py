@@ -46,6 +46,8 @@ PlanWatcher = Callable[[Stage, int, int], bool]
 
 _USUAL = MaintenanceChoices()
 _LATER_STAGES: dict[Stage, Callable[[Cluster, MaintenanceForecast], Rounds[MaintenanceForecast]]] = {}
+_SEED_STEP = 1_000_003
+"""Neighboring seeds give neighboring VMs the same bursts of load, so the seeds are further apart than any VMs."""
 _NEEDS_A_WHOLE_NIGHT = (Stage.RANGE, Stage.SHORTCUTS)
 
 
@@ -134,7 +136,7 @@ class Planner:
         )
 
     def _with_range(self, forecast: MaintenanceForecast, start: bytes, runs: int) -> MaintenanceForecast:
-        seeds = (self._seed + number for number in range(1, runs))
+        seeds = (self._seed + number * _SEED_STEP for number in range(1, runs))
         jobs = [partial(try_seed, choices=self._choices, seed=seed) for seed in seeds]
         others: list[OtherRun] = []
         self._report(Stage.RANGE, 0, len(jobs))
@@ -164,7 +166,7 @@ class Planner:
             return value
 
     def _publish(self, forecast: MaintenanceForecast) -> MaintenanceForecast:
-        self.forecast = forecast = replace(forecast, headline=headline_of(forecast.findings, self._cluster))
+        self.forecast = forecast = replace(forecast, headline=headline_of(forecast, self._cluster))
         return forecast
 
     def _report(self, stage: Stage, done: int, whole: int) -> None:

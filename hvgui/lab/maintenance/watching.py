@@ -91,9 +91,8 @@ class Trouble:
 class NightWatch(Silent):
     """Call `look` after every step of the simulation. Without `is_thorough`, it only notes what VMs go through."""
 
-    every_seconds = 60
-
     def __init__(self, world: World, *, is_thorough: bool = True) -> None:
+        self.every_seconds = 60 if is_thorough else 3600
         self.before = world.cluster.fork()
         self.moves: Counter[VmId] = Counter()
         self.blackouts: dict[VmId, float] = {}
@@ -115,7 +114,7 @@ class NightWatch(Silent):
             self.hosted[node].update(world.cluster.vms_on(node))
         self._is_thorough = is_thorough
         self._running = {vm.id: vm for vm in world.cluster.vms.values() if vm.state is VmState.RUNNING}
-        """The VMs that run at the start, each as it was when it last ran."""
+        """The VMs that have run, each as it was when it last ran."""
         self._has_sites = len({node.site for node in world.cluster.nodes.values()}) > 1
         self._plan, self._checked_ns, self._has_moved = world.cluster.maintenance, world.now_ns, False
         self._known = {(one.aspect, one.subject): one.amount for one in _troubles(world)} if is_thorough else {}
@@ -144,6 +143,8 @@ class NightWatch(Silent):
                 has_vm_changed = True
                 if record.id in self._running:
                     self._note_vm(world, record)
+                elif record.state is VmState.RUNNING and record.id in self.before.vms:
+                    self._running[record.id] = record
             elif isinstance(record, (Lun, Volume)):
                 self._note_storage(world, record)
         if not self._is_thorough:

@@ -51,7 +51,7 @@ class QuestionsOnCopies(ABC):
     def __init__(self, pool: ForecastPool, reader: Executor) -> None:
         self._pool, self._reader = pool, reader
         self._studies = StudyRunner()
-        self._nights = PlanRunner()
+        self._nights = PlanRunner(forecasts=pool)
         self._plans: LongQuestions[BalancePlan] = LongQuestions(pool, reader)
         self._rooms: LongQuestions[RoomLeft | None] = LongQuestions(pool, reader)
         self._pairs: LongQuestions[SideBySide] = LongQuestions(pool, reader)

@@ -11,9 +11,10 @@ from msgspec.structs import replace
 
 from engine_world import guest
 from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.settings import Unmovable
 from hvgui.cluster.records.vm_settings import Clients, DeviceKind, HostDevice, MemoryRegion, MoveType, WritePattern
-from hvgui.cluster.records.vms import Priority, VirtualMachine
+from hvgui.cluster.records.vms import Priority, VirtualMachine, VmState
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.results.assessment import UNKNOWN_MEMORY_NOTE, Rating
 from hvgui.cluster.results.maintenance_plan import (
@@ -25,10 +26,13 @@ from hvgui.cluster.results.maintenance_plan import (
     OtherRun,
     Stage,
 )
-from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
+from hvgui.cluster.values.ids import LunId, NodeId, VmId, VolumeId
 from hvgui.cluster.values.units import GIB
 from hvgui.engine.new_world import new_world
+from hvgui.engine.state.world import World
+from hvgui.lab.maintenance.choices import filled_in
 from hvgui.lab.maintenance.findings import with_runs
+from hvgui.lab.maintenance.night import run_night
 from hvgui.lab.maintenance.planning import plan_maintenance
 from site_labs import stored, two_sites
 from small_cluster import small_record
@@ -57,6 +61,11 @@ def with_gpu() -> ClusterRecord:
     return cluster_of(replace(guest(0, 0), devices=(HostDevice(DeviceKind.ASSIGNED, "NVIDIA A2"),)), guest(1, 1))
 
 
+def with_only_gpu() -> ClusterRecord:
+    first, *others = with_gpu().nodes
+    return replace(with_gpu(), nodes=(replace(first, gpu_count=1, gpu_name="NVIDIA A2"), *others))
+
+
 def busy(clients: Clients) -> ClusterRecord:
     hot = MemoryRegion("working set", 6 * GIB, 900e6, WritePattern.CYCLIC)
     return cluster_of(guest(0, 0, 8, (hot,), clients), guest(1, 1))
@@ -75,6 +84,20 @@ CASES: dict[str, tuple[Callable[[], ClusterRecord], dict[str, Any], FindingKind,
         ["Leave out NODE1"],
     ),
     "GPU": (with_gpu, {}, FindingKind.DOWNTIME, "VM00 uses a GPU .* started on another one", ["Leave out NODE1"]),
+    "only GPU": (
+        with_only_gpu,
+        {},
+        FindingKind.DOWNTIME,
+        "VM00 can't leave NODE1 because it uses a GPU .* don't have a free GPU. It's off from",
+        ["Leave out NODE1"],
+    ),
+    "paused": (
+        lambda: cluster_of(guest(0, 0, state=VmState.PAUSED), guest(1, 1)),
+        {},
+        FindingKind.DOWNTIME,
+        "VM00 is stopped because only running VMs can move",
+        ["Leave out NODE1"],
+    ),
     "not clustered": (
         lambda: cluster_of(replace(guest(0, 0), highly_available=False), guest(1, 1)),
         {},
@@ -201,6 +224,9 @@ def test_finding_is_told_and_each_way_out_removes_it(case: str) -> None:
     assert forecast.rating is finding.rating
     assert forecast.answer != "yes"
     assert forecast.can_work == (kind not in (FindingKind.STOPS, FindingKind.PROTECTED, FindingKind.TOO_LONG))
+    is_prevented = kind in (FindingKind.STOPS, FindingKind.PROTECTED)
+    assert forecast.verdict.startswith("This plan can't work") == is_prevented
+    assert not is_prevented or re.search("VM00|quorum", forecast.verdict)
     for way in finding.ways_out:
         other = planned(make(), way.choices)
         assert other.can_work, way.label
@@ -236,6 +262,29 @@ def test_vm_of_a_node_that_stays_down_does_not_run_again() -> None:
     assert of_kind(forecast, FindingKind.DOWNTIME)[0].text.endswith("and doesn't run again.")
     assert not forecast.fits_window
     assert not of_kind(forecast, FindingKind.UNNOTICED)
+
+
+def test_node_that_is_down_and_mixed_mode_are_mentioned() -> None:
+    record = cluster_of(guest(0, 0), nodes=4)
+    down = replace(record.nodes[3], state=NodeState.DOWN)
+    away, mixed = of_kind(planned(replace(record, nodes=(*record.nodes[:3], down)), is_upgrade=True), FindingKind.NOTE)
+    assert away.text == "NODE4 isn't up, and isn't part of this plan."
+    assert "Finish within four weeks" in mixed.text
+
+
+def test_volume_that_goes_offline_is_noted() -> None:
+    world = new_world(cluster_of(guest(0, 0), guest(1, 1)), 1)
+    failed: list[int] = []
+
+    def fail_storage(fork: World) -> None:
+        if not failed:
+            failed.append(fork.now_ns)
+            fork.cluster.put(replace(fork.cluster.luns[LunId(0)], up=False))
+
+    tried = run_night(world, filled_in(world.cluster, 0, MaintenanceChoices(start_ns=0)), on_step=fail_storage)
+    assert tried.night.offline_volumes == ("Volume1",)
+    assert [one.rating for one in tried.findings if one.kind is FindingKind.VOLUME_OFFLINE] == [Rating.BAD]
+    assert FindingKind.UNNOTICED not in {one.kind for one in tried.findings}
 
 
 def test_other_runs_take_back_good_news() -> None:

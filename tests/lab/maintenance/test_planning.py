@@ -160,9 +160,9 @@ def test_session_plans_the_same_although_a_worker_is_killed(tmp_path: Path, monk
     monkeypatch.setattr(Planning, "_watch", kills)
     session = Session.new(TINY, seed=3, path=tmp_path / "lab.hvlab")
     try:
+        session.start()
+        session.room_left().result(PATIENCE_SECONDS)  # This starts the process that calculates the first result.
         planning = session.plan_maintenance(SOON)
-        while session.work():
-            pass
         assert planning.answer.result(PATIENCE_SECONDS) == planning.forecast == expected
         assert planning.state == saved_world.snapshot(session._loop.world)
     finally:
