@@ -13,6 +13,7 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.settings import Unmovable
+from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.releases.profiles import Transport, capabilities
 from hvgui.cluster.results.assessment import Aspect, Rating
 from hvgui.cluster.results.maintenance_plan import (
@@ -239,12 +240,11 @@ class _Teller:
 
     def paused(self) -> Iterator[Finding]:
         """Tell of VMs that have no downtime because they aren't running, but that are stopped all the same."""
-        has_begun = any(one.steps for one in self._night.nodes)
-        stopped = {vm for turn in self._after.maintenance.turns for vm in turn.stopped} if has_begun else set()
+        paused = (vm for vm in self._cluster.vms.values() if vm.state is VmState.PAUSED)
+        stopped = {vm.id for vm in paused if self._after.vms.get(vm.id, vm).state is not VmState.PAUSED}
         if vms := sorted(stopped - self._watch.stops.keys()):
-            how = "saved" if self._choices.unmovable is Unmovable.SAVE else "stopped"
-            verb, it = ("is", "it") if len(vms) == 1 else ("are", "them")
-            text = f"{vm_names(self._cluster, vms)} {verb} {how} because only running VMs can move. Resume {it} first."
+            verb, its = ("is", "its node") if len(vms) == 1 else ("are", "their nodes")
+            text = f"{vm_names(self._cluster, vms)} {verb} paused, and {verb} stopped for the restart of {its}."
             nodes = tuple(dict.fromkeys(self._cluster.vms[vm].owner for vm in vms))
             ways = tuple(self._leaving_out(nodes))
             yield Finding(FindingKind.DOWNTIME, Rating.WARNING, text, ways, nodes, tuple(vms), subject="paused")

@@ -94,8 +94,15 @@ CASES: dict[str, tuple[Callable[[], ClusterRecord], dict[str, Any], FindingKind,
     "paused": (
         lambda: cluster_of(guest(0, 0, state=VmState.PAUSED), guest(1, 1)),
         {},
+        FindingKind.STOPS,
+        "VM00 can't leave NODE1 because it is paused",
+        ["Leave out NODE1"],
+    ),
+    "paused and not clustered": (
+        lambda: cluster_of(replace(guest(0, 0, state=VmState.PAUSED), highly_available=False), guest(1, 1)),
+        {},
         FindingKind.DOWNTIME,
-        "VM00 is stopped because only running VMs can move",
+        "VM00 is paused, and is stopped for the restart of its node",
         ["Leave out NODE1"],
     ),
     "not clustered": (
