@@ -98,6 +98,18 @@ class MaintenanceChoices(msgspec.Struct, frozen=True, kw_only=True, forbid_unkno
     """Whether drains also live-migrate the VMs that they would save because of their priority or move type."""
     stays_down: tuple[NodeId, ...] = ()
     """A simulated failure: these nodes don't come back from their restart."""
+    also_fails: tuple[NodeId, ...] = ()
+    """A simulated failure, as two nodes: when the first has shut down for its turn, the second crashes."""
+
+    @property
+    def has_failure(self) -> bool:
+        """Return whether a failure is simulated as part of the night."""
+        return bool(self.stays_down or self.also_fails)
+
+    @property
+    def without_failure(self) -> MaintenanceChoices:
+        """Return the same plan as it is meant to go."""
+        return msgspec.structs.replace(self, stays_down=(), also_fails=())
 
 
 class WayOut(msgspec.Struct, frozen=True):

@@ -122,6 +122,11 @@ def _in_nodes(cluster: Cluster, choices: MaintenanceChoices) -> Iterator[str]:
     for node in choices.stays_down:
         if node not in choices.nodes:
             yield f"{node_name(cluster, node)} can't stay down after its restart because it isn't part of the plan."
+    if pair := choices.also_fails:
+        if len(pair) != 2 or pair[0] == pair[1] or pair[1] not in cluster.nodes:
+            yield "A failure during maintenance needs two different nodes: one that restarts, and one that fails."
+        if pair[0] not in choices.nodes:
+            yield f"No node can fail while {node_name(cluster, pair[0])} restarts because it isn't part of the plan."
 
 
 def _in_vms(cluster: Cluster, choices: MaintenanceChoices) -> Iterator[str]:
@@ -175,6 +180,7 @@ def requests_of(cluster: Cluster, choices: MaintenanceChoices) -> tuple[Request,
         unmovable=choices.unmovable,
         protected=tuple(sorted(protected_vms(cluster, choices))),
         stays_down=choices.stays_down,
+        also_fails=choices.also_fails,
     )
     return (*_changes_of_settings(cluster, choices), maintenance)
 

@@ -50,6 +50,8 @@ from hvgui.requests.nodes.maintenance import USUAL_SPREAD
 
 MAX_OF_A_KIND = 3
 """More findings of one kind than this are told as one."""
+SIMULATED_FAILURE = "simulated failure"
+"""The subject of the finding that says so."""
 _QUARTER_HOUR_NS = 15 * MINUTE_NS
 _SHORT_SECONDS = 120.0
 """A shorter downtime is given to the second."""
@@ -95,6 +97,7 @@ def findings_of(choices: MaintenanceChoices, night: Night, watch: NightWatch, af
         *teller.afterward(),
         *_assumptions(watch.before),
         *_notes(watch.before, choices),
+        *_simulated_failure(watch.before, choices),
     )
     return with_runs(found, watch.before, choices, night, ())
 
@@ -142,8 +145,9 @@ class _Teller:
         if night.is_completed or any(self._after.vms[vm].owner in failed for vm in self._threatened):
             return
         ways = [*self._one_at_a_time()]
-        if choices.stays_down:
-            ways.insert(0, WayOut("Assume that it comes back", replace(choices, stays_down=())))
+        if choices.has_failure:
+            label = "Assume that no node fails" if choices.also_fails else "Assume that it comes back"
+            ways.insert(0, WayOut(label, choices.without_failure))
         elif failed:
             bound = [node for node in choices.nodes if bound_vms(cluster, node)]
             if choices.unmovable is Unmovable.STOP_PLAN:
@@ -368,7 +372,9 @@ class _Teller:
             at_once = min(choices.nodes_at_once, len(rest))
             then = f"{names} {'isn' if len(out) == 1 else 'aren'}'t {'upgraded' if choices.is_upgrade else 'patched'}."
             label = f"Leave out {names if len(out) == 1 else f'{len(out)} nodes'}"
-            yield WayOut(label, replace(choices, nodes=rest, nodes_at_once=at_once, stays_down=stays_down), then)
+            also_fails = choices.also_fails if set(choices.also_fails[:1]) <= set(rest) else ()
+            other = replace(choices, nodes=rest, nodes_at_once=at_once, stays_down=stays_down, also_fails=also_fails)
+            yield WayOut(label, other, then)
 
     def _allowing(self, vms: Sequence[VmId]) -> Iterator[WayOut]:
         if vms:
@@ -426,6 +432,18 @@ def _notes(cluster: Cluster, choices: MaintenanceChoices) -> Iterator[Finding]:
     if cluster.chaos.faults_per_hour:
         text = "Random failures are on, and are part of this forecast. Stop them to see the maintenance alone."
         yield Finding(FindingKind.NOTE, Rating.IN_PROGRESS, text, subject="random failures")
+
+
+def _simulated_failure(cluster: Cluster, choices: MaintenanceChoices) -> Iterator[Finding]:
+    """Tell that a risk is being tried, with the way back to the plan itself."""
+    told = [f"{node_name(cluster, node)} doesn't come back" for node in choices.stays_down]
+    if choices.also_fails:
+        first, other = (node_name(cluster, node) for node in choices.also_fails)
+        told.append(f"{other} fails when {first} has shut down")
+    if told:
+        text = f"This night includes a simulated failure: {list_names(told)}. Other risks and shortcuts aren't tried."
+        way = WayOut("Remove the failure", choices.without_failure)
+        yield Finding(FindingKind.NOTE, Rating.IN_PROGRESS, text, (way,), subject=SIMULATED_FAILURE)
 
 
 # Findings that depend on all runs

@@ -28,8 +28,10 @@ from hvgui.cluster.results.maintenance_plan import (
 from hvgui.engine.saving import saved_world
 from hvgui.engine.state.world import World
 from hvgui.lab.maintenance.choices import filled_in, plan_title, window_of
-from hvgui.lab.maintenance.findings import headline_of, is_removed, new_troubles, with_runs
+from hvgui.lab.maintenance.findings import SIMULATED_FAILURE, headline_of, is_removed, new_troubles, with_runs
 from hvgui.lab.maintenance.night import Job, Rounds, Tried, try_choices, try_seed, world_at_start
+from hvgui.lab.maintenance.risks import can_lose_of, with_risks
+from hvgui.lab.maintenance.shortening import with_shortcuts
 from hvgui.lab.messages.errors import LabError
 from hvgui.lab.what_if.trial import Pause
 from hvgui.lab.workers.process_pool import ProgressCallback, between_steps
@@ -45,9 +47,12 @@ PlanWatcher = Callable[[Stage, int, int], bool]
 """Called with the numbers of finished and total jobs of a stage. Returning False cancels planning."""
 
 _USUAL = MaintenanceChoices()
-_LATER_STAGES: dict[Stage, Callable[[Cluster, MaintenanceForecast], Rounds[MaintenanceForecast]]] = {}
 _SEED_STEP = 1_000_003
 """Neighboring seeds give neighboring VMs the same bursts of load, so the seeds are further apart than any VMs."""
+_LATER_STAGES: dict[Stage, Callable[[Cluster, MaintenanceForecast], Rounds[MaintenanceForecast]]] = {
+    Stage.RISKS: with_risks,
+    Stage.SHORTCUTS: with_shortcuts,
+}
 _NEEDS_A_WHOLE_NIGHT = (Stage.RANGE, Stage.SHORTCUTS)
 
 
@@ -98,11 +103,7 @@ class Planner:
     def plan(self, start: bytes, runs: int = RUNS, stages: Collection[Stage] = tuple(Stage)) -> MaintenanceForecast:
         """Calculate the stages, given the saved state at the window's start."""
         try:
-            self._report(Stage.FIRST_RUN, 0, 1)
-            with closing(self._workers(start, (partial(_first_run, choices=self._choices),))) as results:
-                tried, basis = next(results)[1]
-            forecast = self._publish(self._first_forecast(tried, basis))
-            self._report(Stage.FIRST_RUN, 1, 1)
+            tried, forecast = self._first_stage(start, with_band=Stage.RISKS in stages or Stage.SHORTCUTS in stages)
             for stage in (one for one in Stage if one in stages and one is not Stage.FIRST_RUN):
                 if stage in _NEEDS_A_WHOLE_NIGHT and not forecast.night.is_completed:
                     pass
@@ -110,16 +111,28 @@ class Planner:
                     forecast = self._drive(stage, start, _with_ways_out(forecast, tried.findings))
                 elif stage is Stage.RANGE:
                     forecast = self._with_range(forecast, start, runs)
-                elif stage in _LATER_STAGES:
-                    forecast = self._drive(stage, start, _LATER_STAGES[stage](self._cluster, forecast))
                 else:
-                    continue
+                    forecast = self._drive(stage, start, _LATER_STAGES[stage](self._cluster, forecast))
                 forecast = self._publish(replace(forecast, stages=(*forecast.stages, stage)))
         except PlanCanceledError:
             if self.forecast is None:
                 raise
             return self.forecast
         return forecast
+
+    def _first_stage(self, start: bytes, *, with_band: bool) -> tuple[Tried, MaintenanceForecast]:
+        """What can be lost is calculated beside the night, which is shown without waiting for it."""
+        jobs: list[Job] = [partial(_first_run, choices=self._choices)]
+        jobs += [partial(can_lose_of, choices=self._choices)] * with_band
+        found: dict[int, Any] = {}
+        self._report(Stage.FIRST_RUN, 0, len(jobs))
+        with closing(self._workers(start, jobs)) as results:
+            for number, result in results:
+                found[number] = result
+                if 0 in found:
+                    forecast = self._publish(replace(self._first_forecast(*found[0]), can_lose=found.get(1, ())))
+                self._report(Stage.FIRST_RUN, len(found), len(jobs))
+        return found[0][0], forecast
 
     def _first_forecast(self, tried: Tried, basis: str) -> MaintenanceForecast:
         start_ns, end_ns = window_of(self._choices)
@@ -179,7 +192,7 @@ class Planner:
 
 def _is_uncertain(finding: Finding) -> bool:
     """Return whether its ways out have to be tried. A longer window doesn't change the night."""
-    return finding.kind is not FindingKind.TOO_LONG
+    return finding.kind is not FindingKind.TOO_LONG and finding.subject != SIMULATED_FAILURE
 
 
 def _with_ways_out(forecast: MaintenanceForecast, candidates: Sequence[Finding]) -> Rounds[MaintenanceForecast]:

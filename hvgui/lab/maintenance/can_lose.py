@@ -1,0 +1,240 @@
+"""How many nodes a cluster could still lose: at one moment, and throughout a night of maintenance.
+
+Nothing is judged here a second time. Each loss is answered by `SpareCapacity`, as in the assessment, so capacity,
+quorum and the pool all count, and one node can be lost exactly if the cluster has N-1 capacity.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from itertools import combinations, islice
+
+import msgspec
+import numpy as np
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.events import Event
+from hvgui.cluster.results.assessment import Rating
+from hvgui.cluster.results.maintenance_plan import CanLose, format_time_of_day
+from hvgui.cluster.rules.pool_health import Loss, outlook, present_outage, why_unhealthy
+from hvgui.cluster.rules.quorum import quorum_status
+from hvgui.cluster.values.ids import NodeId
+from hvgui.cluster.values.units import nanoseconds
+from hvgui.engine.state.world import Silent, World
+from hvgui.requests.checks.n_minus_1 import MAX_PLACED, SpareCapacity, memory_doubt, offline_then, surely_fit
+
+MAX_PAIRS = 150
+"""Pairs of nodes that are evaluated one by one for a moment. If more are in doubt, only one node is promised."""
+_PLACED_FOR_PAIRS = 500
+"""VMs that are placed one by one for these pairs. A night has a few moments for each node, so this has to be quick."""
+_AGAIN_SECONDS = 1800
+"""Dynamic Memory and load balancing change the room on the nodes, so a longer time is evaluated again."""
+
+
+class Tolerance(msgspec.Struct, frozen=True):
+    """How many nodes may fail at once, in any combination."""
+
+    nodes: int | None
+    """0, 1 or 2; more aren't checked. None: unknown."""
+    why: str
+    """A sentence on what sets the limit."""
+
+    @property
+    def rank(self) -> float:
+        """Return the key that sorts the worst first. What is unknown may be as bad as nothing."""
+        return 0.5 if self.nodes is None else self.nodes
+
+
+def tolerance(cluster: Cluster) -> Tolerance:
+    """Return how many nodes may fail now, with quorum, all volumes and all running clustered VMs remaining."""
+    spare, up = SpareCapacity(cluster), [node.id for node in cluster.nodes.values() if node.is_up]
+    if not up:
+        return Tolerance(0, "No node is up.")
+    if spare.is_unsettled:
+        return Tolerance(None, "Clustered VMs are waiting for a node, or are on one that has left the cluster.")
+    doubt = ""
+    for node in up:
+        result = spare.without((node,))
+        if result.answer == "no":
+            return Tolerance(0, _limit(cluster, (node,), result.why))
+        if result.answer == "unknown":
+            doubt = doubt or f"It isn't known whether {cluster.nodes[node].name} can fail: {result.why}."
+    if unknown_memory := memory_doubt(cluster):
+        doubt = f"It isn't known whether a node can fail: {unknown_memory}."
+    if doubt := doubt or cluster.pool_doubt:
+        return Tolerance(None, doubt)
+    return _of_pairs(spare, up)
+
+
+def _of_pairs(spare: SpareCapacity, up: list[NodeId]) -> Tolerance:
+    """Return the tolerance of a cluster in which any one node can fail."""
+    cluster, one = spare.cluster, "Any one node can fail."
+    spare.placed = MAX_PLACED - _PLACED_FOR_PAIRS
+    pairs, is_unknown = _doubtful_pairs(spare, up), False
+    for pair in islice(pairs, MAX_PAIRS):
+        result = spare.without(pair)
+        if result.answer == "no":
+            return Tolerance(1, f"{one} {_limit(cluster, pair, result.why)}")
+        is_unknown = is_unknown or result.answer == "unknown"
+    if is_unknown or next(pairs, None) is not None:
+        return Tolerance(1, f"{one} It isn't known whether any two can.")
+    return Tolerance(2, "Any two nodes can fail at once. More weren't checked.")
+
+
+def _doubtful_pairs(spare: SpareCapacity, up: list[NodeId]) -> Iterator[tuple[NodeId, NodeId]]:
+    """Return the pairs of nodes whose loss isn't certain to be sustained, those with the most memory in use first."""
+    cluster = spare.cluster
+    quorum = quorum_status(cluster)
+    # The witness may be lost together with two nodes.
+    has_votes = len(quorum.active) == len(up) and quorum.tally.spare >= 2 + quorum.has_witness
+    is_pool_safe = has_votes and not (cluster.pool.exists and any(outlook(cluster, Loss.TWO_NODES).values()))
+    certain = _with_room_for_any_two(spare, up) if is_pool_safe else set()
+    pairs = (pair for pair in combinations(up, 2) if not certain.issuperset(pair))
+    return iter(sorted(pairs, key=lambda pair: -sum(map(cluster.assigned_bytes_on, pair))))
+
+
+def _with_room_for_any_two(spare: SpareCapacity, up: list[NodeId]) -> set[NodeId]:
+    """Return nodes of which any two are certain to find room for their VMs, without looking at each pair.
+
+    Two made-up nodes that are as demanding as any of these in every respect must fit without the two roomiest hosts.
+    """
+    every_host = (1 << len(spare.hosts)) - 1
+    of_nodes = {node: spare.needs_of(spare.failing_over_from(node)) for node in up}
+    free_to_move = {node: needs for node, (needs, able) in of_nodes.items() if able & every_host == every_host}
+    if not free_to_move or len(spare.hosts) <= 2:
+        return set()
+    most = np.zeros((max(map(len, free_to_move.values())), 3))
+    for needs in free_to_move.values():
+        most[: len(needs)] = np.maximum(most[: len(needs)], np.sort(needs, axis=0)[::-1])
+    room = spare.room[spare.room[:, 0].argsort()[:-2]]
+    room[:, 1:] = spare.room[:, 1:].min(axis=0)
+    return set(free_to_move) if surely_fit(np.vstack((most, most)), room) else set()
+
+
+def _limit(cluster: Cluster, nodes: tuple[NodeId, ...], why: str) -> str:
+    """Return the sentence on a loss that the cluster can't sustain."""
+    names = " and ".join(cluster.nodes[node].name for node in nodes)
+    offline = offline_then(cluster, nodes) if why.endswith("offline") else ()
+    lacks = why_unhealthy(cluster, offline[0]) if offline else ""
+    return f"If {names} {'fails' if len(nodes) == 1 else 'fail'}, {why}{f', because {lacks}' if lacks else ''}."
+
+
+class CanLoseWatcher(Silent):
+    """Follows a night as its sink, and evaluates the cluster whenever its nodes, its votes or its pool change.
+
+    In between, VMs move, and a drain goes on taking room while the VMs of a failed node wait for their restart. Each
+    time therefore gets the worse of its beginning and its end.
+    """
+
+    every_seconds = _AGAIN_SECONDS
+
+    def __init__(self, world: World) -> None:
+        self._world = world
+        self._band: list[CanLose] = []
+        self._has_news = False
+        self._due_ns = 0
+        self._seen: tuple[object, ...] = ()
+        self._begin()
+
+    def event(self, event: Event) -> None:
+        self._has_news = self._has_news or event.vm is None
+
+    def look(self) -> None:
+        """Note what has changed. Call it after everything that happens."""
+        world, cluster = self._world, self._world.cluster
+        if world.finishing:
+            return
+        is_due = False
+        if world.now_ns >= self._due_ns:
+            self._due_ns, is_due = world.now_ns + nanoseconds(_AGAIN_SECONDS), self._has_other_room()
+        seen = (cluster.maintenance, cluster.pool, _is_failing_over(world))
+        if not (self._has_news or is_due or any(now is not was for now, was in zip(seen, self._seen, strict=True))):
+            return
+        self._has_news, self._seen = False, seen
+        if is_due or _situation(world) != self._situation:
+            self._end()
+            self._begin()
+
+    def band(self) -> tuple[CanLose, ...]:
+        """End the watch, and return what could be lost at each time since it began."""
+        self._end()
+        return tuple(self._band)
+
+    def _begin(self) -> None:
+        world, cluster = self._world, self._world.cluster
+        self._since_ns, self._situation = world.now_ns, _situation(world)
+        self._seen = (cluster.maintenance, cluster.pool, _is_failing_over(world))
+        self._due_ns = world.now_ns + nanoseconds(_AGAIN_SECONDS)
+        self._at_first = cluster.fork()
+        self._was_failing_over = bool(world.missing)
+
+    def _end(self) -> None:
+        now_ns, first = self._world.now_ns, self._at_first
+        if now_ns == self._since_ns:
+            return
+        if self._was_failing_over:
+            found = Tolerance(None, "The cluster hasn't yet reacted to the failure of a node.")
+        else:
+            found = tolerance(first)
+            last = None if found.nodes == 0 else self._at_last()
+            if last is not None and (then := tolerance(last)).rank < found.rank:
+                found = replace(then, why=f"By {format_time_of_day(now_ns)}: {then.why}")
+        new = _stretch(self._since_ns, now_ns, found, is_running=first.maintenance.present is not None)
+        if self._band and replace(self._band[-1], start_ns=new.start_ns, end_ns=now_ns) == new:
+            new = replace(new, start_ns=self._band.pop().start_ns)
+        self._band.append(new)
+
+    def _has_other_room(self) -> bool:
+        first, now = self._at_first, self._world.cluster
+        return any(first.free_bytes_on(node) != now.free_bytes_on(node) for node in first.nodes)
+
+    def _at_last(self) -> Cluster | None:
+        """Return the cluster just before the present change: its VMs are as they are now, and all else as it was.
+
+        None: no VM has changed, or a failure has just changed them.
+        """
+        first, now = self._at_first, self._world.cluster
+        if not self._has_other_room() or _is_failing_over(self._world):
+            return None
+        last = now.fork()
+        for records in (first.nodes, first.luns, first.volumes):
+            for record in records.values():
+                last.put(record)
+        # The next step has already begun to move or to start VMs.
+        for task in now.tasks.values():
+            if task.asked_ns == self._world.now_ns:
+                last.end_task(task.id)
+        for node in (one for one in first.nodes.values() if not one.is_up):
+            for vm in now.vms_on(node.id):
+                last.put(first.vms[vm])
+        last.put(first.pool)
+        last.put(first.quorum)
+        return last
+
+
+def _is_failing_over(world: World) -> bool:
+    return bool(world.missing or world.lost)
+
+
+def _situation(world: World) -> object:
+    """Return everything that the tolerance depends on, except for where the VMs are."""
+    cluster = world.cluster
+    return (
+        [(node.is_up, node.takes_vms, node.has_vote) for node in cluster.nodes.values()],
+        cluster.quorum,
+        {(one.node, one.drive) for volume in cluster.pool.volumes for one in volume.repairs},
+        present_outage(cluster),
+        (bool(world.missing), bool(world.lost), cluster.maintenance.present is None),
+    )
+
+
+def _stretch(start_ns: int, end_ns: int, found: Tolerance, *, is_running: bool) -> CanLose:
+    """Return a part of the band. While maintenance is in progress, the nodes are counted besides its own."""
+    if found.nodes is None:
+        return CanLose(start_ns, end_ns, None, "unknown", Rating.UNKNOWN, found.why)
+    if not found.nodes:
+        return CanLose(start_ns, end_ns, 0, "nothing", Rating.BAD, found.why)
+    label = f"{found.nodes}{' more' if is_running else ''} {'node' if found.nodes == 1 else 'nodes'}"
+    rating = Rating.WARNING if is_running and found.nodes == 1 else Rating.GOOD
+    return CanLose(start_ns, end_ns, found.nodes, label, rating, found.why)

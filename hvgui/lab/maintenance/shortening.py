@@ -1,0 +1,353 @@
+"""Make it shorter: tries other choices for a night of maintenance, and offers those that save time, with their price.
+
+Each is simulated exactly as planning with it would be, so the minutes that it saves are those that a user then sees.
+"""
+
+from __future__ import annotations
+
+import enum
+from collections.abc import Iterator, Mapping, Sequence
+from functools import partial
+
+import msgspec
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.pool import RepairSpeed
+from hvgui.cluster.releases.profiles import Transport, capabilities
+from hvgui.cluster.results.assessment import Rating
+from hvgui.cluster.results.maintenance_plan import (
+    MINUTE_NS,
+    CanLose,
+    Finding,
+    FindingKind,
+    MaintenanceChoices,
+    MaintenanceForecast,
+    Night,
+    NightStep,
+    Shortcut,
+    WayOut,
+    format_minutes,
+)
+from hvgui.cluster.rules.live_migration import transport_of
+from hvgui.cluster.rules.pool_capacity import REPAIR_SPEED_FROM
+from hvgui.cluster.values.names import list_names
+from hvgui.cluster.values.units import format_seconds, nanoseconds
+from hvgui.lab.maintenance.choices import usual_order
+from hvgui.lab.maintenance.findings import new_troubles
+from hvgui.lab.maintenance.night import Rounds, Tried, try_choices, try_seed
+from hvgui.lab.maintenance.risks import can_lose_of
+from hvgui.requests.checks.migration_checks import live_migration_limit
+
+NOTICEABLE_SECONDS, NOTICEABLE_SHARE = 120.0, 0.01
+"""A shortcut saves at least this time, and this share of the night."""
+MAX_SIMULTANEOUS = 8
+_SMB_BYTES_PER_SECOND = 10e9 / 8
+"""Slower adapters are taken to lack RDMA, on which the simulated speed of SMB rests."""
+_CERTAIN_SHARE, _CHECKED_SEEDS = 0.08, 2
+"""A saving of less than this share of the night has to show with this many other seeds too."""
+_FULLER = 0.05
+_LONGER_BLACKOUT = 1.5
+_MAX_WAYS_OUT = 2
+_INTERRUPTS = (FindingKind.DOWNTIME, FindingKind.CLIENTS)
+_Band = tuple[CanLose, ...]
+
+
+class _Lever(enum.Enum):
+    """What a shortcut changes. The mildest comes first."""
+
+    ORDER = enum.auto()
+    SIMULTANEOUS = enum.auto()
+    TRANSPORT = enum.auto()
+    REPAIR_SPEED = enum.auto()
+    REPAIR_MEANWHILE = enum.auto()
+    STAY = enum.auto()
+    AT_ONCE = enum.auto()
+
+
+_SETTINGS = frozenset((_Lever.SIMULTANEOUS, _Lever.TRANSPORT, _Lever.REPAIR_SPEED))
+"""They stay changed after the night, and don't affect which nodes are out or where the VMs are meanwhile."""
+_DRASTIC = frozenset((_Lever.STAY, _Lever.AT_ONCE))
+"""They change what the cluster can lose."""
+
+
+class _Idea(msgspec.Struct, frozen=True):
+    """Other choices to try."""
+
+    levers: frozenset[_Lever]
+    label: str
+    phrase: str
+    """The subject of a sentence, in lower case: `migrating with SMB`."""
+    choices: MaintenanceChoices
+    prices: tuple[str, ...] = ()
+    """Sentences on what it costs that a simulation doesn't show."""
+
+    @property
+    def subject(self) -> str:
+        """Return the phrase as the start of a sentence."""
+        return f"{self.phrase[:1].upper()}{self.phrase[1:]}"
+
+
+def with_shortcuts(cluster: Cluster, forecast: MaintenanceForecast) -> Rounds[MaintenanceForecast]:
+    """Add the shortcuts of a night that completes, and what was tried in vain."""
+    if forecast.choices.has_failure:
+        return forecast
+    judge = _Judge(forecast)
+    ideas, in_vain = list(_ideas(cluster, forecast)), list(_not_worth_trying(forecast.night))
+    yield from judge.simulate(ideas)
+    helpful: list[_Idea] = []
+    for lever in _Lever:
+        if of_lever := [one for one in ideas if lever in one.levers]:
+            if (best := judge.best_of(of_lever)) is not None:
+                helpful.append(best)
+            else:
+                in_vain.append(judge.why_not(max(of_lever, key=judge.saved)))
+    for one in (yield from judge.lucky(helpful)):
+        helpful.remove(one)
+        in_vain.append(f"{one.subject} saves {judge.saving(one)} in this run, but not in others.")
+    combinations = _combinations(forecast.choices, helpful)
+    yield from judge.simulate(combinations)
+    for one in combinations:
+        best = max((part for part in helpful if part.levers < one.levers), key=judge.saved)
+        if judge.objection(one):
+            in_vain.append(judge.why_not(one))
+        elif judge.saved(one) < judge.saved(best) + judge.noticeable_seconds:
+            in_vain.append(f"{one.subject} isn't noticeably quicker than {best.phrase} alone.")
+        else:
+            helpful.append(one)
+    risky = [one for one in helpful if not one.levers <= _SETTINGS]
+    bands = yield [partial(can_lose_of, choices=one.choices) for one in risky]
+    band_of = {one.choices: band for one, band in zip(risky, bands, strict=True)}
+    shortcuts = [judge.shortcut(one, band_of.get(one.choices)) for one in helpful]
+    return replace(
+        forecast,
+        shortcuts=tuple(sorted(shortcuts, key=lambda one: -one.saved_seconds)),
+        tried_in_vain=tuple(in_vain),
+        findings=tuple(judge.with_ways_to_fit(one, shortcuts) for one in forecast.findings),
+    )
+
+
+# What to try
+
+
+def _ideas(cluster: Cluster, forecast: MaintenanceForecast) -> Iterator[_Idea]:
+    """Return what the cluster's release and hardware allow. Of the values for one lever, the milder comes first."""
+    choices, night = forecast.choices, forecast.night
+    if _matters(night, NightStep.DRAIN, NightStep.MOVE_BACK):
+        yield from _of_order(cluster, choices)
+        yield from _of_migrations(cluster, choices)
+    if _matters(night, NightStep.REPAIR):
+        yield from _of_repairs(cluster, choices)
+    if _matters(night, NightStep.DRAIN, NightStep.MOVE_BACK) and choices.moves_back:
+        price = "VMs stay where the drains have put them, so balance the load afterward."
+        yield _idea(
+            _Lever.STAY, "Don't move VMs back", "not moving VMs back", replace(choices, moves_back=False), price
+        )
+    if choices.nodes_at_once == 1 and len(choices.nodes) > 1:
+        yield _idea(_Lever.AT_ONCE, "Take 2 at once", "taking two nodes at once", replace(choices, nodes_at_once=2))
+
+
+def _idea(lever: _Lever, label: str, phrase: str, choices: MaintenanceChoices, *prices: str) -> _Idea:
+    return _Idea(frozenset((lever,)), label, phrase, choices, prices)
+
+
+def _seconds_of(night: Night, *steps: NightStep) -> float:
+    return sum(node.seconds_of(step) for node in night.nodes for step in steps)
+
+
+def _noticeable_seconds(night: Night) -> float:
+    return max(NOTICEABLE_SECONDS, NOTICEABLE_SHARE * night.seconds)
+
+
+def _matters(night: Night, *steps: NightStep) -> bool:
+    return _seconds_of(night, *steps) >= _noticeable_seconds(night)
+
+
+def _not_worth_trying(night: Night) -> Iterator[str]:
+    """Return sentences on the steps that are too short for any setting to matter."""
+    of_steps = {"Moving VMs": (NightStep.DRAIN, NightStep.MOVE_BACK), "Storage repair": (NightStep.REPAIR,)}
+    for what, steps in of_steps.items():
+        if (seconds := _seconds_of(night, *steps)) and not _matters(night, *steps):
+            yield f"{what} takes only {format_minutes(seconds)} in all, so there is little to save."
+
+
+def _of_order(cluster: Cluster, choices: MaintenanceChoices) -> Iterator[_Idea]:
+    usual = usual_order(cluster, is_upgrade=choices.is_upgrade)
+    fewest = (*(node for node in usual if node in choices.nodes), *(n for n in choices.nodes if n not in usual))
+    for nodes, word in ((fewest, "fewest"), (fewest[::-1], "most")):
+        if nodes != choices.nodes:
+            phrase = f"taking the nodes with the {word} VMs first"
+            yield _idea(_Lever.ORDER, "Change the order", phrase, replace(choices, nodes=nodes))
+
+
+def _of_migrations(cluster: Cluster, choices: MaintenanceChoices) -> Iterator[_Idea]:
+    if not capabilities(cluster.profile).functional_level:
+        return
+    now = choices.simultaneous_migrations or min(live_migration_limit(cluster, node) for node in choices.nodes)
+    for count in (2 * now, 4 * now):
+        if count <= MAX_SIMULTANEOUS:
+            other = replace(choices, simultaneous_migrations=count)
+            yield _idea(_Lever.SIMULTANEOUS, f"Migrate {count} at once", f"migrating {count} VMs at once", other)
+    transport = choices.transport or transport_of(cluster)
+    if transport is not Transport.COMPRESSION:
+        other = replace(choices, transport=Transport.COMPRESSION)
+        yield _idea(_Lever.TRANSPORT, "Use compression", "migrating with compression", other)
+    fast = {node for (node, _), link in cluster.links.items() if link.bytes_per_second >= _SMB_BYTES_PER_SECOND}
+    if transport is not Transport.SMB and fast.issuperset(choices.nodes):
+        price = "SMB is only this fast with RDMA adapters, and the lab doesn't know whether the nodes have them."
+        yield _idea(_Lever.TRANSPORT, "Use SMB", "migrating with SMB", replace(choices, transport=Transport.SMB), price)
+
+
+def _of_repairs(cluster: Cluster, choices: MaintenanceChoices) -> Iterator[_Idea]:
+    now = choices.repair_speed or cluster.pool.repair_speed
+    for speed in (RepairSpeed.HIGH, RepairSpeed.VERY_HIGH):
+        if cluster.profile.functional_level >= REPAIR_SPEED_FROM and speed.queue_depth > now.queue_depth:
+            other, price = replace(choices, repair_speed=speed), "VMs have slower storage during repairs."
+            yield _idea(_Lever.REPAIR_SPEED, f"Use {speed.value}", f"{speed.value} repair speed", other, price)
+    if choices.waits_for_repair and choices.moves_back:
+        other, phrase = replace(choices, waits_for_repair=False), "moving VMs back during the repair"
+        yield _idea(_Lever.REPAIR_MEANWHILE, "Move back sooner", phrase, other)
+
+
+def _combinations(choices: MaintenanceChoices, helpful: Sequence[_Idea]) -> list[_Idea]:
+    """Return the helpful ideas together: those that work with any hardware and cost no safety, and all."""
+    staying = any(_Lever.STAY in one.levers for one in helpful)
+    mild = [one for one in helpful if not one.levers & _DRASTIC and one.choices.transport is choices.transport]
+    every = [one for one in helpful if not (staying and _Lever.REPAIR_MEANWHILE in one.levers)]
+    return [_together(choices, parts) for parts in ([mild] if mild == every else [mild, every]) if len(parts) > 1]
+
+
+def _together(choices: MaintenanceChoices, parts: Sequence[_Idea]) -> _Idea:
+    changed = {
+        name: value
+        for one in parts
+        for name, value in msgspec.structs.asdict(one.choices).items()
+        if value != getattr(choices, name)
+    }
+    return _Idea(
+        frozenset(lever for one in parts for lever in one.levers),
+        "Use both" if len(parts) == 2 else f"Use all {len(parts)}",
+        f"the combination of {list_names([one.phrase for one in parts], len(parts))}",
+        replace(choices, **changed),
+        tuple(price for one in parts for price in one.prices),
+    )
+
+
+# What it's worth
+
+
+class _Judge:
+    """Compares the nights of other choices with that of a forecast."""
+
+    def __init__(self, forecast: MaintenanceForecast) -> None:
+        self._forecast, self._night = forecast, forecast.night
+        self._tried: dict[MaintenanceChoices, Tried] = {}
+        self.noticeable_seconds = _noticeable_seconds(forecast.night)
+
+    def simulate(self, ideas: Sequence[_Idea]) -> Rounds[None]:
+        """Calculate the nights of some ideas."""
+        results = yield [partial(try_choices, choices=one.choices) for one in ideas]
+        self._tried.update(zip((one.choices for one in ideas), results, strict=True))
+
+    def lucky(self, ideas: Sequence[_Idea]) -> Rounds[list[_Idea]]:
+        """Return the ideas whose small saving is chance: any change makes migrations meet other peaks of load."""
+        runs = [one for one in self._forecast.other_runs if not one.stopped][:_CHECKED_SEEDS]
+        small = [one for one in ideas if self.saved(one) < _CERTAIN_SHARE * self._night.seconds]
+        pairs = [(idea, run) for idea in small for run in runs]
+        results = yield [partial(try_seed, choices=idea.choices, seed=run.seed) for idea, run in pairs]
+        enough_ns = nanoseconds(self.noticeable_seconds / 2)
+        tried = zip(pairs, results, strict=True)
+        failed = [idea for (idea, run), then in tried if then.stopped or run.end_ns - then.end_ns < enough_ns]
+        return [one for one in small if one in failed]
+
+    def saving(self, idea: _Idea) -> str:
+        """Return the time that it saves or costs, as text."""
+        return format_minutes(abs(self.saved(idea)))
+
+    def saved(self, idea: _Idea) -> float:
+        """Return how many seconds shorter its night is, in whole minutes as a clock shows the two ends."""
+        return 60.0 * (self._night.end_ns // MINUTE_NS - self._tried[idea.choices].night.end_ns // MINUTE_NS)
+
+    def objection(self, idea: _Idea) -> str:
+        """Return why no saving would justify it, in whole sentences. Empty: there is no such reason."""
+        too_bad = (one for one in self._new_troubles(idea) if one.rating is Rating.BAD or one.kind in _INTERRUPTS)
+        return self._tried[idea.choices].night.stopped or next((one.text for one in too_bad), "")
+
+    def best_of(self, ideas: Sequence[_Idea]) -> _Idea | None:
+        """Return the mildest idea that isn't noticeably slower than another one. None: none helps."""
+        good = [one for one in ideas if not self.objection(one) and self.saved(one) >= self.noticeable_seconds]
+        most = max(map(self.saved, good), default=0.0)
+        return next((one for one in good if self.saved(one) > most - self.noticeable_seconds), None)
+
+    def why_not(self, idea: _Idea) -> str:
+        """Return the sentences on an idea that isn't offered."""
+        night, saved = self._tried[idea.choices].night, self.saved(idea)
+        if night.stopped:
+            return f"{idea.subject} doesn't work. {night.stopped}"
+        if saved <= 0:
+            return f"{idea.subject} {f'takes {self.saving(idea)} longer' if saved else 'saves no time'}."
+        if objection := self.objection(idea):
+            return f"{idea.subject} saves {self.saving(idea)}, but the night goes worse. {objection}"
+        return f"{idea.subject} saves only {self.saving(idea)}."
+
+    def shortcut(self, idea: _Idea, band: _Band | None) -> Shortcut:
+        """Return an idea as it's offered. `band`: what can be lost with it, if that may differ."""
+        night, saves = self._tried[idea.choices].night, self.saving(idea)
+        text = f"{idea.subject} saves {saves}."
+        if idea.levers == {_Lever.REPAIR_SPEED}:
+            before, after = (format_minutes(_seconds_of(one, NightStep.REPAIR)) for one in (self._night, night))
+            text += f" Storage repair takes {after} instead of {before}."
+        price = " ".join((*self._prices(idea, band), *idea.prices))
+        stays = "The cluster keeps the new settings afterward." if idea.levers & _SETTINGS else ""
+        effect = " ".join(
+            filter(None, (f"Done at {self._forecast.clock(night.end_ns)}, {saves} earlier.", price, stays))
+        )
+        way = WayOut(idea.label, idea.choices, effect)
+        return Shortcut(f"{text} {price}".rstrip(), way, self.saved(idea))
+
+    def with_ways_to_fit(self, finding: Finding, shortcuts: Sequence[Shortcut]) -> Finding:
+        """Return a finding, with the first shortcuts that end within the window if that is its subject."""
+        if finding.kind is not FindingKind.TOO_LONG:
+            return finding
+        forecast = self._forecast
+        ends: Mapping[WayOut, int] = {one.way: self._tried[one.way.choices].night.end_ns for one in shortcuts}
+        # With other seeds, their nights will be longer by about as much as this one is.
+        spread_ns = 0 if forecast.end_range_ns is None else forecast.end_range_ns[1] - self._night.end_ns
+        ways = [way for way, end_ns in ends.items() if end_ns + spread_ns <= forecast.end_ns]
+        if not ways and self._night.end_ns > forecast.end_ns:
+            tight = (way for way, end_ns in ends.items() if end_ns <= forecast.end_ns)
+            ways = [replace(way, effect=f"{way.effect} Some runs may still end after the window.") for way in tight]
+        return replace(finding, ways_out=(*ways[:_MAX_WAYS_OUT], *finding.ways_out))
+
+    def _new_troubles(self, idea: _Idea) -> list[Finding]:
+        found = new_troubles(self._forecast.findings, self._tried[idea.choices].findings)
+        return [one for one in found if one.kind is not FindingKind.TOO_LONG]
+
+    def _prices(self, idea: _Idea, band: _Band | None) -> Iterator[str]:
+        """Return the sentences on what is worse in its night."""
+        night = self._tried[idea.choices].night
+        least = _least(band or ())
+        if least < _least(self._forecast.can_lose) or (least == 0 and _Lever.AT_ONCE in idea.levers):
+            what = "nothing" if least == 0 else "only one more node"
+            unknown = "At times, it isn't known whether the cluster can lose a node."
+            yield unknown if 0 < least < 1 else f"At times, the cluster can lose {what}."
+        troubles = self._new_troubles(idea)
+        yield from (one.text for one in troubles[:1])
+        if troubles[1:]:
+            yield (
+                "There is one more warning." if len(troubles) == 2 else f"There are {len(troubles) - 1} more warnings."
+            )
+        if night.fullest_share > self._night.fullest_share + _FULLER:
+            yield f"The fullest node uses {100 * night.fullest_share:.0f} % of its memory."
+        before, after = _longest_blackout(self._night), _longest_blackout(night)
+        if after > max(1.0, _LONGER_BLACKOUT * before):
+            yield f"The longest blackout is {format_seconds(after)}."
+
+
+def _longest_blackout(night: Night) -> float:
+    return max((vm.longest_blackout_seconds for vm in night.vms), default=0.0)
+
+
+def _least(band: _Band) -> float:
+    """Return the fewest nodes that can be lost at any time. Unknown counts as between none and one."""
+    return min((0.5 if one.nodes is None else one.nodes for one in band), default=2)
