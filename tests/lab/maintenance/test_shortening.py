@@ -50,7 +50,7 @@ def everything_said(forecast: MaintenanceForecast) -> str:
 
 
 def test_each_shortcut_saves_what_planning_again_shows() -> None:
-    record = evenly(5, 3, gigabytes=4)
+    record = evenly(5, 2, gigabits=0.2, gigabytes=4)
     forecast = planned(record)
     assert set(texts(forecast)) >= {"Take 2 at once", "Don't move VMs back"}
     for shortcut in forecast.shortcuts:
@@ -125,7 +125,7 @@ def test_shortcut_that_fits_is_the_way_out_of_a_short_window() -> None:
 
 
 def test_small_saving_is_dropped_when_other_seeds_lack_it() -> None:
-    record = evenly(5, 3, gigabytes=4)
+    record = evenly(5, 2, gigabits=0.2, gigabytes=4)
     forecast = planned(record, runs=2, install_seconds=3600.0)
     assert "Don't move VMs back" in texts(forecast)
     world, (other,) = new_world(record, 1), forecast.other_runs
