@@ -329,7 +329,7 @@ class _ChartBuilder:
             x, y = int(place) + 0.5, top
             for caption in captions:
                 if caption.left - 2 <= x <= caption.left + caption.width + 2 and top < caption.y < bottom:
-                    if caption.y - half > y:
+                    if caption.y - half > y + 4:
                         runs.append(((x, y), (x, caption.y - half)))
                     y = max(y, caption.y + half)
             runs.append(((x, y), (x, bottom)))
@@ -437,7 +437,8 @@ class _ChartBuilder:
         if row.vms_interrupted:
             lines.append(f"VMs interrupted: {row.vms_interrupted:,}")
         if real is not None:
-            lines.append(f"Actual: {self._times(real.steps[0].start_ns, _end_of(real))}, {real.result.title.lower()}")
+            ending = {NodeResult.DONE: "", NodeResult.FAILED: ", then it failed"}.get(real.result, ", incomplete")
+            lines.append(f"Actual: {self._times(real.steps[0].start_ns, _end_of(real))}{ending}")
         if row.result is not NodeResult.DONE and self._night.stopped:
             lines.append(self._night.stopped)
         return "\n".join(lines)

@@ -7,6 +7,7 @@ from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
+from hvgui import __version__
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.settings import Unmovable
 from hvgui.cluster.records.vm_settings import MoveType
@@ -19,6 +20,7 @@ from hvgui.cluster.results.maintenance_plan import (
     NodeNight,
     NodeResult,
     Stage,
+    StepSpan,
     format_day_and_time,
     format_minutes,
 )
@@ -29,9 +31,10 @@ from hvgui.cluster.rules.live_migration import (
     transport_of,
 )
 from hvgui.cluster.values.names import list_names
-from hvgui.cluster.values.units import format_seconds, in_seconds
+from hvgui.cluster.values.units import format_seconds, in_seconds, nanoseconds
 from hvgui.exchange.reports.maintenance_chart import CHART_COLORS, ChartBox, ChartCaption, ChartPath, night_chart
 from hvgui.exchange.reports.rendering import render
+from hvgui.exchange.runbook.transcript import NIGHT_COLUMNS, RealNight
 from hvgui.requests.core.problems import vm_names
 from hvgui.requests.core.request import node_name
 
@@ -49,8 +52,8 @@ _SIGNS = {
 }
 _TRANSPORTS = {Transport.TCP_IP: "TCP/IP", Transport.COMPRESSION: "Compression", Transport.SMB: "SMB"}
 _UNMOVABLE = {
-    Unmovable.SHUT_DOWN: "Are shut down, and start again with their node",
-    Unmovable.SAVE: "Are saved, and start again with their node",
+    Unmovable.SHUT_DOWN: "Shut down, then started again",
+    Unmovable.SAVE: "Saved, then started again",
     Unmovable.STOP_PLAN: "Stop the maintenance",
 }
 
@@ -65,8 +68,15 @@ class ScheduleRow(NamedTuple):
     duration: str
 
 
-def maintenance_report(forecast: MaintenanceForecast, cluster: Cluster, *, lab_name: str = "") -> str:
-    """Return the HTML file. `cluster` is the one that the plan was made for, before any of its changes."""
+def maintenance_report(
+    forecast: MaintenanceForecast, cluster: Cluster, *, lab_name: str = "", night: RealNight | None = None
+) -> str:
+    """Return the HTML file.
+
+    `cluster` is the one that the plan was made for, before any of its changes. `night` is from the transcript of the
+    real maintenance.
+    """
+    actual = () if night is None else real_rows(forecast, night)
     rows, with_risks = forecast.night.nodes, {one.node for one in forecast.risks}
     steps = [step for step in NightStep if any(one.step is step for row in rows for one in row.steps)]
     return "".join(
@@ -75,7 +85,12 @@ def maintenance_report(forecast: MaintenanceForecast, cluster: Cluster, *, lab_n
             forecast=forecast,
             knows={stage.name.lower(): stage in forecast.stages for stage in Stage},
             facts=list(_facts(forecast, cluster, lab_name)),
-            chart=night_chart(forecast, _CHART_WIDTH, text_width, _LINE_PIXELS),
+            choices=list(_choices(forecast, cluster)),
+            chart=night_chart(forecast, _CHART_WIDTH, text_width, _LINE_PIXELS, actual),
+            real=night,
+            real_columns=NIGHT_COLUMNS,
+            has_actual=any(row.steps for row in actual),
+            is_other_cluster=night is not None and not _is_about(night, forecast),
             font_pixels=_FONT_PIXELS,
             chart_colors=CHART_COLORS,
             tags={ChartBox: "rect", ChartPath: "path", ChartCaption: "text"},
@@ -89,6 +104,31 @@ def maintenance_report(forecast: MaintenanceForecast, cluster: Cluster, *, lab_n
             limits=list(_limits(forecast)),
         )
     )
+
+
+def real_rows(forecast: MaintenanceForecast, night: RealNight) -> tuple[NodeNight, ...]:
+    """Return the steps of a real night for the chart, as if it had begun when the window starts."""
+    if not _is_about(night, forecast):
+        return ()
+    rows = []
+    for row in forecast.night.nodes:
+        phases = [one for one in night.phases if one.node.casefold() == row.name.casefold()]
+        steps = []
+        for one in phases:
+            if one.start_seconds is not None and one.seconds:
+                start_ns = forecast.start_ns + nanoseconds(one.start_seconds)
+                steps.append(StepSpan(NightStep(one.phase), start_ns, start_ns + nanoseconds(one.seconds)))
+        results = {one.result for one in phases} - {"no work"}
+        # A node with steps of unknown length has no total to compare.
+        result = NodeResult.DONE if results == {"done"} else NodeResult.IN_PROGRESS
+        steps.sort(key=lambda one: one.start_ns)
+        rows.append(NodeNight(row.node, row.name, NodeResult.FAILED if "failed" in results else result, tuple(steps)))
+    return tuple(rows)
+
+
+def _is_about(night: RealNight, forecast: MaintenanceForecast) -> bool:
+    """Return whether a transcript may be of the plan's cluster. Older ones don't name theirs."""
+    return night.cluster.casefold() in ("", forecast.cluster.casefold())
 
 
 def text_width(text: str, is_bold: bool) -> float:
@@ -105,7 +145,7 @@ def text_width(text: str, is_bold: bool) -> float:
 
 
 def _facts(forecast: MaintenanceForecast, cluster: Cluster, lab_name: str) -> Iterator[tuple[str, str]]:
-    choices, night = forecast.choices, forecast.night
+    night = forecast.night
     members, running = (
         sum(node.is_member for node in cluster.nodes.values()),
         sum(vm.is_running for vm in cluster.vms.values()),
@@ -117,8 +157,12 @@ def _facts(forecast: MaintenanceForecast, cluster: Cluster, lab_name: str) -> It
     length = format_minutes(in_seconds(forecast.end_ns - forecast.start_ns))
     yield "Window", f"{format_day_and_time(forecast.start_ns)} to {format_day_and_time(forecast.end_ns)} ({length})"
     if night.is_completed:
-        yield "Duration", format_minutes(night.seconds)
+        yield "Duration", f"About {format_minutes(night.seconds)}"
     yield "Nodes, in order", list_names([row.name for row in night.nodes], _MAX_NAMES, commas_only=True)
+
+
+def _choices(forecast: MaintenanceForecast, cluster: Cluster) -> Iterator[tuple[str, str]]:
+    choices = forecast.choices
     yield "Nodes at once", f"{choices.nodes_at_once:,}"
     for name, seconds in (("Install", choices.install_seconds), ("Restart", choices.restart_seconds)):
         if seconds is not None:
@@ -131,6 +175,9 @@ def _facts(forecast: MaintenanceForecast, cluster: Cluster, lab_name: str) -> It
     yield "VMs that can't move", _UNMOVABLE[choices.unmovable]
     for node in choices.stays_down:
         yield "Simulated failure", f"{node_name(cluster, node)} doesn't come back from its restart"
+    if choices.also_fails:
+        first, second = (node_name(cluster, node) for node in choices.also_fails)
+        yield "Simulated failure", f"{second} fails while {first} is down"
 
 
 def _schedule_row(forecast: MaintenanceForecast, row: NodeNight, steps: Sequence[NightStep]) -> ScheduleRow:
@@ -204,7 +251,7 @@ def _settings(forecast: MaintenanceForecast, cluster: Cluster) -> Iterator[Cells
 
 
 def _limits(forecast: MaintenanceForecast) -> Iterator[str]:
-    yield "hvgui simulated this plan on a model of the cluster. All times are estimates, not measurements."
+    yield f"hvgui {__version__} simulated this plan on a model of the cluster. Its times are estimates."
     seed = f"The chart and the tables show the run with seed {forecast.night.seed}, which a rehearsal repeats."
     if forecast.runs == 1:
         yield f"{seed} No other seed was tried, so it isn't known how much the end varies."

@@ -16,6 +16,7 @@ from hvgui.cluster.results.maintenance_plan import (
     Finding,
     FindingKind,
     MaintenanceForecast,
+    NodeResult,
     NodeRisk,
     OtherRun,
     Risk,
@@ -24,7 +25,8 @@ from hvgui.cluster.results.maintenance_plan import (
     WayOut,
 )
 from hvgui.engine.new_world import new_world
-from hvgui.exchange.reports.maintenance_report import maintenance_report
+from hvgui.exchange.reports.maintenance_report import maintenance_report, real_rows
+from hvgui.exchange.runbook.transcript import RealNight, RealPhase
 from made_up_night import START_NS, first_run_only, made_up_night, stopped_at
 from small_cluster import small_record, small_vm
 
@@ -36,9 +38,9 @@ def cluster() -> Cluster:
     return new_world(small_record((small_vm(0, 0),), 4), seed=1).cluster
 
 
-def sections(forecast: MaintenanceForecast, cluster: Cluster) -> dict[str, str]:
+def sections(forecast: MaintenanceForecast, cluster: Cluster, night: RealNight | None = None) -> dict[str, str]:
     """The text below each heading, with a bar after each cell. The key of what comes first is empty."""
-    body = maintenance_report(forecast, cluster).partition("</h1>")[2].replace("</td>", "|")
+    body = maintenance_report(forecast, cluster, night=night).partition("</h1>")[2].replace("</td>", "|")
     parts = [re.sub(r"<[^>]+>", "", part).replace("&#39;", "'") for part in re.split(r"</?h2>", body)]
     return dict(zip(["", *parts[1::2]], (" ".join(part.split()) for part in parts[::2]), strict=True))
 
@@ -130,3 +132,23 @@ def test_each_node_has_its_risks_or_is_named_as_not_simulated(cluster: Cluster) 
     risk = NodeRisk(0, "NODE01", Risk("All VMs keep running.", Rating.IN_PROGRESS), Risk("No quorum.", Rating.WARNING))
     text = sections(replace(made_up_night(3), risks=(risk,)), cluster)["If a node fails"]
     assert text.endswith("NODE01| All VMs keep running.| ▲ No quorum.| Not simulated for NODE02 and NODE03.")
+
+
+def test_transcript_is_set_against_the_forecast_of_its_own_cluster(cluster: Cluster) -> None:
+    phases = (
+        RealPhase("node01", "drain", 420.0, 600.0, "done", 0.0),
+        RealPhase("node01", "restart", 480.0, 300.0, "done", 600.0),
+        RealPhase("node02", "drain", 420.0, 60.0, "done", 900.0),
+        RealPhase("node02", "restart", 480.0, None, "failed", 960.0),
+    )
+    forecast = made_up_night()
+    night = RealNight("lab", "2026-12-24 22:10", phases, None, 300.0, False, "It stopped.", ("A note.",))
+    first, second, *_ = real_rows(forecast, night)
+    assert (first.result, first.seconds, second.result) == (NodeResult.DONE, 900.0, NodeResult.FAILED)
+    assert second.steps[0].start_ns == START_NS + 15 * MINUTE_NS
+    found = sections(forecast, cluster, night)
+    assert "47 min, actual 15 min" in found["Timeline"] and "It stopped." in found[""]
+    assert "node01|Drain|7 min|10 min|+3 min|" in found["Forecast and reality"]
+    other = sections(forecast, cluster, replace(night, cluster="OTHER"))
+    assert "actual" not in other["Timeline"] and "It stopped." not in other[""]
+    assert "The transcript is from OTHER, not from LAB." in other["Forecast and reality"]
