@@ -28,6 +28,7 @@ from hvgui.exchange.export.writing import export_vm
 from hvgui.gui.details.summary_tab import FailureForecast
 from hvgui.gui.features.balancing.optimize.window import PlanWindow
 from hvgui.gui.features.migration.live_migration_dialog import MigrateDialog
+from hvgui.gui.features.nodes.maintenance_window import MaintenanceWindow
 from hvgui.gui.features.storage.disks.add_disk_dialog import AddDiskDialog
 from hvgui.gui.features.vms.import_export.import_dialog import ImportDialog
 from hvgui.gui.features.vms.memory.dynamic_memory_dialog import DynamicMemoryDialog
@@ -38,7 +39,7 @@ from hvgui.gui.shell.panes.lab_panes import LabPanes
 from hvgui.lab.running.session import Session
 
 ROOT = Path(__file__).resolve().parents[1]
-PICTURES = ("welcome", "window", "migrating", "result", "memory", "add-disk", "import", "plan")
+PICTURES = ("welcome", "window", "migrating", "result", "memory", "add-disk", "import", "plan", "maintenance")
 _WINDOW = (1180, 740)
 _PATIENCE_MS = 120_000
 _VM = VmId(0)
@@ -141,6 +142,7 @@ class GuideScene(Scene):
         self._take_import()
         self._take_memory()
         self._take_plan()
+        self._take_maintenance()
 
     def _migrate(self, session: Session) -> None:
         self._app.window.services.ask_migration((_VM,), TaskKind.LIVE_MIGRATION, None)
@@ -240,6 +242,19 @@ class GuideScene(Scene):
         plan.sheet.view.setCurrentIndex(plan.sheet.moves.index(0, 0))
         self._settle(600)
         self._take("plan", plan)
+        plan.reject()
+
+    def _take_maintenance(self) -> None:
+        """Show the complete forecast for the hyperconverged sample."""
+        window = self._app.window
+        self.open_sample("hyperconverged")
+        window.registry.actions["cluster.maintenance"].trigger()
+        self._wait(lambda: any(one.isVisible() for one in window.findChildren(MaintenanceWindow)))
+        plan = window.findChildren(MaintenanceWindow)[0]
+        plan.resize(*_WINDOW)
+        self._wait(lambda: not plan.is_busy)
+        self._settle(600)
+        self._take("maintenance", plan)
         plan.reject()
 
     def _take(self, name: str, widget: QWidget) -> None:

@@ -48,21 +48,16 @@ _AFTER_MAINTENANCE = (
 """What should be in order again when all nodes are back, besides the load and the rules of each node."""
 _MAX_STEPS = 8
 """A plan with more nodes shows a single bar instead of one step per node."""
-_PLAN_TITLES = {
-    (False, PlanStep.WAITING): "Rolling maintenance: {node} waits for repairs. {done} of {all} nodes are done.",
-    (True, PlanStep.WAITING): "Upgrade: {node} waits for repairs. {done} of {all} nodes are done.",
-    (False, PlanStep.DRAINING): "Rolling maintenance: {node} is draining. {done} of {all} nodes are done.",
-    (False, PlanStep.RESTARTING): "Rolling maintenance: {node} is restarting. {done} of {all} nodes are done.",
-    (False, PlanStep.RETURNING): "Rolling maintenance: VMs are failing back to {node}. {done} of {all} nodes are done.",
-    (False, PlanStep.INSTALLING): "Rolling maintenance: {node} is installing. {done} of {all} nodes are done.",
-    (False, PlanStep.REPAIRING): "Rolling maintenance: {node} waits for repairs. {done} of {all} nodes are done.",
-    (True, PlanStep.INSTALLING): "Upgrade: {node} is being upgraded. {done} of {all} nodes are done.",
-    (True, PlanStep.REPAIRING): "Upgrade: {node} waits for repairs. {done} of {all} nodes are done.",
-    (True, PlanStep.RETURNING): "Upgrade: VMs are starting on {node}. {done} of {all} nodes are done.",
-    (True, PlanStep.DRAINING): "Upgrade: {node} is draining. {done} of {all} nodes are done.",
-    (True, PlanStep.RESTARTING): "Upgrade: {node} is being upgraded. {done} of {all} nodes are done.",
+_STEP_TITLES = {
+    PlanStep.WAITING: ("{names} waits for repairs.", "{names} wait for repairs."),
+    PlanStep.DRAINING: ("{names} is draining.", "{names} are draining."),
+    PlanStep.INSTALLING: ("{names} is installing.", "{names} are installing."),
+    PlanStep.RESTARTING: ("{names} is restarting.", "{names} are restarting."),
+    PlanStep.REPAIRING: ("{names} waits for its storage repair.", "{names} wait for their storage repair."),
+    PlanStep.RETURNING: ("VMs are returning to {names}.", "VMs are returning to {names}."),
 }
-"""By whether the plan is an upgrade, and by its step."""
+_STEP_SHARES = {PlanStep.WAITING: 0.0, PlanStep.INSTALLING: 0.3, PlanStep.RESTARTING: 0.55, PlanStep.REPAIRING: 0.8}
+"""How much of a node's bar is filled when a step begins. The drain fills it up to the installation."""
 
 
 class DrainProgress:
@@ -136,7 +131,7 @@ def _concerns(cluster: Cluster, ref: Ref, nodes: Iterable[NodeId]) -> bool:
 def maintenance_in_progress(view: ClusterView, ref: Ref) -> Status | None:
     """Return the rolling maintenance, the drains or the failback that concern an object."""
     cluster, plan = view.cluster, view.cluster.maintenance
-    planned = plan.nodes[:1] if ref.kind is Kind.VM else (*plan.done, *plan.nodes)
+    planned = plan.batch if ref.kind is Kind.VM else (*plan.done, *plan.nodes)
     if plan.present is not None and _concerns(cluster, ref, planned):
         return _plan(view, cluster.nodes[plan.present])
     draining = (node for node in cluster.nodes.values() if node.drain is DrainState.IN_PROGRESS)
@@ -204,47 +199,66 @@ def _draining(view: ClusterView, nodes: list[Node]) -> Status:
 def _plan(view: ClusterView, node: Node) -> Status:
     cluster, plan = view.cluster, view.cluster.maintenance
     done, count = len(plan.done), len(plan.done) + len(plan.nodes)
-    title = tr(_PLAN_TITLES[bool(plan.release), plan.step], node=node.name, done=done, all=count)
+    batch = [cluster.nodes[one] for one in plan.batch if one in cluster.nodes]
+    step = (
+        PlanStep.INSTALLING
+        if plan.release and not plan.install_seconds and plan.step is PlanStep.RESTARTING
+        else plan.step
+    )
+    title = tr(
+        "Upgrade: {step} {done} of {all} nodes are done."
+        if plan.release
+        else "Rolling maintenance: {step} {done} of {all} nodes are done.",
+        step=counted(len(batch), *_STEP_TITLES[step], names=listed([one.name for one in batch])),
+        done=done,
+        all=count,
+    )
+    share = _STEP_SHARES.get(plan.step, 1.0)
     if plan.step is PlanStep.DRAINING:
-        progress = DrainProgress(view, [node])
-        end_ns, share = progress.end_ns, progress.share / (2 if plan.restarts else 1)
+        progress = DrainProgress(view, batch)
+        end_ns, share = progress.end_ns, progress.share * (_STEP_SHARES[PlanStep.INSTALLING] if plan.restarts else 1)
         text, then = progress.words(cluster), "The drain ends in about {span}."
     elif plan.step in (PlanStep.WAITING, PlanStep.REPAIRING):
         pool = pool_status(view) or Status("", "")
-        end_ns, share, text, then = pool.next_ns, 0.0, joined(pool.title, pool.text), ""
+        end_ns, text, then = pool.next_ns, joined(pool.title, pool.text), ""
     elif plan.step is PlanStep.INSTALLING:
-        end_ns, share, text, then = None, 0.5, "", ""
+        end_ns, text, then = None, _moves_so_far(view), ""
     elif plan.step is PlanStep.RETURNING:
-        end_ns, share, then = None, 1.0, ""
+        end_ns, then = None, ""
         back = len(cluster.vms_on(node.id))
         text = counted(back, "{count} virtual machine is on it now.", "{count} virtual machines are on it now.")
     else:
         end_ns = view.incidents.milestones().nodes.get(("node-up", node.id))
-        share = 0.5 if end_ns is None else 1 - (end_ns - view.time_ns) / max(1, end_ns - plan.step_since_ns) / 2
-        maintenance = view.incidents.log.maintenance
-        moves = [] if maintenance is None or maintenance.is_partial else _moves(maintenance)
-        one, many = "{count} migration so far.", "{count} migrations so far."
-        text = joined(counted(len(moves), one, many), lost_connections(_lost(moves))) if moves else ""
-        then = "{node} rejoins the cluster in {span}."
+        if end_ns is not None:
+            passed = (view.time_ns - plan.step_since_ns) / max(1, end_ns - plan.step_since_ns)
+            share += (_STEP_SHARES[PlanStep.REPAIRING] - share) * min(1.0, passed)
+        text, then = _moves_so_far(view), "{node} rejoins the cluster in {span}."
     if end_ns is not None and end_ns > view.time_ns:
         text = joined(text, tr(then, node=node.name, span=span(end_ns - view.time_ns)))
-    steps = one_bar((done + share) / count)
+    steps = one_bar((done + share * len(batch)) / count)
     if count <= _MAX_STEPS:
         steps = tuple(
             ProgressStep(
-                node_name(cluster, one), 1.0, min(1.0, share) if one == node.id else place < done, one == node.id
+                node_name(cluster, one), 1.0, min(1.0, share) if one in plan.batch else place < done, one in plan.batch
             )
             for place, one in enumerate((*plan.done, *plan.nodes))
         )
     me = (Ref(Kind.CLUSTER),)
     ways = (
         skip_way(),
-        StatusAction(tr("Details"), "cluster.maintenance", me),
+        StatusAction(tr("Details"), "cluster.maintenance-result", me),
         StatusAction(
             tr("Cancel"), "cluster.maintenance-cancel", me, tip=tr("Resumes the current node and ends the plan.")
         ),
     )
     return Status(title, text, icon="tool", steps=steps, ways=ways, next_ns=end_ns)
+
+
+def _moves_so_far(view: ClusterView) -> str:
+    maintenance = view.incidents.log.maintenance
+    moves = [] if maintenance is None or maintenance.is_partial else _moves(maintenance)
+    one, many = "{count} migration so far.", "{count} migrations so far."
+    return joined(counted(len(moves), one, many), lost_connections(_lost(moves))) if moves else ""
 
 
 def _moves(plan: Maintenance) -> list[Task]:
@@ -340,13 +354,16 @@ def _maintained(view: ClusterView, maintenance: Maintenance, took: str) -> Statu
     if maintenance.is_partial:
         text = tr("The task list has the latest migrations.")
     troubles = remaining_troubles(view, view.cluster.nodes, _AFTER_MAINTENANCE)
-    text = joined(troubles, text)
+    stopped = len({vm for turn in plan.turns for vm in turn.stopped})
+    interrupted = counted(stopped, "{count} VM had to be stopped.", "{count} VMs had to be stopped.") if stopped else ""
+    text = joined(troubles, interrupted, text)
     if maintenance.ending is Ending.COMPLETED:
         title = tr("{plan} succeeded in {span}.", plan=plan.title(), span=took)
-        tone, icon = ("warning", ALERT) if troubles or _lost(moves) else ("good", "circle-check")
+        tone, icon = ("warning", ALERT) if troubles or stopped or _lost(moves) else ("good", "circle-check")
     elif maintenance.ending is Ending.CANCELLED:
         title, tone, icon = tr("{plan} was canceled after {span}.", plan=plan.title(), span=took), "warning", ALERT
     else:
         title, tone, icon = tr("{plan} failed after {span}.", plan=plan.title(), span=took), "bad", "circle-x"
         text = joined(sentence(plan.message), text)
-    return Status(joined(title, nodes), text, tone, icon, result_of=maintenance)
+    way = StatusAction(tr("Result by node"), "cluster.maintenance-result", (Ref(Kind.CLUSTER),))
+    return Status(joined(title, nodes), text, tone, icon, ways=(way,), result_of=maintenance)

@@ -96,7 +96,11 @@ class TimeRow(QWidget):
             self._playing = pace.playing
             self.redraw()
         place = self._speed.findData(pace.wanted_speed)
-        if place >= 0 and place != self._speed.currentIndex():
+        if place < 0:
+            # A rehearsal has a speed of its own, which stays in the list.
+            place = sum(self._speed.itemData(row) < pace.wanted_speed for row in range(self._speed.count()))
+            self._speed.insertItem(place, short_speed_text(pace.wanted_speed), pace.wanted_speed)
+        if place != self._speed.currentIndex():
             self._speed.setCurrentIndex(place)
         speed = pace.effective_speed
         words = f"{speed:,.0f}×" if speed >= _SHOWN_FROM else f"{speed:.1f}×"

@@ -54,6 +54,15 @@ def ask_file(
     dialog.open()
 
 
+def ask_files(parent: QWidget, title: str, kinds: Sequence[str], use: Callable[[list[str]], object]) -> None:
+    """Ask for one or more existing files."""
+    dialog = _dialog(parent, title, "open files")
+    dialog.setFileMode(QFileDialog.FileMode.ExistingFiles)
+    dialog.setNameFilters([*kinds, tr("All files (*)")])
+    dialog.filesSelected.connect(lambda paths: _take(paths[0], lambda _: use(paths)))
+    dialog.open()
+
+
 def ask_folder(parent: QWidget, title: str, use: Use, *, start: str = "") -> None:
     """Ask for a folder."""
     dialog = _dialog(parent, title, "choose folder", start)

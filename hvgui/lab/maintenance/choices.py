@@ -40,7 +40,7 @@ USUAL_RESTART_SECONDS = 480.0
 MAX_DAYS = 7
 """The longest window, and how far ahead it can start. Beyond that, a weekday wouldn't identify a moment."""
 _MAX_STEP_SECONDS = 86_400.0
-_MIN_RESTART_SECONDS = 60.0
+MIN_RESTART_SECONDS = 60.0
 _USUAL = MaintenanceChoices()
 
 
@@ -104,7 +104,7 @@ def _in_window(now_ns: int, start_ns: int, end_ns: int) -> Iterator[str]:
 def _in_times(install_seconds: float, restart_seconds: float) -> Iterator[str]:
     if not 0.0 <= install_seconds <= _MAX_STEP_SECONDS:
         yield f"Installing can't take {install_seconds / 60:,g} minutes. Enter 0 to 1,440."
-    if not _MIN_RESTART_SECONDS <= restart_seconds <= _MAX_STEP_SECONDS:
+    if not MIN_RESTART_SECONDS <= restart_seconds <= _MAX_STEP_SECONDS:
         yield f"A restart can't take {restart_seconds / 60:,g} minutes. Enter 1 to 1,440."
 
 

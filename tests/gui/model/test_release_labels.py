@@ -11,8 +11,7 @@ from hvgui.cluster.records.settings import MaintenancePlan, PlanState, PlanStep
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.rules.versions import system_of
 from hvgui.cluster.values.ids import NodeId
-from hvgui.cluster.values.units import NANOSECONDS
-from hvgui.gui.features.nodes.maintenance_dialogs import maintenance_rows
+from hvgui.gui.features.nodes.maintenance_dialogs import node_status, turns_of
 from hvgui.gui.model.labels.releases import upgrade_text
 from small_cluster import small_record
 
@@ -37,5 +36,4 @@ def test_a_rolling_upgrade_is_seen_until_the_functional_level_is_updated(upgrade
 
 def test_a_node_that_gets_the_next_release_is_not_called_restarting() -> None:
     plan = MaintenancePlan(PlanState.RUNNING, (NodeId(0), NodeId(1)), step=PlanStep.RESTARTING, release="2022")
-    cluster = Cluster(replace(small_record((), 2, PROFILES["2019"]), maintenance=plan))
-    assert maintenance_rows(cluster, 60 * NANOSECONDS)[0][1] == "Installing for 1 min"
+    assert [node_status(plan, turn)[0] for turn in turns_of(plan)] == ["Installing", "Pending"]

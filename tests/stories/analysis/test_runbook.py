@@ -10,9 +10,9 @@ from pytestqt.qtbot import QtBot
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.values.ids import VmId
-from hvgui.gui.features.analysis.runbook_dialog import RunbookPage
 from hvgui.gui.shell.application import Application
 from hvgui.gui.widgets.dialogs import PageDialog
+from hvgui.gui.widgets.runbook_dialog import RunbookPage
 from hvgui.requests.vms.settings import SetNotes
 from small_cluster import small_record
 from user_actions import press, run_command

@@ -1,4 +1,4 @@
-"""Rolling maintenance in the window: its forecast, progress node by node, canceling, and the forecast of a crash."""
+"""Rolling maintenance in the window: progress and result node by node, canceling, and the forecast of a crash."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.settings import PlanState, PlanStep
 from hvgui.cluster.values.ids import NodeId
 from hvgui.gui.details.current_status import status_of
-from hvgui.gui.features.nodes.maintenance_dialogs import MaintenanceProgress
+from hvgui.gui.features.nodes.maintenance_dialogs import MaintenanceResult
 from hvgui.gui.model.cluster_view import Refresh
 from hvgui.gui.model.objects import Kind, Ref, node_ref
 from hvgui.gui.shell.application import Application
@@ -25,7 +25,7 @@ from hvgui.requests.nodes.failures import CrashNode, PowerOnNode
 from hvgui.requests.nodes.maintenance import PatchNodes
 from hvgui.requests.nodes.pause_and_drain import DrainNode, PauseNode, ResumeNode
 from small_cluster import small_record, small_vm
-from user_actions import label_text, main_button, press, visible_page
+from user_actions import cluster_of, label_text, press, visible_page, visible_widget
 
 _LONG_MS = 40_000
 Furnish = Callable[[ClusterRecord], Application]
@@ -39,17 +39,13 @@ def _open_lab(furnished: Furnish) -> tuple[Application, Cluster]:
     return app, app.bridge.cluster
 
 
-def _begin(qtbot: QtBot, app: Application, *, restarts: bool) -> MaintenanceProgress:
+def _begin(qtbot: QtBot, app: Application, *, restarts: bool) -> MaintenanceResult:
+    """Start maintenance without a forecast, as a scenario does."""
+    cluster = cluster_of(app)
+    app.window.context.submit((PatchNodes(restarts=restarts, offline_seconds=60.0),))
+    qtbot.waitUntil(lambda: cluster.maintenance.present is not None, timeout=_LONG_MS)
     app.window.registry.actions["cluster.maintenance"].trigger()
-    page = visible_page(app, "maintenance")
-    page["restarts"].value = restarts
-    page["offline"].value = 60.0
-    qtbot.waitUntil(lambda: label_text(page, "forecast").startswith("3 nodes will take about"), timeout=_LONG_MS)
-    press(qtbot, page)
-    progress = app.window.findChild(MaintenanceProgress)
-    assert progress is not None
-    qtbot.waitUntil(lambda: progress.list.topLevelItemCount() == 3, timeout=_LONG_MS)
-    return progress
+    return visible_widget(app, MaintenanceResult)
 
 
 def _play(app: Application) -> None:
@@ -58,10 +54,10 @@ def _play(app: Application) -> None:
     app.bridge.session.play()
 
 
-def _shown_text(progress: MaintenanceProgress, row: int) -> str:
+def _shown_text(progress: MaintenanceResult, row: int, column: int = 1) -> str:
     item = progress.list.topLevelItem(row)
     assert item is not None
-    return item.text(1)
+    return item.text(column)
 
 
 def test_result_names_the_overload_and_the_missing_capacity_that_remain(qtbot: QtBot, furnished: Furnish) -> None:
@@ -101,7 +97,7 @@ def test_result_of_a_failback_or_a_failure_names_an_overload(
 def test_every_node_is_maintained_in_its_turn(qtbot: QtBot, furnished: Furnish) -> None:
     app, cluster = _open_lab(furnished)
     progress = _begin(qtbot, app, restarts=True)
-    assert _shown_text(progress, 0).startswith("Draining for")
+    assert _shown_text(progress, 0) == "Draining"
     assert [_shown_text(progress, row) for row in (1, 2)] == ["Pending", "Pending"]
     assert app.window.panes is not None
     band = app.window.panes.page.band
@@ -110,8 +106,10 @@ def test_every_node_is_maintained_in_its_turn(qtbot: QtBot, furnished: Furnish) 
     )
     _play(app)
     qtbot.waitUntil(lambda: cluster.maintenance.state is PlanState.COMPLETED, timeout=_LONG_MS)
-    qtbot.waitUntil(lambda: progress.words.text() == "All nodes are done.", timeout=_LONG_MS)
-    assert progress.bar.value() == 3
+    qtbot.waitUntil(lambda: progress.verdict.words.text().startswith("Done at "), timeout=_LONG_MS)
+    shown = {progress.list.headerItem().text(column): _shown_text(progress, 0, column) for column in range(12)}
+    assert [shown[title] for title in ("Status", "Restart", "Forecast")] == ["Done", "4 min", ""]
+    assert [shown[title] for title in ("Moved", "Stopped", "Back")] == ["1", "0", "1"]
     assert not progress.cancel.isEnabled()
     assert "No maintenance is in progress" in progress.cancel.toolTip()
     qtbot.waitUntil(lambda: band.text.startswith("Rolling maintenance succeeded in "), timeout=_LONG_MS)
@@ -156,19 +154,9 @@ def test_a_plan_is_cancelled_and_its_node_resumed(qtbot: QtBot, furnished: Furni
     assert cluster.maintenance.step is PlanStep.DRAINING
     qtbot.mouseClick(progress.cancel, Qt.MouseButton.LeftButton)
     qtbot.waitUntil(lambda: cluster.maintenance.state is PlanState.CANCELLED, timeout=_LONG_MS)
-    qtbot.waitUntil(lambda: progress.words.text().startswith("Canceled"), timeout=_LONG_MS)
+    qtbot.waitUntil(lambda: progress.verdict.words.text().startswith("Canceled"), timeout=_LONG_MS)
     assert cluster.nodes[NodeId(0)].state is NodeState.UP
     progress.close()
-
-
-def test_plan_needs_at_least_one_node(qtbot: QtBot, furnished: Furnish) -> None:
-    app, _ = _open_lab(furnished)
-    app.window.registry.actions["cluster.maintenance"].trigger()
-    page = visible_page(app, "maintenance")
-    page["maintained nodes"].value = ()
-    assert not main_button(page).isEnabled()
-    assert label_text(page, "problems") == "Select at least one node."
-    assert not app.window.registry.actions["cluster.maintenance-cancel"].isEnabled()
 
 
 def test_crash_is_forecast_before_it_is_confirmed(qtbot: QtBot, furnished: Furnish) -> None:

@@ -16,7 +16,7 @@ RUNBOOK_COMMANDS = (
         "Save runbook...",
         FILE_MENU,
         icon="terminal-2",
-        run=calls("features.analysis.runbook_dialog:open_runbook"),
+        run=calls("widgets.runbook_dialog:open_runbook"),
         reason=no_lab,
         explanation="Saves your actions in this lab as a PowerShell script for the real cluster, with a report.",
     ),

@@ -2,16 +2,19 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from functools import partial
 
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.settings import PlanState
 from hvgui.cluster.rules.misconfigurations import Misconfiguration, is_misconfigured
 from hvgui.cluster.values.ids import NodeId
 from hvgui.gui.commands.command import CLUSTER_MENU, NODE, NODE_MENU, Command
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.opens import OpenMode, calls, opens
+from hvgui.gui.commands.opens import OpenMode, calls, import_named, opens
 from hvgui.gui.commands.request_commands import no_lab, sends, why_not
 from hvgui.gui.model.objects import Ref
+from hvgui.gui.model.scheduling import Slices, importing
 from hvgui.gui.style.translate import tr
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.core.request import NodeRequest, Request
@@ -23,7 +26,7 @@ from hvgui.requests.nodes.failures import (
     PowerOnNode,
     SetNodeRight,
 )
-from hvgui.requests.nodes.maintenance import CancelMaintenance, UpdateFunctionalLevel, UpgradeNodes
+from hvgui.requests.nodes.maintenance import CancelMaintenance, UpdateFunctionalLevel
 from hvgui.requests.nodes.membership import AddNode, EvictNode, StartClusterService, StopClusterService
 from hvgui.requests.nodes.pause_and_drain import DrainNode, PauseNode, ResumeNode, drained_vms
 from hvgui.requests.nodes.servers import RemoveServer
@@ -256,11 +259,41 @@ SERVER_COMMANDS = (
 )
 
 
-def _no_upgrade(context: CommandContext) -> str:
-    """Return why no upgrade can begin. Its dialog checks the other nodes: in a large cluster that takes a while."""
-    if not context.has_lab:
+_PLANNING_MODULES = (
+    "hvgui.cluster.results.maintenance_plan",
+    "hvgui.lab.maintenance.choices",
+    "hvgui.exchange.runbook.transcript",
+    "hvgui.gui.features.nodes.maintenance_chart",
+    "hvgui.gui.features.nodes.maintenance_dialogs",
+    "hvgui.gui.features.nodes.maintenance_form",
+    "hvgui.gui.features.nodes.maintenance_window",
+)
+_OPENING = "open maintenance plan"
+_show_maintenance = calls("features.nodes.maintenance_dialogs:show_result")
+
+
+def _plan_maintenance(context: CommandContext) -> None:
+    """Open the window in steps, or show the maintenance that is in progress."""
+    if context.bridge is None:
+        return
+    if context.cluster.maintenance.present is not None:
+        _show_maintenance(context)
+        return
+    opening = context.bridge.findChild(Slices, _OPENING) or Slices(_OPENING, context.bridge, steps=1)
+    opening.setObjectName(_OPENING)
+    if not opening.is_busy:
+        opening.begin(_opening_steps(context, tuple(ref.node for ref in context.chosen(NODE))), at_once=False)
+
+
+def _opening_steps(context: CommandContext, nodes: tuple[NodeId, ...]) -> Iterator[None]:
+    yield from importing(*_PLANNING_MODULES)
+    yield from import_named("features.nodes.maintenance_window:open_window")(context, nodes)
+
+
+def _no_maintenance(context: CommandContext) -> str:
+    if not context.has_lab or context.cluster.maintenance.state is not PlanState.NONE:
         return no_lab(context)
-    return why_not(UpgradeNodes(UpgradeNodes().meant(context.cluster)[:1]))(context)
+    return tr("No maintenance has been started yet.")
 
 
 MAINTENANCE_COMMANDS = (
@@ -269,21 +302,20 @@ MAINTENANCE_COMMANDS = (
         "Plan maintenance...",
         CLUSTER_MENU,
         icon="tool",
-        run=calls("features.nodes.maintenance_dialogs:open_maintenance"),
+        run=_plan_maintenance,
         reason=no_lab,
         changes=True,
-        explanation="Drains, restarts and resumes the nodes, one after the other.",
+        explanation="Forecasts a night of updates or a rolling upgrade: whether it fits, and which VMs notice.",
     ),
     Command(
-        "cluster.upgrade",
-        "Upgrade nodes...",
+        "cluster.maintenance-result",
+        "Maintenance details",
         CLUSTER_MENU,
-        icon="stack-2",
-        run=opens("features.nodes.maintenance_dialogs:upgrade_nodes"),
-        needs=lambda release: release.features.rolling_upgrade,
-        reason=_no_upgrade,
-        changes=True,
-        explanation="Installs the next Windows Server release on the nodes, one after the other.",
+        icon="list-check",
+        run=_show_maintenance,
+        reason=_no_maintenance,
+        changes=False,
+        explanation="Shows the steps and VMs of each node in the present or last maintenance.",
     ),
     Command(
         "cluster.functional-level",

@@ -1,242 +1,356 @@
-"""Dialogs that plan and follow rolling maintenance and rolling upgrades."""
+"""What follows a maintenance plan: its rehearsal, each node's result, the real night, and the functional level."""
 
 from __future__ import annotations
 
-from functools import partial
+from typing import TYPE_CHECKING
 
-from PySide6.QtWidgets import QProgressBar, QTreeWidgetItem
+from PySide6.QtCore import QObject, QSize, Qt, Signal
+from PySide6.QtGui import QPalette
+from PySide6.QtWidgets import QApplication, QFrame, QTreeWidget, QTreeWidgetItem, QWidget
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.settings import MaintenancePlan, PlanState, PlanStep
-from hvgui.cluster.releases.profiles import capabilities
-from hvgui.cluster.rules.versions import next_release
-from hvgui.cluster.values.ids import NodeId
-from hvgui.cluster.values.units import format_seconds, in_seconds
-from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.model.labels.vms import node_name
-from hvgui.gui.model.objects import Kind
-from hvgui.gui.style.icons import icon
-from hvgui.gui.style.theme import set_tone
-from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import WrappedLabel, vbox
-from hvgui.gui.widgets.dialogs import BottomRow, SecondaryWindow
-from hvgui.gui.widgets.forms.fields import check_box, decimal
-from hvgui.gui.widgets.forms.lists import listing, node_check_list
-from hvgui.gui.widgets.forms.request_page import RequestPage
-from hvgui.requests.core.problems import blockers
-from hvgui.requests.nodes.maintenance import (
-    INSTALLATION_SECONDS,
-    CancelMaintenance,
-    PatchNodes,
-    UpdateFunctionalLevel,
-    UpgradeNodes,
+from hvgui.cluster.records.settings import MaintenancePlan, NodeOutcome, NodeTurn, PlanState, PlanStep
+from hvgui.cluster.results.maintenance_plan import (
+    MaintenanceForecast,
+    NightStep,
+    NodeNight,
+    format_minutes,
+    format_night_time,
 )
+from hvgui.cluster.values.ids import VmId
+from hvgui.cluster.values.names import list_names
+from hvgui.cluster.values.units import format_seconds, in_seconds
+from hvgui.exchange.runbook.transcript import NIGHT_COLUMNS, RealNight
+from hvgui.gui.features.nodes.maintenance_chart import MaintenanceChart
+from hvgui.gui.model.labels.vms import node_name
+from hvgui.gui.model.objects import Kind, Ref
+from hvgui.gui.style.application_style import fit_on_screen
+from hvgui.gui.style.icons import icon
+from hvgui.gui.style.translate import counted, tr
+from hvgui.gui.widgets.controls import WrappedLabel, spring, vbox
+from hvgui.gui.widgets.dialogs import BottomRow, SecondaryWindow
+from hvgui.gui.widgets.forms.form_page import scrolled
+from hvgui.gui.widgets.forms.lists import listing
+from hvgui.gui.widgets.forms.request_page import RequestPage
+from hvgui.gui.widgets.message_banner import MessageBanner
+from hvgui.lab.maintenance.choices import node_nights
+from hvgui.requests.core.problems import blockers
+from hvgui.requests.nodes.maintenance import CancelMaintenance, UpdateFunctionalLevel
 
-_MINUTE = 60.0
+if TYPE_CHECKING:
+    from hvgui.gui.commands.context import CommandContext
+    from hvgui.gui.model.bridge import Bridge
+    from hvgui.lab.messages.frames import Receipt
 
+_PLAYING_SECONDS = 60.0
+"""About how long a rehearsal takes to watch."""
+_MAX_NAMES = 30
 _STEPS = {
-    PlanStep.WAITING: "Waiting for repairs for {span}",
-    PlanStep.DRAINING: "Draining for {span}",
-    PlanStep.INSTALLING: "Installing for {span}",
-    PlanStep.REPAIRING: "Repairing storage for {span}",
-    PlanStep.RESTARTING: "Restarting for {span}",
-    PlanStep.RETURNING: "Failing roles back for {span}",
+    PlanStep.WAITING: ("Waiting for repairs", "hourglass"),
+    PlanStep.DRAINING: ("Draining", "stairs-down"),
+    PlanStep.INSTALLING: ("Installing", "download"),
+    PlanStep.RESTARTING: ("Restarting", "power"),
+    PlanStep.REPAIRING: ("Repairing storage", "hourglass"),
+    PlanStep.RETURNING: ("Moving VMs back", "undo"),
 }
-_ICONS = {
-    PlanStep.WAITING: "hourglass",
-    PlanStep.DRAINING: "stairs-down",
-    PlanStep.INSTALLING: "hourglass",
-    PlanStep.REPAIRING: "hourglass",
-    PlanStep.RESTARTING: "power",
-    PlanStep.RETURNING: "undo",
+_OUTCOMES = {
+    NodeOutcome.PENDING: ("Not done", "circle", "muted"),
+    NodeOutcome.RUNNING: ("Waiting", "hourglass", "accent"),
+    NodeOutcome.DONE: ("Done", "circle-check", "good"),
+    NodeOutcome.FAILED: ("Failed", "circle-x", "bad"),
+    NodeOutcome.NOT_BACK: ("Didn't come back", "circle-x", "bad"),
+    NodeOutcome.CANCELLED: ("Interrupted", "alert-triangle", "warning"),
 }
+_FORECAST_COLUMN = 3 + len(NightStep)
 
 
-def maintenance_plan(context: CommandContext) -> RequestPage:
-    """Return the page that plans rolling maintenance. Every change updates the forecast of the whole plan."""
-    cluster = context.cluster
-    chosen = tuple(ref.node for ref in context.refs if ref.kind is Kind.NODE)
-    up = tuple(node.id for node in cluster.nodes.values() if node.is_up)
-    nodes = node_check_list("maintained nodes", tr("Nodes, in this order"), cluster, chosen or up, ordered=True)
-    restarts = check_box("restarts", tr("&Restart each node after draining it"), True)
-    offline = decimal(
-        "offline",
-        tr("Time for updates"),
-        PatchNodes().offline_seconds,
-        (0.0, 7 * 24 * 60.0),
-        factor=_MINUTE,
-        unit=tr("min"),
-        disabled_reason=lambda: "" if restarts.value else tr("Updates require a restart."),
-    )
-    failback = check_box("failback", tr("&Fail roles back to each node before the next one is drained"), True)
+class Rehearsal(QObject):
+    """Plays a plan that has just begun, and shows its result at the end. It keeps the forecast for that."""
 
-    def requests() -> tuple[PatchNodes, ...]:
-        if not nodes.value:
-            raise ValueError(tr("select at least one node"))
-        return (
-            PatchNodes(nodes.value, restarts=restarts.value, offline_seconds=offline.value, failback=failback.value),
+    def __init__(self, context: CommandContext, bridge: Bridge, forecast: MaintenanceForecast, began: Receipt) -> None:
+        super().__init__(bridge)
+        self._context, self._bridge = context, bridge
+        self.command = began.command
+        """The number of its request in the lab's journal."""
+        self.forecast = forecast
+        self.elsewhere: int | None = None
+        """How many VMs weren't on the node of the forecast at the end. None: it hasn't ended."""
+        self._speed = max(1.0, float(f"{forecast.night.seconds / _PLAYING_SECONDS:.1g}"))
+        self._speed_before = bridge.pace.wanted_speed
+        self._is_playing = False
+
+    @staticmethod
+    def of(bridge: Bridge) -> Rehearsal | None:
+        """Return the rehearsal of the maintenance that the lab shows. None: that wasn't planned in this window."""
+        plan, marks = bridge.cluster.maintenance, bridge.timeline.commands if bridge.timeline is not None else ()
+        made = {mark.number for mark in marks if mark.on_line and not mark.undone}
+        for one in reversed(bridge.findChildren(Rehearsal)):
+            if one.command in made and one.forecast.start_ns == plan.began_ns and plan.state is not PlanState.NONE:
+                return one
+        return None
+
+    def play(self) -> None:
+        """Show the overview, and start the clock."""
+        self._context.window.show_tab(Ref(Kind.CLUSTER), "overview")
+        self._is_playing = True
+        self._bridge.frame_arrived.connect(self._look)
+        self._bridge.session.set_speed(self._speed)
+        self._bridge.session.play()
+
+    def _look(self) -> None:
+        bridge, plan = self._bridge, self._bridge.cluster.maintenance
+        is_in_past = bridge.timeline is not None and bridge.timeline.looking_at_ns is not None
+        is_ours = plan.state is not PlanState.NONE and plan.began_ns == self.forecast.start_ns
+        if not self._is_playing or is_in_past or (is_ours and plan.state is PlanState.RUNNING):
+            return
+        self._is_playing = False
+        if bridge.pace.wanted_speed == self._speed:
+            bridge.session.set_speed(self._speed_before)
+        if not is_ours:  # It was undone.
+            return
+        bridge.session.pause()
+        vms = bridge.cluster.vms
+        self.elsewhere = sum(one.vm not in vms or vms[one.vm].owner != one.last_node for one in self.forecast.night.vms)
+        if plan.state is not PlanState.CANCELLED and QApplication.activeModalWidget() is None:
+            show_result(self._context)
+
+
+def show_result(context: CommandContext) -> None:
+    """Show the progress or the result of maintenance beside the window."""
+    if context.bridge is not None:
+        shown = (one for one in context.parent.findChildren(MaintenanceResult) if one.isVisible())
+        dialog = next(shown, None) or MaintenanceResult(context, context.bridge)
+        dialog.follow()
+        dialog.show()
+        dialog.raise_()
+        dialog.activateWindow()
+
+
+class MaintenanceResult(SecondaryWindow):
+    """A modeless window with a row for each node. Closing it doesn't stop the maintenance."""
+
+    def __init__(self, context: CommandContext, bridge: Bridge) -> None:
+        super().__init__(context.parent, "maintenance result", can_maximize=True)
+        self._context, self._bridge = context, bridge
+        self._shown: object = None
+        self.setWindowTitle(tr("Maintenance details: {cluster}", cluster=bridge.cluster.name))
+        self.verdict = MessageBanner(self, "object band", "maintenance words")
+        self.chart = MaintenanceChart()
+        titles = (
+            *(tr("Node"), tr("Status"), *(tr(step.title) for step in NightStep), tr("Total"), tr("Forecast")),
+            *(tr("Moved"), tr("Stopped"), tr("Back")),
         )
-
-    ours = (
-        ""
-        if cluster.profile.features.drain
-        else " " + tr("Windows Server 2012 and later include this feature. For earlier releases, hvgui adds it.")
-    )
-    about = tr(
-        "Drains, restarts and resumes the nodes, one after the other. Maintenance stops if a node can't be drained."
-    )
-    return RequestPage(
-        context,
-        tr("Rolling maintenance"),
-        (nodes, restarts, offline, failback),
-        requests,
-        name="maintenance",
-        verb=tr("Start maintenance"),
-        about=about + ours,
-        foretells=True,
-    )
-
-
-def show_progress(context: CommandContext) -> None:
-    """Show the plan's progress beside the window."""
-
-    open_already = context.parent.findChild(MaintenanceProgress)
-    dialog = open_already if open_already is not None else MaintenanceProgress(context)
-    dialog.show()
-    dialog.raise_()
-    dialog.activateWindow()
-
-
-def open_maintenance(context: CommandContext) -> None:
-    """Show the running plan, or ask for a new one and show its progress once it starts."""
-    if context.cluster.maintenance.present is not None:
-        show_progress(context)
-    else:
-        maintenance_plan(context).open().accepted.connect(partial(show_progress, context))
-
-
-class MaintenanceProgress(SecondaryWindow):
-    """A modeless window that follows the plan. Closing it doesn't stop the plan."""
-
-    def __init__(self, context: CommandContext) -> None:
-        super().__init__(context.parent, "maintenance progress")
-        self._context = context
-        self.setWindowTitle(tr("Rolling maintenance"))
-        self.setMinimumSize(460, 300)
-        self.words = WrappedLabel(parent=self, name="plan words")
-        self.bar = QProgressBar(self)
-        self.bar.setAccessibleName(tr("Completed nodes"))
-        self.list = listing("plan nodes", tr("Nodes in maintenance"), (tr("Node"), tr("Status")), self)
+        self.list = listing("maintenance nodes", tr("Nodes in maintenance"), titles, widths=None)
+        tips = ("VMs that the drain moved", "VMs that were shut down or saved", "Moved VMs that are back on the node")
+        for column, tip in enumerate(tips, _FORECAST_COLUMN + 1):
+            self.list.headerItem().setToolTip(column, tr(tip))
+        self.list.header().setStretchLastSection(True)
+        self._area = _on_base(self.chart)
         buttons = BottomRow(self, only_close=True)
+        buttons.setProperty("role", "bottom row")
         self.cancel = buttons.add(tr("Cancel maintenance"), "cancel maintenance", self._cancel, left=True)
-        column = vbox(self.words, self.bar, (self.list, 1), margins=(20, 16, 20, 4), spacing=12)
-        self.setLayout(vbox((column, 1), buttons, margins=0, spacing=0))
+        page = QFrame(self)
+        page.setAutoFillBackground(True)
+        page.setBackgroundRole(QPalette.ColorRole.Base)
+        page.setLayout(vbox(self.verdict, (self._area, 3), (self.list, 2), margins=(20, 16, 20, 16), spacing=12))
+        self.setLayout(vbox((page, 1), buttons, margins=0, spacing=0))
         if context.cluster_view is not None:
             context.cluster_view.refreshed.connect(self.follow)
+        bridge.timeline_changed.connect(self.follow)
+        context.window.theme.changed.connect(self._redraw)
+        bridge.destroyed.connect(self.reject)
         self.follow()
+        rows = self.list.topLevelItemCount()
+        height = 190 + 24 * rows + (0 if self._area.isHidden() else self.chart.sizeHint().height() + 24)
+        self.resize(QSize(max(940, self.list.header().length() + 64), min(760, max(300, height))))
+        fit_on_screen(self)
 
     def follow(self) -> None:
-        """Update everything, or close if there is no lab."""
-        if not self._context.has_lab or self._context.cluster_view is None:
-            self.close()
-            return
-        cluster, now_ns = self._context.cluster, self._context.cluster_view.time_ns
-        words, tone = maintenance_heading(cluster, now_ns)
-        self.words.setText(words)
-        set_tone(self.words, tone)
-        plan = cluster.maintenance
-        self.bar.setRange(0, max(1, len(plan.done) + len(plan.nodes)))
-        self.bar.setValue(len(plan.done))
-        found = maintenance_rows(cluster, now_ns)
-        while self.list.topLevelItemCount() > len(found):
-            self.list.takeTopLevelItem(self.list.topLevelItemCount() - 1)
-        for number, (node, said, drawing, tint) in enumerate(found):
-            item = self.list.topLevelItem(number)
-            if item is None:
-                item = QTreeWidgetItem()
-                self.list.addTopLevelItem(item)
-            item.setText(0, node_name(cluster, node))
-            item.setText(1, said)
-            item.setIcon(0, icon(drawing, tint))
-        hindered = blockers(CancelMaintenance().check(cluster))
+        """Show the lab's present or last maintenance."""
+        bridge, cluster = self._bridge, self._bridge.cluster
+        plan, rehearsal = cluster.maintenance, Rehearsal.of(bridge)
+        hindered = self._context.past_reason or next(map(str, blockers(CancelMaintenance().check(cluster))), "")
         self.cancel.setEnabled(not hindered)
-        self.cancel.setToolTip(str(hindered[0]) if hindered else "")
+        self.cancel.setToolTip(hindered or tr("Resumes the current node and ends the plan."))
+        now_ns = bridge.time_ns if plan.state is PlanState.RUNNING else None
+        shown = (plan, now_ns, rehearsal, rehearsal and rehearsal.elsewhere)
+        if shown == self._shown:
+            return
+        self._shown = shown
+        self.verdict.show_message(*maintenance_verdict(plan, bridge.time_ns, rehearsal))
+        nights, forecast = node_nights(cluster, bridge.time_ns), rehearsal.forecast if rehearsal else None
+        self._area.setVisible(forecast is not None)
+        self.chart.show_forecast(forecast, nights)
+        self.chart.show_now(now_ns)
+        self.list.setColumnHidden(_FORECAST_COLUMN, forecast is None)
+        self._show_rows(cluster, nights, forecast)
+
+    def _show_rows(self, cluster: Cluster, nights: tuple[NodeNight, ...], forecast: MaintenanceForecast | None) -> None:
+        turns = turns_of(cluster.maintenance)
+        actual = {one.node: one for one in nights}
+        expected = {one.node: one for one in forecast.night.nodes} if forecast is not None else {}
+        while self.list.topLevelItemCount() > len(turns):
+            self.list.takeTopLevelItem(self.list.topLevelItemCount() - 1)
+        grown: set[int] = set()
+        for row, turn in enumerate(turns):
+            item = self.list.topLevelItem(row) or QTreeWidgetItem(self.list)
+            status, drawing, tint = node_status(cluster.maintenance, turn)
+            item.setIcon(0, icon(drawing, tint))
+            cells = [
+                *((node_name(cluster, turn.node), ""), (status, turn.message)),
+                *_times(actual.get(turn.node), expected.get(turn.node)),
+                *(_vms(cluster, vms, turn) for vms in (turn.moved, turn.stopped, turn.returned)),
+            ]
+            for column, (text, tip) in enumerate(cells):
+                if len(text) > len(item.text(column)):
+                    grown.add(column)
+                item.setText(column, text)
+                item.setToolTip(column, tip)
+        # Columns only grow, so that the table stays calm while it fills.
+        for column in grown:
+            least = self.list.columnWidth(column) if self.isVisible() else 0
+            self.list.setColumnWidth(column, max(least, _fitting_width(self.list, column)))
+
+    def _redraw(self) -> None:
+        self._shown = None
+        self.follow()
 
     def _cancel(self) -> None:
         self._context.submit((CancelMaintenance(),))
 
 
-def maintenance_heading(cluster: Cluster, now_ns: int) -> tuple[str, str]:
-    """Describe the plan's overall status, and return its tone."""
-    plan = cluster.maintenance
-    took = format_seconds(max(0.0, in_seconds(now_ns - plan.began_ns)))
-    match plan.state:
-        case PlanState.RUNNING:
-            return tr("In progress for {span}.", span=took), ""
-        case PlanState.COMPLETED:
-            return tr("All nodes are done."), "good"
-        case PlanState.CANCELLED:
-            return tr("Canceled. The remaining nodes weren't changed."), "warning"
-        case PlanState.FAILED:
-            return tr("Failed: {why}", why=plan.message), "bad"
-        case _:
-            return tr("No maintenance has been started yet."), ""
+def _on_base(chart: QWidget) -> QWidget:
+    sheet = QWidget()
+    sheet.setBackgroundRole(QPalette.ColorRole.Base)
+    sheet.setLayout(vbox(chart, spring(), margins=0, spacing=0))
+    area = scrolled(sheet)
+    area.viewport().setBackgroundRole(QPalette.ColorRole.Base)
+    return area
 
 
-def maintenance_rows(cluster: Cluster, now_ns: int) -> tuple[tuple[NodeId, str, str, str], ...]:
-    """Return each node of the plan in order, with its progress as text and the name and tint of its icon."""
-    plan = cluster.maintenance
-    done = [(node, tr("Done"), "circle-check", "good") for node in plan.done]
-    coming = [(node, *_of_coming(plan, node, now_ns)) for node in plan.nodes]
-    return (*done, *coming)
+def _fitting_width(table: QTreeWidget, column: int) -> int:
+    return max(table.sizeHintForColumn(column) + 14, table.header().sectionSizeHint(column))
 
 
-def _of_coming(plan: MaintenancePlan, node: NodeId, now_ns: int) -> tuple[str, str, str]:
-    if node == plan.present:
-        span = format_seconds(max(0.0, in_seconds(now_ns - plan.step_since_ns)))
-        icon = _ICONS[plan.step]
-        is_installed = bool(plan.release) and plan.step is PlanStep.RESTARTING
-        return tr("Installing for {span}" if is_installed else _STEPS[plan.step], span=span), icon, "accent"
-    if plan.state is PlanState.FAILED and node == plan.nodes[0]:
-        return tr("Failed"), "circle-x", "bad"
-    return (tr("Pending"), "clock", "muted") if plan.state is PlanState.RUNNING else (tr("Not done"), "circle", "muted")
+def turns_of(plan: MaintenancePlan) -> tuple[NodeTurn, ...]:
+    """Return a turn for each node. Labs of earlier versions only know which nodes are done."""
+    done = (NodeTurn(node, outcome=NodeOutcome.DONE) for node in plan.done)
+    return plan.turns or (*done, *map(NodeTurn, plan.nodes))
 
 
-def upgrade_nodes(context: CommandContext) -> RequestPage:
-    """Return the page that upgrades nodes one at a time while the others carry the load."""
-    cluster = context.cluster
-    after = next_release(capabilities(cluster.profile))
-    chosen = tuple(ref.node for ref in context.refs if ref.kind is Kind.NODE)
-    nodes = node_check_list(
-        "upgraded nodes", tr("Nodes, in this order"), cluster, chosen or UpgradeNodes().meant(cluster), ordered=True
-    )
-    takes = decimal(
-        "installation time",
-        tr("&Installation time per node"),
-        INSTALLATION_SECONDS,
-        (1.0, 7 * 24 * 60.0),
-        factor=_MINUTE,
-        unit=tr("min"),
-    )
+def node_status(plan: MaintenancePlan, turn: NodeTurn) -> tuple[str, str, str]:
+    """Return how far a node is, with the name and the tint of its icon."""
+    step = turn.step if plan.turns else plan.step if turn.node == plan.present else None
+    if step is not None:
+        # An upgrade without a time of its own for the installation spends it in the restart.
+        installs = bool(plan.release) and not plan.install_seconds and step is PlanStep.RESTARTING
+        words, drawing = _STEPS[PlanStep.INSTALLING if installs else step]
+        return tr(words), drawing, "accent"
+    if turn.outcome is NodeOutcome.PENDING and plan.state is PlanState.RUNNING:
+        return tr("Pending"), "clock", "muted"
+    words, drawing, tint = _OUTCOMES[turn.outcome]
+    return tr(words), drawing, tint
 
-    def requests() -> tuple[UpgradeNodes, ...]:
-        if not nodes.value:
-            raise ValueError(tr("select at least one node"))
-        return (UpgradeNodes(nodes.value, offline_seconds=takes.value),)
 
-    return RequestPage(
-        context,
-        tr("Upgrade nodes"),
-        (nodes, takes),
-        requests,
-        name="upgrade nodes",
-        verb=tr("&Upgrade"),
-        about=tr(
-            "Drains each node, installs {release}, and adds the node to the cluster again.",
-            release=tr("the next release") if after is None else f"Windows Server {after.name}",
-        ),
-        foretells=True,
-    )
+def _times(actual: NodeNight | None, expected: NodeNight | None) -> list[tuple[str, str]]:
+    """Return the cells for the steps, the total and the forecast, each with its tooltip."""
+    cells = []
+    for step in NightStep:
+        seconds, foreseen = (0.0 if one is None else one.seconds_of(step) for one in (actual, expected))
+        tip = tr("Forecast: {span}", span=format_seconds(foreseen)) if foreseen else ""
+        cells.append((format_minutes(seconds) if seconds else "", tip))
+    totals = (0.0 if one is None else one.seconds for one in (actual, expected))
+    return [*cells, *((format_minutes(one), format_seconds(one)) if one else ("", "") for one in totals)]
+
+
+def _vms(cluster: Cluster, vms: tuple[VmId, ...], turn: NodeTurn) -> tuple[str, str]:
+    names = [cluster.vms[vm].name for vm in vms if vm in cluster.vms]
+    return f"{len(vms):,}" if turn.steps else "", list_names(names, _MAX_NAMES) if names else ""
+
+
+def maintenance_verdict(plan: MaintenancePlan, now_ns: int, rehearsal: Rehearsal | None) -> tuple[str, str]:
+    """Return how far maintenance is or how it has ended, against its forecast if there is one, and the tone."""
+    if plan.state is PlanState.NONE:
+        return tr("No maintenance has been started yet."), "muted"
+    end_ns = now_ns if plan.state is PlanState.RUNNING else plan.ended_ns or plan.step_since_ns
+    values = {
+        "span": format_minutes(in_seconds(end_ns - plan.began_ns)),
+        "end": format_night_time(end_ns, plan.began_ns),
+        "done": len(plan.done),
+        "all": len(plan.done) + len(plan.nodes),
+    }
+    words, tone = {
+        PlanState.RUNNING: ("In progress for {span}. {done} of {all} nodes are done.", "accent"),
+        PlanState.COMPLETED: ("Done at {end}, after {span}.", "good"),
+        PlanState.CANCELLED: ("Canceled at {end}, after {span}. {done} of {all} nodes are done.", "warning"),
+        PlanState.FAILED: ("Stopped at {end}, after {span}. {done} of {all} nodes are done.", "bad"),
+    }[plan.state]
+    sentences = [tr(words, **values), plan.message if plan.state is PlanState.FAILED else ""]
+    stopped = len({vm for turn in plan.turns for vm in turn.stopped})
+    if stopped:
+        sentences.append(counted(stopped, "{count} VM had to be stopped.", "{count} VMs had to be stopped."))
+    is_troubled = bool(stopped)
+    if rehearsal is not None:
+        forecast = rehearsal.forecast
+        sentences += _against_forecast(plan, end_ns, rehearsal)
+        is_troubled |= end_ns > forecast.end_ns or forecast.rating.is_trouble
+    return " ".join(filter(None, sentences)), "warning" if tone == "good" and is_troubled else tone
+
+
+def _against_forecast(plan: MaintenancePlan, end_ns: int, rehearsal: Rehearsal) -> list[str]:
+    forecast, has_ended = rehearsal.forecast, plan.state in (PlanState.COMPLETED, PlanState.FAILED)
+    sentences = [tr("The forecast ends at {end}.", end=forecast.clock(forecast.night.end_ns))]
+    if has_ended and end_ns == forecast.night.end_ns:
+        sentences = [tr("It took as long as its forecast.")]
+    if has_ended and rehearsal.elsewhere is not None:
+        one, many = "{count} VM ended on another node than planned.", "{count} VMs ended on other nodes than planned."
+        count = rehearsal.elsewhere
+        sentences.append(counted(count, one, many) if count else tr("Every VM ended where the plan said."))
+    if end_ns > forecast.end_ns:
+        sentences.append(tr("The window ended at {end}.", end=forecast.clock(forecast.end_ns)))
+    return sentences
+
+
+class TranscriptDialog(SecondaryWindow):
+    """Shows the real night against its forecast, and offers its times for the next plan."""
+
+    times_chosen = Signal(object)
+    """Emitted with the night."""
+
+    def __init__(self, night: RealNight, other_cluster: str, parent: QWidget, *, is_upgrade: bool) -> None:
+        """`other_cluster`: the name of the lab's cluster if the transcript isn't from it. `is_upgrade`: of the plan."""
+        super().__init__(parent, "transcript")
+        self._night = night
+        self.setWindowTitle(tr("Forecast and reality: {began}", began=night.began))
+        self.verdict = MessageBanner(self, "object band", "transcript summary")
+        words = tr("This transcript is from {one}, not from {other}.", one=night.cluster, other=other_cluster)
+        tone = "accent" if night.is_complete and not other_cluster else "warning"
+        self.verdict.show_message(f"{words} {night.summary}" if other_cluster else night.summary, tone)
+        self.list = listing("transcript steps", tr("Steps"), [tr(one) for one in NIGHT_COLUMNS], self, widths=None)
+        self.list.addTopLevelItems([QTreeWidgetItem(list(row)) for row in night.rows()])
+        for column in range(len(NIGHT_COLUMNS)):
+            self.list.setColumnWidth(column, max(110, _fitting_width(self.list, column)))
+        notes = WrappedLabel(" ".join(night.notes), self, role="muted", name="transcript notes")
+        notes.setTextInteractionFlags(Qt.TextInteractionFlag.TextSelectableByMouse)
+        self.buttons = BottomRow(self)
+        self.buttons.cancel.setText(tr("Close"))
+        self.buttons.main.clicked.connect(self._use)
+        times = (("Install: {span}.", night.install_seconds), ("Restart: {span}.", night.restart_seconds))
+        known = [tr(words, span=format_seconds(seconds)) for words, seconds in times if seconds is not None]
+        reason = "" if known else tr("This transcript has no installation or restart times.")
+        if known and night.is_upgrade != is_upgrade:
+            reason = tr("These times are from another kind of maintenance than the plan.")
+        self.buttons.set_main_button(tr("&Use measured times"), reason)
+        if not reason:
+            self.buttons.hint(" ".join(known))
+        page = vbox(self.verdict, (self.list, 1), notes, margins=(20, 16, 20, 4), spacing=12)
+        self.setLayout(vbox((page, 1), self.buttons, margins=0, spacing=0))
+        self.resize(720, 560)
+        fit_on_screen(self)
+
+    def _use(self) -> None:
+        self.accept()
+        self.times_chosen.emit(self._night)
 
 
 def update_level(context: CommandContext) -> RequestPage:

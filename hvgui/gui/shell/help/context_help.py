@@ -14,12 +14,11 @@ from hvgui.gui.widgets.dialogs import Page
 
 _WINDOW, _MIGRATION, _STORAGE, _MEMORY = "window", "migration", "storage", "memory-and-processors"
 _VMS, _FAILURES, _QUORUM, _NODES, _NETWORKS = "create-and-copy", "simulate-failures", "quorum", "nodes", "networks"
-_POOL = "storage-spaces-direct"
+_POOL, _MAINTENANCE = "storage-spaces-direct", "plan-maintenance"
 
 TOPIC_OF_CODE = {
     "features.analysis": "validation",
     "features.analysis.report_dialog": f"{_WINDOW}#Lists",
-    "features.analysis.runbook_dialog": "runbook",
     "features.analysis.what_if": "what-if",
     "features.analysis.what_if.release_comparison": "differences",
     "features.balancing": "load-balancing",
@@ -42,6 +41,9 @@ TOPIC_OF_CODE = {
     "features.nodes.add_node_pages": f"{_NODES}#Add and remove nodes",
     "features.nodes.add_node_wizard": f"{_NODES}#Add and remove nodes",
     "features.nodes.gpu_dialog": "gpus",
+    "features.nodes.maintenance_dialogs": f"{_MAINTENANCE}#Rehearse the night",
+    "features.nodes.maintenance_form": _MAINTENANCE,
+    "features.nodes.maintenance_window": _MAINTENANCE,
     "features.nodes.random_failure_dialog": f"{_FAILURES}#Random failures",
     "features.overview": "overview",
     "features.storage": _STORAGE,
@@ -68,11 +70,13 @@ TOPIC_OF_CODE = {
     "vm_settings.memory_page": _MEMORY,
     "vm_settings.network_page": f"{_NETWORKS}#Virtual switches",
     "vm_settings.processor_page": f"{_MEMORY}#Processors",
+    "widgets.runbook_dialog": "runbook",
 }
 """`page#heading` for the widgets of a feature, or of one of its files."""
 TOPIC_OF_FORM = {
     "fault domain": "sites",
     "san fault domain": "sites",
+    "functional level": f"{_NODES}#Upgrade to the next release",
     "preferred site": "sites#Where virtual machines start",
 }
 """Topics by form name, for forms whose topic differs from that of their file."""

@@ -78,7 +78,7 @@ _REVERSED_BY = {forth: back for back, forth in OPPOSITES.items()}
 ENDINGS = frozenset(
     {
         *("vm.start-on", "vm.delete-saved-state", "vm.merge-snapshots"),
-        *("node.implement-tip", "node.dismiss-tip", "cluster.maintenance-cancel"),
+        *("node.implement-tip", "node.dismiss-tip", "cluster.maintenance-cancel", "cluster.maintenance-result"),
         *("network.heal-all", "path.restore", "csv.enable"),
         *("node.fail-back", "cluster.start"),
         *("node.force-quorum", "cluster.force", "node.clear-quarantine", "node.remove"),

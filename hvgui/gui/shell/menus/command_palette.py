@@ -88,6 +88,8 @@ KEYWORDS = {
     "cluster.balance": ("load balancing", "DRS", "PRO tips"),
     "cluster.maintenance": (
         "rolling maintenance",
+        "rolling upgrade",
+        "upgrade nodes",
         "patch",
         "patching",
         "Windows Update",

@@ -99,7 +99,7 @@ _NODE: Layout = (
     _more(
         *("node.implement-tip", "node.dismiss-tip", LINE),
         *("new-vm.from-template", "switch.new", LINE),
-        *("node.storage-maintenance-on", "cluster.maintenance", "cluster.upgrade", LINE, "node.evict", "node.remove"),
+        *("node.storage-maintenance-on", "cluster.maintenance", LINE, "node.evict", "node.remove"),
     ),
     *(LINE, "node.settings"),
 )
@@ -111,7 +111,7 @@ _CLUSTER: Layout = (
     _more(
         *("new-vm.from-template", "pool.new-volume", "csv.enable", "csv.add", "switch.new", LINE),
         *("cluster.affinity-rules", "cluster.start-order", LINE),
-        *("cluster.upgrade", "cluster.functional-level", LINE, "cluster.report", LINE, "cluster.shut-down"),
+        *("cluster.maintenance-result", "cluster.functional-level", LINE, "cluster.report", LINE, "cluster.shut-down"),
     ),
     *(LINE, "cluster.settings"),
 )
@@ -139,7 +139,7 @@ CONTEXT_MENUS: dict[Kind, Layout] = {
     Kind.SEARCH: ("search.change", "search.delete", LINE, "folder.new", "search.save", *_EXPORT),
     Kind.NODES: (
         *("cluster.add-node", LINE, "cluster.maintenance", "cluster.maintenance-cancel"),
-        *("cluster.balance", "cluster.upgrade", *_EXPORT),
+        *("cluster.maintenance-result", "cluster.balance", *_EXPORT),
     ),
     Kind.PLACE: (*_PLACE, *_EXPORT),
     Kind.STORAGE: ("pool.new-volume", "csv.enable", "csv.add", "lun.create"),

@@ -245,13 +245,7 @@ class CheckList(QWidget):
         super().__init__(parent)
         self.list = text_listing(name, "", self)
         self.list.setMinimumHeight(_FEW_ROWS)
-        for key, look, title in rows:
-            item = QListWidgetItem(look, title)
-            item.setData(_KEY, int(key))
-            item.setFlags(item.flags() | Qt.ItemFlag.ItemIsUserCheckable)
-            item.setCheckState(Qt.CheckState.Checked if key in ticked else Qt.CheckState.Unchecked)
-            self.list.addItem(item)
-        self.list.setCurrentRow(0)
+        self.show_rows(rows, ticked)
         row = hbox((self.list, 1), margins=0)
         self.setLayout(row)
         self.up, self.down = QPushButton(tr("Up"), self), QPushButton(tr("Down"), self)
@@ -261,6 +255,17 @@ class CheckList(QWidget):
             self.up.hide()
             self.down.hide()
         self.list.itemChanged.connect(self.changed)
+
+    def show_rows(self, rows: Iterable[tuple[int, QIcon, str]], ticked: tuple[int, ...]) -> None:
+        """Replace the rows, without a signal."""
+        self.list.clear()
+        for key, look, title in rows:
+            item = QListWidgetItem(look, title)
+            item.setData(_KEY, int(key))
+            item.setFlags(item.flags() | Qt.ItemFlag.ItemIsUserCheckable)
+            item.setCheckState(Qt.CheckState.Checked if key in ticked else Qt.CheckState.Unchecked)
+            self.list.addItem(item)
+        self.list.setCurrentRow(0)
 
     def chosen(self) -> tuple[int, ...]:
         """The selected rows in their order."""
@@ -317,11 +322,17 @@ class OwnerList(CheckList):
     def __init__(
         self, cluster: Cluster, ticked: tuple[NodeId, ...], name: str, parent: QWidget | None, *, ordered: bool
     ) -> None:
+        super().__init__((), (), name, parent, ordered=ordered)
+        self._is_ordered = ordered
+        self.show_nodes(cluster, ticked)
+
+    def show_nodes(self, cluster: Cluster, ticked: tuple[NodeId, ...]) -> None:
+        """List the nodes that the cluster has now, without a signal."""
         rest = [node.id for node in sorted(cluster.nodes.values(), key=lambda one: name_key(one.name))]
         order = [*(node for node in ticked if node in cluster.nodes), *(node for node in rest if node not in ticked)]
-        nodes = (cluster.nodes[node] for node in (order if ordered else rest))
+        nodes = (cluster.nodes[node] for node in (order if self._is_ordered else rest))
         rows = [(node.id, icon(*node_look(node)), f"{node.name}  ({node_state(node)})") for node in nodes]
-        super().__init__(rows, ticked, name, parent, ordered=ordered)
+        self.show_rows(rows, ticked)
 
     def nodes(self) -> tuple[NodeId, ...]:
         """The selected nodes in their order."""

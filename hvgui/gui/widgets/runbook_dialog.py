@@ -1,7 +1,9 @@
-"""The dialog that saves a runbook: it goes through the lab's past, lists the steps, and writes those selected."""
+"""The dialog that saves a runbook: it goes through the lab's past or a plan, and writes the selected steps."""
 
 from __future__ import annotations
 
+from collections.abc import Callable
+from functools import partial
 from pathlib import Path
 
 import platformdirs
@@ -9,10 +11,8 @@ import platformdirs
 from hvgui.cluster.values.names import unique_name
 from hvgui.cluster.values.units import format_seconds
 from hvgui.exchange.export.plan import safe_file_name
-from hvgui.exchange.files.atomic_write import write_files_atomically
-from hvgui.exchange.reports.runbook_report import runbook_html
+from hvgui.exchange.reports.runbook_report import save_runbook
 from hvgui.exchange.runbook.plan import Runbook, RunbookStep
-from hvgui.exchange.runbook.script import MARK, runbook_script
 from hvgui.exchange.vhd.writing import Watch
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.model.labels.validation import view_report
@@ -22,15 +22,15 @@ from hvgui.gui.widgets.controls import Explanation, hbox, push_button, spring
 from hvgui.gui.widgets.dialogs import PageDialog
 from hvgui.gui.widgets.forms.file_forms import PathKind, WorkPage, path_field
 from hvgui.gui.widgets.forms.lists import ListedRow, row_checks
-from hvgui.lab.batch.runbook import runbook_of
+from hvgui.lab.batch.runbook import Watcher, runbook_of
 from hvgui.lab.messages.errors import LabError
 
 
 class RunbookPage(WorkPage):
-    """Reads the lab's history first, and can then write the runbook."""
+    """Finds the steps first, with `read` on a worker thread, and can then write the runbook."""
 
-    def __init__(self, lab: Path, cluster: str, time_ns: int) -> None:
-        self._lab, self._time_ns = lab, time_ns
+    def __init__(self, lab: Path, cluster: str, read: Callable[[Watcher], Runbook], about: str) -> None:
+        self._read = read
         self._report: Path | None = None
         self._found: Runbook | None = None
         self._nothing = tr("this lab has no steps to save")
@@ -38,9 +38,8 @@ class RunbookPage(WorkPage):
         self.file = path_field(
             "runbook file", tr("&File"), str(_free_name(lab, cluster)), asks=PathKind.NEW_FILE, kinds=kinds
         )
-        words = tr("Saves the steps of this lab as a script for the real cluster, with a printable report.")
         super().__init__(
-            tr("Save runbook"), (Explanation(words), self.file), self._writing, name="runbook", verb=tr("&Save")
+            tr("Save runbook"), (Explanation(about), self.file), self._writing, name="runbook", verb=tr("&Save")
         )
         self.min_width = 720
         self.view = push_button(tr("&View report"), "view report", self._view_report, self)
@@ -49,17 +48,15 @@ class RunbookPage(WorkPage):
         self.file.changed.connect(self._show_replaced_files)
 
     def entered(self) -> None:
-        """Go through the lab's history to find out how long each step took."""
+        """Simulate the steps to find out how long each takes."""
         self.bar.show()
         self.work.begin(self._reading)
         self.recheck()
 
     def _reading(self, watch: Watch) -> str:
-        """Read the history. Runs on the worker thread."""
+        """Find the steps. Runs on the worker thread."""
         try:
-            self._found = runbook_of(
-                self._lab, lambda now, until, _: watch(int(now), int(until)), until_ns=self._time_ns
-            )
+            self._found = self._read(lambda now, until, _: watch(int(now), int(until)))
         except LabError as error:
             raise ValueError(str(error).rstrip(".")) from None
         return ""
@@ -97,13 +94,11 @@ class RunbookPage(WorkPage):
             raise ValueError(tr("enter the name of a file"))
         if not path.parent.is_dir():
             raise ValueError(tr("the folder doesn't exist"))
-        script, report = _files(path)
 
         def work(_watch: Watch) -> str:
-            texts = {script: MARK + runbook_script(chosen, script.name), report: "".join(runbook_html(chosen))}
-            write_files_atomically({path: text.encode() for path, text in texts.items()})
-            self._report = report
-            return tr("The runbook was saved as {script}, and the report as {report}.", script=script, report=report)
+            script, self._report = save_runbook(chosen, path)
+            words = "The runbook was saved as {script}, and the report as {report}."
+            return tr(words, script=script, report=self._report)
 
         return work
 
@@ -142,7 +137,9 @@ def open_runbook(context: CommandContext) -> PageDialog | None:
     bridge = context.bridge
     if bridge is None:
         return None
-    dialog = PageDialog(RunbookPage(bridge.session.path, bridge.cluster.name, bridge.time_ns), context.parent)
+    read = partial(runbook_of, bridge.session.path, until_ns=bridge.time_ns)
+    about = tr("Saves the steps of this lab as a script for the real cluster, with a printable report.")
+    dialog = PageDialog(RunbookPage(bridge.session.path, bridge.cluster.name, read, about), context.parent)
     bridge.destroyed.connect(dialog.reject)
     dialog.open()
     return dialog

@@ -1,0 +1,523 @@
+"""The choices of a maintenance plan: their form, the list of VMs that must not be interrupted, and their memory."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from functools import partial
+from itertools import pairwise
+from typing import Any
+
+import msgspec
+from msgspec.structs import replace
+from PySide6.QtCore import QSignalBlocker, Qt, Signal
+from PySide6.QtWidgets import QLineEdit, QPushButton, QTreeWidgetItem, QWidget
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.settings import Unmovable
+from hvgui.cluster.releases.profiles import Transport, capabilities
+from hvgui.cluster.results.maintenance_plan import (
+    DAY_NS,
+    MaintenanceChoices,
+    format_day_and_time,
+    parse_day_and_time,
+)
+from hvgui.cluster.rules.versions import is_in_upgrade, next_release
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.values.names import list_names
+from hvgui.cluster.values.units import in_seconds
+from hvgui.gui.model.labels.vms import node_name
+from hvgui.gui.model.scheduling import Slices
+from hvgui.gui.model.tree import name_key
+from hvgui.gui.style.icons import icon
+from hvgui.gui.style.settings import remember, remembered_list
+from hvgui.gui.style.translate import counted, tr
+from hvgui.gui.widgets.controls import Gap, Label, WrappedLabel, hbox, push_button, spring, tool_button, vbox
+from hvgui.gui.widgets.dialogs import BottomRow, SecondaryWindow
+from hvgui.gui.widgets.forms.choices import Choice
+from hvgui.gui.widgets.forms.fields import Field, check_box, choice, decimal, number
+from hvgui.gui.widgets.forms.form_page import add_row, rows_layout
+from hvgui.gui.widgets.forms.lists import OwnerList, RowFilter, listing
+from hvgui.lab.maintenance.choices import filled_in, tags_of, usual_order
+from hvgui.requests.nodes.maintenance import UpgradeNodes
+
+Protection = tuple[tuple[str, ...], tuple[VmId, ...]]
+"""The tags and the VMs that must not be interrupted."""
+
+_USUAL = MaintenanceChoices()
+_MINUTE, _MAX_MINUTES = 60.0, 24 * 60.0
+_MAX_WINDOW_NS = 6 * DAY_NS
+"""Weekdays repeat, so a longer window is one whose end was entered before its start."""
+_FIELD_WIDTH, _NODE_LIST_HEIGHT = 104, 96
+_MAX_TAGS = 30
+"""Further tags are only in the list of VMs."""
+_KEY, _MAX_CLUSTERS = "maintenance/choices", 20
+_TRANSPORTS = {Transport.TCP_IP: "TCP/IP", Transport.COMPRESSION: "compression", Transport.SMB: "SMB"}
+
+OTHER_CHOICES: dict[str, Callable[[Cluster, Any], str]] = {
+    "simultaneous_migrations": lambda _, count: tr("Simultaneous live migrations: {count}", count=count),
+    "transport": lambda _, transport: tr("Live migration uses {transport}", transport=tr(_TRANSPORTS[transport])),
+    "smb_limit_share": lambda _, share: (
+        tr("SMB limit for live migration: {percent} %", percent=round(100 * share))
+        if share
+        else tr("No SMB limit for live migration")
+    ),
+    "repair_speed": lambda _, speed: tr(
+        "Storage repair speed: {speed}", speed=tr(speed.name.replace("_", " ").lower())
+    ),
+    "live_migrates_all": lambda _, __: tr("VMs of every priority are live migrated"),
+    "also_fails": lambda cluster, nodes: tr(
+        "Simulated failure: {second} fails while {first} restarts",
+        first=node_name(cluster, nodes[0]),
+        second=node_name(cluster, nodes[-1]),
+    ),
+    "stays_down": lambda cluster, nodes: tr(
+        "Simulated failure: {names} won't come back", names=list_names([node_name(cluster, one) for one in nodes], 3)
+    ),
+}
+"""Describes the choices that have no field, because only a way out changes them."""
+
+
+def link_button(words: str, name: str, run: Callable[[], object]) -> QPushButton:
+    """Return a button that looks like a link."""
+    button = push_button(words, name, run)
+    button.setProperty("role", "link")
+    button.setCursor(Qt.CursorShape.PointingHandCursor)
+    return button
+
+
+# From one plan to the next
+
+
+class _Remembered(msgspec.Struct, frozen=True):
+    """The last choices for a cluster. They go by name, so that they also fit a newer inventory of it."""
+
+    cluster: str
+    choices: MaintenanceChoices
+    nodes: tuple[str, ...]
+    vms: tuple[str, ...]
+
+
+def _all_remembered() -> Iterator[_Remembered]:
+    for text in remembered_list(_KEY):
+        try:
+            yield msgspec.json.decode(text, type=_Remembered)
+        except msgspec.DecodeError:  # It was edited, or written by another version.
+            continue
+
+
+def remember_choices(cluster: Cluster, choices: MaintenanceChoices) -> None:
+    """Keep the choices for the next plan of this cluster, except for simulated failures."""
+    nodes = tuple(cluster.nodes[node].name for node in choices.nodes if node in cluster.nodes)
+    vms = tuple(cluster.vms[vm].name for vm in choices.protected_vms if vm in cluster.vms)
+    plain = replace(choices.without_failure, nodes=(), protected_vms=())
+    others = [one for one in _all_remembered() if one.cluster != cluster.name]
+    kept = [_Remembered(cluster.name, plain, nodes, vms), *others][:_MAX_CLUSTERS]
+    remember(_KEY, [msgspec.json.encode(one).decode() for one in kept])
+
+
+def remembered_choices(cluster: Cluster) -> MaintenanceChoices:
+    """Return the last choices for this cluster as far as they still apply. An upgrade that has begun continues."""
+    last = next((one for one in _all_remembered() if one.cluster == cluster.name), None)
+    is_upgrade = (is_in_upgrade(cluster) or (last is not None and last.choices.is_upgrade)) and not no_upgrade(cluster)
+    if last is None:
+        return MaintenanceChoices(is_upgrade=is_upgrade)
+    names = set(last.vms)
+    vms = tuple(vm.id for vm in cluster.vms.values() if vm.name in names) if names else ()
+    if is_upgrade != last.choices.is_upgrade:
+        return replace(last.choices, is_upgrade=is_upgrade, install_seconds=None, moves_back=True, protected_vms=vms)
+    usual = UpgradeNodes().meant(cluster) if is_upgrade else cluster.nodes
+    ids = {cluster.nodes[node].name: node for node in usual if cluster.nodes[node].is_member}
+    return replace(last.choices, nodes=tuple(ids[name] for name in last.nodes if name in ids), protected_vms=vms)
+
+
+def no_upgrade(cluster: Cluster) -> str:
+    """Return why there is nothing to upgrade, or an empty string. What prevents an upgrade is found by planning it."""
+    problems = UpgradeNodes(UpgradeNodes().meant(cluster)[:1]).refusals(cluster)
+    return next((str(one) for one in problems if one.code in ("no-upgrade", "upgraded")), "")
+
+
+# The form
+
+
+class MaintenanceForm(QWidget):
+    """The left side of the window. Call `build` first."""
+
+    changed = Signal()
+    """Emitted when the user changes something. `read` tells whether it's valid."""
+
+    def __init__(self, cluster: Cluster, now_ns: Callable[[], int]) -> None:
+        super().__init__()
+        self._cluster, self._now_ns = cluster, now_ns
+        self._shown = _USUAL
+        """The choices that were last shown or read. It has the exact window, and the choices without a field."""
+        self._protection: Protection = ((), ())
+        self._texts = ("", "")
+        """The texts for the window of `_shown`."""
+        self._tags: list[str] = []
+        self._is_filling = False
+        self._other_rows: list[QWidget] = []
+        self._listed: list[tuple[str, str]] = []
+
+    def build(self) -> Iterator[None]:
+        """Create the fields in steps."""
+        self.title = WrappedLabel(role="section", name="plan title")
+        self.mode = choice("mode", "", False, {False: ""}, spoken=tr("Kind of maintenance"))
+        self._make_times()
+        yield
+        self._make_vm_fields()
+        yield
+        self._owners = OwnerList(self._cluster, (), "maintained nodes list", None, ordered=True)
+        self._owners.list.setAccessibleName(tr("Nodes, in this order"))
+        self._owners.list.setMinimumHeight(_NODE_LIST_HEIGHT)
+        self._owners.list.setHorizontalScrollBarPolicy(Qt.ScrollBarPolicy.ScrollBarAlwaysOff)
+        access = (self._owners.nodes, lambda nodes: self._owners.show_nodes(self._cluster, nodes))
+        self.nodes = Field("maintained nodes", "", self._owners, access, (self._owners.changed,))
+        self._fields: tuple[Field[Any], ...] = (
+            *(self.mode, self.start, self.end, self.install, self.restart, self.at_once),
+            *(self.moves_back, self.waits, self.protected, self.unmovable, self.nodes),
+        )
+        self._lay_out()
+        self.mode.changed.connect(self._take_mode)
+        self.protected.changed.connect(self._take_protection)
+        for field in self._fields:
+            field.changed.connect(self._take_change)
+        yield
+
+    def _make_times(self) -> None:
+        tip = tr("A day and a time on the lab's clock, such as Sat 22:00. The lab's first day is a Saturday.")
+        self.start, self.end = (
+            Field(name, caption, line, (line.text, line.setText), (line.textChanged,), tip=tip, unit=" ")
+            for name, caption, line in (
+                ("window starts", tr("Window &starts"), QLineEdit()),
+                ("window ends", tr("Window &ends"), QLineEdit()),
+            )
+        )
+        for field in (self.start, self.end):
+            line = field.control
+            if isinstance(line, QLineEdit):
+                line.setMaxLength(24)
+                line.editingFinished.connect(self._complete_window)
+        minutes = partial(decimal, value=_MINUTE, factor=_MINUTE, unit=tr("min"))
+        self.install = minutes(
+            "install", tr("&Install"), span=(0.0, _MAX_MINUTES), tip=tr("How long the installation takes per node.")
+        )
+        tip = tr("From the shutdown of a node until it has joined the cluster again.")
+        self.restart = minutes("restart", tr("Res&tart"), span=(1.0, _MAX_MINUTES), tip=tip)
+        tip = tr("How many nodes are out of service at the same time.")
+        self.at_once = number("nodes at once", tr("Nodes at &once"), 1, (1, 64), tip=tip, unit=" ")
+        for one in (self.start, self.end, self.install, self.restart, self.at_once):
+            one.control.setFixedWidth(max(_FIELD_WIDTH, self.fontMetrics().horizontalAdvance("Wed 00:00") + 28))
+            one.control.setSizePolicy(self.at_once.control.sizePolicy())
+        self._length = self.end.findChildren(Label)[-1]
+
+    def _make_vm_fields(self) -> None:
+        self.moves_back = check_box(
+            "moves back",
+            tr("&Move VMs back afterwards"),
+            True,
+            tip=tr("Each node gets its VMs back before the next one is drained."),
+            disabled_reason=self._no_moving_back,
+        )
+        self.waits = check_box(
+            "waits for repair",
+            tr("&Wait for storage repair first"),
+            True,
+            tip=tr("VMs move back after the repair instead of during it. The next drain always waits for the repair."),
+            disabled_reason=self._no_waiting,
+        )
+        nothing: Protection | None = ((), ())
+        self.protected = choice("protected", "", nothing, {nothing: ""}, spoken=tr("Must not be interrupted"))
+        stops = {
+            Unmovable.SHUT_DOWN: tr("Shut them down"),
+            Unmovable.SAVE: tr("Save them"),
+            Unmovable.STOP_PLAN: tr("Stop maintenance"),
+        }
+        self.unmovable = choice("unmovable", "", Unmovable.SHUT_DOWN, stops, spoken=tr("VMs that can't move"))
+
+    def _lay_out(self) -> None:
+        times = rows_layout()
+        times.setVerticalSpacing(6)
+        for field in (self.start, self.end, self.install, self.restart, self.at_once):
+            add_row(times, field)
+        self._others_heading = Label(tr("Also in this plan"), self, role="section")
+        self._others_heading.setContentsMargins(0, 6, 0, 0)
+        self._others = vbox(spacing=0)
+        every = link_button(tr("All"), "all nodes", self._select_all)
+        none = link_button(tr("None"), "no nodes", partial(self._owners.show_ticks, ()))
+        every.setAccessibleName(tr("Select all nodes"))
+        none.setAccessibleName(tr("Clear all nodes"))
+        self.setLayout(
+            vbox(
+                *(self.title, Gap(2), self.mode, times, Gap(4), self.moves_back, self.waits, Gap(6)),
+                *(_heading(tr("Must not be interru&pted"), self.protected), self.protected, Gap(4)),
+                *(_heading(tr("&VMs that can't move"), self.unmovable), self.unmovable),
+                *(self._others_heading, self._others, Gap(2)),
+                hbox(_heading(tr("&Nodes, in this order"), self._owners.list), spring(), every, none, spacing=10),
+                (self.nodes, 1),
+                margins=(20, 16, 16, 12),
+                spacing=6,
+            )
+        )
+        stops = [one.control for one in self._fields[:-1]]
+        stops += [every, none, self._owners.list, self._owners.up, self._owners.down]
+        for before, after in pairwise(stops):
+            QWidget.setTabOrder(before, after)
+
+    # Showing
+
+    def show_cluster(self, cluster: Cluster) -> None:
+        """Offer the nodes, tags and release that the cluster has now."""
+        self._cluster, self._tags = cluster, tags_of(cluster)[:_MAX_TAGS]
+        release = next_release(capabilities(cluster.profile))
+        upgrade = tr("Upgrade to Windows Server {name}", name=release.name) if release else tr("Rolling upgrade")
+        self.mode.offer((Choice(False, tr("Install updates")), Choice(True, upgrade, reason=no_upgrade(cluster))))
+        with QSignalBlocker(self._owners):
+            self.nodes.value = self.nodes.value
+        tags, vms = self._protection
+        self._show_protection((tags, tuple(vm for vm in vms if vm in cluster.vms)))
+
+    def show_choices(self, choices: MaintenanceChoices) -> None:
+        """Fill the fields without a signal. Defaults are filled in. A window that has begun moves to the next day."""
+        usual = self._usual(choices.is_upgrade)
+        missing = ("nodes", "start_ns", "end_ns", "install_seconds", "restart_seconds")
+        choices = replace(
+            choices, **{one: getattr(usual, one) for one in missing if getattr(choices, one) in (None, ())}
+        )
+        self._is_filling = True
+        self.mode.value, self.nodes.value = choices.is_upgrade, choices.nodes
+        self.install.value, self.restart.value = choices.install_seconds or 0.0, choices.restart_seconds or 0.0
+        self.at_once.value, self.unmovable.value = choices.nodes_at_once, choices.unmovable
+        self.moves_back.value = choices.moves_back and not choices.is_upgrade
+        self.waits.value = choices.waits_for_repair
+        self._is_filling = False
+        self._show_protection((choices.protected_tags, choices.protected_vms))
+        self._shown = choices
+        self._show_window(*self._ahead(choices.start_ns or 0, choices.end_ns or 0))
+        self._refresh()
+
+    def _usual(self, is_upgrade: bool) -> MaintenanceChoices:
+        """Return the defaults. If no node is up, all are proposed, and planning says why that fails."""
+        nodes = usual_order(self._cluster, is_upgrade=is_upgrade) or tuple(self._cluster.nodes)
+        return filled_in(self._cluster, self._now_ns(), MaintenanceChoices(is_upgrade=is_upgrade, nodes=nodes))
+
+    def _ahead(self, start_ns: int, end_ns: int) -> tuple[int, int]:
+        """Return the window, or the next one at the same time of day if it isn't in the coming week."""
+        now_ns = self._now_ns()
+        shift_ns = 0 if 0 <= start_ns - now_ns < 7 * DAY_NS else now_ns + (start_ns - now_ns) % DAY_NS - start_ns
+        return start_ns + shift_ns, end_ns + shift_ns
+
+    def _show_window(self, start_ns: int, end_ns: int, *, while_typing: bool = False) -> None:
+        self._shown = replace(self._shown, start_ns=start_ns, end_ns=end_ns)
+        self._is_filling = True
+        for field, time_ns in ((self.start, start_ns), (self.end, end_ns)):
+            if field.value != format_day_and_time(time_ns) and not (while_typing and field.control.hasFocus()):
+                field.value = format_day_and_time(time_ns)
+        self._is_filling = False
+        self._texts = (self.start.value, self.end.value)
+        self._length.setText(tr("{hours} h", hours=f"{round(in_seconds(end_ns - start_ns) / 3600, 1):g}"))
+
+    def _show_protection(self, protection: Protection) -> None:
+        self._protection = tags, vms = protection
+        offered: dict[Protection | None, str] = {((), ()): tr("No VMs")}
+        offered |= {((tag,), ()): tr("Tag: {tag}", tag=tag) for tag in self._tags}
+        if protection not in offered:
+            names = [tr("Tag: {tag}", tag=tag) for tag in tags]
+            if len(vms) > 2:
+                names.append(counted(len(vms), "{count} VM", "{count} VMs"))
+            else:
+                names += [self._cluster.vms[vm].name for vm in vms if vm in self._cluster.vms]
+            offered[protection] = list_names(names, 3)
+        offered[None] = tr("Select VMs and tags...")
+        with QSignalBlocker(self.protected.control):
+            self.protected.offer(offered)
+            self.protected.value = protection
+
+    def _refresh(self) -> None:
+        for field in self._fields:
+            field.refresh()
+        values = ((name, getattr(self._shown, name)) for name in OTHER_CHOICES)
+        listed = [
+            (name, OTHER_CHOICES[name](self._cluster, one)) for name, one in values if one != getattr(_USUAL, name)
+        ]
+        self._others_heading.setVisible(bool(listed))
+        if listed == self._listed:
+            return
+        self._listed = listed
+        for row in self._other_rows:
+            row.hide()
+            row.deleteLater()
+        self._other_rows = [self._other_row(name, words) for name, words in listed]
+
+    def _other_row(self, name: str, words: str) -> QWidget:
+        row = QWidget(self)
+        remove = tool_button("x", tr("Remove: {what}", what=words), f"remove {name}", partial(self._remove, name))
+        row.setLayout(hbox((WrappedLabel(words, name=name), 1), remove, margins=0))
+        self._others.addWidget(row)
+        QWidget.setTabOrder(self.unmovable.control, remove)
+        return row
+
+    def _no_moving_back(self) -> str:
+        return tr("VMs can't move back after an upgrade, because each node is evicted.") if self.mode.value else ""
+
+    def _no_waiting(self) -> str:
+        if not self._cluster.pool.exists:
+            return tr("Only Storage Spaces Direct repairs its volumes after a restart.")
+        moves_back = self.moves_back.value and not self.mode.value
+        return "" if moves_back else tr("No VMs move back. The next drain always waits for the repair.")
+
+    # Changes by the user
+
+    def _take_change(self) -> None:
+        if not self._is_filling:
+            self._refresh()
+            self.changed.emit()
+
+    def _take_mode(self) -> None:
+        """Use the usual time of the other kind of maintenance, and leave out the nodes that don't need it."""
+        if self._is_filling:
+            return
+        usual = self._usual(self.mode.value)
+        self.install.value = usual.install_seconds or 0.0
+        self.moves_back.value = not self.mode.value
+        if self.mode.value:
+            self.nodes.value = tuple(node for node in self.nodes.value if node in usual.nodes) or usual.nodes
+
+    def _take_protection(self) -> None:
+        if self.protected.value is not None:
+            self._protection = self.protected.value
+            return
+        self._show_protection(self._protection)
+        dialog = ProtectedVmsDialog(self._cluster, self._protection, self)
+        dialog.chosen.connect(self._protect)
+        dialog.open()
+
+    def _protect(self, protection: Protection) -> None:
+        self._show_protection(protection)
+        self.changed.emit()
+
+    def _select_all(self) -> None:
+        self._owners.show_ticks(tuple(node.id for node in self._cluster.nodes.values() if node.is_member))
+
+    def _remove(self, name: str) -> None:
+        self._shown = replace(self._shown, **{name: getattr(_USUAL, name)})
+        self.unmovable.control.setFocus()
+        self._take_change()
+
+    def _complete_window(self) -> None:
+        """Write out what was typed: `22` becomes `Sat 22:00`."""
+        if not self._read_window():
+            self._show_window(self._shown.start_ns or 0, self._shown.end_ns or 0)
+
+    # Reading
+
+    def read(self) -> MaintenanceChoices:
+        """Return the choices. Raises ValueError with the first problem; each is also shown at its field."""
+        nodes = self.nodes.value
+        no_nodes = "" if nodes else tr("Select at least one node.")
+        too_many = counted(len(nodes), "Only {count} node is selected.", "Only {count} nodes are selected.")
+        too_many = too_many if nodes and self.at_once.value > len(nodes) else ""
+        self.nodes.show_message(no_nodes)
+        self.at_once.show_message(too_many)
+        if wrong := self._read_window() or no_nodes or too_many:
+            raise ValueError(wrong)
+        self._shown = replace(
+            self._shown,
+            is_upgrade=self.mode.value,
+            nodes=nodes,
+            install_seconds=self.install.value,
+            restart_seconds=self.restart.value,
+            nodes_at_once=self.at_once.value,
+            moves_back=self.moves_back.value and not self.mode.value,
+            waits_for_repair=self.waits.value,
+            protected_tags=self._protection[0],
+            protected_vms=self._protection[1],
+            unmovable=self.unmovable.value,
+        )
+        return self._shown
+
+    def _read_window(self) -> str:
+        """Take the start and the end from their fields. Return what is wrong with them."""
+        start_ns, end_ns = self._ahead(self._shown.start_ns or 0, self._shown.end_ns or 0)
+        field = self.start
+        self.start.show_message("")
+        self.end.show_message("")
+        try:
+            if self.start.value != self._texts[0]:
+                # The end keeps its time of day, and stays as many days after the start as it was.
+                days_ns = (end_ns - start_ns - 1) // DAY_NS * DAY_NS
+                start_ns = parse_day_and_time(self.start.value, self._now_ns())
+                end_ns = start_ns + days_ns + (end_ns - start_ns - 1) % DAY_NS + 1
+            field = self.end
+            if self.end.value != self._texts[1]:
+                end_ns = parse_day_and_time(self.end.value, start_ns + 1)
+                if end_ns - start_ns > _MAX_WINDOW_NS:
+                    raise ValueError(tr("The window ends before it starts. Enter a later time."))
+        except ValueError as error:
+            field.show_message(str(error))
+            return str(error)
+        self._show_window(start_ns, end_ns, while_typing=True)
+        return ""
+
+    def for_next_time(self, selected: tuple[NodeId, ...]) -> MaintenanceChoices:
+        """Return the last valid choices, without nodes that are only the default or were `selected` in the tree."""
+        is_usual = self._shown.nodes in (selected, self._usual(self._shown.is_upgrade).nodes)
+        return replace(self._shown, nodes=()) if is_usual else self._shown
+
+
+def _heading(words: str, buddy: QWidget) -> Label:
+    label = Label(words, role="section")
+    label.setBuddy(buddy)
+    return label
+
+
+class ProtectedVmsDialog(SecondaryWindow):
+    """Lists all tags and VMs with check boxes."""
+
+    chosen = Signal(object)
+    """Emitted with a `Protection`."""
+
+    def __init__(self, cluster: Cluster, protection: Protection, parent: QWidget) -> None:
+        super().__init__(parent, "protected vms")
+        self.setWindowTitle(tr("Must not be interrupted"))
+        self._tags: dict[str, QTreeWidgetItem] = {}
+        self._vms: dict[VmId, QTreeWidgetItem] = {}
+        self.list = listing("protected list", tr("VMs and tags"), (tr("Name"), tr("Node")), self, widths=(260, 120))
+        self._filter = RowFilter(self.list, tr("VMs and tags"))
+        self.buttons = BottomRow(self)
+        self.buttons.main.clicked.connect(self._choose)
+        about = tr("A plan can't work if it stops one of these VMs, or if their clients notice a migration.")
+        column = vbox(WrappedLabel(about, role="muted"), self._filter, (self.list, 1), margins=(20, 16, 20, 4))
+        self.setLayout(vbox((column, 1), self.buttons, margins=0, spacing=0))
+        QWidget.setTabOrder(self._filter, self.list)
+        self.resize(480, 520)
+        Slices("list vms", self).begin(self._fill(cluster, protection))
+
+    def _fill(self, cluster: Cluster, protection: Protection) -> Iterator[None]:
+        self._filter.setEnabled(False)
+        self.buttons.set_main_button(tr("Select"), tr("Loading..."), is_waiting=True)
+        for tag in dict.fromkeys((*protection[0], *tags_of(cluster))):
+            self._tags[tag] = self._add((tr("Tag: {tag}", tag=tag), ""), "tag", tag in protection[0])
+            yield
+        rows, protected = [], frozenset(protection[1])
+        for vm in tuple(cluster.vms.values()):
+            rows.append((name_key(vm.name), vm.id, vm.name, node_name(cluster, vm.owner)))
+            yield
+        for _, vm_id, name, node in sorted(rows):
+            self._vms[vm_id] = self._add((name, node), "device-desktop", vm_id in protected)
+            yield
+        self.buttons.set_main_button(tr("Select"), "")
+        self._filter.setEnabled(True)
+        self._filter.setFocus()
+
+    def _add(self, texts: tuple[str, str], drawing: str, is_checked: bool) -> QTreeWidgetItem:
+        item = QTreeWidgetItem(list(texts))
+        item.setIcon(0, icon(drawing, "muted"))
+        item.setCheckState(0, Qt.CheckState.Checked if is_checked else Qt.CheckState.Unchecked)
+        self.list.addTopLevelItem(item)
+        return item
+
+    def _choose(self) -> None:
+        tags = tuple(tag for tag, item in self._tags.items() if item.checkState(0) is Qt.CheckState.Checked)
+        vms = tuple(vm for vm, item in self._vms.items() if item.checkState(0) is Qt.CheckState.Checked)
+        self.chosen.emit((tags, vms))
+        self.accept()

@@ -1,0 +1,585 @@
+"""The Plan maintenance window: choices at the left, the forecast of the night at the right, and what to do with it."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from concurrent.futures import Future
+from contextlib import suppress
+from functools import partial
+from itertools import pairwise
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+from msgspec.structs import asdict, replace
+from PySide6.QtCore import QSize, Qt, QTimer
+from PySide6.QtGui import QKeyEvent, QPalette
+from PySide6.QtWidgets import QFrame, QProgressBar, QPushButton, QWidget
+
+from hvgui.cluster.results.maintenance_plan import MaintenanceChoices, MaintenanceForecast, WayOut, format_day_and_time
+from hvgui.cluster.values.ids import NodeId
+from hvgui.exchange.export.plan import safe_file_name
+from hvgui.exchange.files.atomic_write import write_text_atomically
+from hvgui.exchange.reports.maintenance_report import maintenance_report
+from hvgui.exchange.runbook.transcript import RealNight, TranscriptError, read_night
+from hvgui.gui.features.nodes.maintenance_chart import MaintenanceChart
+from hvgui.gui.features.nodes.maintenance_dialogs import Rehearsal, TranscriptDialog
+from hvgui.gui.features.nodes.maintenance_findings import FindingList, finding_lines, shortcut_lines
+from hvgui.gui.features.nodes.maintenance_form import (
+    MaintenanceForm,
+    link_button,
+    remember_choices,
+    remembered_choices,
+)
+from hvgui.gui.model.bridge import why_refused
+from hvgui.gui.model.labels.validation import view_report
+from hvgui.gui.model.undo import reason_of
+from hvgui.gui.style.application_style import fit_on_screen
+from hvgui.gui.style.plain_text import escape_mnemonic
+from hvgui.gui.style.settings import remember, remembered_bytes
+from hvgui.gui.style.theme import set_tone
+from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.background_work import BackgroundWork, error_sentence
+from hvgui.gui.widgets.controls import ElidedLabel, hbox, spring, vbox, with_name
+from hvgui.gui.widgets.dialogs import BottomRow, PageDialog, SecondaryWindow
+from hvgui.gui.widgets.file_dialogs import ask_files, ask_new_file, save_at
+from hvgui.gui.widgets.forms.form_page import scrolled
+from hvgui.gui.widgets.message_banner import MessageBanner
+from hvgui.gui.widgets.runbook_dialog import RunbookPage
+from hvgui.lab.batch.runbook import runbook_of_plan
+from hvgui.lab.maintenance.choices import MIN_RESTART_SECONDS, plan_title, requests_of
+from hvgui.lab.messages.errors import LabError
+
+if TYPE_CHECKING:
+    from hvgui.gui.commands.context import CommandContext
+    from hvgui.gui.model.bridge import Bridge
+    from hvgui.lab.maintenance.background import Planning
+    from hvgui.lab.messages.frames import Receipt
+
+_GEOMETRY = "maintenance/geometry"
+_SIZE, _MIN_SIZE = QSize(1180, 780), QSize(860, 480)
+_FORM_WIDTH = 304
+_REST_MS, _POLL_MS = 450, 100
+"""The pause after a change before planning starts, and the interval for looking at its progress."""
+_PER_MILLE = 1000
+
+
+class MaintenanceWindow(SecondaryWindow):
+    """Not modal. It closes with its lab, and when a rehearsal begins. Call `build` first.
+
+    A forecast stays valid while time passes, because it has simulated that time too. A request, another moment of the
+    lab, or the clock passing the start of the window makes it out of date.
+    """
+
+    def __init__(self, context: CommandContext, bridge: Bridge) -> None:
+        super().__init__(context.parent, "plan maintenance", can_maximize=True)
+        self._context, self._bridge = context, bridge
+        self.forecast: MaintenanceForecast | None = None
+        """The forecast that is shown. It may be out of date."""
+        self._planning: Planning | None = None
+        """The work for the present choices and the present lab, also after it has ended."""
+        self._is_current = self._has_ended = self._is_built = False
+        self._obstacle = ""
+        """Why there is no forecast, and none is coming."""
+        self._last_request: object = None
+        self._has_other_lab = False
+        """Whether the lab has changed since the form was filled."""
+        self._selected: tuple[NodeId, ...] = ()
+        self._ways_taken: list[tuple[str, dict[str, object]]] = []
+        """The label of each way out that was taken, and the values that it replaced."""
+        self._choices: MaintenanceChoices | None = None
+        self._going: tuple[int, Future[Receipt]] | None = None
+        """While the lab runs to the start of a rehearsal: where it set out, and the answer."""
+        self._real_night: RealNight | None = None
+        self._report: Path | None = None
+        self._rest, self._poll = QTimer(self), QTimer(self)
+        self._reading = BackgroundWork(self, "read transcript")
+        bridge.destroyed.connect(self._lab_closed)
+
+    # Layout
+
+    def build(self, nodes: tuple[NodeId, ...]) -> Iterator[None]:
+        """Create the contents in steps, and start planning for these nodes, or else for the usual ones."""
+        cluster = self._bridge.cluster
+        self.setWindowTitle(tr("Plan maintenance: {cluster}", cluster=cluster.name))
+        self.form = MaintenanceForm(cluster, partial(getattr, self._bridge, "time_ns"))
+        self.form.setParent(self)
+        yield from self.form.build()
+        self.form.show_cluster(self._bridge.cluster)
+        yield
+        choices, self._selected = remembered_choices(self._bridge.cluster), nodes
+        self.form.show_choices(replace(choices, nodes=nodes) if nodes else choices)
+        yield
+        left = scrolled(self.form)
+        left.setFixedWidth(max(_FORM_WIDTH, left.minimumWidth()))
+        yield
+        right = self._results()
+        yield
+        self._make_buttons()
+        self.setLayout(vbox((hbox(left, (right, 1), spacing=0), 1), self.buttons, margins=0, spacing=0))
+        yield
+        for part in (left, right, self.buttons):
+            part.ensurePolished()
+            yield
+        self._connect()
+        self.setMinimumSize(_MIN_SIZE)
+        self.resize(_SIZE)
+        self.restoreGeometry(remembered_bytes(_GEOMETRY))
+        fit_on_screen(self)
+        self._is_built = True
+        self._last_request = self._lab_requests()
+        self.plan()
+        self.form.start.control.setFocus()
+        yield
+
+    def _results(self) -> QWidget:
+        right = QFrame(self)
+        right.setProperty("role", "aside")
+        self.verdict = MessageBanner(right, "object band", "plan verdict")
+        # Two lines, so that nothing moves when the range is added.
+        self.verdict.setMinimumHeight(2 * self.fontMetrics().lineSpacing() + 18)
+        self.activity = with_name(ElidedLabel(right), "plan activity")
+        self.bar = with_name(QProgressBar(right), "progress", tr("Progress"))
+        self.bar.setRange(0, _PER_MILLE)
+        self.bar.setTextVisible(False)
+        self.bar.setFixedSize(140, 8)
+        self.stop = link_button(tr("Cancel"), "cancel planning", self._stop)
+        self.again = link_button(tr("Plan &again"), "plan again", self.plan)
+        self.back = link_button("", "take back", self._take_back)
+        status = QWidget(right)
+        status.setFixedHeight(self.fontMetrics().height() + 12)
+        status.setLayout(hbox(self.back, (self.activity, 1), self.bar, self.stop, self.again, margins=0, spacing=12))
+        self.activity.setAlignment(Qt.AlignmentFlag.AlignRight | Qt.AlignmentFlag.AlignVCenter)
+        self.chart = MaintenanceChart()
+        self.findings = FindingList(tr("What to know"), "findings")
+        self.shortcuts = FindingList(tr("Make it shorter"), "shortcuts")
+        sheet = QWidget()
+        sheet.setBackgroundRole(QPalette.ColorRole.Base)
+        sheet.setLayout(vbox(self.chart, self.findings, self.shortcuts, spring(), margins=(20, 0, 20, 12), spacing=14))
+        self._area = scrolled(sheet)
+        self._area.setMinimumWidth(0)
+        self._area.viewport().setBackgroundRole(QPalette.ColorRole.Base)
+        head = vbox(self.verdict, status, margins=(20, 16, 20, 0), spacing=2)
+        right.setLayout(vbox(head, (self._area, 1), margins=(1, 0, 0, 0), spacing=0))
+        self.findings.hide()
+        self.shortcuts.hide()
+        return right
+
+    def _make_buttons(self) -> None:
+        row = self.buttons = BottomRow(self, only_close=True)
+        row.setProperty("role", "bottom row")
+        row.cancel.setDefault(False)
+        self.save_runbook = row.add(tr("Save run&book..."), "save runbook", self._save_runbook, left=True)
+        self.save_report = row.add(tr("Save &report..."), "save report", self._ask_report, left=True)
+        self.compare = row.add(tr("&Compare with transcript..."), "compare", self._ask_transcript, left=True)
+        self.view = link_button(tr("View report"), "view report", self._view_report)
+        row.put_left(self.view)
+        self.view.setMinimumSize(0, 0)
+        self.view.hide()
+        self.rehearse = row.add(tr("Re&hearse"), "rehearse", self._rehearse)
+        # It isn't the default button, because Enter in a field must not change the lab.
+        self.rehearse.setProperty("role", "main")
+        self.rehearse.setMinimumWidth(self.rehearse.sizeHint().width() + 12)
+
+    def _connect(self) -> None:
+        self._rest.setObjectName("plan after a change")
+        self._rest.setSingleShot(True)
+        self._rest.setInterval(_REST_MS)
+        self._rest.timeout.connect(self.plan)
+        self._poll.setObjectName("maintenance plan progress")
+        self._poll.setInterval(_POLL_MS)
+        self._poll.timeout.connect(self._look)
+        self.form.changed.connect(self._plan_soon)
+        for part in (self.findings, self.shortcuts):
+            part.way_chosen.connect(self.take_way)
+            part.rearranged.connect(self._set_tab_order)
+        self._reading.succeeded.connect(self._show_transcript)
+        self._reading.raised.connect(self._refuse_transcript)
+        self._bridge.timeline_changed.connect(self._take_timeline)
+        self._bridge.world_replaced.connect(self._take_lab)
+        self._bridge.frame_arrived.connect(self._take_time)
+
+    def _set_tab_order(self) -> None:
+        stops: list[QWidget] = [self.back, self.stop, self.again, self.chart]
+        for part in (self.findings, self.shortcuts):
+            stops += [*(button for row in part.rows for button in row.buttons), part.more]
+        stops += [self.save_runbook, self.save_report, self.compare, self.view, self.buttons.cancel, self.rehearse]
+        for before, after in pairwise(stops):
+            QWidget.setTabOrder(before, after)
+
+    # Planning
+
+    def select_nodes(self, nodes: tuple[NodeId, ...]) -> None:
+        """Plan for other nodes, when the command is used again."""
+        if nodes and self._going is None and nodes != self.form.nodes.value:
+            self.form.nodes.value = self._selected = nodes
+            self.plan()
+
+    def plan(self) -> None:
+        """Plan with the choices in the form, unless they are invalid or the lab can't be planned for now."""
+        self._outdate()
+        cluster = self._bridge.cluster
+        if self._has_other_lab:
+            self._has_other_lab = False
+            self.form.show_cluster(cluster)
+        try:
+            choices = self.form.read()
+        except ValueError as error:
+            self._obstacle = str(error)
+        else:
+            self._forget_ways(choices)
+            self.form.title.setText(plan_title(cluster, choices))
+            self._obstacle = reason_of(self._bridge.timeline)
+            if not self._obstacle:
+                self._planning = self._bridge.session.plan_maintenance(choices)
+                self._poll.start()
+        self._show_state()
+
+    def _plan_soon(self) -> None:
+        self._outdate()
+        self._rest.start()
+        self._show_state()
+
+    def _outdate(self) -> None:
+        """Stop all work. What is shown can't be saved or rehearsed anymore."""
+        if self._planning is not None:
+            self._planning.cancel()
+        self._rest.stop()
+        self._poll.stop()
+        self._planning = self._real_night = None
+        self._is_current = self._has_ended = False
+        self._obstacle = ""
+        self._say("")
+
+    def _look(self) -> None:
+        planning = self._planning
+        if self._going is not None or planning is None:
+            self._show_state()
+            return
+        self._has_ended = planning.answer.done()
+        forecast = planning.forecast
+        if self._has_ended:
+            self._poll.stop()
+            error = LabError(tr("The lab was closed.")) if planning.answer.cancelled() else planning.answer.exception()
+            if error is None:
+                forecast = planning.answer.result()
+            elif planning.is_called_off and forecast is None:
+                self._obstacle = tr("Planning was canceled.")
+            elif forecast is None:
+                self._obstacle = str(error) if isinstance(error, LabError) else error_sentence(error)
+            else:
+                self._say(str(error) if isinstance(error, LabError) else error_sentence(error), "bad")
+        if forecast is not None and (forecast is not self.forecast or self._has_ended):
+            self._show_forecast(forecast)
+        self._show_state()
+
+    def _show_forecast(self, forecast: MaintenanceForecast) -> None:
+        is_new, self._is_current, self.forecast = not self._is_current, True, forecast
+        self.chart.show_forecast(forecast)
+        for part, lines in ((self.findings, finding_lines), (self.shortcuts, shortcut_lines)):
+            part.show_lines(lines(forecast, is_busy=not self._has_ended), is_new=is_new)
+            part.show()
+
+    def _stop(self) -> None:
+        if self._going is not None:
+            self._bridge.session.pause()
+        elif self._planning is not None:
+            self._planning.cancel()
+        else:
+            self._outdate()
+            self._obstacle = tr("Planning was canceled.")
+            self._show_state()
+
+    # Ways out
+
+    def take_way(self, way: WayOut) -> None:
+        """Plan with other choices. They can be taken back."""
+        before, after = asdict(self._choices or way.choices), asdict(way.choices)
+        replaced = {name: value for name, value in before.items() if value != after[name]}
+        self.form.show_choices(way.choices)
+        self._choices = None
+        self._ways_taken.append((way.label, replaced))
+        self.plan()
+        self.back.setFocus()
+
+    def _take_back(self) -> None:
+        if self._choices is not None and self._ways_taken:
+            self.form.show_choices(replace(self._choices, **self._ways_taken.pop()[1]))
+            self._choices = None
+            self.plan()
+
+    def _forget_ways(self, choices: MaintenanceChoices) -> None:
+        """Don't offer to take back a way out after the user has changed one of its values."""
+        before, self._choices = self._choices or choices, choices
+        edited = {name for name, value in asdict(choices).items() if value != getattr(before, name)}
+        self._ways_taken = [way for way in self._ways_taken if not edited & way[1].keys()]
+
+    # Changes in the lab
+
+    def _lab_requests(self) -> object:
+        """Return something that differs after each request."""
+        timeline = self._bridge.timeline
+        return None if timeline is None else timeline.commands[-1:] or None
+
+    def _take_timeline(self) -> None:
+        if self._lab_requests() != self._last_request:
+            self._take_lab()
+
+    def _take_lab(self) -> None:
+        # A request or an undo also ends the way to a rehearsal, and `_take_receipt` plans again then.
+        self._last_request, self._has_other_lab = self._lab_requests(), True
+        if self._going is None:
+            self._plan_soon()
+
+    def _take_time(self) -> None:
+        """Say so when the clock passes the start. Planning again each time could be endless at a high speed."""
+        start_ns = None if self._choices is None else self._choices.start_ns
+        if self._going is None and self._planning is not None and self._bridge.time_ns > (start_ns or 0):
+            self._outdate()
+            moment = format_day_and_time(start_ns or 0)
+            self._obstacle = tr("The lab's clock has passed {moment}. Plan again for the next window.", moment=moment)
+            self._show_state()
+
+    # State
+
+    @property
+    def is_busy(self) -> bool:
+        """Whether more of the forecast is coming."""
+        return self._rest.isActive() or (self._planning is not None and not self._has_ended)
+
+    def _show_state(self) -> None:
+        forecast = self.forecast if self._is_current else None
+        if forecast is not None:
+            self.verdict.show_message(forecast.verdict, forecast.rating.value, forecast.basis)
+        elif self._obstacle:
+            self.verdict.show_message(self._obstacle, "warning")
+        else:
+            self.verdict.show_message(tr("Simulating the night on a copy of the lab..."), "muted")
+        self.chart.set_stale(forecast is None)
+        is_going = self._going is not None
+        self.form.setEnabled(not is_going)
+        for part in (self.findings, self.shortcuts):
+            part.setEnabled(forecast is not None and not is_going)
+            part.setToolTip("" if forecast is not None else tr("This belongs to an earlier plan."))
+        self._show_progress(forecast)
+        self._enable_buttons(forecast)
+
+    def _show_progress(self, forecast: MaintenanceForecast | None) -> None:
+        share, words = 0.0, ""
+        if self._going is not None and forecast is not None:
+            share = (self._bridge.time_ns - self._going[0]) / max(1, forecast.start_ns - self._going[0])
+            words = tr("Running the lab to {moment}...", moment=format_day_and_time(forecast.start_ns))
+        elif self.is_busy and self._planning is not None:
+            share, words = self._planning.fraction, f"{tr(self._planning.progress[0].activity)}..."
+        elif forecast is not None:
+            words = forecast.not_known or tr("Nothing changes in the lab until you rehearse the plan.")
+        elif self.forecast is not None:
+            words = tr("The results below are out of date.")
+        self.activity.show_message(words)
+        self.bar.setValue(round(_PER_MILLE * min(1.0, share)))
+        is_working = self.is_busy or self._going is not None
+        self.bar.setVisible(is_working)
+        self._set_visible(self.stop, is_working)
+        self._set_visible(self.again, not is_working and (forecast is None or not forecast.is_complete))
+        if self._ways_taken:
+            label = self.fontMetrics().elidedText(self._ways_taken[-1][0], Qt.TextElideMode.ElideRight, 220)
+            self.back.setText(tr("Take back: {way}", way=escape_mnemonic(label)))
+        self._set_visible(self.back, bool(self._ways_taken) and self._going is None)
+
+    def _set_visible(self, button: QPushButton, is_visible: bool) -> None:
+        """Don't let the focus pass from a button that disappears to one that Space would then press."""
+        if button.hasFocus() and not is_visible:
+            self.setFocus()
+        button.setVisible(is_visible)
+
+    def _enable_buttons(self, forecast: MaintenanceForecast | None) -> None:
+        starting = tr("The rehearsal is starting.") if self._going is not None else ""
+        no_plan = no_runbook = no_rehearsal = starting
+        if forecast is None:
+            no_plan = no_runbook = no_rehearsal = self._obstacle or tr("The plan is being calculated.")
+        elif not starting:
+            no_runbook, no_rehearsal = _no_runbook(forecast), self._no_rehearsal(forecast)
+        no_comparing = starting or (tr("The transcript is being read.") if self._reading.is_busy else "")
+        for button, reason, tip in (
+            (self.save_runbook, no_runbook, tr("Saves this plan as a PowerShell script for the real cluster.")),
+            (
+                self.save_report,
+                no_plan,
+                tr("Saves this plan as one HTML file, to print or attach to a change request."),
+            ),
+            (self.compare, no_comparing, tr("Sets the real night against its forecast, from a runbook's transcript.")),
+            (self.rehearse, no_rehearsal, tr("Runs the lab to the window, and plays the plan. Undo takes it back.")),
+        ):
+            button.setEnabled(not reason)
+            button.setToolTip(reason or tip)
+
+    def _no_rehearsal(self, forecast: MaintenanceForecast) -> str:
+        if self._bridge.session.is_read_only:
+            return tr("Can't rehearse because the lab is read-only. Save it under another name first.")
+        night = forecast.night
+        return night.stopped if night.end_ns == night.start_ns else ""
+
+    def _say(self, sentence: str, tone: str = "muted") -> None:
+        """Show the result of an action between the buttons."""
+        self.buttons.reason.setText(sentence)
+        set_tone(self.buttons.reason, "bad" if tone == "bad" else "muted")
+        self.view.hide()
+
+    def _current(self) -> tuple[MaintenanceForecast, Planning] | None:
+        """Return the forecast and its work if they still apply, also after what the lab has just done."""
+        self._bridge.tick()
+        if not self._is_current or self.forecast is None or self._planning is None:
+            return None
+        return self.forecast, self._planning
+
+    # Rehearsing
+
+    def _rehearse(self) -> None:
+        current = self._current()
+        if current is None or current[1].cluster is None:
+            return
+        forecast, requests = current[0], requests_of(current[1].cluster, current[0].choices)
+        current[1].cancel()
+        self._going = self._bridge.time_ns, self._bridge.session.rehearse(forecast.start_ns, requests)
+        self._bridge.follow(self._going[1], self._take_receipt)
+        self._poll.start()
+        self._say("")
+        self._show_state()
+        self.stop.setFocus()
+
+    def _take_receipt(self, answer: Future[Receipt]) -> None:
+        self._going, refused = None, why_refused(answer)
+        if not refused and self.forecast is not None:
+            Rehearsal(self._context, self._bridge, self.forecast, answer.result()).play()
+            self.accept()
+            return
+        if self._has_other_lab:
+            self._plan_soon()
+        self._take_time()
+        self._show_state()
+        self._say(refused[0], "bad")
+
+    # Files
+
+    def _save_runbook(self) -> None:
+        current = self._current()
+        if current is None:
+            return
+        forecast, planning = current
+        if planning.state is None or planning.cluster is None:
+            return
+        bridge, requests = self._bridge, requests_of(planning.cluster, forecast.choices)
+        read = partial(
+            runbook_of_plan,
+            planning.state,
+            forecast.start_ns,
+            requests,
+            title=bridge.name,
+            lab=bridge.session.path.name,
+        )
+        about = tr("Saves this plan as a script for the real cluster, with a printable list of its steps.")
+        PageDialog(RunbookPage(bridge.session.path, forecast.cluster, read, about), self).open()
+
+    def _ask_report(self) -> None:
+        current = self._current()
+        if current is not None and current[1].cluster is not None:
+            name = safe_file_name(tr("Maintenance plan {cluster}", cluster=current[0].cluster))
+            kinds = (tr("Web page (*.html)"),)
+            ask_new_file(self, tr("Save report"), kinds, self.write_report, proposed=f"{name}.html")
+
+    def write_report(self, path: str) -> None:
+        """Save the report of the present plan."""
+        current = self._current()
+        if current is None or current[1].cluster is None:
+            self._say(tr("The report wasn't saved because the plan has changed."), "bad")
+            return
+        page = maintenance_report(current[0], current[1].cluster, lab_name=self._bridge.name, night=self._real_night)
+        self._report = Path(path)
+        save_at(path, partial(write_text_atomically, (page,)), self._take_saved)
+
+    def _take_saved(self, sentence: str, tone: str) -> None:
+        is_saved = tone != "bad" and self._report is not None
+        self._say(tr("Saved as {file}.", file=self._report.name) if is_saved and self._report else sentence, tone)
+        self.view.setVisible(is_saved)
+
+    def _view_report(self) -> None:
+        if self._report is not None and (wrong := view_report(self._report)):
+            self._say(wrong, "bad")
+
+    def _ask_transcript(self) -> None:
+        kinds = (tr("Transcript of a runbook (*.txt)"),)
+        ask_files(self, tr("Compare with transcript"), kinds, self.read_transcript)
+
+    def read_transcript(self, paths: list[str]) -> None:
+        """Read the transcripts of one night in the background, and show it against its forecast."""
+        self._say("")
+        self._reading.begin_work(lambda _: read_night(*map(Path, paths)))
+        self._show_state()
+
+    def _refuse_transcript(self, error: BaseException) -> None:
+        self._show_state()
+        self._say(str(error) if isinstance(error, TranscriptError) else error_sentence(error), "bad")
+
+    def _show_transcript(self, night: RealNight) -> None:
+        self._show_state()
+        name = self._bridge.cluster.name
+        is_ours = night.cluster.casefold() in ("", name.casefold())
+        self._real_night = night if is_ours else None
+        dialog = TranscriptDialog(night, "" if is_ours else name, self, is_upgrade=self.form.mode.value)
+        dialog.times_chosen.connect(self._use_times)
+        dialog.open()
+
+    def _use_times(self, night: RealNight) -> None:
+        if self._choices is not None:
+            restart = None if night.restart_seconds is None else max(MIN_RESTART_SECONDS, night.restart_seconds)
+            times = {"install_seconds": night.install_seconds, "restart_seconds": restart}
+            known = {name: seconds for name, seconds in times.items() if seconds is not None}
+            self.take_way(WayOut(tr("Use measured times"), replace(self._choices, **known)))
+
+    # Qt functions
+
+    def keyPressEvent(self, event: QKeyEvent) -> None:
+        """Plan at once when Enter is pressed in a field."""
+        if event.key() not in (Qt.Key.Key_Return, Qt.Key.Key_Enter):
+            super().keyPressEvent(event)
+        elif self._rest.isActive():
+            self.plan()
+
+    def _lab_closed(self) -> None:
+        self._going = None
+        self.reject()
+
+    def done(self, result: int) -> None:
+        """Stop all work, and remember the choices."""
+        if self._is_built:
+            self._is_built = False
+            if self._going is not None:
+                self._bridge.session.pause()
+            with suppress(ValueError):
+                self.form.read()
+            self._outdate()
+            self._reading.close()
+            self._bridge.session.end_planning()
+            remember_choices(self._bridge.cluster, self.form.for_next_time(self._selected))
+            remember(_GEOMETRY, self.saveGeometry())
+        super().done(result)
+
+
+def open_window(context: CommandContext, nodes: tuple[NodeId, ...]) -> Iterator[None]:
+    """Open the window in steps, or bring the open one to the front."""
+    if context.bridge is None:
+        return
+    window = next((one for one in context.parent.findChildren(MaintenanceWindow) if one.isVisible()), None)
+    if window is None:
+        window = MaintenanceWindow(context, context.bridge)
+        yield from window.build(nodes)
+    else:
+        window.select_nodes(nodes)
+    window.show()
+    window.raise_()
+    window.activateWindow()
+
+
+def _no_runbook(forecast: MaintenanceForecast) -> str:
+    if forecast.choices.has_failure:
+        return tr("Can't save a runbook while the plan simulates a failure. Remove it at the left first.")
+    return "" if forecast.night.is_completed else tr("Can't save a runbook because this plan doesn't complete.")

@@ -1,0 +1,193 @@
+"""The Plan maintenance window: choices, a forecast that is never stale, ways out, files, and the rehearsal."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from pathlib import Path
+
+from msgspec.structs import replace
+from PySide6.QtCore import Qt
+from PySide6.QtWidgets import QPushButton, QToolButton
+from pytestqt.qtbot import QtBot
+
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.settings import PlanState
+from hvgui.cluster.releases.profiles import PROFILES
+from hvgui.cluster.results.assessment import Rating
+from hvgui.cluster.results.maintenance_plan import DAY_NS, MINUTE_NS, MaintenanceChoices, MaintenanceForecast, WayOut
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.gui.features.nodes.maintenance_dialogs import MaintenanceResult
+from hvgui.gui.features.nodes.maintenance_findings import FindingList, Line
+from hvgui.gui.features.nodes.maintenance_form import OTHER_CHOICES, ProtectedVmsDialog
+from hvgui.gui.features.nodes.maintenance_window import MaintenanceWindow
+from hvgui.gui.model.objects import Kind, Ref, node_ref
+from hvgui.gui.shell.application import Application
+from hvgui.gui.widgets.runbook_dialog import RunbookPage
+from hvgui.lab.messages.frames import AS_FAST_AS_POSSIBLE
+from hvgui.requests.vms.settings import SetNotes
+from small_cluster import small_record, small_vm
+from user_actions import cluster_of, label_text, press, run_command, select_object, visible_widget
+
+_LONG_MS = 60_000
+Furnish = Callable[[ClusterRecord], Application]
+
+
+def _lab(furnished: Furnish) -> Application:
+    vms = [small_vm(number, owner=number % 3) for number in range(4)]
+    vms[0] = replace(vms[0], name="<b>x</b>", tags=("a&b",))
+    return furnished(small_record(tuple(vms), 3, PROFILES["2019"]))
+
+
+def _open(qtbot: QtBot, app: Application, ref: Ref = Ref(Kind.CLUSTER)) -> MaintenanceWindow:  # noqa: B008
+    select_object(app, ref)
+    run_command(app, "cluster.maintenance")
+    qtbot.waitUntil(lambda: any(one.isVisible() for one in app.window.findChildren(MaintenanceWindow)))
+    return visible_widget(app, MaintenanceWindow)
+
+
+def _forecast(qtbot: QtBot, window: MaintenanceWindow) -> MaintenanceForecast:
+    qtbot.waitUntil(window.save_report.isEnabled, timeout=_LONG_MS)
+    assert window.forecast is not None
+    return window.forecast
+
+
+def _is_withheld(window: MaintenanceWindow) -> bool:
+    buttons = (window.rehearse, window.save_report, window.save_runbook)
+    return all(not one.isEnabled() and one.toolTip() for one in buttons) and not window.findings.isEnabled()
+
+
+def test_rehearsal_does_what_the_forecast_said_and_nothing_changes_before(
+    qtbot: QtBot, furnished: Furnish, tmp_path: Path
+) -> None:
+    app = _lab(furnished)
+    bridge, before = app.bridge, cluster_of(app).record()
+    assert bridge is not None
+    window = _open(qtbot, app)
+    window.form.moves_back.value, window.form.install.value = False, 300.0
+    first = _forecast(qtbot, window)
+    window.take_way(WayOut("Use 4", replace(first.choices, simultaneous_migrations=4)))
+    assert _is_withheld(window)
+    forecast = _forecast(qtbot, window)
+    assert label_text(window, "plan verdict").startswith(f"Done at {forecast.clock(forecast.night.end_ns)}")
+    window.write_report(str(tmp_path / "plan.html"))
+    assert forecast.title in (tmp_path / "plan.html").read_text("utf-8")
+    press(qtbot, window, "save runbook")
+    page = visible_widget(app, RunbookPage)
+    qtbot.waitUntil(lambda: not page.why_not(), timeout=_LONG_MS)
+    page.file.value = tmp_path / "night"
+    press(qtbot, page.window())
+    qtbot.waitUntil(lambda: "The runbook was saved as" in page.told.text(), timeout=_LONG_MS)
+    assert "Suspend-ClusterNode" in (tmp_path / "night.ps1").read_text("utf-8-sig")
+    page.window().close()
+    assert (cluster_of(app).record(), bridge.time_ns) == (before, 0)
+
+    press(qtbot, window, "rehearse")
+    qtbot.waitUntil(lambda: bridge.pace.playing and bridge.pace.wanted_speed > 1, timeout=_LONG_MS)
+    assert 40 < forecast.night.seconds / bridge.pace.wanted_speed < 90
+    bridge.session.set_speed(AS_FAST_AS_POSSIBLE)
+    qtbot.waitUntil(lambda: app.window.findChild(MaintenanceResult) is not None, timeout=_LONG_MS)
+    cluster, result = cluster_of(app), visible_widget(app, MaintenanceResult)
+    assert (cluster.maintenance.began_ns, cluster.maintenance.ended_ns) == (forecast.start_ns, forecast.night.end_ns)
+    owners = {vm.id: vm.owner for vm in cluster.vms.values()}
+    assert owners == {one.vm: one.last_node for one in forecast.night.vms} != {vm.id: vm.owner for vm in before.vms}
+    assert "as long as its forecast. Every VM ended where the plan said." in result.verdict.words.text()
+    qtbot.waitUntil(lambda: not bridge.pace.playing, timeout=_LONG_MS)
+
+    bridge.session.undo()
+    qtbot.waitUntil(lambda: cluster_of(app).maintenance.state is PlanState.NONE, timeout=_LONG_MS)
+    assert cluster_of(app).record().migration == before.migration, "the changed setting is part of the same step"
+
+
+def test_forecast_is_withheld_while_it_doesnt_match_the_form_or_the_lab(qtbot: QtBot, furnished: Furnish) -> None:
+    app = _lab(furnished)
+    bridge, window = app.bridge, _open(qtbot, app)
+    assert bridge is not None
+    form, first = window.form, _forecast(qtbot, window)
+    for field, value, sentence in (
+        (form.start, "25:00", "'25:00' isn't a day and a time."),
+        (form.end, "Sat 21:00", "The window ends before it starts."),
+        (form.at_once, 4, "Only 3 nodes are selected."),
+        (form.nodes, (), "Select at least one node."),
+    ):
+        good, field.value = field.value, value  # type: ignore[attr-defined]  # fields of several types
+        window.plan()
+        assert label_text(window, f"{field.control.objectName()} problem").startswith(sentence)  # type: ignore[attr-defined]
+        assert _is_withheld(window)
+        field.value = good  # type: ignore[attr-defined]
+    form.start.value = "sun 1"
+    second = _forecast(qtbot, window)
+    assert (form.end.value, second.end_ns - second.start_ns) == ("Sun 03:00", 120 * MINUTE_NS)
+
+    bridge.submit(SetNotes(VmId(0), "Ask first."))
+    qtbot.waitUntil(lambda: _is_withheld(window), timeout=_LONG_MS)
+    third = _forecast(qtbot, window)
+    bridge.session.skip_to(first.start_ns)
+    qtbot.waitUntil(lambda: bridge.time_ns == first.start_ns, timeout=_LONG_MS)
+    assert window.rehearse.isEnabled() and window.forecast is not None
+    assert window.forecast.night is third.night, "time alone doesn't plan again"
+    bridge.session.skip_to(third.start_ns + 1)
+    qtbot.waitUntil(lambda: _is_withheld(window), timeout=_LONG_MS)
+    assert "clock has passed Sun 01:00" in label_text(window, "plan verdict") and not window.is_busy
+    press(qtbot, window, "plan again")
+    assert _forecast(qtbot, window).start_ns == third.start_ns + DAY_NS
+
+    window.read_transcript([__file__])
+    qtbot.waitUntil(lambda: "transcript" in label_text(window, "problems"), timeout=_LONG_MS)
+
+
+def test_ways_out_are_visible_and_reversible_and_choices_are_remembered(qtbot: QtBot, furnished: Furnish) -> None:
+    app = _lab(furnished)
+    window = _open(qtbot, app, node_ref(1))
+    form = window.form
+    assert form.nodes.value == (1,)
+    form.protected.value = None
+    picker = visible_widget(app, ProtectedVmsDialog)
+    items = [picker.list.topLevelItem(row) for row in range(2)]
+    assert [item and item.text(0) for item in items] == ["Tag: a&b", "<b>x</b>"]
+    for item in filter(None, items):
+        item.setCheckState(0, Qt.CheckState.Checked)
+    press(qtbot, picker)
+    form.restart.value = 420.0
+    usual = form.read()
+    assert (usual.protected_tags, usual.protected_vms) == (("a&b",), (0,))
+    window.plan()
+    way = WayOut("Try a&b", replace(usual, simultaneous_migrations=4, stays_down=(NodeId(1),), moves_back=False))
+    window.take_way(way)
+    assert form.read() == way.choices
+    assert window.back.text() == "Take back: Try a&&b"
+    press(qtbot, window, "take back")
+    assert form.read() == usual and window.back.isHidden()
+    window.take_way(way)
+    assert label_text(window, "simultaneous_migrations") == "Simultaneous live migrations: 4"
+    qtbot.mouseClick(window.findChildren(QToolButton, "remove simultaneous_migrations")[-1], Qt.MouseButton.LeftButton)
+    assert form.read().simultaneous_migrations is None
+    window.reject()
+
+    again = _open(qtbot, app).form
+    assert again.read() == replace(usual, nodes=(NodeId(1), NodeId(2), NodeId(0)), moves_back=False)
+    again.mode.value = True
+    assert _forecast(qtbot, visible_widget(app, MaintenanceWindow)).title.startswith("Upgrade 3 nodes")
+
+
+def test_every_choice_is_visible_in_the_form() -> None:
+    with_field = {"is_upgrade", "nodes", "start_ns", "end_ns", "install_seconds", "restart_seconds", "nodes_at_once"}
+    with_field |= {"moves_back", "waits_for_repair", "protected_vms", "protected_tags", "unmovable"}
+    assert set(MaintenanceChoices.__struct_fields__) == with_field | set(OTHER_CHOICES)
+
+
+def test_findings_keep_their_places_under_the_pointer(qtbot: QtBot) -> None:
+    findings = FindingList("What to know", "findings")
+    qtbot.addWidget(findings)
+    way = WayOut("Leave out a&b", MaintenanceChoices())
+    note, worse = Line(1, Rating.WARNING, "note", (way,)), Line(2, Rating.BAD, "worse")
+    findings.show_lines([note], is_new=True)
+    findings.setAttribute(Qt.WidgetAttribute.WA_UnderMouse)
+    findings.show_lines([worse, note], is_new=False)
+    assert [row.line for row in findings.rows] == [note, worse]
+    button = findings.findChild(QPushButton, "way out")
+    assert button is not None
+    with qtbot.waitSignal(findings.way_chosen) as chosen:
+        button.click()
+    assert chosen.args == [way]
+    findings.show_lines([worse, note], is_new=True)
+    assert [row.line for row in findings.rows] == [worse, note]
