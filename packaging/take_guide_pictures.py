@@ -34,6 +34,7 @@ from hvgui.gui.features.vms.import_export.import_dialog import ImportDialog
 from hvgui.gui.features.vms.memory.dynamic_memory_dialog import DynamicMemoryDialog
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.objects import vm_ref
+from hvgui.gui.model.scheduling import Pacing
 from hvgui.gui.shell.application import Application, prepare
 from hvgui.gui.shell.panes.lab_panes import LabPanes
 from hvgui.lab.running.session import Session
@@ -56,6 +57,7 @@ def run(scene: type[Scene], description: str | None) -> int:
         QSettings.setPath(QSettings.Format.IniFormat, QSettings.Scope.UserScope, folder)
         application = QApplication(sys.argv[:1])
         prepare(application)
+        Pacing.is_on = False
         app = Application(application)
         app.theme.apply("light")
         app.window.resize(*_WINDOW)

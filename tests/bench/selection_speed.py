@@ -82,7 +82,7 @@ class Hands:
         """`patience` scales the time for which the lab plays on after each act."""
         self.patience, self.report = patience, report
         self.holds: dict[str, float] = {}
-        """Seconds of the longest turn of the event loop during each act and immediately after it."""
+        """Seconds of the longest turn of the event loop during each act and in the time after it."""
         self.opened, self.window, self.panes = opened, opened.window, opened.window.panes
         self.turns = Turns()
 
@@ -94,9 +94,10 @@ class Hands:
         self.turns.beat()
         self.opened.wait(0.3)
         self.turns.beat()
-        first = self.holds[words] = self.turns.longest
+        first = self.turns.longest
         self.turns.begin()
         self.opened.wait(seconds * self.patience)
+        self.holds[words] = max(first, self.turns.longest)
         self.report(
             f"{words}: {first * 1000:.0f} ms; afterwards at most {self.turns.longest * 1000:.0f} ms, "
             f"{self.turns.share:.0%} of the time"
@@ -194,6 +195,14 @@ def dialogs(hands: Hands) -> None:
         hands.close_dialogs()
 
 
+def forms(hands: Hands) -> None:
+    """The four main dialogs and the settings, for one VM."""
+    for command in ("vm.live-migrate-ask", "vm.add-disk", "file.import-vm", "vm.memory", "vm.processors"):
+        hands.some(1)
+        hands.does(f"dialog of {command}, one VM", lambda one=command: hands.window.registry.give(BY_ID[one]), 10.0)
+        hands.close_dialogs()
+
+
 def migrate(hands: Hands) -> None:
     """The migrate dialog, once its modules have been read."""
     hands.some(2)
@@ -208,7 +217,8 @@ def migrate(hands: Hands) -> None:
             lambda chosen=vms: hands.window.services.ask_migration(chosen, TaskKind.LIVE_MIGRATION, None),
             15.0,
         )
-        dialog = hands.window.findChild(QDialog, "migrate dialog")
+        while (dialog := hands.window.findChild(QDialog, "migrate dialog")) is None:
+            hands.opened.wait(0.01)
         targets, last = dialog.page.form.targets, max(hands.panes.cluster_view.cluster.nodes)
         hands.does(f"another target, {len(vms)} VMs", partial(targets.target_chosen.emit, last), 8.0)
         if count == _CHOSEN:
@@ -233,7 +243,7 @@ def give(hands: Hands) -> None:
     hands.does("and copied", hands.panes.events.view.copy)
 
 
-PARTS = {one.__name__: one for one in (pages, choose, menus, dialogs, migrate, give)}
+PARTS = {one.__name__: one for one in (pages, choose, menus, dialogs, forms, migrate, give)}
 
 
 def hold_seconds(

@@ -28,7 +28,8 @@ from hvgui.engine.new_world import new_world
 from hvgui.engine.run import advance_to, apply
 from hvgui.engine.state.world import Recorder
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.features.storage.disks.add_disk_dialog import AddDiskDialog
+from hvgui.gui.commands.opens import built
+from hvgui.gui.features.storage.disks.add_disk_dialog import AddDiskDialog, add_disk_dialog
 from hvgui.gui.features.storage.disks.disk_management import DiskManagement
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.cluster_view import ClusterView
@@ -118,7 +119,7 @@ def window(whole: ClusterRecord) -> None:
     dialogs: list[AddDiskDialog] = []
 
     def opened() -> None:
-        dialog = AddDiskDialog(VmId(0), context)
+        dialog = built(add_disk_dialog(VmId(0), context))
         dialog.show()
         application.processEvents()
         dialogs.append(dialog)

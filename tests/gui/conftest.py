@@ -12,10 +12,17 @@ from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.exchange.building.samples import sample
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.cluster_view import ClusterView
+from hvgui.gui.model.scheduling import Pacing
 from hvgui.gui.shell.main_window import MainWindow
 from hvgui.gui.style.icons import forget_icons
 from hvgui.gui.style.theme import Theme
 from stand_in import StandInSession
+
+
+@pytest.fixture(autouse=True)
+def _without_pacing(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Dialogs are there when their command returns, however long that takes. `test_pacing.py` tests the steps."""
+    monkeypatch.setattr(Pacing, "is_on", False)
 
 
 @pytest.fixture

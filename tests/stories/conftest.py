@@ -11,11 +11,18 @@ from PySide6.QtWidgets import QApplication
 from pytestqt.qtbot import QtBot
 
 from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.gui.model.scheduling import Pacing
 from hvgui.gui.shell.application import Application, prepare
 from hvgui.gui.shell.error_handling import GarbageCollector
 from hvgui.lab.running.session import Session
 
 _LONG_MS = 20_000
+
+
+@pytest.fixture(autouse=True)
+def _without_pacing(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Dialogs are there when their command returns, however long that takes. `test_pacing.py` tests the steps."""
+    monkeypatch.setattr(Pacing, "is_on", False)
 
 
 @pytest.fixture(autouse=True)

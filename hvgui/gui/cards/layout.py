@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 from collections.abc import Iterator
 from dataclasses import dataclass, field, replace
-from functools import cache
+from functools import lru_cache
 
 from PySide6.QtCore import QPointF, QRectF, QSizeF
 
@@ -248,10 +248,12 @@ def _squares(well: QRectF, pitch: int) -> int:
     return int(well.width() // pitch) * int(well.height() // pitch)
 
 
-@cache
-def _square(left: int, top: int, pitch: int) -> QRectF:
-    """Return a square of a small card. All cards share them, and they are never changed."""
-    return QRectF(left, top, pitch - 1, pitch - 1)
+@lru_cache(maxsize=256)
+def _square_rects(left: int, top: int, pitch: int, down: int, count: int) -> tuple[QRectF, ...]:
+    """Return the squares of a small card, `down` in each column. All cards share them, and they are never changed."""
+    return tuple(
+        QRectF(left + at // down * pitch, top + at % down * pitch, pitch - 1, pitch - 1) for at in range(count)
+    )
 
 
 class _Placer:
@@ -306,8 +308,8 @@ class _Placer:
             return replace(old, card=card, rect=rect)
         slots = slots_for(vms, () if old is None else old.slots, _squares(well, pitch))
         left, top, down = int(well.left()), int(well.top()), max(1, int(well.height() // pitch))
-        at = {vm: number for number, vm in enumerate(slots)}
-        rects = tuple(_square(left + at[vm] // down * pitch, top + at[vm] % down * pitch, pitch) for vm in vms)
+        squares = _square_rects(left, top, pitch, down, max(len(slots), _squares(well, pitch)))
+        rects = tuple(map(dict(zip(slots, squares, strict=False)).__getitem__, vms))
         return PlacedCard(card, rect, well, rects, slots=slots, scale=pitch)
 
     def _large(self, card: NodeCard, rect: QRectF, well: QRectF, old: PlacedCard | None) -> PlacedCard:

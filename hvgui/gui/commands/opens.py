@@ -1,20 +1,31 @@
-"""Late loading: opens dialogs by name, so that their modules are imported only when they are needed."""
+"""Opens dialogs by name, so that their modules are imported only when they are needed, and builds them in steps."""
 
 from __future__ import annotations
 
 import importlib
-from collections.abc import Callable
+from collections.abc import Callable, Generator, Iterable, Iterator
 from dataclasses import dataclass
 from enum import Enum, auto
 from typing import TYPE_CHECKING, Any
+from weakref import WeakSet
+
+from PySide6.QtCore import QEvent, QObject
+from PySide6.QtWidgets import QApplication, QDialog, QWidget
 
 from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.gui.model.scheduling import Pacing, Slices
+from hvgui.gui.style.translate import tr
 
 if TYPE_CHECKING:
     from hvgui.gui.commands.context import CommandContext
 
 SubjectOf = Callable[["CommandContext"], object]
 """Returns the object of a dialog from the selection, or None if it can't be opened."""
+Steps = Generator[QWidget | None, None, Any]
+"""Builds a dialog or its page and returns it. Between two steps, it yields the page or dialog that it has made so far,
+if any. Only the first step may read the selection."""
+
+_INPUT = frozenset({QEvent.Type.ShortcutOverride, QEvent.Type.KeyPress, QEvent.Type.MouseButtonPress})
 
 
 class OpenMode(Enum):
@@ -43,21 +54,148 @@ class Opens:
     place: OpenMode
 
     def __call__(self, context: CommandContext) -> None:
+        finish_assemblies()
         opened = context.parent.findChild(import_named(self.dialog)) if self.place is OpenMode.ONCE else None
-        dialog = opened or self.made(context)
-        if dialog is None:
-            return
-        if self.place is OpenMode.OVER:
-            dialog.open()
-            return
-        dialog.show()
-        dialog.raise_()
-        dialog.activateWindow()
+        open_in_steps(context, opened or self._begun(context), self.place)
 
     def made(self, context: CommandContext) -> Any:
         """Return the dialog or its page without opening it, or None if the selection has no object for it."""
+        return built(self._begun(context))
+
+    def _begun(self, context: CommandContext) -> Any:
         given = [subject(context) for subject in self.subjects]
         return None if any(one is None for one in given) else import_named(self.dialog)(*given, context)
+
+
+def built(made: Any) -> Any:
+    """Return the result of `Steps` without waiting between them. Anything else is returned as it is."""
+    try:
+        while isinstance(made, Generator):
+            next(made)
+    except StopIteration as end:
+        return end.value
+    return made
+
+
+def open_in_steps(context: CommandContext, made: Any, place: OpenMode, vms: Iterable[VmId] | None = None) -> None:
+    """Open a dialog or a page, or what `Steps` return. `vms`: the VMs that it is about, if not the selected ones."""
+    if made is not None:
+        Assembly(context, context.parent, context.vms() if vms is None else vms).begin(_opening(made, place))
+
+
+def _opening(made: Any, place: OpenMode) -> Steps:
+    dialog = (yield from made) if isinstance(made, Generator) else made
+    if dialog is None:
+        return
+    if not isinstance(dialog, QDialog):
+        yield dialog if isinstance(dialog, QWidget) else None
+        dialog = dialog.in_dialog()
+    if not dialog.isVisible():
+        yield dialog
+    if place is OpenMode.OVER:
+        dialog.open()
+        return
+    dialog.show()
+    dialog.raise_()
+    dialog.activateWindow()
+
+
+class Assembly(QObject):
+    """Runs `Steps` in separate turns of the event loop, so that the window keeps moving.
+
+    A key press or a click runs the remaining steps at once, so that input never meets a window whose dialog is yet to
+    come.
+    """
+
+    def __init__(self, context: CommandContext, parent: QWidget, vms: Iterable[VmId] = ()) -> None:
+        """If one of the `vms` is deleted in the meantime, what was built is discarded."""
+        super().__init__(parent)
+        self._context, self._vms = context, frozenset(vms)
+        self._parts: list[QWidget] = []
+        self._is_in_step = False
+        self._slices = Slices("build a dialog", self, steps=1)
+
+    def begin(self, steps: Steps) -> None:
+        """Run the first step, or all of them."""
+        bridge = self._context.bridge
+        finish_assemblies()
+        _UNFINISHED.add(self)
+        self._slices.begin(self._run(steps))
+        if bridge is None or not Pacing.is_on:
+            self.finish()
+        elif self._slices.is_busy:
+            bridge.cluster_changed.connect(self._look_for_vms)
+            bridge.world_replaced.connect(self._look_for_vms)
+
+    def finish(self) -> None:
+        """Run the remaining steps now."""
+        if not self._is_in_step:
+            self._slices.finish()
+
+    def eventFilter(self, watched: QObject, event: QEvent) -> bool:
+        """Finish before any input is handled."""
+        if event.type() in _INPUT:
+            self.finish()
+        return False
+
+    def _run(self, steps: Steps) -> Iterator[None]:
+        application = QApplication.instance() or self
+        try:
+            self._is_in_step = True
+            for part in steps:
+                self._parts += [] if part is None else [part]
+                # Only between steps, because creating widgets sends thousands of events.
+                application.installEventFilter(self)
+                self._is_in_step = False
+                yield
+                self._is_in_step = True
+                application.removeEventFilter(self)
+        except Exception:
+            self.stop()
+            raise
+        self.stop()
+
+    def _look_for_vms(self, _changes: object) -> None:
+        if not self._vms <= self._context.cluster.vms.keys():
+            self.discard()
+            self._context.window.show_message(tr("Can't open the dialog because a VM is no longer in the cluster."))
+
+    def discard(self) -> None:
+        """Skip the remaining steps, and delete what was built."""
+        self.stop()
+        for part in self._parts:
+            if isinstance(part, QDialog):
+                part.done(QDialog.DialogCode.Rejected)
+            elif hasattr(part, "rest"):
+                part.rest()
+            part.deleteLater()
+
+    def stop(self) -> None:
+        """Skip the remaining steps."""
+        _UNFINISHED.discard(self)
+        self._vms = frozenset()
+        self._slices.stop()
+        self.deleteLater()
+
+
+_UNFINISHED: WeakSet[Assembly] = WeakSet()
+
+
+def finish_assemblies() -> None:
+    """Complete what is being built."""
+    for assembly in tuple(_UNFINISHED):
+        assembly.finish()
+
+
+def discard_assemblies() -> None:
+    """Discard what is being built, because its lab or the window closes."""
+    for assembly in tuple(_UNFINISHED):
+        assembly.discard()
+
+
+def is_assembling() -> bool:
+    """Return whether something is being built."""
+    return bool(_UNFINISHED)
 
 
 def opens(dialog: str, *subjects: SubjectOf, place: OpenMode = OpenMode.OVER) -> Opens:

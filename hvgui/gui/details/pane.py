@@ -8,7 +8,7 @@ from functools import partial
 from typing import TYPE_CHECKING
 
 from PySide6.QtCore import Signal
-from PySide6.QtWidgets import QTabWidget, QWidget
+from PySide6.QtWidgets import QStackedWidget, QTabWidget, QWidget
 
 from hvgui.cluster.records.balancing import WatchMode
 from hvgui.cluster.records.network import VirtualSwitch
@@ -93,9 +93,11 @@ class DetailsPane(QWidget):
         self.tabs = QTabWidget(self)
         self.tabs.setObjectName("details tabs")
         self.tabs.setAccessibleName(tr("Details"))
+        # Tabs are created in their final parent, because Qt would style everything in them again after a move.
+        home = self._home = self.tabs.findChild(QStackedWidget) or self
         self._models: dict[str, RecordTable] = {}
         self.tables: dict[str, TableView] = {}
-        self.overview = OverviewTab(cluster_view, self)
+        self.overview = OverviewTab(cluster_view, home)
         self.overview.hide()
         self.overview.chosen.connect(self.chosen)
         self.overview.opened.connect(self.opened)
@@ -107,26 +109,26 @@ class DetailsPane(QWidget):
         self.pool: PoolTab | None = None
         """Built when a pool is first shown."""
         self._summary = SummaryTab(self)
-        self._graphs = GraphsTab(bridge, GraphTopic.FIGURES, self)
-        self._migration = GraphsTab(bridge, GraphTopic.MIGRATION, self)
-        self._memory = GraphsTab(bridge, GraphTopic.MEMORY, self)
-        self._snapshots = SnapshotsTab(cluster_view, self)
+        self._graphs = GraphsTab(bridge, GraphTopic.FIGURES, home)
+        self._migration = GraphsTab(bridge, GraphTopic.MIGRATION, home)
+        self._memory = GraphsTab(bridge, GraphTopic.MEMORY, home)
+        self._snapshots = SnapshotsTab(cluster_view, home)
         self._snapshots.wanted.connect(self.snapshot_wanted)
-        self._map = NetworkMapTab(cluster_view, self)
+        self._map = NetworkMapTab(cluster_view, home)
         self._map.chosen.connect(self.chosen)
         self._map.opened.connect(self.opened)
         self._map.menu_wanted.connect(self.menu_wanted)
-        self._quorum = QuorumTab(cluster_view, self)
+        self._quorum = QuorumTab(cluster_view, home)
         self._quorum.chosen.connect(self.chosen)
         self._quorum.opened.connect(self.opened)
         self._quorum.menu_wanted.connect(self.menu_wanted)
-        self._tips = TipsTab(cluster_view, self)
+        self._tips = TipsTab(cluster_view, home)
         self._tips.asked.connect(self.tip_asked)
         self._tips.chosen.connect(self.chosen)
         self._tips.opened.connect(self.opened)
         self._tips.menu_wanted.connect(self.menu_wanted)
-        self.event_area = EventArea(bridge, self)
-        self.disks = DisksTab(self._table(DISK_TABLE), self)
+        self.event_area = EventArea(bridge, home)
+        self.disks = DisksTab(self._table(DISK_TABLE), home)
         self.disks.hide()
         graphs = (self._graphs, self._migration, self._memory)
         for widget in (self._summary, *graphs, self._snapshots, self._map, self._quorum, self._tips, self.event_area):
@@ -269,7 +271,7 @@ class DetailsPane(QWidget):
     def _table(self, kind: TableKind) -> TableView:
         if kind.id not in self.tables:
             model = self._models[kind.id] = RecordTable(kind, self._cluster_view, self)
-            view = self.tables[kind.id] = TableView(model, self)
+            view = self.tables[kind.id] = TableView(model, self._home)
             view.chosen.connect(self.chosen)
             view.opened.connect(self.opened)
             view.menu_wanted.connect(self.menu_wanted)

@@ -6,6 +6,7 @@ import time
 from concurrent.futures import Future
 from typing import NamedTuple
 
+import shiboken6
 from PySide6.QtCore import QEvent, Qt
 from PySide6.QtGui import QHideEvent
 from PySide6.QtWidgets import QFrame, QGridLayout, QLabel, QScrollArea, QSizePolicy, QVBoxLayout, QWidget
@@ -58,6 +59,11 @@ class SummaryTab(QScrollArea):
         self._columns = 0
         self._tiles: TileRow | None = None
         self._graphs: GraphsTab | None = None
+        self._cards: QWidget | None = None
+        self._content = QWidget(self.viewport())
+        self._column = vbox(margins=(16, 12, 16, 12), spacing=12)
+        self._content.setLayout(self._column)
+        self.setWidget(self._content)
         self.failure_forecast: FailureForecast | None = None
 
     def show_ref(self, cluster_view: ClusterView, ref: Ref) -> None:
@@ -68,8 +74,7 @@ class SummaryTab(QScrollArea):
         has_graphs = ref.kind in (Kind.VM, Kind.NODE) and self.height() >= _HIGH
         if captions != self._captions or columns != self._columns or has_graphs is not (self._graphs is not None):
             self._captions, self._columns = captions, columns
-            self._graphs = GraphsTab(cluster_view.bridge, GraphTopic.GLANCE) if has_graphs else None
-            self._build(sections, columns, cluster_view)
+            self._build(sections, columns, cluster_view, has_graphs=has_graphs)
         if self.failure_forecast is not None:
             self.failure_forecast.show_vm(ref.vm if ref.kind is Kind.VM else None)
         if self._graphs is not None:
@@ -81,31 +86,38 @@ class SummaryTab(QScrollArea):
             if shown.text() != value:
                 _show_value(shown, value)
 
-    def _build(self, sections: tuple[Section, ...], columns: int, cluster_view: ClusterView) -> None:
-        content = QWidget()
-        # It moves from one content to the next, and keeps its forecast.
-        self.failure_forecast = self.failure_forecast or FailureForecast(cluster_view)
-        row = QGridLayout(content)
-        row.setContentsMargins(16, 12, 16, 12)
-        row.setSpacing(12)
-        self._tiles = TileRow(content)
-        row.addLayout(vbox(self.failure_forecast, self._tiles, spacing=12), 0, 0, 1, columns)
-        if self._graphs is not None:
+    def _build(
+        self, sections: tuple[Section, ...], columns: int, cluster_view: ClusterView, *, has_graphs: bool
+    ) -> None:
+        """Replace the cards. Widgets are created in their final parents, because Qt styles them again after a move."""
+        if self._tiles is None:
+            self.failure_forecast, self._tiles = FailureForecast(cluster_view, self._content), TileRow(self._content)
+            self._column.addWidget(self.failure_forecast)
+            self._column.addWidget(self._tiles)
+        if has_graphs and self._graphs is None:
+            self._graphs = GraphsTab(cluster_view.bridge, GraphTopic.GLANCE, self._content)
             self._graphs.setFixedHeight(_GRAPHS_HEIGHT)
-            row.addWidget(self._graphs, 1, 0, 1, columns)
+            self._column.insertWidget(2, self._graphs)
+        elif not has_graphs and self._graphs is not None:
+            shiboken6.delete(self._graphs)
+            self._graphs = None
+        if self._cards is not None:
+            shiboken6.delete(self._cards)
+        cards = self._cards = QWidget(self._content)
+        row = hbox(margins=0, spacing=12)
+        cards.setLayout(row)
         self._values = []
         stacks = [QVBoxLayout() for _ in range(columns)]
         lengths = [0] * columns
         for heading, rows in sections:
             shortest = lengths.index(min(lengths))
-            stacks[shortest].addWidget(self._card(heading, rows, content))
+            stacks[shortest].addWidget(self._card(heading, rows, cards))
             lengths[shortest] += len(rows) + 2
-        for number, stack in enumerate(stacks):
+        for stack in stacks:
             stack.setSpacing(12)
             stack.addStretch()
-            row.addLayout(stack, 2, number)
-            row.setColumnStretch(number, 1)
-        self.setWidget(content)
+            row.addLayout(stack, 1)
+        self._column.addWidget(cards, 1)
 
     def _card(self, heading: str, rows: tuple[tuple[str, str], ...], parent: QWidget) -> QFrame:
         card = QFrame(parent)
@@ -195,8 +207,8 @@ class FailureForecast(QFrame):
     """One trial serves all VMs of a node. Its result is dropped as soon as a request is made, or a node or VM changes
     its state."""
 
-    def __init__(self, cluster_view: ClusterView) -> None:
-        super().__init__()
+    def __init__(self, cluster_view: ClusterView, parent: QWidget | None = None) -> None:
+        super().__init__(parent)
         self.setObjectName("failure forecast")
         self.setProperty("role", "card")
         self._view = cluster_view

@@ -35,7 +35,7 @@ from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.folders import Folders, GatheredVms
 from hvgui.gui.model.labels.vms import vm_status
 from hvgui.gui.model.objects import Ref
-from hvgui.gui.model.scheduling import SleepingTimer
+from hvgui.gui.model.scheduling import STEPS, SleepingTimer, Slices
 from hvgui.gui.style.settings import remember, remembered_list
 from hvgui.gui.style.translate import use_terms_of
 from hvgui.lab.messages.frames import Frame, Milestones, Opening
@@ -102,6 +102,7 @@ class ClusterView(QObject):
         self.incidents = Incidents(bridge, self)
         self._gathered = GatheredVms(self)
         self._haystacks: dict[VmId, tuple[VirtualMachine, str]] = {}
+        self._indexing = Slices("index VMs", self)
         self._begin()
         self._new = Refresh()
         self._turns = 0
@@ -159,9 +160,14 @@ class ClusterView(QObject):
     def start(self) -> None:
         """Start refreshing."""
         self._timer.start()
+        if len(self.cluster.vms) > STEPS:
+            # Otherwise the first letter in the filter would have to wait for this.
+            known = (self.haystack(vm) for vm in tuple(self.cluster.vms) if vm in self.cluster.vms)
+            self._indexing.begin(known, at_once=False)
 
     def stop(self) -> None:
         """Stop refreshing."""
+        self._indexing.stop()
         self._timer.stop()
 
     def flush(self) -> None:
@@ -299,6 +305,8 @@ class ClusterView(QObject):
     def _take_vm(self, vm: VirtualMachine) -> None:
         before = self._seen.get(vm.id)
         if self._is_only_figures(vm):
+            if (kept := self._haystacks.get(vm.id)) is not None and kept[0] is before:
+                self._haystacks[vm.id] = (vm, kept[1])
             self._new.metrics = True
             return
         self._new.vms.add(vm.id)

@@ -13,11 +13,54 @@ from PySide6.QtCore import QObject, Qt, QTimer, Signal
 
 STEPS = 200
 """Number of steps in a slice if each takes microseconds."""
-_MAX_SECONDS = 0.025
-"""Processor time after which a slice of slow steps ends early."""
+_FIRST_SECONDS, _MAX_SECONDS = 0.025, 0.008
+"""Processor time after which a slice of slow steps ends early. Short jobs should fit into the first."""
+_BUSY_SECONDS = 0.006
+"""After this much other work, deferred work lets input and painting go first."""
+_MAX_WAITS = 3
+_LATE_SECONDS = 0.015
 _GIVE_WAY_MS = 5
-_LOOK_EVERY = 8
+_LOOK_EVERY = 2
 """Number of steps between checks of the elapsed time."""
+
+
+class Pacing:
+    """Tests and scripts turn this off, so that what happens in a turn of the event loop doesn't depend on time."""
+
+    is_on = True
+    """Whether deferred work gives way to other work, and dialogs are built in steps."""
+
+
+class DeferredCall(QTimer):
+    """Calls `work` once after `start`. If the main thread has been busy since, it waits for a quieter turn of the
+    event loop, so that the two don't add up."""
+
+    _due = Signal()
+
+    def __init__(self, name: str, parent: QObject, work: Callable[[], object], rest_ms: int = 0) -> None:
+        super().__init__(parent)
+        self.rest_ms = rest_ms
+        self._waits, self._since_seconds = 0, 0.0
+        self.setObjectName(name)
+        self.setSingleShot(True)
+        self.timeout.connect(self._call_or_give_way)
+        self._due.connect(work)
+
+    def start(self) -> None:  # type: ignore[override]  # The interval is `rest_ms`.
+        """Schedule the call."""
+        self._wait(self.rest_ms)
+
+    def _wait(self, milliseconds: int) -> None:
+        self._since_seconds = time.thread_time()
+        super().start(milliseconds)
+
+    def _call_or_give_way(self) -> None:
+        if Pacing.is_on and self._waits < _MAX_WAITS and time.thread_time() - self._since_seconds > _BUSY_SECONDS:
+            self._waits += 1
+            self._wait(1)
+        else:
+            self._waits = 0
+            self._due.emit()
 
 
 class Slices(QObject):
@@ -28,11 +71,7 @@ class Slices(QObject):
         super().__init__(parent)
         self._steps: Iterator[object] | None = None
         self._in_a_slice = steps
-        self._timer = QTimer(self)
-        self._timer.setObjectName(name)
-        self._timer.setSingleShot(True)
-        self._timer.setInterval(rest_ms)
-        self._timer.timeout.connect(self._go_on)
+        self._timer = DeferredCall(name, self, self._go_on, rest_ms)
 
     @property
     def is_busy(self) -> bool:
@@ -44,13 +83,13 @@ class Slices(QObject):
         this returns, or later if requested."""
         self._steps = steps
         if at_once:
-            self._go_on()
+            self._run(_FIRST_SECONDS)
         else:
             self._timer.start()
 
     def rest_for(self, milliseconds: int) -> None:
         """Set the time for the event loop between two slices."""
-        self._timer.setInterval(milliseconds)
+        self._timer.rest_ms = milliseconds
 
     def finish(self) -> None:
         """Do all remaining work now, however long it takes."""
@@ -63,11 +102,14 @@ class Slices(QObject):
         self._steps = None
 
     def _go_on(self) -> None:
+        self._run(_MAX_SECONDS)
+
+    def _run(self, seconds: float) -> None:
         self._timer.stop()
         steps = self._steps
         if steps is None:
             return
-        end = time.thread_time() + _MAX_SECONDS
+        end = time.thread_time() + seconds
         for number in range(1, self._in_a_slice + 1):
             try:
                 next(steps)
@@ -138,7 +180,7 @@ class SleepingTimer(QObject):
         before, self._fired_at = self._fired_at, time.monotonic()
         if self._later.isActive():
             return
-        if self._fired_at - before - self._timer.interval() / 1000 > _MAX_SECONDS:
+        if self._fired_at - before - self._timer.interval() / 1000 > _LATE_SECONDS:
             self._later.start()
         else:
             self._due.emit()
@@ -161,9 +203,4 @@ def importing(*modules: str) -> Iterator[None]:
 
 def soon(name: str, parent: QObject, work: Callable[[], object]) -> QTimer:
     """Return a timer for a deferred call: `start` schedules it and `stop` cancels it."""
-    timer = QTimer(parent)
-    timer.setObjectName(name)
-    timer.setSingleShot(True)
-    timer.setInterval(0)
-    timer.timeout.connect(work)
-    return timer
+    return DeferredCall(name, parent, work)

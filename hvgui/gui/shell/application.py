@@ -45,6 +45,16 @@ _PRELOADED = (
     "hvgui.gui.graphs.live_migration_panel",
     "hvgui.gui.vm_settings.memory_page",
     "hvgui.gui.vm_settings.window",
+    "hvgui.gui.features.migration.live_migration_form",
+    "hvgui.gui.features.migration.live_migration_dialog",
+    "hvgui.gui.features.storage.disks.add_disk_dialog",
+    "hvgui.gui.features.vms.memory.dynamic_memory_dialog",
+    "hvgui.gui.features.vms.memory.node_memory",
+    "hvgui.gui.features.vms.import_export.export_dialog",
+    "hvgui.exchange.imports.scanning",
+    "hvgui.gui.features.vms.import_export.import_form",
+    "hvgui.gui.features.vms.import_export.import_dialog",
+    "hvgui.gui.shell.menus.command_palette",
 )
 _QT_NAMES_PER_STEP = 30
 _PRELOAD_REST_MS = 25
@@ -331,7 +341,7 @@ class Application(QObject):
 
 
 class Preloader(QObject):
-    """Imports what the first graph and the first settings window need, so that those clicks don't wait for it."""
+    """Imports what the first graph and the main dialogs need, so that those clicks don't wait for it."""
 
     def __init__(self, parent: QObject) -> None:
         super().__init__(parent)

@@ -13,6 +13,7 @@ from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import format_clock
 from hvgui.gui.commands.command import Command
 from hvgui.gui.commands.context import CommandContext
+from hvgui.gui.commands.opens import discard_assemblies
 from hvgui.gui.features.history.task_commands import CANCELLED_BY
 from hvgui.gui.features.nodes.random_failure_commands import band_text
 from hvgui.gui.model.objects import Ref, existing_refs
@@ -68,6 +69,8 @@ class LabControls(QObject):
     def stop(self) -> None:
         """Cancel pending updates, because the window closes."""
         self._update_commands_soon.stop()
+        self.registry.stop()
+        discard_assemblies()
 
     # The lab
 
@@ -119,6 +122,7 @@ class LabControls(QObject):
 
     def drop_lab(self) -> None:
         """Stop showing the lab."""
+        discard_assemblies()
         panes, self._window.panes = self._window.panes, None
         if panes is None:
             return
@@ -170,8 +174,7 @@ class LabControls(QObject):
 
     def _take_chosen(self, refs: tuple[Ref, ...]) -> None:
         self.context.refs = refs
-        # Immediately, because a shortcut may follow before the next turn of the event loop.
-        self.registry.refresh()
+        self.registry.follow_selection()
         if self._window.panes is not None:
             self._window.panes.details.disks.update_buttons(self.context, self._window.panes.details.ref)
 

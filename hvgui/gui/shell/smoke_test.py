@@ -111,6 +111,7 @@ class SmokeScenario(QObject):
         yield from self._migration()
 
     def _migration(self) -> Iterator[Step]:
+        from hvgui.gui.commands.opens import is_assembling  # noqa: PLC0415
         from hvgui.gui.features.migration.live_migration_dialog import MigrateDialog  # noqa: PLC0415  brings graphs along
         from hvgui.lab.messages.frames import AS_FAST_AS_POSSIBLE  # noqa: PLC0415
 
@@ -119,6 +120,7 @@ class SmokeScenario(QObject):
             raise SmokeError("The sample was opened without a lab.")
         vm = _a_clustered(bridge.cluster)
         window.services.ask_migration((vm,), TaskKind.LIVE_MIGRATION, None)
+        yield "the migration dialog", lambda: not is_assembling()
         dialog = window.findChild(MigrateDialog)
         if dialog is None:
             raise SmokeError("The migration dialog didn't open.")

@@ -14,7 +14,7 @@ from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.exchange.files.csv_files import write_csv
 from hvgui.gui.commands.command import Command
-from hvgui.gui.commands.opens import import_named
+from hvgui.gui.commands.opens import OpenMode, import_named, open_in_steps
 from hvgui.gui.model.objects import Ref
 from hvgui.gui.shell.help.context_help import DialogHelp, topic_of_dialog, topic_of_page
 from hvgui.gui.shell.opening import WhatToOpen
@@ -306,11 +306,10 @@ class WindowServices(QObject):
 
     def ask_migration(self, vms: tuple[VmId, ...], kind: TaskKind, target: NodeId | None) -> None:
         """Open the migration dialog."""
-        bridge = self._window.context.bridge
-        if bridge is not None and vms:
-            import_named("features.migration.live_migration_dialog:open_migrate_dialog")(
-                self._window, bridge, vms, kind, target
-            )
+        context = self._window.context
+        if context.bridge is not None and vms:
+            build = import_named("features.migration.live_migration_dialog:migrate_dialog")
+            open_in_steps(context, build(self._window, context.bridge, vms, kind, target), OpenMode.BESIDE, vms)
 
     def import_vm(self, path: str, target: NodeId | None) -> None:
         """Open the import dialog, optionally with a path."""
@@ -319,7 +318,8 @@ class WindowServices(QObject):
         if reason:
             self._window.show_message(reason, "warning")
         else:
-            import_named("features.vms.import_export.import_dialog:open_import_dialog")(context, path, target)
+            build = import_named("features.vms.import_export.import_dialog:import_dialog")
+            open_in_steps(context, build(context, path, target), OpenMode.BESIDE, ())
 
     def show_tab(self, ref: Ref, tab: str) -> None:
         """Select an object in the tree and open one of its tabs."""

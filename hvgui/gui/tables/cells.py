@@ -20,7 +20,7 @@ from PySide6.QtCore import (
     QSize,
     Qt,
 )
-from PySide6.QtGui import QColor, QDrag, QFont, QIcon, QPainter, QPixmap
+from PySide6.QtGui import QColor, QDrag, QFont, QFontMetrics, QIcon, QPainter, QPixmap
 from PySide6.QtWidgets import QStyle, QStyledItemDelegate, QStyleOptionViewItem, QWidget
 
 from hvgui.gui.style.theme import colors
@@ -71,11 +71,21 @@ class CellDelegate(QStyledItemDelegate):
 
     def paint(self, painter: QPainter, option: QStyleOptionViewItem, index: Index) -> None:
         """Paint background, icon and text. The view draws the focus line."""
+        self.use_font(option.font)
+        self.paint_cell(painter, index, option.rect, chosen=bool(option.state & _SELECTED))
+
+    def use_font(self, font: QFont) -> None:
+        """Set the font that `paint_cell` measures with."""
+        if len(self._cut) > _MAX_KEPT or font != self._font:
+            self._cut.clear()
+            self._font = QFont(font)
+
+    def paint_cell(self, painter: QPainter, index: Index, area: QRect, *, chosen: bool) -> None:
+        """Paint a cell without the style options that Qt prepares for `paint`."""
         cell = self._model.cell(index)
         if cell is None:
             return
-        scheme, area = colors(), option.rect
-        chosen = bool(option.state & _SELECTED)
+        scheme = colors()
         if chosen:
             painter.fillRect(area, QColor(scheme.selected))
         left = area.left() + _MARGIN + (_ICON + _GAP) * cell.is_indented
@@ -93,29 +103,28 @@ class CellDelegate(QStyledItemDelegate):
         painter.setPen(QColor(scheme.on_selected if chosen and not cell.is_link else getattr(scheme, tint)))
         place = QRect(left, area.top(), width, area.height())
         stands = _RIGHT if cell.is_number else _LEFT
-        text = self._elided(cell, width, option)
+        text = self._elided(cell, width)
         if not cell.is_link:
             painter.drawText(place, stands, text)
             return
-        font = QFont(option.font)
+        font = QFont(self._font)
         font.setUnderline(True)
         painter.setFont(font)
         painter.drawText(place, stands, text)
-        painter.setFont(option.font)
+        painter.setFont(self._font)
 
     def sizeHint(self, option: QStyleOptionViewItem, index: Index) -> QSize:
         """Rows have the same height in every table and in the tree."""
         return QSize(super().sizeHint(option, index).width(), option.fontMetrics.height() + _ROW_AIR)
 
-    def _elided(self, cell: Cell, width: int, option: QStyleOptionViewItem) -> str:
+    def _elided(self, cell: Cell, width: int) -> str:
         """Return the text, shortened if necessary. Results are cached, because measuring takes as long as drawing."""
-        if len(self._cut) > _MAX_KEPT or option.font != self._font:
-            self._cut.clear()
-            self._font = QFont(option.font)
         kept = self._cut.get((cell.text, width, cell.is_name))
         if kept is None:
             mode = Qt.TextElideMode.ElideMiddle if cell.is_name else Qt.TextElideMode.ElideRight
-            kept = self._cut[cell.text, width, cell.is_name] = option.fontMetrics.elidedText(cell.text, mode, width)
+            kept = self._cut[cell.text, width, cell.is_name] = QFontMetrics(self._font).elidedText(
+                cell.text, mode, width
+            )
         return kept
 
 

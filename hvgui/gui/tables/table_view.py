@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Hashable, Iterable, Iterator
 from typing import Any
 
-from PySide6.QtCore import QEvent, QItemSelection, QItemSelectionModel, QModelIndex, QObject, QPoint, Qt, Signal
+from PySide6.QtCore import QEvent, QItemSelection, QItemSelectionModel, QModelIndex, QObject, QPoint, QRect, Qt, Signal
 from PySide6.QtGui import (
     QAction,
     QContextMenuEvent,
@@ -22,6 +22,7 @@ from PySide6.QtWidgets import (
     QLineEdit,
     QMenu,
     QStyledItemDelegate,
+    QStyleOptionViewItem,
     QToolButton,
     QTreeView,
     QWidget,
@@ -30,7 +31,7 @@ from PySide6.QtWidgets import (
 from hvgui.gui.style.accessibility import keep_space, paint_focus_line
 from hvgui.gui.style.settings import remember, remembered_bytes, remembered_flag, written_together
 from hvgui.gui.style.translate import counted, tr
-from hvgui.gui.tables.cells import CellDelegate, drag_many, selected_spans
+from hvgui.gui.tables.cells import CellDelegate, Index, drag_many, selected_spans
 from hvgui.gui.tables.table_model import Column, TableKind, TableModel
 from hvgui.gui.widgets.controls import hbox
 
@@ -76,7 +77,10 @@ class TableView(QTreeView):
         self._uses_room = remembered_bytes(f"tables/{kind.id}/header").isEmpty()
         """Whether columns may still be widened to fit their text."""
         self._prepare_header()
-        self.setItemDelegate(CellDelegate(model, self))
+        self._cells = CellDelegate(model, self)
+        self._painted: list[tuple[int, int, int]] | None = None
+        """The columns that `drawRow` paints."""
+        self.setItemDelegate(self._cells)
         for number, column in enumerate(kind.columns):
             if column.has_tick:
                 self.setProperty("role", "ticks")
@@ -171,12 +175,37 @@ class TableView(QTreeView):
 
     def paintEvent(self, event: QPaintEvent) -> None:
         """Paint the rows, or the text for an empty table."""
+        self._painted = self._columns_in(event.rect())
         super().paintEvent(event)
+        self._painted = None
         paint_focus_line(self)
         if self._model.rowCount() == 0:
             painter = QPainter(self.viewport())
             painter.setPen(self.palette().placeholderText().color())
             painter.drawText(self.viewport().rect().adjusted(20, 20, -20, -20), _NOTHING_STANDS, self._model.nothing)
+
+    def drawRow(self, painter: QPainter, option: QStyleOptionViewItem, index: Index) -> None:
+        """Paint all cells of a row in one call. Qt would consult the style sheet and call Python for each."""
+        if self._painted is None:
+            super().drawRow(painter, option, index)
+            return
+        top, height = option.rect.top(), option.rect.height()
+        chosen = self.selectionModel().isSelected(index)
+        stripe = option.palette.alternateBase() if index.row() % 2 and self.alternatingRowColors() else None
+        for column, left, width in self._painted:
+            area = QRect(left, top, width, height)
+            if stripe is not None:
+                painter.fillRect(area, stripe)
+            self._cells.paint_cell(painter, index.siblingAtColumn(column), area, chosen=chosen)
+
+    def _columns_in(self, area: QRect) -> list[tuple[int, int, int]] | None:
+        """Return number, position and width of the columns in an area, or None if one has a delegate of its own."""
+        numbers = [number for number in range(len(self._model.columns)) if not self.isColumnHidden(number)]
+        if self.itemDelegate() is not self._cells or any(map(self.itemDelegateForColumn, numbers)):
+            return None
+        self._cells.use_font(self.font())
+        places = ((number, self.columnViewportPosition(number), self.columnWidth(number)) for number in numbers)
+        return [(number, left, width) for number, left, width in places if area.left() - width < left <= area.right()]
 
     def _emit_chosen(self) -> None:
         rows = self.chosen_rows()

@@ -41,10 +41,11 @@ class FailoverPage(SettingsPage):
         super().__init__(subject, tr("Failover"), "vm properties")
         self._everybody = tuple(subject.cluster.nodes)
         self._lone_of: tuple[object, VirtualMachine | None] = (None, None)
-        self._general()
-        self._failures()
-        self._failback()
-        self._advanced()
+
+    def add_cards(self) -> Iterator[None]:
+        for add in (self._general, self._failures, self._failback, self._advanced):
+            add()
+            yield
 
     def _lone(self) -> str:
         """Explain why the cluster does nothing for a VM that isn't clustered."""

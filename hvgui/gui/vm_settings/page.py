@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from functools import partial
 from typing import Any
 
@@ -53,6 +53,10 @@ class SettingsPage(FormPage):
 
     # Content
 
+    def add_cards(self) -> Iterator[None]:
+        """Add one card per step. For pages that have too many fields to build them all in `__init__`."""
+        return iter(())
+
     def now(self, *rows: Row) -> None:
         """Add values that can be changed at any time."""
         self.card(tr("Can be changed now"), *rows)
@@ -65,11 +69,12 @@ class SettingsPage(FormPage):
 
     def card(self, title: str, *rows: Row, aside: QWidget | None = None) -> None:
         """Add a card with its heading."""
-        card = Card(rows, aside)
+        card = Card(rows, aside, self)
         self._wheel_guard.protect(card)
         self.settings += card.settings
-        for one in card.settings:
-            one.follow(self.subject.records)
+        with self.filling():
+            for one in card.settings:
+                one.follow(self.subject.records)
         self.add_rows((*((Label(title, role="group"),) if title else ()), card))
 
     def refresh(self) -> None:
@@ -158,8 +163,8 @@ class Card(QFrame):
     them.
     """
 
-    def __init__(self, rows: Sequence[Row], aside: QWidget | None = None) -> None:
-        super().__init__()
+    def __init__(self, rows: Sequence[Row], aside: QWidget | None = None, parent: QWidget | None = None) -> None:
+        super().__init__(parent)
         self.setProperty("role", "card")
         self.settings = tuple(row for row in rows if isinstance(row, Setting))
         grid = QGridLayout()

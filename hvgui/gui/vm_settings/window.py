@@ -14,6 +14,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.values.ids import VmId
 from hvgui.gui.commands.context import CommandContext
+from hvgui.gui.commands.opens import Assembly, Steps, built, finish_assemblies
 from hvgui.gui.model.bridge import why_refused
 from hvgui.gui.model.cluster_view import Refresh
 from hvgui.gui.model.scheduling import Slices
@@ -42,7 +43,7 @@ from hvgui.gui.vm_settings.setting import SelectedVms
 from hvgui.gui.widgets.controls import WrappedLabel, hbox, vbox, with_name
 from hvgui.gui.widgets.dialogs import BottomRow, SecondaryWindow
 from hvgui.gui.widgets.forms.fields import sentence
-from hvgui.gui.widgets.forms.form_page import scrolled
+from hvgui.gui.widgets.forms.form_page import fit_scrolled, scrolled
 from hvgui.gui.widgets.forms.paged_form import RowList
 from hvgui.gui.widgets.forms.request_page import VmWatch
 from hvgui.lab.messages.frames import Receipt
@@ -62,7 +63,8 @@ _LINES_PER_STEP, _STEPS_PER_SLICE = 50, 8
 class SettingsWindow(SecondaryWindow):
     """Settings of one VM or several. Pages are built when they are first opened."""
 
-    def __init__(self, vms: tuple[VmId, ...], context: CommandContext, page: str = "") -> None:
+    def __init__(self, vms: tuple[VmId, ...], context: CommandContext, page: str | None = "") -> None:
+        """With `page` None, no page is built yet."""
         super().__init__(context.parent, "vm settings dialog", can_maximize=True)
         self.subject, self._context = SelectedVms(vms, context), context
         self.kinds = {kind.id: kind for kind in PAGES if kind.for_several or len(vms) == 1}
@@ -90,7 +92,8 @@ class SettingsWindow(SecondaryWindow):
             context.bridge.destroyed.connect(self.close_for_good)
         VmWatch(self, context, vms)
         context.parent.installEventFilter(self)
-        self.show_page(page or "memory")
+        if page is not None:
+            self.show_page(page or "memory")
         self.resize(_SIZE)
         fit_on_screen(self)
 
@@ -115,17 +118,35 @@ class SettingsWindow(SecondaryWindow):
         """Open a page and focus its first field. If these VMs don't have that page, open the first one."""
         name = name if name in self.kinds else next(iter(self.kinds))
         self.rows.choose(name)
+        finish_assemblies()
         page = self.pages.get(name)
         if page is not None:
             (page.first_field() or self.rows).setFocus(Qt.FocusReason.TabFocusReason)
         return page
 
+    def build_page(self, name: str) -> Steps:
+        """Build a page out of sight."""
+        page = self.pages[name] = self.kinds[name].make(self.subject)
+        page.changed.connect(self._take_change)
+        yield None
+        frame = self._frames[name] = scrolled(page, self.stack)
+        self.stack.addWidget(frame)
+        for _ in page.add_cards():
+            yield None
+        fit_scrolled(frame)
+
     def _show_page(self, name: str) -> None:
-        if name not in self.pages:
-            page = self.pages[name] = self.kinds[name].make(self.subject)
-            page.changed.connect(self._take_change)
-            self._frames[name] = scrolled(page)
-            self.stack.addWidget(self._frames[name])
+        finish_assemblies()
+        if name in self.pages:
+            self._turn_to(name)
+        else:
+            Assembly(self._context, self).begin(self._build_and_turn_to(name))
+
+    def _build_and_turn_to(self, name: str) -> Steps:
+        yield from self.build_page(name)
+        self._turn_to(name)
+
+    def _turn_to(self, name: str) -> None:
         self._shown = name
         self.stack.setCurrentWidget(self._frames[name])
         self.pages[name].refresh()
@@ -178,7 +199,7 @@ class SettingsWindow(SecondaryWindow):
             for page in self.pages.values():
                 page.follow()
             self.recheck()
-        elif refresh.metrics:
+        elif refresh.metrics and self._shown:
             # Some lines show what the VM is doing.
             self.pages[self._shown].refresh()
 
@@ -307,6 +328,8 @@ class SettingsWindow(SecondaryWindow):
 
     def done(self, result: int) -> None:
         """Stop all background work when the window closes."""
+        for assembly in self.findChildren(Assembly):
+            assembly.stop()
         self._checking.stop()
         for page in self.pages.values():
             page.rest()
@@ -358,40 +381,49 @@ PAGES = (
 
 
 def open_settings(vms: tuple[VmId, ...], context: CommandContext, page: str = "") -> SettingsWindow:
-    """Open the settings window of these VMs, or bring it to the front."""
+    """Return the settings window of these VMs, which may be open already."""
+    window: SettingsWindow = built(_settings(vms, context, page))
+    return window
+
+
+def _settings(vms: tuple[VmId, ...], context: CommandContext, page: str) -> Steps:
     windows = context.parent.findChildren(SettingsWindow)
     there = (one for one in windows if one.isVisible() and not one.is_saving and one.subject.vms == vms)
     window = next(there, None)
     if window is None:
-        window = SettingsWindow(vms, context, page)
-    elif page:
+        window = SettingsWindow(vms, context, None)
+        page = page or "memory"
+        yield window
+        if page in window.kinds:
+            yield from window.build_page(page)
+    if page:
         window.show_page(page)
     return window
 
 
-def at_memory(vms: tuple[VmId, ...], context: CommandContext) -> SettingsWindow:
+def at_memory(vms: tuple[VmId, ...], context: CommandContext) -> Steps:
     """Open the Memory page, for `Dynamic Memory...` on several VMs."""
-    return open_settings(vms, context, "memory")
+    return _settings(vms, context, "memory")
 
 
-def at_processor(vms: tuple[VmId, ...], context: CommandContext) -> SettingsWindow:
+def at_processor(vms: tuple[VmId, ...], context: CommandContext) -> Steps:
     """Open the settings at the page for `Processors...`."""
-    return open_settings(vms, context, "processor")
+    return _settings(vms, context, "processor")
 
 
-def at_failover(vms: tuple[VmId, ...], context: CommandContext) -> SettingsWindow:
+def at_failover(vms: tuple[VmId, ...], context: CommandContext) -> Steps:
     """Open the settings at the page for `Properties...`."""
-    return open_settings(vms, context, "failover")
+    return _settings(vms, context, "failover")
 
 
-def at_clients(vms: tuple[VmId, ...], context: CommandContext) -> SettingsWindow:
+def at_clients(vms: tuple[VmId, ...], context: CommandContext) -> Steps:
     """Open the settings at the page for `Change clients...`."""
-    return open_settings(vms, context, "clients")
+    return _settings(vms, context, "clients")
 
 
-def at_name(vms: tuple[VmId, ...], context: CommandContext) -> SettingsWindow:
+def at_name(vms: tuple[VmId, ...], context: CommandContext) -> Steps:
     """Open the settings at the page for `Rename...`."""
-    return open_settings(vms, context, "name")
+    return _settings(vms, context, "name")
 
 
 class UnsavedSettings(SecondaryWindow):

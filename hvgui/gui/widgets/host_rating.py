@@ -461,6 +461,7 @@ def migrate_choices(context: CommandContext) -> Iterator[MenuEntry | None]:
         choices = (_target_choice(cluster, vms, node, None) for node in ratings.ranked(vm))
         yield from sorted(choices, key=lambda choice: bool(choice.reason))
         return
+    yield from ratings.preparing()
     targets, entries = [], {}
     for target in ratings.each_target(vm, partial(LiveMigrate, vm.id)):
         targets.append(target)

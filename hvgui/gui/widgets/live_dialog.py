@@ -80,7 +80,7 @@ class LiveDialog(SecondaryWindow):
         bridge.destroyed.connect(self._close_with_lab)
 
     def _lay_out(self, form_width: int) -> None:
-        self.form_area = scrolled(self.page)
+        self.form_area = scrolled(self.page, self)
         """Scrolls only when opened sections need more room."""
         self.form_area.verticalScrollBar().rangeChanged.connect(self._keep_form_width)
         self._keep_form_width()

@@ -27,7 +27,7 @@ from hvgui.cluster.rules.switches import NetworkOutages, macs_left
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import format_bytes, format_rate
 from hvgui.requests.checks.failover_placement import hosts_anti_affined
-from hvgui.requests.checks.n_minus_1 import NMinus1Check
+from hvgui.requests.checks.n_minus_1 import NMinus1Check, SpareCapacity
 from hvgui.requests.checks.new_vm_checks import no_mac, owner_problems, reach_problems
 from hvgui.requests.checks.start_checks import max_vcpus
 from hvgui.requests.core.problems import Problem, blockers, warning
@@ -76,6 +76,16 @@ class HostRatings:
         if self._macs is None:
             self._macs = macs_left(self._cluster)
         return self._macs
+
+    def preparing(self) -> Iterator[None]:
+        """Do what the first rating would have to do, one node per step. With thousands of VMs, that takes a while."""
+        if self._cover is None:
+            now = SpareCapacity(self._cluster)
+            for node in self._cluster.nodes.values():
+                if node.is_up:
+                    now.needs_after_failure(node.id)
+                    yield
+            self._cover = NMinus1Check(self._cluster, now)
 
     # Rating
 

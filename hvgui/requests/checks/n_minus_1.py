@@ -128,6 +128,7 @@ class SpareCapacity:
         self.room: _Numbers = np.array([self._room_on(node) for node in self.hosts], dtype=np.float64).reshape(-1, 3)
         """A row for each of the `hosts`: the memory, virtual processors and VMs that it can still take."""
         self._masks: dict[Hashable, int] = {}
+        self._needs: dict[NodeId, tuple[_Numbers, int]] = {}
         self._ruled = {vm for rule in cluster.affinity.in_force for vm in rule.vms}
         self._outages = NetworkOutages(cluster)
         self._cut_off = [node for node in self._outages.nodes if node in self.hosts]
@@ -191,6 +192,12 @@ class SpareCapacity:
         for vm in vms:
             able &= self._hosts_of(vm)
         return np.array(rows, dtype=np.float64).reshape(-1, 3), able
+
+    def needs_after_failure(self, node: NodeId) -> tuple[_Numbers, int]:
+        """Return `needs_of` the VMs that the other nodes restart if this one fails."""
+        if node not in self._needs:
+            self._needs[node] = self.needs_of(self.failing_over_from(node))
+        return self._needs[node]
 
     def failing_over_from(self, node: NodeId) -> list[VirtualMachine]:
         """Return the VMs that the other nodes restart if this one fails."""
@@ -319,10 +326,11 @@ def _without_lower(cluster: Cluster, priority: Priority) -> Cluster:
 class NMinus1Check:
     """Determines how placing a VM would change a cluster's N-1 capacity."""
 
-    def __init__(self, cluster: Cluster) -> None:
-        self._now = now = SpareCapacity(cluster)
+    def __init__(self, cluster: Cluster, now: SpareCapacity | None = None) -> None:
+        """`now`: the spare capacity of this cluster, if the caller has it."""
+        self._now = now = now or SpareCapacity(cluster)
         self._nodes = [node.id for node in cluster.nodes.values() if node.is_up]
-        self._needs = [now.needs_of(now.failing_over_from(node)) for node in self._nodes]
+        self._needs = [now.needs_after_failure(node) for node in self._nodes]
         self._largest = np.array([needs.max(axis=0, initial=1.0) for needs, _ in self._needs]).reshape(-1, 3)
         self._counts = np.array([len(needs) for needs, _ in self._needs])
         takers = [self._takers(node, able) for node, (_, able) in zip(self._nodes, self._needs, strict=True)]

@@ -271,3 +271,18 @@ def test_vm_is_dragged_out_of_its_table_with_the_mouse(
         qtbot.mouseMove(view.viewport(), place - QPoint(pixels, 0))
     qtbot.mouseRelease(view.viewport(), Qt.MouseButton.LeftButton, pos=place)
     assert dragged == ["1 virtual machine"]
+
+
+def test_rows_painted_in_one_call_look_as_if_qt_had_painted_each_cell(
+    qtbot: QtBot, office_facts: ClusterView, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    view = TableView(_vm_table(office_facts))
+    qtbot.addWidget(view)
+    view.resize(500, 400)
+    view.show()
+    view.header().moveSection(1, 3)
+    view.choose((vm_ref(2), vm_ref(5)))
+    view.horizontalScrollBar().setValue(40)
+    own = view.grab().toImage()
+    monkeypatch.setattr(view, "_columns_in", lambda _area: None)
+    assert view.grab().toImage() == own

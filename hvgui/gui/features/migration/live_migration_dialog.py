@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from itertools import islice
 from typing import TYPE_CHECKING
 
 from PySide6.QtWidgets import QCheckBox, QDialog, QWidget
@@ -11,6 +12,7 @@ from hvgui.cluster.records.tasks import Phase, Task, TaskKind, TaskState
 from hvgui.cluster.results.assessment import Assessment
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import format_bytes, in_seconds
+from hvgui.gui.commands.opens import Steps, built
 from hvgui.gui.features.migration import results
 from hvgui.gui.features.migration.comparison import open_comparison
 from hvgui.gui.features.migration.live_migration_form import DraftPage
@@ -36,6 +38,7 @@ _GEOMETRY = "migrate/geometry"
 _WIDTH_WITH_LIST = 420
 _MAX_PREVIEWED = 256
 """With more VMs than this, only the selected one is forecast, on its own."""
+_NODES_PER_STEP = 6
 _SECONDS_AFTER = 30.0
 
 
@@ -44,10 +47,7 @@ class MigrateDialog(LiveDialog):
 
     page: DraftPage
 
-    def __init__(
-        self, parent: QWidget | None, bridge: Bridge, vms: tuple[VmId, ...], kind: TaskKind, target: NodeId | None
-    ) -> None:
-        page = DraftPage(bridge, vms, kind, target)
+    def __init__(self, parent: QWidget | None, bridge: Bridge, vms: tuple[VmId, ...], page: DraftPage) -> None:
         super().__init__(parent, bridge, page, form_width=FORM_WIDTH if len(vms) == 1 else _WIDTH_WITH_LIST)
         self._vms, self._watched = vms, vms[0]
         self.runs: MigrationRuns | None = None
@@ -391,6 +391,17 @@ def _status_of(run: MigrationRun) -> tuple[str, str]:
     )
 
 
+def migrate_dialog(
+    parent: QWidget | None, bridge: Bridge, vms: tuple[VmId, ...], kind: TaskKind, target: NodeId | None
+) -> Steps:
+    """Build the dialog of `open_migrate_dialog`."""
+    page = DraftPage(bridge, vms, kind, target)
+    yield page
+    if page.form.rates_in_steps:
+        yield from islice(page.form.rating(), 0, None, _NODES_PER_STEP)
+    return MigrateDialog(parent, bridge, vms, page)
+
+
 def open_migrate_dialog(
     parent: QWidget | None, bridge: Bridge, vm_ids: tuple[VmId, ...], kind: TaskKind, target: NodeId | None
 ) -> QDialog:
@@ -401,6 +412,6 @@ def open_migrate_dialog(
     """
     if not vm_ids:
         raise ValueError("Select at least one VM to migrate.")
-    dialog = MigrateDialog(parent, bridge, tuple(vm_ids), kind, target)
+    dialog: QDialog = built(migrate_dialog(parent, bridge, tuple(vm_ids), kind, target))
     dialog.show()
     return dialog

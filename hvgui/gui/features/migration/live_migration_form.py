@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from dataclasses import replace
+from functools import partial
 from typing import TYPE_CHECKING
 
 from PySide6.QtCore import QEvent, QSize, QTimer
@@ -25,6 +27,7 @@ from hvgui.gui.model.migration import (
     cpu_shares,
     planning,
     possible_kind,
+    request_for,
     suits,
     targets_of,
 )
@@ -41,6 +44,7 @@ from hvgui.gui.widgets.host_rating import TargetList, TargetRow, target_row
 from hvgui.gui.widgets.live_dialog import solve_first
 from hvgui.gui.widgets.message_banner import Notices
 from hvgui.lab.messages.frames import Forecast, Opening
+from hvgui.requests.balancing.host_rating import HostRatings, best_first
 from hvgui.requests.checks.migration_checks import migration_network, network_order
 from hvgui.requests.core.request import Request, vm_name
 
@@ -58,6 +62,8 @@ _MAX_CHECKS = 32_000
 """Maximum number of VM-to-node checks for the list of several VMs."""
 _FORM_CHECKS_PER_SLICE = 100
 _FORM_PAUSE_MS = 20
+_FEW_VMS = 500
+"""In a cluster with more VMs, the targets of a single VM are rated in steps."""
 _MAX_LIST_HEIGHT, _MAX_HEIGHT_BESIDE_VMS = 160, 132
 
 
@@ -372,6 +378,10 @@ class MigrateForm(FormPage):
     def __init__(self, bridge: Bridge, vms: tuple[VmId, ...], kind: TaskKind, target: NodeId | None) -> None:
         self._bridge, self._vms, self._target = bridge, vms, target
         self._counted_for: MigrationDraft | None = None
+        self.rates_in_steps = len(vms) == 1 and len(bridge.cluster.vms) > _FEW_VMS
+        """Whether the list stays empty until `rating` has been run."""
+        self._rated_for: tuple[MigrationDraft, int] | None = None
+        """The draft without its target, and the revision of the cluster."""
         self._fits: dict[NodeId, int] = {}
         """How many of the VMs each node could host, as counted so far."""
         self.targets = _FittedTargets(_MAX_LIST_HEIGHT if len(vms) == 1 else _MAX_HEIGHT_BESIDE_VMS)
@@ -413,7 +423,7 @@ class MigrateForm(FormPage):
             shown=lambda: bool(bridge.cluster.affinity.rules) and any(map(bridge.cluster.affinity.naming, vms)),
             tip=tr("Breaks rules that keep virtual machines together or apart. The rules remain enabled."),
         )
-        if target is None and len(vms) == 1:
+        if target is None and len(vms) == 1 and not self.rates_in_steps:
             self._target = self._best_node()
         heading = Label(tr("&Target node, best first"), role="section")
         heading.setBuddy(self.targets)
@@ -464,8 +474,37 @@ class MigrateForm(FormPage):
         super().refresh()
         if len(self.draft.vms) > 1:
             self._begin_to_count()
-        self.targets.show_rows(self._rows(), self.draft.target)
+        if self.rates_in_steps:
+            self._begin_to_rate()
+        self.targets.show_rows(self.targets.rows if self.rates_in_steps else self._rows(), self.draft.target)
         self._list_networks()
+
+    def _begin_to_rate(self) -> None:
+        """Rate the targets again if anything has changed. A running rating for the same draft may finish first."""
+        if self._rated_for is not None:
+            draft, revision = self._rated_for
+            is_old = revision != self._bridge.revision and not self._counting.is_busy
+            if is_old or draft != replace(self.draft, target=None):
+                self._counting.begin(self.rating(), at_once=False)
+
+    def rating(self) -> Iterator[None]:
+        """Rate one node per step, then show them all. The best one becomes the target if there is none yet."""
+        # A copy, because it must not change between the steps.
+        cluster, draft, vm = self._bridge.cluster.fork(), replace(self.draft, target=None), self._vms[0]
+        self._rated_for = (draft, self._bridge.revision)
+        if vm not in cluster.vms:
+            return
+        ratings = HostRatings(cluster, cpu_shares(self._bridge.latest))
+        yield from ratings.preparing()
+        targets, rows = [], {}
+        for target in ratings.each_target(cluster.vms[vm], partial(request_for, draft, vm)):
+            targets.append(target)
+            rows[target.node] = target_row(cluster, target)
+            yield
+        best = best_first(targets)
+        self.targets.show_rows([rows[one.node] for one in best], self._target)
+        if self._target is None and best:
+            self._choose_target(best[0].node)
 
     def _rows(self) -> list[TargetRow]:
         if len(self.draft.vms) > 1:

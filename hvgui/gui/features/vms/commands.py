@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from functools import partial
 
 from hvgui.cluster.cluster import Cluster
@@ -35,6 +36,8 @@ from hvgui.requests.vms.lifecycle import (
     VmRequest,
 )
 from hvgui.requests.vms.settings import InstallIntegrationServices, SetCheckpointType, UpdateVmVersion, checkpoint_type
+
+_MANY_VMS = 1_000
 
 _MAX_SETS = 10
 """The dialog for a new set lists all of them."""
@@ -196,7 +199,15 @@ DELETE_COMMANDS = (
 
 
 def _affinity(context: CommandContext) -> tuple[MenuEntry, ...]:
-    cluster, vms = context.cluster, tuple(context.vms())
+    return tuple(filter(None, _affinity_in_steps(context)))
+
+
+def _affinity_in_steps(context: CommandContext) -> Iterator[MenuEntry | None]:
+    """Yield the entries, with a pause after each rule that was checked for very many VMs."""
+    vms = tuple(context.vms())
+    pause = (None,) if len(vms) > _MANY_VMS else ()
+    # A copy, because it must not change between the steps.
+    cluster = context.cluster.fork() if pause else context.cluster
     name = free_rule_name(cluster)
     kinds = (
         (AffinityKind.SAME_NODE, tr("Keep on the same node")),
@@ -204,15 +215,20 @@ def _affinity(context: CommandContext) -> tuple[MenuEntry, ...]:
         (AffinityKind.SAME_FAULT_DOMAIN, tr("Keep in the same fault domain")),
         (AffinityKind.DIFFERENT_FAULT_DOMAIN, tr("Keep in different fault domains")),
     )
-    made = [entry(context, title, (AddAffinityRule(name, kind, vms),)) for kind, title in kinds]
+    for kind, title in kinds:
+        if not context.has_lab:
+            return
+        yield entry(context, title, (AddAffinityRule(name, kind, vms),))
+        yield from pause
+    if not context.has_lab:
+        return
     theirs = [one for one in cluster.affinity.rules if not set(vms).isdisjoint(one.vms)]
     new = MenuEntry(tr("New rule..."), opens("features.failover.affinity_dialogs:new_affinity_rule", lambda _: vms))
     volumes = _volumes_of(cluster, vms)
     if volumes:
         near = AddAffinityRule(name, AffinityKind.SAME_NODE, vms, volumes)
-        made.append(entry(context, tr("Keep on the node that coordinates their volumes"), (near,)))
-    return (
-        *made,
+        yield entry(context, tr("Keep on the node that coordinates their volumes"), (near,))
+    yield from (
         new,
         *(_change_rule(context, one) for one in theirs),
         *(entry(context, tr("Remove {rule}", rule=one.name), (RemoveAffinityRule(one.name),)) for one in theirs),
@@ -306,6 +322,7 @@ RELEASE_COMMANDS = (
         VM,
         "arrows-split-2",
         choices=_affinity,
+        choices_in_steps=_affinity_in_steps,
         needs=lambda release: release.features.affinity_rules,
         explanation="Keeps the selected virtual machines on the same node, in the same site or rack, or apart.",
     ),

@@ -10,6 +10,7 @@ from msgspec.structs import replace
 from hvgui.cluster.records.vm_settings import CurveKind, LoadCurve
 from hvgui.cluster.values.ids import VmId
 from hvgui.gui.commands.context import CommandContext
+from hvgui.gui.commands.opens import Steps
 from hvgui.gui.model.labels.states import LOAD_CURVES
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.forms.fields import Field, choice, decimal
@@ -86,10 +87,13 @@ class CurveFields:
         return {name: field.value for name, field in fields.items() if field.is_edited}
 
 
-def vm_load(vms: tuple[VmId, ...], context: CommandContext) -> RequestPage:
-    """Return the dialog for one VM or several."""
+def vm_load(vms: tuple[VmId, ...], context: CommandContext) -> Steps:
+    """Build the dialog for one VM or several."""
     first = context.cluster.vms[vms[0]]
     curves = {one.id: CurveFields(one, getattr(first.load, one.id)) for one in QUANTITIES}
+    yield None
+    columns = in_columns(fields.row for fields in curves.values())
+    yield None
 
     def requests() -> tuple[SetLoad, ...]:
         # The fields are read once, for what may be thousands of VMs. Values that weren't edited are kept.
@@ -111,7 +115,7 @@ def vm_load(vms: tuple[VmId, ...], context: CommandContext) -> RequestPage:
     return RequestPage(
         context,
         tr("Change load"),
-        (in_columns(fields.row for fields in curves.values()), *multiple_objects_note(vms)),
+        (columns, *multiple_objects_note(vms)),
         requests,
         name="vm load",
         verb=tr("Save"),

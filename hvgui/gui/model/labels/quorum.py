@@ -58,7 +58,8 @@ def _single(cluster: Cluster, requests: Sequence[Request]) -> list[Request]:
 def _changed(cluster: Cluster, requests: Sequence[Request]) -> Cluster | None:
     """Return the cluster after the requests, or None if they don't affect membership."""
     changed: Cluster | None = None
-    for request in requests:
+    # There may be thousands of requests for VMs, which are slow to match against each kind below.
+    for request in (one for one in requests if "vm" not in one.__struct_fields__):
         for record in _records(cluster if changed is None else changed, request):
             changed = cluster.fork() if changed is None else changed
             changed.put(record)

@@ -9,10 +9,11 @@ from PySide6.QtGui import QAction, QKeySequence
 from PySide6.QtWidgets import QMenu, QMenuBar, QWidget
 
 from hvgui.gui.commands.availability import AvailabilityChecker
-from hvgui.gui.commands.command import Command, CommandPlan, Planning, chosen
+from hvgui.gui.commands.command import Availability, Command, CommandPlan, Planning, chosen
 from hvgui.gui.commands.context import CommandContext
+from hvgui.gui.commands.opens import OpenMode, is_assembling, open_in_steps
 from hvgui.gui.model.labels.quorum import stops_nodes
-from hvgui.gui.model.scheduling import Slices
+from hvgui.gui.model.scheduling import Pacing, Slices, soon
 from hvgui.gui.shell.menus.all_commands import COMMANDS
 from hvgui.gui.shell.menus.command_menus import LaidOutMenu
 from hvgui.gui.shell.menus.menu_layout import CONTEXT_MENUS, MENU_BAR
@@ -28,6 +29,7 @@ class CommandAction(QAction):
     def __init__(self, command: Command, registry: CommandRegistry) -> None:
         super().__init__(registry)
         self._title = ""
+        self._shown: tuple[Availability, str] | None = None
         self.command = command
         self._registry = registry
         self.setObjectName(command.id)
@@ -43,15 +45,19 @@ class CommandAction(QAction):
 
     def rename(self) -> None:
         """Use the terms of the open lab's platform in the title."""
+        self._shown = None
         if self.command.naming is None:
             self._name(tr(self.command.title))
 
     def update_state(self) -> None:
         """Update whether it is available, with the reason as a tooltip."""
         said = self._registry.checker.verdict(self.command)
-        self.setEnabled(said.enabled)
         if self.command.naming is not None:
             self._name(self.command.named(self._registry.context))
+        if self._shown == (said, self._title):
+            return
+        self._shown = (said, self._title)
+        self.setEnabled(said.enabled)
         words = tr(self.command.explanation) if self.command.explanation else self._title
         keys = self.shortcut().toString(QKeySequence.SequenceFormat.NativeText)
         tip = f"{words} ({keys})" if keys and said.enabled else words
@@ -78,6 +84,7 @@ class CommandRegistry(QObject):
         self.context = context
         self.checker = AvailabilityChecker(context, self)
         self._planning = Slices("plan a command", self)
+        self._refresh_soon = soon("refresh commands", self, self.refresh)
         self.actions = {one.id: CommandAction(one, self) for one in COMMANDS if one.choices is None}
         self.checker.changed.connect(self.show_verdicts)
 
@@ -93,8 +100,24 @@ class CommandRegistry(QObject):
 
     def refresh(self) -> None:
         """Check the availability of all commands again."""
+        self._refresh_soon.stop()
         self.checker.renew()
         self.show_verdicts()
+
+    def follow_selection(self) -> None:
+        """Check the commands that have a shortcut, which may be pressed next, and the others in a later turn."""
+        if not Pacing.is_on:
+            self.refresh()
+            return
+        self.checker.renew()
+        for action in self.actions.values():
+            if action.command.shortcut:
+                action.update_state()
+        self._refresh_soon.start()
+
+    def stop(self) -> None:
+        """Cancel a pending refresh, because the window closes."""
+        self._refresh_soon.stop()
 
     def show_verdicts(self) -> None:
         """Apply the latest availability to all actions."""
@@ -131,7 +154,7 @@ class CommandRegistry(QObject):
         if command.request is None:
             if command.run is not None:
                 command.run(self.context)
-            self.refresh()
+            (self._refresh_soon.start if is_assembling() else self.refresh)()
             return
         self._planning.begin(self._plan(command))
 
@@ -146,6 +169,6 @@ class CommandRegistry(QObject):
         requests = tuple(request for request, _ in made.going)
         if command.asks or made.staying or stops_nodes(self.context.cluster, requests):
             dialog = ConfirmDialog(command, made, self.context, self.context.parent)
-            dialog.open()
+            open_in_steps(self.context, dialog, OpenMode.OVER, ())
         else:
             self.context.submit(requests)

@@ -208,16 +208,25 @@ def form_of(rows: Iterable[QWidget]) -> QWidget:
     return holder
 
 
-def scrolled(widget: QWidget) -> QScrollArea:
-    """Return a scroll area for contents that may be taller than the page."""
-    area = QScrollArea()
+def scrolled(widget: QWidget, parent: QWidget | None = None) -> QScrollArea:
+    """Return a scroll area for contents that may be taller than the page.
+
+    Give the final `parent` if you can: whenever a widget gets another one, Qt styles everything in it again.
+    """
+    area = QScrollArea(parent)
     area.setWidget(widget)
     area.setWidgetResizable(True)
     area.setFrameShape(QScrollArea.Shape.NoFrame)
     area.setHorizontalScrollBarPolicy(Qt.ScrollBarPolicy.ScrollBarAlwaysOff)
     area.setFocusPolicy(Qt.FocusPolicy.NoFocus)
-    area.setMinimumWidth(widget.minimumSizeHint().width() + area.verticalScrollBar().sizeHint().width())
+    fit_scrolled(area)
     return area
+
+
+def fit_scrolled(area: QScrollArea) -> None:
+    """Make a scroll area at least as wide as its contents."""
+    if (widget := area.widget()) is not None:
+        area.setMinimumWidth(widget.minimumSizeHint().width() + area.verticalScrollBar().sizeHint().width())
 
 
 def on_tabs(name: str, pages: Mapping[str, Iterable[QWidget]]) -> QTabWidget:

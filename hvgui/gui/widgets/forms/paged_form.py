@@ -70,7 +70,7 @@ class PagedForm(Page):
             self.rows.add_page(key, form.title, form.icon)
             form.page.column.setContentsMargins(24, 16, 24, 16)
             form.page.column.insertWidget(0, Label(form.title, role="title"))
-            self._stack.addWidget(scrolled(form.page))
+            self._stack.addWidget(scrolled(form.page, self._stack))
             form.page.changed.connect(self._take_change)
         band = QFrame(self)
         band.setProperty("role", "common reason")
@@ -85,14 +85,19 @@ class PagedForm(Page):
             context.cluster_view.refreshed.connect(self._mark_changed)
         self._mark_changed()
 
-    def open(self) -> PageDialog:
-        """Open the forms in a dialog over the window. It closes with its lab."""
+    def in_dialog(self) -> PageDialog:
+        """Return a dialog with the forms that closes with its lab."""
         dialog = PageDialog(self, self._context.parent)
         self.column.setContentsMargins(0, 0, 0, 0)
         if self._context.bridge is not None:
             self._context.bridge.destroyed.connect(dialog.reject)
         dialog.resize(*_SIZE)
         fit_on_screen(dialog)
+        return dialog
+
+    def open(self) -> PageDialog:
+        """Open the forms in a dialog over the window."""
+        dialog = self.in_dialog()
         dialog.open()
         return dialog
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Sequence
 
 from PySide6.QtCore import QObject, Qt
+from PySide6.QtGui import QShowEvent
 from PySide6.QtWidgets import QDialog, QVBoxLayout, QWidget
 
 from hvgui.cluster.labels import label
@@ -58,7 +59,7 @@ class RequestPage(FormPage):
         before a slow check.
         """
         self.context, self.requests, self._vms = context, requests, vms
-        self._reason, self._rest_ms = "", rest_ms
+        self._reason, self._rest_ms, self._is_outdated = "", rest_ms, False
         self.ready: tuple[Request, ...] = ()
         """The requests of the last check, or none if something blocks them."""
         super().__init__(title, "", name, (*((Explanation(about),) if about else ()), *rows))
@@ -173,7 +174,16 @@ class RequestPage(FormPage):
         self.advice.setVisible(bool(lines))
 
     def _follow(self, refresh: Refresh) -> None:
-        if self.isVisible() and (refresh.vms or refresh.nodes or refresh.things or refresh.replaced):
+        if refresh.vms or refresh.nodes or refresh.things or refresh.replaced:
+            self._is_outdated = not self.isVisible()
+            if not self._is_outdated:
+                self.recheck()
+
+    def showEvent(self, event: QShowEvent) -> None:
+        """Check again if the cluster has changed while the page was hidden."""
+        super().showEvent(event)
+        if self._is_outdated:
+            self._is_outdated = False
             self.recheck()
 
     # Page overrides
@@ -194,7 +204,7 @@ class VmWatch(QObject):
     def __init__(self, dialog: QDialog, context: CommandContext, vms: tuple[VmId, ...]) -> None:
         super().__init__(dialog)
         self._dialog, self._context = dialog, context
-        self._names = {vm: context.cluster.vms[vm].name for vm in vms}
+        self._records = tuple(map(context.cluster.vms.__getitem__, vms))
         self._is_over = False
         if context.bridge is not None:
             context.bridge.cluster_changed.connect(self._take_changes)
@@ -208,7 +218,7 @@ class VmWatch(QObject):
         self._look()
 
     def _look(self) -> None:
-        gone = [name for vm, name in self._names.items() if vm not in self._context.cluster.vms]
+        gone = [vm.name for vm in self._records if vm.id not in self._context.cluster.vms]
         if not gone or self._is_over:
             return
         self._is_over = True

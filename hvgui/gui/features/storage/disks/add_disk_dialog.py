@@ -20,7 +20,8 @@ from hvgui.cluster.rules.guests import GuestDisk, guest_disks, is_linux
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import format_bytes, format_rate, in_seconds
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.features.storage.disks.add_disk_form import AddDisksPage
+from hvgui.gui.commands.opens import Steps
+from hvgui.gui.features.storage.disks.add_disk_form import AddDisksPage, DiskFields
 from hvgui.gui.features.storage.disks.controller_grid import SlotGrid, caption_width, scsi_count_text
 from hvgui.gui.graphs.axes import Quantity
 from hvgui.gui.graphs.colors import ColorRole
@@ -82,13 +83,25 @@ class _Addition:
         return [one for one in guest_disks(vm) if one.disk.slot in slots]
 
 
+def add_disk_dialog(vm: VmId, context: CommandContext) -> Steps:
+    """Build the dialog for a VM."""
+    disk = DiskFields(context.cluster, context.cluster.vms[vm])
+    yield None
+    form = AddDisksPage(vm, context, disk)
+    yield form
+    form.recheck()
+    yield None
+    return AddDiskDialog(form)
+
+
 class AddDiskDialog(LiveDialog):
     """Shows what the form would do, then follows the request. It returns to the forecast when the form is changed."""
 
-    def __init__(self, vm: VmId, context: CommandContext) -> None:
+    def __init__(self, form: AddDisksPage) -> None:
+        vm, context = form.vm.id, form.context
         if context.bridge is None:
             raise RuntimeError("no lab is open")
-        self.form, self._vm_id, self._context = AddDisksPage(vm, context), vm, context
+        self.form, self._vm_id, self._context = form, vm, context
         self._addition: _Addition | None = None
         self._was_attached = False
         super().__init__(context.parent, context.bridge, self.form)

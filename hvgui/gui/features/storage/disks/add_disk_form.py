@@ -60,8 +60,9 @@ class AddDisksPage(RequestPage):
     edited = Signal()
     """Emitted when the user changes something, before it is checked."""
 
-    def __init__(self, vm: VmId, context: CommandContext) -> None:
-        self._vm_id, self.context = vm, context
+    def __init__(self, vm: VmId, context: CommandContext, disk: DiskFields) -> None:
+        """Call `recheck` next. That reads the names of all files in the cluster, so it is a step of its own."""
+        self._vm_id, self.context, self._is_built = vm, context, False
         self.checked: AddDisks | None = None
         """The form's request, even if it would be refused. None if a field can't be parsed."""
         self.plan: DiskPlan | None = None
@@ -70,7 +71,7 @@ class AddDisksPage(RequestPage):
         self.is_sent = False
         """The form isn't checked while it shows requested disks, because their names are now taken.
         """
-        self.disk = DiskFields(context.cluster, self.vm)
+        self.disk = disk
         self.drafts = [self._new_draft(set())]
         self.disk.name.value = self.drafts[0].name
         self.format = check_box(
@@ -101,6 +102,7 @@ class AddDisksPage(RequestPage):
         )
         self.form.setVerticalSpacing(10)
         self.list.currentRowChanged.connect(self._show_draft)
+        self._is_built = True
 
     def _build_list(self) -> QWidget:
         self.list = text_listing("disks to add", tr("Disks to add"))
@@ -195,7 +197,7 @@ class AddDisksPage(RequestPage):
         super()._take_change()
 
     def recheck(self) -> None:
-        if self._vm_id not in self.context.cluster.vms:
+        if not self._is_built or self._vm_id not in self.context.cluster.vms:
             return
         if self.is_sent:
             self.refresh()

@@ -75,7 +75,7 @@ COMMANDS = (
         VM,
         "file-plus",
         "Ctrl+D",
-        run=opens("features.storage.disks.add_disk_dialog:AddDiskDialog", the_vm, place=OpenMode.BESIDE),
+        run=opens("features.storage.disks.add_disk_dialog:add_disk_dialog", the_vm, place=OpenMode.BESIDE),
         reason=_not_to_add,
         explanation="Adds new, existing or pass-through disks, even while the VM runs.",
     ),

@@ -40,7 +40,7 @@ from hvgui.requests.vms.import_and_clone import RecordExport
 _FOLDER = "export/folder"
 _MIN_SHARE_FOR_ESTIMATE = 0.02
 """Share that must have been written before the remaining time is estimated."""
-_VMS_A_SLICE = 50
+_VMS_A_SLICE = 20
 
 _EXPORTED, _IMPORTED = "export/recent", "import/recent"
 _MAX_RECENT = 6

@@ -25,6 +25,7 @@ from hvgui.cluster.records.vms import VirtualMachine, has_sid, sid_of
 from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
 from hvgui.cluster.values.units import in_seconds
 from hvgui.gui.commands.context import CommandContext
+from hvgui.gui.commands.opens import Steps
 from hvgui.gui.features.vms.import_export.import_form import ImportForm
 from hvgui.gui.features.vms.import_export.import_plan import CopyPlan
 from hvgui.gui.features.vms.import_export.import_progress import (
@@ -360,19 +361,21 @@ def _until(line: Line, seconds: float) -> Line:
     return line[0][:count], line[1][:count]
 
 
-def open_import_dialog(context: CommandContext, path: str = "", node: NodeId | None = None) -> ImportDialog:
-    """Open the dialog for an import, to the selected volume if there is one."""
+def import_dialog(context: CommandContext, path: str = "", node: NodeId | None = None) -> Steps:
+    """Build the dialog for an import, to the selected volume if there is one."""
     volumes = [VolumeId(ref.number) for ref in context.chosen(frozenset({Kind.VOLUME}))]
     place = (volumes[0], None) if len(volumes) == 1 else None
-    dialog = ImportDialog(ImportForm(context, tr("Import with new ID"), path=path, node=node, place=place))
-    dialog.show()
-    return dialog
+    form = ImportForm(context, tr("Import with new ID"), path=path, node=node, place=place)
+    yield form
+    return ImportDialog(form)
 
 
-def copy_vm(vm: VmId, context: CommandContext) -> ImportDialog:
-    """Return the dialog that copies a VM."""
+def copy_vm(vm: VmId, context: CommandContext) -> Steps:
+    """Build the dialog that copies a VM."""
     originals = (vm, *(one for one in context.cluster.vms if one != vm))
-    return ImportDialog(ImportForm(context, tr("Copy with new ID"), originals=originals))
+    form = ImportForm(context, tr("Copy with new ID"), originals=originals)
+    yield form
+    return ImportDialog(form)
 
 
 def open_from_template(context: CommandContext) -> None:

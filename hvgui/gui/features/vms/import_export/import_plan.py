@@ -9,6 +9,7 @@ from __future__ import annotations
 import uuid
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
+from functools import cached_property
 
 from msgspec.structs import replace
 
@@ -26,6 +27,9 @@ from hvgui.requests.balancing.host_rating import HostRatings, Target
 from hvgui.requests.checks.new_vm_checks import Arrivals, Home, needs_of, next_id
 from hvgui.requests.core.problems import Problem, Severity, blockers, busy_problem, held_by, vm_names, warning
 from hvgui.requests.vms.import_and_clone import CloneVm, ImportVm, cloned, copy_problem
+
+_FEW_VMS = 500
+"""In a cluster with more VMs, the rating of nodes is prepared in steps."""
 
 Source = FoundVm | VirtualMachine
 """A VM in an export, or a VM of this cluster."""
@@ -142,11 +146,16 @@ class CopyPlanning:
         self._draft, self._guids = draft, guids
         self._cluster, self._later = cluster.fork(), cluster.fork()
         """The cluster as it is, and with the VMs that have been planned."""
-        self._places, self._arrivals = HostRatings(self._cluster, cpu_shares), Arrivals(self._cluster)
+        self._places = HostRatings(self._cluster, cpu_shares)
         self._macs: dict[NodeId, list[str]] = {}
         self._rated: dict[int, tuple[VirtualMachine, tuple[Target, ...]]] = {}
         self._spread: list[NodeId | None] = []
         self._copies: list[PlannedCopy] = []
+
+    @cached_property
+    def _arrivals(self) -> Arrivals:
+        """This reads the names of all files in the cluster, which an empty form doesn't need."""
+        return Arrivals(self._cluster)
 
     @property
     def plan(self) -> CopyPlan:
@@ -157,6 +166,8 @@ class CopyPlanning:
         """Plan the next VM."""
         draft = self._draft
         wanted = [(0, name) for name in draft.names] or [(number, "") for number in range(len(draft.sources))]
+        if draft.sources and len(self._cluster.vms) > _FEW_VMS:
+            yield from self._places.preparing()
         for number, name in wanted if draft.sources else ():
             before = machine_of(draft.sources[number])
             try:

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Any
 from msgspec.structs import replace
 from PySide6.QtCore import QEvent, QObject, Qt, Signal
 from PySide6.QtGui import QPalette
-from PySide6.QtWidgets import QDialog, QFrame, QSizePolicy, QWidget
+from PySide6.QtWidgets import QFrame, QSizePolicy, QWidget
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.tasks import Task, TaskKind, TaskState
@@ -18,7 +18,7 @@ from hvgui.cluster.releases.profiles import TEST_LAB
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import MIB
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.opens import import_named
+from hvgui.gui.commands.opens import Steps, import_named
 from hvgui.gui.features.vms.memory.dynamic_memory_forecast import DynamicMemoryForecast, MemoryDraft
 from hvgui.gui.features.vms.memory.simulated_demand import SimulatedDemand, usual_loads
 from hvgui.gui.features.vms.memory.verdict import Verdict
@@ -320,9 +320,8 @@ class MemoryForm(FormPage):
 class DynamicMemoryDialog(LiveDialog):
     """One dialog for each VM."""
 
-    def __init__(self, vm: VmId, context: CommandContext, bridge: Bridge) -> None:
-        self.vm, self._context = vm, context
-        self.form = MemoryForm(vm, context, bridge)
+    def __init__(self, vm: VmId, context: CommandContext, bridge: Bridge, form: MemoryForm) -> None:
+        self.vm, self._context, self.form = vm, context, form
         super().__init__(context.parent, bridge, self.form)
         self.preview = DynamicMemoryForecast(vm, bridge, self.forecast, tr("Apply"))
         self.pictures.addWidget(self.preview.vm_part, 3)
@@ -368,13 +367,16 @@ class DynamicMemoryDialog(LiveDialog):
         super().reject()
 
 
-def open_dynamic_memory(vms: tuple[VmId, ...], context: CommandContext) -> QDialog:
-    """Return the dialog of a VM, which may be open already. Several VMs are changed together in their settings."""
+def open_dynamic_memory(vms: tuple[VmId, ...], context: CommandContext) -> Steps:
+    """Build the dialog of a VM, which may be open already. Several VMs are changed together in their settings."""
     if len(vms) > 1 or context.bridge is None:
-        window: QDialog = import_named("vm_settings.window:at_memory")(vms, context)
-        return window
+        return (yield from import_named("vm_settings.window:at_memory")(vms, context))
     there = (one for one in context.parent.findChildren(DynamicMemoryDialog) if one.isVisible() and one.vm == vms[0])
-    return next(there, None) or DynamicMemoryDialog(vms[0], context, context.bridge)
+    if (dialog := next(there, None)) is not None:
+        return dialog
+    form = MemoryForm(vms[0], context, context.bridge)
+    yield form
+    return DynamicMemoryDialog(vms[0], context, context.bridge, form)
 
 
 def restart_problems(cluster: Cluster, change: SetMemory) -> tuple[Problem, ...]:
