@@ -104,8 +104,10 @@ def parse(argv: Sequence[str]) -> argparse.Namespace:
 
     For a command, `command` is its name and `run` its function. For the window, `command` is empty.
     """
+    if not argv:  # The window doesn't wait for a parser that has nothing to read.
+        return argparse.Namespace(command="", smoke=False, opened=None)
     # argparse can't take either a subcommand or a file name as the first argument, so the window has its own parser.
-    if not argv or argv[0] not in COMMANDS:
+    if argv[0] not in COMMANDS:
         window = _window_parser()
         options = window.parse_args(argv)
         if options.smoke and options.opened is not None:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import importlib
+import time
 from collections.abc import Callable, Generator, Iterable, Iterator
 from dataclasses import dataclass
 from enum import Enum, auto
@@ -146,13 +147,14 @@ class Assembly(QObject):
                 self._parts += [] if part is None else [part]
                 # Only between steps, because creating widgets sends thousands of events.
                 application.installEventFilter(self)
-                self._is_in_step = False
+                self._is_in_step, Pacing.stepped_at_seconds = False, time.thread_time()
                 yield
                 self._is_in_step = True
                 application.removeEventFilter(self)
         except Exception:
             self.stop()
             raise
+        Pacing.stepped_at_seconds = time.thread_time()
         self.stop()
 
     def _look_for_vms(self, _changes: object) -> None:

@@ -29,6 +29,8 @@ class Pacing:
 
     is_on = True
     """Whether deferred work gives way to other work, and dialogs are built in steps."""
+    stepped_at_seconds = 0.0
+    """Processor time at the end of the last step of a dialog. Other deferred work waits for a turn without one."""
 
 
 class DeferredCall(QTimer):
@@ -55,7 +57,9 @@ class DeferredCall(QTimer):
         super().start(milliseconds)
 
     def _call_or_give_way(self) -> None:
-        if Pacing.is_on and self._waits < _MAX_WAITS and time.thread_time() - self._since_seconds > _BUSY_SECONDS:
+        if Pacing.is_on and Pacing.stepped_at_seconds > self._since_seconds:
+            self._wait(1)
+        elif Pacing.is_on and self._waits < _MAX_WAITS and time.thread_time() - self._since_seconds > _BUSY_SECONDS:
             self._waits += 1
             self._wait(1)
         else:

@@ -5,7 +5,6 @@ from __future__ import annotations
 import contextlib
 import importlib
 import signal
-import socket
 import sys
 import threading
 from collections.abc import Callable, Iterator
@@ -56,6 +55,7 @@ _PRELOADED = (
     "hvgui.gui.features.vms.import_export.import_dialog",
     "hvgui.gui.shell.menus.command_palette",
 )
+_AFTER_START_MS = 250
 _QT_NAMES_PER_STEP = 30
 _PRELOAD_REST_MS = 25
 
@@ -79,12 +79,19 @@ def run_window(argument: str | None) -> int:
     if not isinstance(application, QApplication):
         application = QtApplication(sys.argv[:1])
     prepare(application)
-    log = Log()
+    log = Log(waits=True)
     app = Application(application, log)
     app.open_first(argument)
     app.window.show()
     before = {number: signal.signal(number, app.end) for number in (signal.SIGINT, signal.SIGTERM)}
-    with _woken_by_signals():
+    with contextlib.ExitStack() as running:
+        # The window comes first. A signal before then is handled when this timer fires.
+        later = QTimer(app)
+        later.setSingleShot(True)
+        later.timeout.connect(log.open_file)
+        later.timeout.connect(lambda: running.enter_context(_woken_by_signals()))
+        later.start(_AFTER_START_MS)
+        running.callback(later.stop)
         code = application.exec()
     app.close()
     log.close()
@@ -96,6 +103,8 @@ def run_window(argument: str | None) -> int:
 @contextlib.contextmanager
 def _woken_by_signals() -> Iterator[None]:
     """Let Ctrl+C wake the event loop. Python only handles a signal while it runs, and an idle window runs none."""
+    import socket  # noqa: PLC0415  not before the first paint
+
     reader, writer = socket.socketpair()
     with reader, writer:
         writer.setblocking(False)

@@ -8,11 +8,11 @@ import sys
 import threading
 import traceback
 from collections import deque
-from logging import handlers
+from collections.abc import Callable
+from functools import cached_property
 from pathlib import Path
 from types import TracebackType
 
-import platformdirs
 from PySide6.QtCore import QAbstractEventDispatcher, QObject, QTimer, Signal
 
 from hvgui import __version__
@@ -139,30 +139,41 @@ class ErrorReporter(QObject):
 
 def log_folder() -> Path:
     """Return the folder of the log, whether or not it can be written."""
+    import platformdirs  # noqa: PLC0415  not before the first paint
+
     return platformdirs.user_log_path("hvgui")
 
 
 class Log:
     """Open from the start of the program to its end."""
 
-    def __init__(self, folder: Path | None = None) -> None:
-        self.path = (folder or log_folder()) / "hvgui.log"
-        self._lately = _Lately()
-        self._handlers: list[logging.Handler] = [self._lately]
-        file = _opened(self.path)
-        if file is not None:
-            self._handlers.append(file)
+    def __init__(self, folder: Path | None = None, *, waits: bool = False) -> None:
+        """`waits`: keep the lines in memory until `open_file` or the first warning, so that the window comes first."""
+        self._folder = folder
+        self._lately, self._file = _Lately(), _File(lambda: self.path)
+        self._handlers = (self._lately, self._file)
         self._level = _root_log.level
         _root_log.setLevel(logging.INFO)
         for handler in self._handlers:
             handler.setFormatter(logging.Formatter(_FORM))
             _root_log.addHandler(handler)
         _root_log.info("hvgui %s started", __version__)
+        if not waits:
+            self.open_file()
+
+    def open_file(self) -> None:
+        """Write the lines so far to the file, and further ones as they come."""
+        self._file.open()
+
+    @cached_property
+    def path(self) -> Path:
+        """The log file."""
+        return (self._folder or log_folder()) / "hvgui.log"
 
     @property
     def is_written(self) -> bool:
         """Whether the log is written to a file. The last lines are also kept in memory."""
-        return len(self._handlers) > 1
+        return self._file.open() is not None
 
     @property
     def lately(self) -> tuple[str, ...]:
@@ -188,16 +199,54 @@ class _Lately(logging.Handler):
         self.lines.append(self.format(record))
 
 
-class _File(handlers.RotatingFileHandler):
-    """A log file that is replaced when it is too large. A full disk must not cause another error."""
+class _File(logging.Handler):
+    """A log file that is opened when it is needed, and replaced when it is too large."""
 
-    def handleError(self, record: logging.LogRecord) -> None:
-        """Ignore the error. The line is in the report anyway."""
+    def __init__(self, path: Callable[[], Path]) -> None:
+        super().__init__()
+        self._path = path
+        self._waiting: list[logging.LogRecord] | None = []
+        """The records so far, or None after `open`."""
+        self._file: logging.Handler | None = None
+
+    def open(self) -> logging.Handler | None:
+        """Return what writes the file, or None if it can't be written."""
+        self.acquire()
+        try:
+            waiting, self._waiting = self._waiting, None
+            if waiting is not None:
+                self._file = _opened(self._path())
+                for record in waiting:
+                    self.emit(record)
+        finally:
+            self.release()
+        return self._file
+
+    def emit(self, record: logging.LogRecord) -> None:
+        if self._waiting is not None:
+            self._waiting.append(record)
+            if record.levelno >= logging.WARNING:
+                self.open()
+        elif self._file is not None:
+            self._file.handle(record)
+
+    def close(self) -> None:
+        if (file := self.open()) is not None:
+            file.close()
+        super().close()
 
 
-def _opened(path: Path) -> _File | None:
+def _opened(path: Path) -> logging.Handler | None:
+    from logging.handlers import RotatingFileHandler  # noqa: PLC0415  not before the first paint
+
+    class Quiet(RotatingFileHandler):
+        def handleError(self, record: logging.LogRecord) -> None:
+            """A full disk must not cause another error. The line is in the report anyway."""
+
     try:
         path.parent.mkdir(parents=True, exist_ok=True)
-        return _File(path, maxBytes=FILE_BYTES, backupCount=OLD_FILES, encoding="utf-8")
+        file = Quiet(path, maxBytes=FILE_BYTES, backupCount=OLD_FILES, encoding="utf-8")
     except OSError:
         return None
+    file.setFormatter(logging.Formatter(_FORM))
+    return file

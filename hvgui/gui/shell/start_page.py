@@ -101,11 +101,12 @@ class StartPage(QScrollArea):
         self.setWidgetResizable(True)
         self.setFrameShape(QFrame.Shape.NoFrame)
         self._fill = Slices("welcome page", self, steps=1)
-        self._column = QWidget(self)
+        # Widgets are created in their final parents, because Qt styles them again after each move.
+        inside = QWidget(self.viewport())
+        self._column = QWidget(inside)
         self._column.setMaximumWidth(_WIDTH_IN_LINES * self.fontMetrics().height())
         parts = (self._heading(), self._samples(), self._own_and_recent(), self._foot())
         self._column.setLayout(vbox(*parts, margins=0, spacing=24))
-        inside = QWidget(self)
         middle = hbox(spring(), (self._column, 1000), spring())
         inside.setLayout(vbox(spring(2), middle, spring(3), margins=(20, 12, 20, 12)))
         self.setWidget(inside)
@@ -140,16 +141,20 @@ class StartPage(QScrollArea):
     # Layout
 
     def _heading(self) -> QHBoxLayout:
-        logo = QLabel(self)
+        logo = QLabel(self._column)
         logo.setPixmap(program_picture(_LOGO))
-        title = Label("hvgui", self, role="program")
-        about = Label(tr("Rehearse on a simulated Hyper-V cluster. Your servers aren't affected."), self, role="muted")
+        title = Label("hvgui", self._column, role="program")
+        about = Label(
+            tr("Rehearse on a simulated Hyper-V cluster. Your servers aren't affected."), self._column, role="muted"
+        )
         return hbox(logo, vbox(title, about, spacing=2), spring(), spacing=12)
 
     def _samples(self) -> QGridLayout:
         grid = _grid()
-        grid.addWidget(Label(tr("Try a sample"), self, role="section"), 0, 0)
-        self.cards = tuple(SampleCard(name, tr(title), tr(to_try), self) for name, (title, to_try) in _SAMPLES.items())
+        grid.addWidget(Label(tr("Try a sample"), self._column, role="section"), 0, 0)
+        self.cards = tuple(
+            SampleCard(name, tr(title), tr(to_try), self._column) for name, (title, to_try) in _SAMPLES.items()
+        )
         for number, card in enumerate(self.cards):
             grid.addWidget(card, 1 + number // _COLUMNS, number % _COLUMNS)
             card.setHidden(number >= _COLUMNS)
@@ -161,7 +166,7 @@ class StartPage(QScrollArea):
 
     def _own_and_recent(self) -> QGridLayout:
         grid = _grid()
-        grid.addWidget(Label(tr("Bring your own"), self, role="section"), 0, 0)
+        grid.addWidget(Label(tr("Bring your own"), self._column, role="section"), 0, 0)
         offers: tuple[tuple[str, str, str, str, SignalInstance], ...] = (
             (tr("Read a cluster"), tr("With PowerShell. Nothing is changed."), "read", "download", self.cluster_wanted),
             (tr("Size a cluster"), tr("From RVTools or a list of VMs"), "table", "columns-3", self.table_wanted),
@@ -169,15 +174,15 @@ class StartPage(QScrollArea):
             (tr("Open a file"), tr("A lab, an inventory or a table"), "open", "folder-open", self.open_wanted),
         )
         for number, (title, about, name, drawing, signal) in enumerate(offers):
-            card = OfferCard(title, about, f"welcome {name}", drawing, self)
+            card = OfferCard(title, about, f"welcome {name}", drawing, self._column)
             card.clicked.connect(signal)
             grid.addWidget(card, 1 + number // 2, number % 2)
-        grid.addWidget(Label(tr("Continue"), self, role="section"), 0, 2)
+        grid.addWidget(Label(tr("Continue"), self._column, role="section"), 0, 2)
         grid.addWidget(self._recent(), 1, 2, 2, 1)
         return grid
 
     def _recent(self) -> QFrame:
-        card = QFrame(self)
+        card = QFrame(self._column)
         card.setProperty("role", "card")
         card.setSizePolicy(QSizePolicy.Policy.Ignored, QSizePolicy.Policy.Ignored)
         self._list = with_name(QListWidget(card), "welcome recent", tr("Recent labs and inventories"))
@@ -201,13 +206,13 @@ class StartPage(QScrollArea):
         return hbox(guide, spring(), self._suggests, at_start, spacing=20)
 
     def _link(self, words: str, name: str) -> QPushButton:
-        button = push_button(words, name, parent=self)
+        button = push_button(words, name, parent=self._column)
         button.setProperty("role", "link")
         button.setCursor(Qt.CursorShape.PointingHandCursor)
         return button
 
     def _option(self, words: str, name: str, setting: str) -> QCheckBox:
-        option = with_name(QCheckBox(words, self), name)
+        option = with_name(QCheckBox(words, self._column), name)
         option.setChecked(remembered_flag(setting, True))
         option.toggled.connect(partial(remember, setting))
         return option

@@ -6,12 +6,19 @@ arrow keys move within it.
 
 from __future__ import annotations
 
+from typing import TYPE_CHECKING
+
+from PySide6 import QtGui, QtWidgets
 from PySide6.QtCore import QEvent, QObject, QRect, Qt
-from PySide6.QtGui import QAccessible, QAccessibleInterface, QAction, QColor, QKeyEvent, QPainter, QPen
-from PySide6.QtWidgets import QAbstractButton, QAbstractItemView, QAccessibleWidget, QMenu, QWidget
+from PySide6.QtGui import QAction, QColor, QKeyEvent, QPainter, QPen
+from PySide6.QtWidgets import QAbstractButton, QAbstractItemView, QMenu, QWidget
 
 from hvgui.gui.style.plain_text import without_mnemonic
 from hvgui.gui.style.theme import colors
+
+if TYPE_CHECKING:
+    # PySide builds a class when it is imported, and the first paint needs none of these.
+    from PySide6.QtGui import QAccessible, QAccessibleInterface
 
 _STEPS = {int(Qt.Key.Key_Left): -1, int(Qt.Key.Key_Right): 1}
 
@@ -134,7 +141,7 @@ def set_accessible_role(widget: QWidget, role: QAccessible.Role) -> None:
     widget.setProperty(_ROLE, role.value)
     if not _installed:
         _installed.append(_interface)
-        QAccessible.installFactory(_interface)
+        QtGui.QAccessible.installFactory(_interface)
 
 
 def _interface(_kind: str, what: QObject) -> QAccessibleInterface | None:
@@ -142,7 +149,7 @@ def _interface(_kind: str, what: QObject) -> QAccessibleInterface | None:
         return None
     import ctypes  # noqa: PLC0415  not before the first paint
 
-    made: QAccessibleInterface = QAccessibleWidget(what, QAccessible.Role(what.property(_ROLE)))
+    made: QAccessibleInterface = QtWidgets.QAccessibleWidget(what, QtGui.QAccessible.Role(what.property(_ROLE)))
     # Qt deletes it with the widget, so Python must keep its reference forever to avoid a double delete.
     ctypes.pythonapi.Py_IncRef(ctypes.py_object(made))
     return made

@@ -189,14 +189,14 @@ class TableView(QTreeView):
         if self._painted is None:
             super().drawRow(painter, option, index)
             return
-        top, height = option.rect.top(), option.rect.height()
+        row, top, height = index.row(), option.rect.top(), option.rect.height()
         chosen = self.selectionModel().isSelected(index)
-        stripe = option.palette.alternateBase() if index.row() % 2 and self.alternatingRowColors() else None
+        stripe = option.palette.alternateBase() if row % 2 and self.alternatingRowColors() else None
         for column, left, width in self._painted:
             area = QRect(left, top, width, height)
             if stripe is not None:
                 painter.fillRect(area, stripe)
-            self._cells.paint_cell(painter, index.siblingAtColumn(column), area, chosen=chosen)
+            self._cells.paint_cell(painter, index.sibling(row, column), area, chosen=chosen)
 
     def _columns_in(self, area: QRect) -> list[tuple[int, int, int]] | None:
         """Return number, position and width of the columns in an area, or None if one has a delegate of its own."""

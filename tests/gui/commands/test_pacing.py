@@ -152,6 +152,7 @@ def test_deferred_call_gives_way_to_other_work_but_not_forever(
     qapp: QApplication, monkeypatch: pytest.MonkeyPatch, busy_seconds: float, turns: int
 ) -> None:
     monkeypatch.setattr(Pacing, "is_on", True)
+    monkeypatch.setattr(Pacing, "stepped_at_seconds", 0.0)
     monkeypatch.setattr(scheduling.time, "thread_time", count(0.0, busy_seconds).__next__)
     parent, calls = QObject(), []
     call = soon("test", parent, lambda: calls.append(1))

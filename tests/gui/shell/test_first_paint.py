@@ -18,7 +18,7 @@ from hvgui.gui.model.scheduling import Slices
 from hvgui.gui.shell.main_window import MainWindow
 from hvgui.gui.style.theme import Theme
 
-_HEAVY = {"jinja2", "msgspec", "numpy", "pyqtgraph", "sqlite3", "tomllib"}
+_HEAVY = {"jinja2", "logging.handlers", "msgspec", "numpy", "platformdirs", "pyqtgraph", "socket", "sqlite3", "tomllib"}
 _MAX_OWN_MODULES = 45
 _MAX_IN_A_TURN = 45
 _START = """
@@ -27,6 +27,7 @@ from PySide6.QtCore import QTimer
 from PySide6.QtWidgets import QApplication, QMainWindow
 from hvgui.cli import main
 from hvgui.gui.model.scheduling import Slices
+from hvgui.gui.shell import application
 from hvgui.gui.shell.start_page import StartCard
 
 def own():
@@ -45,6 +46,7 @@ def step(slices, step=Slices._go_on):
     steps.append(own() - before)
 
 steps = []
+application._AFTER_START_MS = 60_000
 StartCard.paintEvent, Slices._go_on = paint, step
 main([])
 print(max(steps), "numpy" in sys.modules)

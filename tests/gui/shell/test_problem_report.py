@@ -134,3 +134,18 @@ def test_help_shows_a_report_before_anything_went_wrong(app: Application) -> Non
     text = dialog.findChild(QPlainTextEdit)
     assert text is not None and "No problems were detected." in text.toPlainText()
     dialog.close()
+
+
+@pytest.mark.parametrize("cause", ["asked", "warning", "closed"])
+def test_waiting_log_loses_no_line(tmp_path: Path, cause: str) -> None:
+    log = Log(tmp_path, waits=True)
+    assert not log.path.exists()
+    if cause == "warning":
+        # Straight to the handler, because a warning in the log fails a test.
+        log._file.handle(logging.makeLogRecord({"levelno": logging.WARNING, "msg": "trouble"}))
+    else:
+        (log.open_file if cause == "asked" else log.close)()
+    lines = log.path.read_text(encoding="utf-8").splitlines()
+    log.close()
+    assert lines[0].endswith("started")
+    assert len(lines) == 1 + (cause == "warning")

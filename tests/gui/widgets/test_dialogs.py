@@ -26,6 +26,7 @@ from hvgui.cluster.records.vms import FailoverPolicy
 from hvgui.cluster.values.ids import NetworkId, NodeId, VmId
 from hvgui.exchange.findings import Finding
 from hvgui.gui.commands.context import CommandContext
+from hvgui.gui.commands.opens import built
 from hvgui.gui.features.balancing.settings_dialog import LoadBalancingFields
 from hvgui.gui.features.failover.resiliency_dialogs import resiliency_settings
 from hvgui.gui.features.network.link_dialogs import link_speed
@@ -64,7 +65,7 @@ def _apply(dialog: QWidget) -> QPushButton:
 
 
 def test_load_is_set_for_several_guests(context: CommandContext, stand_in: StandInSession) -> None:
-    page = vm_load((VmId(0), VmId(1)), context)
+    page = built(vm_load((VmId(0), VmId(1)), context))
     dialog = page.open()
     page["cpu level"].value = 0.75
     page["cpu shape"].value = CurveKind.CONSTANT
@@ -88,7 +89,7 @@ def test_load_is_set_for_several_guests(context: CommandContext, stand_in: Stand
 
 def test_an_untouched_load_stays_as_it_is(context: CommandContext, stand_in: StandInSession) -> None:
     for vm in context.cluster.vms.values():
-        page = vm_load((vm.id,), context)
+        page = built(vm_load((vm.id,), context))
         (request,) = page.requests()
         assert isinstance(request, SetLoad)
         assert request.load == vm.load

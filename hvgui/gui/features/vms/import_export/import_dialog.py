@@ -25,7 +25,7 @@ from hvgui.cluster.records.vms import VirtualMachine, has_sid, sid_of
 from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
 from hvgui.cluster.values.units import in_seconds
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.opens import Steps
+from hvgui.gui.commands.opens import OpenMode, Steps, open_in_steps
 from hvgui.gui.features.vms.import_export.import_form import ImportForm
 from hvgui.gui.features.vms.import_export.import_plan import CopyPlan
 from hvgui.gui.features.vms.import_export.import_progress import (
@@ -365,17 +365,20 @@ def import_dialog(context: CommandContext, path: str = "", node: NodeId | None =
     """Build the dialog for an import, to the selected volume if there is one."""
     volumes = [VolumeId(ref.number) for ref in context.chosen(frozenset({Kind.VOLUME}))]
     place = (volumes[0], None) if len(volumes) == 1 else None
-    form = ImportForm(context, tr("Import with new ID"), path=path, node=node, place=place)
+    return _around(ImportForm(context, tr("Import with new ID"), path=path, node=node, place=place))
+
+
+def _around(form: ImportForm) -> Steps:
     yield form
+    form.begin()
+    yield None
     return ImportDialog(form)
 
 
 def copy_vm(vm: VmId, context: CommandContext) -> Steps:
     """Build the dialog that copies a VM."""
     originals = (vm, *(one for one in context.cluster.vms if one != vm))
-    form = ImportForm(context, tr("Copy with new ID"), originals=originals)
-    yield form
-    return ImportDialog(form)
+    return _around(ImportForm(context, tr("Copy with new ID"), originals=originals))
 
 
 def open_from_template(context: CommandContext) -> None:
@@ -383,7 +386,8 @@ def open_from_template(context: CommandContext) -> None:
     found = sorted((vm for vm in context.cluster.vms.values() if vm.is_template), key=lambda one: name_key(one.name))
     if found:
         title, originals = tr("New virtual machine from template"), tuple(vm.id for vm in found)
-        ImportDialog(ImportForm(context, title, originals=originals, node=context.one_node)).show()
+        form = ImportForm(context, title, originals=originals, node=context.one_node)
+        open_in_steps(context, _around(form), OpenMode.BESIDE, originals)
 
 
 class IdentityTable(QWidget):

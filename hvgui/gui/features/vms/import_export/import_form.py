@@ -117,6 +117,9 @@ class ImportForm(FormPage):
         if context.cluster_view is not None:
             context.cluster_view.refreshed.connect(self._follow)
         self.column.addStretch(1)
+
+    def begin(self) -> None:
+        """Propose the defaults and make the first plan. Call this once, before the form is shown."""
         self._take_source()
 
     # Rows
