@@ -159,7 +159,7 @@ class _Teller:
             ways += self._allowing([vm for vm in sorted(self._protected) if self._after.vms[vm].owner in failed])
         else:
             ways += self._leaving_out([node for node in choices.nodes if not cluster.nodes[node].takes_vms])
-        has_begun = night.end_ns > night.start_ns or failed
+        has_begun = night.end_ns > night.start_ns
         text = f"Maintenance stops at {self._clock(night.end_ns)}. {night.stopped}" if has_begun else night.stopped
         yield Finding(FindingKind.STOPS, Rating.BAD, text, tuple(ways), failed, start_ns=night.end_ns)
 

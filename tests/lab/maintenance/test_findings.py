@@ -4,15 +4,17 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable
+from random import Random
 from typing import Any
 
 import pytest
 from msgspec.structs import replace
 
+from chaos_labs import chaos_record, pool_chaos_record
 from engine_world import guest
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.nodes import NodeState
-from hvgui.cluster.records.settings import Unmovable
+from hvgui.cluster.records.settings import PlanState, Unmovable
 from hvgui.cluster.records.vm_settings import Clients, DeviceKind, HostDevice, MemoryRegion, MoveType, WritePattern
 from hvgui.cluster.records.vms import Priority, VirtualMachine, VmState
 from hvgui.cluster.releases.profiles import PROFILES
@@ -28,9 +30,10 @@ from hvgui.cluster.results.maintenance_plan import (
 )
 from hvgui.cluster.values.ids import LunId, NodeId, VmId, VolumeId
 from hvgui.cluster.values.units import GIB
+from hvgui.engine import run
 from hvgui.engine.new_world import new_world
-from hvgui.engine.state.world import World
-from hvgui.lab.maintenance.choices import filled_in
+from hvgui.engine.state.world import Silent, World
+from hvgui.lab.maintenance.choices import filled_in, requests_of
 from hvgui.lab.maintenance.findings import with_runs
 from hvgui.lab.maintenance.night import run_night
 from hvgui.lab.maintenance.planning import plan_maintenance
@@ -312,3 +315,25 @@ def test_other_runs_take_back_good_news() -> None:
     ]
     assert not replace(forecast, other_runs=others[:1]).fits_window
     assert not replace(forecast, other_runs=others[2:]).fits_window
+
+
+@pytest.mark.parametrize("seed", range(4))
+def test_random_lab_has_no_downtime_that_the_forecast_omits(seed: int) -> None:
+    dice = Random(seed)
+    record = pool_chaos_record(seed) if seed % 4 == 3 else chaos_record(seed)
+    protected = tuple(vm.id for vm in record.vms if dice.random() < 0.1)
+    values = {"moves_back": dice.random() < 0.7, "unmovable": dice.choice(list(Unmovable)), "protected_vms": protected}
+    forecast, world = planned(record, **values), new_world(record, 1)
+    run.advance_to(world, forecast.start_ns, Silent())
+    running, stopped = {vm.id for vm in world.cluster.vms.values() if vm.is_running}, set[VmId]()
+
+    class Watch(Silent):
+        def tick(self, world: World) -> None:
+            stopped.update(vm for vm in running if not world.cluster.vms[vm].is_running)
+
+    run.apply(world, *requests_of(world.cluster, forecast.choices), Watch())
+    run.advance_to(world, forecast.night.end_ns, Watch())
+    assert forecast.night.is_completed == (world.cluster.maintenance.state is PlanState.COMPLETED)
+    assert stopped <= {vm for one in of_kind(forecast, FindingKind.DOWNTIME) for vm in one.vms}
+    assert stopped.isdisjoint(vm for one in of_kind(forecast, FindingKind.UNNOTICED) for vm in one.vms)
+    assert not forecast.can_work or (forecast.night.is_completed and stopped.isdisjoint(protected))
