@@ -311,7 +311,7 @@ class FindingKind(enum.Enum):
     UNNOTICED = "unnoticed"
 
 
-class Finding(msgspec.Struct, frozen=True):
+class NightFinding(msgspec.Struct, frozen=True):
     """One line of what to know."""
 
     kind: FindingKind
@@ -403,7 +403,7 @@ class MaintenanceForecast(msgspec.Struct, frozen=True, kw_only=True):
     """The end of the window. That of maintenance is the night's."""
     night: Night
     """With the lab's own seed, so this is what a rehearsal does."""
-    findings: tuple[Finding, ...] = ()
+    findings: tuple[NightFinding, ...] = ()
     """The worst first."""
     headline: str = ""
     """A short sentence on the worst finding, for the verdict."""
@@ -515,7 +515,7 @@ def format_night_time(time_ns: int, start_ns: int) -> str:
     return format_time_of_day(time_ns) if time_ns - start_ns < DAY_NS else format_day_and_time(time_ns)
 
 
-def worst_first(findings: tuple[Finding, ...]) -> tuple[Finding, ...]:
+def worst_first(findings: tuple[NightFinding, ...]) -> tuple[NightFinding, ...]:
     """Return findings by rating, and then in the order of the kinds."""
     kinds = list(FindingKind)
     return tuple(sorted(findings, key=lambda one: (-one.rating.rank, kinds.index(one.kind))))

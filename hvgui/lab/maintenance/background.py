@@ -30,11 +30,13 @@ from hvgui.lab.workers.progress import RemoteCalculation
 _Calculate = Callable[[bytes, Job], RemoteCalculation[object]]
 _MAX_VMS_BESIDE_FORECASTS = 1000
 """The night of a larger cluster would keep forecasts waiting for longer than a process takes to start."""
+_JOBS_OF_FIRST_RESULT = 2
+"""Running to the window's start, and the night itself."""
 _SHARES = {Stage.FIRST_RUN: 0.05, Stage.WAYS_OUT: 0.05, Stage.RANGE: 0.45, Stage.RISKS: 0.2, Stage.SHORTCUTS: 0.25}
 """Roughly how much of the time each stage takes."""
 
 
-class Planning:
+class PlanInProgress:
     """A plan that is being calculated. Any thread may use it."""
 
     def __init__(self, choices: MaintenanceChoices) -> None:
@@ -107,15 +109,15 @@ class PlanRunner:
         self._forecasts = forecasts
         self._workers = pool_size(workers or min(MAX_WORKERS, os.cpu_count() or 1))
         self._lock = threading.Lock()
-        self._newest: Planning | None = None
+        self._newest: PlanInProgress | None = None
         self._thread = ThreadPoolExecutor(1, thread_name_prefix="hvgui-maintenance")
         self._pool: WorkerPool | None = None
         self._kept: tuple[bytes, int, bytes] | None = None
         """A saved state, the start of a window, and the saved state at that time."""
 
-    def begin(self, seen: Future[World], choices: MaintenanceChoices) -> Planning:
+    def begin(self, seen: Future[World], choices: MaintenanceChoices) -> PlanInProgress:
         """Start planning for a state that is passed later."""
-        planning = Planning(choices)
+        planning = PlanInProgress(choices)
         self._replace(planning)
         seen.add_done_callback(partial(self._start, planning))
         return planning
@@ -132,7 +134,7 @@ class PlanRunner:
         self._thread.shutdown()
         self._end_processes()
 
-    def _replace(self, planning: Planning | None) -> bool:
+    def _replace(self, planning: PlanInProgress | None) -> bool:
         """Cancel the newest plan, and return whether there was one."""
         with self._lock:
             before, self._newest = self._newest, planning
@@ -145,13 +147,13 @@ class PlanRunner:
         if pool is not None:
             pool.shutdown()
 
-    def _start(self, planning: Planning, seen: Future[World]) -> None:
+    def _start(self, planning: PlanInProgress, seen: Future[World]) -> None:
         try:
             self._thread.submit(self._work, planning, seen)
         except RuntimeError:
             fail_future(planning.answer, LabError(CLOSED))
 
-    def _work(self, planning: Planning, seen: Future[World]) -> None:
+    def _work(self, planning: PlanInProgress, seen: Future[World]) -> None:
         try:
             if seen.cancelled():
                 raise LabError(CLOSED)
@@ -159,7 +161,7 @@ class PlanRunner:
         except Exception as error:  # noqa: BLE001 - whatever it is, it belongs to whoever asked
             fail_future(planning.answer, error)
 
-    def _plan(self, planning: Planning, world: World) -> MaintenanceForecast:
+    def _plan(self, planning: PlanInProgress, world: World) -> MaintenanceForecast:
         if planning.is_called_off:
             raise PlanCanceledError
         is_cold = self._pool is None and len(world.cluster.vms) <= _MAX_VMS_BESIDE_FORECASTS
@@ -168,8 +170,10 @@ class PlanRunner:
         )
         warm = self._forecasts if is_cold and self._forecasts is not None and self._forecasts.are_in_processes else None
 
+        numbers = itertools.count()
+
         def calculate(state: bytes, job: Job) -> RemoteCalculation[object]:
-            if warm is not None and planning.forecast is None:
+            if warm is not None and next(numbers) < _JOBS_OF_FIRST_RESULT:
                 return warm.beside(partial(_run_beside, job), state)
             return pool.calculate(partial(run_job, state, job))
 

@@ -21,11 +21,11 @@ from hvgui.cluster.results.maintenance_plan import (
     MINUTE_NS,
     RUNS,
     Downtime,
-    Finding,
     FindingKind,
     MaintenanceChoices,
     MaintenanceForecast,
     Night,
+    NightFinding,
     NodeResult,
     OtherRun,
     WayOut,
@@ -39,7 +39,7 @@ from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_seconds, in_seconds, nanoseconds
 from hvgui.lab.maintenance.choices import MAX_DAYS, protected_vms, requests_of, window_of
-from hvgui.lab.maintenance.watching import Cause, Misplacement, NightWatch, Spell, Stop, Trouble
+from hvgui.lab.maintenance.watching import Misplacement, NightWatch, Spell, Stop, StopCause, Trouble
 from hvgui.requests.checks.assessment import worsened
 from hvgui.requests.checks.drain_checks import bound_vms, is_saved_by_drains
 from hvgui.requests.checks.maintenance_checks import interruption_text, interruptions
@@ -56,33 +56,38 @@ _QUARTER_HOUR_NS = 15 * MINUTE_NS
 _SHORT_SECONDS = 120.0
 """A shorter downtime is given to the second."""
 _CAUSES = {
-    Cause.NOT_CLUSTERED: ("isn't clustered and can't move", "aren't clustered and can't move"),
-    Cause.STAYS: ("can't move", "can't move"),
-    Cause.RESTARTED: (
+    StopCause.NOT_CLUSTERED: ("isn't clustered and can't move", "aren't clustered and can't move"),
+    StopCause.STAYS: ("can't move", "can't move"),
+    StopCause.RESTARTED: (
         "uses a GPU of its node, so it's shut down and started on another one",
         "use GPUs of their nodes, so they're shut down and started on other ones",
     ),
-    Cause.LOW_PRIORITY: (
+    StopCause.LOW_PRIORITY: (
         "is saved, moved and restored because of its priority",
         "are saved, moved and restored because of their priority",
     ),
-    Cause.MOVE_TYPE: (
+    StopCause.MOVE_TYPE: (
         "is saved, moved and restored because its move type is quick migration",
         "are saved, moved and restored because their move type is quick migration",
     ),
-    Cause.NOT_LIVE: (
+    StopCause.NOT_LIVE: (
         "can't be live-migrated, so it's saved, moved and restored",
         "can't be live-migrated, so they're saved, moved and restored",
     ),
-    Cause.STORAGE: ("is paused because it can't use its storage", "are paused because they can't use their storage"),
-    Cause.OTHER: ("stops running", "stop running"),
+    StopCause.STORAGE: (
+        "is paused because it can't use its storage",
+        "are paused because they can't use their storage",
+    ),
+    StopCause.OTHER: ("stops running", "stop running"),
 }
 """What follows the names, for one VM and for several."""
 _OF_UPGRADES = {"mixed-mode": Rating.IN_PROGRESS, "old-vm-version": Rating.WARNING}
-_ON_THEIR_NODE = (Cause.STAYS, Cause.NOT_CLUSTERED)
+_ON_THEIR_NODE = (StopCause.STAYS, StopCause.NOT_CLUSTERED)
 
 
-def findings_of(choices: MaintenanceChoices, night: Night, watch: NightWatch, after: Cluster) -> tuple[Finding, ...]:
+def findings_of(
+    choices: MaintenanceChoices, night: Night, watch: NightWatch, after: Cluster
+) -> tuple[NightFinding, ...]:
     """Return what to know about a night, the worst first. `after`: the cluster when maintenance ended."""
     teller = _Teller(choices, night, watch, after)
     found = (
@@ -102,14 +107,14 @@ def findings_of(choices: MaintenanceChoices, night: Night, watch: NightWatch, af
     return with_runs(found, watch.before, choices, night, ())
 
 
-def new_troubles(before: Iterable[Finding], after: Iterable[Finding]) -> tuple[Finding, ...]:
+def new_troubles(before: Iterable[NightFinding], after: Iterable[NightFinding]) -> tuple[NightFinding, ...]:
     """Return the warnings of `after` that are new or more serious, or that interrupt other VMs."""
     earlier = [one for one in before if one.rating.is_trouble]
     ranks = {(one.kind, one.subject): one.rating.rank for one in earlier}
     of_vms = (FindingKind.DOWNTIME, FindingKind.CLIENTS)
     vms = {(one.kind, vm) for one in earlier if one.kind in of_vms for vm in one.vms}
 
-    def is_new(one: Finding) -> bool:
+    def is_new(one: NightFinding) -> bool:
         if one.kind in of_vms:
             return any((one.kind, vm) not in vms for vm in one.vms)
         return one.rating.rank > ranks.get((one.kind, one.subject), -1)
@@ -117,7 +122,7 @@ def new_troubles(before: Iterable[Finding], after: Iterable[Finding]) -> tuple[F
     return tuple(one for one in after if one.rating.is_trouble and is_new(one))
 
 
-def is_removed(finding: Finding, others: Iterable[Finding]) -> bool:
+def is_removed(finding: NightFinding, others: Iterable[NightFinding]) -> bool:
     """Return whether the findings of another night have nothing like this one, also not in other words."""
     vms = set(finding.vms) if finding.kind is not FindingKind.RULE else set()
     alike = (one for one in others if one.kind is finding.kind)
@@ -139,7 +144,7 @@ class _Teller:
 
     # What prevents the plan
 
-    def stop(self) -> Iterator[Finding]:
+    def stop(self) -> Iterator[NightFinding]:
         night, choices, cluster = self._night, self._choices, self._cluster
         failed = tuple(one.node for one in night.nodes if one.result is NodeResult.FAILED)
         if night.is_completed or any(self._after.vms[vm].owner in failed for vm in self._threatened):
@@ -161,16 +166,16 @@ class _Teller:
             ways += self._leaving_out([node for node in choices.nodes if not cluster.nodes[node].takes_vms])
         has_begun = night.end_ns > night.start_ns
         text = f"Maintenance stops at {self._clock(night.end_ns)}. {night.stopped}" if has_begun else night.stopped
-        yield Finding(FindingKind.STOPS, Rating.BAD, text, tuple(ways), failed, start_ns=night.end_ns)
+        yield NightFinding(FindingKind.STOPS, Rating.BAD, text, tuple(ways), failed, start_ns=night.end_ns)
 
-    def offline_volumes(self) -> Iterator[Finding]:
+    def offline_volumes(self) -> Iterator[NightFinding]:
         if spells := self._watch.offline:
             names, when = list_names(sorted(spells)), self._when(spells.values())
             text = f"{names} {'is' if len(spells) == 1 else 'are'} offline {when}."
             ways = tuple(self._one_at_a_time())
-            yield self._during(Finding(FindingKind.VOLUME_OFFLINE, Rating.BAD, text, ways), spells.values())
+            yield self._during(NightFinding(FindingKind.VOLUME_OFFLINE, Rating.BAD, text, ways), spells.values())
 
-    def protected(self) -> Iterator[Finding]:
+    def protected(self) -> Iterator[NightFinding]:
         cluster = self._cluster
         vms = sorted({*self._threatened, *(self._protected & self._watch.interrupted())})
         if not vms:
@@ -192,12 +197,12 @@ class _Teller:
             *self._leaving_out(nodes),
             *self._allowing(vms),
         )
-        yield Finding(FindingKind.PROTECTED, Rating.BAD, text, ways, nodes, tuple(vms))
+        yield NightFinding(FindingKind.PROTECTED, Rating.BAD, text, ways, nodes, tuple(vms))
 
     # VMs
 
-    def downtimes(self) -> Iterator[Finding]:
-        by_cause: defaultdict[Cause, dict[VmId, Stop]] = defaultdict(dict)
+    def downtimes(self) -> Iterator[NightFinding]:
+        by_cause: defaultdict[StopCause, dict[VmId, Stop]] = defaultdict(dict)
         for vm, stop in self._watch.stops.items():
             by_cause[stop.cause][vm] = stop
         for cause, stops in by_cause.items():
@@ -209,7 +214,7 @@ class _Teller:
             else:
                 yield self._downtime(cause, stops, cause.value)
 
-    def _downtime(self, cause: Cause, stops: dict[VmId, Stop], subject: str) -> Finding:
+    def _downtime(self, cause: StopCause, stops: dict[VmId, Stop], subject: str) -> NightFinding:
         cluster, vms = self._cluster, sorted(stops)
         nodes = tuple(dict.fromkeys(stop.node for stop in stops.values()))
         times = [one for vm in vms for one in self._watch.downtimes[vm]]
@@ -222,7 +227,7 @@ class _Teller:
             text = why if is_one else f"{text} For example, {why}"
         ends = [one.end_ns for one in times if one.end_ns is not None]
         start_ns, end_ns = min(one.start_ns for one in times), max(ends) if len(ends) == len(times) else None
-        word = "off" if cause is Cause.STAYS and self._choices.unmovable is Unmovable.SHUT_DOWN else "unavailable"
+        word = "off" if cause is StopCause.STAYS and self._choices.unmovable is Unmovable.SHUT_DOWN else "unavailable"
         if is_one:
             text += f" It's {word} {self._times(times)}."
         elif end_ns is None:
@@ -234,15 +239,17 @@ class _Teller:
             longest = max(map(_seconds, times))
             length = format_seconds(longest) if longest < _SHORT_SECONDS else format_minutes(longest)
             text += f" They're {word} for up to {length} at a time, {between}."
-        ways = [*self._live_migrating(vms)] if cause in (Cause.LOW_PRIORITY, Cause.MOVE_TYPE) else []
-        if cause is Cause.STAYS:
+        ways = [*self._live_migrating(vms)] if cause in (StopCause.LOW_PRIORITY, StopCause.MOVE_TYPE) else []
+        if cause is StopCause.STAYS:
             ways += (*self._one_at_a_time(), *self._moving_back())
-        if not ways or cause is Cause.STAYS:
+        if not ways or cause is StopCause.STAYS:
             ways += self._leaving_out({cluster.vms[vm].owner for vm in vms})
         rating = Rating.BAD if end_ns is None else Rating.WARNING
-        return Finding(FindingKind.DOWNTIME, rating, text, tuple(ways), nodes, tuple(vms), start_ns, end_ns, subject)
+        return NightFinding(
+            FindingKind.DOWNTIME, rating, text, tuple(ways), nodes, tuple(vms), start_ns, end_ns, subject
+        )
 
-    def paused(self) -> Iterator[Finding]:
+    def paused(self) -> Iterator[NightFinding]:
         """Tell of VMs that have no downtime because they aren't running, but that are stopped all the same."""
         paused = (vm for vm in self._cluster.vms.values() if vm.state is VmState.PAUSED)
         stopped = {vm.id for vm in paused if self._after.vms.get(vm.id, vm).state is not VmState.PAUSED}
@@ -251,7 +258,7 @@ class _Teller:
             text = f"{vm_names(self._cluster, vms)} {verb} paused, and {verb} stopped for the restart of {its}."
             nodes = tuple(dict.fromkeys(self._cluster.vms[vm].owner for vm in vms))
             ways = tuple(self._leaving_out(nodes))
-            yield Finding(FindingKind.DOWNTIME, Rating.WARNING, text, ways, nodes, tuple(vms), subject="paused")
+            yield NightFinding(FindingKind.DOWNTIME, Rating.WARNING, text, ways, nodes, tuple(vms), subject="paused")
 
     def _times(self, times: Sequence[Downtime]) -> str:
         """Return when one VM is unavailable: `from 23:39 to 00:07`."""
@@ -268,7 +275,7 @@ class _Teller:
             for one in times
         )
 
-    def clients(self) -> Iterator[Finding]:
+    def clients(self) -> Iterator[NightFinding]:
         cluster, watch = self._cluster, self._watch
         if vms := sorted(watch.noticed):
             worst = max(vms, key=lambda vm: watch.blackouts[vm])
@@ -279,12 +286,12 @@ class _Teller:
                 text = f"{text} {self._what_clients_notice(worst)}."
             nodes = tuple(dict.fromkeys(cluster.vms[vm].owner for vm in vms))
             ways = (*self._shorter_blackouts(), *self._leaving_out(nodes))
-            yield Finding(FindingKind.CLIENTS, Rating.WARNING, text, ways, nodes, tuple(vms), task.ended_ns)
+            yield NightFinding(FindingKind.CLIENTS, Rating.WARNING, text, ways, nodes, tuple(vms), task.ended_ns)
         if vms := sorted(watch.cut_off):
             text = f"Clients can't reach {vm_names(cluster, vms)} after a move because {watch.cut_off[vms[0]]}."
             nodes = tuple(dict.fromkeys(cluster.vms[vm].owner for vm in vms))
             ways = tuple(self._leaving_out(nodes))
-            yield Finding(FindingKind.CLIENTS, Rating.WARNING, text, ways, nodes, tuple(vms), subject="network")
+            yield NightFinding(FindingKind.CLIENTS, Rating.WARNING, text, ways, nodes, tuple(vms), subject="network")
 
     def _what_clients_notice(self, vm: VmId) -> str:
         task = self._watch.noticed.get(vm)
@@ -298,7 +305,7 @@ class _Teller:
 
     # Rules
 
-    def troubles(self) -> Iterator[Finding]:
+    def troubles(self) -> Iterator[NightFinding]:
         for aspect in (Aspect.RULES, Aspect.MEMORY, Aspect.PROCESSORS):
             found = [one for one in self._watch.troubles.values() if one.worst.aspect is aspect]
             if aspect is Aspect.RULES and len(found) <= MAX_OF_A_KIND:
@@ -306,7 +313,7 @@ class _Teller:
             elif found:
                 yield self._trouble(found, aspect.value)
 
-    def _trouble(self, found: Sequence[Trouble], subject: str) -> Finding:
+    def _trouble(self, found: Sequence[Trouble], subject: str) -> NightFinding:
         worst = max(found, key=lambda one: (one.worst.badness, one.spell.total_ns))
         is_rule = worst.worst.aspect is Aspect.RULES
         nodes = tuple(sorted({one.worst.node for one in found if one.worst.node is not None}))
@@ -317,10 +324,10 @@ class _Teller:
             text += f" {len(more):,} more rules are broken." if is_rule else f" The same happens to {others}."
         kind, vms = FindingKind.RULE if is_rule else FindingKind.OVERLOAD, {vm for one in found for vm in one.vms}
         ways = (*self._one_at_a_time(), *self._moving_back())
-        finding = Finding(kind, Rating.WARNING, text, ways, nodes, tuple(sorted(vms)), subject=subject)
+        finding = NightFinding(kind, Rating.WARNING, text, ways, nodes, tuple(sorted(vms)), subject=subject)
         return self._during(finding, [one.spell for one in found])
 
-    def misplaced(self) -> Iterator[Finding]:
+    def misplaced(self) -> Iterator[NightFinding]:
         for kind, spells in self._watch.misplaced.items():
             remaining = {vm: spell for vm, spell in spells.items() if spell.since_ns is not None}
             told = remaining or spells
@@ -333,15 +340,17 @@ class _Teller:
             rating = Rating.WARNING if remaining or kind is Misplacement.OTHER_SITE else Rating.IN_PROGRESS
             ways = (*self._one_at_a_time(), *self._moving_back()) if rating.is_trouble else ()
             subject = f"{kind.value} afterward" if remaining else kind.value
-            finding = Finding(FindingKind.RULE, rating, text, ways, vms=tuple(sorted(told)), subject=subject)
+            finding = NightFinding(FindingKind.RULE, rating, text, ways, vms=tuple(sorted(told)), subject=subject)
             yield self._during(finding, told.values())
 
-    def afterward(self) -> Iterator[Finding]:
+    def afterward(self) -> Iterator[NightFinding]:
         """Tell if the cluster has lost its reserve, because VMs haven't moved back."""
         if self._night.is_completed and any(one.first_node != one.last_node for one in self._night.vms):
             for one in worsened(self._cluster, self._after).about(Aspect.N_MINUS_1, Aspect.SITES):
                 text, ways = f"Afterward, {one.sentence[:1].lower()}{one.sentence[1:]}", tuple(self._moving_back())
-                yield Finding(FindingKind.RULE, Rating.WARNING, text, ways, subject=f"{one.aspect.value} {one.subject}")
+                yield NightFinding(
+                    FindingKind.RULE, Rating.WARNING, text, ways, subject=f"{one.aspect.value} {one.subject}"
+                )
 
     def _when(self, spells: Collection[Spell]) -> str:
         """Return when something is wrong: `from 22:03 to 22:31`."""
@@ -356,7 +365,7 @@ class _Teller:
         return f"for {length} at {first}" if first == last else f"for {length} between {first} and {last}"
 
     @staticmethod
-    def _during(finding: Finding, spells: Collection[Spell]) -> Finding:
+    def _during(finding: NightFinding, spells: Collection[Spell]) -> NightFinding:
         has_ended = all(one.since_ns is None for one in spells)
         end_ns = max(one.last_ns for one in spells) if has_ended else None
         return replace(finding, start_ns=min(one.first_ns for one in spells), end_ns=end_ns)
@@ -412,29 +421,29 @@ def _seconds(downtime: Downtime) -> float:
     return 0.0 if downtime.end_ns is None else in_seconds(downtime.end_ns - downtime.start_ns)
 
 
-def _assumptions(cluster: Cluster) -> Iterator[Finding]:
+def _assumptions(cluster: Cluster) -> Iterator[NightFinding]:
     if doubt := memory_doubt(cluster):
         text = f"It isn't known whether the other nodes can host the VMs of a drained node: {doubt}."
-        yield Finding(FindingKind.ASSUMED, Rating.WARNING, text, subject="memory")
+        yield NightFinding(FindingKind.ASSUMED, Rating.WARNING, text, subject="memory")
     if cluster.pool_doubt:
-        yield Finding(FindingKind.ASSUMED, Rating.WARNING, cluster.pool_doubt, subject="pool")
+        yield NightFinding(FindingKind.ASSUMED, Rating.WARNING, cluster.pool_doubt, subject="pool")
 
 
-def _notes(cluster: Cluster, choices: MaintenanceChoices) -> Iterator[Finding]:
+def _notes(cluster: Cluster, choices: MaintenanceChoices) -> Iterator[NightFinding]:
     away = [one.id for one in cluster.nodes.values() if one.is_member and not one.is_up and one.id not in choices.nodes]
     if away:
         is_not = "isn't" if len(away) == 1 else "aren't"
         text = f"{node_names(cluster, away, 3)} {is_not} up, and {is_not} part of this plan."
-        yield Finding(FindingKind.NOTE, Rating.IN_PROGRESS, text, nodes=tuple(away), subject="nodes away")
+        yield NightFinding(FindingKind.NOTE, Rating.IN_PROGRESS, text, nodes=tuple(away), subject="nodes away")
     for problem in requests_of(cluster, choices)[-1].check(cluster) if choices.is_upgrade else ():
         if (rating := _OF_UPGRADES.get(problem.code)) is not None:
-            yield Finding(FindingKind.NOTE, rating, str(problem), subject=problem.code)
+            yield NightFinding(FindingKind.NOTE, rating, str(problem), subject=problem.code)
     if cluster.chaos.faults_per_hour:
         text = "Random failures are on, and are part of this forecast. Stop them to see the maintenance alone."
-        yield Finding(FindingKind.NOTE, Rating.IN_PROGRESS, text, subject="random failures")
+        yield NightFinding(FindingKind.NOTE, Rating.IN_PROGRESS, text, subject="random failures")
 
 
-def _simulated_failure(cluster: Cluster, choices: MaintenanceChoices) -> Iterator[Finding]:
+def _simulated_failure(cluster: Cluster, choices: MaintenanceChoices) -> Iterator[NightFinding]:
     """Tell that a risk is being tried, with the way back to the plan itself."""
     told = [f"{node_name(cluster, node)} doesn't come back" for node in choices.stays_down]
     if choices.also_fails:
@@ -443,15 +452,19 @@ def _simulated_failure(cluster: Cluster, choices: MaintenanceChoices) -> Iterato
     if told:
         text = f"This night includes a simulated failure: {list_names(told)}. Other risks and shortcuts aren't tried."
         way = WayOut("Remove the failure", choices.without_failure)
-        yield Finding(FindingKind.NOTE, Rating.IN_PROGRESS, text, (way,), subject=SIMULATED_FAILURE)
+        yield NightFinding(FindingKind.NOTE, Rating.IN_PROGRESS, text, (way,), subject=SIMULATED_FAILURE)
 
 
 # Findings that depend on all runs
 
 
 def with_runs(
-    findings: Iterable[Finding], cluster: Cluster, choices: MaintenanceChoices, night: Night, others: Sequence[OtherRun]
-) -> tuple[Finding, ...]:
+    findings: Iterable[NightFinding],
+    cluster: Cluster,
+    choices: MaintenanceChoices,
+    night: Night,
+    others: Sequence[OtherRun],
+) -> tuple[NightFinding, ...]:
     """Return the findings with those about the window, the other runs and the VMs that no client misses."""
     replaced = (FindingKind.TOO_LONG, FindingKind.OTHER_RUNS, FindingKind.UNNOTICED)
     kept = [one for one in findings if one.kind not in replaced]
@@ -461,7 +474,7 @@ def with_runs(
     return worst_first(tuple(kept))
 
 
-def _too_long(choices: MaintenanceChoices, night: Night, others: Sequence[OtherRun]) -> Iterator[Finding]:
+def _too_long(choices: MaintenanceChoices, night: Night, others: Sequence[OtherRun]) -> Iterator[NightFinding]:
     start_ns, end_ns = window_of(choices)
     ends = [night.end_ns, *(one.end_ns for one in others if not one.stopped)]
     late = sum(one > end_ns for one in ends)
@@ -484,16 +497,16 @@ def _too_long(choices: MaintenanceChoices, night: Night, others: Sequence[OtherR
         then = f"The window is {format_minutes(in_seconds(needed_ns - end_ns))} longer."
         ways = (WayOut(f"End at {format_day_and_time(needed_ns)}", replace(choices, end_ns=needed_ns), then),)
     rating = Rating.BAD if night.end_ns > end_ns else Rating.WARNING
-    yield Finding(FindingKind.TOO_LONG, rating, text, ways, start_ns=end_ns, end_ns=max(ends))
+    yield NightFinding(FindingKind.TOO_LONG, rating, text, ways, start_ns=end_ns, end_ns=max(ends))
 
 
 def _in_other_runs(
     cluster: Cluster, choices: MaintenanceChoices, night: Night, others: Sequence[OtherRun]
-) -> Iterator[Finding]:
+) -> Iterator[NightFinding]:
     of_all = f"of {1 + len(others)} runs"
     if stopped := [one for one in others if one.stopped]:
         text = f"Maintenance stops in {len(stopped)} {of_all}, which have other loads. {stopped[0].stopped}"
-        yield Finding(FindingKind.OTHER_RUNS, Rating.WARNING, text, subject="stops")
+        yield NightFinding(FindingKind.OTHER_RUNS, Rating.WARNING, text, subject="stops")
     more = {vm for one in others for vm in one.interrupted} - {one.vm for one in night.vms if one.is_interrupted}
     protected = more & protected_vms(cluster, choices) if more else more
     for vms, rating in ((protected, Rating.BAD), (more - protected, Rating.WARNING)):
@@ -502,10 +515,12 @@ def _in_other_runs(
             names = vm_names(cluster, list(vms))
             text = f"In {count} {of_all}, clients of {names} are interrupted{' too' if vms is not protected else ''}."
             text += f" {'This VM' if len(vms) == 1 else 'These VMs'} must not be interrupted." * (vms is protected)
-            yield Finding(FindingKind.OTHER_RUNS, rating, text, vms=tuple(sorted(vms)), subject=rating.name.lower())
+            yield NightFinding(
+                FindingKind.OTHER_RUNS, rating, text, vms=tuple(sorted(vms)), subject=rating.name.lower()
+            )
 
 
-def _unnoticed(night: Night, others: Sequence[OtherRun]) -> Iterator[Finding]:
+def _unnoticed(night: Night, others: Sequence[OtherRun]) -> Iterator[NightFinding]:
     elsewhere = {vm for one in others for vm in one.interrupted}
     good = [one for one in night.vms if one.moves and not one.is_interrupted and one.vm not in elsewhere]
     if not good or night.offline_volumes:
@@ -514,7 +529,7 @@ def _unnoticed(night: Night, others: Sequence[OtherRun]) -> Iterator[Finding]:
     which = f"{good[0].name} moves" if len(good) == 1 else f"{'The other ' * has_others}{len(good):,} VMs move"
     blackout = format_seconds(max(one.longest_blackout_seconds for one in good))
     text = f"{which} without a client noticing. The longest blackout is {blackout}."
-    yield Finding(FindingKind.UNNOTICED, Rating.GOOD, text, vms=tuple(one.vm for one in good))
+    yield NightFinding(FindingKind.UNNOTICED, Rating.GOOD, text, vms=tuple(one.vm for one in good))
 
 
 def headline_of(forecast: MaintenanceForecast, cluster: Cluster) -> str:
@@ -543,7 +558,7 @@ _SHORT = {
 }
 
 
-def _in_short(troubles: Sequence[Finding]) -> str:
+def _in_short(troubles: Sequence[NightFinding]) -> str:
     kind = troubles[0].kind
     alike = [one for one in troubles if one.kind is kind]
     count = len({vm for one in alike for vm in one.vms})

@@ -12,9 +12,9 @@ from hvgui.cluster.records.settings import PlanState
 from hvgui.cluster.results.maintenance_plan import (
     DAY_NS,
     MINUTE_NS,
-    Finding,
     MaintenanceChoices,
     Night,
+    NightFinding,
     NodeNight,
     NodeResult,
     OtherRun,
@@ -42,14 +42,14 @@ class Tried(msgspec.Struct, frozen=True):
     """A night, and what to know about it."""
 
     night: Night
-    findings: tuple[Finding, ...]
+    findings: tuple[NightFinding, ...]
 
 
 class NightRun(msgspec.Struct, frozen=True):
     """The same, with the world in which maintenance has just ended."""
 
     night: Night
-    findings: tuple[Finding, ...]
+    findings: tuple[NightFinding, ...]
     world: World
 
 

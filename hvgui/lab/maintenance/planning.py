@@ -17,10 +17,10 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.assessment import Assessment, Rating
 from hvgui.cluster.results.maintenance_plan import (
     RUNS,
-    Finding,
     FindingKind,
     MaintenanceChoices,
     MaintenanceForecast,
+    NightFinding,
     OtherRun,
     Stage,
     WayOut,
@@ -190,17 +190,17 @@ class Planner:
 # Ways out
 
 
-def _is_uncertain(finding: Finding) -> bool:
+def _is_uncertain(finding: NightFinding) -> bool:
     """Return whether its ways out have to be tried. A longer window doesn't change the night."""
     return finding.kind is not FindingKind.TOO_LONG and finding.subject != SIMULATED_FAILURE
 
 
-def _with_ways_out(forecast: MaintenanceForecast, candidates: Sequence[Finding]) -> Rounds[MaintenanceForecast]:
+def _with_ways_out(forecast: MaintenanceForecast, candidates: Sequence[NightFinding]) -> Rounds[MaintenanceForecast]:
     """Try the ways out of the findings, and keep those that remove their finding without preventing the plan."""
     others = list(dict.fromkeys(way.choices for one in candidates if _is_uncertain(one) for way in one.ways_out))
     nights = dict(zip(others, (yield [partial(try_choices, choices=one) for one in others]), strict=True))
 
-    def helping(finding: Finding) -> tuple[WayOut, ...]:
+    def helping(finding: NightFinding) -> tuple[WayOut, ...]:
         ways = ((way, nights[way.choices]) for way in finding.ways_out)
         return tuple(_with_effect(way, tried, forecast) for way, tried in ways if _helps(finding, tried, forecast))
 
@@ -208,7 +208,7 @@ def _with_ways_out(forecast: MaintenanceForecast, candidates: Sequence[Finding])
     return replace(forecast, findings=tuple(found))
 
 
-def _helps(finding: Finding, tried: Tried, forecast: MaintenanceForecast) -> bool:
+def _helps(finding: NightFinding, tried: Tried, forecast: MaintenanceForecast) -> bool:
     if not is_removed(finding, tried.findings):
         return False
     if tried.night.stopped and finding.rating is not Rating.BAD:

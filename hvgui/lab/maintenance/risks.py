@@ -18,10 +18,10 @@ from hvgui.cluster.results.assessment import Rating
 from hvgui.cluster.results.maintenance_plan import (
     DAY_NS,
     CanLose,
-    Finding,
     FindingKind,
     MaintenanceChoices,
     MaintenanceForecast,
+    NightFinding,
     NodeRisk,
     Risk,
     WayOut,
@@ -269,7 +269,7 @@ def with_risks(cluster: Cluster, forecast: MaintenanceForecast) -> Rounds[Mainte
         results = yield [partial(job, choices=one) for one in others for job in (risks_of, try_choices)]
         tried = {one: results[2 * number : 2 * number + 2] for number, one in enumerate(others)}
 
-        def helping(finding: Finding, ways: Sequence[WayOut]) -> Iterator[WayOut]:
+        def helping(finding: NightFinding, ways: Sequence[WayOut]) -> Iterator[WayOut]:
             for way in ways:
                 then, other = tried[way.choices]
                 night, worse = other.night, new_troubles(forecast.findings, other.findings)
@@ -289,7 +289,7 @@ def _risk(of: NodeRisk, kind: FindingKind) -> Risk:
 
 def _merged(
     cluster: Cluster, choices: MaintenanceChoices, risks: Sequence[NodeRisk], kind: FindingKind
-) -> Iterator[Finding]:
+) -> Iterator[NightFinding]:
     """Return one finding for all nodes with the same kind of consequence. It tells the worst case among them."""
     alike: defaultdict[str, list[NodeRisk]] = defaultdict(list)
     for one in risks:
@@ -308,7 +308,7 @@ def _merged(
             text += f" The same applies {link} {which}." if is_same else f" It's similar {link} {which}."
         vms = tuple(sorted({vm for one in group for vm in _risk(one, kind).vms}))
         ways = tuple(_trying(cluster, choices, worst, kind))
-        yield Finding(kind, risk.rating, text, ways, tuple(one.node for one in group), vms, subject=subject)
+        yield NightFinding(kind, risk.rating, text, ways, tuple(one.node for one in group), vms, subject=subject)
 
 
 def _consequence(risk: Risk) -> str:
@@ -327,7 +327,7 @@ def _trying(cluster: Cluster, choices: MaintenanceChoices, of: NodeRisk, kind: F
         yield WayOut("Try it", replace(choices, also_fails=(of.node, other)), effect)
 
 
-def _remedies(cluster: Cluster, choices: MaintenanceChoices, finding: Finding) -> Iterator[WayOut]:
+def _remedies(cluster: Cluster, choices: MaintenanceChoices, finding: NightFinding) -> Iterator[WayOut]:
     """Return the other choices that might remove a risk."""
     if not finding.rating.is_trouble:
         return
@@ -348,7 +348,7 @@ def _remedies(cluster: Cluster, choices: MaintenanceChoices, finding: Finding) -
         yield WayOut(label, without, f"{effect} {'upgraded' if choices.is_upgrade else 'patched'}.")
 
 
-def _is_removed(finding: Finding, before: Sequence[NodeRisk], after: Sequence[NodeRisk]) -> bool:
+def _is_removed(finding: NightFinding, before: Sequence[NodeRisk], after: Sequence[NodeRisk]) -> bool:
     """Return whether other choices are known to end a risk, without passing it on to other nodes."""
 
     def at_risk(risks: Sequence[NodeRisk]) -> set[NodeId]:

@@ -19,11 +19,11 @@ from hvgui.cluster.results.assessment import Rating
 from hvgui.cluster.results.maintenance_plan import (
     MINUTE_NS,
     CanLose,
-    Finding,
     FindingKind,
     MaintenanceChoices,
     MaintenanceForecast,
     Night,
+    NightFinding,
     NightStep,
     Shortcut,
     WayOut,
@@ -305,7 +305,7 @@ class _Judge:
         way = WayOut(idea.label, idea.choices, effect)
         return Shortcut(f"{text} {price}".rstrip(), way, self.saved(idea))
 
-    def with_ways_to_fit(self, finding: Finding, shortcuts: Sequence[Shortcut]) -> Finding:
+    def with_ways_to_fit(self, finding: NightFinding, shortcuts: Sequence[Shortcut]) -> NightFinding:
         """Return a finding, with the first shortcuts that end within the window if that is its subject."""
         if finding.kind is not FindingKind.TOO_LONG:
             return finding
@@ -319,7 +319,7 @@ class _Judge:
             ways = [replace(way, effect=f"{way.effect} Some runs may still end after the window.") for way in tight]
         return replace(finding, ways_out=(*ways[:_MAX_WAYS_OUT], *finding.ways_out))
 
-    def _new_troubles(self, idea: _Idea) -> list[Finding]:
+    def _new_troubles(self, idea: _Idea) -> list[NightFinding]:
         found = new_troubles(self._forecast.findings, self._tried[idea.choices].findings)
         return [one for one in found if one.kind is not FindingKind.TOO_LONG]
 

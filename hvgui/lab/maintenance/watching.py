@@ -31,7 +31,7 @@ _FULLEST_EVERY_NS = 15 * NANOSECONDS
 _VISIBLE_SHARE = 0.002
 
 
-class Cause(enum.Enum):
+class StopCause(enum.Enum):
     """Why a VM stops running."""
 
     STAYS = "stays"
@@ -55,7 +55,7 @@ class Misplacement(enum.Enum):
 class Stop:
     """Why a VM stops running for the first time."""
 
-    cause: Cause
+    cause: StopCause
     node: NodeId
     stay: Stay | None = None
 
@@ -290,23 +290,23 @@ def _is_offline(cluster: Cluster, volume: Volume) -> bool:
 
 def _why_it_stops(cluster: Cluster, was: VirtualMachine, now: VirtualMachine) -> Stop:
     cause = _cause(cluster, was, now)
-    stay = why_it_stays(cluster, was) if cause is Cause.STAYS else None
+    stay = why_it_stays(cluster, was) if cause is StopCause.STAYS else None
     if stay is not None and restarts_to_move(was):
         stay = replace(stay, reason=f"it uses a GPU of that node, and {stay.reason}")
     return Stop(cause, was.owner, stay)
 
 
-def _cause(cluster: Cluster, was: VirtualMachine, now: VirtualMachine) -> Cause:
+def _cause(cluster: Cluster, was: VirtualMachine, now: VirtualMachine) -> StopCause:
     task = None if now.task is None else cluster.tasks.get(now.task)
     is_quick = task is not None and task.kind is TaskKind.QUICK_MIGRATION
     cases = (
-        (now.state is VmState.PAUSED_CRITICAL, Cause.STORAGE),
-        (now.state is VmState.CRITICAL, Cause.OTHER),
-        (not was.highly_available, Cause.NOT_CLUSTERED),
-        (task is not None and task.kind is TaskKind.MOVE, Cause.RESTARTED),
-        (is_quick and was.move_type is MoveType.QUICK, Cause.MOVE_TYPE),
-        (is_quick and is_saved_by_drains(cluster, was), Cause.LOW_PRIORITY),
-        (is_quick, Cause.NOT_LIVE),
-        (was.owner in cluster.maintenance.batch, Cause.STAYS),
+        (now.state is VmState.PAUSED_CRITICAL, StopCause.STORAGE),
+        (now.state is VmState.CRITICAL, StopCause.OTHER),
+        (not was.highly_available, StopCause.NOT_CLUSTERED),
+        (task is not None and task.kind is TaskKind.MOVE, StopCause.RESTARTED),
+        (is_quick and was.move_type is MoveType.QUICK, StopCause.MOVE_TYPE),
+        (is_quick and is_saved_by_drains(cluster, was), StopCause.LOW_PRIORITY),
+        (is_quick, StopCause.NOT_LIVE),
+        (was.owner in cluster.maintenance.batch, StopCause.STAYS),
     )
-    return next((cause for applies, cause in cases if applies), Cause.OTHER)
+    return next((cause for applies, cause in cases if applies), StopCause.OTHER)

@@ -33,7 +33,7 @@ from hvgui.lab.forecasts.comparisons import releases_from, side_by_side_from
 from hvgui.lab.forecasts.forecast_pool import ForecastPool, Work
 from hvgui.lab.forecasts.nodes import destinations_from_state, milestones_from
 from hvgui.lab.forecasts.preview import Preview, PreviewQuestion, preview_from
-from hvgui.lab.maintenance.background import Planning, PlanRunner
+from hvgui.lab.maintenance.background import PlanInProgress, PlanRunner
 from hvgui.lab.messages.errors import LabError, fail_future, resolve_future
 from hvgui.lab.messages.frames import Milestones
 from hvgui.lab.what_if.background import Study, StudyRunner
@@ -81,7 +81,7 @@ class QuestionsOnCopies(ABC):
         cancels an older one."""
         return self._studies.begin(self._forked(), cases, like)
 
-    def plan_maintenance(self, choices: MaintenanceChoices) -> Planning:
+    def plan_maintenance(self, choices: MaintenanceChoices) -> PlanInProgress:
         """Start planning maintenance on copies of the simulation. A newer plan cancels an older one."""
         return self._nights.begin(self._forked(), choices)
 

@@ -13,9 +13,9 @@ from hvgui.cluster.results.assessment import Rating
 from hvgui.cluster.results.maintenance_plan import (
     MINUTE_NS,
     Downtime,
-    Finding,
     FindingKind,
     MaintenanceForecast,
+    NightFinding,
     NodeResult,
     NodeRisk,
     OtherRun,
@@ -51,7 +51,7 @@ def test_names_stay_text_in_page_and_chart(cluster: Cluster) -> None:
     forecast = replace(
         stopped_at(forecast, 1, NAME),
         title=NAME,
-        findings=(Finding(FindingKind.STOPS, Rating.BAD, NAME, (way,)),),
+        findings=(NightFinding(FindingKind.STOPS, Rating.BAD, NAME, (way,)),),
         basis=NAME,
     )
     text = maintenance_report(forecast, cluster, lab_name=NAME)
@@ -118,7 +118,7 @@ def test_settings_ways_out_and_shortcuts_are_listed(cluster: Cluster) -> None:
         replace(
             forecast,
             choices=replace(forecast.choices, simultaneous_migrations=4, repair_speed=cluster.pool.repair_speed),
-            findings=(Finding(FindingKind.DOWNTIME, Rating.WARNING, "CAD01 is off.", (way,)),),
+            findings=(NightFinding(FindingKind.DOWNTIME, Rating.WARNING, "CAD01 is off.", (way,)),),
             shortcuts=(Shortcut("SMB saves 9 min.", way, 540.0),),
         ),
         cluster,

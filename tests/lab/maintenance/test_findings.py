@@ -21,10 +21,10 @@ from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.results.assessment import UNKNOWN_MEMORY_NOTE, Rating
 from hvgui.cluster.results.maintenance_plan import (
     MINUTE_NS,
-    Finding,
     FindingKind,
     MaintenanceChoices,
     MaintenanceForecast,
+    NightFinding,
     OtherRun,
     Stage,
 )
@@ -52,7 +52,7 @@ def planned(record: ClusterRecord, choices: MaintenanceChoices | None = None, **
     return plan_maintenance(new_world(record, 1), choices, stages=(Stage.WAYS_OUT,))
 
 
-def of_kind(forecast: MaintenanceForecast, kind: FindingKind) -> list[Finding]:
+def of_kind(forecast: MaintenanceForecast, kind: FindingKind) -> list[NightFinding]:
     return [one for one in forecast.findings if one.kind is kind]
 
 

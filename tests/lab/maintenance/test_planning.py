@@ -25,7 +25,7 @@ from hvgui.engine.saving import saved_world
 from hvgui.engine.state.world import Silent, World
 from hvgui.exchange.building.generated import generate_cluster
 from hvgui.exchange.building.samples import sample
-from hvgui.lab.maintenance.background import Planning, PlanRunner
+from hvgui.lab.maintenance.background import PlanInProgress, PlanRunner
 from hvgui.lab.maintenance.choices import PlanError, node_nights, requests_of
 from hvgui.lab.maintenance.planning import PlanCanceledError, Planner, plan_maintenance
 from hvgui.lab.messages.errors import LabError
@@ -149,15 +149,15 @@ def in_a_thread(monkeypatch: pytest.MonkeyPatch) -> Iterator[PlanRunner]:
 
 @pytest.mark.skipif(os.name != "posix", reason="a process is killed")
 def test_session_plans_the_same_although_a_worker_is_killed(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    expected, watch = plan_maintenance(new_world(TINY, 3), SOON), Planning._watch
+    expected, watch = plan_maintenance(new_world(TINY, 3), SOON), PlanInProgress._watch
 
-    def kills(planning: Planning, stage: Stage, done: int, whole: int) -> bool:
+    def kills(planning: PlanInProgress, stage: Stage, done: int, whole: int) -> bool:
         if (stage, done) == (Stage.RANGE, 5):
             for child in multiprocessing.active_children():
                 os.kill(child.pid or 0, signal.SIGKILL)
         return watch(planning, stage, done, whole)
 
-    monkeypatch.setattr(Planning, "_watch", kills)
+    monkeypatch.setattr(PlanInProgress, "_watch", kills)
     session = Session.new(TINY, seed=3, path=tmp_path / "lab.hvlab")
     try:
         session.start()
@@ -176,15 +176,15 @@ def test_newer_plan_cancels_the_older_and_reuses_its_start(
     in_a_thread: PlanRunner, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     starts: list[bytes] = []
-    state_at_start, watch = Planner.state_at_start, Planning._watch
-    newer: Future[Planning] = Future()
+    state_at_start, watch = Planner.state_at_start, PlanInProgress._watch
+    newer: Future[PlanInProgress] = Future()
     other = MaintenanceChoices(start_ns=SOON.start_ns, install_seconds=60.0)
 
     def counts(planner: Planner, state: bytes) -> bytes:
         starts.append(state)
         return state_at_start(planner, state)
 
-    def replaces(planning: Planning, stage: Stage, done: int, whole: int) -> bool:
+    def replaces(planning: PlanInProgress, stage: Stage, done: int, whole: int) -> bool:
         if (stage, done) == (Stage.RANGE, 2):
             if newer.done():
                 planning.cancel()
@@ -193,7 +193,7 @@ def test_newer_plan_cancels_the_older_and_reuses_its_start(
         return watch(planning, stage, done, whole)
 
     monkeypatch.setattr(Planner, "state_at_start", counts)
-    monkeypatch.setattr(Planning, "_watch", replaces)
+    monkeypatch.setattr(PlanInProgress, "_watch", replaces)
     older = in_a_thread.begin(seen(new_world(TINY, 1)), SOON)
     first = older.answer.result(PATIENCE_SECONDS)
     second = newer.result(0).answer.result(PATIENCE_SECONDS)

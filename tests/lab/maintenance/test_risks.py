@@ -13,10 +13,10 @@ from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.results.assessment import UNKNOWN_MEMORY_NOTE, Rating
 from hvgui.cluster.results.maintenance_plan import (
     MINUTE_NS,
-    Finding,
     FindingKind,
     MaintenanceChoices,
     MaintenanceForecast,
+    NightFinding,
     Stage,
     WayOut,
 )
@@ -43,11 +43,11 @@ def planned(record: ClusterRecord, choices: MaintenanceChoices = QUICK, **values
     return plan_maintenance(new_world(record, 1), replace(choices, **values), stages=(Stage.RISKS,))
 
 
-def of_kind(forecast: MaintenanceForecast, kind: FindingKind) -> list[Finding]:
+def of_kind(forecast: MaintenanceForecast, kind: FindingKind) -> list[NightFinding]:
     return [one for one in forecast.findings if one.kind is kind]
 
 
-def way(finding: Finding, label: str) -> WayOut:
+def way(finding: NightFinding, label: str) -> WayOut:
     return next(one for one in finding.ways_out if one.label == label)
 
 

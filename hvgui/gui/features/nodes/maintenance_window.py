@@ -52,7 +52,7 @@ from hvgui.lab.messages.errors import LabError
 if TYPE_CHECKING:
     from hvgui.gui.commands.context import CommandContext
     from hvgui.gui.model.bridge import Bridge
-    from hvgui.lab.maintenance.background import Planning
+    from hvgui.lab.maintenance.background import PlanInProgress
     from hvgui.lab.messages.frames import Receipt
 
 _GEOMETRY = "maintenance/geometry"
@@ -75,7 +75,7 @@ class MaintenanceWindow(SecondaryWindow):
         self._context, self._bridge = context, bridge
         self.forecast: MaintenanceForecast | None = None
         """The forecast that is shown. It may be out of date."""
-        self._planning: Planning | None = None
+        self._planning: PlanInProgress | None = None
         """The work for the present choices and the present lab, also after it has ended."""
         self._is_current = self._has_ended = self._is_built = False
         self._obstacle = ""
@@ -424,7 +424,7 @@ class MaintenanceWindow(SecondaryWindow):
         set_tone(self.buttons.reason, "bad" if tone == "bad" else "muted")
         self.view.hide()
 
-    def _current(self) -> tuple[MaintenanceForecast, Planning] | None:
+    def _current(self) -> tuple[MaintenanceForecast, PlanInProgress] | None:
         """Return the forecast and its work if they still apply, also after what the lab has just done."""
         self._bridge.tick()
         if not self._is_current or self.forecast is None or self._planning is None:
