@@ -14,6 +14,7 @@ from hvgui.cluster.records.vm_settings import MoveType
 from hvgui.cluster.releases.profiles import Transport
 from hvgui.cluster.results.assessment import Rating
 from hvgui.cluster.results.maintenance_plan import (
+    MINUTE_NS,
     Downtime,
     MaintenanceForecast,
     NightStep,
@@ -36,13 +37,13 @@ from hvgui.exchange.reports.maintenance_chart import CHART_COLORS, ChartBox, Cha
 from hvgui.exchange.reports.rendering import render
 from hvgui.exchange.runbook.transcript import NIGHT_COLUMNS, RealNight
 from hvgui.requests.core.problems import vm_names
-from hvgui.requests.core.request import node_name
+from hvgui.requests.core.request import node_name, vm_name
 
 Cells = Sequence[str]
 
 _CHART_WIDTH, _FONT_PIXELS, _LINE_PIXELS = 820, 12, 15
-_MAX_NAMES = 64
-"""Names in one cell. The others are counted."""
+_MAX_NAMES = 6
+"""Names in the summary at the top. The others are counted there, and listed further down."""
 _SIGNS = {
     Rating.BAD: ("✖", "Serious"),
     Rating.WARNING: ("▲", "Warning"),
@@ -76,6 +77,7 @@ def maintenance_report(
     `cluster` is the one that the plan was made for, before any of its changes. `night` is from the transcript of the
     real maintenance.
     """
+    protected = _protected(forecast, cluster)
     actual = () if night is None else real_rows(forecast, night)
     rows, with_risks = forecast.night.nodes, {one.node for one in forecast.risks}
     steps = [step for step in NightStep if any(one.step is step for row in rows for one in row.steps)]
@@ -99,6 +101,7 @@ def maintenance_report(
             schedule=[_schedule_row(forecast, row, steps) for row in rows],
             without_risks=list_names([row.name for row in rows if row.node not in with_risks], _MAX_NAMES),
             interrupted=list(_interrupted(forecast, cluster)),
+            protected=", ".join(protected) if len(protected) > _MAX_NAMES else "",
             elsewhere=_elsewhere(forecast, cluster),
             settings=list(_settings(forecast, cluster)),
             limits=list(_limits(forecast)),
@@ -157,7 +160,9 @@ def _facts(forecast: MaintenanceForecast, cluster: Cluster, lab_name: str) -> It
     length = format_minutes(in_seconds(forecast.end_ns - forecast.start_ns))
     yield "Window", f"{format_day_and_time(forecast.start_ns)} to {format_day_and_time(forecast.end_ns)} ({length})"
     if night.is_completed:
-        yield "Duration", f"About {format_minutes(night.seconds)}"
+        # As a clock shows it, so that it agrees with the times in the verdict.
+        minutes = night.end_ns // MINUTE_NS - night.start_ns // MINUTE_NS
+        yield "Duration", format_minutes(60 * minutes or night.seconds)
     yield "Nodes, in order", list_names([row.name for row in night.nodes], _MAX_NAMES, commas_only=True)
 
 
@@ -169,8 +174,7 @@ def _choices(forecast: MaintenanceForecast, cluster: Cluster) -> Iterator[tuple[
             yield name, f"{format_seconds(seconds)} per node"
     when = ", after storage repair" if choices.waits_for_repair else ", during storage repair"
     yield "Move VMs back", f"Yes{when if cluster.pool.exists else ''}" if choices.moves_back else "No"
-    protected = [f"VMs with the tag {tag}" for tag in choices.protected_tags]
-    protected += [cluster.vms[vm].name for vm in choices.protected_vms if vm in cluster.vms]
+    protected = _protected(forecast, cluster)
     yield "Must not be interrupted", list_names(protected, _MAX_NAMES, commas_only=True) or "None selected"
     yield "VMs that can't move", _UNMOVABLE[choices.unmovable]
     for node in choices.stays_down:
@@ -178,6 +182,11 @@ def _choices(forecast: MaintenanceForecast, cluster: Cluster) -> Iterator[tuple[
     if choices.also_fails:
         first, second = (node_name(cluster, node) for node in choices.also_fails)
         yield "Simulated failure", f"{second} fails while {first} is down"
+
+
+def _protected(forecast: MaintenanceForecast, cluster: Cluster) -> list[str]:
+    tags = [f"VMs with the tag {tag}" for tag in forecast.choices.protected_tags]
+    return [*tags, *(vm_name(cluster, vm) for vm in forecast.choices.protected_vms)]
 
 
 def _schedule_row(forecast: MaintenanceForecast, row: NodeNight, steps: Sequence[NightStep]) -> ScheduleRow:

@@ -152,3 +152,11 @@ def test_transcript_is_set_against_the_forecast_of_its_own_cluster(cluster: Clus
     other = sections(forecast, cluster, replace(night, cluster="OTHER"))
     assert "actual" not in other["Timeline"] and "It stopped." not in other[""]
     assert "The transcript is from OTHER, not from LAB." in other["Forecast and reality"]
+
+
+def test_simulated_failure_is_named_but_not_offered(cluster: Cluster) -> None:
+    forecast = made_up_night()
+    failing = replace(forecast.choices, stays_down=(0,))
+    note = Finding(FindingKind.NOTE, Rating.IN_PROGRESS, "A note.", (WayOut("Try it", failing),))
+    assert sections(replace(forecast, findings=(note,)), cluster)["What to know"].endswith("A note.")
+    assert f"{cluster.nodes[0].name} doesn't come back" in sections(replace(forecast, choices=failing), cluster)[""]
