@@ -342,7 +342,10 @@ class _ChartBuilder:
         pitch = round(self._line * (2.4 if count <= 6 else 1.85 if count <= 12 else 1.4 if count <= 24 else 0.95))
         height = round(pitch * 0.74)
         thin = max(3, round(height / 3.5)) if self._actual else 0
-        pitch += thin + bool(thin)
+        if thin and count > 24:
+            height -= 2  # Taller rows would be too small to read once they're shrunk to a printed page.
+        elif thin:
+            pitch += thin + 1
         top = self._y + (pitch - height - thin) // 2
         middle = top + height / 2
         name = self._elided(one_line(row.name), self._scale.left - _GAP - _INSET)

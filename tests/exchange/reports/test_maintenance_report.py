@@ -157,6 +157,11 @@ def test_transcript_is_set_against_the_forecast_of_its_own_cluster(cluster: Clus
 def test_simulated_failure_is_named_but_not_offered(cluster: Cluster) -> None:
     forecast = made_up_night()
     failing = replace(forecast.choices, stays_down=(0,))
-    note = Finding(FindingKind.NOTE, Rating.IN_PROGRESS, "A note.", (WayOut("Try it", failing),))
+    note = NightFinding(FindingKind.NOTE, Rating.IN_PROGRESS, "A note.", (WayOut("Try it", failing),))
     assert sections(replace(forecast, findings=(note,)), cluster)["What to know"].endswith("A note.")
     assert f"{cluster.nodes[0].name} doesn't come back" in sections(replace(forecast, choices=failing), cluster)[""]
+
+
+def test_findings_come_before_a_chart_that_needs_its_own_page(cluster: Cluster) -> None:
+    assert list(sections(made_up_night(), cluster))[1:3] == ["Timeline", "What to know"]
+    assert list(sections(made_up_night(64), cluster))[1:3] == ["What to know", "Timeline"]

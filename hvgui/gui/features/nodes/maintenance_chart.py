@@ -14,6 +14,7 @@ from hvgui.exchange.reports.maintenance_chart import (
     CHART_COLORS,
     ChartBox,
     ChartCaption,
+    ChartMark,
     ChartPath,
     ChartSpot,
     NightChart,
@@ -148,12 +149,15 @@ class MaintenanceChart(PaintedChart):
 
     # Painting
 
-    def paint(self, painter: QPainter, _sight: QRegion) -> None:
+    def paint(self, painter: QPainter, sight: QRegion) -> None:
         if self.chart is None:
             return
         painter.setOpacity(_STALE_OPACITY if self._is_stale else 1.0)
-        fonts = self._fonts()
+        fonts, line = self._fonts(), self.fontMetrics().height()
+        first, last = sight.boundingRect().top() - line, sight.boundingRect().bottom() + line
         for mark in self.chart.marks:
+            if not _is_between(mark, first, last):
+                continue
             if isinstance(mark, ChartCaption):
                 painter.setFont(fonts[mark.is_bold])
                 _paint_caption(painter, mark)
@@ -185,6 +189,14 @@ class MaintenanceChart(PaintedChart):
             _paint_path(painter, ChartPath([[(x, chart.top), (x, chart.bottom)]], "text", width=1.5))
             _paint_box(painter, ChartBox(left, chart.top - height, width, height, "text", radius=4.0))
             _paint_caption(painter, ChartCaption(left + 6, chart.top - height / 2, text, "base", False, "start", width))
+
+
+def _is_between(mark: ChartMark, top: float, bottom: float) -> bool:
+    if isinstance(mark, ChartPath):
+        heights = [y for run in mark.runs for _, y in run]
+    else:
+        heights = [mark.y, mark.y + mark.height] if isinstance(mark, ChartBox) else [mark.y]
+    return bool(heights) and min(heights) <= bottom and max(heights) >= top
 
 
 def _color(name: str) -> QColor:

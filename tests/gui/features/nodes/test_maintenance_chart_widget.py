@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import pytest
-from PySide6.QtCore import Qt
+from PySide6.QtCore import QRect, Qt
 from PySide6.QtTest import QTest
 from pytestqt.qtbot import QtBot
 
@@ -74,3 +74,10 @@ def test_present_and_stale_state_are_painted(chart: MaintenanceChart) -> None:
     chart.set_stale(True)
     assert chart.grab().toImage() != plain
     assert chart.accessibleDescription().startswith("Out of date")
+
+
+def test_skipping_marks_out_of_sight_changes_no_pixel(chart: MaintenanceChart, monkeypatch: pytest.MonkeyPatch) -> None:
+    strips = [QRect(0, top, chart.width(), 20) for top in range(0, chart.height() - 20, 37)]
+    painted = [chart.grab(strip).toImage() for strip in strips]
+    monkeypatch.setattr("hvgui.gui.features.nodes.maintenance_chart._is_between", lambda *_: True)
+    assert painted == [chart.grab(strip).toImage() for strip in strips]
