@@ -112,7 +112,7 @@ class ChartSpot(NamedTuple):
     """The name of the node whose row it's in."""
 
 
-class TimeScale(NamedTuple):
+class NightScale(NamedTuple):
     """Converts moments to horizontal positions."""
 
     start_ns: int
@@ -135,7 +135,7 @@ class NightChart:
     marks: tuple[ChartMark, ...]
     spots: tuple[tuple[ChartSpot, ...], ...]
     """By row. The first of a row covers it, and the others are its parts from left to right."""
-    scale: TimeScale
+    scale: NightScale
     top: float
     bottom: float
     """With `top`, the extent of the lines that mark a moment."""
@@ -154,7 +154,7 @@ def night_chart(
     return _ChartBuilder(forecast, width, measure, line_height, actual).chart()
 
 
-def step_edges(steps: Sequence[StepSpan], scale: TimeScale) -> list[Point]:
+def step_edges(steps: Sequence[StepSpan], scale: NightScale) -> list[Point]:
     """Return the left and right edge of each step. Short steps take space from their neighbors to stay visible."""
     first, last = scale.x(steps[0].start_ns), scale.x(max(one.end_ns for one in steps))
     least = max(1.0, min(_MIN_STEP_WIDTH, (last - first) / len(steps)))
@@ -171,7 +171,7 @@ def step_edges(steps: Sequence[StepSpan], scale: TimeScale) -> list[Point]:
     return edges[::-1]
 
 
-def visible_stretches(can_lose: Sequence[CanLose], scale: TimeScale) -> list[CanLose]:
+def visible_stretches(can_lose: Sequence[CanLose], scale: NightScale) -> list[CanLose]:
     """Join equal neighbors. A stretch that is too short to see is absorbed by a worse one, never by a better one."""
     joined: list[CanLose] = []
     for one in can_lose:
@@ -216,7 +216,7 @@ class _ChartBuilder:
         self._spots: list[tuple[ChartSpot, ...]] = []
         self._unlabeled: list[CanLose] = []
         self._y = 0.0
-        self._enlarged: TimeScale | None = None
+        self._enlarged: NightScale | None = None
         self._scale = self._time_scale()
 
     def chart(self) -> NightChart:
@@ -254,7 +254,7 @@ class _ChartBuilder:
 
     # The time axis
 
-    def _time_scale(self) -> TimeScale:
+    def _time_scale(self) -> NightScale:
         """Fit the axis between the names and the labels of the rows, and make room for enlarged steps if needed."""
         forecast, rows, start_ns = self._forecast, self._night.nodes, self._forecast.start_ns
         begun = [row for row in (*rows, *self._actual.values()) if row.steps]
@@ -264,7 +264,7 @@ class _ChartBuilder:
             end_ns = min(end_ns, start_ns + max(2 * MINUTE_NS, (last_ns - start_ns) * 5 // 4))
         widest = max((self._measure(one_line(row.name), True) for row in rows), default=0.0)
         left = round(max(self._measure("Fullest node", False), min(widest, self._width * 0.24)) + _INSET + 1.5 * _GAP)
-        scale = TimeScale(start_ns, end_ns, left, self._width - self._measure("00:00", False) / 2 - 2)
+        scale = NightScale(start_ns, end_ns, left, self._width - self._measure("00:00", False) / 2 - 2)
         labels = [(row, self._measure(self._label(row)[0], False) + self._label_gap(row)) for row in rows if row.steps]
         usual_ns = median(_end_of(row) - row.steps[0].start_ns for row in begun) if begun else end_ns
         panel = self._measure("Steps, enlarged", False) + 3 * _GAP
@@ -272,7 +272,7 @@ class _ChartBuilder:
         is_crowded = len(labels) > 1 and scale.x(start_ns + round(usual_ns)) - left < _MIN_TURN_WIDTH
         if is_crowded and panel_left - left > 2 * panel:
             longest_ns = max(_end_of(row) - row.steps[0].start_ns for row in begun)
-            self._enlarged = TimeScale(0, longest_ns, panel_left, panel_left + panel)
+            self._enlarged = NightScale(0, longest_ns, panel_left, panel_left + panel)
             return scale._replace(right=panel_left - 3 * _GAP)
         for row, room in labels:
             share = max(1, self._bars_end_ns(row) - start_ns) / (end_ns - start_ns)

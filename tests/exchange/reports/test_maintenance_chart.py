@@ -24,7 +24,7 @@ from hvgui.exchange.reports.maintenance_chart import (
     ChartCaption,
     ChartPath,
     NightChart,
-    TimeScale,
+    NightScale,
     night_chart,
     visible_stretches,
 )
@@ -153,7 +153,7 @@ def test_short_stretch_is_only_hidden_if_it_is_better_than_its_neighbor() -> Non
     def labels(nodes: int, rating: Rating) -> list[str]:
         usual = CanLose(0, 500, 1, "one", Rating.WARNING)
         stretches = (usual, CanLose(500, 501, nodes, "short", rating), replace(usual, start_ns=501, end_ns=1000))
-        return [one.label for one in visible_stretches(stretches, TimeScale(0, 1000, 0, 500))]
+        return [one.label for one in visible_stretches(stretches, NightScale(0, 1000, 0, 500))]
 
     assert labels(2, Rating.GOOD) == ["one"]
     assert labels(0, Rating.BAD) == ["one", "short", "one"]
