@@ -15,8 +15,7 @@ import sys
 from collections.abc import Callable, Sequence
 
 from hvgui.cli.arguments import parse
-from hvgui.cli.terminal import BAD_INPUT, INTERRUPTED, PIPE_CLOSED, BadInputError, OutputError, discard_output, flush
-from hvgui.cluster.values.units import one_line
+from hvgui.cli.terminal import BAD_INPUT, INTERRUPTED, PIPE_CLOSED, BadInputError, OutputError, discard_output, flush, print_error
 
 
 def main(argv: Sequence[str] | None = None) -> int:
@@ -26,7 +25,7 @@ def main(argv: Sequence[str] | None = None) -> int:
         code = _run(sys.argv[1:] if argv is None else list(argv))
         flush()
     except BadInputError as error:
-        sys.stderr.write(f"hvgui: {one_line(str(error))}\n")
+        print_error(str(error))
         return BAD_INPUT
     except BrokenPipeError:
         discard_output()

@@ -70,6 +70,11 @@ COMMANDS = {
         "LAB [--nodes 1|2] [--html OUT.html] [--json] [--scheduler tcp://HOST:PORT]",
         "simulate failures, drains and higher load, and check N-1 capacity",
     ),
+    "maintenance": CommandEntry(
+        "maintenance:add_maintenance_arguments",
+        "LAB [--start TIME] [--end TIME] [--html OUT.html] [--runbook OUT.ps1] [--json] ...",
+        "plan a night of updates: whether it fits, who notices, and what happens if a node doesn't come back",
+    ),
     "vhd": CommandEntry(
         "vhd:add_vhd_arguments",
         "info|create|convert|check|merge|compact|expand|reconnect FILE ...",

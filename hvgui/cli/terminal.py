@@ -45,6 +45,11 @@ def print_lines(lines: Iterable[str]) -> None:
         print_line(line)
 
 
+def print_error(text: str) -> None:
+    """Print one line on standard error."""
+    sys.stderr.write(f"hvgui: {one_line(text)}\n")
+
+
 def flush() -> None:
     """Flush standard output. Raises OutputError, or BrokenPipeError if the reader has closed the pipe."""
     with _output():

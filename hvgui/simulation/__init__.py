@@ -15,8 +15,8 @@ A `Lab` holds a simulated cluster and its clock. Time passes only when you let i
   and scenarios can do. What takes time is a `LabTask`, or a `LabOperation` if it's about nodes or storage. What can't
   be done raises `RefusedError`.
 - **Look at it**: `vms`, `nodes`, `volumes`, `pool`, `drives`, `events`, `tasks`, `figures`.
-- **Try things out**: `fork` makes an independent copy within milliseconds. `forecast`, `what_if`, `balance_plan` and
-  `validate` answer questions and leave the lab as it is.
+- **Try things out**: `fork` makes an independent copy within milliseconds. `forecast`, `what_if`, `balance_plan`,
+  `plan_maintenance` and `validate` answer questions and leave the lab as it is.
 """
 
 from __future__ import annotations
@@ -24,8 +24,9 @@ from __future__ import annotations
 from hvgui.simulation.errors import RefusedError, WrongRequestError
 from hvgui.simulation.figures import Figures
 from hvgui.simulation.lab import Lab
+from hvgui.simulation.maintenance import LabMaintenancePlan
 from hvgui.simulation.operations import LabOperation
 from hvgui.simulation.records import Records
 from hvgui.simulation.tasks import LabTask
 
-__all__ = ["Figures", "Lab", "LabOperation", "LabTask", "Records", "RefusedError", "WrongRequestError"]
+__all__ = ["Figures", "Lab", "LabMaintenancePlan", "LabOperation", "LabTask", "Records", "RefusedError", "WrongRequestError"]

@@ -48,6 +48,8 @@ from hvgui.simulation.linked_records import (
     lab_vm,
     lab_volume,
 )
+from hvgui.lab.maintenance.choices import node_nights, requests_of
+from hvgui.simulation.maintenance import LabMaintenancePlan, LabNodeNight, node_records
 from hvgui.simulation.named_requests import requests_named
 from hvgui.simulation.operations import LabOperation
 from hvgui.simulation.questions import Questions
@@ -162,7 +164,9 @@ class Lab(Verbs, Questions):
         span = days * _DAY_SECONDS + hours * 3600.0 + minutes * 60.0 + seconds
         if not span <= LONGEST_SECONDS:
             raise ValueError(f"Can't let {span:g} seconds pass. Use a hundred years or less.")
-        until_ns = self.world.now_ns + nanoseconds(span)
+        self._run_to(self.world.now_ns + nanoseconds(span))
+
+    def _run_to(self, until_ns: int) -> None:
         with self._told.figures.postponing(self.world, until_ns):
             run.advance_to(self.world, until_ns, self._told)
 
@@ -228,6 +232,29 @@ class Lab(Verbs, Questions):
                     tasks.append(self.live_migrate(cluster.vms[move.vm], cluster.nodes[move.target]))
             self.run_until_idle()
         return task_records(tasks)
+
+    def rehearse(self, plan: LabMaintenancePlan) -> Records[LabNodeNight]:
+        """Carry out a plan of `plan_maintenance`, and return the result for each node.
+
+        Time passes until maintenance has ended. Raises LabError if the window has begun or the plan is for another
+        cluster, and RefusedError if the cluster refuses it. Nothing has changed then.
+        """
+        cluster, forecast = self.world.cluster, plan.forecast
+        for own, planned in ((cluster.nodes, plan.cluster.nodes), (cluster.vms, plan.cluster.vms)):
+            if any(key not in own or own[key].name != one.name for key, one in planned.items()):
+                raise LabError("The plan was made for a cluster with other nodes or VMs. Plan again.")
+        if self.world.now_ns > forecast.start_ns:
+            raise LabError("The window of this plan has already started. Plan again.")
+        requests = requests_of(plan.cluster, forecast.choices)
+        for lab in (self.fork(), self):  # the copy finds a refusal before anything changes
+            lab._run_to(forecast.start_ns)
+            for request in requests:
+                lab._ask(request)
+                lab._run_to(forecast.start_ns)
+        last_ns = self.world.now_ns + nanoseconds(LONGEST_SECONDS)
+        run.advance_to(self.world, last_ns, self._told, lambda: not cluster.maintenance.batch)
+        self._run_to(self.world.now_ns)
+        return node_records(node_nights(cluster, self.world.now_ns), forecast.start_ns)
 
     def _ask(self, request: Request) -> LabTask | LabOperation | None:
         outcome = run.apply(self.world, request, self._told)

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+from collections.abc import Sequence
+from pathlib import Path
+from typing import TYPE_CHECKING, Unpack
 
 from hvgui.cluster.records.balancing import Policy
 from hvgui.cluster.records.vms import VirtualMachine
@@ -28,6 +30,9 @@ from hvgui.simulation.answers import (
     with_summary,
 )
 from hvgui.simulation.errors import WrongRequestError
+from hvgui.cluster.results.maintenance_plan import RUNS
+from hvgui.lab.maintenance.planning import PlanWatcher
+from hvgui.simulation.maintenance import LabMaintenancePlan, MaintenanceOptions, PlanWork, choices_of, real_night, with_measured_times
 from hvgui.simulation.named_requests import requests_named
 from hvgui.simulation.records import Records
 
@@ -87,6 +92,45 @@ class Questions:
         with open_executor(processes, scheduler) as executor:
             report = run_study(self.world, cases, executor, watch, vm)
         return with_summary(LabWhatIf, report, what_if_summary(cluster, report))
+
+    def plan_maintenance(
+        self,
+        *,
+        transcript: str | Path | Sequence[str | Path] | None = None,
+        seeds: int = RUNS,
+        processes: int | None = 0,
+        scheduler: str = "",
+        watch: PlanWatcher | None = None,
+        **options: Unpack[MaintenanceOptions],
+    ) -> LabMaintenancePlan:
+        """Return the forecast of a night of updates: whether it fits, who notices, and what makes it shorter.
+
+        >>> from hvgui import Lab
+        >>> Lab.new(nodes=3, vms=3).plan_maintenance(start="00:30", end="03:00", seeds=2).fits_window
+        True
+
+        The options are those of `hvgui maintenance`:
+
+        - `nodes`: names in their order. `upgrade`: install the next release instead of updates. `at_once`: how many.
+        - `start`, `end`: the window, such as "Sat 22:00" and "03:00". The lab's first day is a Saturday.
+        - `install_minutes`, `restart_minutes`: per node. `transcript`: that of a runbook, which supplies both.
+        - `move_back`: whether VMs return. `repair_first`: whether they wait for the storage repair before that.
+        - `protect` (names or patterns), `protect_tags`: VMs that must not be interrupted.
+        - `unmovable`: "shut-down" or "save" VMs that can't move, or "stop-plan".
+        - `simultaneous_migrations`, `transport`, `smb_limit_percent`, `repair_speed`, `live_migrate_all`: settings
+          that the plan changes first.
+        - `stays_down`: nodes that don't come back. `also_fails`: two nodes; the second fails while the first restarts.
+
+        `seeds` is the number of runs for the range. `processes` and `scheduler` are as in `what_if`. `watch` is called
+        with the stage and its numbers of finished and total jobs; returning False cancels.
+
+        A plan that can't work is a result too. Raises LabError if an option isn't valid.
+        """
+        choices = choices_of(self.world.cluster, self.world.now_ns, options)
+        night = real_night(transcript) if transcript else None
+        if night is not None:
+            choices = with_measured_times(choices, night)
+        return LabMaintenancePlan(self.world.fork(), choices, PlanWork(seeds, processes, scheduler, watch), night)
 
     def balance_plan(self, policy: str = "spread") -> LabBalancePlan:
         """Return the live migrations that balance the cluster: "spread" evenly, or "pack" onto few nodes."""

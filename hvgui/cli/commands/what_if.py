@@ -75,12 +75,7 @@ def add_what_if_arguments(parser: argparse.ArgumentParser) -> None:
     parser.add_argument(
         "--like", default="", metavar="VM", help="show the capacity for more virtual machines like this one"
     )
-    parser.add_argument(
-        "--workers", type=_parse_workers, default=None, metavar="N", help="number of worker processes; 0 for none"
-    )
-    parser.add_argument(
-        "--scheduler", default="", metavar="tcp://HOST:PORT", help="the Dask scheduler to use (requires hvgui[dask])"
-    )
+    add_worker_arguments(parser)
     parser.add_argument("--html", type=Path, metavar="OUT.html", help="save a report as this file")
     parser.add_argument("--json", action="store_true", help="print JSON instead of a table")
     parser.add_argument("--force", action="store_true", help="replace OUT.html if it exists")
@@ -88,6 +83,16 @@ def add_what_if_arguments(parser: argparse.ArgumentParser) -> None:
         "--strict", action="store_true", help="exit with 1 unless the cluster can sustain the failure of any --nodes"
     )
     parser.set_defaults(run=run_what_if)
+
+
+def add_worker_arguments(parser: argparse.ArgumentParser) -> None:
+    """Declare the arguments that say where an analysis is calculated."""
+    parser.add_argument(
+        "--workers", type=_parse_workers, default=None, metavar="N", help="number of worker processes; 0 for none"
+    )
+    parser.add_argument(
+        "--scheduler", default="", metavar="tcp://HOST:PORT", help="the Dask scheduler to use (requires hvgui[dask])"
+    )
 
 
 def _parse_workers(text: str) -> int:

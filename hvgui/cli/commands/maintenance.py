@@ -1,0 +1,347 @@
+"""`hvgui maintenance`: plans a night of updates or a rolling upgrade on copies of a cluster."""
+
+from __future__ import annotations
+
+import argparse
+import math
+import shlex
+import subprocess
+import sys
+import textwrap
+from collections.abc import Iterator
+from concurrent.futures import BrokenExecutor
+from pathlib import Path
+from typing import Any, cast
+
+import msgspec
+
+from hvgui.cli.commands.runbook import night_lines
+from hvgui.cli.commands.what_if import add_worker_arguments
+from hvgui.cli.files import check_outputs, write_outputs
+from hvgui.cli.terminal import (
+    EXIT_CODES,
+    FAILURE,
+    SUCCESS,
+    BadInputError,
+    format_table,
+    print_error,
+    print_json,
+    print_lines,
+    progress,
+)
+from hvgui.cluster.results.maintenance_plan import RUNS, Stage, format_day_and_time, format_minutes
+from hvgui.cluster.values.units import in_seconds
+from hvgui.exchange.inventory.powershell_json import InventoryError
+from hvgui.exchange.reports.runbook_report import runbook_files
+from hvgui.lab.maintenance.choices import USUAL_INSTALL_SECONDS, USUAL_RESTART_SECONDS, USUAL_START
+from hvgui.lab.messages.errors import LabError
+from hvgui.requests.nodes.maintenance import INSTALLATION_SECONDS
+from hvgui.simulation import Lab
+from hvgui.simulation.maintenance import NAMED_VALUES, LabMaintenancePlan, LabWayOut, MaintenanceOptions, word_of
+
+_EPILOG = """\
+examples:
+  hvgui maintenance hyperconverged
+  hvgui maintenance ours.hvlab --start "Sat 22:00" --end 03:00 --protect-tag production --html plan.html
+  hvgui maintenance ours.hvlab --transcript runbook-2026-12-24-2200.txt --runbook night.ps1
+
+JSON keys:
+  duration_seconds (null if maintenance doesn't complete), fits_window (with every seed), can_work, answer (yes, no or
+    unknown), verdict, stopped, cluster, title, start, end, window_seconds, install_seconds, restart_seconds, options
+  range: runs, runs_that_fit, min_seconds, max_seconds
+  nodes: list of name, result, seconds, steps (step, start_seconds, seconds), vms_moved, vms_interrupted,
+    longest_blackout_seconds, if_it_stays_down, if_another_fails
+  findings: list of kind, rating, text, nodes, vms, ways_out (label, effect, options, arguments)
+  shortcuts: list of text, saved_seconds, label, effect, options, arguments
+  tried_in_vain, can_lose (start_seconds, seconds, nodes, why), fullest_share, final_nodes, basis, real_night, files
+The lab isn't changed. The exit code is 0 only if the answer is yes: the plan works and fits with every seed.
+
+"""
+_FLAGS = {"protect_tags": "--protect-tag"}
+"""Options whose flag isn't their name."""
+_REPEATED = ("protect", "protect_tags")
+"""Options that are given once for each value, because the values can contain commas."""
+_WIDTH = 116
+
+
+def add_maintenance_arguments(parser: argparse.ArgumentParser) -> None:
+    """Declare the help and the arguments of `hvgui maintenance`."""
+    parser.description = (
+        "Plans the maintenance of nodes: whether it fits into its window, which VMs are interrupted, what happens if a "
+        "node\ndoesn't come back, and what makes it shorter."
+    )
+    parser.epilog = _EPILOG + EXIT_CODES
+    parser.add_argument("named", metavar="LAB", help="a lab (.hvlab), an inventory (.json) or the name of a sample")
+    _add_choices(parser)
+    _add_settings(parser)
+    add = parser.add_argument
+    add("--stays-down", **_NODES, help="simulate that these nodes don't come back from their restart")
+    add("--also-fails", **_NODES, help="two nodes: simulate that the second fails while the first restarts")
+    add(
+        "--transcript",
+        type=Path,
+        action="append",
+        metavar="FILE",
+        help="take the install and restart times from the transcript of a runbook, and compare it with its forecast",
+    )
+    add("--seeds", type=int, default=RUNS, metavar="N", help=f"number of runs for the range (default: {RUNS})")
+    add_worker_arguments(parser)
+    add("--html", type=Path, metavar="OUT.html", help="save the report as this file")
+    add("--runbook", type=Path, metavar="OUT.ps1", help="save the runbook, with its list of steps beside it")
+    add("--json", action="store_true", help="print JSON instead of text")
+    add("--force", action="store_true", help="replace existing files")
+    parser.set_defaults(run=run_maintenance)
+
+
+def _parse_nodes(text: str) -> list[str]:
+    names = [name.strip() for name in text.split(",")]
+    if not all(names):
+        raise argparse.ArgumentTypeError(f"'{text[:40]}' isn't a list of nodes. Enter names such as HV01,HV02.")
+    return names
+
+
+def _parse_number(text: str) -> float:
+    try:
+        if math.isfinite(number := float(text)):
+            return number
+    except ValueError:
+        pass
+    raise argparse.ArgumentTypeError(f"'{text[:20]}' isn't a number. Enter one such as 12 or 7.5.")
+
+
+_NODES: dict[str, Any] = {"type": _parse_nodes, "action": "extend", "metavar": "A,B"}
+
+
+def _words(option: str) -> list[str]:
+    return [word_of(one) for one in NAMED_VALUES[option]]
+
+
+def _add_choices(parser: argparse.ArgumentParser) -> None:
+    add = parser.add_argument
+    add("--nodes", **_NODES, help="the nodes in their order (default: all that are up, the fewest roles first)")
+    add("--upgrade", action="store_true", help="install the next release of Windows Server instead of updates")
+    add("--start", metavar="TIME", help=f"when the window starts, such as 'Sat 22:00' (default: {USUAL_START})")
+    add("--end", metavar="TIME", help="when the window ends (default: 5 hours after its start)")
+    usual = f"{USUAL_INSTALL_SECONDS / 60:g}, or {INSTALLATION_SECONDS / 60:g} for an upgrade"
+    add("--install-minutes", type=_parse_number, metavar="N", help=f"time to install, per node (default: {usual})")
+    usual = f"{USUAL_RESTART_SECONDS / 60:g}"
+    add("--restart-minutes", type=_parse_number, metavar="N", help=f"time to restart and join (default: {usual})")
+    add("--at-once", type=int, metavar="N", help="number of nodes that are maintained together (default: 1)")
+    add("--no-move-back", dest="move_back", action="store_false", help="leave VMs where the drains put them")
+    add(
+        "--no-repair-first",
+        dest="repair_first",
+        action="store_false",
+        help="move VMs back during the storage repair, not after it; the next drain waits in any case",
+    )
+    add(
+        "--protect",
+        action="append",
+        metavar="VM",
+        help="a VM that must not be interrupted, or a pattern such as SQL*; can be repeated",
+    )
+    add(
+        "--protect-tag",
+        dest="protect_tags",
+        action="append",
+        metavar="TAG",
+        help="VMs with this tag must not be interrupted; can be repeated",
+    )
+    add("--unmovable", choices=_words("unmovable"), help="what to do about VMs that can't move (default: shut-down)")
+
+
+def _add_settings(parser: argparse.ArgumentParser) -> None:
+    """Declare the settings of the cluster that a plan changes when its window starts."""
+    add = parser.add_argument
+    add("--simultaneous-migrations", type=int, metavar="N", help="first set the simultaneous live migrations per node")
+    add("--transport", choices=_words("transport"), help="first set the performance option of live migrations")
+    add("--smb-limit-percent", type=_parse_number, metavar="N", help="first set their bandwidth limit with SMB")
+    add("--repair-speed", choices=_words("repair_speed"), help="first set the speed of storage repairs")
+    add("--live-migrate-all", action="store_true", help="first set drains to live-migrate VMs that they would save")
+
+
+def arguments_of(options: MaintenanceOptions) -> list[str]:
+    """Return options as the arguments of this command."""
+    found: list[str] = []
+    for key, value in options.items():
+        flag = _FLAGS.get(key, f"--{key.replace('_', '-')}")
+        if isinstance(value, bool):
+            found.append(flag if value else flag.replace("--", "--no-"))
+            continue
+        texts = [f"{value:.10g}" if isinstance(value, float) else str(value)]
+        if isinstance(value, tuple):
+            texts = list(value) if key in _REPEATED else [",".join(value)]
+        for text in texts:
+            found += [f"{flag}={text}"] if text.startswith("-") else [flag, text]
+    return found
+
+
+def run_maintenance(options: argparse.Namespace) -> int:
+    """Plan, and write the files. Returns 1 unless the plan is known to work and to fit. Raises BadInputError."""
+    script: Path | None = options.runbook
+    outputs = [path for path in (options.html, script) if path is not None]
+    # If both have the same name, the plan's report takes the place of the runbook's list of steps.
+    steps = None if script is None or not script.name else script.with_suffix(".html")
+    if steps is not None and not (options.html is not None and steps.absolute() == options.html.absolute()):
+        outputs.append(steps)
+    check_outputs(outputs, (Path(options.named), *(options.transcript or ())), overwrite=options.force)
+    plan, name = _plan(options), Path(options.named).name
+
+    files: dict[Path, bytes] = {}
+    refusal = ""
+    if script is not None:
+        try:
+            files = {path: text for path, text in runbook_files(plan.runbook(name), script).items() if path in outputs}
+        except LabError as error:
+            refusal = str(error)
+    if options.html is not None:
+        files[options.html] = plan.report(name).encode()
+    write_outputs(files)
+
+    if options.json:
+        print_json(_json_value(plan) | {"files": [str(path) for path in files]})
+    else:
+        print_lines(_text_lines(plan))
+        print_lines(f"The {_kind(path, options)} was saved as {path}." for path in files)
+    if refusal:
+        print_error(refusal)
+    return SUCCESS if plan.answer == "yes" and not refusal else FAILURE
+
+
+def _kind(path: Path, options: argparse.Namespace) -> str:
+    return "report" if path == options.html else "runbook" if path == options.runbook else "list of its steps"
+
+
+def _plan(options: argparse.Namespace) -> LabMaintenancePlan:
+    chosen = cast(MaintenanceOptions, {key: getattr(options, key) for key in MaintenanceOptions.__annotations__})
+    try:
+        lab = Lab.load(options.named)
+        with progress(f"Planning {lab.world.cluster.name}") as bar:
+            reached = 0.0
+
+            def watch(stage: Stage, done: int, total: int) -> bool:
+                nonlocal reached  # a stage may find that it has more to do, and the bar mustn't go back
+                reached = max(reached, list(Stage).index(stage) + done / (total + 1))
+                bar.reached(reached, len(Stage), stage.activity)
+                return True
+
+            return lab.plan_maintenance(
+                transcript=options.transcript,
+                seeds=options.seeds,
+                processes=options.workers,
+                scheduler=options.scheduler,
+                watch=watch,
+                **chosen,
+            )
+    except (LabError, InventoryError) as error:
+        raise BadInputError(str(error)) from None
+    except BrokenExecutor:
+        raise BadInputError("A worker process ended unexpectedly. Try again, or use --workers 0.") from None
+
+
+def _text_lines(plan: LabMaintenancePlan) -> Iterator[str]:
+    forecast, choices = plan.forecast, plan.forecast.choices
+    if plan.real_night is not None:
+        yield f"The real night of {plan.real_night.began}".removesuffix(" of ")
+        yield from (*night_lines(plan.real_night), "")
+    yield f"{forecast.title}, {format_day_and_time(forecast.start_ns)} to {format_day_and_time(forecast.end_ns)}"
+    install, restart = (format_minutes(one or 0.0) for one in (choices.install_seconds, choices.restart_seconds))
+    yield f"A node takes about {install} to install and {restart} to restart."
+    yield from ("", *_wrapped(forecast.verdict), "")
+    if any(node.steps for node in forecast.night.nodes):
+        yield from (*format_table(*plan.table()), "")
+        yield from _can_lose_lines(plan)
+        yield from (f"The fullest node uses {100 * forecast.night.fullest_share:.0f} % of its memory at most.", "")
+    yield "What to know"
+    for finding in plan.findings:
+        yield from _wrapped(finding.text, f"  {finding.rating:<12}")
+        for way in finding.ways_out:
+            yield from _way_lines(way, " " * 16)
+    if plan.shortcuts or forecast.tried_in_vain:
+        yield from ("", "Make it shorter")
+    for shortcut in plan.shortcuts:
+        yield from (*_wrapped(shortcut.text, "  "), *_way_lines(shortcut.way, "    "))
+    if forecast.tried_in_vain:
+        yield from _wrapped(" ".join(forecast.tried_in_vain), "  Also tried: ")
+    yield ""
+    yield from _wrapped(f"{forecast.basis} {forecast.not_known}".strip())
+
+
+def _can_lose_lines(plan: LabMaintenancePlan) -> Iterator[str]:
+    """Say for how long of the maintenance the cluster can lose what."""
+    seconds: dict[str, float] = {}
+    for one in plan.forecast.can_lose:
+        if (span_ns := min(one.end_ns, plan.forecast.night.end_ns) - one.start_ns) > 0:
+            seconds[one.label] = seconds.get(one.label, 0.0) + in_seconds(span_ns)
+    if seconds:
+        yield f"Can lose meanwhile: {', '.join(f'{label} ({format_minutes(one)})' for label, one in seconds.items())}."
+
+
+def _way_lines(way: LabWayOut, indent: str) -> Iterator[str]:
+    arguments = arguments_of(way.options)
+    typed = subprocess.list2cmdline(arguments) if sys.platform == "win32" else shlex.join(arguments)
+    yield f"{indent}{way.label}: {typed or 'use no options'}"
+
+
+def _wrapped(text: str, head: str = "") -> list[str]:
+    indent = " " * len(head)
+    return textwrap.wrap(text, _WIDTH, initial_indent=head, subsequent_indent=indent, break_on_hyphens=False)
+
+
+def _json_value(plan: LabMaintenancePlan) -> dict[str, object]:
+    forecast, night = plan.forecast, plan.forecast.night
+    shortest, longest = plan.range_seconds or (plan.duration_seconds,) * 2
+    risks = {one.node: one for one in forecast.risks}
+    return {
+        "cluster": forecast.cluster,
+        "title": forecast.title,
+        **{key: getattr(plan, key) for key in ("verdict", "answer", "duration_seconds", "fits_window", "can_work")},
+        "stopped": night.stopped,
+        "start": format_day_and_time(forecast.start_ns),
+        "end": format_day_and_time(forecast.end_ns),
+        "window_seconds": in_seconds(forecast.end_ns - forecast.start_ns),
+        "install_seconds": forecast.choices.install_seconds,
+        "restart_seconds": forecast.choices.restart_seconds,
+        "options": plan.options,
+        "range": {
+            "runs": forecast.runs,
+            "runs_that_fit": forecast.runs_that_fit,
+            "min_seconds": shortest,
+            "max_seconds": longest,
+        },
+        "nodes": [
+            msgspec.structs.asdict(named)
+            | {
+                "vms_interrupted": row.vms_interrupted,
+                "longest_blackout_seconds": row.longest_blackout_seconds,
+                "if_it_stays_down": risks[row.node].stays_down.text if row.node in risks else None,
+                "if_another_fails": risks[row.node].another_fails.text if row.node in risks else None,
+            }
+            for named, row in zip(plan.nodes, night.nodes, strict=True)
+        ],
+        "findings": [
+            msgspec.structs.asdict(one) | {"ways_out": [_way_value(way) for way in one.ways_out]}
+            for one in plan.findings
+        ],
+        "shortcuts": [
+            {"text": one.text, "saved_seconds": one.saved_seconds, **_way_value(one.way)} for one in plan.shortcuts
+        ],
+        "tried_in_vain": forecast.tried_in_vain,
+        "can_lose": [
+            {
+                "start_seconds": in_seconds(one.start_ns - forecast.start_ns),
+                "seconds": in_seconds(one.end_ns - one.start_ns),
+                "nodes": one.nodes,
+                "why": one.why,
+            }
+            for one in forecast.can_lose
+        ],
+        "fullest_share": night.fullest_share,
+        "final_nodes": plan.final_nodes,
+        "basis": forecast.basis,
+        "real_night": plan.real_night,
+    }
+
+
+def _way_value(way: LabWayOut) -> dict[str, object]:
+    return {"label": way.label, "effect": way.effect, "options": way.options, "arguments": arguments_of(way.options)}

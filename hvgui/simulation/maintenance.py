@@ -1,0 +1,423 @@
+"""A maintenance plan for programs: its options and its results by name, its files, and its ways out."""
+
+from __future__ import annotations
+
+import enum
+from collections.abc import Iterable, Sequence
+from fnmatch import fnmatchcase
+from pathlib import Path
+from typing import TYPE_CHECKING, Any, NamedTuple, TypedDict, TypeVar, cast
+
+import msgspec
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.nodes import Node
+from hvgui.cluster.records.pool import RepairSpeed
+from hvgui.cluster.records.settings import Unmovable
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.releases.profiles import Transport
+from hvgui.cluster.results.assessment import Answer, Rating
+from hvgui.cluster.results.maintenance_plan import (
+    Finding,
+    MaintenanceChoices,
+    MaintenanceForecast,
+    NightStep,
+    NodeNight,
+    NodeResult,
+    WayOut,
+    format_day_and_time,
+    format_minutes,
+    parse_day_and_time,
+)
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.values.names import list_names
+from hvgui.cluster.values.units import in_seconds
+from hvgui.engine.saving import saved_world
+from hvgui.exchange.files.atomic_write import write_files_atomically
+from hvgui.exchange.reports.maintenance_report import maintenance_report
+from hvgui.exchange.reports.runbook_report import save_runbook
+from hvgui.exchange.runbook.plan import Runbook
+from hvgui.exchange.runbook.transcript import RealNight, TranscriptError, read_night
+from hvgui.lab.batch.runbook import runbook_of_plan
+from hvgui.lab.maintenance.choices import MIN_RESTART_SECONDS, USUAL_START, PlanError, filled_in, requests_of, usual_order
+from hvgui.lab.maintenance.planning import PlanWatcher, plan_maintenance
+from hvgui.lab.messages.errors import LabError
+from hvgui.lab.workers.process_pool import open_executor
+from hvgui.simulation.records import Records, as_html, as_text
+
+if TYPE_CHECKING:
+    from hvgui.engine.state.world import World
+
+MAX_SEEDS = 1000
+_Choice = TypeVar("_Choice", bound=enum.Enum)
+
+
+class MaintenanceOptions(TypedDict, total=False):
+    """What can be chosen for a plan. `Lab.plan_maintenance` describes each."""
+
+    nodes: Sequence[str]
+    upgrade: bool
+    start: str
+    end: str
+    install_minutes: float
+    restart_minutes: float
+    at_once: int
+    move_back: bool
+    repair_first: bool
+    protect: Sequence[str]
+    protect_tags: Sequence[str]
+    unmovable: str
+    simultaneous_migrations: int
+    transport: str
+    smb_limit_percent: float
+    repair_speed: str
+    live_migrate_all: bool
+    stays_down: Sequence[str]
+    also_fails: Sequence[str]
+
+
+_SAME = {
+    "upgrade": "is_upgrade",
+    "at_once": "nodes_at_once",
+    "move_back": "moves_back",
+    "repair_first": "waits_for_repair",
+    "simultaneous_migrations": "simultaneous_migrations",
+    "live_migrate_all": "live_migrates_all",
+}
+"""Options that have the same value as a field of the choices."""
+_SCALED = {
+    "install_minutes": ("install_seconds", 60.0),
+    "restart_minutes": ("restart_seconds", 60.0),
+    "smb_limit_percent": ("smb_limit_share", 0.01),
+}
+_NODE_LISTS = ("nodes", "stays_down", "also_fails")
+NAMED_VALUES: dict[str, type[enum.Enum]] = {"unmovable": Unmovable, "transport": Transport, "repair_speed": RepairSpeed}
+"""Options that take one of a few words."""
+
+
+def word_of(value: enum.Enum) -> str:
+    """Return a value as an option has it: `very-high`."""
+    return str(value.value).replace(" ", "-")
+
+
+def choices_of(cluster: Cluster, now_ns: int, options: MaintenanceOptions) -> MaintenanceChoices:
+    """Return the choices for options by name. Raises PlanError, or WrongRequestError for a name that doesn't exist."""
+    given: dict[str, Any] = {key: value for key, value in options.items() if value is not None}
+    if unknown := sorted(options.keys() - MaintenanceOptions.__annotations__.keys()):
+        raise TypeError(f"A plan has no option '{unknown[0]}'. Use {', '.join(MaintenanceOptions.__annotations__)}.")
+    nodes = Records[Node]("node", cluster.nodes.values(), {})
+    found: dict[str, Any] = {field: given[key] for key, field in _SAME.items() if key in given}
+    found |= {field: given[key] * factor for key, (field, factor) in _SCALED.items() if key in given}
+    found |= {key: tuple(nodes[name].id for name in _names(given[key])) for key in _NODE_LISTS if key in given}
+    found |= {key: _value(kind, key, given[key]) for key, kind in NAMED_VALUES.items() if key in given}
+    vms = (vm for name in _names(given.get("protect", ())) for vm in _vms_named(cluster, name))
+    found |= {"protected_vms": tuple(dict.fromkeys(vms)), "protected_tags": _names(given.get("protect_tags", ()))}
+    try:
+        start_ns = parse_day_and_time(given.get("start", USUAL_START), now_ns)
+        end_ns = parse_day_and_time(given["end"], start_ns + 1) if "end" in given else None
+    except ValueError as error:
+        raise PlanError(str(error)) from None
+    return MaintenanceChoices(**found, start_ns=start_ns, end_ns=end_ns)
+
+
+def _names(given: str | Iterable[object]) -> tuple[str, ...]:
+    """Return one name, or several names or records, as names."""
+    return (given,) if isinstance(given, str) else tuple(str(getattr(one, "name", one)) for one in given)
+
+
+def _value(kind: type[_Choice], key: str, given: str | enum.Enum) -> _Choice:
+    word = word_of(given) if isinstance(given, enum.Enum) else given.lower().replace(" ", "-")
+    found = next((one for one in kind if word_of(one) == word), None)
+    if found is None:
+        known = list_names([word_of(one) for one in kind], len(kind), word="or")
+        raise PlanError(f"'{given}' isn't a valid choice for {key}. Use {known}.")
+    return found
+
+
+def _vms_named(cluster: Cluster, name: str) -> list[VmId]:
+    """Return all VMs with a name, since it needn't be unique, or else those that match it as a pattern."""
+    vms, wanted = cluster.vms.values(), name.casefold()
+    found = [vm.id for vm in vms if vm.name.casefold() == wanted]
+    found = found or [vm.id for vm in vms if fnmatchcase(vm.name.casefold(), wanted)]
+    return found or [Records[VirtualMachine]("VM", vms, {})[name].id]
+
+
+def options_of(cluster: Cluster, now_ns: int, choices: MaintenanceChoices) -> MaintenanceOptions:
+    """Return the options that give these choices, which are filled in. Those with their default are left out."""
+    usual = filled_in(cluster, now_ns, MaintenanceChoices(is_upgrade=choices.is_upgrade, nodes=choices.nodes))
+    usual = replace(usual, is_upgrade=False, nodes=usual_order(cluster, is_upgrade=choices.is_upgrade))
+    changed = {field for field in choices.__struct_fields__ if getattr(choices, field) != getattr(usual, field)}
+    values = {field: getattr(choices, field) for field in changed}
+    found: dict[str, Any] = {key: values[field] for key, field in _SAME.items() if field in values}
+    found |= {key: round(values[field] / factor, 6) for key, (field, factor) in _SCALED.items() if field in values}
+    found |= {key: _node_names(cluster, values[key]) for key in _NODE_LISTS if key in values}
+    found |= {key: word_of(values[key]) for key in NAMED_VALUES if key in values}
+    if "start_ns" in values:
+        found["start"] = format_day_and_time(values["start_ns"])
+    if changed & {"start_ns", "end_ns"} and choices.end_ns is not None:
+        found["end"] = format_day_and_time(choices.end_ns)
+    if choices.protected_vms:
+        found["protect"] = _vm_names(cluster, choices.protected_vms)
+    if choices.protected_tags:
+        found["protect_tags"] = choices.protected_tags
+    return cast(MaintenanceOptions, {key: found[key] for key in MaintenanceOptions.__annotations__ if key in found})
+
+
+def _node_names(cluster: Cluster, nodes: Iterable[NodeId]) -> tuple[str, ...]:
+    return tuple(cluster.nodes[node].name for node in nodes)
+
+
+def _vm_names(cluster: Cluster, vms: Iterable[VmId]) -> tuple[str, ...]:
+    return tuple(cluster.vms[vm].name for vm in vms)
+
+
+def real_night(transcript: str | Path | Sequence[str | Path]) -> RealNight:
+    """Return the night in one transcript or several. Raises PlanError."""
+    try:
+        return read_night(*map(Path, [transcript] if isinstance(transcript, str | Path) else transcript))
+    except TranscriptError as error:
+        raise PlanError(str(error)) from None
+
+
+def with_measured_times(choices: MaintenanceChoices, night: RealNight) -> MaintenanceChoices:
+    """Return the choices with the times of a real night in place of the defaults. Raises PlanError."""
+    if night.is_upgrade != choices.is_upgrade:
+        kinds = ("an upgrade", "updates") if night.is_upgrade else ("updates", "an upgrade")
+        raise PlanError(f"The transcript has the times of {kinds[0]}, not of {kinds[1]}. Select another one.")
+    if choices.install_seconds is None:
+        choices = replace(choices, install_seconds=night.install_seconds)
+    if choices.restart_seconds is None and night.restart_seconds is not None:
+        choices = replace(choices, restart_seconds=max(MIN_RESTART_SECONDS, night.restart_seconds))
+    return choices
+
+
+# Results
+
+
+class LabWayOut(msgspec.Struct, frozen=True):
+    """Another plan, which removes a finding or shortens the night. `LabMaintenancePlan.apply` makes it."""
+
+    label: str
+    effect: str
+    options: MaintenanceOptions
+    """All that `Lab.plan_maintenance` needs for it."""
+    choices: MaintenanceChoices
+
+    def __repr__(self) -> str:
+        return f"{self.label}: {self.options}"
+
+
+class LabFinding(msgspec.Struct, frozen=True):
+    """Something to know about a plan."""
+
+    kind: str
+    rating: str
+    """`bad` (the plan can't work), `warning`, `unknown`, `information` or `good`."""
+    text: str
+    nodes: tuple[str, ...]
+    vms: tuple[str, ...]
+    ways_out: tuple[LabWayOut, ...]
+    """The best first."""
+
+
+class LabShortcut(msgspec.Struct, frozen=True):
+    """A change that was tried, and makes the night shorter."""
+
+    text: str
+    saved_seconds: float
+    way: LabWayOut
+
+
+class LabStep(msgspec.Struct, frozen=True):
+    """One step of a node."""
+
+    step: str
+    """`drain`, `install`, `restart`, `repair` or `move-back`."""
+    start_seconds: float
+    """After the start of the window."""
+    seconds: float
+
+
+class LabNodeNight(msgspec.Struct, frozen=True):
+    """The maintenance of one node."""
+
+    name: str
+    result: str
+    """`done`, `failed`, `canceled` or `not reached`."""
+    seconds: float
+    steps: tuple[LabStep, ...]
+    vms_moved: int
+
+    def seconds_of(self, step: str) -> float:
+        """Return how long one kind of step takes."""
+        return sum(one.seconds for one in self.steps if one.step == step)
+
+
+class PlanWork(NamedTuple):
+    """How a plan is calculated."""
+
+    seeds: int
+    processes: int | None
+    scheduler: str
+    watch: PlanWatcher | None
+
+
+def rating_word(rating: Rating) -> str:
+    """Return a rating for programs."""
+    return "information" if rating is Rating.IN_PROGRESS else rating.name.lower()
+
+
+def node_records(rows: Iterable[NodeNight], start_ns: int) -> Records[LabNodeNight]:
+    """Return the nodes of a night, which print as a table."""
+
+    def record(row: NodeNight) -> LabNodeNight:
+        steps = tuple(LabStep(one.step.value, in_seconds(one.start_ns - start_ns), one.seconds) for one in row.steps)
+        return LabNodeNight(row.name, row.result.value, row.seconds, steps, row.vms_moved)
+
+    columns = {
+        "name": lambda one: one.name,
+        "result": lambda one: one.result,
+        "duration": lambda one: format_minutes(one.seconds) if one.steps else "",
+        "VMs moved": lambda one: one.vms_moved,
+    }
+    return Records("node", map(record, rows), columns)
+
+
+class LabMaintenancePlan:
+    """A maintenance plan with its forecast. It stays as it is when its lab moves on."""
+
+    def __init__(self, world: World, choices: MaintenanceChoices, work: PlanWork, night: RealNight | None) -> None:
+        """Calculate the forecast. `world` must not change afterward."""
+        if not 1 <= work.seeds <= MAX_SEEDS:
+            raise PlanError(f"Can't simulate {work.seeds:,} seeds. Enter 1 to {MAX_SEEDS:,}.")
+        self._world, self._work = world, work
+        choices = filled_in(world.cluster, world.now_ns, choices)
+        with open_executor(work.processes, work.scheduler) as executor:
+            self.forecast: MaintenanceForecast = plan_maintenance(world, choices, executor, work.watch, runs=work.seeds)
+        """Everything that the window and the report show, with IDs instead of names."""
+        self.real_night = night
+        """The night of the transcript that supplied the times, beside its own forecast."""
+
+    @property
+    def cluster(self) -> Cluster:
+        """The cluster that the plan was made for."""
+        return self._world.cluster
+
+    @property
+    def verdict(self) -> str:
+        """When maintenance ends, and the worst that happens."""
+        return self.forecast.verdict
+
+    @property
+    def answer(self) -> Answer:
+        """Whether the plan works and fits with every seed: "yes", "no", or "unknown" if that rests on assumptions."""
+        return self.forecast.answer
+
+    @property
+    def fits_window(self) -> bool:
+        """Whether maintenance completes within the window with every seed."""
+        return self.forecast.fits_window
+
+    @property
+    def can_work(self) -> bool:
+        """Whether no finding prevents the plan."""
+        return self.forecast.can_work
+
+    @property
+    def duration_seconds(self) -> float | None:
+        """How long it takes with the lab's own seed, and so in a rehearsal. None: it doesn't complete."""
+        return self.forecast.night.seconds if self.forecast.night.is_completed else None
+
+    @property
+    def range_seconds(self) -> tuple[float, float] | None:
+        """The shortest and the longest duration of all seeds. None: fewer than two runs complete."""
+        ends, start_ns = self.forecast.end_range_ns, self.forecast.start_ns
+        return None if ends is None else (in_seconds(ends[0] - start_ns), in_seconds(ends[1] - start_ns))
+
+    @property
+    def options(self) -> MaintenanceOptions:
+        """The options that give this plan."""
+        return options_of(self.cluster, self._world.now_ns, self.forecast.choices)
+
+    @property
+    def nodes(self) -> Records[LabNodeNight]:
+        """The nodes in their order, each with its steps."""
+        return node_records(self.forecast.night.nodes, self.forecast.start_ns)
+
+    @property
+    def final_nodes(self) -> dict[str, str]:
+        """The node of each VM when maintenance ends."""
+        return {one.name: self.cluster.nodes[one.last_node].name for one in self.forecast.night.vms}
+
+    @property
+    def findings(self) -> Records[LabFinding]:
+        """What to know, the worst first."""
+        columns = {"rating": lambda one: one.rating, "finding": lambda one: one.text}
+        return Records("finding", map(self._finding, self.forecast.findings), columns)
+
+    @property
+    def shortcuts(self) -> Records[LabShortcut]:
+        """What makes it shorter, the best first."""
+        found = (LabShortcut(one.text, one.saved_seconds, self._way(one.way)) for one in self.forecast.shortcuts)
+        return Records("shortcut", found, {"shortcut": lambda one: one.text})
+
+    def _finding(self, one: Finding) -> LabFinding:
+        nodes, vms = _node_names(self.cluster, one.nodes), _vm_names(self.cluster, one.vms)
+        ways = tuple(map(self._way, one.ways_out))
+        return LabFinding(one.kind.value, rating_word(one.rating), one.text, nodes, vms, ways)
+
+    def _way(self, way: WayOut) -> LabWayOut:
+        return LabWayOut(way.label, way.effect, options_of(self.cluster, self._world.now_ns, way.choices), way.choices)
+
+    def apply(self, way: LabWayOut | LabShortcut) -> LabMaintenancePlan:
+        """Return the plan with a way out or a shortcut. Neither this plan nor the lab changes."""
+        choices = (way.way if isinstance(way, LabShortcut) else way).choices
+        return LabMaintenancePlan(self._world, choices, self._work, self.real_night)
+
+    def report(self, lab_name: str = "") -> str:
+        """Return the report as HTML."""
+        return maintenance_report(self.forecast, self.cluster, lab_name=lab_name, night=self.real_night)
+
+    def save_report(self, path: str | Path, lab_name: str = "") -> None:
+        """Write the report as one HTML file. Raises OSError."""
+        write_files_atomically({Path(path): self.report(lab_name).encode()})
+
+    def runbook(self, lab_name: str = "") -> Runbook:
+        """Return the steps for the real cluster, without a simulated failure. Raises LabError if it can't work."""
+        forecast = self.forecast
+        if forecast.choices.has_failure:
+            forecast = plan_maintenance(self._world, forecast.choices.without_failure(), stages=())
+        if not forecast.can_work:
+            raise LabError(f"Can't save a runbook for a plan that can't work. {forecast.findings[0].text}")
+        requests = requests_of(self.cluster, forecast.choices)
+        return runbook_of_plan(saved_world.snapshot(self._world), forecast.start_ns, requests, lab=lab_name)
+
+    def save_runbook(self, path: str | Path, lab_name: str = "") -> tuple[Path, Path]:
+        """Write the script (`.ps1`) and its list of steps (`.html`), and return both. Raises LabError or OSError."""
+        return save_runbook(self.runbook(lab_name), Path(path))
+
+    def table(self) -> tuple[tuple[str, ...], list[tuple[str, ...]]]:
+        """Return the heads and the rows of the night by node, as text."""
+        nodes, clock = self.forecast.night.nodes, self.forecast.clock
+        steps = [step for step in NightStep if any(node.seconds_of(step) for node in nodes)]
+        rows = [
+            (
+                node.name,
+                clock(node.steps[0].start_ns) if node.steps else "",
+                *(format_minutes(seconds) if (seconds := node.seconds_of(step)) else "" for step in steps),
+                format_minutes(node.seconds) if node.steps else "",
+                "" if node.result is NodeResult.NOT_REACHED else str(node.vms_moved),
+                node.result.value,
+            )
+            for node in nodes
+        ]
+        return ("Node", "Start", *(step.title for step in steps), "Total", "VMs moved", "Result"), rows
+
+    def __repr__(self) -> str:
+        heads, rows = self.table()
+        return f"{as_text(heads, rows, len(rows))}\n{self.verdict}"
+
+    def _repr_html_(self) -> str:
+        heads, rows = self.table()
+        return as_html(heads, rows, len(rows), self.verdict)
