@@ -387,7 +387,7 @@ class LabMaintenancePlan:
         """Return the steps for the real cluster, without a simulated failure. Raises LabError if it can't work."""
         forecast = self.forecast
         if forecast.choices.has_failure:
-            forecast = plan_maintenance(self._world, forecast.choices.without_failure(), stages=())
+            forecast = plan_maintenance(self._world, forecast.choices.without_failure, stages=())
         if not forecast.can_work:
             raise LabError(f"Can't save a runbook for a plan that can't work. {forecast.findings[0].text}")
         requests = requests_of(self.cluster, forecast.choices)

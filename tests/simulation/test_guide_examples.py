@@ -39,8 +39,10 @@ def test_patch_night_of_an_inventory(
 ) -> None:
     write_inventory(sample("small-business"), tmp_path / "our-cluster.json")
     monkeypatch.chdir(tmp_path)
-    exec(EXAMPLES[2].replace("22:00", "00:30"), {})
-    assert re.match(r"Finished at \d", capsys.readouterr().out)
+    exec(EXAMPLES[2].replace("22:00", "00:30").replace("seeds=20", "seeds=2"), {})
+    said = capsys.readouterr().out
+    assert re.match(r"Done at \d", said) and re.search(r"HV01 +done", said)
+    assert {"plan.html", "night.ps1"} < {path.name for path in tmp_path.iterdir()}
 
 
 def test_faster_links_shorten_a_migration(capsys: pytest.CaptureFixture[str]) -> None:

@@ -41,9 +41,8 @@ from hvgui.simulation.maintenance import NAMED_VALUES, LabMaintenancePlan, LabWa
 
 _EPILOG = """\
 examples:
-  hvgui maintenance hyperconverged
-  hvgui maintenance ours.hvlab --start "Sat 22:00" --end 03:00 --protect-tag production --html plan.html
-  hvgui maintenance ours.hvlab --transcript runbook-2026-12-24-2200.txt --runbook night.ps1
+  hvgui maintenance LAB --start "Sat 22:00" --end 03:00 --protect-tag production --html plan.html
+  hvgui maintenance LAB --transcript runbook-2026-12-24-2200.txt --runbook night.ps1
 
 JSON keys:
   duration_seconds (null if maintenance doesn't complete), fits_window (with every seed), can_work, answer (yes, no or
