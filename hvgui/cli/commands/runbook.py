@@ -132,9 +132,8 @@ def run_runbook(options: argparse.Namespace) -> int:
     if options.json:
         print_json(_json_value(found, rows, night))
     else:
-        print_lines(_step_lines(found) if found is not None and not rows else _comparison_lines(rows))
-        if night is not None and not options.steps:
-            print_lines(("", *night_lines(night)))
+        shown = None if options.steps else night
+        print_lines(_step_lines(found) if found is not None and not rows else _comparison_lines(rows, shown))
         if outputs:
             print_line(f"The runbook was saved as {outputs[0]}, and the report as {outputs[1]}.")
     return FAILURE if any(row.result in ("failed", "not finished") for row in rows) else SUCCESS
@@ -186,7 +185,7 @@ def _row(step: RunbookStep) -> tuple[str, ...]:
     )
 
 
-def _comparison_lines(rows: Iterable[ComparedStep]) -> Iterator[str]:
+def _comparison_lines(rows: Iterable[ComparedStep], night: RealNight | None) -> Iterator[str]:
     rows = tuple(rows)
     cells = [
         (
@@ -200,6 +199,9 @@ def _comparison_lines(rows: Iterable[ComparedStep]) -> Iterator[str]:
     ]
     yield from format_table(("Step", "Action", "Forecast", "Actual", "Result"), cells)
     yield ""
+    if night is not None:
+        yield from night_lines(night)
+        return
     yield from (f"Step {row.number}: {row.message}" for row in rows if row.message)
     forecast, took = total_seconds(rows)
     yield f"Forecast for the completed steps: {format_seconds(forecast)}. They took {format_seconds(took)}."

@@ -21,6 +21,7 @@ from hvgui.exchange.runbook.plan import (
     IF_GIVEN,
     WORK,
     RunbookStep,
+    StepForecast,
     literals_and_comments,
     prompts_of,
     unattended_commands,
@@ -207,6 +208,12 @@ def with_result_checks(
         if vm in after.vms and (old is None or old.name.casefold() != after.vms[vm].name.casefold()):
             needs = (*needs, *checks.name_is_free(before, after.vms[vm].name))
     return replace(step, before=needs, after=(*step.after, *found))
+
+
+def with_forecast(step: RunbookStep, forecast: StepForecast) -> RunbookStep:
+    """Return the step with its forecast. VMs move back while it waits, so it waits three times as long as that."""
+    minutes = math.ceil(3.0 * forecast.seconds / 60.0) if step.phase is NightStep.MOVE_BACK else 0
+    return replace(step, forecast=forecast, patience_minutes=max(step.patience_minutes, minutes))
 
 
 def _on_chosen_cluster(cluster: Cluster, text: str) -> str:

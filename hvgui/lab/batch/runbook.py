@@ -30,6 +30,7 @@ from hvgui.exchange.runbook.steps import (
     TIMED_PARTS,
     maintenance_steps,
     step_of,
+    with_forecast,
     with_result_checks,
 )
 from hvgui.lab.file import branches
@@ -427,7 +428,7 @@ class _Past:
                 continue
             times_ns = asked.times_ns or [(asked.began_ns, asked.ended_ns or asked.began_ns)] * len(asked.steps)
             for step, (began_ns, ended_ns) in zip(asked.steps, times_ns, strict=True):
-                yield replace(step, forecast=self._forecast(began_ns, ended_ns, asked.task))
+                yield with_forecast(step, self._forecast(began_ns, ended_ns, asked.task))
 
     def _forecast(self, began_ns: int, ended_ns: int, task: TaskId | None) -> StepForecast:
         cluster = self._world.cluster

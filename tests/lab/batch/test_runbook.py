@@ -24,9 +24,9 @@ from hvgui.engine.new_world import new_world
 from hvgui.engine.saving import saved_world
 from hvgui.exchange.building.samples import sample
 from hvgui.exchange.reports.runbook_report import runbook_html
-from hvgui.exchange.runbook.plan import Runbook
+from hvgui.exchange.runbook.plan import Runbook, StepForecast
 from hvgui.exchange.runbook.script import MARK, runbook_script
-from hvgui.exchange.runbook.steps import maintenance_steps, step_of
+from hvgui.exchange.runbook.steps import maintenance_steps, step_of, with_forecast
 from hvgui.exchange.runbook.transcript import compare_transcript
 from hvgui.lab.batch.rehearsal import Rehearsal, rehearse
 from hvgui.lab.batch.runbook import replay_as_runbook, runbook_of, runbook_of_plan
@@ -239,3 +239,8 @@ def test_simulated_failure_of_a_plan_never_gets_into_a_runbook(tmp_path: Path) -
     assert "rehearsed with a simulated failure" in rehearsed.left_out[0]
     with pytest.raises(LabError, match=r"maintenance doesn't complete\. NODE1 wasn't back"):
         runbook_of_plan(state, 0, [replace(usual, restart_timeout_seconds=30.0)])
+
+
+def test_script_waits_longer_for_vms_that_take_hours_to_move_back(found: Runbook) -> None:
+    step = next(step for step in found.steps if step.phase is NightStep.MOVE_BACK)
+    assert (step.patience_minutes, with_forecast(step, StepForecast(7_200.0)).patience_minutes) == (60, 360)
