@@ -15,7 +15,16 @@ import sys
 from collections.abc import Callable, Sequence
 
 from hvgui.cli.arguments import parse
-from hvgui.cli.terminal import BAD_INPUT, INTERRUPTED, PIPE_CLOSED, BadInputError, OutputError, discard_output, flush, print_error
+from hvgui.cli.terminal import (
+    BAD_INPUT,
+    INTERRUPTED,
+    PIPE_CLOSED,
+    BadInputError,
+    OutputError,
+    discard_output,
+    flush,
+    print_error,
+)
 
 
 def main(argv: Sequence[str] | None = None) -> int:

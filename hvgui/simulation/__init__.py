@@ -29,4 +29,13 @@ from hvgui.simulation.operations import LabOperation
 from hvgui.simulation.records import Records
 from hvgui.simulation.tasks import LabTask
 
-__all__ = ["Figures", "Lab", "LabMaintenancePlan", "LabOperation", "LabTask", "Records", "RefusedError", "WrongRequestError"]
+__all__ = [
+    "Figures",
+    "Lab",
+    "LabMaintenancePlan",
+    "LabOperation",
+    "LabTask",
+    "Records",
+    "RefusedError",
+    "WrongRequestError",
+]

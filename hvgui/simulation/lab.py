@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
+from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.events import Event
 from hvgui.cluster.records.network import Network, VirtualSwitch
@@ -29,6 +30,7 @@ from hvgui.exchange.building.samples import sample
 from hvgui.exchange.inventory.reading import read_inventory
 from hvgui.lab.batch.cluster_source import LAB_SUFFIX, load_cluster
 from hvgui.lab.file.opening import last_saved_world, write_lab_of
+from hvgui.lab.maintenance.choices import node_nights, requests_of
 from hvgui.lab.messages.errors import LabError
 from hvgui.lab.scenarios.scenario import read_scenario
 from hvgui.lab.scenarios.toml_tables import LONGEST_SECONDS, ScenarioError
@@ -48,7 +50,6 @@ from hvgui.simulation.linked_records import (
     lab_vm,
     lab_volume,
 )
-from hvgui.lab.maintenance.choices import node_nights, requests_of
 from hvgui.simulation.maintenance import LabMaintenancePlan, LabNodeNight, node_records
 from hvgui.simulation.named_requests import requests_named
 from hvgui.simulation.operations import LabOperation
@@ -240,9 +241,8 @@ class Lab(Verbs, Questions):
         cluster, and RefusedError if the cluster refuses it. Nothing has changed then.
         """
         cluster, forecast = self.world.cluster, plan.forecast
-        for own, planned in ((cluster.nodes, plan.cluster.nodes), (cluster.vms, plan.cluster.vms)):
-            if any(key not in own or own[key].name != one.name for key, one in planned.items()):
-                raise LabError("The plan was made for a cluster with other nodes or VMs. Plan again.")
+        if not _names_in(plan.cluster) <= _names_in(cluster):
+            raise LabError("The plan was made for a cluster with other nodes or VMs. Plan again.")
         if self.world.now_ns > forecast.start_ns:
             raise LabError("The window of this plan has already started. Plan again.")
         requests = requests_of(plan.cluster, forecast.choices)
@@ -393,6 +393,12 @@ class Lab(Verbs, Questions):
         vms = f"{running:,} of {len(cluster.vms):,} VMs running, {len(cluster.tasks):,} tasks in progress"
         moment = format_clock(self.world.now_ns)
         return f"{cluster.name} ({cluster.profile.name}) at {moment}: {len(cluster.nodes):,} nodes, {vms}"
+
+
+def _names_in(cluster: Cluster) -> set[tuple[str, int, str]]:
+    """Return what each ID of a node or a VM stands for."""
+    nodes = {("node", int(node.id), node.name) for node in cluster.nodes.values()}
+    return nodes | {("VM", int(vm.id), vm.name) for vm in cluster.vms.values()}
 
 
 class _Recorder(Recorder):

@@ -40,7 +40,14 @@ from hvgui.exchange.reports.runbook_report import save_runbook
 from hvgui.exchange.runbook.plan import Runbook
 from hvgui.exchange.runbook.transcript import RealNight, TranscriptError, read_night
 from hvgui.lab.batch.runbook import runbook_of_plan
-from hvgui.lab.maintenance.choices import MIN_RESTART_SECONDS, USUAL_START, PlanError, filled_in, requests_of, usual_order
+from hvgui.lab.maintenance.choices import (
+    MIN_RESTART_SECONDS,
+    USUAL_START,
+    PlanError,
+    filled_in,
+    requests_of,
+    usual_order,
+)
 from hvgui.lab.maintenance.planning import PlanWatcher, plan_maintenance
 from hvgui.lab.messages.errors import LabError
 from hvgui.lab.workers.process_pool import open_executor

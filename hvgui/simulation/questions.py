@@ -8,10 +8,12 @@ from typing import TYPE_CHECKING, Unpack
 
 from hvgui.cluster.records.balancing import Policy
 from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.results.maintenance_plan import RUNS
 from hvgui.engine.balancing.planner import Wish
 from hvgui.lab.forecasts.balancing import plan_balance
 from hvgui.lab.forecasts.consequences import assess_world
 from hvgui.lab.forecasts.forecast import forecast
+from hvgui.lab.maintenance.planning import PlanWatcher
 from hvgui.lab.validation.running import ALL_TESTS, ValidationPlan, chosen_tests, validate
 from hvgui.lab.what_if.analysis import Watcher, cases_of, run_study
 from hvgui.lab.workers.process_pool import open_executor
@@ -30,9 +32,14 @@ from hvgui.simulation.answers import (
     with_summary,
 )
 from hvgui.simulation.errors import WrongRequestError
-from hvgui.cluster.results.maintenance_plan import RUNS
-from hvgui.lab.maintenance.planning import PlanWatcher
-from hvgui.simulation.maintenance import LabMaintenancePlan, MaintenanceOptions, PlanWork, choices_of, real_night, with_measured_times
+from hvgui.simulation.maintenance import (
+    LabMaintenancePlan,
+    MaintenanceOptions,
+    PlanWork,
+    choices_of,
+    real_night,
+    with_measured_times,
+)
 from hvgui.simulation.named_requests import requests_named
 from hvgui.simulation.records import Records
 
