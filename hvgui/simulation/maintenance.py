@@ -19,9 +19,9 @@ from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.releases.profiles import Transport
 from hvgui.cluster.results.assessment import Answer, Rating
 from hvgui.cluster.results.maintenance_plan import (
-    Finding,
     MaintenanceChoices,
     MaintenanceForecast,
+    NightFinding,
     NightStep,
     NodeNight,
     NodeResult,
@@ -369,7 +369,7 @@ class LabMaintenancePlan:
         found = (LabShortcut(one.text, one.saved_seconds, self._way(one.way)) for one in self.forecast.shortcuts)
         return Records("shortcut", found, {"shortcut": lambda one: one.text})
 
-    def _finding(self, one: Finding) -> LabFinding:
+    def _finding(self, one: NightFinding) -> LabFinding:
         nodes, vms = _node_names(self.cluster, one.nodes), _vm_names(self.cluster, one.vms)
         ways = tuple(map(self._way, one.ways_out))
         return LabFinding(one.kind.value, rating_word(one.rating), one.text, nodes, vms, ways)

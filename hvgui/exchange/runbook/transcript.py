@@ -115,7 +115,7 @@ def _whole(seconds: float) -> str:
 # Reading
 
 
-class _Step(msgspec.Struct):
+class _NotedStep(msgspec.Struct):
     """What a transcript says about a step. If it was repeated, the last attempt counts."""
 
     number: int
@@ -146,7 +146,7 @@ class _Transcript:
             raise TranscriptError("That file contains no runbook entries. Select the transcript that the script wrote.")
 
     def _clear(self) -> None:
-        self.steps: dict[int, _Step] = {}
+        self.steps: dict[int, _NotedStep] = {}
         self.cluster, self.has_forecasts, self.is_finished = "", False, False
         self.began: datetime | None = None
         self.seconds = 0.0
@@ -159,21 +159,21 @@ class _Transcript:
                 self._clear()
             self.cluster, self.is_finished = one_line(run[2]), False
         elif forecast := _FORECAST.fullmatch(entry):
-            step = self.steps.setdefault(int(forecast[1]), _Step(int(forecast[1])))
+            step = self.steps.setdefault(int(forecast[1]), _NotedStep(int(forecast[1])))
             step.title, step.forecast_seconds, self.has_forecasts = one_line(forecast[5]), float(forecast[2]), True
             step.phase = next((one for one in NightStep if one.value == forecast[3]), None)
             step.nodes = tuple(one_line(forecast[4]).split(", ")) if forecast[4] else ()
         elif found := _STEP.fullmatch(entry):
             if self.is_finished:  # a runbook of an earlier release doesn't say that it starts
                 self._clear()
-            step = self.steps.setdefault(int(found[1]), _Step(int(found[1])))
+            step = self.steps.setdefault(int(found[1]), _NotedStep(int(found[1])))
             self._note(step, moment, found[2], float(found[3] or 0), one_line(found[4]))
         elif entry.startswith(("The runbook is done", "The runbook finished")):
             self.is_finished = True
         elif entry.startswith("Nothing was run: "):
             self.refusal = one_line(entry.removeprefix("Nothing was run: "))
 
-    def _note(self, step: _Step, moment: datetime | None, what: str, seconds: float, text: str) -> None:
+    def _note(self, step: _NotedStep, moment: datetime | None, what: str, seconds: float, text: str) -> None:
         if what == "has no work":
             step.has_no_work = True
         elif what.startswith("worked"):
@@ -195,11 +195,11 @@ class _Transcript:
                 step.result, step.seconds, step.message = what.removeprefix("was "), None, ""
                 step.title = step.title or text
 
-    def in_order(self) -> list[_Step]:
+    def in_order(self) -> list[_NotedStep]:
         return [self.steps[number] for number in sorted(self.steps)]
 
 
-def _begin(step: _Step, text: str, start_seconds: float) -> None:
+def _begin(step: _NotedStep, text: str, start_seconds: float) -> None:
     step.result, step.message, step.start_seconds = "not finished", "", start_seconds
     step.seconds, step.work_seconds, step.has_no_work = None, None, False
     step.attempts += 1
@@ -270,7 +270,7 @@ def compare_transcript(runbook: Runbook | None, transcript: str) -> tuple[Compar
     return tuple(
         ComparedStep(number, title, forecast_seconds, step.seconds, step.result, step.message)
         for number, (title, forecast_seconds) in planned.items()
-        for step in [read.steps.get(number, _Step(number))]
+        for step in [read.steps.get(number, _NotedStep(number))]
     )
 
 
@@ -295,7 +295,7 @@ def night_of(transcript: str) -> RealNight | None:
     """Return the maintenance in a transcript, or None if its steps are about other things. Raises TranscriptError."""
     read = _Transcript(transcript)
     steps = read.in_order()
-    parts: dict[str, dict[NightStep, list[_Step]]] = {}
+    parts: dict[str, dict[NightStep, list[_NotedStep]]] = {}
     for step in (part for one in steps for part in _with_work_apart(one)):
         if step.phase is not None:
             for node in step.nodes:
@@ -319,7 +319,7 @@ def night_of(transcript: str) -> RealNight | None:
     )
 
 
-def _with_work_apart(step: _Step) -> Iterator[_Step]:
+def _with_work_apart(step: _NotedStep) -> Iterator[_NotedStep]:
     """Yield a step, or two for one that both installed and restarted."""
     work = step.work_seconds
     if step.phase is not NightStep.RESTART or work is None:
@@ -331,7 +331,7 @@ def _with_work_apart(step: _Step) -> Iterator[_Step]:
     yield replace(step, seconds=rest, start_seconds=(step.start_seconds or 0.0) + work)
 
 
-def _phase(node: str, phase: NightStep, steps: Sequence[_Step]) -> RealPhase:
+def _phase(node: str, phase: NightStep, steps: Sequence[_NotedStep]) -> RealPhase:
     result = min((step.result for step in steps), key=_WORST_FIRST.index)
     if result == "not run" and any(step.result != result for step in steps):
         result = "not finished"
@@ -343,7 +343,7 @@ def _phase(node: str, phase: NightStep, steps: Sequence[_Step]) -> RealPhase:
     return RealPhase(node, phase.value, sum(forecasts) if forecasts else None, seconds, result, start)
 
 
-def _usual_seconds(nodes: Iterable[dict[NightStep, list[_Step]]], phase: NightStep) -> float | None:
+def _usual_seconds(nodes: Iterable[dict[NightStep, list[_NotedStep]]], phase: NightStep) -> float | None:
     """Return the median time of a phase. A repeated step doesn't count, since it may have found its work half done."""
     once = (own[phase] for own in nodes if phase in own and all(step.attempts <= 1 for step in own[phase]))
     times = [seconds for steps in once if (seconds := _phase("", phase, steps).seconds)]
