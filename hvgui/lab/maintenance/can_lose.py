@@ -15,8 +15,10 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.events import Event
+from hvgui.cluster.records.failover import isolation_seconds
 from hvgui.cluster.results.assessment import Rating
 from hvgui.cluster.results.maintenance_plan import CanLose, format_time_of_day
+from hvgui.cluster.rules.connectivity import distance_of
 from hvgui.cluster.rules.pool_health import Loss, outlook, present_outage, why_unhealthy
 from hvgui.cluster.rules.quorum import quorum_status
 from hvgui.cluster.values.ids import NodeId
@@ -42,8 +44,13 @@ class Tolerance(msgspec.Struct, frozen=True):
 
     @property
     def rank(self) -> float:
-        """Return the key that sorts the worst first. What is unknown may be as bad as nothing."""
-        return 0.5 if self.nodes is None else self.nodes
+        """Return the key that sorts the worst first."""
+        return rank_of(self.nodes)
+
+
+def rank_of(nodes: int | None) -> float:
+    """Return how many nodes can be lost, as a number to compare. Unknown is between none and one."""
+    return 0.5 if nodes is None else nodes
 
 
 def tolerance(cluster: Cluster) -> Tolerance:
@@ -123,8 +130,8 @@ def _limit(cluster: Cluster, nodes: tuple[NodeId, ...], why: str) -> str:
 class CanLoseWatcher(Silent):
     """Follows a night as its sink, and evaluates the cluster whenever its nodes, its votes or its pool change.
 
-    In between, VMs move, and a drain goes on taking room while the VMs of a failed node wait for their restart. Each
-    time therefore gets the worse of its beginning and its end.
+    In between, VMs move, and maintenance goes on while the cluster reacts to a failure. Each time therefore gets the
+    worse of its beginning and its end, and what the next step takes away counts a little before that step.
     """
 
     every_seconds = _AGAIN_SECONDS
@@ -135,6 +142,7 @@ class CanLoseWatcher(Silent):
         self._has_news = False
         self._due_ns = 0
         self._seen: tuple[object, ...] = ()
+        self._at_first = world.cluster
         self._begin()
 
     def event(self, event: Event) -> None:
@@ -166,6 +174,7 @@ class CanLoseWatcher(Silent):
         self._since_ns, self._situation = world.now_ns, _situation(world)
         self._seen = (cluster.maintenance, cluster.pool, _is_failing_over(world))
         self._due_ns = world.now_ns + nanoseconds(_AGAIN_SECONDS)
+        self._lead_ns = 0 if world.missing else _lead_ns(self._at_first, cluster)
         self._at_first = cluster.fork()
         self._was_failing_over = bool(world.missing)
 
@@ -181,9 +190,24 @@ class CanLoseWatcher(Silent):
             if last is not None and (then := tolerance(last)).rank < found.rank:
                 found = replace(then, why=f"By {format_time_of_day(now_ns)}: {then.why}")
         new = _stretch(self._since_ns, now_ns, found, is_running=first.maintenance.present is not None)
+        self._warn_ahead(new)
         if self._band and replace(self._band[-1], start_ns=new.start_ns, end_ns=now_ns) == new:
             new = replace(new, start_ns=self._band.pop().start_ns)
         self._band.append(new)
+
+    def _warn_ahead(self, new: CanLose) -> None:
+        """Lower the end of the band so far to a new part, where the cluster wouldn't have reacted to a failure yet."""
+        from_ns, lowered = new.start_ns - self._lead_ns, list[CanLose]()
+        why = f"The next step begins before the cluster has reacted to a failure. {new.why}"
+        while self._band and self._band[-1].end_ns > from_ns:
+            old = self._band.pop()
+            if rank_of(old.nodes) <= rank_of(new.nodes):
+                lowered.append(old)
+                continue
+            lowered.append(replace(new, start_ns=max(from_ns, old.start_ns), end_ns=old.end_ns, why=why))
+            if old.start_ns < from_ns:
+                lowered.append(replace(old, end_ns=from_ns))
+        self._band += reversed(lowered)
 
     def _has_other_room(self) -> bool:
         first, now = self._at_first, self._world.cluster
@@ -211,6 +235,23 @@ class CanLoseWatcher(Silent):
         last.put(first.pool)
         last.put(first.quorum)
         return last
+
+
+def _lead_ns(before: Cluster, now: Cluster) -> int:
+    """Return how long before this change a node can fail, and the change still affects the outcome.
+
+    With a pool it can't, because no node is drained or restarted while another one's drives are missing.
+    """
+    changes = [(node, now.nodes[node.id]) for node in before.nodes.values()]
+    is_paused = any(was.takes_vms and not node.takes_vms for was, node in changes)
+    if now.pool.exists or not (is_paused or any(was.is_up and not node.is_up for was, node in changes)):
+        return 0
+    distances = {distance_of(now, node) for node in now.nodes}
+    seconds = max(now.heartbeat.detection_seconds(one) + now.heartbeat.delay_seconds(one) for one in distances)
+    if is_paused:
+        periods = {0.0, *(vm.resiliency_seconds for vm in now.vms.values())}
+        seconds += max(isolation_seconds(now.profile, now.resiliency, one) for one in periods)
+    return nanoseconds(seconds + now.profile.failures.regroup_seconds)
 
 
 def _is_failing_over(world: World) -> bool:

@@ -33,6 +33,7 @@ from hvgui.cluster.rules.live_migration import transport_of
 from hvgui.cluster.rules.pool_capacity import REPAIR_SPEED_FROM
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_seconds, nanoseconds
+from hvgui.lab.maintenance.can_lose import rank_of
 from hvgui.lab.maintenance.choices import usual_order
 from hvgui.lab.maintenance.findings import new_troubles
 from hvgui.lab.maintenance.night import Rounds, Tried, try_choices, try_seed
@@ -349,5 +350,5 @@ def _longest_blackout(night: Night) -> float:
 
 
 def _least(band: _Band) -> float:
-    """Return the fewest nodes that can be lost at any time. Unknown counts as between none and one."""
-    return min((0.5 if one.nodes is None else one.nodes for one in band), default=2)
+    """Return the fewest nodes that can be lost at any time."""
+    return min((rank_of(one.nodes) for one in band), default=2)

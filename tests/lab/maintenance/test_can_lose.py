@@ -122,6 +122,19 @@ def test_drain_counts_with_the_room_that_it_leaves() -> None:
     assert first.why.startswith("By 00:0")
 
 
+def test_failure_just_before_a_drain_counts_with_that_drain() -> None:
+    world = new_world(evenly(5, 5), 1)
+    choices = filled_in(world.cluster, 0, replace(QUICK, nodes=(NodeId(0), NodeId(1))))
+    drain_ns = run_night(world, choices).night.nodes[1].steps[0].start_ns
+    part = at(band_of(world, choices), drain_ns - 1)
+    assert part.nodes == 0
+    assert part.why.startswith("The next step begins before the cluster has reacted to a failure.")
+    begin_night(world, choices, Silent())
+    run.advance_to(world, drain_ns - 1, Silent())
+    assert tolerance(world.cluster).nodes == 1
+    assert not run_trial(world, crashes_of((NodeId(4),), 1)[0]).is_survived
+
+
 def _night(seed: int) -> tuple[ClusterRecord, MaintenanceChoices]:
     dice = Random(seed)
     if seed % 3 == 0:
@@ -139,11 +152,14 @@ def promises_kept(seed: int) -> int:
     (record, choices), dice, trials = _night(seed), Random(seed), 0
     world = new_world(record, seed)
     band = band_of(world, choices)
+    assert all(first.start_ns < first.end_ns == second.start_ns for first, second in pairwise(band))
     assert not any("waiting for a node" in one.why for one in band), seed
     begin_night(world, filled_in(world.cluster, 0, choices), Silent())
     for part in (one for one in band if one.nodes):
         assert part.nodes is not None
-        run.advance_to(world, dice.choice((part.start_ns, dice.randrange(part.start_ns, part.end_ns))), Silent())
+        run.advance_to(
+            world, dice.choice((part.start_ns, dice.randrange(part.start_ns, part.end_ns), part.end_ns - 1)), Silent()
+        )
         cases = crashes_of(up_nodes(world.cluster), part.nodes)
         for case in dice.sample(cases, min(2, len(cases))):
             assert run_trial(world, case).is_survived, (seed, world.now_ns, part, case)
