@@ -251,6 +251,7 @@ def _lead_ns(before: Cluster, now: Cluster) -> int:
     if is_paused:
         periods = {0.0, *(vm.resiliency_seconds for vm in now.vms.values())}
         seconds += max(isolation_seconds(now.profile, now.resiliency, one) for one in periods)
+        seconds += now.profile.timings.group_move_seconds + now.profile.timings.boot_seconds
     return nanoseconds(seconds + now.profile.failures.regroup_seconds)
 
 

@@ -38,7 +38,8 @@ from hvgui.engine.state.world import Silent, Sink, World
 from hvgui.lab.maintenance.can_lose import CanLoseWatcher
 from hvgui.lab.maintenance.choices import MAX_DAYS, window_of
 from hvgui.lab.maintenance.findings import MAX_OF_A_KIND, new_troubles
-from hvgui.lab.maintenance.night import AFTERMATH_NS, Rounds, begin_night, try_choices
+from hvgui.lab.maintenance.night import AFTERMATH_NS, Rounds, Tried, begin_night, try_choices
+from hvgui.lab.maintenance.watching import Cause
 from hvgui.lab.what_if.trial import Pause, run_trial
 from hvgui.requests.checks.n_minus_1 import SpareCapacity, memory_doubt, offline_then
 from hvgui.requests.checks.pool_checks import volume_names
@@ -264,23 +265,52 @@ def with_risks(cluster: Cluster, forecast: MaintenanceForecast) -> Rounds[Mainte
         *_merged(cluster, choices, risks, FindingKind.NODE_STAYS_DOWN),
         *_merged(cluster, choices, risks, FindingKind.OTHER_NODE_FAILS),
     ]
-    candidates = [tuple(_remedies(cluster, choices, one)) if forecast.night.is_completed else () for one in findings]
-    if others := list(dict.fromkeys(way.choices for ways in candidates for way in ways)):
-        results = yield [partial(job, choices=one) for one in others for job in (risks_of, try_choices)]
-        tried = {one: results[2 * number : 2 * number + 2] for number, one in enumerate(others)}
-
-        def helping(finding: NightFinding, ways: Sequence[WayOut]) -> Iterator[WayOut]:
-            for way in ways:
-                then, other = tried[way.choices]
-                night, worse = other.night, new_troubles(forecast.findings, other.findings)
-                is_worse = night.stopped or any(one.kind is not FindingKind.TOO_LONG for one in worse)
-                if not is_worse and _is_removed(finding, risks, then):
-                    late = ", after the window ends" if night.end_ns > forecast.end_ns else ""
-                    yield replace(way, effect=f"{way.effect} Done at {forecast.clock(night.end_ns)}{late}.".lstrip())
-
-        pairs = zip(findings, candidates, strict=True)
-        findings = [replace(one, ways_out=(*helping(one, ways), *one.ways_out)) for one, ways in pairs]
+    findings = yield from _with_rest_of_night(forecast, findings)
+    if forecast.night.is_completed:
+        findings = yield from _with_remedies(cluster, forecast, risks, findings)
     return replace(forecast, risks=risks, findings=worst_first((*forecast.findings, *findings)))
+
+
+def _with_rest_of_night(forecast: MaintenanceForecast, findings: Sequence[NightFinding]) -> Rounds[list[NightFinding]]:
+    """Add how the run continues after the failure of another node. It takes a whole night, so only for the examples."""
+    examples = [one for one in findings if one.kind is FindingKind.OTHER_NODE_FAILS and one.ways_out]
+    nights = yield [partial(try_choices, choices=one.ways_out[0].choices) for one in examples]
+
+    def continued(finding: NightFinding, tried: Tried) -> NightFinding:
+        way, text = finding.ways_out[0], finding.text
+        end = f"The run {'stops' if tried.night.stopped else 'is done'} at {forecast.clock(tried.night.end_ns)}."
+        known = {vm for one in forecast.findings if one.kind is FindingKind.DOWNTIME for vm in one.vms}
+        stuck = (one for one in tried.findings if one.subject.startswith(Cause.STAYS.value))
+        count = len({vm for one in stuck if one.kind is FindingKind.DOWNTIME for vm in one.vms} - known)
+        if count and not finding.rating.is_trouble:
+            vms = "one VM that can't" if count == 1 else f"{count:,} VMs that can't"
+            text += f" Cancel the run then, or it goes on and stops {vms} move."
+        return replace(finding, text=text, ways_out=(replace(way, effect=f"{way.effect} {end}"),))
+
+    changed = {one: continued(one, tried) for one, tried in zip(examples, nights, strict=True)}
+    return [changed.get(one, one) for one in findings]
+
+
+def _with_remedies(
+    cluster: Cluster, forecast: MaintenanceForecast, risks: Sequence[NodeRisk], findings: Sequence[NightFinding]
+) -> Rounds[list[NightFinding]]:
+    """Try other choices, and add those that remove a risk without causing other trouble."""
+    candidates = {one: tuple(_remedies(cluster, forecast.choices, one)) for one in findings}
+    others = list(dict.fromkeys(way.choices for ways in candidates.values() for way in ways))
+    results = yield [partial(job, choices=one) for job in (try_choices, risks_of) for one in others]
+    nights = dict(zip(others, results[: len(others)], strict=True))
+    risks_with = dict(zip(others, results[len(others) :], strict=True))
+
+    def helping(finding: NightFinding) -> Iterator[WayOut]:
+        for way in candidates[finding]:
+            tried: Tried = nights[way.choices]
+            worse = (one.kind is not FindingKind.TOO_LONG for one in new_troubles(forecast.findings, tried.findings))
+            if not (tried.night.stopped or any(worse)) and _is_removed(finding, risks, risks_with[way.choices]):
+                end_ns = tried.night.end_ns
+                late = ", after the window ends" if end_ns > forecast.end_ns else ""
+                yield replace(way, effect=f"{way.effect} Done at {forecast.clock(end_ns)}{late}.".lstrip())
+
+    return [replace(one, ways_out=(*helping(one), *one.ways_out)) for one in findings]
 
 
 def _risk(of: NodeRisk, kind: FindingKind) -> Risk:

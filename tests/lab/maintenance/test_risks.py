@@ -9,6 +9,7 @@ from msgspec.structs import replace
 
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.pool import Resiliency
+from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.results.assessment import UNKNOWN_MEMORY_NOTE, Rating
 from hvgui.cluster.results.maintenance_plan import (
@@ -110,6 +111,18 @@ def test_worst_other_node_is_the_one_whose_vms_find_no_node() -> None:
     first, second = (one.another_fails for one in forecast.risks)
     assert first.text == "If NODE5 fails while NODE1 is down, no node restarts VM04."
     assert (first.rating, first.vms, second.rating, second.other) == (Rating.WARNING, (4,), Rating.IN_PROGRESS, 3)
+
+
+def test_run_that_would_go_on_to_stop_vms_says_so() -> None:
+    record = cluster_with(2, 2, 2, 2, 2)
+    tied = replace(record.vms[4], possible_owners=(NodeId(1), NodeId(4)))
+    record = replace(record, vms=(*record.vms[:1], replace(record.vms[1], state=VmState.OFF, assigned_bytes=0), tied))
+    forecast = planned(record, nodes=(0, 1), restart_seconds=600.0)
+    (finding,) = (one for one in of_kind(forecast, OTHER_FAILS) if NodeId(0) in one.nodes)
+    assert finding.ways_out[0].choices.also_fails == (0, 4)
+    assert finding.text.endswith("Cancel the run then, or it goes on and stops one VM that can't move.")
+    tried = planned(record, finding.ways_out[0].choices)
+    assert finding.ways_out[0].effect.endswith(f"The run is done at {tried.clock(tried.night.end_ns)}.")
 
 
 def test_lost_quorum_has_a_remedy_when_fewer_nodes_at_once_keep_it() -> None:
