@@ -13,6 +13,7 @@ import msgspec
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.settings import MaintenancePlan, PlanState
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.results.assessment import Rating
 from hvgui.cluster.results.maintenance_plan import (
@@ -39,7 +40,6 @@ from hvgui.lab.maintenance.can_lose import CanLoseWatcher
 from hvgui.lab.maintenance.choices import MAX_DAYS, window_of
 from hvgui.lab.maintenance.findings import MAX_OF_A_KIND, new_troubles
 from hvgui.lab.maintenance.night import AFTERMATH_NS, Rounds, Tried, begin_night, try_choices
-from hvgui.lab.maintenance.watching import Cause
 from hvgui.lab.what_if.trial import Pause, run_trial
 from hvgui.requests.checks.n_minus_1 import SpareCapacity, memory_doubt, offline_then
 from hvgui.requests.checks.pool_checks import volume_names
@@ -117,6 +117,14 @@ def risks_of(start: World, pause: Pause, *, choices: MaintenanceChoices) -> tupl
     if not begin_night(world, choices, sink):
         _follow_plan(world, sink, pause, look)
     return tuple(found)
+
+
+def _record_of(start: World, pause: Pause, *, choices: MaintenanceChoices) -> MaintenancePlan:
+    """The job that returns the record of a night when it has ended."""
+    world, sink = start.fork(), _Quiet()
+    if not begin_night(world, choices, sink):
+        _follow_plan(world, sink, pause)
+    return world.cluster.maintenance
 
 
 def _without_return(moment: World, nodes: tuple[NodeId, ...]) -> World:
@@ -274,20 +282,20 @@ def with_risks(cluster: Cluster, forecast: MaintenanceForecast) -> Rounds[Mainte
 def _with_rest_of_night(forecast: MaintenanceForecast, findings: Sequence[NightFinding]) -> Rounds[list[NightFinding]]:
     """Add how the run continues after the failure of another node. It takes a whole night, so only for the examples."""
     examples = [one for one in findings if one.kind is FindingKind.OTHER_NODE_FAILS and one.ways_out]
-    nights = yield [partial(try_choices, choices=one.ways_out[0].choices) for one in examples]
+    plans = yield [partial(_record_of, choices=one.ways_out[0].choices) for one in examples]
+    known = {vm for one in forecast.findings if one.kind is FindingKind.DOWNTIME for vm in one.vms}
 
-    def continued(finding: NightFinding, tried: Tried) -> NightFinding:
+    def continued(finding: NightFinding, plan: MaintenancePlan) -> NightFinding:
         way, text = finding.ways_out[0], finding.text
-        end = f"The run {'stops' if tried.night.stopped else 'is done'} at {forecast.clock(tried.night.end_ns)}."
-        known = {vm for one in forecast.findings if one.kind is FindingKind.DOWNTIME for vm in one.vms}
-        stuck = (one for one in tried.findings if one.subject.startswith(Cause.STAYS.value))
-        count = len({vm for one in stuck if one.kind is FindingKind.DOWNTIME for vm in one.vms} - known)
+        ends = "is done" if plan.state is PlanState.COMPLETED else "stops"
+        end = "The run doesn't end." if plan.ended_ns is None else f"The run {ends} at {forecast.clock(plan.ended_ns)}."
+        count = len({vm for turn in plan.turns for vm in turn.stopped} - known)
         if count and not finding.rating.is_trouble:
             vms = "one VM that can't" if count == 1 else f"{count:,} VMs that can't"
             text += f" Cancel the run then, or it goes on and stops {vms} move."
         return replace(finding, text=text, ways_out=(replace(way, effect=f"{way.effect} {end}"),))
 
-    changed = {one: continued(one, tried) for one, tried in zip(examples, nights, strict=True)}
+    changed = {one: continued(one, plan) for one, plan in zip(examples, plans, strict=True)}
     return [changed.get(one, one) for one in findings]
 
 
