@@ -38,6 +38,7 @@ from hvgui.lab.maintenance.choices import usual_order
 from hvgui.lab.maintenance.findings import new_troubles
 from hvgui.lab.maintenance.night import Rounds, Tried, try_choices, try_seed
 from hvgui.lab.maintenance.risks import can_lose_of
+from hvgui.requests.checks.maintenance_checks import FEWER_AT_ONCE, ONE_AT_A_TIME
 from hvgui.requests.checks.migration_checks import live_migration_limit
 
 NOTICEABLE_SECONDS, NOTICEABLE_SHARE = 120.0, 0.01
@@ -284,7 +285,8 @@ class _Judge:
         """Return the sentences on an idea that isn't offered."""
         night, saved = self._tried[idea.choices].night, self.saved(idea)
         if night.stopped:
-            return f"{idea.subject} doesn't work. {night.stopped}"
+            why = night.stopped.removesuffix(FEWER_AT_ONCE).removesuffix(ONE_AT_A_TIME)  # The plan already does.
+            return f"{idea.subject} doesn't work. {why.rstrip()}"
         if saved <= 0:
             return f"{idea.subject} {f'takes {self.saving(idea)} longer' if saved else 'saves no time'}."
         if objection := self.objection(idea):

@@ -20,6 +20,7 @@ from hvgui.requests.core.problems import Problem
 from hvgui.requests.core.request import node_name
 
 FEWER_AT_ONCE = "Update fewer nodes at once."
+ONE_AT_A_TIME = "Update one node at a time."
 
 
 def batch_names(cluster: Cluster, batch: Sequence[NodeId]) -> str:
@@ -34,10 +35,10 @@ def together_problems(cluster: Cluster, batch: Sequence[NodeId]) -> Iterator[Pro
     refusal = f"Can't update {batch_names(cluster, batch)} at once because"
     if offline := offline_without(cluster, batch):
         text = f"{refusal} {volume_names(cluster, offline)} would go offline."
-        yield Problem("batch-pool", text, "Update one node at a time.")
+        yield Problem("batch-pool", text, ONE_AT_A_TIME)
     elif cluster.has_pool or cluster.pool.exists:
         text = f"{refusal} Storage Spaces Direct only lets a node be drained while all of its volumes are healthy."
-        yield Problem("batch-pool", text, "Update one node at a time.")
+        yield Problem("batch-pool", text, ONE_AT_A_TIME)
     elif not any(one.takes_vms and one.id not in batch for one in cluster.nodes.values()):
         yield Problem("batch-no-other", f"{refusal} no other node can host their virtual machines.", FEWER_AT_ONCE)
 

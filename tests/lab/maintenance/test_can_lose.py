@@ -69,13 +69,18 @@ def test_tolerance_is_what_the_assessment_and_every_pair_say() -> None:
     [
         (evenly(3, 6), 0, "If NODE1 fails, the other nodes don't have enough memory."),
         (evenly(3, 1), 1, "Any one node can fail. If NODE1 and NODE2 fail, the cluster loses quorum."),
-        (evenly(5, 5), 1, "Any one node can fail. If NODE1 and NODE2 fail, the other nodes don't have enough memory."),
+        (evenly(6, 5), 1, "Any one node can fail. If NODE1 and NODE2 fail, the other nodes don't have enough memory."),
         (evenly(5, 4), 2, "Any two nodes can fail at once. More weren't checked."),
     ],
 )
 def test_tolerance_names_its_limit(record: ClusterRecord, nodes: int, why: str) -> None:
     found = tolerance(cluster_of(record))
     assert (found.nodes, found.why) == (nodes, why)
+
+
+@pytest.mark.parametrize(("resiliency", "nodes"), [(Resiliency.TWO_WAY, 1), (Resiliency.THREE_WAY, 2)])
+def test_pool_sets_the_limit_when_votes_and_memory_are_plenty(resiliency: Resiliency, nodes: int) -> None:
+    assert tolerance(cluster_of(pool_record(8, resiliency))).nodes == nodes
 
 
 def test_tolerance_is_unknown_when_memory_or_pool_are_assumed() -> None:
