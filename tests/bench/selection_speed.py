@@ -5,6 +5,8 @@ Each part does what a person does (choose all, open a menu, a dialog, the palett
 lets the lab play on. A line says the longest turn of the event loop and the share of its time that the main thread was
 at work, both in processor time of that thread: other programs don't show in it. No click is to hold the window for more
 than 50 ms. Parts: see `PARTS`.
+
+`python tests/bench/selection_speed.py bare` measures what Qt alone needs for the turn that shows a dialog.
 """
 
 from __future__ import annotations
@@ -13,14 +15,30 @@ import sys
 import time
 from collections.abc import Callable, Iterable
 from functools import partial
+from itertools import product
 
 from measuring import say
 from PySide6.QtCore import QObject, QPoint, Qt, QTimer
 from PySide6.QtGui import QDrag
-from PySide6.QtWidgets import QApplication, QDialog
+from PySide6.QtWidgets import (
+    QApplication,
+    QComboBox,
+    QDialog,
+    QFormLayout,
+    QMainWindow,
+    QSpinBox,
+    QTableWidget,
+    QTableWidgetItem,
+)
 from window_speed import Opened
 
 from hvgui.gui.model.objects import Kind, Ref, node_ref, tree_key, vm_ref
+from hvgui.gui.style.theme import Theme
+
+try:
+    from hvgui.gui.commands.opens import is_assembling
+except ImportError:  # Earlier versions build a dialog at once.
+    is_assembling = bool
 
 try:
     from hvgui.cluster.records.tasks import TaskKind
@@ -92,6 +110,8 @@ class Hands:
         self.turns.begin()
         act()
         self.turns.beat()
+        while is_assembling():
+            self.opened.wait(0.01)
         self.opened.wait(0.3)
         self.turns.beat()
         first = self.turns.longest
@@ -115,6 +135,8 @@ class Hands:
 
     def close_dialogs(self) -> None:
         """What is open goes."""
+        while is_assembling():
+            self.opened.wait(0.01)
         for one in self.window.findChildren(QDialog):
             if one.isVisible():
                 one.reject()
@@ -217,8 +239,7 @@ def migrate(hands: Hands) -> None:
             lambda chosen=vms: hands.window.services.ask_migration(chosen, TaskKind.LIVE_MIGRATION, None),
             15.0,
         )
-        while (dialog := hands.window.findChild(QDialog, "migrate dialog")) is None:
-            hands.opened.wait(0.01)
+        dialog = hands.window.findChild(QDialog, "migrate dialog")
         targets, last = dialog.page.form.targets, max(hands.panes.cluster_view.cluster.nodes)
         hands.does(f"another target, {len(vms)} VMs", partial(targets.target_chosen.emit, last), 8.0)
         if count == _CHOSEN:
@@ -263,8 +284,42 @@ def hold_seconds(
     return hands.holds
 
 
+def bare_seconds() -> list[float]:
+    """Return, for five dialogs, the turn in which Qt styles, lays out and paints one, and repaints the window below.
+
+    The widgets are Qt's own and exist already: 20 fields over a table of 30 rows, with the program's style sheet.
+    """
+    application = QApplication(sys.argv[:1])
+    application.setStyle("fusion")
+    Theme(application).apply("light")
+    window, table = QMainWindow(), QTableWidget(30, 12)
+    for row, column in product(range(30), range(12)):
+        table.setItem(row, column, QTableWidgetItem(f"VM{row:04} {column}"))
+    window.setCentralWidget(table)
+    window.resize(1240, 760)
+    window.show()
+    found = []
+    for _ in range(5):
+        dialog = QDialog(window)
+        form = QFormLayout(dialog)
+        for number in range(20):
+            form.addRow(f"Field {number}", QSpinBox() if number % 2 else QComboBox())
+        dialog.resize(960, 648)
+        application.processEvents()
+        began = time.thread_time()
+        dialog.show()
+        window.update()
+        application.processEvents()
+        found.append(time.thread_time() - began)
+        dialog.close()
+    return found
+
+
 def main() -> None:
     """See the top of the file."""
+    if sys.argv[1:] == ["bare"]:
+        say(f"bare Qt shows a dialog in {', '.join(f'{one * 1000:.0f}' for one in bare_seconds())} ms")
+        return
     holds = hold_seconds(sys.argv[1] if len(sys.argv) > 1 else "todays-maximum", sys.argv[2:] or PARTS, 1.0, say)
     longest = max(holds, key=holds.__getitem__)
     say(f"longest hold: {holds[longest] * 1000:.0f} ms ({longest})")

@@ -8,7 +8,7 @@ from typing import NamedTuple
 
 import shiboken6
 from PySide6.QtCore import QEvent, Qt
-from PySide6.QtGui import QHideEvent
+from PySide6.QtGui import QEnterEvent, QHideEvent
 from PySide6.QtWidgets import QFrame, QGridLayout, QLabel, QScrollArea, QSizePolicy, QVBoxLayout, QWidget
 
 from hvgui.cluster.cluster import Cluster
@@ -139,15 +139,22 @@ class SummaryTab(QScrollArea):
         return card
 
     def _value(self, caption: str, value: str, parent: QWidget) -> QLabel:
-        label = QLabel(parent)
+        label = _SelectableLabel(parent)
         label.setProperty("caption", caption)
         _show_value(label, value)
         label.setTextFormat(Qt.TextFormat.PlainText)
         label.setWordWrap(True)
-        label.setTextInteractionFlags(Qt.TextInteractionFlag.TextSelectableByMouse)
         label.setSizePolicy(QSizePolicy.Policy.Ignored, QSizePolicy.Policy.Preferred)
         self._values.append(label)
         return label
+
+
+class _SelectableLabel(QLabel):
+    """Becomes selectable when the pointer arrives, because that makes a label three times as slow to build."""
+
+    def enterEvent(self, event: QEnterEvent) -> None:
+        self.setTextInteractionFlags(Qt.TextInteractionFlag.TextSelectableByMouse)
+        super().enterEvent(event)
 
 
 def _show_value(label: QLabel, value: str) -> None:

@@ -57,7 +57,7 @@ _PRELOADED = (
 )
 _AFTER_START_MS = 250
 _QT_NAMES_PER_STEP = 30
-_PRELOAD_REST_MS = 25
+_PRELOAD_REST_MS = 5
 
 
 class QtApplication(QApplication):

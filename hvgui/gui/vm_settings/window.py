@@ -19,6 +19,7 @@ from hvgui.gui.model.bridge import why_refused
 from hvgui.gui.model.cluster_view import Refresh
 from hvgui.gui.model.scheduling import Slices
 from hvgui.gui.style.application_style import fit_on_screen
+from hvgui.gui.style.icons import icon
 from hvgui.gui.style.theme import set_tone
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.vm_settings.boot_pages import BootOrderPage, DvdPage, boot_order_line, dvd_line
@@ -394,6 +395,9 @@ def _settings(vms: tuple[VmId, ...], context: CommandContext, page: str) -> Step
         window = SettingsWindow(vms, context, None)
         page = page or "memory"
         yield window
+        for kind in window.kinds.values():
+            icon(kind.icon, "muted")  # It stays in the cache for the first paint.
+        yield None
         if page in window.kinds:
             yield from window.build_page(page)
     if page:

@@ -8,6 +8,7 @@ from __future__ import annotations
 import math
 from collections.abc import Collection, Iterator
 from functools import cached_property
+from operator import attrgetter
 
 import msgspec
 from msgspec.structs import replace
@@ -350,8 +351,14 @@ class DiskPlan:
         return key in self.cluster.detached_disks or key in self._attached_files
 
     @cached_property
-    def _attached_files(self) -> set[DiskKey]:
-        return {disk.key for vm in self.cluster.vms.values() for disk in _files_of(vm)}
+    def _attached_files(self) -> frozenset[DiskKey]:
+        # A dialog plans the same disks three times: for their problems, their picture and their PowerShell.
+        disks = list(map(attrgetter("disks", "snapshots"), self.cluster.vms.values()))
+        of, files = _LastFiles.found
+        if disks != of:
+            files = frozenset(disk.key for vm in self.cluster.vms.values() for disk in _files_of(vm))
+            _LastFiles.found = (disks, files)
+        return files
 
     def _space_problems(self) -> Iterator[Problem]:
         for (volume, lun), need in self._need.items():
@@ -401,6 +408,12 @@ def growth_ahead_bytes(cluster: Cluster, volume: VolumeId | None, lun: LunId | N
         if (disk.volume, disk.lun) == (volume, lun) and disk.kind in (DiskKind.DYNAMIC, DiskKind.DIFFERENCING)
     }
     return sum(growing.values())
+
+
+class _LastFiles:
+    """The disks and snapshots of all VMs, and their files. One value, because several threads plan disks."""
+
+    found: tuple[object, frozenset[DiskKey]] = (None, frozenset())
 
 
 def _files_of(vm: VirtualMachine) -> Iterator[VirtualDisk]:

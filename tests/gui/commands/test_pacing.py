@@ -6,8 +6,9 @@ from collections.abc import Iterator
 from itertools import count, pairwise
 
 import pytest
-from PySide6.QtCore import QObject, Qt
-from PySide6.QtWidgets import QApplication, QDialog, QWidget
+from PySide6.QtCore import QObject, QPointF, Qt
+from PySide6.QtGui import QEnterEvent
+from PySide6.QtWidgets import QApplication, QDialog, QLabel, QWidget
 from pytestqt.qtbot import QtBot
 
 from hvgui.cluster.values.ids import VmId
@@ -162,3 +163,10 @@ def test_deferred_call_gives_way_to_other_work_but_not_forever(
         call.timeout.emit()
     call.stop()
     assert calls == [1]
+
+
+def test_summary_is_built_without_selectable_labels_until_the_pointer_arrives(paced: MainWindow) -> None:
+    values = [one for one in paced.panes.details.tabs.currentWidget().findChildren(QLabel) if one.property("caption")]
+    selectable = Qt.TextInteractionFlag.TextSelectableByMouse
+    QApplication.sendEvent(values[0], QEnterEvent(QPointF(), QPointF(), QPointF()))
+    assert [one for one in values if one.textInteractionFlags() & selectable] == values[:1]

@@ -65,7 +65,7 @@ def proposed_limits(cluster: Cluster, vm: VirtualMachine, settings: MemorySettin
 class MemoryForm(FormPage):
     """Every value can be entered at any time. If one needs the VM off, the main button restarts it."""
 
-    def __init__(self, vm: VmId, context: CommandContext, bridge: Bridge) -> None:
+    def __init__(self, vm: VmId, context: CommandContext, bridge: Bridge, trial: SimulatedDemand) -> None:
         self._vm, self._context, self._bridge = vm, context, bridge
         self._applied = self._record.memory.settings
         self._shown: dict[str, Any] = {}
@@ -108,7 +108,7 @@ class MemoryForm(FormPage):
         super().__init__(
             title, "", "dynamic memory", (Explanation(self._state, role="", name="vm state"), *self._fields)
         )
-        self.trial = SimulatedDemand(vm, context, bridge)
+        self.trial = trial
         self._lay_out()
         self._fill(self._applied, every=True)
         self.recheck()
@@ -374,7 +374,9 @@ def open_dynamic_memory(vms: tuple[VmId, ...], context: CommandContext) -> Steps
     there = (one for one in context.parent.findChildren(DynamicMemoryDialog) if one.isVisible() and one.vm == vms[0])
     if (dialog := next(there, None)) is not None:
         return dialog
-    form = MemoryForm(vms[0], context, context.bridge)
+    trial = SimulatedDemand(vms[0], context, context.bridge)
+    yield trial
+    form = MemoryForm(vms[0], context, context.bridge, trial)
     yield form
     return DynamicMemoryDialog(vms[0], context, context.bridge, form)
 
