@@ -107,7 +107,7 @@ def with_shortcuts(cluster: Cluster, forecast: MaintenanceForecast) -> Rounds[Ma
     for one in (yield from judge.lucky(helpful)):
         helpful.remove(one)
         in_vain.append(f"{one.subject} saves {judge.saving(one)} in this run, but not in others.")
-    combinations = _combinations(forecast.choices, helpful)
+    combinations = _combinations(forecast.choices, sorted(helpful, key=judge.saved, reverse=True))
     yield from judge.simulate(combinations)
     for one in combinations:
         best = max((part for part in helpful if part.levers < one.levers), key=judge.saved)
@@ -212,7 +212,13 @@ def _of_repairs(cluster: Cluster, choices: MaintenanceChoices) -> Iterator[_Idea
 
 
 def _combinations(choices: MaintenanceChoices, helpful: Sequence[_Idea]) -> list[_Idea]:
-    """Return the helpful ideas together: those that work with any hardware and cost no safety, and all."""
+    """Return the helpful ideas together: those that work with any hardware and cost no safety, and all.
+
+    `helpful`: the one that saves most first.
+    """
+    # Several migrations at once fill the network, and then another transport may only limit them.
+    of_migrations = [one for one in helpful if one.levers & {_Lever.SIMULTANEOUS, _Lever.TRANSPORT}]
+    helpful = [one for one in helpful if not (_Lever.TRANSPORT in one.levers and one is not of_migrations[0])]
     staying = any(_Lever.STAY in one.levers for one in helpful)
     mild = [one for one in helpful if not one.levers & _DRASTIC and one.choices.transport is choices.transport]
     every = [one for one in helpful if not (staying and _Lever.REPAIR_MEANWHILE in one.levers)]
