@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.failover import AffinityKind, StartupSetting
@@ -111,12 +111,13 @@ def node_is(cluster: Cluster, node: NodeId, state: str) -> str:
     return f"Assert-Node {quoted(node_name(cluster, node))} {state}"
 
 
-def can_be_drained(cluster: Cluster, nodes: Sequence[NodeId], staying_bytes: int = 0) -> Iterator[str]:
+def can_be_drained(cluster: Cluster, node: NodeId, *more: NodeId, staying_bytes: int = 0) -> Iterator[str]:
     """Check that the other nodes are up and have memory for the VMs of these, which a failed drain may have paused.
 
     `staying_bytes` is the memory of the VMs that are stopped instead.
     """
-    names = quoted_list(node_name(cluster, node) for node in nodes)
+    nodes = (node, *more)
+    names = quoted_list(node_name(cluster, one) for one in nodes)
     others = quoted_list(one.name for one in cluster.nodes.values() if one.takes_vms and one.id not in nodes)
     yield f"Assert-Node {names} 'Up', 'Paused'"
     if others:

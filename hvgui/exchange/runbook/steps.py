@@ -295,7 +295,10 @@ def _drain_step(
     step = RunbookStep(
         f"{f'{verb} {vm_names(cluster, list(stops))} and drain' if stops else 'Drain'} {_named(cluster, nodes)}",
         unattended_commands(run),
-        (*checks.can_be_drained(cluster, nodes, staying_bytes), *checks.is_healthy(cluster, (*stopped, *stops))),
+        (
+            *checks.can_be_drained(cluster, *nodes, staying_bytes=staying_bytes),
+            *checks.is_healthy(cluster, (*stopped, *stops)),
+        ),
         (*_are_drained(cluster, nodes), *offline, still_online),
         60,
     )
