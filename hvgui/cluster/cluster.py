@@ -203,12 +203,25 @@ class Cluster:
 
     def put(self, record: Record) -> None:
         """Add a record, or replace the one with the same ID."""
-        kind, key = type(record), getattr(record, "id", None)
-        if isinstance(record, Task):
+        if type(record) is Task:
             self._put_task(record)
-        elif isinstance(record, VirtualMachine):
+            self._changed[Task, record.id] = record
+        elif type(record) is VirtualMachine:
             self._put_vm(record)
-        elif kind in _SETTINGS:
+            self._changed[VirtualMachine, record.id] = record
+        elif type(record) is Volume:
+            self.volumes[record.id] = self._changed[Volume, record.id] = record
+            self.last_volume_id = max(self.last_volume_id, record.id)
+        else:
+            self._put_rare(record)
+
+    def put_grown(self, vm: VirtualMachine) -> None:
+        """Replace a VM of which only disk files on volumes have grown. That changes no sum or index."""
+        self.vms[vm.id] = self._changed[VirtualMachine, vm.id] = vm
+
+    def _put_rare(self, record: Record) -> None:
+        kind, key = type(record), getattr(record, "id", None)
+        if kind in _SETTINGS:
             setattr(self, _SETTINGS[kind], record)
         else:
             if isinstance(record, (Link, StoragePath, DetachedDisk, VirtualSwitch)):
@@ -218,8 +231,6 @@ class Cluster:
             elif isinstance(record, Node):
                 self.last_node_id = max(self.last_node_id, record.id)
                 self.memory_changes += 1
-            elif isinstance(record, Volume):
-                self.last_volume_id = max(self.last_volume_id, record.id)
             if isinstance(record, (Node, Network, Link, San)):
                 self.remembered = {}
             getattr(self, _TABLES[kind])[key] = record
@@ -373,7 +384,7 @@ class Cluster:
         if task.source != task.target:
             self._coming_to[task.target] = self._coming_to.get(task.target, 0) + sign
         self._count_live_migration(task, sign)
-        for node in {task.source, task.target}:
+        for node in (task.source, task.target):
             on_node = self._tasks_on.setdefault(node, {})
             if sign > 0:
                 on_node[task.id] = None
@@ -407,6 +418,10 @@ class Cluster:
     def tasks_on(self, node: NodeId) -> tuple[Task, ...]:
         """Return the tasks from or to a node, waiting or running, oldest first."""
         return tuple(map(self.tasks.__getitem__, self._tasks_on.get(node, ())))
+
+    def task_ids_on(self, node: NodeId) -> tuple[TaskId, ...]:
+        """Return the IDs of `tasks_on`."""
+        return tuple(self._tasks_on.get(node, ()))
 
     def running_tasks_on(self, node: NodeId) -> tuple[Task, ...]:
         """Return the running tasks from or to a node."""
@@ -448,11 +463,10 @@ class Cluster:
     def free_bytes(self) -> dict[NodeId, int]:
         """Return the free memory of every node. This is faster than querying each node."""
         assigned, reserved, holding = self._assigned_on.get, self._reserved_on.get, self._holding_on.get
-        found: dict[NodeId, int] = {}
-        for one, node in self.nodes.items():
-            free = node.memory_for_vms_bytes - assigned(one, 0) - reserved(one, 0)
-            found[one] = free if node.processor.slat else free - SHADOW_BYTES_A_VM * holding(one, 0)
-        return found
+        return {
+            node: for_vms - assigned(node, 0) - reserved(node, 0) - (shadow and shadow * holding(node, 0))
+            for node, for_vms, shadow in _memory_of_nodes(self)
+        }
 
     def shadow_bytes_on(self, node: NodeId) -> int:
         """Return the memory that the hypervisor uses for shadow page tables if the processor has no SLAT."""
@@ -516,6 +530,13 @@ def remembered(calculate: Callable[[Cluster, *_Arguments], _Result]) -> Callable
         return result
 
     return look_up
+
+
+@remembered
+def _memory_of_nodes(cluster: Cluster) -> list[tuple[NodeId, int, int]]:
+    """Return each node with its memory for VMs, and its overhead for each of them."""
+    nodes = cluster.nodes.values()
+    return [(node.id, node.memory_for_vms_bytes, 0 if node.processor.slat else SHADOW_BYTES_A_VM) for node in nodes]
 
 
 class StorageIndex:
@@ -594,8 +615,10 @@ class StorageIndex:
 
 def _are_on_same_volumes(old: tuple[VirtualDisk, ...], new: tuple[VirtualDisk, ...]) -> bool:
     """Return whether all disks are still on the same volumes. Volumes track their own used space."""
-    volumes = [disk.volume for disk in old]
-    return None not in volumes and volumes == [disk.volume for disk in new]
+    for before, after in zip(old, new, strict=False):
+        if before.volume is None or before.volume != after.volume:
+            return False
+    return len(old) == len(new)
 
 
 def _homes(disks: Iterable[VirtualDisk]) -> dict[_Home, None]:

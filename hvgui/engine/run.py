@@ -109,17 +109,19 @@ def advance_to(world: World, until_ns: int, sink: Sink, should_stop: Callable[[]
         return False
     while True:
         end_ns, row = flows.next_end()
-        moment = heap[0][0] if heap and heap[0][0] < end_ns else end_ns
+        due_ns = heap[0][0] if heap else NEVER
+        moment = due_ns if due_ns < end_ns else end_ns
         if not flows.sharing.is_settled and (
-            moment > world.now_ns or (end_ns > moment and heap[0][1] >= Class.SETTLED)
+            moment > world.now_ns or (due_ns < end_ns and heap[0][1] >= Class.SETTLED)
         ):
             _settle(world)
             continue
         tick_ns = world.next_tick_ns
-        if min(moment, tick_ns) > until_ns:
+        if moment > until_ns and tick_ns > until_ns:
             break
         if tick_ns < moment:
-            latest = min(moment - 1, until_ns) // NANOSECONDS
+            # While tasks are in progress, every second is calculated.
+            latest = 0 if world.procedures else min(moment - 1, until_ns) // NANOSECONDS
             if latest > world.guests.tick + 1 and (every := _every_seconds(sink, should_stop)) != 1:
                 tick_ns = _pass_over(world, min(latest, world.next_multiple(every)) if every else latest) * NANOSECONDS
             _tick(world, tick_ns, sink)
@@ -197,7 +199,7 @@ _NEXT_DUE = (
 def _pass_over(world: World, latest: int) -> int:
     """Pass over the seconds in which nothing happens, and return the next one to calculate, `latest` at most."""
     following = world.guests.tick + 1
-    if world.procedures or world.news or _is_unsettled(world):
+    if world.news or _is_unsettled(world):
         return following
     for next_due in _NEXT_DUE:
         latest = next_due(world, latest)
@@ -249,7 +251,7 @@ Their consequences are processed once for all of them, because each would otherw
 
 def _is_one_of_many(heap: list[Item], moment: int, entry: AgendaEntry) -> bool:
     """Return whether the next entry is of the same kind and at the same moment."""
-    return bool(heap) and heap[0][0] == moment and isinstance(entry, _TOGETHER) and type(heap[0][3]) is type(entry)
+    return bool(heap) and heap[0][0] == moment and type(heap[0][3]) is type(entry) and isinstance(entry, _TOGETHER)
 
 
 def _finish_entry(world: World, sink: Sink, should_stop: Callable[[], bool] | None = None) -> bool:
@@ -291,7 +293,8 @@ def _finish_entry(world: World, sink: Sink, should_stop: Callable[[], bool] | No
         storage_io.share(world)
     if world.cluster.operations.running:
         operations.look(world)
-    _deliver(world, sink)
+    if world.news:
+        _deliver(world, sink)
     return True
 
 
@@ -303,8 +306,6 @@ def _is_unsettled(world: World) -> bool:
 
 
 def _deliver(world: World, sink: Sink) -> None:
-    if not world.news:
-        return
     news, world.news = world.news, []
     for one in news:
         if isinstance(one, Event):

@@ -109,6 +109,21 @@ def table_rows(size: str) -> dict[str, Row]:
             ],
             baseline=STORM_BASELINE,
         ),
+        "floor": Row(
+            [
+                Line(
+                    "The migrations alone, relative to rolling maintenance",
+                    ("maintenance_floor", *patched),
+                    per=(("rolling_maintenance", *patched), "value"),
+                ),
+                Line(
+                    "Checks, physics and records alone, relative to live migrations at once",
+                    ("storm_floor", *stormy, "compression"),
+                    per=(("storm", *stormy, "compression"), "value"),
+                ),
+            ],
+            baseline=None,
+        ),
         "site": Row(
             [
                 Line(f"A site fails, {cluster(*small_site)}", small_failure),
@@ -177,7 +192,7 @@ def measure_in_turns(
     row: Row, sources: Sequence[Path], turns: int, run: Callable[[Path, Job], Figures], at_once: int = 1
 ) -> list[Results]:
     """Return the results of each source. The order of the sources is reversed in every other turn."""
-    jobs = dict.fromkeys(line.job for line in row.lines)
+    jobs = dict.fromkeys([*(line.job for line in row.lines), *(line.per[0] for line in row.lines if line.per)])
     results: list[Results] = [{job: [] for job in jobs} for _ in sources]
     for turn in range(turns):
         for job in jobs:

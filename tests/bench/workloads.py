@@ -14,6 +14,9 @@ import json
 import sys
 import time
 from collections.abc import Callable, Iterator
+from contextlib import ExitStack
+from functools import partial
+from operator import attrgetter
 from pathlib import Path
 from typing import Any
 
@@ -36,6 +39,38 @@ def sample_hours(name: str, hours: float) -> Work:
 
 def rolling_maintenance(nodes: int, vms: int) -> Work:
     """Drain, restart and resume every node. VMs don't fail back, because earlier commits can't do that."""
+    return _maintenance(nodes, vms)[1]
+
+
+def maintenance_floor(nodes: int, vms: int) -> Work:
+    """Ask for the migrations of `rolling_maintenance` at the same times, without drains, restarts or balancing."""
+    from hvgui.cluster.records.balancing import BalancerMode
+    from hvgui.requests.balancing.load_balancing import SetAutoBalancer
+    from hvgui.requests.migration.live_migration import LiveMigrate
+    from hvgui.requests.migration.quick_migration import QuickMigrate
+
+    whole, maintain = _maintenance(nodes, vms)
+    maintain()
+    run = _Run(_generated(nodes, vms))
+    run.ask(SetAutoBalancer(BalancerMode.OFF))
+
+    def pass_until(time_ns: int) -> None:
+        while (step_ns := run.world.next_multiple(10) * _SECOND_NS) < time_ns:
+            run.advance_to(step_ns)
+        run.advance_to(time_ns)
+
+    def work() -> None:
+        for task in sorted(whole.recorder.tasks, key=lambda task: task.id):
+            pass_until(task.asked_ns)
+            is_live = task.kind.name == "LIVE_MIGRATION"
+            run.ask(LiveMigrate(task.vm, task.target, queue=True) if is_live else QuickMigrate(task.vm, task.target))
+        pass_until(whole.world.now_ns)
+        assert [task.state for task in run.recorder.tasks] == [task.state for task in whole.recorder.tasks]
+
+    return work
+
+
+def _maintenance(nodes: int, vms: int) -> tuple[_Run, Work]:
     from hvgui.requests.maintenance import PatchNodes
 
     request = PatchNodes(failback=False) if "failback" in PatchNodes.__struct_fields__ else PatchNodes()
@@ -48,7 +83,7 @@ def rolling_maintenance(nodes: int, vms: int) -> Work:
         assert count >= vms // 2, f"only {count} VMs were migrated"
         return {"count": count, "note": f"{count:,} migrations"}
 
-    return work
+    return run, work
 
 
 def storm(nodes: int, vms: int, transport: str) -> Work:
@@ -56,6 +91,60 @@ def storm(nodes: int, vms: int, transport: str) -> Work:
 
     VMs have 1 to 32 GB and write 13 MB/s, and links have 10 Gbit/s. Early commits have only one transport.
     """
+    return _storm(nodes, vms, transport)[1]
+
+
+def storm_floor(nodes: int, vms: int, transport: str) -> Work:
+    """Repeat only the calls of `storm` that check a request, calculate physics or store a record.
+
+    Their arguments are ready, so the steps of the migrations, the agenda, events and texts are left out.
+    """
+    from unittest import mock
+
+    from hvgui.cluster.cluster import Cluster
+    from hvgui.engine.physics import precopy
+    from hvgui.engine.physics.bandwidth import Sharing
+    from hvgui.engine.state.flows import Flows
+    from hvgui.engine.state.guests import Guests
+    from hvgui.requests.migration.live_migration import LiveMigrate
+
+    kept = {
+        LiveMigrate: ("check",),
+        Flows: ("open", "carry", "park", "close", "settle", "next_end"),
+        Sharing: ("set_cap",),
+        precopy: ("begin", "advance", "end_flow"),
+        Guests: ("reach", "follow_motion", "set_burden", "idle_processors", "work_seconds"),
+        Cluster: ("put", "end_task"),
+    }
+    run, migrate = _storm(nodes, vms, transport)
+    copy = run.world.fork()
+    parts = attrgetter("cluster", "guests", "flows", "flows.sharing")
+    copies = dict(zip(map(id, parts(run.world)), parts(copy), strict=True))
+    calls = []
+
+    def noting(function: Callable[..., Any]) -> Callable[..., Any]:
+        def note(*values: Any, **named: Any) -> Any:
+            calls.append(partial(function, *(copies.get(id(one), one) for one in values), **named))
+            return function(*values, **named)
+
+        return note
+
+    with ExitStack() as patches:
+        for owner, names in kept.items():
+            for name in names:
+                patches.enter_context(mock.patch.object(owner, name, noting(getattr(owner, name))))
+        migrate()
+
+    def work() -> None:
+        for call in calls:
+            call()
+        assert copy.cluster.vms == run.world.cluster.vms
+        assert copy.flows.since_ns == run.world.flows.since_ns
+
+    return work
+
+
+def _storm(nodes: int, vms: int, transport: str) -> tuple[_Run, Work]:
     from hvgui.cluster import profiles
     from hvgui.cluster.cluster import ClusterRecord
     from hvgui.cluster.networks import Link, Network
@@ -94,7 +183,7 @@ def storm(nodes: int, vms: int, transport: str) -> Work:
         run.finish()
         assert all(run.world.cluster.vms[vm].owner == target for _, vm, target in starts), "a migration failed"
 
-    return work
+    return run, work
 
 
 def site_failure(nodes: int, vms: int) -> Work:
@@ -205,7 +294,18 @@ def clicks(source: Path, name: str, *parts: str) -> Figures:
 
 ENGINE_WORKLOADS = {
     one.__name__: one
-    for one in (sample_hours, rolling_maintenance, storm, site_failure, repair, what_if, validation, copies)
+    for one in (
+        sample_hours,
+        rolling_maintenance,
+        maintenance_floor,
+        storm,
+        storm_floor,
+        site_failure,
+        repair,
+        what_if,
+        validation,
+        copies,
+    )
 }
 """Each builds its lab, which isn't measured, and returns the work."""
 WINDOW_WORKLOADS = {one.__name__: one for one in (start, clicks)}

@@ -41,7 +41,7 @@ class TaskKind(enum.Enum):
     @property
     def is_migration(self) -> bool:
         """Return whether the task moves the VM to another owner."""
-        return self in (TaskKind.LIVE_MIGRATION, TaskKind.QUICK_MIGRATION, TaskKind.MOVE)
+        return self is TaskKind.LIVE_MIGRATION or self is TaskKind.QUICK_MIGRATION or self is TaskKind.MOVE
 
 
 class TaskState(enum.Enum):

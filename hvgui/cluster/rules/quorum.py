@@ -48,6 +48,7 @@ def model_of(cluster: Cluster) -> QuorumModel:
 
 
 @remembered
+@remembered
 def members(cluster: Cluster) -> tuple[NodeId, ...]:
     """Return the nodes that belong to the cluster, up or down."""
     return tuple(node.id for node in cluster.nodes.values() if node.is_member)
@@ -63,7 +64,8 @@ def witness_lun(cluster: Cluster) -> LunId | None:
     chosen = cluster.quorum.witness_lun
     if chosen is not None and chosen in cluster.luns:
         return chosen
-    return next((lun.id for lun in cluster.luns.values() if lun.use is LunUse.WITNESS), None)
+    witness = LunUse.WITNESS
+    return next((lun.id for lun in cluster.luns.values() if lun.use is witness), None)
 
 
 def reaches_witness(cluster: Cluster, node: NodeId) -> bool:
@@ -349,7 +351,12 @@ def sans_of(cluster: Cluster, vm: VirtualMachine) -> tuple[San, ...]:
 
 def storage_site(cluster: Cluster, vm: VirtualMachine) -> str:
     """Return the site of a VM's storage; empty: it is in none, or in all of them."""
-    return next((san.site for san in sans_of(cluster, vm) if san.site), "")
+    return next((san.site for san in sans_of(cluster, vm) if san.site), "") if _has_storage_sites(cluster) else ""
+
+
+@remembered
+def _has_storage_sites(cluster: Cluster) -> bool:
+    return any(san.site for san in cluster.sans.values())
 
 
 def fault_domains(cluster: Cluster) -> dict[NodeId, _Domain]:

@@ -124,13 +124,18 @@ def is_working(cluster: Cluster, node: NodeId) -> bool:
     return record is not None and record.is_up
 
 
+def is_out_of_service(volume: Volume) -> bool:
+    """Return whether a volume was taken offline or is in maintenance mode."""
+    return volume.state is VolumeState.MAINTENANCE or volume.state is VolumeState.OFFLINE
+
+
 def volume_access(cluster: Cluster, node: NodeId, volume: Volume) -> Access:
     """Return how a node can access a Cluster Shared Volume or an SMB 3 share. The table at the top has all cases."""
     if volume.share:
         record = cluster.nodes.get(node)
         reaches = record is not None and record.has_power and reaches_lun(cluster, node, cluster.luns[volume.lun])
         return Access.DIRECT if reaches and volume.state is VolumeState.DIRECT else Access.NONE
-    if volume.state in (VolumeState.MAINTENANCE, VolumeState.OFFLINE) or not is_working(cluster, node):
+    if is_out_of_service(volume) or not is_working(cluster, node):
         return Access.NONE
     lun = cluster.luns[volume.lun]
     coordinator = volume.coordinator
@@ -192,7 +197,7 @@ def is_unmonitored(cluster: Cluster, vm: VirtualMachine) -> bool:
 
 def volume_state(cluster: Cluster, volume: Volume) -> VolumeState:
     """Return the state of a volume to show: the configured one, or the worst access that any node has."""
-    if volume.state in (VolumeState.MAINTENANCE, VolumeState.OFFLINE):
+    if is_out_of_service(volume):
         return volume.state
     if _all_reach(cluster, volume):
         return VolumeState.DIRECT

@@ -8,6 +8,7 @@ the last place of the true value.
 from __future__ import annotations
 
 import math
+from functools import lru_cache
 from typing import TYPE_CHECKING, TypeVar
 
 if TYPE_CHECKING:  # The start page needs this module, and is painted before numpy is loaded.
@@ -42,14 +43,17 @@ def cos_of_turns(turns: _Values) -> _Values:
     return angle * _polynomial(_SINE, angle * angle)
 
 
+@lru_cache(maxsize=16, typed=True)  # Each pass of a live migration asks for its values twice.
 def expm1(x: float) -> float:
     """Return exp(x) - 1 for x up to 700."""
     if x < _SATURATED:
         return -1.0
     doublings = round(x / _LN2)
     rest = x - doublings * _LN2_HIGH - doublings * _LN2_LOW
-    scale = math.ldexp(1.0, doublings)
-    return scale * (rest * _polynomial(_EXPM1, rest)) + (scale - 1.0)
+    scale, total = math.ldexp(1.0, doublings), 0.0
+    for coefficient in _EXPM1:
+        total = total * rest + coefficient
+    return scale * (rest * total) + (scale - 1.0)
 
 
 def expm1_each(values: _Values) -> _Values:

@@ -9,6 +9,7 @@ Windows and common usage: KB, MB, GB and TB are read as powers of 1024, as KiB .
 from __future__ import annotations
 
 import re
+from bisect import bisect_right
 
 KIB = 1024
 MIB = 1024**2
@@ -86,14 +87,14 @@ def parse_duration(text: str | float) -> float:
     return number * factor
 
 
+_BYTE_UNITS = [(unit, float(1 << 10 * power)) for power, unit in enumerate(("B", "KB", "MB", "GB", "TB", "PB"))]
+_NEXT_UNIT_FROM = [999.5 * unit_bytes for _, unit_bytes in _BYTE_UNITS[:-1]]
+
+
 def format_bytes(size_bytes: float) -> str:
     """Format a size with three significant figures: `4 GB`, `1.46 GB`, `512 MB`."""
-    value = float(size_bytes)
-    for unit in ("B", "KB", "MB", "GB", "TB", "PB"):
-        if -999.5 < value < 999.5 or unit == "PB":
-            return f"{_three_figures(value)} {unit}"
-        value /= 1024
-    raise AssertionError("unreachable")
+    unit, unit_bytes = _BYTE_UNITS[bisect_right(_NEXT_UNIT_FROM, abs(size_bytes))]
+    return f"{_three_figures(float(size_bytes) / unit_bytes)} {unit}"
 
 
 def format_rate(bytes_per_second: float) -> str:

@@ -124,13 +124,13 @@ class NMinus1Capacity:
             crowd[[step.source, step.target]] += (-1, 1)
         for vm in sorted((*lost, *self._stuck(node)), key=lambda one: (-one.priority, one.vm)):
             fits = (left >= vm.memory_bytes) & self._may_start[vm.vm_class]
-            if not fits.any():
+            if not np.count_nonzero(fits):
                 return False
             row = rows.get(vm.vm)
             if row is not None:
                 fits = self._kept_apart(row, fits, went)
-            wanted = next((one for one in vm.preferred if fits[one]), None)
-            chosen = int(np.argmin(np.where(fits, crowd, _NOBODY))) if wanted is None else wanted
+            wanted = next((one for one in vm.preferred if fits[one]), None) if vm.preferred else None
+            chosen = int(np.where(fits, crowd, _NOBODY).argmin()) if wanted is None else wanted
             # The cluster doesn't notice a partition, or the loss of a network that isn't protected.
             if of.no_network is not None and of.no_network[vm.vm_class, chosen]:
                 return False

@@ -204,7 +204,7 @@ class Timing:
     def usual_seconds(self) -> Column:
         """Return by VM the duration of a single migration on the fastest network from its node."""
         of, vms = self._of, self._vms
-        guests = guests_of([vm.memory for vm in vms], [vm.memory_bytes for vm in vms], self._timings)
+        guests = guests_of([vm.memory for vm in vms], of.memory_bytes.astype(np.int64).tolist(), self._timings)
         best = of.rate.max(axis=2) if of.rate.size else np.zeros((1, of.nodes))
         line = best[of.network, of.owner] if vms else np.zeros(0)
         return predicted(guests, self._cluster.profile.pass_rule, self._timings, line, of.handover_seconds).seconds

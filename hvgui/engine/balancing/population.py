@@ -8,7 +8,7 @@ VMs with the same requirements (owners, processor, disks) form a class, which is
 
 from __future__ import annotations
 
-from collections import Counter
+from operator import attrgetter
 
 import msgspec
 import numpy as np
@@ -136,7 +136,8 @@ def population(
     that must not move."""
     nodes = [node for node in cluster.nodes.values() if node.is_up]
     row_of = {node.id: row for row, node in enumerate(nodes)}
-    movable, stays = _parted(cluster, row_of, absent)
+    on_luns = {vm for lun in cluster.luns for vm in cluster.vms_on_lun(lun)}
+    movable, stays = _parted(cluster, row_of, absent, on_luns)
     reach = Reach(cluster, nodes, emptied)
     use, held = _uses(movable, loads), _Held(cluster, nodes, row_of)
     scale = scales(cluster, nodes)
@@ -147,7 +148,8 @@ def population(
         fixed[:, row_of[vm.owner]] += _use_of(vm, loads) * scale[:, row_of[vm.owner]]
     owner = np.array([row_of[vm.owner] for vm in movable], dtype=np.int64)
     held.free_vcpus -= np.bincount(owner, weights=use[BalancedColumns.VCPUS], minlength=len(nodes))
-    held.free_places -= np.bincount(owner, minlength=len(nodes))
+    counts = np.bincount(owner, minlength=len(nodes))
+    held.free_places -= counts
     held.expect()
     fixed[BalancedColumns.MEMORY] += held.reserved_bytes * scale[BalancedColumns.MEMORY]
     classes = [reach.class_of(vm) for vm in movable]
@@ -177,19 +179,19 @@ def population(
         rate=reach.rates(),
         apart=apart,
         apart_from_fixed=apart_from_fixed,
-        handover_seconds=_handovers(cluster, movable, reach),
+        handover_seconds=_handovers(cluster, movable, reach, on_luns),
         priority={row: int(vm.priority) for row, vm in enumerate(movable) if vm.priority is not medium},
         preferred={row: _rows_of(vm, row_of) for row, vm in enumerate(movable) if vm.preferred_owners},
         bound=bound,
         may_start=reach.may_start(),
-        others=_others(cluster, movable, nodes),
+        others=np.array([cluster.vm_count_on(node.id) for node in nodes], dtype=np.int64) - counts,
         no_network=reach.no_network(),
     )
 
 
-def _handovers(cluster: Cluster, movable: list[VirtualMachine], reach: Reach) -> Column:
+def _handovers(cluster: Cluster, movable: list[VirtualMachine], reach: Reach, on_luns: set[VmId]) -> Column:
     timings = migration_timings(cluster)
-    own = np.array([reach.owns_lun(vm) for vm in movable], dtype=np.float64)
+    own = np.array([vm.id in on_luns and reach.owns_lun(vm) for vm in movable], dtype=np.float64)
     return timings.storage_handover_seconds + timings.lun_move_seconds * own
 
 
@@ -206,22 +208,18 @@ def _bound(stays: list[VirtualMachine], reach: Reach, row_of: dict[NodeId, int])
     return tuple(tuple(vms) for vms in found)
 
 
-def _others(cluster: Cluster, movable: list[VirtualMachine], nodes: list[Node]) -> Rows:
-    moving = Counter(vm.owner for vm in movable)
-    return np.array([len(cluster.vms_on(node.id)) - moving[node.id] for node in nodes], dtype=np.int64)
-
-
 def _parted(
-    cluster: Cluster, row_of: dict[NodeId, int], absent: frozenset[VmId]
+    cluster: Cluster, row_of: dict[NodeId, int], absent: frozenset[VmId], on_luns: set[VmId]
 ) -> tuple[list[VirtualMachine], list[VirtualMachine]]:
     """Return the VMs that can be live migrated, and the others that use memory on a running node."""
     movable: list[VirtualMachine] = []
     stays: list[VirtualMachine] = []
+    running = VmState.RUNNING
     for vm in cluster.vms.values():
-        if vm.owner in row_of and vm.state.holds_memory:
-            goes = vm.state is VmState.RUNNING and vm.task is None and vm.highly_available and vm.id not in absent
-            goes = goes and not is_held(cluster, vm)
-            (movable if goes and not neighbours(cluster, vm) else stays).append(vm)
+        if vm.owner in row_of and (vm.state is running or vm.state.holds_memory):
+            goes = vm.state is running and vm.task is None and vm.highly_available and vm.id not in absent
+            goes = goes and not is_held(cluster, vm) and not (vm.id in on_luns and neighbours(cluster, vm))
+            (movable if goes else stays).append(vm)
     return movable, stays
 
 
@@ -310,7 +308,7 @@ def _kept_apart(
     members: dict[str, list[int]] = {}
     places: dict[str, set[int]] = {}
     classes = rules.classes_apart()
-    if not classes and not any(vm.anti_affinity for vm in movable):
+    if not classes and not any(map(attrgetter("anti_affinity"), movable)):
         return {}, {}
     of = {vm.id: (*vm.anti_affinity, *classes.get(vm.id, ())) for vm in (*movable, *stays)}
     for row, vm in enumerate(movable):
@@ -356,12 +354,12 @@ class Reach:
         homes = _homes(vm)
         seen = binding_features(self._cluster, vm)
         vendor = vm.booted_vendor or self._cluster.nodes[vm.owner].processor.vendor
-        wanted = self._wanted(vm)
+        wanted = self._wanted(vm) if vm.preferred_owners or self._has_sites else None
         switches = self._switches(vm)
         version = version_of(self._cluster, vm) if self._is_mixed else 0.0
-        ruled = self._in_domains(vm)
+        ruled = self._in_domains(vm) if self._cluster.affinity.rules else None
         vcpus = vm.vcpus if vm.vcpus > self._fewest_processors else 0
-        cut, avoided, offline = cuts = self._cut_off(vm)
+        cut, avoided, offline = cuts = self._cut_off(vm) if self._outages.nodes else ((), (), ())
         claims = (vm.possible_owners, wanted, vendor, seen, homes, switches, version, ruled, vm.devices, vcpus, cuts)
         number = self._classes.get(claims)
         if number is None:
@@ -392,8 +390,6 @@ class Reach:
     def _cut_off(self, vm: VirtualMachine) -> tuple[tuple[NodeId, ...], ...]:
         """Return the nodes on which the VM lacks a network: those that refuse its live migration, those that a failover
         avoids, and all of them."""
-        if not self._outages.nodes:
-            return (), (), ()
         offline = tuple(node for node in self._outages.nodes if self._outages.network(vm, node))
         avoided = tuple(node for node in offline if lost_networks(self._cluster, vm, node))
         return tuple(node for node in avoided if loses_networks(self._cluster, vm, node)), avoided, offline
@@ -401,23 +397,25 @@ class Reach:
     def _in_domains(self, vm: VirtualMachine) -> tuple[NodeId, ...] | None:
         """Return the nodes on which the VM breaks no rule about fault domains or volumes. None: there is no such rule
         for it."""
-        rules = self._cluster.affinity.naming(vm.id)
-        if not rules or not any(rule.kind.is_by_domain or rule.volumes for rule in rules):
+        if not any(rule.kind.is_by_domain or rule.volumes for rule in self._cluster.affinity.naming(vm.id)):
             return None
         nodes = (node.id for node in self._nodes)
         return tuple(node for node in nodes if affinity_conflict(self._cluster, vm, node, alone=True) is None)
 
     def _switches(self, vm: VirtualMachine) -> tuple[tuple[str, NetworkId | None], ...]:
         """Return the virtual switches that the VM uses, if not all nodes have them."""
-        found = [(one.switch or "", one.network) for one in vm.adapters if self._switches_differ or one.switch]
-        return tuple(dict.fromkeys(found) if len(found) > 1 else found)
+        found: dict[tuple[str, NetworkId | None], None] = {}
+        for one in vm.adapters:
+            if self._switches_differ or one.switch:
+                found[one.switch or "", one.network] = None
+        return tuple(found)
 
     def _wanted(self, vm: VirtualMachine) -> tuple[NodeId, ...] | None:
         """Return the nodes to which load balancing may move the VM. None: any. A VM with failback only moves to a
         preferred owner, and one in the site of its storage stays there."""
-        order = vm.preferred_owners
-        if not (order or self._has_sites) or vm.owner in self._emptied or not self._cluster.nodes[vm.owner].takes_vms:
+        if vm.owner in self._emptied or not self._cluster.nodes[vm.owner].takes_vms:
             return None
+        order = vm.preferred_owners
         if vm.failover.failback is not Failback.PREVENT and vm.owner in order:
             return order[: order.index(vm.owner) + 1]
         site = storage_site(self._cluster, vm) if self._has_sites else ""

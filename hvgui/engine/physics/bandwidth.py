@@ -15,7 +15,7 @@ freezing every locally minimal link in each pass (`progressive_filling`).
 
 from __future__ import annotations
 
-import heapq
+from heapq import heapify, heappop, heappush
 from math import inf
 
 import numpy as np
@@ -35,7 +35,18 @@ _NOBODY: dict[int, int] = {}
 class Sharing:
     """Links and flows by number. A flow uses one or two links, and may have a maximum speed."""
 
-    __slots__ = ("_changed", "_moved", "_spare", "capacities", "caps", "levels", "links_of", "members", "rates")
+    __slots__ = (
+        "_changed",
+        "_moved",
+        "_spare",
+        "capacities",
+        "caps",
+        "is_settled",
+        "levels",
+        "links_of",
+        "members",
+        "rates",
+    )
 
     def __init__(self, capacities: list[float]) -> None:
         self.capacities = capacities
@@ -49,6 +60,8 @@ class Sharing:
         self.links_of: dict[int, FlowLinks] = {}
         self.caps: dict[int, float] = {}
         self.rates: dict[int, float] = {}
+        self.is_settled = True
+        """Whether all speeds are up to date."""
         self._changed: dict[int, None] = {}
         self._moved: dict[int, None] = {}
         self._spare: dict[int, float] = {}
@@ -61,7 +74,7 @@ class Sharing:
         copy.members = {link: flows.copy() for link, flows in self.members.items()}
         copy.links_of, copy.caps, copy.rates = self.links_of.copy(), self.caps.copy(), self.rates.copy()
         copy._changed, copy._moved = self._changed.copy(), self._moved.copy()
-        copy._spare = {}
+        copy._spare, copy.is_settled = {}, self.is_settled
         return copy
 
     @property
@@ -73,11 +86,7 @@ class Sharing:
         """Load the saved state of open flows."""
         self.levels, self.rates, self._spare = levels, rates, {}
         self._changed, self._moved = dict.fromkeys(unsettled[0]), dict.fromkeys(unsettled[1])
-
-    @property
-    def is_settled(self) -> bool:
-        """Return whether all speeds are up to date."""
-        return not self._changed and not self._moved
+        self.is_settled = not any(unsettled)
 
     def renumber(self, places: list[int | None], capacities: list[float]) -> None:
         """Change the links when servers are added or removed. `places[i]` is the new number of link i, or None.
@@ -95,6 +104,7 @@ class Sharing:
         }
         self.links_of = {flow: tuple(moved[link] for link in links) for flow, links in self.links_of.items()}
         self._changed, self._spare = {moved[link]: None for link in self._changed if link in moved}, {}
+        self.is_settled = not any(self.unsettled)
 
     # Changing
 
@@ -104,7 +114,7 @@ class Sharing:
         for link in links:
             self.members.setdefault(link, {})[flow] = self._other(links, link)
             self._changed[link] = None
-        self._moved[flow] = None
+        self._moved[flow], self.is_settled = None, False
 
     def close(self, flow: int) -> None:
         """End a flow."""
@@ -117,13 +127,14 @@ class Sharing:
             self._changed[link] = None
         del self.caps[flow], self.rates[flow]
         self._moved.pop(flow, None)
+        self.is_settled = False
 
     def set_cap(self, flow: int, cap: float) -> None:
         """Change the maximum speed of a flow."""
         if self.caps[flow] == cap:
             return
         self.caps[flow] = cap
-        self._moved[flow] = None
+        self._moved[flow], self.is_settled = None, False
         for link in self.links_of[flow]:
             self._changed[link] = None
 
@@ -131,7 +142,7 @@ class Sharing:
         """Change the speed of a link."""
         if self.capacities[link] != capacity:
             self.capacities[link] = capacity
-            self._changed[link] = None
+            self._changed[link], self.is_settled = None, False
 
     def _other(self, links: FlowLinks, link: int) -> int:
         """Return the second link of a flow, or a placeholder."""
@@ -143,33 +154,35 @@ class Sharing:
 
     def settle(self) -> dict[int, float]:
         """Update all speeds, and return the flows whose speed has changed."""
-        if len(self._changed) >= _AFRESH_FROM_LINKS or not self._ripple():
+        granted = dict.fromkeys(self._moved, 0.0)
+        if len(self._changed) >= _AFRESH_FROM_LINKS or not self._ripple(granted):
+            self._moved = dict.fromkeys(granted)
             self._solve_afresh()
-        levels, caps, rates, links_of = self.levels, self.caps, self.rates, self.links_of
-        changed: dict[int, float] = {}
+        levels, rates = self.levels, self.rates
         for flow in self._moved:
-            links, rate = links_of[flow], caps[flow]
-            one, other = levels[links[0]], levels[links[-1]]
-            level = one if one < other else other
-            rate = level if level < rate else rate
-            if rate != rates[flow]:
-                rates[flow] = changed[flow] = rate
-        self._changed, self._moved = {}, {}
+            links = self.links_of[flow]
+            granted[flow] = min(self.caps[flow], levels[links[0]], levels[links[-1]])
+        changed = {flow: rate for flow, rate in granted.items() if rate != rates[flow]}
+        rates.update(changed)
+        self._changed, self._moved, self.is_settled = {}, {}, True
         return changed
 
-    def _ripple(self) -> bool:
-        """Update only the flows that a change affects. Returns False if a full recalculation is faster."""
-        levels, members, caps, moved, spare = self.levels, self.members, self.caps, self._moved, self._spare
+    def _ripple(self, granted: dict[int, float]) -> bool:
+        """Update only the links that a change affects, and enter the new speeds of their flows.
+
+        Returns False if a full recalculation is faster.
+        """
+        levels, members, caps, spare = self.levels, self.members, self.caps, self._spare
         waiting = [(levels[link], link) for link in self._changed]
-        heapq.heapify(waiting)
+        heapify(waiting)
         # The dummy link counts as queued, so that it's never poured.
         queued = {*self._changed, len(self.capacities)}
         patience = 200 + 20 * len(members)
         while waiting:
-            link = heapq.heappop(waiting)[1]
+            old, link = heappop(waiting)
             queued.discard(link)
             flows = members.get(link, _NOBODY)
-            old, new = levels[link], self._poured(link, flows)
+            new = self._poured(link, flows)
             if new == old or (old < inf and abs(new - old) <= SAME * old):
                 continue
             patience -= 1
@@ -178,22 +191,22 @@ class Sharing:
             levels[link] = new
             least = old if old < new else new
             for flow, other in flows.items():
-                level, cap = levels[other], caps[flow]
                 # Flows with a lower limit elsewhere never reach this link's level, before or after the change.
-                if level <= least or cap <= least:
+                if (level := levels[other]) <= least or (cap := caps[flow]) <= least:
                     continue
-                moved[flow] = None
+                rate = new if new < cap else cap
+                granted[flow] = level if level < rate else rate
                 if other in queued:
                     continue
                 if level == inf:
                     # A link that isn't full stays so if its flow gets slower, or gains less than the link has left.
                     if new < old:
                         continue
-                    spare[other] = left = spare.get(other, 0.0) - ((new if new < cap else cap) - old)
+                    spare[other] = left = spare.get(other, 0.0) - (rate - old)
                     if left > 0.0:
                         continue
                 queued.add(other)
-                heapq.heappush(waiting, (level, other))
+                heappush(waiting, (level, other))
         return True
 
     def _poured(self, link: int, flows: dict[int, int]) -> float:

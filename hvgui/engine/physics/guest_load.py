@@ -45,12 +45,12 @@ class Use(enum.Enum):
     @property
     def noise(self) -> RandomStream:
         """Return the source of small random changes."""
-        return self.value[0]
+        return self._value_[0]
 
     @property
     def burst(self) -> RandomStream:
         """Return the source that decides when bursts happen."""
-        return self.value[1]
+        return self._value_[1]
 
 
 class Curves:
@@ -208,6 +208,19 @@ def share_processors(
         rows = np.flatnonzero(owner == node)
         given[row, rows] = _claimed(wanted[row, rows], claims.weight[rows], claims.reserve[rows], capacities[node])
     return given
+
+
+def share_one_second(
+    wanted: NDArray[np.float64], owner: NDArray[np.int64], capacities: NDArray[np.float64], claims: Claims | None
+) -> NDArray[np.float64]:
+    """Return the result of `share_processors` for a single row, with far fewer calls of numpy."""
+    totals = np.bincount(owner, wanted, len(capacities))
+    if True not in (totals > capacities).tolist():
+        return wanted  # nearly always
+    if claims is None:
+        return wanted * (capacities / np.maximum(totals, capacities))[owner]
+    shared: NDArray[np.float64] = share_processors(wanted[np.newaxis], owner, capacities, claims)[0]
+    return shared
 
 
 def _claimed(

@@ -263,6 +263,8 @@ def advance(state: Precopy, work_seconds: float) -> Precopy:
 
 def end_flow(state: Precopy, bandwidth_bytes_per_second: float) -> Step:
     """Continue after `state.flow_bytes` were sent: with the same pass, the next one, or by pausing the guest."""
+    if state.course.rule.stop is StopRule.HYPER_V:  # Each pass sends its whole set.
+        return _gather(state, (), state.planned_bytes, bandwidth_bytes_per_second)
     planned = _plan(state.course, state.walk, bandwidth_bytes_per_second, state.planned_bytes)
     more = planned - state.planned_bytes
     if more > 0.0:
@@ -292,7 +294,7 @@ def threshold_bytes(course: Course, bandwidth_bytes_per_second: float) -> float:
     the blackout target."""
     fits_bytes = bandwidth_bytes_per_second * course.rule.blackout_target_seconds * course.timings.busy_compression
     # Less than a page counts as nothing, so that even a blackout target of zero can be met.
-    return max(PAGE_BYTES, fits_bytes)
+    return fits_bytes if fits_bytes > PAGE_BYTES else PAGE_BYTES
 
 
 def dirty_bytes_per_second(state: Precopy) -> float:
@@ -385,7 +387,7 @@ def _record(
         number=state.pass_number,
         set_bytes=round(pass_memory_bytes(state)),
         sent_bytes=round(walked_bytes),
-        unsent_bytes=round(PAGE_BYTES * dirty_pages.page_count(left)),
+        unsent_bytes=round(PAGE_BYTES * dirty_pages.page_count(left)) if left else 0,
         dirtied_bytes=round(PAGE_BYTES * unique_pages(state.course.writers, state.work_seconds)),
         rest_bytes=round(PAGE_BYTES * dirty_pages.page_count(dirty)),
         work_seconds=state.work_seconds,

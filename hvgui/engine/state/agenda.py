@@ -63,7 +63,7 @@ class Agenda:
     def add(self, time_ns: int, order: Class, entry: AgendaEntry) -> None:
         """Schedule an event."""
         self.serial += 1
-        heapq.heappush(self.heap, (time_ns, int(order), self.serial, entry))
+        heapq.heappush(self.heap, (time_ns, order._value_, self.serial, entry))
 
     def pop(self) -> Item:
         """Remove the next event and return it."""

@@ -119,8 +119,7 @@ class Flows:
 
     def park(self, row: int) -> None:
         """Let a flow keep its share of the links, with nothing to send."""
-        self.remaining[row] = inf
-        self._set_end(row, NEVER)
+        self.remaining[row], self.end_ns[row], self._first = inf, NEVER, None
 
     def left_bytes(self, row: int, now_ns: int) -> float:
         """Return how much a flow still has to send."""
@@ -146,7 +145,7 @@ class Flows:
                 remaining[row] = left = left if left > 0.0 else 0.0
                 since_ns[row] = from_ns = now_ns
             rate[row] = new_rate
-            span = left / new_rate * NANOSECONDS if new_rate > 0.0 else inf
+            span = left / new_rate * 1e9 if new_rate > 0.0 else inf
             end_ns[row] = from_ns + ceil(span) if span < _LONGEST_NS else NEVER
         self._first = None
 

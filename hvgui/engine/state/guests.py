@@ -26,7 +26,7 @@ from hvgui.engine.physics.guest_load import (
     Use,
     processor_capacity,
     processor_overhead,
-    share_processors,
+    share_one_second,
 )
 
 Column = NDArray[np.float64]
@@ -41,7 +41,8 @@ _NO_LOAD = Load(cpu=LoadCurve())
 _SETTINGS = ("_active", "_vcpus", "_assigned", "_reserve", "_emulated")
 _ZEROS = (*_SETTINGS, "_delivered", "_pace", "work")
 _ONES = ("_weight", "_limit")
-_RUNS = (VmState.RUNNING, VmState.STARTING, VmState.STOPPING)
+_RUNS = {state.value for state in (VmState.RUNNING, VmState.STARTING, VmState.STOPPING)}
+"""By value, because comparing states that differ is slow."""
 
 
 class _Block(NamedTuple):
@@ -166,7 +167,7 @@ class Guests:
 
     def follow_motion(self, vm: VirtualMachine, *, stands_still: bool) -> None:
         """Take into account only whether and where a VM runs."""
-        row, active = vm.id, float(vm.state in _RUNS and not stands_still)
+        row, active = vm.id, float(vm.state._value_ in _RUNS and not stands_still)
         if self._vcpus.item(row) != vm.vcpus:
             self._before_change()
             self._vcpus[row], self._unusual = vm.vcpus, None
@@ -203,7 +204,8 @@ class Guests:
         self._with_drivers[row] = vm.guest.integration_components
         claims = (asked.weight / 100.0, asked.reserve_percent / 100.0, asked.limit_percent / 100.0)
         emulated = emulation_processors(vm.guest, vm.load)
-        if (self._weight[row], self._reserve[row], self._limit[row], self._emulated[row]) != (*claims, emulated):
+        known = (self._weight.item(row), self._reserve.item(row), self._limit.item(row))
+        if known != claims or self._emulated.item(row) != emulated:
             self._before_change()
             self._weight[row], self._reserve[row], self._limit[row] = claims
             self._emulated[row], self._unusual = emulated, None
@@ -239,7 +241,7 @@ class Guests:
 
     def set_burden(self, node: NodeId, processors: float) -> None:
         """Set how many processors a node uses itself, to compress memory for live migrations."""
-        if self._burden[node] != processors:
+        if self._burden.item(node) != processors:
             self._before_change()
             self._burden = self._burden.copy()
             self._burden[node] = processors
@@ -334,11 +336,10 @@ class Guests:
         running_vcpus, left, claims, unusual = self._terms = self._terms or self._read_terms(curves)
         wants = self._from(self.tick, curves, seed)[0]
         wants = (np.minimum(wants, self._limit) if unusual.limits else wants) * running_vcpus
-        if np.count_nonzero(np.bincount(self._owner, wants, len(left)) > left):
-            wants = share_processors(wants[np.newaxis], self._owner, left, claims)[0]
-        self._delivered, usual = wants, unusual.usual
+        self._delivered = given = share_one_second(wants, self._owner, left, claims)
+        usual = unusual.usual
         self._pace = (
-            np.divide(wants, usual, out=self._active.copy(), where=usual > 0.0) if unusual.no_load else wants / usual
+            np.divide(given, usual, out=self._active.copy(), where=usual > 0.0) if unusual.no_load else given / usual
         )
 
     def _read_terms(self, curves: Curves) -> _Terms:

@@ -45,12 +45,6 @@ if TYPE_CHECKING:
 
 NO_CLIENTS = Clients()
 
-_LEVELS = {
-    TaskState.SUCCEEDED: Level.INFORMATION,
-    TaskState.CANCELLED: Level.INFORMATION,
-    TaskState.FAILED: Level.ERROR,
-}
-
 _NO_SAN = SanId(-1)
 
 
@@ -60,10 +54,11 @@ def keep_vm(world: World, vm: VirtualMachine) -> None:
     if vm.lacks_room and vm.state is not VmState.PAUSED_CRITICAL:
         vm = replace(vm, lacks_room=False)
     world.cluster.put(vm)
-    follow_memory_file(world, before, vm)
+    if before is None or not _has_same_memory_file(before, vm):
+        follow_memory_file(world, before, vm)
     if before is not None and before.owner != vm.owner and vm.adapters:
         world.macs_from.setdefault(vm.id, before.owner)
-    if not vm.is_awaited:
+    if (world.lost or world.homeless) and not vm.is_awaited:
         world.lost.pop(vm.id, None)
         world.homeless.pop(vm.id, None)
     if world.cluster.affinity.rules and vm.state.holds_memory:
@@ -188,9 +183,9 @@ def _follow_motion(world: World, vm: VirtualMachine) -> None:
 
 
 def _follow_memory(world: World, vm: VirtualMachine) -> None:
-    took_part = bool(world.memory.parts[vm.id])
+    could_not_give = bool(world.lost) and not world.memory.parts[vm.id]
     world.memory.follow(world.cluster, vm, stands_still=vm.id in world.halted)
-    if world.lost and not took_part and world.memory.parts[vm.id]:
+    if could_not_give and world.memory.parts[vm.id]:
         # From now on, it can release memory for a waiting VM.
         world.freed[vm.owner] = None
 
@@ -350,8 +345,11 @@ def end_task(
     vm = world.cluster.vms.get(task.vm)
     if vm is not None and vm.task == task_id:
         keep_vm(world, replace(vm, task=None))
-    code = f"{task.kind.value}-{state.value}"
-    world.tell(code, message, _LEVELS[state], vm=task.vm, node=task.target, task=task_id)
+    code, level = (
+        f"{task.kind._value_}-{state._value_}",
+        Level.ERROR if state is TaskState.FAILED else Level.INFORMATION,
+    )
+    world.tell(code, message, level, vm=task.vm, node=task.target, task=task_id)
     streams.task_ended(world, task, procedure.stalls_before)
     world.freed[task.source] = world.freed[task.target] = None
     if vm is not None:
@@ -456,7 +454,7 @@ def _luns_of(world: World, vm: VirtualMachine) -> list[LunId]:
 def follow_memory_file(world: World, before: VirtualMachine | None, after: VirtualMachine | None) -> None:
     """Update the space used by a changed VM's memory file. None stands for a VM that was just added or removed."""
     profile, vm = world.cluster.profile, after or before
-    if vm is None or (before is not None and after is not None and _has_same_memory_file(before, after)):
+    if vm is None:
         return
     old, was_on = (0, None) if before is None else (memory_file_bytes(profile, before), memory_file_volume(before))
     new, is_on = (0, None) if after is None else (memory_file_bytes(profile, after), memory_file_volume(after))

@@ -158,11 +158,14 @@ class RecoveryDue(AgendaEntry, frozen=True, gc=False, tag="recovery"):
         return self.task in world.recoveries
 
 
+_NEVER_STALLED = Before()
+
+
 def stream_before(world: World, vm: VmId) -> Before:
     """Return how long the VM's video stream was interrupted so far."""
     stream = world.streams.get(vm)
     if stream is None:
-        return Before()
+        return _NEVER_STALLED
     return Before(stream.player.stalls, stall_seconds_at(stream.player, world.now_ns))
 
 
@@ -199,6 +202,8 @@ def _tell_recovery(world: World, recovery: Recovery) -> None:
     if task.result is not None:
         # A stream that was removed in the meantime has no stalls.
         stalled = max(0.0, now.stall_seconds - recovery.before.stall_seconds)
-        result = msgspec.structs.replace(task.result, streams_stalled=int(stalled > 0.0), stall_seconds=stalled)
-        task = msgspec.structs.replace(task, result=result)
+        if stalled:
+            task = msgspec.structs.replace(
+                task, result=msgspec.structs.replace(task.result, streams_stalled=1, stall_seconds=stalled)
+            )
     world.news.append(task)

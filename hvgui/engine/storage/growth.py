@@ -96,17 +96,22 @@ def _grow_quietly(world: World, bytes_per_second: storage.Column) -> bool:
     each = (written / np.array([len(disks) for _, disks in writers])).astype(np.int64).sum(axis=0).tolist()
     grown, by_home = [], defaultdict[Home, int](int)
     for (vm, growing), each_bytes in compress(zip(writers, each, strict=True), each):
-        larger = {}
+        larger = []
         for disk in growing:
-            if disk.shared or disk.file_bytes + each_bytes >= disk.size_bytes:
+            file_bytes = disk.file_bytes + each_bytes
+            if disk.shared or file_bytes >= disk.size_bytes:
                 return False
-            larger[id(disk)] = replace(disk, file_bytes=disk.file_bytes + each_bytes)
+            larger.append(replace(disk, file_bytes=file_bytes))
             by_home[disk.volume, disk.lun if disk.volume is None else None] += each_bytes
-        grown.append(replace(vm, disks=tuple([larger.get(id(disk), disk) for disk in vm.disks])))
+        if len(larger) < len(vm.disks):
+            new = dict(zip(map(id, growing), larger, strict=True))
+            larger = [new.get(id(disk), disk) for disk in vm.disks]
+        grown.append(replace(vm, disks=tuple(larger)))
     if any(more_bytes >= leeway_bytes(world, home) for home, more_bytes in by_home.items()):
         return False
+    put = cluster.put_grown if all(volume is not None for volume, _ in by_home) else cluster.put
     for vm in grown:
-        cluster.put(vm)
+        put(vm)
     for (volume, _), more_bytes in by_home.items():
         if volume is not None:
             occupy(world, volume, more_bytes)

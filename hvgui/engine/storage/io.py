@@ -9,6 +9,8 @@ links with migrations and streams like any other flow.
 from __future__ import annotations
 
 from collections.abc import Collection
+from itertools import compress
+from operator import is_not
 from typing import TYPE_CHECKING
 
 import msgspec
@@ -414,7 +416,8 @@ def _read(cluster: Cluster, vms: int, last: StorageLayout | None) -> StorageLayo
         san[lun.id] = lun.san
         if lun.id in carried:
             volume[lun.id], coordinator[lun.id] = carried[lun.id].id, carried[lun.id].coordinator
-    if last is not None and np.array_equal(last.volume, volume) and _has_same_entries(cluster, last):
+    disks = {vm.id: vm.disks for vm in cluster.vms.values()}
+    if last is not None and np.array_equal(last.volume, volume) and _has_same_entries(cluster, last, disks):
         entry_vm, entry_lun, entry_share = last.vm, last.lun, last.share
     else:
         entries = [(vm.id, *entry) for vm in cluster.vms.values() for entry in _shares_by_lun(cluster, vm.disks)]
@@ -438,7 +441,7 @@ def _read(cluster: Cluster, vms: int, last: StorageLayout | None) -> StorageLayo
         san_iops=np.array([cluster.sans[one].iops * cluster.sans[one].up for one in sans]),
         san_latency_seconds=np.array([cluster.sans[one].latency_seconds for one in sans]),
         is_redirected=bool((way == REDIRECTED).any()),
-        disks={vm.id: vm.disks for vm in cluster.vms.values()},
+        disks=disks,
     )
 
 
@@ -453,12 +456,11 @@ def _shares_by_lun(cluster: Cluster, disks: tuple[VirtualDisk, ...]) -> list[tup
     return [(lun, number / len(used)) for lun, number in sorted(count.items())]
 
 
-def _has_same_entries(cluster: Cluster, last: StorageLayout) -> bool:
+def _has_same_entries(cluster: Cluster, last: StorageLayout, disks: dict[VmId, tuple[VirtualDisk, ...]]) -> bool:
     """Return whether all VMs use their LUNs as before. Most new layouts only have other ways to them."""
-    return list(cluster.vms) == list(last.disks) and all(
-        _shares_by_lun(cluster, new) == _shares_by_lun(cluster, old)
-        for vm, old in zip(cluster.vms.values(), last.disks.values(), strict=True)
-        if (new := vm.disks) is not old
+    changed = compress(disks, map(is_not, disks.values(), last.disks.values()))
+    return list(disks) == list(last.disks) and all(
+        _shares_by_lun(cluster, disks[vm]) == _shares_by_lun(cluster, last.disks[vm]) for vm in changed
     )
 
 

@@ -22,12 +22,14 @@ its disks.
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.events import Level
+from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules.storage_access import is_open_to_all, needed_disks
 from hvgui.cluster.values.ids import LunId, NodeId, VmId, VolumeId
@@ -36,6 +38,7 @@ from hvgui.engine.state import register
 from hvgui.engine.state.agenda import AgendaEntry, Class, handles
 from hvgui.engine.storage import coordinators
 from hvgui.requests.checks.storage_checks import (
+    CRITICAL_FREE_BYTES,
     DISK_TIMEOUT_SECONDS,
     full_storage,
     lost_disk,
@@ -64,35 +67,30 @@ def look_again(world: World) -> None:
         coordinators.take_over(world, lun)
     found = world.cluster.vms.keys() & vms.keys()
     if luns:
-        found.update(vm for lun in luns for vm in vms_above(world.cluster, lun))
+        found.update(*(vms_above(world.cluster, lun) for lun in luns))
         found.update(procedure.vm for procedure in world.procedures.values() if procedure.writes_elsewhere)
     known: dict[_Home, str] = {}
     in_turn = sorted(found)
     later = in_turn[MAX_AT_ONCE:]
-    sound = _sound_volumes(world.cluster) if luns else None
-    for vm in in_turn[:MAX_AT_ONCE]:
-        if not (sound and _is_undisturbed(world, world.cluster.vms[vm], sound)):
-            _look_at(world, vm, known)
+    for vm in _disturbed(world, in_turn[:MAX_AT_ONCE]) if luns else in_turn[:MAX_AT_ONCE]:
+        _look_at(world, vm, known)
     world.suspects.update(dict.fromkeys(later))
     if not later:
         coordinators.finish_leaving(world)
 
 
-def _sound_volumes(cluster: Cluster) -> dict[NodeId, set[VolumeId]]:
-    """Return the volumes that each working node is sure to access, because all of them can."""
-    volumes = {volume.id for volume in cluster.volumes.values() if is_open_to_all(cluster, volume)}
-    return {node.id: volumes for node in cluster.nodes.values() if node.is_up}
-
-
-def _is_undisturbed(world: World, vm: VirtualMachine, sound: dict[NodeId, set[VolumeId]]) -> bool:
-    """Return whether a VM just runs on. That's true for nearly all when a node leaves or joins."""
-    if vm.task is not None or not vm.is_running or vm.id in world.stopped or vm.owner not in sound:
-        return False
-    volumes = sound[vm.owner]
-    for disk in vm.disks:
-        if disk.shared or disk.volume not in volumes:
-            return False
-    return not full_storage(world.cluster, vm)
+def _disturbed(world: World, vms: list[VmId]) -> Iterator[VmId]:
+    """Leave out the VMs that are sure to run on. That's nearly all of them when a node leaves or joins."""
+    cluster, running = world.cluster, VmState.RUNNING
+    working = {node.id for node in cluster.nodes.values() if node.is_up}
+    roomy = (one for one in cluster.volumes.values() if one.size_bytes - one.used_bytes >= CRITICAL_FREE_BYTES)
+    sound = {volume.id for volume in roomy if is_open_to_all(cluster, volume)}
+    for vm in map(cluster.vms.__getitem__, vms):
+        is_sure = vm.state is running and vm.task is None and vm.owner in working and vm.id not in world.stopped
+        for disk in vm.disks:
+            is_sure = is_sure and disk.volume in sound and not disk.shared
+        if not is_sure:
+            yield vm.id
 
 
 class DiskDue(AgendaEntry, frozen=True, gc=False, tag="disk"):
@@ -161,13 +159,15 @@ def _look_at(world: World, vm_id: VmId, known: dict[_Home, str]) -> None:
         if runs_without:
             text = f"{vm.name} isn't paused, although {lost}"
             world.tell("runs-without-disks", text, Level.ERROR, vm=vm_id, node=vm.owner)
-    node = world.cluster.nodes[vm.owner]
-    works = node.is_up or (node.isolated_since_ns is not None and node.has_power)
-    if not cause and vm.state is VmState.PAUSED_CRITICAL and works:
+    if not cause and vm.state is VmState.PAUSED_CRITICAL and _runs_vms(world.cluster.nodes[vm.owner]):
         register.keep_vm(world, replace(vm, state=VmState.RUNNING))
         world.tell("runs-on", f"{vm.name} has resumed because its disks are available again", vm=vm_id, node=vm.owner)
         world.freed[vm.owner] = None
     detach_lost(world, world.cluster.vms[vm_id])
+
+
+def _runs_vms(node: Node) -> bool:
+    return node.is_up or (node.isolated_since_ns is not None and node.has_power)
 
 
 def _lost(cluster: Cluster, vm: VirtualMachine, known: dict[_Home, str]) -> str:

@@ -9,13 +9,13 @@ from hvgui.cluster.labels import label
 from hvgui.cluster.records.network import SLOW_LINK, Network, NetworkRole
 from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.settings import SETS_HOSTS
-from hvgui.cluster.records.storage import LunUse, VirtualDisk, Volume, VolumeState
+from hvgui.cluster.records.storage import LunUse, VirtualDisk, Volume
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.releases.profiles import capabilities
 from hvgui.cluster.rules.connectivity import are_joined
 from hvgui.cluster.rules.live_migration import live_migration_default, storage_migration_limit
-from hvgui.cluster.rules.storage_access import Access, is_working, reaches_lun, volume_access
+from hvgui.cluster.rules.storage_access import Access, is_out_of_service, is_working, reaches_lun, volume_access
 from hvgui.cluster.rules.switches import loses_networks
 from hvgui.cluster.rules.versions import binding_features
 from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, VmId
@@ -134,7 +134,8 @@ def processor_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tupl
                 "Use Move, which restarts the virtual machine.",
             ),
         )
-    lacking = [feature for feature in binding_features(cluster, vm) if feature not in target.processor.features]
+    needed, offered = binding_features(cluster, vm), target.processor.features
+    lacking = [] if needed == offered else [feature for feature in needed if feature not in offered]
     if lacking:
         text = f"The processor of {target.name} lacks features that {vm.name} uses: {', '.join(lacking)}."
         remedy = "Use Move, which restarts it, or shut it down and select 'Migrate to a physical computer with a"
@@ -179,7 +180,7 @@ def _disk_problems(cluster: Cluster, vm: VirtualMachine, disk: VirtualDisk, to: 
             ),
         )
     lun_id = cluster.volumes[disk.volume].lun if disk.volume is not None else disk.lun
-    if disk.volume is not None and cluster.volumes[disk.volume].state in (VolumeState.OFFLINE, VolumeState.MAINTENANCE):
+    if disk.volume is not None and is_out_of_service(cluster.volumes[disk.volume]):
         volume = cluster.volumes[disk.volume]
         return (Problem("volume-away", f"{volume.name} is {label(volume.state)}.", "Bring it online first."),)
     if lun_id is None or not is_working(cluster, to):
@@ -334,11 +335,14 @@ def network_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId, wanted: N
     if to == vm.owner:
         return ()
     network = migration_network(cluster, vm, to, wanted)
-    ends = f"{node_name(cluster, vm.owner)} and {node_name(cluster, to)}"
     if network is None:
         which = f"{cluster.networks[wanted].name} doesn't connect" if wanted is not None else "No network connects"
         return (
-            Problem("no-network", f"{which} {ends}.", "Restore the link, or allow cluster communication on a network."),
+            Problem(
+                "no-network",
+                f"{which} {_ends(cluster, vm, to)}.",
+                "Restore the link, or allow cluster communication on a network.",
+            ),
         )
     found = tuple(_host_problems(cluster, vm, to, network)) if wanted is None else ()
     links = cluster.links
@@ -349,11 +353,15 @@ def network_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId, wanted: N
         *found,
         warning(
             "slow-network",
-            f"{network.name} connects {ends} at {format_link_speed(slowest)}. At least 1 Gbit/s is recommended "
-            "for live migration.",
+            f"{network.name} connects {_ends(cluster, vm, to)} at {format_link_speed(slowest)}. At least 1 Gbit/s is "
+            "recommended for live migration.",
             "Select a faster network if there is one.",
         ),
     )
+
+
+def _ends(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> str:
+    return f"{node_name(cluster, vm.owner)} and {node_name(cluster, to)}"
 
 
 def protected_network_problems(
@@ -397,7 +405,7 @@ def free_places(cluster: Cluster, node: NodeId) -> int:
 def concurrency_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId, *, may_queue: bool) -> tuple[Problem, ...]:
     """Check that neither node has reached its maximum of simultaneous live migrations."""
     found: list[Problem] = []
-    for node in dict.fromkeys((vm.owner, to)):
+    for node in (to,) if to == vm.owner else (vm.owner, to):
         if free_places(cluster, node) > 0:
             continue
         busy = [task for task in cluster.running_tasks_on(node) if task.kind is TaskKind.LIVE_MIGRATION]

@@ -44,6 +44,7 @@ def _same_without(monkeypatch: pytest.MonkeyPatch, record: ClusterRecord, seed: 
     monkeypatch.setattr(dynamic_memory, "_hear_and_move", lambda *values: alone.append(calculate(*values)))
     quick, few = _lived(record, seed, seconds, chaos), len(alone)
     monkeypatch.setattr(dynamic_memory, "_outlook", lambda *_: None)
+    monkeypatch.setattr(dynamic_memory, "_rest", lambda *_: None)
     assert _lived(record, seed, seconds, chaos) == quick
     return len(alone) - 2 * few
 

@@ -132,12 +132,12 @@ class LiveMigration(Procedure, frozen=True, kw_only=True, tag="live-migration"):
                 _join(world, self)
             case LiveStep.JOINING:
                 _copy(world, self)
-            case LiveStep.SENDING:
-                _hand_over(world, self)
             case LiveStep.HANDOVER:
                 _resume_on_target(world, self)
             case LiveStep.ARP:
                 succeed(world, self)
+            case LiveStep.SENDING:
+                _hand_over(world, self)
             case LiveStep.STUNNED:
                 gone = _gone(world, self.target)
                 fail(world, self, f"{title(world, self)} failed: {gone}{where_left(world, self)}")
@@ -233,29 +233,28 @@ def set_up(world: World, procedure: LiveMigration) -> None:
 
 def _turn_ns(world: World, procedure: LiveMigration, apart_ns: int) -> int:
     """Return when the source can start on this VM. It sets up one migration at a time."""
-    last_ns, setting_up = -apart_ns, Phase.SETUP
-    for task in world.cluster.tasks_on(procedure.source):
-        if task.phase is setting_up and task.source == procedure.source:
-            other = world.procedures.get(task.id)
-            if isinstance(other, LiveMigration) and other.step is LiveStep.SETUP:
-                last_ns = max(last_ns, other.ready_ns)
+    last_ns, setting_up = -apart_ns, LiveStep.SETUP
+    for other in map(world.procedures.get, world.cluster.task_ids_on(procedure.source)):
+        if type(other) is LiveMigration and other.step is setting_up and other.source == procedure.source:
+            last_ns = max(last_ns, other.ready_ns)
     return last_ns + apart_ns
 
 
 def _join(world: World, procedure: LiveMigration) -> None:
     """Begin to send memory. The speed is calculated at the end of this moment."""
-    procedure = _with_cores(world, procedure)
-    flow = world.flows.open(procedure.task, _links(world, procedure), pass_rate(world, procedure))
+    links = _links(world, procedure)
+    procedure = _with_cores(world, procedure, links)
+    flow = world.flows.open(procedure.task, links, pass_rate(world, procedure))
     keep_until(world, replace(procedure, step=LiveStep.JOINING, flow=flow), 0.0, Class.SETTLED)
     share_limits(world, procedure)
 
 
-def _with_cores(world: World, procedure: LiveMigration) -> LiveMigration:
+def _with_cores(world: World, procedure: LiveMigration, links: tuple[int, int]) -> LiveMigration:
     """Decide whether memory is compressed. Guests have priority, so a busy source sends it uncompressed."""
     if not max_cores(world, procedure):
         return replace(procedure, most_cores=0.0)
     vm, idle = world.cluster.vms[procedure.vm], world.guests.idle_processors(procedure.source)
-    cores = cores_to_compress(world.cluster, vm, idle, _line_rate(world, _links(world, procedure)))
+    cores = cores_to_compress(world.cluster, vm, idle, _line_rate(world, links))
     if not cores:
         source = world.cluster.nodes[procedure.source].name
         text = f"{title(world, procedure)} isn't compressed because {source} has too little processor time left"
@@ -265,7 +264,8 @@ def _with_cores(world: World, procedure: LiveMigration) -> LiveMigration:
 
 def _line_rate(world: World, links: tuple[int, ...]) -> float:
     """Return the speed of the slower link."""
-    return min(map(world.flows.sharing.capacities.__getitem__, links))
+    capacities = world.flows.sharing.capacities
+    return min(capacities[links[0]], capacities[links[1]])
 
 
 def _copy(world: World, procedure: LiveMigration) -> None:
@@ -287,8 +287,9 @@ def _copy(world: World, procedure: LiveMigration) -> None:
         copy=copy,
         work_mark=world.guests.work_seconds(vm.id, world.now_ns),
         cores=busy_cores(world, procedure, sharing.rates[flow]),
+        pass_started_ns=world.now_ns,
     )
-    _begin_pass(world, procedure, copy, world.now_ns)
+    _begin_pass(world, procedure, flow, copy)
     if procedure.cores:
         follow_processors(world, procedure.source)
 
@@ -302,9 +303,9 @@ def _writer_phases(world: World, vm: VirtualMachine) -> tuple[float, ...]:
     return dirty_pages.phases_after(writers, first, in_seconds(world.now_ns))
 
 
-def _begin_pass(world: World, procedure: LiveMigration, copy: Precopy, from_ns: int) -> None:
-    world.flows.carry(_flow(procedure), copy.flow_bytes, from_ns)
-    keep(world, replace(procedure, copy=copy, pass_started_ns=from_ns))
+def _begin_pass(world: World, procedure: LiveMigration, flow: int, copy: Precopy) -> None:
+    world.flows.carry(flow, copy.flow_bytes, procedure.pass_started_ns)
+    keep(world, procedure)
     number = copy.pass_number
     message = f"pass {number} started, {format_bytes(copy.planned_bytes)} to send"
     task = world.cluster.tasks[procedure.task]
@@ -324,12 +325,12 @@ def _end_pass(world: World, procedure: LiveMigration) -> None:
         keep(world, replace(procedure, copy=step.state, work_mark=mark))
         return
     passes = (*procedure.passes[1 - LOG_PASSES :], _finished_pass(world, procedure, step.state))
-    procedure = replace(procedure, copy=step.state, work_mark=mark, passes=passes, blackout=step.blackout)
     if step.blackout is None:
-        sync_ns = nanoseconds(world.cluster.profile.timings.sync_seconds)
-        _begin_pass(world, procedure, step.state, world.now_ns + sync_ns)
+        from_ns = world.now_ns + nanoseconds(world.cluster.profile.timings.sync_seconds)
+        procedure = replace(procedure, copy=step.state, work_mark=mark, passes=passes, pass_started_ns=from_ns)
+        _begin_pass(world, procedure, flow, step.state)
     else:
-        _stop(world, procedure)
+        _stop(world, replace(procedure, copy=step.state, work_mark=mark, passes=passes, blackout=step.blackout))
 
 
 def worked(world: World, procedure: LiveMigration) -> tuple[Precopy, float]:
@@ -402,7 +403,7 @@ def _stun(world: World, procedure: LiveMigration) -> None:
 
 def _resume_on_target(world: World, procedure: LiveMigration) -> None:
     vm = world.cluster.vms[procedure.vm]
-    found = (*storage_problems(world.cluster, vm, procedure.target), *alone_problems(world.cluster, vm))
+    found = storage_problems(world.cluster, vm, procedure.target) + alone_problems(world.cluster, vm)
     if procedure.files is not None:
         found, vm = (), growth.relocated(world, vm, procedure.files)
     problems = blockers(found)
@@ -536,8 +537,8 @@ def max_rate(world: World, procedure: LiveMigration, smb_shares: dict[NodeId, fl
     vm = world.cluster.vms[procedure.vm]
     timings, round_trip = migration_timings(world.cluster, vm), 2.0 * path_seconds(world, procedure)
     rate = timings.in_flight_bytes / round_trip if timings.in_flight_bytes > 0 and round_trip > 0.0 else inf
-    if timings.stream_bytes_per_second > 0.0:
-        rate = min(rate, timings.stream_bytes_per_second)
+    if 0.0 < timings.stream_bytes_per_second < rate:
+        rate = timings.stream_bytes_per_second
     cores = max_cores(world, procedure)
     if cores:
         rate = min(rate, cores * timings.compression_core_bytes_per_second / timings.idle_compression)
@@ -571,8 +572,8 @@ def busy_cores(world: World, procedure: LiveMigration, wire_bytes_per_second: fl
 
 def pass_rate(world: World, procedure: LiveMigration, smb_shares: dict[NodeId, float] | None = None) -> float:
     """Return the maximum speed while memory is copied, which may be lower."""
-    cap = world.cluster.profile.timings.bandwidth_cap_bytes_per_second or inf
-    return min(cap, max_rate(world, procedure, smb_shares))
+    cap, rate = world.cluster.profile.timings.bandwidth_cap_bytes_per_second, max_rate(world, procedure, smb_shares)
+    return cap if 0.0 < cap < rate else rate
 
 
 def share_limits(world: World, procedure: LiveMigration) -> None:
@@ -599,7 +600,7 @@ def left(world: World, now: LiveMigration, before: LiveMigration) -> None:
 
 def follow_processors(world: World, node: NodeId) -> None:
     """Update the processor time that compression uses on a node."""
-    world.guests.set_burden(node, sum(one.cores for one in _copying(world, node) if one.source == node))
+    world.guests.set_burden(node, sum([one.cores for one in _copying(world, node) if one.source == node]))
 
 
 def _is_over_smb(world: World, procedure: LiveMigration) -> bool:
@@ -608,7 +609,7 @@ def _is_over_smb(world: World, procedure: LiveMigration) -> bool:
 
 def _copying(world: World, node: NodeId) -> list[LiveMigration]:
     """Return the live migrations of a node that are sending data."""
-    found = [world.procedures.get(task.id) for task in world.cluster.tasks_on(node)]
+    found = map(world.procedures.get, world.cluster.task_ids_on(node))
     return [one for one in found if type(one) is LiveMigration and one.flow is not None]
 
 
