@@ -16,7 +16,7 @@ from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.results.assessment import Rating
 from hvgui.cluster.results.maintenance_plan import DAY_NS, MINUTE_NS, MaintenanceChoices, MaintenanceForecast, WayOut
 from hvgui.cluster.values.ids import NodeId, VmId
-from hvgui.gui.features.nodes.maintenance_dialogs import MaintenanceResult
+from hvgui.gui.features.nodes.maintenance_dialogs import MaintenanceResult, TranscriptDialog
 from hvgui.gui.features.nodes.maintenance_findings import FindingList, Line
 from hvgui.gui.features.nodes.maintenance_form import OTHER_CHOICES, ProtectedVmsDialog
 from hvgui.gui.features.nodes.maintenance_window import MaintenanceWindow
@@ -30,6 +30,13 @@ from user_actions import cluster_of, label_text, press, run_command, select_obje
 
 _LONG_MS = 60_000
 Furnish = Callable[[ClusterRecord], Application]
+_TRANSCRIPT = """\
+2026-10-24T22:00:00  The runbook starts on LAB.
+2026-10-24T22:00:00  Forecast for step 1: 480.0 s | restart | HV01 | Restart HV01 for its updates
+2026-10-24T22:00:00  Step 1 begins: Restart HV01 for its updates (forecast: 8 min)
+2026-10-24T22:15:00  Step 1 worked for 900 s.
+2026-10-24T22:20:00  Step 1 done after 1200 s: Restart HV01 for its updates
+"""
 
 
 def _lab(furnished: Furnish) -> Application:
@@ -116,6 +123,7 @@ def test_forecast_is_withheld_while_it_doesnt_match_the_form_or_the_lab(qtbot: Q
         field.value = good  # type: ignore[attr-defined]
     form.start.value = "sun 1"
     second = _forecast(qtbot, window)
+    assert label_text(window, "window length") == "2 h"
     assert (form.end.value, second.end_ns - second.start_ns) == ("Sun 03:00", 120 * MINUTE_NS)
 
     bridge.submit(SetNotes(VmId(0), "Ask first."))
@@ -131,8 +139,22 @@ def test_forecast_is_withheld_while_it_doesnt_match_the_form_or_the_lab(qtbot: Q
     press(qtbot, window, "plan again")
     assert _forecast(qtbot, window).start_ns == third.start_ns + DAY_NS
 
-    window.read_transcript([__file__])
-    qtbot.waitUntil(lambda: "transcript" in label_text(window, "problems"), timeout=_LONG_MS)
+
+def test_transcript_supplies_the_times_for_the_next_plan(qtbot: QtBot, furnished: Furnish, tmp_path: Path) -> None:
+    app = _lab(furnished)
+    window, path = _open(qtbot, app), tmp_path / "night.txt"
+    path.write_text("Something else.", "utf-8")
+    window.read_transcript([str(path)])
+    qtbot.waitUntil(lambda: "night.txt" in label_text(window, "problems"), timeout=_LONG_MS)
+    path.write_text(_TRANSCRIPT, "utf-8")
+    window.read_transcript([str(path)])
+    qtbot.waitUntil(lambda: window.findChild(TranscriptDialog) is not None, timeout=_LONG_MS)
+    dialog = visible_widget(app, TranscriptDialog)
+    assert dialog.verdict.words.text().startswith("This transcript is from LAB, not from ")
+    assert dialog.list.topLevelItemCount() > 0
+    press(qtbot, dialog)
+    choices = window.form.read()
+    assert (choices.install_seconds, choices.restart_seconds) == (900.0, 300.0)
 
 
 def test_ways_out_are_visible_and_reversible_and_choices_are_remembered(qtbot: QtBot, furnished: Furnish) -> None:

@@ -40,7 +40,7 @@ from hvgui.requests.nodes.maintenance import CancelMaintenance, UpdateFunctional
 if TYPE_CHECKING:
     from hvgui.gui.commands.context import CommandContext
     from hvgui.gui.model.bridge import Bridge
-    from hvgui.lab.messages.frames import Receipt
+    from hvgui.lab.messages.frames import Frame, Receipt
 
 _PLAYING_SECONDS = 60.0
 """About how long a rehearsal takes to watch."""
@@ -97,11 +97,13 @@ class Rehearsal(QObject):
         self._bridge.session.set_speed(self._speed)
         self._bridge.session.play()
 
-    def _look(self) -> None:
+    def _look(self, frame: Frame) -> None:
         bridge, plan = self._bridge, self._bridge.cluster.maintenance
         is_in_past = bridge.timeline is not None and bridge.timeline.looking_at_ns is not None
         is_ours = plan.state is not PlanState.NONE and plan.began_ns == self.forecast.start_ns
-        if not self._is_playing or is_in_past or (is_ours and plan.state is PlanState.RUNNING):
+        # The receipt may be earlier than the frame that has the plan, so only another world means that it is gone.
+        is_over = plan.state is not PlanState.RUNNING if is_ours else frame.opening is not None
+        if not self._is_playing or is_in_past or not is_over:
             return
         self._is_playing = False
         if bridge.pace.wanted_speed == self._speed:

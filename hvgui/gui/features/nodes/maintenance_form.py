@@ -9,8 +9,8 @@ from typing import Any
 
 import msgspec
 from msgspec.structs import replace
-from PySide6.QtCore import QSignalBlocker, Qt, Signal
-from PySide6.QtWidgets import QLineEdit, QPushButton, QTreeWidgetItem, QWidget
+from PySide6.QtCore import QSignalBlocker, QSize, Qt, Signal
+from PySide6.QtWidgets import QLineEdit, QPushButton, QSizePolicy, QTreeWidgetItem, QWidget
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.settings import Unmovable
@@ -168,6 +168,7 @@ class MaintenanceForm(QWidget):
         yield
         self._owners = OwnerList(self._cluster, (), "maintained nodes list", None, ordered=True)
         self._owners.list.setAccessibleName(tr("Nodes, in this order"))
+        self._owners.list.setIconSize(QSize(16, 16))
         self._owners.list.setMinimumHeight(_NODE_LIST_HEIGHT)
         self._owners.list.setHorizontalScrollBarPolicy(Qt.ScrollBarPolicy.ScrollBarAlwaysOff)
         access = (self._owners.nodes, lambda nodes: self._owners.show_nodes(self._cluster, nodes))
@@ -186,7 +187,7 @@ class MaintenanceForm(QWidget):
     def _make_times(self) -> None:
         tip = tr("A day and a time on the lab's clock, such as Sat 22:00. The lab's first day is a Saturday.")
         self.start, self.end = (
-            Field(name, caption, line, (line.text, line.setText), (line.textChanged,), tip=tip, unit=" ")
+            Field(name, caption, _narrow(line), (line.text, line.setText), (line.textChanged,), tip=tip)
             for name, caption, line in (
                 ("window starts", tr("Window &starts"), QLineEdit()),
                 ("window ends", tr("Window &ends"), QLineEdit()),
@@ -204,11 +205,11 @@ class MaintenanceForm(QWidget):
         tip = tr("From the shutdown of a node until it has joined the cluster again.")
         self.restart = minutes("restart", tr("Res&tart"), span=(1.0, _MAX_MINUTES), tip=tip)
         tip = tr("How many nodes are out of service at the same time.")
-        self.at_once = number("nodes at once", tr("Nodes at &once"), 1, (1, 64), tip=tip, unit=" ")
-        for one in (self.start, self.end, self.install, self.restart, self.at_once):
-            one.control.setFixedWidth(max(_FIELD_WIDTH, self.fontMetrics().horizontalAdvance("Wed 00:00") + 28))
-            one.control.setSizePolicy(self.at_once.control.sizePolicy())
-        self._length = self.end.findChildren(Label)[-1]
+        self.at_once = number("nodes at once", tr("Nodes at &once"), 1, (1, 64), tip=tip)
+        for one in (self.install, self.restart, self.at_once):
+            _narrow(one.control)
+        self._length = Label(role="muted", name="window length")
+        self.end.put_after(self._length)
 
     def _make_vm_fields(self) -> None:
         self.moves_back = check_box(
@@ -462,6 +463,13 @@ class MaintenanceForm(QWidget):
         """Return the last valid choices, without nodes that are only the default or were `selected` in the tree."""
         is_usual = self._shown.nodes in (selected, self._usual(self._shown.is_upgrade).nodes)
         return replace(self._shown, nodes=()) if is_usual else self._shown
+
+
+def _narrow(control: QWidget) -> QWidget:
+    """Give the fields for times and numbers the same width."""
+    control.setFixedWidth(max(_FIELD_WIDTH, control.fontMetrics().horizontalAdvance("Wed 00:00") + 28))
+    control.setSizePolicy(QSizePolicy.Policy.Fixed, QSizePolicy.Policy.Fixed)
+    return control
 
 
 def _heading(words: str, buddy: QWidget) -> Label:

@@ -109,6 +109,10 @@ class Field(QWidget, Generic[T]):
         self.control.setParent(None)
         self._row.insertWidget(0, self.control)
 
+    def put_after(self, widget: QWidget) -> None:
+        """Place a widget right after the control, such as a hint that changes."""
+        self._row.insertWidget(1, widget)
+
     @property
     def is_edited(self) -> bool:
         """Whether `or_own` returns the field's value."""
