@@ -17,7 +17,7 @@ from hvgui.cluster.results.assessment import Rating
 from hvgui.cluster.results.maintenance_plan import DAY_NS, MINUTE_NS, MaintenanceChoices, MaintenanceForecast, WayOut
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.gui.features.nodes.maintenance_dialogs import MaintenanceResult, TranscriptDialog
-from hvgui.gui.features.nodes.maintenance_findings import FindingList, Line
+from hvgui.gui.features.nodes.maintenance_findings import FindingLine, FindingList
 from hvgui.gui.features.nodes.maintenance_form import OTHER_CHOICES, ProtectedVmsDialog
 from hvgui.gui.features.nodes.maintenance_window import MaintenanceWindow
 from hvgui.gui.model.objects import Kind, Ref, node_ref
@@ -201,7 +201,7 @@ def test_findings_keep_their_places_under_the_pointer(qtbot: QtBot) -> None:
     findings = FindingList("What to know", "findings")
     qtbot.addWidget(findings)
     way = WayOut("Leave out a&b", MaintenanceChoices())
-    note, worse = Line(1, Rating.WARNING, "note", (way,)), Line(2, Rating.BAD, "worse")
+    note, worse = FindingLine(1, Rating.WARNING, "note", (way,)), FindingLine(2, Rating.BAD, "worse")
     findings.show_lines([note], is_new=True)
     findings.setAttribute(Qt.WidgetAttribute.WA_UnderMouse)
     findings.show_lines([worse, note], is_new=False)

@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
 from PySide6.QtCore import QObject, QSize, Qt, Signal
-from PySide6.QtGui import QPalette
+from PySide6.QtGui import QFont, QFontMetrics, QPalette
 from PySide6.QtWidgets import QApplication, QFrame, QTreeWidget, QTreeWidgetItem, QWidget
 
 from hvgui.cluster.cluster import Cluster
@@ -61,10 +62,10 @@ _OUTCOMES = {
     NodeOutcome.NOT_BACK: ("Didn't come back", "circle-x", "bad"),
     NodeOutcome.CANCELLED: ("Interrupted", "alert-triangle", "warning"),
 }
-_FORECAST_COLUMN = 3 + len(NightStep)
+_REPAIR_COLUMN, _FORECAST_COLUMN = 2 + list(NightStep).index(NightStep.REPAIR), 3 + len(NightStep)
 
 
-class Rehearsal(QObject):
+class PlanRehearsal(QObject):
     """Plays a plan that has just begun, and shows its result at the end. It keeps the forecast for that."""
 
     def __init__(self, context: CommandContext, bridge: Bridge, forecast: MaintenanceForecast, began: Receipt) -> None:
@@ -80,11 +81,11 @@ class Rehearsal(QObject):
         self._is_playing = False
 
     @staticmethod
-    def of(bridge: Bridge) -> Rehearsal | None:
+    def of(bridge: Bridge) -> PlanRehearsal | None:
         """Return the rehearsal of the maintenance that the lab shows. None: that wasn't planned in this window."""
         plan, marks = bridge.cluster.maintenance, bridge.timeline.commands if bridge.timeline is not None else ()
         made = {mark.number for mark in marks if mark.on_line and not mark.undone}
-        for one in reversed(bridge.findChildren(Rehearsal)):
+        for one in reversed(bridge.findChildren(PlanRehearsal)):
             if one.command in made and one.forecast.start_ns == plan.began_ns and plan.state is not PlanState.NONE:
                 return one
         return None
@@ -143,7 +144,11 @@ class MaintenanceResult(SecondaryWindow):
             *(tr("Moved"), tr("Stopped"), tr("Back")),
         )
         self.list = listing("maintenance nodes", tr("Nodes in maintenance"), titles, widths=None)
-        tips = ("VMs that the drain moved", "VMs that were shut down or saved", "Moved VMs that are back on the node")
+        tips = (
+            "VMs that the drain moved",
+            "VMs that were shut down or saved",
+            "Moved VMs that were back at the end of its turn",
+        )
         for column, tip in enumerate(tips, _FORECAST_COLUMN + 1):
             self.list.headerItem().setToolTip(column, tr(tip))
         self.list.header().setStretchLastSection(True)
@@ -154,7 +159,8 @@ class MaintenanceResult(SecondaryWindow):
         page = QFrame(self)
         page.setAutoFillBackground(True)
         page.setBackgroundRole(QPalette.ColorRole.Base)
-        page.setLayout(vbox(self.verdict, (self._area, 3), (self.list, 2), margins=(20, 16, 20, 16), spacing=12))
+        column = vbox(self.verdict, self._area, self.list, margins=(20, 16, 20, 16), spacing=12)
+        page.setLayout(column)
         self.setLayout(vbox((page, 1), buttons, margins=0, spacing=0))
         if context.cluster_view is not None:
             context.cluster_view.refreshed.connect(self.follow)
@@ -162,15 +168,17 @@ class MaintenanceResult(SecondaryWindow):
         context.window.theme.changed.connect(self._redraw)
         bridge.destroyed.connect(self.reject)
         self.follow()
-        rows = self.list.topLevelItemCount()
-        height = 190 + 24 * rows + (0 if self._area.isHidden() else self.chart.sizeHint().height() + 24)
-        self.resize(QSize(max(940, self.list.header().length() + 64), min(760, max(300, height))))
+        table = _row_height(self.list) * (self.list.topLevelItemCount() + 2)
+        chart = 0 if self._area.isHidden() else self.chart.sizeHint().height() + 24
+        column.setStretchFactor(self._area, chart)
+        column.setStretchFactor(self.list, table)
+        self.resize(max(980, self.list.header().length() + 64), min(760, 170 + table + chart))
         fit_on_screen(self)
 
     def follow(self) -> None:
         """Show the lab's present or last maintenance."""
         bridge, cluster = self._bridge, self._bridge.cluster
-        plan, rehearsal = cluster.maintenance, Rehearsal.of(bridge)
+        plan, rehearsal = cluster.maintenance, PlanRehearsal.of(bridge)
         hindered = self._context.past_reason or next(map(str, blockers(CancelMaintenance().check(cluster))), "")
         self.cancel.setEnabled(not hindered)
         self.cancel.setToolTip(hindered or tr("Resumes the current node and ends the plan."))
@@ -185,6 +193,7 @@ class MaintenanceResult(SecondaryWindow):
         self.chart.show_forecast(forecast, nights)
         self.chart.show_now(now_ns)
         self.list.setColumnHidden(_FORECAST_COLUMN, forecast is None)
+        self.list.setColumnHidden(_REPAIR_COLUMN, not cluster.pool.exists)
         self._show_rows(cluster, nights, forecast)
 
     def _show_rows(self, cluster: Cluster, nights: tuple[NodeNight, ...], forecast: MaintenanceForecast | None) -> None:
@@ -195,7 +204,7 @@ class MaintenanceResult(SecondaryWindow):
             self.list.takeTopLevelItem(self.list.topLevelItemCount() - 1)
         grown: set[int] = set()
         for row, turn in enumerate(turns):
-            item = self.list.topLevelItem(row) or QTreeWidgetItem(self.list)
+            item = self.list.topLevelItem(row) or _new_row(self.list)
             status, drawing, tint = node_status(cluster.maintenance, turn)
             item.setIcon(0, icon(drawing, tint))
             cells = [
@@ -231,7 +240,20 @@ def _on_base(chart: QWidget) -> QWidget:
 
 
 def _fitting_width(table: QTreeWidget, column: int) -> int:
-    return max(table.sizeHintForColumn(column) + 14, table.header().sectionSizeHint(column))
+    bold = QFont(table.font())
+    bold.setWeight(QFont.Weight.DemiBold)
+    title = QFontMetrics(bold).horizontalAdvance(table.headerItem().text(column))
+    return max(table.sizeHintForColumn(column), title) + 20
+
+
+def _new_row(table: QTreeWidget, texts: Sequence[str] = ()) -> QTreeWidgetItem:
+    item = QTreeWidgetItem(table, list(texts))
+    item.setData(table.columnCount() - 1, Qt.ItemDataRole.SizeHintRole, QSize(0, _row_height(table)))
+    return item
+
+
+def _row_height(table: QTreeWidget) -> int:
+    return table.fontMetrics().height() + 10
 
 
 def turns_of(plan: MaintenancePlan) -> tuple[NodeTurn, ...]:
@@ -270,13 +292,13 @@ def _vms(cluster: Cluster, vms: tuple[VmId, ...], turn: NodeTurn) -> tuple[str, 
     return f"{len(vms):,}" if turn.steps else "", list_names(names, _MAX_NAMES) if names else ""
 
 
-def maintenance_verdict(plan: MaintenancePlan, now_ns: int, rehearsal: Rehearsal | None) -> tuple[str, str]:
+def maintenance_verdict(plan: MaintenancePlan, now_ns: int, rehearsal: PlanRehearsal | None) -> tuple[str, str]:
     """Return how far maintenance is or how it has ended, against its forecast if there is one, and the tone."""
     if plan.state is PlanState.NONE:
         return tr("No maintenance has been started yet."), "muted"
     end_ns = now_ns if plan.state is PlanState.RUNNING else plan.ended_ns or plan.step_since_ns
     values = {
-        "span": format_minutes(in_seconds(end_ns - plan.began_ns)),
+        "span": format_seconds(round(in_seconds(end_ns - plan.began_ns))),
         "end": format_night_time(end_ns, plan.began_ns),
         "done": len(plan.done),
         "all": len(plan.done) + len(plan.nodes),
@@ -295,11 +317,14 @@ def maintenance_verdict(plan: MaintenancePlan, now_ns: int, rehearsal: Rehearsal
     if rehearsal is not None:
         forecast = rehearsal.forecast
         sentences += _against_forecast(plan, end_ns, rehearsal)
-        is_troubled |= end_ns > forecast.end_ns or forecast.rating.is_trouble
+        has_findings = plan.state is PlanState.COMPLETED and forecast.rating.is_trouble
+        if has_findings and forecast.headline:
+            sentences.append(tr("From the plan: {headline}", headline=forecast.headline))
+        is_troubled |= has_findings or end_ns > forecast.end_ns
     return " ".join(filter(None, sentences)), "warning" if tone == "good" and is_troubled else tone
 
 
-def _against_forecast(plan: MaintenancePlan, end_ns: int, rehearsal: Rehearsal) -> list[str]:
+def _against_forecast(plan: MaintenancePlan, end_ns: int, rehearsal: PlanRehearsal) -> list[str]:
     forecast, has_ended = rehearsal.forecast, plan.state in (PlanState.COMPLETED, PlanState.FAILED)
     sentences = [tr("The forecast ends at {end}.", end=forecast.clock(forecast.night.end_ns))]
     if has_ended and end_ns == forecast.night.end_ns:
@@ -329,7 +354,8 @@ class TranscriptDialog(SecondaryWindow):
         tone = "accent" if night.is_complete and not other_cluster else "warning"
         self.verdict.show_message(f"{words} {night.summary}" if other_cluster else night.summary, tone)
         self.list = listing("transcript steps", tr("Steps"), [tr(one) for one in NIGHT_COLUMNS], self, widths=None)
-        self.list.addTopLevelItems([QTreeWidgetItem(list(row)) for row in night.rows()])
+        for row in night.rows():
+            _new_row(self.list, row)
         for column in range(len(NIGHT_COLUMNS)):
             self.list.setColumnWidth(column, max(110, _fitting_width(self.list, column)))
         notes = WrappedLabel(" ".join(night.notes), self, role="muted", name="transcript notes")
@@ -347,7 +373,7 @@ class TranscriptDialog(SecondaryWindow):
             self.buttons.hint(" ".join(known))
         page = vbox(self.verdict, (self.list, 1), notes, margins=(20, 16, 20, 4), spacing=12)
         self.setLayout(vbox((page, 1), self.buttons, margins=0, spacing=0))
-        self.resize(720, 560)
+        self.resize(720, min(640, 230 + _row_height(self.list) * self.list.topLevelItemCount()))
         fit_on_screen(self)
 
     def _use(self) -> None:

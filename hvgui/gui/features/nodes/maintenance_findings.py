@@ -11,7 +11,7 @@ from PySide6.QtGui import QColor, QPainter, QPaintEvent
 from PySide6.QtWidgets import QLabel, QPushButton, QWidget
 
 from hvgui.cluster.results.assessment import Rating
-from hvgui.cluster.results.maintenance_plan import MaintenanceForecast, Stage, WayOut, format_minutes
+from hvgui.cluster.results.maintenance_plan import MaintenanceForecast, Stage, WayOut
 from hvgui.cluster.values.names import list_names
 from hvgui.gui.features.nodes.maintenance_form import link_button
 from hvgui.gui.model.scheduling import Slices
@@ -29,16 +29,17 @@ _SIGNS = {
     Rating.BAD: ("circle-x", "Error"),
 }
 """The icon of each rating, and its name for screen readers."""
-_ROW_HEIGHT, _BUTTON_HEIGHT = 40, 28
+_ROW_HEIGHT, _BUTTON_HEIGHT, _BUTTON_WIDTH = 40, 28, 132
 _BUTTON_COLUMN = 190
 """Kept free for a way out, so that a text doesn't wrap anew when one is found."""
 _AT_FIRST = 12
 """More findings are shown on request."""
 _MAX_NAMES = 30
+_NO_SHORTCUT = "no shortcut"
 
 
 @dataclass(frozen=True)
-class Line:
+class FindingLine:
     """What a row shows."""
 
     key: object
@@ -46,44 +47,45 @@ class Line:
     rating: Rating
     text: str
     ways: tuple[WayOut, ...] = ()
-    figure: str = ""
-    """Shown instead of the icon."""
+    drawing: str = ""
+    """An icon instead of that of the rating."""
     tip: str = ""
 
 
-def finding_lines(forecast: MaintenanceForecast, *, is_busy: bool) -> list[Line]:
+def finding_lines(forecast: MaintenanceForecast, *, is_busy: bool) -> list[FindingLine]:
     """Return what to know, and a last line on what isn't known."""
     lines, vms = [], forecast.night.vms
     names = {one.vm: one.name for one in vms} if any(len(one.vms) > 1 for one in forecast.findings) else {}
     for one in forecast.findings:
         is_many = len(one.vms) > 1 and one.rating.is_trouble
         tip = list_names([names[vm] for vm in one.vms if vm in names], _MAX_NAMES) if is_many else ""
-        lines.append(Line((one.kind, one.subject, one.nodes), one.rating, one.text, one.ways_out, tip=tip))
+        lines.append(FindingLine((one.kind, one.subject, one.nodes), one.rating, one.text, one.ways_out, tip=tip))
     if Stage.RISKS not in forecast.stages:
         text = tr("What happens if a node fails isn't known yet.") if is_busy else tr("Failures weren't simulated.")
-        lines.append(Line("unknown", Rating.UNKNOWN, text))
+        lines.append(FindingLine("unknown", Rating.UNKNOWN, text))
     return lines
 
 
-def shortcut_lines(forecast: MaintenanceForecast, *, is_busy: bool) -> list[Line]:
+def shortcut_lines(forecast: MaintenanceForecast, *, is_busy: bool) -> list[FindingLine]:
     """Return what would make the night shorter, or why there is nothing."""
-    lines = [
-        Line(one.way.label, Rating.GOOD, one.text, (one.way,), f"\N{MINUS SIGN}{format_minutes(one.saved_seconds)}")
-        for one in forecast.shortcuts
-    ]
+    lines = [FindingLine(one.way.label, Rating.GOOD, one.text, (one.way,), "clock") for one in forecast.shortcuts]
     if forecast.tried_in_vain:
         lead = tr("Also tried:") if lines else tr("Nothing that was tried makes the night shorter.")
-        lines.append(Line("none", Rating.IN_PROGRESS, " ".join((lead, *forecast.tried_in_vain))))
+        lines.append(FindingLine(_NO_SHORTCUT, Rating.IN_PROGRESS, " ".join((lead, *forecast.tried_in_vain))))
     if lines:
         return lines
     if forecast.choices.has_failure:
-        return [Line("none", Rating.UNKNOWN, tr("Other settings aren't tried while the plan simulates a failure."))]
+        return [
+            FindingLine(
+                _NO_SHORTCUT, Rating.UNKNOWN, tr("Other settings aren't tried while the plan simulates a failure.")
+            )
+        ]
     if not forecast.night.is_completed:
-        return [Line("none", Rating.UNKNOWN, tr("Other settings are tried once the plan completes."))]
+        return [FindingLine(_NO_SHORTCUT, Rating.UNKNOWN, tr("Other settings are tried once the plan completes."))]
     if Stage.SHORTCUTS in forecast.stages:
-        return [Line("none", Rating.IN_PROGRESS, tr("No setting was found that makes the night shorter."))]
+        return [FindingLine(_NO_SHORTCUT, Rating.IN_PROGRESS, tr("No setting was found that makes the night shorter."))]
     text = tr("Other settings haven't been tried yet.") if is_busy else tr("Other settings weren't tried.")
-    return [Line("none", Rating.UNKNOWN, text)]
+    return [FindingLine(_NO_SHORTCUT, Rating.UNKNOWN, text)]
 
 
 class FindingRow(QWidget):
@@ -93,10 +95,9 @@ class FindingRow(QWidget):
 
     def __init__(self, parent: QWidget) -> None:
         super().__init__(parent)
-        self.line = Line(None, Rating.UNKNOWN, "")
+        self.line = FindingLine(None, Rating.UNKNOWN, "")
         self.buttons: list[QPushButton] = []
         self._sign = QLabel(self)
-        self._sign.setProperty("role", "strong")
         self._words = WrappedLabel(parent=self)
         self._words.setTextInteractionFlags(Qt.TextInteractionFlag.TextSelectableByMouse)
         self._links, self._end = hbox(spring(), spacing=16), hbox(spring())
@@ -108,14 +109,14 @@ class FindingRow(QWidget):
         self.setLayout(hbox(self._sign, (words, 1), self._column, margins=(2, 6, 0, 5), spacing=10))
         self._column.setMinimumHeight(_ROW_HEIGHT - 11)
 
-    def show_line(self, line: Line) -> None:
+    def show_line(self, line: FindingLine) -> None:
         """Show another line, or a newer state of the same."""
         before, self.line = self.line, line
         if line == before:
             return
         self._words.setText(line.text)
         self._words.setToolTip(line.tip)
-        set_tone(self._words, "muted" if line.rating is Rating.UNKNOWN else "")
+        set_tone(self._words, "muted" if line.rating is Rating.UNKNOWN or line.key == _NO_SHORTCUT else "")
         self._draw_sign()
         if line.ways != before.ways:
             self._show_ways(line.ways)
@@ -123,13 +124,8 @@ class FindingRow(QWidget):
 
     def _draw_sign(self) -> None:
         drawing, spoken = _SIGNS[self.line.rating]
-        if self.line.figure:
-            self._sign.setText(self.line.figure)
-            self._sign.setMinimumWidth(self.fontMetrics().horizontalAdvance("000 min") + 12)
-            set_tone(self._sign, "good")
-        else:
-            self._sign.setPixmap(pixmap(drawing, self.line.rating.value, 16))
-            self._sign.setAccessibleName(tr(spoken))
+        self._sign.setPixmap(pixmap(self.line.drawing or drawing, self.line.rating.value, 16))
+        self._sign.setAccessibleName(tr(spoken))
 
     def _show_ways(self, ways: tuple[WayOut, ...]) -> None:
         for button in self.buttons:
@@ -146,6 +142,7 @@ class FindingRow(QWidget):
                 button = push_button(escape_mnemonic(label), "way out", run)
                 button.setProperty("role", "side")
                 button.setFixedHeight(max(_BUTTON_HEIGHT, self.fontMetrics().height() + 10))
+                button.setMinimumWidth(_BUTTON_WIDTH)
                 self._end.addWidget(button)
             button.setToolTip(way.effect if label == way.label else f"{way.label}. {way.effect}".strip())
             button.setAccessibleName(way.label)
@@ -177,7 +174,7 @@ class FindingList(QWidget):
         self.setObjectName(name)
         self.setAccessibleName(heading)
         self._rows: dict[object, FindingRow] = {}
-        self._lines: dict[object, Line] = {}
+        self._lines: dict[object, FindingLine] = {}
         self._shows_all = False
         self._slices = Slices("show findings", self, steps=4)
         self._column = vbox(spacing=0)
@@ -192,7 +189,7 @@ class FindingList(QWidget):
         """The rows from top to bottom."""
         return sorted(self._rows.values(), key=self._column.indexOf)
 
-    def show_lines(self, lines: Sequence[Line], *, is_new: bool) -> None:
+    def show_lines(self, lines: Sequence[FindingLine], *, is_new: bool) -> None:
         """Show the lines of another plan, or of a later stage of the same one."""
         self._lines = {}
         for line in lines:

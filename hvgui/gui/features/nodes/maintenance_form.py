@@ -272,10 +272,13 @@ class MaintenanceForm(QWidget):
         release = next_release(capabilities(cluster.profile))
         upgrade = tr("Upgrade to Windows Server {name}", name=release.name) if release else tr("Rolling upgrade")
         self.mode.offer((Choice(False, tr("Install updates")), Choice(True, upgrade, reason=no_upgrade(cluster))))
-        with QSignalBlocker(self._owners):
-            self.nodes.value = self.nodes.value
+        self.redraw()
         tags, vms = self._protection
         self._show_protection((tags, tuple(vm for vm in vms if vm in cluster.vms)))
+
+    def redraw(self) -> None:
+        """Draw the nodes again, with their present status and in the present colors."""
+        self._owners.show_nodes(self._cluster, self._owners.nodes())
 
     def show_choices(self, choices: MaintenanceChoices) -> None:
         """Fill the fields without a signal. Defaults are filled in. A window that has begun moves to the next day."""

@@ -22,7 +22,7 @@ from hvgui.exchange.files.atomic_write import write_text_atomically
 from hvgui.exchange.reports.maintenance_report import maintenance_report
 from hvgui.exchange.runbook.transcript import RealNight, TranscriptError, read_night
 from hvgui.gui.features.nodes.maintenance_chart import MaintenanceChart
-from hvgui.gui.features.nodes.maintenance_dialogs import Rehearsal, TranscriptDialog
+from hvgui.gui.features.nodes.maintenance_dialogs import PlanRehearsal, TranscriptDialog
 from hvgui.gui.features.nodes.maintenance_findings import FindingList, finding_lines, shortcut_lines
 from hvgui.gui.features.nodes.maintenance_form import (
     MaintenanceForm,
@@ -57,7 +57,7 @@ if TYPE_CHECKING:
 
 _GEOMETRY = "maintenance/geometry"
 _SIZE, _MIN_SIZE = QSize(1180, 780), QSize(860, 480)
-_FORM_WIDTH = 304
+_FORM_WIDTH, _MARGIN = 304, 20
 _REST_MS, _POLL_MS = 450, 100
 """The pause after a change before planning starts, and the interval for looking at its progress."""
 _PER_MILLE = 1000
@@ -154,15 +154,23 @@ class MaintenanceWindow(SecondaryWindow):
         self.shortcuts = FindingList(tr("Make it shorter"), "shortcuts")
         sheet = QWidget()
         sheet.setBackgroundRole(QPalette.ColorRole.Base)
-        sheet.setLayout(vbox(self.chart, self.findings, self.shortcuts, spring(), margins=(20, 0, 20, 12), spacing=14))
+        sheet.setLayout(vbox(self.chart, self.findings, self.shortcuts, spring(), margins=(20, 0, 0, 12), spacing=14))
+        self._sheet = sheet
         self._area = scrolled(sheet)
         self._area.setMinimumWidth(0)
+        self._area.verticalScrollBar().rangeChanged.connect(self._keep_width)
         self._area.viewport().setBackgroundRole(QPalette.ColorRole.Base)
         head = vbox(self.verdict, status, margins=(20, 16, 20, 0), spacing=2)
         right.setLayout(vbox(head, (self._area, 1), margins=(1, 0, 0, 0), spacing=0))
+        self._keep_width()
         self.findings.hide()
         self.shortcuts.hide()
         return right
+
+    def _keep_width(self) -> None:
+        """Take the room for the scroll bar from the margin, so that nothing moves when it appears."""
+        bar = self._area.verticalScrollBar()
+        self._sheet.setContentsMargins(0, 0, _MARGIN - (bar.sizeHint().width() if bar.maximum() else 0), 0)
 
     def _make_buttons(self) -> None:
         row = self.buttons = BottomRow(self, only_close=True)
@@ -192,6 +200,7 @@ class MaintenanceWindow(SecondaryWindow):
         for part in (self.findings, self.shortcuts):
             part.way_chosen.connect(self.take_way)
             part.rearranged.connect(self._set_tab_order)
+        self._context.window.theme.changed.connect(self.form.redraw)
         self._reading.succeeded.connect(self._show_transcript)
         self._reading.raised.connect(self._refuse_transcript)
         self._bridge.timeline_changed.connect(self._take_timeline)
@@ -449,7 +458,7 @@ class MaintenanceWindow(SecondaryWindow):
     def _take_receipt(self, answer: Future[Receipt]) -> None:
         self._going, refused = None, why_refused(answer)
         if not refused and self.forecast is not None:
-            Rehearsal(self._context, self._bridge, self.forecast, answer.result()).play()
+            PlanRehearsal(self._context, self._bridge, self.forecast, answer.result()).play()
             self.accept()
             return
         if self._has_other_lab:
