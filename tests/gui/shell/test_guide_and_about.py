@@ -109,6 +109,8 @@ def _list_titles(layout: Layout, depth: int = 0) -> Iterator[str]:
 
 
 _LISTS = {title for layout in MENU_BAR.values() for title in _list_titles(layout)}
+_BUTTONS = {"Save report...", "Compare with transcript..."}
+"""Buttons of dialogs that have no command."""
 
 
 def test_the_guide_names_commands_as_the_window_does() -> None:
@@ -117,7 +119,7 @@ def test_the_guide_names_commands_as_the_window_does() -> None:
     for path in (page.path for page in PAGES):
         text = path.read_text(encoding="utf-8").replace("\n", " ")
         for name in re.findall(r"\*+([A-Z][^*]+\.\.\.)\*+", text):
-            assert name in titles or name in _LISTS, f"{path.name}: {name}"
+            assert name in titles or name in _LISTS | _BUTTONS, f"{path.name}: {name}"
         for name, keys in re.findall(r"\*+([A-Z][^*]+\.\.\.)\*+ \((Ctrl[^)]*)\)", text):
             assert keys in titles[name].split(", "), f"{path.name}: {name} has {titles[name]}"
 

@@ -159,8 +159,8 @@ class MaintenanceResult(SecondaryWindow):
         page = QFrame(self)
         page.setAutoFillBackground(True)
         page.setBackgroundRole(QPalette.ColorRole.Base)
-        column = vbox(self.verdict, self._area, self.list, margins=(20, 16, 20, 16), spacing=12)
-        page.setLayout(column)
+        parts = vbox(self.verdict, self._area, self.list, margins=(20, 16, 20, 16), spacing=12)
+        page.setLayout(parts)
         self.setLayout(vbox((page, 1), buttons, margins=0, spacing=0))
         if context.cluster_view is not None:
             context.cluster_view.refreshed.connect(self.follow)
@@ -170,8 +170,8 @@ class MaintenanceResult(SecondaryWindow):
         self.follow()
         table = _row_height(self.list) * (self.list.topLevelItemCount() + 2)
         chart = 0 if self._area.isHidden() else self.chart.sizeHint().height() + 24
-        column.setStretchFactor(self._area, chart)
-        column.setStretchFactor(self.list, table)
+        parts.setStretchFactor(self._area, chart)
+        parts.setStretchFactor(self.list, table)
         self.resize(max(980, self.list.header().length() + 64), min(760, 170 + table + chart))
         fit_on_screen(self)
 
