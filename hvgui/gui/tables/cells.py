@@ -6,22 +6,26 @@ down painting.
 
 from __future__ import annotations
 
-from collections.abc import Iterator
-from typing import NamedTuple, Protocol
+from collections.abc import Container, Iterable, Iterator
+from typing import Any, NamedTuple, Protocol
 
 from PySide6.QtCore import (
+    QAbstractItemModel,
+    QItemSelection,
     QItemSelectionModel,
     QMimeData,
     QModelIndex,
+    QObject,
     QPersistentModelIndex,
     QPoint,
     QRect,
     QRectF,
+    QSignalBlocker,
     QSize,
     Qt,
 )
 from PySide6.QtGui import QColor, QDrag, QFont, QFontMetrics, QIcon, QPainter, QPixmap
-from PySide6.QtWidgets import QStyle, QStyledItemDelegate, QStyleOptionViewItem, QWidget
+from PySide6.QtWidgets import QAbstractItemView, QStyle, QStyledItemDelegate, QStyleOptionViewItem, QWidget
 
 from hvgui.gui.style.theme import colors
 
@@ -36,6 +40,8 @@ _GAP = 6
 _BAR, _BAR_HEIGHT = 64, 6
 _ROW_AIR = 5
 _MAX_KEPT = 16_384
+_MANY_CELLS = 1_000
+"""Above this number, Qt takes its shortcut for a selection of all rows."""
 
 
 class Cell(NamedTuple):
@@ -149,6 +155,53 @@ def selected_spans(selection: QItemSelectionModel) -> Iterator[tuple[QModelIndex
     for area in selection.selection():  # type: ignore[attr-defined]  # a QList, which the stub does not say
         if area.isValid():
             yield area.parent(), area.top(), area.bottom()
+
+
+class KeyedRows(Protocol):
+    """A model whose rows have keys that outlast a change of its layout."""
+
+    def keys_in(self, parent: Index, /, first: int, last: int) -> Iterable[Any]:
+        """Return the keys of a range of rows."""
+
+    def rows_with(self, keys: Container[Any]) -> Iterable[tuple[QModelIndex, list[int]]]:
+        """Return the rows that have these keys, in ascending order and by parent."""
+
+
+class LargeSelection(QObject):
+    """Keeps the same objects selected when the layout changes. Create it before the view gets its model.
+
+    Qt would follow each selected row, which is slow. If all rows are selected, it follows only the first and the last,
+    and so selects objects that the user hasn't.
+    """
+
+    def __init__(self, view: QAbstractItemView, model: QAbstractItemModel, rows: KeyedRows) -> None:
+        super().__init__(view)
+        self._view, self._model, self._rows = view, model, rows
+        self._keys: set[Any] = set()
+        model.layoutAboutToBeChanged.connect(self._put_aside)
+        model.layoutChanged.connect(self._restore)
+
+    def _put_aside(self) -> None:
+        selection = self._view.selectionModel()
+        spans = list(selected_spans(selection))
+        if sum(last - first + 1 for _, first, last in spans) * self._model.columnCount() > _MANY_CELLS:
+            self._keys = {key for span in spans for key in self._rows.keys_in(*span)}
+            with QSignalBlocker(selection):
+                selection.clearSelection()
+
+    def _restore(self) -> None:
+        keys, self._keys = self._keys, set()
+        if not keys:
+            return
+        ranges, index, right = QItemSelection(), self._model.index, self._model.columnCount() - 1
+        for parent, rows in self._rows.rows_with(keys):
+            there = set(rows)
+            firsts, lasts = [row for row in rows if row - 1 not in there], [row for row in rows if row + 1 not in there]
+            for first, last in zip(firsts, lasts, strict=True):
+                ranges.select(index(first, 0, parent), index(last, right, parent))
+        selection = self._view.selectionModel()
+        with QSignalBlocker(selection):
+            selection.select(ranges, QItemSelectionModel.SelectionFlag.Select)
 
 
 def drag_many(view: QWidget, data: QMimeData, words: str) -> None:

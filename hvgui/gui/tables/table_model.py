@@ -8,7 +8,7 @@ So the model is a `QStandardItemModel` without items: Qt knows the number of row
 
 from __future__ import annotations
 
-from collections.abc import Callable, Hashable, Iterable
+from collections.abc import Callable, Container, Hashable, Iterable
 from dataclasses import dataclass
 from functools import partial
 from itertools import count
@@ -165,6 +165,14 @@ class TableModel(QStandardItemModel):
     def keys_of(self, rows: Iterable[Any]) -> Iterable[Hashable]:
         """Return the keys of rows."""
         return rows if self.kind.key is None else map(self.kind.key, rows)
+
+    def keys_in(self, _parent: Index, /, first: int, last: int) -> Iterable[Hashable]:
+        """Return the keys of a range of rows."""
+        return self.keys_of(self._rows[first : last + 1])
+
+    def rows_with(self, keys: Container[Hashable]) -> list[tuple[QModelIndex, list[int]]]:
+        """See `KeyedRows`."""
+        return [(QModelIndex(), [row for row, key in enumerate(self.keys_of(self._rows)) if key in keys])]
 
     def _by_key(self, rows: Iterable[Any]) -> dict[Hashable, Any]:
         ones = tuple(rows)

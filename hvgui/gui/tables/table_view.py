@@ -31,7 +31,7 @@ from PySide6.QtWidgets import (
 from hvgui.gui.style.accessibility import keep_space, paint_focus_line
 from hvgui.gui.style.settings import remember, remembered_bytes, remembered_flag, written_together
 from hvgui.gui.style.translate import counted, tr
-from hvgui.gui.tables.cells import CellDelegate, Index, drag_many, selected_spans
+from hvgui.gui.tables.cells import CellDelegate, Index, LargeSelection, drag_many, selected_spans
 from hvgui.gui.tables.table_model import Column, TableKind, TableModel
 from hvgui.gui.widgets.controls import hbox
 
@@ -62,6 +62,7 @@ class TableView(QTreeView):
         self._model, kind = model, model.kind
         self.setObjectName(model.name)
         self.setAccessibleName(tr(kind.rows))
+        LargeSelection(self, model, model)
         self.setModel(model)
         self.setRootIsDecorated(False)
         self.setItemsExpandable(False)

@@ -2,11 +2,14 @@
 
 Every row in the tree has an integer key (`objects.tree_key`). As in the tables, Qt holds the shape of the tree, so that
 it lays out thousands of rows without calling Python. Only rows that aren't VMs have an item, and no item has data.
+
+An index points to the item of its parent, so an old index would crash Qt if that item were deleted. Items with children
+are therefore kept, and used again for a later shape.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Container, Iterable, Iterator
 from contextlib import contextmanager
 
 from PySide6.QtCore import (
@@ -85,6 +88,8 @@ class TreeModel(QStandardItemModel):
         self._branches: Branches = self._inventory.branches()
         self._items: dict[int, QStandardItem] = {}
         """The items of the rows that have children, by key."""
+        self._spare: list[QStandardItem] = []
+        """Items of earlier shapes."""
         self._keys: dict[int, list[int]] = {}
         """The keys of rows, by the internal ID that Qt gives to all rows of one parent."""
         self._add_shape()
@@ -110,8 +115,13 @@ class TreeModel(QStandardItemModel):
         return self.index_of(tree_key(ref))
 
     def ref_at(self, index: Index) -> Ref | None:
-        """Return the object of a row."""
-        return ref_of(self.key_at(index)) if index.isValid() else None
+        """Return the object of a row, or None if there is no such row."""
+        key = self._key_or_none(index)
+        return None if key is None else ref_of(key)
+
+    def _key_or_none(self, index: Index) -> int | None:
+        keys, row = self._keys.get(index.internalId(), ()), index.row()
+        return keys[row] if 0 <= row < len(keys) else None
 
     def key_at(self, index: Index) -> int:
         """Return the key of a row. The index must be valid."""
@@ -119,9 +129,17 @@ class TreeModel(QStandardItemModel):
 
     def rows_below(self, parent: Index, first: int, last: int) -> list[tuple[int, int]]:
         """Return a range of child rows with their keys."""
-        if not parent.isValid():
-            return [(0, _ROOT)]
-        return list(enumerate(self._branches.children(self.key_at(parent))[first : last + 1], first))
+        return list(enumerate(self.keys_in(parent, first, last), first))
+
+    def keys_in(self, parent: Index, first: int, last: int) -> list[int]:
+        """Return the keys of a range of rows."""
+        return self._branches.children(self.key_at(parent))[first : last + 1] if parent.isValid() else [_ROOT]
+
+    def rows_with(self, keys: Container[int]) -> Iterator[tuple[QModelIndex, list[int]]]:
+        """See `KeyedRows`."""
+        yield QModelIndex(), [0] if _ROOT in keys else []
+        for parent, item in self._items.items():
+            yield item.index(), [row for row, key in enumerate(self._branches.children(parent)) if key in keys]
 
     @property
     def filter_text(self) -> str:
@@ -158,19 +176,17 @@ class TreeModel(QStandardItemModel):
         return None
 
     def data(self, index: Index, role: int = _DISPLAY) -> object:
-        if role not in (_DISPLAY, _DECORATION, _FOREGROUND, _TOOL_TIP, _ACCESSIBLE, REF_ROLE) or not index.isValid():
+        if role not in (_DISPLAY, _DECORATION, _FOREGROUND, _TOOL_TIP, _ACCESSIBLE, REF_ROLE):
             return None
-        ref = ref_of(self.key_at(index))
-        if not exists(self._cluster_view.cluster, ref):
+        ref = self.ref_at(index)
+        if ref is None or not exists(self._cluster_view.cluster, ref):
             return None
         return self._cell(ref, index.column(), role)
 
     def row_cells(self, index: Index) -> tuple[Cell, Cell] | None:
         """Return name and state of a row, or None if the index is no longer valid."""
-        if not index.isValid():
-            return None
-        cluster_view, ref = self._cluster_view, ref_of(self.key_at(index))
-        if not exists(cluster_view.cluster, ref):
+        cluster_view, ref = self._cluster_view, self.ref_at(index)
+        if ref is None or not exists(cluster_view.cluster, ref):
             return None
         drawing, tint = cell_icon(cluster_view, ref)
         name = Cell(cell_text(cluster_view, ref, 0), icon(drawing, tint))
@@ -210,7 +226,7 @@ class TreeModel(QStandardItemModel):
 
     def mimeData(self, indexes: list[QModelIndex]) -> QMimeData:  # type: ignore[override]  # Qt's stub says Sequence
         """Return the IDs of the VMs and the numbers of the folders in these rows."""
-        return refs_as_mime(ref_of(self.key_at(index)) for index in indexes if index.column() == 0)
+        return refs_as_mime(filter(None, (self.ref_at(index) for index in indexes if index.column() == 0)))
 
     def supportedDragActions(self) -> Qt.DropAction:
         return Qt.DropAction.MoveAction | Qt.DropAction.CopyAction
@@ -324,14 +340,26 @@ class TreeModel(QStandardItemModel):
         """Let the branches be changed, and keep the selection and the expanded rows."""
         self.layoutAboutToBeChanged.emit()
         before = self.persistentIndexList()
-        kept = [(self.key_at(index), index.column()) for index in before]
+        kept = [(self._key_or_none(index), index.column()) for index in before]
+        items, branches = self._items, self._branches
         yield
         # Both the old and the new indexes must exist while they are exchanged.
         with QSignalBlocker(self):
             self._add_shape()
-            self.changePersistentIndexList(before, [self.index_of(key, column) for key, column in kept])
-            self.removeRow(0)
+            after = [QModelIndex() if key is None else self.index_of(key, column) for key, column in kept]
+            self.changePersistentIndexList(before, after)
+            self.takeRow(0)
+        self._take_apart(items, branches)
         self.layoutChanged.emit()
+
+    def _take_apart(self, items: dict[int, QStandardItem], branches: Branches) -> None:
+        """Keep the items of a shape that is no longer in the model."""
+        for key, item in items.items():
+            if (parent := branches.parent_of(key)) is not None:
+                items[parent].takeChild(item.row())
+        for item in items.values():
+            item.setRowCount(0)
+        self._spare += items.values()
 
     def _add_shape(self) -> None:
         """Append the cluster's row with everything below it."""
@@ -345,7 +373,8 @@ class TreeModel(QStandardItemModel):
     def _item(self, key: int) -> QStandardItem:
         """Return the item of a row with those below it. Qt lets rows without an item, the VMs, be dragged."""
         children = self._branches.children(key)
-        item = QStandardItem(len(children), 2 if children else 0)
+        item = self._spare.pop() if children and self._spare else QStandardItem(0, 2 if children else 0)
+        item.setRowCount(len(children))
         item.setFlags(_FLAGS_BY_KIND.get(ref_of(key).kind, _FLAGS))
         if children:
             self._items[key] = item

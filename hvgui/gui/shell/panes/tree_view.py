@@ -54,7 +54,7 @@ from hvgui.gui.style.accessibility import paint_focus_line
 from hvgui.gui.style.rich_tooltip import RichTip
 from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import counted, tr
-from hvgui.gui.tables.cells import Index, drag_many, selected_spans
+from hvgui.gui.tables.cells import Index, LargeSelection, drag_many, selected_spans
 from hvgui.gui.tables.tree_model import TreeModel, refs_as_mime
 from hvgui.gui.widgets.host_rating import why_html
 from hvgui.requests.balancing.host_rating import HostRatings
@@ -93,6 +93,7 @@ class Tree(QTreeView):
         self._model = model
         self.setObjectName("tree")
         self.setAccessibleName(tr("Inventory"))
+        LargeSelection(self, model, model)
         self.setModel(model)
         self.setUniformRowHeights(True)
         self.setHeaderHidden(True)
@@ -118,6 +119,8 @@ class Tree(QTreeView):
         self.drop_tip = RichTip(self)
         self._told: tuple[Ref, ...] = ()
         self.selectionModel().selectionChanged.connect(self._emit_chosen)
+        # Qt would put this off, and give screen readers the old indexes until then.
+        model.layoutChanged.connect(self.doItemsLayout)
         # Qt keeps rows selected that a filter hides, without a signal. Commands must not act on hidden objects.
         model.layoutChanged.connect(self._emit_chosen)
 
@@ -272,9 +275,10 @@ class Tree(QTreeView):
             self.chosen.emit(self._told)
 
     def _emit_chosen(self) -> None:
-        refs = self.refs()
-        if refs != self._told:
-            self._told = refs
+        refs, before = self.refs(), self._told
+        self._told = refs
+        # Another order, after a VM has moved, isn't another selection.
+        if refs[:1] != before[:1] or len(refs) != len(before) or set(refs) != set(before):
             self.chosen.emit(refs)
 
 
