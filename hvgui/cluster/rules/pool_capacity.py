@@ -33,7 +33,8 @@ from hvgui.cluster.records.storage import San
 from hvgui.cluster.records.vm_settings import Load
 from hvgui.cluster.releases.profiles import Profile
 from hvgui.cluster.rules.storage_access import storage_link_bytes_per_second
-from hvgui.cluster.values.ids import NodeId
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.values.units import MIB
 
 METADATA_SHARE = 0.01
 MAX_RESERVE_DRIVES = 4
@@ -67,6 +68,30 @@ _CACHED_HDD_IOPS = 16_000.0
 _READS_PER_WRITE = 8.0
 """A write to a mirror takes as much of the pool as this many reads."""
 READ_SHARE = Load().disk_read_share
+
+SLAB_BYTES = 256 * MIB
+"""The pool allocates in these units, and the sizes of repair jobs in Microsoft's examples are multiples of it."""
+_WRITTEN_PER_SLAB_BYTES = 8 * MIB
+"""How much a guest writes to one slab before it turns to another.
+
+An estimate. With it, a node of 100 typical VMs misses about as much in a restart as in Microsoft's example for Windows
+Server 2019, 214 GB ("Understand and monitor storage resync").
+"""
+_FINER_TRACKING_FROM, _FINER_TRACKING_SHARE = 11, 0.5
+"""Finer tracking makes a resync "twice as fast" ("What's new in Windows Server 2022")."""
+ASSUMED_IOPS = 100.0
+"""What a resync assumes of a guest without a disk load: an estimate, about the average of hvgui's typical VMs."""
+
+
+def without_disk_load(cluster: Cluster) -> list[VmId]:
+    """Return the running VMs that have no disk load, as after an import. Real guests always write something."""
+    return [vm.id for vm in cluster.vms.values() if vm.is_running and not vm.load.disk_iops.usual]
+
+
+def resync_per_written_byte(profile: Profile) -> float:
+    """Return how many bytes a resync copies for each byte that guests write to parts that were still in sync."""
+    share = _FINER_TRACKING_SHARE if profile.functional_level >= _FINER_TRACKING_FROM else 1.0
+    return share * SLAB_BYTES / _WRITTEN_PER_SLAB_BYTES
 
 
 def node_drives(

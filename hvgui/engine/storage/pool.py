@@ -20,8 +20,10 @@ The repairs for one node share one data transfer per storage network, which comp
 links and with guests for the drives. Nothing is calculated each second: bytes are counted when something changes, and
 at intervals while a volume isn't healthy.
 
-Guests rewrite the same hot part of a volume (`records.storage`), so what a node misses grows ever more slowly: after W
-bytes of writes, H (1 - exp(-W / H)) of the H hot bytes differ. New data, such as a new disk, counts in full.
+A resync copies whole regions, however little of them was written, so it's far more than the guests wrote
+(`pool_capacity.resync_per_written_byte`). But guests rewrite the same hot part of a volume (`records.storage`), so it
+grows ever more slowly: after writes to W bytes of regions, H (1 - exp(-W / H)) of the H hot bytes are to be copied. New
+data, such as a new disk, fills its regions and counts once.
 """
 
 from __future__ import annotations
@@ -31,6 +33,7 @@ from collections import Counter
 from collections.abc import Iterable
 from typing import TYPE_CHECKING
 
+import numpy as np
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
@@ -39,7 +42,17 @@ from hvgui.cluster.records.pool import RETIRED_AFTER_SECONDS, Drive, DriveState,
 from hvgui.cluster.records.storage import HOT_SHARE
 from hvgui.cluster.records.tasks import Operation, TaskState
 from hvgui.cluster.rules.connectivity import are_joined
-from hvgui.cluster.rules.pool_capacity import READ_SHARE, SPEEDS, as_san, capacity, has_room_for_repair
+from hvgui.cluster.rules.pool_capacity import (
+    ASSUMED_IOPS,
+    READ_SHARE,
+    SLAB_BYTES,
+    SPEEDS,
+    as_san,
+    capacity,
+    has_room_for_repair,
+    resync_per_written_byte,
+    without_disk_load,
+)
 from hvgui.cluster.rules.pool_health import (
     PoolOutage,
     drive_name,
@@ -59,7 +72,7 @@ from hvgui.cluster.rules.storage_access import (
 )
 from hvgui.cluster.values.ids import LunId, NodeId, TaskId
 from hvgui.cluster.values.portable_math import expm1
-from hvgui.cluster.values.units import MIB, NANOSECONDS, format_bytes, format_seconds, in_seconds, nanoseconds
+from hvgui.cluster.values.units import NANOSECONDS, format_bytes, format_seconds, in_seconds, nanoseconds
 from hvgui.engine.physics import storage
 from hvgui.engine.physics.bandwidth import FlowLinks
 from hvgui.engine.state import operations
@@ -77,7 +90,7 @@ REPAIR = "repair-volume"
 COUNT_SHARE, MIN_COUNT_SECONDS = 0.05, 10.0
 """A repair's bytes are counted after this share of its remaining time, for checks, which have no clock."""
 WRITES_SAMPLED_SECONDS = 180.0
-MIN_RESYNC_BYTES = 256.0 * MIB
+MIN_RESYNC_BYTES = float(SLAB_BYTES)
 """What a node misses of a volume even if no guest writes: an estimate for the file system's own changes."""
 UNWRITTEN_CACHE_SHARE = 0.1
 """The share of a cache drive with writes that aren't on the capacity drives yet: an estimate."""
@@ -192,7 +205,7 @@ def count_bytes(world: World) -> None:
         if not drive.is_cache:
             raw[drive.key] = drive.size_bytes
             raw[(drive.node, 0)] += drive.size_bytes
-    whole = raw.total() / 2
+    whole, spread = raw.total() / 2, resync_per_written_byte(world.cluster.profile)
 
     def counted(volume: PoolVolume, repair: Repair) -> Repair:
         if repair.bytes_per_second:
@@ -202,7 +215,7 @@ def count_bytes(world: World) -> None:
         written_per_second, used_before = world.pool_writes[volume.lun]
         there = volume.footprint_bytes * raw[(repair.node, repair.drive)] / whole
         share, hot = there / world.cluster.luns[volume.lun].size_bytes, HOT_SHARE * used[volume.lun]
-        rewritten = -expm1(-written_per_second * seconds / hot) if hot else 0.0
+        rewritten = -expm1(-spread * written_per_second * seconds / hot) if hot else 0.0
         more = max(0.0, hot * share - repair.left_bytes) * rewritten + max(0, used[volume.lun] - used_before) * share
         more = min(more, max(0.0, there - repair.left_bytes))
         return replace(repair, total_bytes=repair.total_bytes + more, left_bytes=repair.left_bytes + more)
@@ -232,7 +245,11 @@ def _sample_writes(world: World) -> None:
     world.pool_writes = {}
     if luns:
         layout, used = storage_io.layout_of(world), _used_bytes(cluster)
-        by_lun = storage.summed(layout.lun, storage_io.wanted_now(world, layout).bytes_per_second, len(cluster.luns))
+        owner = world.guests.assignment()[0]
+        assumed_iops = np.zeros(len(owner))
+        assumed_iops[without_disk_load(cluster)] = ASSUMED_IOPS
+        wants = (storage_io.wanted_now(world, layout), storage.wanted(layout, assumed_iops, owner))
+        by_lun = storage.summed(layout.lun, wants[0].bytes_per_second + wants[1].bytes_per_second, len(cluster.luns))
         world.pool_writes = {lun: (float(by_lun[lun]) * (1.0 - READ_SHARE), used[lun]) for lun in luns}
 
 

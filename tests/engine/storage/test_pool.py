@@ -6,12 +6,16 @@ from random import Random
 from typing import Any
 
 import pytest
+from msgspec.structs import replace
 
 import chaos_run
 from hvgui import Lab
+from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.pool import Health, Media, RepairSpeed, Resiliency
 from hvgui.cluster.records.settings import PlanState
 from hvgui.cluster.records.tasks import TaskState
+from hvgui.cluster.records.vm_settings import LoadCurve
+from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.rules.consistency import inconsistencies
 from hvgui.cluster.rules.pool_capacity import SPEEDS, usable_bytes
 from hvgui.cluster.rules.pool_health import health, repair_progress
@@ -22,6 +26,7 @@ from hvgui.engine.run import advance_to
 from hvgui.engine.saving.saved_world import restore, snapshot
 from hvgui.engine.state.world import Recorder, Silent
 from hvgui.engine.storage.io import io_metrics
+from hvgui.exchange.building.samples import sample
 from hvgui.requests.network.cluster_networks import SetLinkSpeed
 from hvgui.requests.nodes.servers import NewServer
 from hvgui.requests.storage.pool import CreateVolume, FailDrive, ReplaceDrive, SetRepairSpeed
@@ -78,6 +83,37 @@ def test_returning_node_catches_up_on_missed_writes() -> None:
             (f"Volume{n}", TaskState.SUCCEEDED) for n in (1, 2)
         ]
     assert 2 * missed[0] < missed[1] < sum(one.footprint_bytes for one in lab.pool.volumes) / 4
+
+
+def missed_in_a_restart(record: ClusterRecord) -> Lab:
+    """A lab whose second node is back after 8 minutes."""
+    lab = Lab(record)
+    lab.ask("enable-storage-maintenance", node=record.nodes[1].name)
+    lab.run(minutes=8)
+    lab.ask("disable-storage-maintenance", node=record.nodes[1].name)
+    return lab
+
+
+def test_resync_comes_near_what_microsoft_has_published() -> None:
+    old, new = (
+        repair_progress(missed_in_a_restart(replace(sample("hyperconverged"), profile=PROFILES[name])).pool)
+        for name in ("2019", "2022")
+    )
+    # "Understand and monitor storage resync" has 214 GB for one server with 2019, at a load that it doesn't name.
+    assert 214 * GIB / 1.5 < old.total_bytes < 214 * GIB * 1.5
+    # "What's new in Windows Server 2022": twice as fast.
+    assert old.seconds_left / new.seconds_left == pytest.approx(2, rel=0.1)
+    # "Taking a Storage Spaces Direct server offline for maintenance" has these three jobs.
+    published = 11_477_975_040 / 383 + 15_987_900_416 / 400 + 20_104_802_841 / 412
+    slow = missed_in_a_restart(pool_record(4, None, 8, drive_media=Media.HDD, cache_drives=2))
+    assert repair_progress(slow.pool).bytes_per_second == pytest.approx(published, rel=0.05)
+
+
+def test_guests_without_a_disk_load_still_leave_something_to_copy() -> None:
+    record = sample("hyperconverged")
+    idle = tuple(replace(vm, load=replace(vm.load, disk_iops=LoadCurve())) for vm in record.vms)
+    usual, assumed = (repair_progress(missed_in_a_restart(one).pool) for one in (record, replace(record, vms=idle)))
+    assert assumed.total_bytes == pytest.approx(usual.total_bytes, rel=0.4)
 
 
 def test_three_nodes_do_not_survive_two_failures() -> None:
