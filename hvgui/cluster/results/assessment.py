@@ -17,6 +17,8 @@ from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
 Answer = Literal["yes", "no", "unknown"]
 UNKNOWN_MEMORY_NOTE = "The imported table doesn't specify this VM's memory."
 """In the notes of a planned VM. No verdict promises N-1 capacity until the note is removed."""
+UNREPORTED_MEMORY_NOTE = "The inventory doesn't specify this VM's memory."
+"""The same for a VM of an inventory."""
 _MAX_TOLD = 3
 
 

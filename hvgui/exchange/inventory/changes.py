@@ -18,10 +18,12 @@ from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.pool import DriveState, StoragePool
 from hvgui.cluster.records.storage import Volume
 from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.results.assessment import UNREPORTED_MEMORY_NOTE
 from hvgui.cluster.values.ids import NetworkId, NodeId, SanId
 from hvgui.cluster.values.units import format_bytes
 from hvgui.exchange.findings import Findings
 from hvgui.exchange.inventory.failover import without_dependency_cycles
+from hvgui.requests.vms.settings import LONGEST_NOTES
 
 
 class ChangeKind(enum.Enum):
@@ -199,7 +201,7 @@ class _Kept:
         is_controller = vm.guest.is_domain_controller or old.guest.is_domain_controller
         return msgspec.structs.replace(
             vm,
-            notes=old.notes or vm.notes,
+            notes=_kept_notes(old.notes, vm.notes),
             guest=msgspec.structs.replace(vm.guest, is_domain_controller=is_controller),
             tags=old.tags,
             priority=old.priority,
@@ -286,3 +288,11 @@ def _with_gpus(newer: ClusterRecord, lab: ClusterRecord) -> ClusterRecord:
         for node in newer.nodes
     )
     return replace(newer, nodes=nodes)
+
+
+def _kept_notes(old: str, new: str) -> str:
+    """Return the lab's notes of a VM if it has any. Only the newer inventory says whether its memory is known."""
+    own = old.replace(UNREPORTED_MEMORY_NOTE, "").strip() if UNREPORTED_MEMORY_NOTE in old else old
+    if own and UNREPORTED_MEMORY_NOTE in new:
+        return f"{UNREPORTED_MEMORY_NOTE} {own}"[:LONGEST_NOTES]
+    return own or new

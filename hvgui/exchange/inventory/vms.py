@@ -27,6 +27,7 @@ from hvgui.cluster.records.vm_settings import (
 )
 from hvgui.cluster.records.vms import FailoverPolicy, Priority, VirtualMachine, VmState
 from hvgui.cluster.releases.profiles import Profile
+from hvgui.cluster.results.assessment import UNREPORTED_MEMORY_NOTE
 from hvgui.cluster.values.ids import NetworkId, NodeId, VmId
 from hvgui.cluster.values.units import GIB
 from hvgui.exchange.building.cluster_builder import Platform
@@ -211,7 +212,7 @@ class InventoryVms:
             migration_networks=self._migration_order,
             highly_available=clustered,
             generation=2 if one.count("Generation") == 2 else 1,
-            notes=one.text("Notes", longest=LONGEST_NOTE),
+            notes=_notes(one),
             dvd=dvd_of(one, owner),
             services_off=disabled_integration_services(one, self._findings),
             automatic=automatic_actions_of(one, clustered=clustered),
@@ -271,6 +272,7 @@ class InventoryVms:
             preferred_site=role.preferred_site,
             move_type=role.move_type,
             migration_networks=self._migration_order,
+            notes=UNREPORTED_MEMORY_NOTE if running else "",
         )
 
     def _name(self, one: PsObject) -> str:
@@ -340,7 +342,7 @@ class InventoryVms:
 
     def _memory(self, one: PsObject, name: str) -> MemorySettings:
         table = one.child("Memory")
-        startup = one.memory("MemoryStartup") or table.memory("Startup") or one.memory("MemoryAssigned")
+        startup = _startup_bytes(one)
         if not startup:
             self._findings.assumed("The VM's memory isn't specified. 2 GB was assumed.", name)
             startup = _ASSUMED_MEMORY
@@ -384,6 +386,16 @@ def _passing(one: PsObject) -> bool:
     value = as_scalar(one.raw("State", "EnabledState"))
     number = as_number(value)
     return (int(number) if number is not None else str(value).lower()) in PASSING_STATES
+
+
+def _startup_bytes(one: PsObject) -> int | None:
+    return one.memory("MemoryStartup") or one.child("Memory").memory("Startup") or one.memory("MemoryAssigned")
+
+
+def _notes(one: PsObject) -> str:
+    """Return a VM's own notes, after the one that keeps verdicts from relying on assumed memory."""
+    own = one.text("Notes", longest=LONGEST_NOTE)
+    return own if _startup_bytes(one) else f"{UNREPORTED_MEMORY_NOTE} {own}"[:LONGEST_NOTE].rstrip()
 
 
 def _share(percent: float | None) -> float | None:

@@ -25,7 +25,7 @@ from hvgui.cluster.records.pool import DriveKey
 from hvgui.cluster.records.storage import VirtualDisk, VolumeState
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vms import Priority, VirtualMachine, VmState
-from hvgui.cluster.results.assessment import UNKNOWN_MEMORY_NOTE, Answer
+from hvgui.cluster.results.assessment import UNKNOWN_MEMORY_NOTE, UNREPORTED_MEMORY_NOTE, Answer
 from hvgui.cluster.rules.connectivity import is_alive
 from hvgui.cluster.rules.pool_health import online_volumes, present_outage
 from hvgui.cluster.rules.quorum import quorum_status_among, witness_host
@@ -62,8 +62,11 @@ _SUSTAINED = LossResult("yes")
 
 def memory_doubt(cluster: Cluster) -> str:
     """Return why no failure can be confirmed as survivable, as a clause. Empty if the memory of all VMs is known."""
-    vms = [vm.id for vm in cluster.vms.values() if UNKNOWN_MEMORY_NOTE in vm.notes]
-    return f"the imported table doesn't specify the memory of {vm_names(cluster, vms)}" if vms else ""
+    noted = [vm for vm in cluster.vms.values() if vm.notes]
+    for note, source in ((UNKNOWN_MEMORY_NOTE, "imported table"), (UNREPORTED_MEMORY_NOTE, "inventory")):
+        if vms := [vm.id for vm in noted if note in vm.notes]:
+            return f"the {source} doesn't specify the memory of {vm_names(cluster, vms)}"
+    return ""
 
 
 def offline_then(cluster: Cluster, nodes: Iterable[NodeId], drives: Iterable[DriveKey] = ()) -> list[LunId]:

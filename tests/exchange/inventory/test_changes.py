@@ -7,13 +7,16 @@ from __future__ import annotations
 from msgspec.structs import replace
 
 from hvgui.cluster.records.balancing import LoadWatch, WatchMode
+from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.vms import Priority
+from hvgui.cluster.results.assessment import UNREPORTED_MEMORY_NOTE
 from hvgui.cluster.rules.consistency import inconsistencies
 from hvgui.cluster.values.ids import LunId, NodeId, VmId
 from hvgui.cluster.values.units import GIB
 from hvgui.exchange.building.samples import sample
 from hvgui.exchange.inventory.changes import changes_between, with_lab_settings
 from site_labs import SOUTH, stored, two_sites
+from small_cluster import small_record, small_vm
 
 BEFORE = sample("small-business")
 
@@ -92,3 +95,12 @@ def test_values_that_no_cmdlet_reports_are_kept_from_the_lab() -> None:
     assert [(node.gpu_count, node.gpu_name) for node in after.nodes[:2]] == [(2, "A2"), (0, "")]
     assert [vm.guest.is_domain_controller for vm in after.vms[:2]] == [True, False]
     assert inconsistencies(after) == ()
+
+
+def test_only_the_newer_inventory_says_whether_memory_is_known() -> None:
+    def noted(notes: str) -> ClusterRecord:
+        return small_record((replace(small_vm(0, 0), notes=notes),))
+
+    doubtful = f"{UNREPORTED_MEMORY_NOTE} Ask Anna"
+    assert with_lab_settings(noted(""), noted(doubtful)).vms[0].notes == "Ask Anna"
+    assert with_lab_settings(noted(UNREPORTED_MEMORY_NOTE), noted("Ask Anna")).vms[0].notes == doubtful
