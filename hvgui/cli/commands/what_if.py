@@ -29,7 +29,7 @@ from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import format_bytes
 from hvgui.exchange.files.atomic_write import atomic_write
 from hvgui.exchange.inventory.powershell_json import InventoryError
-from hvgui.exchange.reports.what_if_report import case_title, pool_sentences, what_if_html
+from hvgui.exchange.reports.what_if_report import case_title, fate_sentences, pool_sentences, what_if_html
 from hvgui.lab.messages.errors import LabError
 from hvgui.lab.what_if.analysis import failure_matrix
 from hvgui.simulation import Lab
@@ -217,12 +217,11 @@ def _pair_table(report: WhatIfReport, cluster: Cluster) -> Iterator[str]:
 
 
 def _problem_lines(one: WhatIfOutcome, cluster: Cluster) -> Iterator[str]:
-    troubles = [*one.stays_down, *one.left_behind]
     if one.refused:
         yield f"{case_title(one, cluster)}: {one.refused}"
     if one.offline_volumes or not one.has_room_for_repair:
         yield from (f"{case_title(one, cluster)}: {sentence}" for sentence in pool_sentences(one, cluster))
-    for fate in troubles[:_MAX_LISTED_VMS]:
-        yield f"{case_title(one, cluster)}: {fate.why or cluster.vms[fate.vm].name + ' stays down.'}"
-    if len(troubles) > _MAX_LISTED_VMS:
-        yield f"{case_title(one, cluster)}: and {len(troubles) - _MAX_LISTED_VMS} more VMs. Use --json for all of them."
+    told, more = fate_sentences(one, cluster, _MAX_LISTED_VMS)
+    yield from (f"{case_title(one, cluster)}: {sentence}" for sentence in told)
+    if more:
+        yield f"{case_title(one, cluster)}: and {more} more VMs. Use --json for all of them."

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
@@ -166,9 +167,22 @@ def _cells(outcome: WhatIfOutcome, cluster: Cluster) -> tuple[str, ...]:
 
 
 def _details(outcome: WhatIfOutcome, cluster: Cluster) -> list[str]:
-    fates = (*outcome.stays_down, *outcome.left_behind)
     lines = [outcome.refused] if outcome.refused else pool_sentences(outcome, cluster)
-    lines += [fate.why or f"{vm_name(cluster, fate.vm)} stays offline." for fate in fates[:MAX_FATES]]
-    if len(fates) > MAX_FATES:
-        lines.append(f"and {len(fates) - MAX_FATES} more")
-    return lines
+    told, more = fate_sentences(outcome, cluster, MAX_FATES)
+    return [*lines, *told, *([f"and {more} more"] if more else ())]
+
+
+def fate_sentences(outcome: WhatIfOutcome, cluster: Cluster, limit: int) -> tuple[list[str], int]:
+    """Return up to `limit` sentences on why VMs stay offline or behind, and the number of VMs that they leave out.
+
+    VMs with the same reason share a sentence, if its words also fit several.
+    """
+    groups: dict[tuple[str, bool], list[str]] = {}
+    for fate in (*outcome.stays_down, *outcome.left_behind):
+        name = vm_name(cluster, fate.vm)
+        why = fate.why or f"{name} stays offline."
+        rest = why.removeprefix(f"{name} ")
+        is_shared = rest != why and rest.startswith("can't ") and not re.search(r"\b[Ii]ts?\b", rest)
+        groups.setdefault((rest if is_shared else why, is_shared), []).append(name)
+    told = [f"{list_names(names, limit)} {text}" if is_shared else text for (text, is_shared), names in groups.items()]
+    return told[:limit], sum(map(len, list(groups.values())[limit:]))

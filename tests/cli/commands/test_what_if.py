@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import html
 import json
+import re
 import sys
 from pathlib import Path
 
@@ -32,6 +34,14 @@ def test_output_has_a_table_a_matrix_and_a_verdict(lab: Path, capsys: pytest.Cap
     assert "can sustain the failure of any one node" in out
     assert "Capacity for 18 more virtual machines like VM00 (4 GB), 11 of them" in out
     assert lab.read_bytes() == before
+
+
+def test_vms_with_the_same_reason_share_a_sentence(lab: Path) -> None:
+    report = lab.with_suffix(".html")
+    cli.main(["whatif", str(lab), "--nodes", "2", "--crashes-only", "--workers", "0", "--html", str(report)])
+    text = html.unescape(report.read_text(encoding="utf-8"))
+    told = re.findall(r"(VM\d\d(?:, VM\d\d| and VM\d\d)*) can't start because the cluster has no quorum", text)
+    assert {names.count("VM") for names in told} == {3}
 
 
 def test_json_and_html_in_processes(lab: Path, tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
