@@ -466,6 +466,10 @@ class UpgradeNodes(PatchNodes, frozen=True, tag="upgrade-nodes"):
             return comment(f"Windows Server {cluster.profile.title} doesn't support rolling upgrades.")
         found: list[str] = []
         for batch in self.batches(cluster):
+            known = [node for node in batch if node in cluster.nodes]
+            if interrupted := interruptions(cluster, known, self.protected):
+                # The plan ends here, and lines after a `throw` would still run if they were pasted one by one.
+                return steps(*found, f"throw {quoted(interruption_text(cluster, interrupted))}")
             found += (on_node(cluster, "Suspend-ClusterNode", node) for node in batch if len(batch) > 1)
             resting = self._resting(cluster, batch)
             found += (self._stop(cluster, vm) for vm in resting)
