@@ -80,6 +80,7 @@ class MaintenanceOptions(TypedDict, total=False):
     smb_limit_percent: float
     repair_speed: str
     live_migrate_all: bool
+    turn_off_balancing: bool
     stays_down: Sequence[str]
     also_fails: Sequence[str]
 
@@ -91,6 +92,7 @@ _SAME = {
     "repair_first": "waits_for_repair",
     "simultaneous_migrations": "simultaneous_migrations",
     "live_migrate_all": "live_migrates_all",
+    "turn_off_balancing": "turns_off_balancing",
 }
 """Options that have the same value as a field of the choices."""
 _SCALED = {

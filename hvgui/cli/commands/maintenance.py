@@ -157,6 +157,7 @@ def _add_settings(parser: argparse.ArgumentParser) -> None:
     add("--smb-limit-percent", type=_parse_number, metavar="N", help="first set their bandwidth limit with SMB")
     add("--repair-speed", choices=_words("repair_speed"), help="first set the speed of storage repairs")
     add("--live-migrate-all", action="store_true", help="first set drains to live-migrate VMs that they would save")
+    add("--turn-off-balancing", action="store_true", help="first turn off the cluster's VM load balancing")
 
 
 def arguments_of(options: MaintenanceOptions) -> list[str]:

@@ -96,6 +96,8 @@ class MaintenanceChoices(msgspec.Struct, frozen=True, kw_only=True, forbid_unkno
     repair_speed: RepairSpeed | None = None
     live_migrates_all: bool = False
     """Whether drains also live-migrate the VMs that they would save because of their priority or move type."""
+    turns_off_balancing: bool = False
+    """Whether the cluster's own VM load balancing is turned off, so that only maintenance moves VMs."""
     stays_down: tuple[NodeId, ...] = ()
     """A simulated failure: these nodes don't come back from their restart."""
     also_fails: tuple[NodeId, ...] = ()

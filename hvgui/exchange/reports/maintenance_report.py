@@ -9,6 +9,8 @@ from typing import NamedTuple
 
 from hvgui import __version__
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.labels import label
+from hvgui.cluster.records.balancing import BalancerMode
 from hvgui.cluster.records.settings import Unmovable
 from hvgui.cluster.records.vm_settings import MoveType
 from hvgui.cluster.releases.profiles import Transport
@@ -36,7 +38,7 @@ from hvgui.cluster.values.units import format_seconds, in_seconds, nanoseconds
 from hvgui.exchange.reports.maintenance_chart import CHART_COLORS, ChartBox, ChartCaption, ChartPath, night_chart
 from hvgui.exchange.reports.rendering import render
 from hvgui.exchange.runbook.transcript import NIGHT_COLUMNS, RealNight
-from hvgui.requests.core.problems import vm_names
+from hvgui.requests.core.problems import capitalized, vm_names
 from hvgui.requests.core.request import node_name, vm_name
 
 Cells = Sequence[str]
@@ -251,6 +253,10 @@ def _settings(forecast: MaintenanceForecast, cluster: Cluster) -> Iterator[Cells
         yield "Bandwidth limit of live migrations over SMB", *limits
     if choices.repair_speed is not None and choices.repair_speed is not speed:
         yield "Storage repair speed", speed.value.capitalize(), choices.repair_speed.value.capitalize()
+    if choices.turns_off_balancing and cluster.profile.features.auto_balancing:
+        before = cluster.auto_balancer.mode
+        if before is not BalancerMode.OFF:
+            yield "VM load balancing (AutoBalancerMode)", capitalized(label(before)), "Off"
     if choices.live_migrates_all:
         if threshold := move_type_threshold(cluster):
             yield "Priority below which drains use quick migration (MoveTypeThreshold)", str(threshold), "0"

@@ -8,6 +8,7 @@ from collections.abc import Iterator
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.balancing import BalancerMode
 from hvgui.cluster.records.settings import NodeOutcome, NodeTurn, PlanStep, RepairWait
 from hvgui.cluster.records.vm_settings import MoveType
 from hvgui.cluster.results.maintenance_plan import (
@@ -25,6 +26,7 @@ from hvgui.cluster.rules.live_migration import move_type_threshold
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import list_names
 from hvgui.lab.messages.errors import LabError
+from hvgui.requests.balancing.load_balancing import SetAutoBalancer
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.core.request import Request, node_name
 from hvgui.requests.failover.failover_policy import SetMoveType
@@ -197,6 +199,8 @@ def _changes_of_settings(cluster: Cluster, choices: MaintenanceChoices) -> Itera
     if choices.live_migrates_all:
         quick = (vm for vm in cluster.vms.values() if vm.move_type is MoveType.QUICK and vm.highly_available)
         yield from (SetMoveType(vm.id, MoveType.LIVE) for vm in quick if vm.owner in choices.nodes)
+    if choices.turns_off_balancing and cluster.profile.features.auto_balancing:
+        yield SetAutoBalancer(BalancerMode.OFF)
     if choices.repair_speed is not None and choices.repair_speed is not cluster.pool.repair_speed:
         yield SetRepairSpeed(choices.repair_speed)
 

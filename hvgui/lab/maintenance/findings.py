@@ -26,6 +26,7 @@ from hvgui.cluster.results.maintenance_plan import (
     MaintenanceForecast,
     Night,
     NightFinding,
+    NightStep,
     NodeResult,
     OtherRun,
     WayOut,
@@ -35,11 +36,23 @@ from hvgui.cluster.results.maintenance_plan import (
     worst_first,
 )
 from hvgui.cluster.rules.live_migration import live_migration_default, transport_of
+from hvgui.cluster.rules.pool_capacity import ASSUMED_IOPS, without_disk_load
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_seconds, in_seconds, nanoseconds
 from hvgui.lab.maintenance.choices import MAX_DAYS, protected_vms, requests_of, window_of
-from hvgui.lab.maintenance.watching import Misplacement, NightWatch, Spell, Stop, StopCause, Trouble
+from hvgui.lab.maintenance.watching import (
+    BALANCED,
+    FAILED_BACK,
+    NOT_BACK,
+    RECOMMENDED,
+    Misplacement,
+    NightWatch,
+    Spell,
+    Stop,
+    StopCause,
+    Trouble,
+)
 from hvgui.requests.checks.assessment import worsened
 from hvgui.requests.checks.drain_checks import bound_vms, is_saved_by_drains
 from hvgui.requests.checks.maintenance_checks import interruption_text, interruptions
@@ -83,6 +96,15 @@ _CAUSES = {
 """What follows the names, for one VM and for several."""
 _OF_UPGRADES = {"mixed-mode": Rating.IN_PROGRESS, "old-vm-version": Rating.WARNING}
 _ON_THEIR_NODE = (StopCause.STAYS, StopCause.NOT_CLUSTERED)
+_WHILE_MOVING = (StopCause.RESTARTED, StopCause.LOW_PRIORITY, StopCause.MOVE_TYPE, StopCause.NOT_LIVE)
+_MOVED_BY = {
+    BALANCED: "the cluster's VM load balancing moves",
+    RECOMMENDED: "recommendations of load balancing move",
+    FAILED_BACK: "failback to preferred owners moves",
+}
+_REPAIR_ESTIMATE = "repair estimate"
+_REPAIR_MARGIN = 3.0
+"""Microsoft's two examples of a resync differ in size by about this factor, so a window should have room for it."""
 
 
 def findings_of(
@@ -100,6 +122,7 @@ def findings_of(
         *teller.troubles(),
         *teller.misplaced(),
         *teller.afterward(),
+        *teller.elsewhere(),
         *_assumptions(watch.before),
         *_notes(watch.before, choices),
         *_simulated_failure(watch.before, choices),
@@ -235,10 +258,11 @@ class _Teller:
             text += f" They're {word} from {self._clock(start_ns)}, and {vm_names(cluster, left)}"
             text += f" {'does' if len(left) == 1 else 'do'}n't run again."
         else:
-            between = f"between {self._clock(start_ns)} and {self._clock(end_ns)}"
             longest = max(map(_seconds, times))
             length = format_seconds(longest) if longest < _SHORT_SECONDS else format_minutes(longest)
-            text += f" They're {word} for up to {length} at a time, {between}."
+            each = " per move" if cause in _WHILE_MOVING else " at a time" * (len(times) > len(vms))
+            text += f" Each is {word} for up to {length}{each}. The first stops at {self._clock(start_ns)},"
+            text += f" and the last runs again at {self._clock(end_ns)}."
         ways = [*self._live_migrating(vms)] if cause in (StopCause.LOW_PRIORITY, StopCause.MOVE_TYPE) else []
         if cause is StopCause.STAYS:
             ways += (*self._one_at_a_time(), *self._moving_back())
@@ -318,7 +342,7 @@ class _Teller:
         is_rule = worst.worst.aspect is Aspect.RULES
         nodes = tuple(sorted({one.worst.node for one in found if one.worst.node is not None}))
         when = self._when([worst.spell])
-        text = f"{worst.worst.sentence} {'The rule is broken' if is_rule else 'That is the case'} {when}."
+        text = f"{worst.worst.sentence} {'The rule is broken' if is_rule else 'This lasts'} {when}."
         if more := [one.worst for one in found if one is not worst]:
             others = list_names(sorted(one.subject for one in more))
             text += f" {len(more):,} more rules are broken." if is_rule else f" The same happens to {others}."
@@ -333,9 +357,11 @@ class _Teller:
             told = remaining or spells
             if not told:
                 continue
-            runs, its = ("runs", "its") if len(told) == 1 else ("run", "their")
-            where = f"outside {its} site" if kind is Misplacement.OTHER_SITE else f"away from {its} preferred owners"
-            text = f"{vm_names(self._cluster, list(told))} {runs} {where} {self._when(told.values())}."
+            if kind is Misplacement.OTHER_SITE:
+                where = "runs outside its site" if len(told) == 1 else "run outside their site"
+            else:
+                where = f"{'is' if len(told) == 1 else 'are'}n't on a preferred owner"
+            text = f"{vm_names(self._cluster, list(told))} {where} {self._when(told.values())}."
             # A preferred owner is expected to be unavailable during its own maintenance.
             rating = Rating.WARNING if remaining or kind is Misplacement.OTHER_SITE else Rating.IN_PROGRESS
             ways = (*self._one_at_a_time(), *self._moving_back()) if rating.is_trouble else ()
@@ -352,6 +378,30 @@ class _Teller:
                     FindingKind.RULE, Rating.WARNING, text, ways, subject=f"{one.aspect.value} {one.subject}"
                 )
 
+    def elsewhere(self) -> Iterator[NightFinding]:
+        """Tell which VMs end on another node although VMs move back, and why."""
+        cluster, choices, strayed = self._cluster, self._choices, self._watch.strayed
+        by_code: defaultdict[str, list[VmId]] = defaultdict(list)
+        for one in self._night.vms if self._night.is_completed and choices.moves_back else ():
+            if one.first_node != one.last_node:
+                by_code[strayed[one.vm].code if one.vm in strayed else ""].append(one.vm)
+        can_turn_off = BALANCED in {one.code for one in strayed.values()}
+        then = "It stays off until you turn it on again."
+        off = WayOut("Turn off load balancing", replace(choices, turns_off_balancing=True), then)
+        for code, vms in by_code.items():
+            first, is_one = min(vms, key=lambda vm: cluster.vms[vm].name), len(vms) == 1
+            text = f"{vm_names(cluster, vms)} end on other nodes than before"
+            if is_one:
+                now, before = (node_name(cluster, one.vms[first].owner) for one in (self._after, cluster))
+                text = f"{cluster.vms[first].name} ends on {now} instead of {before}"
+            if code in _MOVED_BY:
+                text += f", because {_MOVED_BY[code]} {'it' if is_one else 'them'} during maintenance."
+            else:
+                text += f". {'For example, ' * (not is_one)}{strayed[first].message}" if code == NOT_BACK else "."
+            ways = (off,) if can_turn_off and code in (BALANCED, NOT_BACK) else ()
+            subject = f"elsewhere {code}".rstrip()
+            yield NightFinding(FindingKind.NOTE, Rating.IN_PROGRESS, text, ways, vms=tuple(vms), subject=subject)
+
     def _when(self, spells: Collection[Spell]) -> str:
         """Return when something is wrong: `from 22:03 to 22:31`."""
         first = self._clock(min(one.first_ns for one in spells))
@@ -362,7 +412,7 @@ class _Teller:
         if len(spells) == 1 and longest.total_ns == longest.last_ns - longest.first_ns and first != last:
             return f"from {first} to {last}"
         length = f"{'up to ' if len(spells) > 1 else ''}{format_minutes(in_seconds(longest.total_ns))}"
-        return f"for {length} at {first}" if first == last else f"for {length} between {first} and {last}"
+        return f"for {length} at {first}" if first == last else f"for {length} in total between {first} and {last}"
 
     @staticmethod
     def _during(finding: NightFinding, spells: Collection[Spell]) -> NightFinding:
@@ -467,10 +517,10 @@ def with_runs(
 ) -> tuple[NightFinding, ...]:
     """Return the findings with those about the window, the other runs and the VMs that no client misses."""
     replaced = (FindingKind.TOO_LONG, FindingKind.OTHER_RUNS, FindingKind.UNNOTICED)
-    kept = [one for one in findings if one.kind not in replaced]
+    kept = [one for one in findings if one.kind not in replaced and one.subject != _REPAIR_ESTIMATE]
     if night.is_completed:
         kept += (*_too_long(choices, night, others), *_in_other_runs(cluster, choices, night, others))
-        kept += _unnoticed(night, others)
+        kept += (*_repair_estimate(cluster, choices, night, others), *_unnoticed(night, others))
     return worst_first(tuple(kept))
 
 
@@ -498,6 +548,25 @@ def _too_long(choices: MaintenanceChoices, night: Night, others: Sequence[OtherR
         ways = (WayOut(f"End at {format_day_and_time(needed_ns)}", replace(choices, end_ns=needed_ns), then),)
     rating = Rating.BAD if night.end_ns > end_ns else Rating.WARNING
     yield NightFinding(FindingKind.TOO_LONG, rating, text, ways, start_ns=end_ns, end_ns=max(ends))
+
+
+def _repair_estimate(
+    cluster: Cluster, choices: MaintenanceChoices, night: Night, others: Sequence[OtherRun]
+) -> Iterator[NightFinding]:
+    """Tell how far the least certain part of a night with a pool may be off."""
+    spare_seconds = in_seconds(window_of(choices)[1] - max([night.end_ns, *(one.end_ns for one in others)]))
+    if not cluster.pool.exists or spare_seconds < 0:
+        return
+    text = "Storage repair is estimated from the simulated writes of the VMs, and can take several times as long."
+    if count := len(without_disk_load(cluster)):
+        text += f" {'One VM has' if count == 1 else f'{count:,} VMs have'} no disk load in the lab,"
+        text += f" so {ASSUMED_IOPS:.0f} IOPS {'are' if count == 1 else 'each are'} assumed."
+    if spare_seconds < (_REPAIR_MARGIN - 1) * sum(one.seconds_of(NightStep.REPAIR) for one in night.nodes):
+        kind, rating, room = FindingKind.ASSUMED, Rating.WARNING, "only has room"
+    else:
+        kind, rating, room = FindingKind.NOTE, Rating.IN_PROGRESS, "has room"
+    text += f" The window {room} for {format_minutes(spare_seconds / len(night.nodes))} more per node."
+    yield NightFinding(kind, rating, text, subject=_REPAIR_ESTIMATE)
 
 
 def _in_other_runs(
@@ -528,7 +597,7 @@ def _unnoticed(night: Night, others: Sequence[OtherRun]) -> Iterator[NightFindin
     has_others = bool(elsewhere) or any(one.is_interrupted for one in night.vms)
     which = f"{good[0].name} moves" if len(good) == 1 else f"{'The other ' * has_others}{len(good):,} VMs move"
     blackout = format_seconds(max(one.longest_blackout_seconds for one in good))
-    text = f"{which} without a client noticing. The longest blackout is {blackout}."
+    text = f"{which} without losing a connection. The longest blackout, in which clients wait, is {blackout}."
     yield NightFinding(FindingKind.UNNOTICED, Rating.GOOD, text, vms=tuple(one.vm for one in good))
 
 
@@ -552,9 +621,9 @@ _SHORT = {
     FindingKind.CLIENTS: "",
     FindingKind.RULE: "A rule is broken.",
     FindingKind.OVERLOAD: "Nodes are above their limits for a time.",
-    FindingKind.NODE_STAYS_DOWN: "A node that doesn't come back would matter.",
-    FindingKind.OTHER_NODE_FAILS: "Another failure meanwhile would matter.",
-    FindingKind.OTHER_RUNS: "Some runs go worse.",
+    FindingKind.NODE_STAYS_DOWN: "If a node doesn't come back, VMs or volumes stay offline.",
+    FindingKind.OTHER_NODE_FAILS: "The cluster can't sustain another failure meanwhile.",
+    FindingKind.OTHER_RUNS: "Some runs have more problems.",
 }
 
 

@@ -155,7 +155,7 @@ def _if_it_stays_down(moment: World, node: NodeId, running: Sequence[VmId], paus
     else:
         then = "All VMs keep running." if running else "No VM is affected."
     when = format_night_time(stops_ns, cluster.maintenance.began_ns)
-    text = f"If {node_name(cluster, node)} doesn't come back, the run stops at {when}. {then}"
+    text = f"If {node_name(cluster, node)} doesn't come back, maintenance stops at {when}. {then}"
     rating = Rating.WARNING if down or offline or not has_quorum else Rating.IN_PROGRESS
     return Risk(text, rating, down, has_quorum, bool(offline), stops_ns=stops_ns)
 
@@ -231,7 +231,7 @@ def _harm(cluster: Cluster, outcome: WhatIfOutcome, meanwhile: str, *, is_exampl
         then = f"{volume_names(cluster, offline)} {'goes' if len(offline) == 1 else 'go'} offline"
         then += _and_stopped(len(down), "unavailable")
     elif down:
-        then = f"no node restarts {vm_names(cluster, down)}"
+        then = f"{vm_names(cluster, down)} can't fail over and {'stays' if len(down) == 1 else 'stay'} off"
     else:
         then = f"clients can't reach {vm_names(cluster, vms)}"
     which = f"{'another node such as ' * is_example}{node_name(cluster, other)}"
@@ -288,12 +288,12 @@ def _with_rest_of_night(forecast: MaintenanceForecast, findings: Sequence[NightF
     def continued(finding: NightFinding, plan: MaintenancePlan) -> NightFinding:
         way, text = finding.ways_out[0], finding.text
         ends = "is done" if plan.state is PlanState.COMPLETED else "stops"
-        end = "The run doesn't end." if plan.ended_ns is None else f"The run {ends} at {forecast.clock(plan.ended_ns)}."
+        end = "doesn't end" if plan.ended_ns is None else f"{ends} at {forecast.clock(plan.ended_ns)}"
         count = len({vm for turn in plan.turns for vm in turn.stopped} - known)
         if count and not finding.rating.is_trouble:
             vms = "one VM that can't" if count == 1 else f"{count:,} VMs that can't"
-            text += f" Cancel the run then, or it goes on and stops {vms} move."
-        return replace(finding, text=text, ways_out=(replace(way, effect=f"{way.effect} {end}"),))
+            text += f" Cancel maintenance then, or it continues and stops {vms} move."
+        return replace(finding, text=text, ways_out=(replace(way, effect=f"{way.effect} Maintenance {end}."),))
 
     changed = {one: continued(one, plan) for one, plan in zip(examples, plans, strict=True)}
     return [changed.get(one, one) for one in findings]
@@ -342,8 +342,10 @@ def _merged(
             are_all = len(group) == len(choices.nodes) and len(rest) > 1
             which = f"the other {len(rest):,} nodes" if are_all else list_names(rest)
             is_same = risk.rating is Rating.IN_PROGRESS or not risk.has_quorum
-            link = "during the maintenance of" if kind is FindingKind.OTHER_NODE_FAILS else "to" if is_same else "for"
-            text += f" The same applies {link} {which}." if is_same else f" It's similar {link} {which}."
+            if kind is FindingKind.OTHER_NODE_FAILS:
+                text += f" The risk is {'the same' if is_same else 'similar'} during the maintenance of {which}."
+            else:
+                text += f" The same applies to {which}." if is_same else f" The risk is similar for {which}."
         vms = tuple(sorted({vm for one in group for vm in _risk(one, kind).vms}))
         ways = tuple(_trying(cluster, choices, worst, kind))
         yield NightFinding(kind, risk.rating, text, ways, tuple(one.node for one in group), vms, subject=subject)

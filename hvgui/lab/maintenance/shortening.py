@@ -296,7 +296,7 @@ class _Judge:
         if saved <= 0:
             return f"{idea.subject} {f'takes {self.saving(idea)} longer' if saved else 'saves no time'}."
         if objection := self.objection(idea):
-            return f"{idea.subject} saves {self.saving(idea)}, but the night goes worse. {objection}"
+            return f"{idea.subject} saves {self.saving(idea)}, but causes a new problem. {objection}"
         return f"{idea.subject} saves only {self.saving(idea)}."
 
     def shortcut(self, idea: _Idea, band: _Band | None) -> Shortcut:
@@ -337,9 +337,9 @@ class _Judge:
         night = self._tried[idea.choices].night
         least = _least(band or ())
         if least < _least(self._forecast.can_lose) or (least == 0 and _Lever.AT_ONCE in idea.levers):
-            what = "nothing" if least == 0 else "only one more node"
-            unknown = "At times, it isn't known whether the cluster can lose a node."
-            yield unknown if 0 < least < 1 else f"At times, the cluster can lose {what}."
+            what = "no further node failure" if least == 0 else "only one further node failure"
+            unknown = "At times, it isn't known whether the cluster can sustain a node failure."
+            yield unknown if 0 < least < 1 else f"At times, the cluster can sustain {what}."
         troubles = self._new_troubles(idea)
         yield from (one.text for one in troubles[:1])
         if troubles[1:]:

@@ -9,6 +9,7 @@ from dataclasses import dataclass, field
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.events import Event
 from hvgui.cluster.records.storage import Lun, Volume, VolumeState
 from hvgui.cluster.records.tasks import Task, TaskKind, TaskState
 from hvgui.cluster.records.vm_settings import MoveType
@@ -60,6 +61,11 @@ class Stop:
     stay: Stay | None = None
 
 
+BALANCED, RECOMMENDED, FAILED_BACK, NOT_BACK = "vm-balanced", "tip-carried-out", "failback", "failback-refused"
+STRAYING = (BALANCED, RECOMMENDED, FAILED_BACK, NOT_BACK)
+"""The codes of the events after which a VM may end on another node."""
+
+
 @dataclass
 class Spell:
     """The times for which something is wrong."""
@@ -104,6 +110,8 @@ class NightWatch(Silent):
         self.downtimes: dict[VmId, list[Downtime]] = {}
         self.down: set[VmId] = set()
         self.stops: dict[VmId, Stop] = {}
+        self.strayed: dict[VmId, Event] = {}
+        """The last event that has taken a VM to another node, or kept it there, apart from drains."""
         self.offline: dict[str, Spell] = {}
         self.misplaced: dict[Misplacement, dict[VmId, Spell]] = {one: {} for one in Misplacement}
         self.troubles: dict[tuple[Aspect, str], Trouble] = {}
@@ -120,6 +128,11 @@ class NightWatch(Silent):
         self._known = {(one.aspect, one.subject): one.amount for one in _troubles(world)} if is_thorough else {}
         world.cluster.drain_changes()
         self._note_fullest(world)
+
+    def event(self, event: Event) -> None:
+        """Note why a VM may end on another node."""
+        if event.code in STRAYING and event.vm is not None:
+            self.strayed[event.vm] = event
 
     def task_ended(self, task: Task) -> None:
         """Count a migration, and note whether clients have noticed it."""

@@ -133,6 +133,7 @@ def test_every_choice_has_an_option_and_an_argument() -> None:
         smb_limit_percent=35.0,
         repair_speed="very-high",
         live_migrate_all=True,
+        turn_off_balancing=True,
         stays_down=names[:1],
         also_fails=names[1:3],
     )

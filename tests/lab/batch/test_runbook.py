@@ -210,6 +210,7 @@ def test_transcript_keeps_its_own_steps_when_the_lab_has_moved_on(found: Runbook
         ("hyperconverged", {"nodes": (3, 0), "repair_speed": RepairSpeed.HIGH}),
         ("hyperconverged", {"nodes": (1,), "waits_for_repair": False}),
         ("todays-business", {"nodes": (0,), "live_migrates_all": True, "simultaneous_migrations": 4}),
+        ("small-business", {"nodes": (0,), "turns_off_balancing": True}),
     ],
 )
 def test_runbook_of_a_plan_has_its_times_and_is_that_of_its_rehearsal(name: str, values: dict[str, Any]) -> None:

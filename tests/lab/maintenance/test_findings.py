@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+import json
 import re
 from collections.abc import Callable
+from pathlib import Path
 from random import Random
 from typing import Any
 
@@ -14,6 +16,7 @@ from chaos_labs import chaos_record, pool_chaos_record
 from engine_world import guest
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.nodes import NodeState
+from hvgui.cluster.records.pool import RepairSpeed
 from hvgui.cluster.records.settings import PlanState, Unmovable
 from hvgui.cluster.records.vm_settings import Clients, DeviceKind, HostDevice, MemoryRegion, MoveType, WritePattern
 from hvgui.cluster.records.vms import Priority, VirtualMachine, VmState
@@ -25,6 +28,7 @@ from hvgui.cluster.results.maintenance_plan import (
     MaintenanceChoices,
     MaintenanceForecast,
     NightFinding,
+    NightStep,
     OtherRun,
     Stage,
 )
@@ -33,10 +37,14 @@ from hvgui.cluster.values.units import GIB
 from hvgui.engine import run
 from hvgui.engine.new_world import new_world
 from hvgui.engine.state.world import Silent, World
+from hvgui.exchange.inventory.reading import read_inventory
+from hvgui.exchange.inventory.writing import inventory_of
 from hvgui.lab.maintenance.choices import filled_in, requests_of
 from hvgui.lab.maintenance.findings import with_runs
 from hvgui.lab.maintenance.night import run_night
 from hvgui.lab.maintenance.planning import plan_maintenance
+from hvgui.requests.nodes.maintenance import UpdateFunctionalLevel, UpgradeNodes
+from pool_labs import pool_record
 from site_labs import stored, two_sites
 from small_cluster import small_record
 
@@ -91,7 +99,7 @@ CASES: dict[str, tuple[Callable[[], ClusterRecord], dict[str, Any], FindingKind,
         with_only_gpu,
         {},
         FindingKind.DOWNTIME,
-        "VM00 can't leave NODE1 because it uses a GPU .* don't have a free GPU. It's off from",
+        r"VM00 can't leave NODE1 because it uses a GPU .* don't have a free GPU. It's off from 00:28 to 00:4\d\.",
         ["Leave out NODE1"],
     ),
     "paused": (
@@ -157,6 +165,13 @@ CASES: dict[str, tuple[Callable[[], ClusterRecord], dict[str, Any], FindingKind,
         "VM00 must not be interrupted.*VM01 must not be interrupted",
         ["Leave out 2 nodes", "Allow interrupting 2 VMs"],
     ),
+    "protected GPU": (
+        with_only_gpu,
+        {"protected_vms": (0,)},
+        FindingKind.PROTECTED,
+        "VM00 must not be interrupted, but can't leave NODE1 .*GPU",
+        ["Leave out NODE1", "Allow interrupting VM00"],
+    ),
     "protected by tag": (
         lambda: cluster_of(replace(guest(0, 0), priority=Priority.LOW, tags=("production",)), guest(1, 1)),
         {"protected_tags": ("production",)},
@@ -190,7 +205,7 @@ CASES: dict[str, tuple[Callable[[], ClusterRecord], dict[str, Any], FindingKind,
         lambda: cluster_of(replace(guest(0, 0), preferred_owners=(NodeId(0),))),
         {"moves_back": False},
         FindingKind.RULE,
-        "VM00 runs away from its preferred owners from .*, and still when maintenance ends",
+        "VM00 isn't on a preferred owner from .*, and still when maintenance ends",
         ["Move VMs back"],
     ),
     "site": (
@@ -251,7 +266,7 @@ def test_downtime_covers_the_restart_of_its_node() -> None:
     assert (downtime.end_ns or 0) > first.steps[2].end_ns
     assert [(one.vms_moved, one.vms_interrupted) for one in forecast.night.nodes] == [(0, 1), (2, 0)]
     assert forecast.verdict.endswith("One VM has downtime.")
-    assert forecast.findings[-1].text.startswith("The other 2 VMs move without a client noticing.")
+    assert forecast.findings[-1].text.startswith("The other 2 VMs move without losing a connection.")
 
 
 def test_many_vms_share_a_finding() -> None:
@@ -280,6 +295,68 @@ def test_node_that_is_down_and_mixed_mode_are_mentioned() -> None:
     away, mixed = of_kind(planned(replace(record, nodes=(*record.nodes[:3], down)), is_upgrade=True), FindingKind.NOTE)
     assert away.text == "NODE4 isn't up, and isn't part of this plan."
     assert "Finish within four weeks" in mixed.text
+
+
+def test_vms_that_load_balancing_moves_are_named_and_stay_without_it() -> None:
+    record = cluster_of(guest(0, 0, 16), *(guest(number, 1, 3) for number in (1, 2, 3, 4)), guest(5, 2, 16))
+    forecast = planned(record, nodes=(0,), install_seconds=1800.0)
+    (finding,) = of_kind(forecast, FindingKind.NOTE)
+    assert "VM01 ends on NODE3 instead of NODE2, because the cluster's VM load balancing moves it" in finding.text
+    assert set(finding.vms) == {one.vm for one in forecast.night.vms if one.first_node != one.last_node}
+    (way,) = finding.ways_out
+    assert all(one.first_node == one.last_node for one in planned(record, way.choices).night.vms)
+
+
+def test_tight_window_is_no_plain_yes_with_a_pool() -> None:
+    world, values = new_world(pool_record(2, None, 6), 1), {"start_ns": START_NS, "repair_speed": RepairSpeed.VERY_LOW}
+    roomy = plan_maintenance(world, MaintenanceChoices(**values), runs=1)
+    assert roomy.answer == "yes"
+    assert "The window has room for" in of_kind(roomy, FindingKind.NOTE)[0].text
+    tight = plan_maintenance(world, MaintenanceChoices(end_ns=roomy.night.end_ns + MINUTE_NS, **values), runs=1)
+    assert (tight.fits_window, tight.answer) == (True, "unknown")
+    assert "The window only has room for 30 s more per node." in of_kind(tight, FindingKind.ASSUMED)[0].text
+
+
+@pytest.mark.parametrize("lacks", ["", "memory", "pool"])
+def test_imported_cluster_is_a_yes_only_if_nothing_is_assumed(lacks: str, tmp_path: Path) -> None:
+    inventory: Any = inventory_of(pool_record(3, None, 4))
+    if lacks == "pool":
+        for section in ("storagePool", "physicalDisks", "virtualDisks", "storageJobs"):
+            del inventory[section]
+    elif lacks:
+        inventory["vms"][0] = {key: value for key, value in inventory["vms"][0].items() if "memory" not in key.lower()}
+    (tmp_path / "cluster.json").write_text(json.dumps(inventory), encoding="utf-8")
+    world = new_world(read_inventory(tmp_path / "cluster.json").record, 1)
+    forecast = plan_maintenance(world, MaintenanceChoices(start_ns=START_NS), runs=1)
+    assert [one.subject for one in of_kind(forecast, FindingKind.ASSUMED)] == [lacks] * bool(lacks)
+    assert (forecast.answer, "assumptions" in forecast.verdict) == (("unknown", True) if lacks else ("yes", False))
+    assert "4 VMs have no disk load in the lab" in of_kind(forecast, FindingKind.NOTE)[-1].text
+
+
+@pytest.mark.parametrize(
+    ("release", "nodes", "values"), [("2008 R2", 2, {}), ("2008 R2", 3, {}), ("2019", 2, {"is_upgrade": True})]
+)
+def test_small_and_old_clusters_get_a_whole_plan(release: str, nodes: int, values: dict[str, Any]) -> None:
+    world = new_world(small_record((guest(0, 0), guest(1, 1)), nodes, PROFILES[release]), 1)
+    forecast = plan_maintenance(world, MaintenanceChoices(start_ns=START_NS, **values), runs=2)
+    assert forecast.answer == "yes", forecast.verdict
+    assert len(of_kind(forecast, FindingKind.UNNOTICED)[0].vms) == 2
+    assert "loses quorum" in of_kind(forecast, FindingKind.OTHER_NODE_FAILS)[0].text
+
+
+def test_upgrade_with_a_pool_ends_ready_for_the_new_functional_level() -> None:
+    world = new_world(replace(pool_record(3, None, 6), profile=PROFILES["2022"]), 1)
+    tried = run_night(world, filled_in(world.cluster, 0, MaintenanceChoices(start_ns=0, is_upgrade=True)))
+    assert (tried.night.stopped, tried.night.offline_volumes) == ("", ())
+    assert all(one.seconds_of(NightStep.REPAIR) for one in tried.night.nodes)
+    assert run.apply(tried.world, UpdateFunctionalLevel(), Silent()).accepted
+
+
+def test_script_of_an_upgrade_stops_before_the_node_of_a_protected_vm() -> None:
+    cluster = new_world(cluster_of(guest(0, 0), bound(1, 1)), 1).cluster
+    *before, last = UpgradeNodes(protected=(VmId(0), VmId(1))).powershell(cluster).splitlines()
+    assert last.startswith("throw 'VM01 must not be interrupted")
+    assert ("NODE1" in str(before), "NODE2" in str(before)) == (True, False)
 
 
 def test_volume_that_goes_offline_is_noted() -> None:
@@ -311,7 +388,7 @@ def test_other_runs_take_back_good_news() -> None:
         (Rating.BAD, "In 1 of 4 runs, clients of VM00 are interrupted"),
         (Rating.WARNING, "1 of 4 runs ends after the window, by up to 1 min"),
         (Rating.WARNING, "Maintenance stops in 1 of 4 runs, which have other loads"),
-        (Rating.GOOD, "The other 2 VMs move without a client noticing"),
+        (Rating.GOOD, "The other 2 VMs move without losing a connection"),
     ]
     assert not replace(forecast, other_runs=others[:1]).fits_window
     assert not replace(forecast, other_runs=others[2:]).fits_window

@@ -64,7 +64,7 @@ def test_equal_risks_share_a_line_and_each_node_keeps_its_own() -> None:
     assert tried.night.stopped
     assert tried.night.end_ns == forecast.risks[0].stays_down.stops_ns
     assert stays.text == (
-        f"If NODE1 doesn't come back, the run stops at {tried.clock(tried.night.end_ns)}. All VMs keep running."
+        f"If NODE1 doesn't come back, maintenance stops at {tried.clock(tried.night.end_ns)}. All VMs keep running."
         " The same applies to the other 5 nodes."
     )
     assert not any(one.downtimes for one in tried.night.vms)
@@ -109,7 +109,7 @@ def test_worst_other_node_is_the_one_whose_vms_find_no_node() -> None:
     tied = replace(record.vms[4], possible_owners=(NodeId(0), NodeId(4)))
     forecast = planned(replace(record, vms=(*record.vms[:4], tied, record.vms[5])), nodes=(0, 1))
     first, second = (one.another_fails for one in forecast.risks)
-    assert first.text == "If NODE5 fails while NODE1 is down, no node restarts VM04."
+    assert first.text == "If NODE5 fails while NODE1 is down, VM04 can't fail over and stays off."
     assert (first.rating, first.vms, second.rating, second.other) == (Rating.WARNING, (4,), Rating.IN_PROGRESS, 3)
 
 
@@ -120,9 +120,9 @@ def test_run_that_would_go_on_to_stop_vms_says_so() -> None:
     forecast = planned(record, nodes=(0, 1), restart_seconds=600.0)
     (finding,) = (one for one in of_kind(forecast, OTHER_FAILS) if NodeId(0) in one.nodes)
     assert finding.ways_out[0].choices.also_fails == (0, 4)
-    assert finding.text.endswith("Cancel the run then, or it goes on and stops one VM that can't move.")
+    assert finding.text.endswith("Cancel maintenance then, or it continues and stops one VM that can't move.")
     tried = planned(record, finding.ways_out[0].choices)
-    assert finding.ways_out[0].effect.endswith(f"The run is done at {tried.clock(tried.night.end_ns)}.")
+    assert finding.ways_out[0].effect.endswith(f"Maintenance is done at {tried.clock(tried.night.end_ns)}.")
 
 
 def test_lost_quorum_has_a_remedy_when_fewer_nodes_at_once_keep_it() -> None:

@@ -73,7 +73,7 @@ def test_migration_settings_are_offered_if_they_help_and_the_network_has_them() 
 def test_two_at_once_names_that_nothing_can_be_lost() -> None:
     forecast = planned(evenly(4, 1))
     assert min(one.nodes or 0 for one in forecast.can_lose) == 1
-    assert "At times, the cluster can lose nothing." in texts(forecast)["Take 2 at once"]
+    assert "At times, the cluster can sustain no further node failure." in texts(forecast)["Take 2 at once"]
     assert "SMB" not in everything_said(forecast)
 
 
