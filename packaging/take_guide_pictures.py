@@ -253,7 +253,7 @@ class GuideScene(Scene):
         window.registry.actions["cluster.maintenance"].trigger()
         self._wait(lambda: any(one.isVisible() for one in window.findChildren(MaintenanceWindow)))
         plan = window.findChildren(MaintenanceWindow)[0]
-        plan.resize(1120, 676)
+        plan.resize(1120, 668)
         self._wait(lambda: not plan.is_busy)
         self._settle(600)
         self._take("maintenance", plan)

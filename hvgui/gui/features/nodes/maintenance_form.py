@@ -170,6 +170,7 @@ class MaintenanceForm(QWidget):
         self._owners = OwnerList(self._cluster, (), "maintained nodes list", None, ordered=True)
         self._owners.list.setAccessibleName(tr("Nodes, in this order"))
         self._owners.list.setIconSize(QSize(16, 16))
+        self._owners.list.setSizePolicy(QSizePolicy.Policy.Expanding, QSizePolicy.Policy.Ignored)
         self._owners.list.setMinimumHeight(_NODE_LIST_HEIGHT)
         self._owners.list.setHorizontalScrollBarPolicy(Qt.ScrollBarPolicy.ScrollBarAlwaysOff)
         access = (self._owners.nodes, lambda nodes: self._owners.show_nodes(self._cluster, nodes))
@@ -498,7 +499,9 @@ class ProtectedVmsDialog(SecondaryWindow):
         self.buttons = BottomRow(self)
         self.buttons.main.clicked.connect(self._choose)
         about = tr("A plan can't work if it stops one of these VMs, or if their clients notice a migration.")
-        column = vbox(WrappedLabel(about, role="muted"), self._filter, (self.list, 1), margins=(20, 16, 20, 4))
+        column = vbox(
+            WrappedLabel(about, role="muted"), self._filter, (self.list, 1), margins=(20, 16, 20, 4), spacing=10
+        )
         self.setLayout(vbox((column, 1), self.buttons, margins=0, spacing=0))
         QWidget.setTabOrder(self._filter, self.list)
         self.resize(480, 520)

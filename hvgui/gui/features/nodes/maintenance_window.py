@@ -384,6 +384,8 @@ class MaintenanceWindow(SecondaryWindow):
         elif self.forecast is not None:
             words = tr("The results below are out of date.")
         self.activity.show_message(words)
+        # The first run doesn't know how far it is, and takes minutes in a large cluster.
+        self.bar.setMaximum(0 if self.is_busy and forecast is None else _PER_MILLE)
         self.bar.setValue(round(_PER_MILLE * min(1.0, share)))
         is_working = self.is_busy or self._going is not None
         self.bar.setVisible(is_working)
