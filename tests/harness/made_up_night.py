@@ -42,7 +42,7 @@ def made_up_night(
                 spans.append(StepSpan(step, now_ns, now_ns := now_ns + round(length * MINUTE_NS)))
         batch = range(first, min(nodes, first + at_once))
         rows += [NodeNight(node, f"{name}{node + 1:02d}", NodeResult.DONE, tuple(spans), 25) for node in batch]
-        can_lose.append(CanLose(began_ns, now_ns, 1, "1 more node", Rating.WARNING, f"Reason {first}."))
+        can_lose.append(CanLose(began_ns, now_ns, 1, "1 node", Rating.GOOD, f"Reason {first}."))
         fullest += [FullestNode(spans[0].end_ns, 0.86, 0), FullestNode(spans[-1].start_ns, 0.6, 0)]
     end_ns = START_NS + round(window_minutes * MINUTE_NS)
     if now_ns < end_ns:
@@ -66,6 +66,14 @@ def first_run_only(forecast: MaintenanceForecast) -> MaintenanceForecast:
     return replace(forecast, other_runs=(), can_lose=(), stages=(Stage.FIRST_RUN,))
 
 
+def unfinished(forecast: MaintenanceForecast, done: int) -> MaintenanceForecast:
+    """What is drawn while the first run is in progress."""
+    rows = forecast.night.nodes
+    rest = (NodeNight(row.node, row.name, NodeResult.NOT_REACHED) for row in rows[done:])
+    night = Night(1, START_NS, rows[done - 1].steps[-1].end_ns, "It hasn't ended.", (*rows[:done], *rest))
+    return replace(first_run_only(forecast), night=night, stages=())
+
+
 def stopped_at(forecast: MaintenanceForecast, number: int, why: str) -> MaintenanceForecast:
     """The forecast if a node fails in its third step."""
     rows = forecast.night.nodes
@@ -76,6 +84,6 @@ def stopped_at(forecast: MaintenanceForecast, number: int, why: str) -> Maintena
     night = replace(forecast.night, nodes=(*rows[:number], failed, *rest), end_ns=end_ns, stopped=why, fullest=fullest)
     can_lose = (
         CanLose(START_NS, failed.steps[0].start_ns, None, "unknown", Rating.UNKNOWN),
-        CanLose(failed.steps[0].start_ns, forecast.end_ns, 0, "nothing", Rating.BAD),
+        CanLose(failed.steps[0].start_ns, forecast.end_ns, 0, "0 nodes", Rating.WARNING),
     )
     return replace(forecast, night=night, other_runs=(), can_lose=can_lose)

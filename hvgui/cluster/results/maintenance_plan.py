@@ -268,6 +268,14 @@ class Night(msgspec.Struct, frozen=True):
         return max((one.share for one in self.fullest), default=0.0)
 
 
+class NightSoFar(msgspec.Struct, frozen=True):
+    """How far the first run has come. It says nothing about how the night ends."""
+
+    time_ns: int
+    nodes: tuple[NodeNight, ...] = ()
+    """Those whose turn is over."""
+
+
 class OtherRun(msgspec.Struct, frozen=True, gc=False):
     """The same plan with another seed, and so with other loads."""
 
@@ -285,7 +293,7 @@ class CanLose(msgspec.Struct, frozen=True, gc=False):
     nodes: int | None
     """None: unknown."""
     label: str
-    """For the chart: `1 more node`."""
+    """For the chart: `1 node`."""
     rating: Rating
     why: str = ""
     """A sentence on what one more would do."""
@@ -330,6 +338,12 @@ class NightFinding(msgspec.Struct, frozen=True):
     end_ns: int | None = None
     subject: str = ""
     """With the kind, it identifies the finding in another forecast."""
+    advice: str = ""
+    """A sentence on what would help outside the plan. It isn't simulated."""
+
+    def advised(self) -> NightFinding:
+        """Return it with its advice at the end of the text. That is for a finding that no way out removes."""
+        return msgspec.structs.replace(self, text=f"{self.text} {self.advice}".rstrip(), advice="")
 
 
 class Shortcut(msgspec.Struct, frozen=True):
@@ -356,6 +370,8 @@ class Risk(msgspec.Struct, frozen=True):
     """The other node whose failure was simulated."""
     stops_ns: int | None = None
     """When maintenance gives up on a node that doesn't come back."""
+    advice: str = ""
+    """A sentence on what would prevent it."""
 
 
 class NodeRisk(msgspec.Struct, frozen=True):
@@ -418,7 +434,7 @@ class MaintenanceForecast(msgspec.Struct, frozen=True, kw_only=True):
     tried_in_vain: tuple[str, ...] = ()
     """Sentences on the other choices that were tried, and why they aren't shortcuts."""
     stages: tuple[Stage, ...] = (Stage.FIRST_RUN,)
-    """Those that are complete. What the others would find isn't known."""
+    """Those that are complete. What the others would find isn't known. Empty: it only serves to draw a night so far."""
     basis: str = ""
     """What was assumed and what wasn't checked, as sentences."""
 

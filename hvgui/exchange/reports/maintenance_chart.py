@@ -58,6 +58,7 @@ _MAX_WINDOW_RATIO = 3
 _MAX_ROWS_WITHOUT_GUIDES = 12
 """More rows get lines that lead the eye from a name to its bar, and a second axis below them."""
 _BAND_FILLS = {Rating.GOOD: "green_band", Rating.WARNING: "amber_band", Rating.BAD: "red_band"}
+_BAND_LEGEND = {True: "Can lose a node", False: "Can't lose a node", None: "Unknown"}
 
 
 class ChartBox(NamedTuple):
@@ -214,15 +215,18 @@ class _ChartBuilder:
         self._actual = {row.name.casefold(): row for row in actual if row.steps and row.name.casefold() in names}
         self._marks: list[ChartMark] = []
         self._spots: list[tuple[ChartSpot, ...]] = []
-        self._unlabeled: list[CanLose] = []
+        self._explained: dict[str, CanLose] = {}
+        """The legend of the band."""
         self._y = 0.0
+        self._done = sum(bool(row.steps) for row in forecast.night.nodes)
+        self._is_unfinished = Stage.FIRST_RUN not in forecast.stages
+        """If so, only the nodes that have been simulated are drawn, and nothing that would judge the night."""
         self._enlarged: NightScale | None = None
         self._scale = self._time_scale()
 
     def chart(self) -> NightChart:
         ticks = self._ticks()
-        self._add_headings()
-        self._add_axis(ticks)
+        self._add_axis(ticks, self._add_headings())
         top = self._y
         self._y += 4
         is_long = len(self._night.nodes) > _MAX_ROWS_WITHOUT_GUIDES
@@ -233,9 +237,10 @@ class _ChartBuilder:
                 )
             self._add_node(row)
         self._y += 4
-        self._add_end()
-        self._add_can_lose()
-        self._add_fullest()
+        if not self._is_unfinished:
+            self._add_end()
+            self._add_can_lose()
+            self._add_fullest()
         bottom = self._y
         if is_long:
             self._add_axis(ticks)
@@ -244,7 +249,7 @@ class _ChartBuilder:
             ChartPath(self._verticals([x for x, _ in ticks], top, bottom), "border"),
         ]
         if self._forecast.end_ns <= self._scale.end_ns:
-            runs = self._verticals([self._scale.x(self._forecast.end_ns)], self._line + 2, bottom)
+            runs = self._verticals([self._scale.x(self._forecast.end_ns)], top, bottom)
             self._marks.append(ChartPath(runs, self._window_color(), width=1.5, is_dashed=True))
         self._add_legend()
         marks: tuple[ChartMark, ...] = (*behind, *self._marks)
@@ -259,6 +264,8 @@ class _ChartBuilder:
         forecast, rows, start_ns = self._forecast, self._night.nodes, self._forecast.start_ns
         begun = [row for row in (*rows, *self._actual.values()) if row.steps]
         last_ns = max(self._night.end_ns, *(forecast.end_range_ns or (0,)), *map(_end_of, begun))
+        if self._is_unfinished:  # Leave room for the other nodes, so that the bars stay nearly where they are.
+            last_ns = start_ns + (last_ns - start_ns) * len(rows) // max(1, self._done)
         end_ns = max(last_ns, forecast.end_ns)
         if 0 < (last_ns - start_ns) * _MAX_WINDOW_RATIO < end_ns - start_ns:
             end_ns = min(end_ns, start_ns + max(2 * MINUTE_NS, (last_ns - start_ns) * 5 // 4))
@@ -269,7 +276,8 @@ class _ChartBuilder:
         usual_ns = median(_end_of(row) - row.steps[0].start_ns for row in begun) if begun else end_ns
         panel = self._measure("Steps, enlarged", False) + 3 * _GAP
         panel_left = self._width - panel - max((room for _, room in labels), default=0.0)
-        is_crowded = len(labels) > 1 and scale.x(start_ns + round(usual_ns)) - left < _MIN_TURN_WIDTH
+        has_several = len(rows if self._is_unfinished else labels) > 1
+        is_crowded = has_several and scale.x(start_ns + round(usual_ns)) - left < _MIN_TURN_WIDTH
         if is_crowded and panel_left - left > 2 * panel:
             longest_ns = max(_end_of(row) - row.steps[0].start_ns for row in begun)
             self._enlarged = NightScale(0, longest_ns, panel_left, panel_left + panel)
@@ -292,20 +300,26 @@ class _ChartBuilder:
         later = [(scale.x(one), text(one)) for one in moments if scale.x(one) - scale.left >= needed - 2 * _GAP]
         return [(scale.left, text(scale.start_ns)), *later]
 
-    def _add_headings(self) -> None:
-        scale, end_ns, y = self._scale, self._forecast.end_ns, self._line / 2 + 1
+    def _add_headings(self) -> tuple[float, float]:
+        """Name the end of the window in the line of the axis, and return the edges of that caption."""
+        scale, end_ns, y = self._scale, self._forecast.end_ns, self._line / 2 + 2
         text = f"Window ends {self._clock(end_ns)}" + (" →" if end_ns > scale.end_ns else "")
         half = self._measure(text, False) / 2
         limit = self._width if self._enlarged is None else self._enlarged.left - 2.5 * _GAP
-        self._write(max(half, min(scale.x(end_ns), limit - half)), y, text, self._window_color(), anchor="middle")
-        self._y = self._line + 4
+        x = max(half, min(scale.x(end_ns), limit - half))
+        color = self._window_color()
+        self._write(x, y, text, "text" if color == "muted" else color, anchor="middle")
         if self._enlarged is not None:
             self._write(self._enlarged.left, y, "Steps, enlarged")
+        return x - half, x + half
 
-    def _add_axis(self, ticks: Sequence[tuple[float, str]]) -> None:
+    def _add_axis(self, ticks: Sequence[tuple[float, str]], taken: tuple[float, float] | None = None) -> None:
+        right = self._width if taken is None or self._enlarged is None else self._enlarged.left - _GAP
         for x, text in ticks:
-            inside = min(x, self._width - self._measure(text, False) / 2)
-            self._write(inside, self._y + self._line / 2 + 2, text, anchor="middle")
+            half = self._measure(text, False) / 2
+            inside = min(x, right - half)
+            if taken is None or not taken[0] - 1.5 * _GAP - half < inside < taken[1] + 1.5 * _GAP + half:
+                self._write(inside, self._y + self._line / 2 + 2, text, anchor="middle")
         self._y += self._line + 4
 
     def _window_color(self) -> str:
@@ -366,7 +380,7 @@ class _ChartBuilder:
             )
             if row.result is NodeResult.FAILED:
                 self._add_cross(self._scale.x(_end_of(row)) + _GAP, middle)
-        else:
+        elif not self._is_unfinished or row is next(one for one in self._night.nodes if not one.steps):
             x = self._scale.x(self._night.end_ns)
             self._write_beside(x, x, middle, (text,), color)
         self._spots.append(tuple(spots))
@@ -416,6 +430,8 @@ class _ChartBuilder:
         """Return the text after a node's steps, and its color."""
         if row.result is NodeResult.FAILED:
             return "Stops here", "bad"
+        if not row.steps and self._is_unfinished:
+            return "Not simulated yet", "muted"
         if not row.steps:
             return "Not reached" if row.result is NodeResult.NOT_REACHED else "No steps", "muted"
         real = self._actual.get(row.name.casefold())
@@ -515,18 +531,20 @@ class _ChartBuilder:
         y = self._begin_row("Can lose", height + 8, self._can_lose_text(), parts)
         missing = "unknown" if Stage.RISKS in forecast.stages else "not known yet"
         nothing_known = CanLose(scale.start_ns, scale.end_ns, None, missing, Rating.UNKNOWN)
-        stretches, labeled = visible_stretches(forecast.can_lose or (nothing_known,), scale), set()
+        stretches = visible_stretches(forecast.can_lose or (nothing_known,), scale)
+        # Parts of about the same width shouldn't alternate between words and digits, so only wide ones get words.
+        words_from = 2 * self._measure("0 nodes", True)
         for one in sorted(stretches, key=_danger):
             box = box_of(one)
-            texts = (one.label, "?" if one.nodes is None else str(one.nodes))
+            short = "?" if one.nodes is None else str(one.nodes)
+            texts = (one.label, short) if box.width >= words_from else (short,)
             is_known = one.nodes is not None
             text = next((text for text in texts if self._measure(text, is_known) + _GAP <= box.width), "")
             self._add_stretch(one, box, self._measure(text, is_known) if text else 0.0)
             if text:
                 self._write(box.x + box.width / 2, y, text, one.rating.value, is_bold=is_known, anchor="middle")
-            if text == one.label:
-                labeled.add(text)
-        self._unlabeled = list({one.label: one for one in stretches if one.label not in labeled}.values())
+            if is_known or text != one.label:
+                self._explained[_BAND_LEGEND[None if one.nodes is None else bool(one.nodes)]] = one
 
     def _add_stretch(self, stretch: CanLose, box: ChartBox, caption_width: float = 0.0) -> None:
         """Draw a part of the band: dashed if it's unknown, and hatched beside its caption if nothing may fail."""
@@ -606,7 +624,7 @@ class _ChartBuilder:
             (step, step.title) for step in NightStep if step in used
         ]
         entries += [(None, "Actual")] if self._actual else []
-        entries += [(one, f"Can lose: {one.label}") for one in self._unlabeled]
+        entries += [(one, text) for text, one in self._explained.items()]
         size = round(0.85 * self._line)
         widths = [1.4 * size + 5 + self._measure(text, False) for _, text in entries]
         fits = sum(widths) + 2 * _GAP * (len(widths) - 1) <= self._width - self._scale.left
@@ -630,6 +648,8 @@ class _ChartBuilder:
     def _summary(self) -> str:
         rows = [row[0].text.partition("\n")[0] for row in self._spots]
         count = len(self._night.nodes)
+        if self._is_unfinished:
+            return f"Unfinished: {self._done:,} of {count:,} nodes have been simulated."
         return " ".join((*rows[count:], *(f"{text}." for text in rows[:count])))
 
     # Captions

@@ -15,8 +15,19 @@ from functools import partial
 from queue import SimpleQueue
 from typing import Any
 
+import msgspec
+
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.results.maintenance_plan import MaintenanceChoices, MaintenanceForecast, Stage
+from hvgui.cluster.results.maintenance_plan import (
+    MaintenanceChoices,
+    MaintenanceForecast,
+    Night,
+    NightSoFar,
+    NodeNight,
+    NodeResult,
+    Stage,
+    format_day_and_time,
+)
 from hvgui.engine.state.world import World
 from hvgui.lab.forecasts.forecast_pool import ForecastPool
 from hvgui.lab.maintenance.choices import filled_in, window_of
@@ -32,8 +43,11 @@ _MAX_VMS_BESIDE_FORECASTS = 1000
 """The night of a larger cluster would keep forecasts waiting for longer than a process takes to start."""
 _JOBS_OF_FIRST_RESULT = 2
 """Running to the window's start, and the night itself."""
-_SHARES = {Stage.FIRST_RUN: 0.05, Stage.WAYS_OUT: 0.05, Stage.RANGE: 0.45, Stage.RISKS: 0.2, Stage.SHORTCUTS: 0.25}
-"""Roughly how much of the time each stage takes."""
+_SHARES = {Stage.FIRST_RUN: 0.3, Stage.WAYS_OUT: 0.05, Stage.RANGE: 0.35, Stage.RISKS: 0.1, Stage.SHORTCUTS: 0.2}
+"""How much of the progress bar each stage gets. The first gets more than its time, because users wait for it."""
+_SHARE_BEFORE_START = 0.2
+"""Of the first stage."""
+_NEWS = msgspec.json.Decoder(NightSoFar)
 
 
 class PlanInProgress:
@@ -47,18 +61,64 @@ class PlanInProgress:
         """The cluster that it is made for. It must not be changed. None until the world has been received."""
         self.state: bytes | None = None
         """The saved state that it is made from."""
-        self.progress = (Stage.FIRST_RUN, 0, 1)
-        """The present stage, and the numbers of its finished and total jobs."""
+        self.progress = (Stage.FIRST_RUN, 0, 0)
+        """The present stage, and the numbers of its finished and total jobs. It has none before the window's start."""
         self.fraction = 0.0
         """The progress of all stages, 0..1."""
         self.is_called_off = False
         self._planner: Planner | None = None
+        self._now_ns = 0
+        self._news: Callable[[], bytes] = bytes
+        """Returns those of the run to the window's start, and then those of the first night."""
         self._came: SimpleQueue[Future[Any] | None] = SimpleQueue()
 
     @property
     def forecast(self) -> MaintenanceForecast | None:
         """Return what is known so far. It's another object whenever there is news."""
         return None if self._planner is None else self._planner.forecast
+
+    def activity(self) -> tuple[str, float]:
+        """Return the text for a progress bar, and its value, 0..1."""
+        so_far = None if self.forecast is not None else self._so_far()
+        if so_far is None:
+            return self.progress[0].activity, self.fraction
+        start_ns, count = window_of(self.choices)[0], len(self.choices.nodes)
+        if so_far.time_ns < start_ns:
+            words = f"Simulating the time until {format_day_and_time(start_ns)}"
+            share = _SHARE_BEFORE_START * (so_far.time_ns - self._now_ns) / (start_ns - self._now_ns)
+        else:
+            words = f"Simulating node {min(count, len(so_far.nodes) + 1):,} of {count:,}"
+            share = _SHARE_BEFORE_START + (1 - _SHARE_BEFORE_START) * len(so_far.nodes) / count
+        return words, _SHARES[Stage.FIRST_RUN] * share
+
+    def unfinished(self) -> MaintenanceForecast | None:
+        """Return the nodes that the first run has done, only for a chart. None: there are none yet."""
+        so_far, cluster = self._so_far(), self.cluster
+        if so_far is None or cluster is None or not so_far.nodes:
+            return None
+        (start_ns, end_ns), done = window_of(self.choices), {one.node: one for one in so_far.nodes}
+        nodes = tuple(
+            done.get(node) or NodeNight(node, cluster.nodes[node].name, NodeResult.NOT_REACHED)
+            for node in self.choices.nodes
+        )
+        return MaintenanceForecast(
+            cluster=cluster.name,
+            title="",
+            time_ns=self._now_ns,
+            choices=self.choices,
+            start_ns=start_ns,
+            end_ns=end_ns,
+            night=Night(0, start_ns, so_far.time_ns, "It hasn't been simulated to its end.", nodes),
+            stages=(),
+        )
+
+    def _so_far(self) -> NightSoFar | None:
+        if self._planner is None:
+            return None
+        news = _NEWS.decode_lines(self._news())
+        at_least_ns = window_of(self.choices)[0] if self.progress[2] else self._now_ns
+        nodes = tuple(node for one in news for node in one.nodes)
+        return NightSoFar(max([at_least_ns, *(one.time_ns for one in news)]), nodes)
 
     def cancel(self) -> None:
         """Cancel planning. Its results so far are kept."""
@@ -70,13 +130,15 @@ class PlanInProgress:
     def planner(self, world: World, calculate: _Calculate, workers: int) -> Planner:
         """Return what calculates this plan. Raises PlanError if the choices aren't valid."""
         self.cluster, self.choices = world.cluster, filled_in(world.cluster, world.now_ns, self.choices)
+        self._now_ns = world.now_ns
         self._planner = Planner(world, self.choices, partial(self._results, calculate, workers), self._watch)
         return self._planner
 
     def _watch(self, stage: Stage, done: int, whole: int) -> bool:
         before = sum(_SHARES[one] for one in itertools.takewhile(lambda one: one is not stage, Stage))
         self.progress = (stage, done, whole)
-        self.fraction = max(self.fraction, before + _SHARES[stage] * done / max(1, whole))
+        share = float(self.forecast is not None) if stage is Stage.FIRST_RUN else done / max(1, whole)
+        self.fraction = max(self.fraction, before + _SHARES[stage] * share)
         return not self.is_called_off
 
     def _results(self, calculate: _Calculate, workers: int, state: bytes, jobs: Sequence[Job]) -> Results:
@@ -88,6 +150,8 @@ class PlanInProgress:
                 for number, job in itertools.islice(waiting, workers - len(running)):
                     calculation = calculate(state, job)
                     running[calculation.future] = (number, calculation)
+                    if number == 0 and self.forecast is None:
+                        self._news = calculation.news
                     calculation.future.add_done_callback(self._came.put)
                 if not running:
                     return

@@ -189,7 +189,7 @@ class CanLoseWatcher(Silent):
             last = None if found.nodes == 0 else self._at_last()
             if last is not None and (then := tolerance(last)).rank < found.rank:
                 found = replace(then, why=f"By {format_time_of_day(now_ns)}: {then.why}")
-        new = _stretch(self._since_ns, now_ns, found, is_running=first.maintenance.present is not None)
+        new = _stretch(self._since_ns, now_ns, found)
         self._warn_ahead(new)
         if self._band and replace(self._band[-1], start_ns=new.start_ns, end_ns=now_ns) == new:
             new = replace(new, start_ns=self._band.pop().start_ns)
@@ -271,12 +271,10 @@ def _situation(world: World) -> object:
     )
 
 
-def _stretch(start_ns: int, end_ns: int, found: Tolerance, *, is_running: bool) -> CanLose:
+def _stretch(start_ns: int, end_ns: int, found: Tolerance) -> CanLose:
     """Return a part of the band. While maintenance is in progress, the nodes are counted besides its own."""
     if found.nodes is None:
         return CanLose(start_ns, end_ns, None, "unknown", Rating.UNKNOWN, found.why)
-    if not found.nodes:
-        return CanLose(start_ns, end_ns, 0, "nothing", Rating.BAD, found.why)
-    label = f"{found.nodes}{' more' if is_running else ''} {'node' if found.nodes == 1 else 'nodes'}"
-    rating = Rating.WARNING if is_running and found.nodes == 1 else Rating.GOOD
+    label = "1 node" if found.nodes == 1 else f"{found.nodes} nodes"
+    rating = Rating.GOOD if found.nodes else Rating.WARNING
     return CanLose(start_ns, end_ns, found.nodes, label, rating, found.why)

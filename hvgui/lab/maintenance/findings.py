@@ -6,6 +6,7 @@ findings have here are candidates: `planning` tries each one, and only offers th
 
 from __future__ import annotations
 
+import re
 from collections import defaultdict
 from collections.abc import Collection, Iterable, Iterator, Sequence
 
@@ -102,7 +103,18 @@ _MOVED_BY = {
     RECOMMENDED: "recommendations of load balancing move",
     FAILED_BACK: "failback to preferred owners moves",
 }
-_REPAIR_ESTIMATE = "repair estimate"
+_MORE_ROOM = "To avoid it, shut down VMs that you can spare for the night, or add {}."
+_SHORTER_BLACKOUTS = "For shorter blackouts, pause heavy work in {} for the night, or use a faster network."
+_ADVICE = {
+    StopCause.NOT_CLUSTERED: "To avoid it, make {} highly available.",
+    StopCause.RESTARTED: "Announce the downtime, or remove the GPU from {} for the night.",
+    StopCause.LOW_PRIORITY: "To avoid it, give {} a higher priority.",
+    StopCause.MOVE_TYPE: "To avoid it, set {} to live migration.",
+    StopCause.NOT_LIVE: "Try a live migration of {} to see what prevents it.",
+    StopCause.STORAGE: "To avoid it, keep {} on storage that doesn't depend on one node.",
+}
+"""Each takes `it` or `them`."""
+REPAIR_ESTIMATE = "repair estimate"
 _REPAIR_MARGIN = 3.0
 """Microsoft's two examples of a resync differ in size by about this factor, so a window should have room for it."""
 
@@ -152,12 +164,86 @@ def is_removed(finding: NightFinding, others: Iterable[NightFinding]) -> bool:
     return not any(one.subject == finding.subject or not vms.isdisjoint(one.vms) for one in alike)
 
 
-class _Teller:
+class Candidates:
+    """Proposes the other choices that an administrator would try. None of them is known to help."""
+
+    def __init__(self, cluster: Cluster, choices: MaintenanceChoices) -> None:
+        self._cluster, self._choices, self._protected = cluster, choices, protected_vms(cluster, choices)
+
+    def for_other_runs(self, finding: NightFinding) -> Iterator[WayOut]:
+        """Return those for a finding about the runs with other loads."""
+        if finding.vms:
+            yield from self._shorter_blackouts()
+        elif self._choices.unmovable is Unmovable.STOP_PLAN:
+            yield WayOut("Shut down VMs that can't move", replace(self._choices, unmovable=Unmovable.SHUT_DOWN))
+        yield from self._gentler()
+        yield from self._leaving_out({self._cluster.vms[vm].owner for vm in finding.vms})
+
+    def _gentler(self) -> Iterator[WayOut]:
+        """Return the choices that put fewer VMs, or other ones, on the remaining nodes."""
+        choices = self._choices
+        if (half := choices.nodes_at_once // 2) > 1:
+            yield WayOut(f"Take {half} nodes at once", replace(choices, nodes_at_once=half))
+        yield from self._one_at_a_time()
+        yield from self._moving_back()
+        # If VMs move back, each node finds the cluster in the same state, whatever the order.
+        if not choices.moves_back and len(choices.nodes) > 1:
+            yield WayOut("Reverse the order", replace(choices, nodes=choices.nodes[::-1]))
+        if 1 < choices.nodes_at_once < len(choices.nodes):
+            mixed = choices.nodes[::2] + choices.nodes[1::2]
+            yield WayOut("Group the nodes differently", replace(choices, nodes=mixed))
+
+    def _leaving_out(self, nodes: Collection[NodeId]) -> Iterator[WayOut]:
+        choices = self._choices
+        rest, out = tuple(n for n in choices.nodes if n not in nodes), [n for n in choices.nodes if n in nodes]
+        if rest and 0 < len(out) <= MAX_OF_A_KIND:
+            names = node_names(self._cluster, out)
+            stays_down = tuple(node for node in choices.stays_down if node in rest)
+            at_once = min(choices.nodes_at_once, len(rest))
+            then = f"{names} {'isn' if len(out) == 1 else 'aren'}'t {'upgraded' if choices.is_upgrade else 'patched'}."
+            label = f"Leave out {names if len(out) == 1 else f'{len(out)} nodes'}"
+            also_fails = choices.also_fails if set(choices.also_fails[:1]) <= set(rest) else ()
+            other = replace(choices, nodes=rest, nodes_at_once=at_once, stays_down=stays_down, also_fails=also_fails)
+            yield WayOut(label, other, then)
+
+    def _allowing(self, vms: Sequence[VmId]) -> Iterator[WayOut]:
+        if vms:
+            label = f"Allow interrupting {self._cluster.vms[vms[0]].name if len(vms) == 1 else f'{len(vms):,} VMs'}"
+            rest = tuple(sorted(self._protected.difference(vms)))
+            yield WayOut(label, replace(self._choices, protected_vms=rest, protected_tags=()))
+
+    def _one_at_a_time(self) -> Iterator[WayOut]:
+        if self._choices.nodes_at_once > 1:
+            yield WayOut("Take one node at a time", replace(self._choices, nodes_at_once=1))
+
+    def _moving_back(self) -> Iterator[WayOut]:
+        if not self._choices.moves_back and not self._choices.is_upgrade:
+            yield WayOut("Move VMs back", replace(self._choices, moves_back=True))
+
+    def _live_migrating(self, vms: Iterable[VmId]) -> Iterator[WayOut]:
+        cluster = self._cluster
+        has_settings = capabilities(cluster.profile).functional_level and not self._choices.live_migrates_all
+        if has_settings and any(is_saved_by_drains(cluster, cluster.vms[vm]) for vm in vms):
+            then = "Drains live-migrate VMs of every priority and move type from then on."
+            yield WayOut("Use live migration", replace(self._choices, live_migrates_all=True), then)
+
+    def _shorter_blackouts(self) -> Iterator[WayOut]:
+        cluster, choices = self._cluster, self._choices
+        if not capabilities(cluster.profile).functional_level:
+            return
+        if (choices.simultaneous_migrations or live_migration_default(cluster)) > 1:
+            yield WayOut("Migrate one VM at a time", replace(choices, simultaneous_migrations=1))
+        for transport, name in ((Transport.SMB, "SMB"), (Transport.COMPRESSION, "compression")):
+            if transport is not (choices.transport or transport_of(cluster)):
+                yield WayOut(f"Migrate with {name}", replace(choices, transport=transport))
+
+
+class _Teller(Candidates):
     """Makes the findings of one night."""
 
     def __init__(self, choices: MaintenanceChoices, night: Night, watch: NightWatch, after: Cluster) -> None:
-        self._choices, self._night, self._watch, self._cluster = choices, night, watch, watch.before
-        self._after, self._protected = after, protected_vms(watch.before, choices)
+        super().__init__(watch.before, choices)
+        self._night, self._watch, self._after = night, watch, after
         left = [one.node for one in night.nodes if one.result is not NodeResult.DONE]
         self._threatened = interruptions(after, left, self._protected)
         """The protected VMs for which maintenance stops, or would stop if it got that far."""
@@ -265,12 +351,14 @@ class _Teller:
             text += f" and the last runs again at {self._clock(end_ns)}."
         ways = [*self._live_migrating(vms)] if cause in (StopCause.LOW_PRIORITY, StopCause.MOVE_TYPE) else []
         if cause is StopCause.STAYS:
-            ways += (*self._one_at_a_time(), *self._moving_back())
+            ways += self._gentler()
         if not ways or cause is StopCause.STAYS:
             ways += self._leaving_out({cluster.vms[vm].owner for vm in vms})
         rating = Rating.BAD if end_ns is None else Rating.WARNING
+        advice = _ADVICE.get(cause, "").format(_them(vms)) if stay is None else stay.remedy
+        advice = re.sub(r", or shut .* down\.$", ".", advice)  # That is what the plan does.
         return NightFinding(
-            FindingKind.DOWNTIME, rating, text, tuple(ways), nodes, tuple(vms), start_ns, end_ns, subject
+            FindingKind.DOWNTIME, rating, text, tuple(ways), nodes, tuple(vms), start_ns, end_ns, subject, advice
         )
 
     def paused(self) -> Iterator[NightFinding]:
@@ -282,7 +370,8 @@ class _Teller:
             text = f"{vm_names(self._cluster, vms)} {verb} paused, and {verb} stopped for the restart of {its}."
             nodes = tuple(dict.fromkeys(self._cluster.vms[vm].owner for vm in vms))
             ways = tuple(self._leaving_out(nodes))
-            yield NightFinding(FindingKind.DOWNTIME, Rating.WARNING, text, ways, nodes, tuple(vms), subject="paused")
+            finding = NightFinding(FindingKind.DOWNTIME, Rating.WARNING, text, ways, nodes, tuple(vms))
+            yield replace(finding, subject="paused", advice=f"Resume or save {_them(vms)} before the night.")
 
     def _times(self, times: Sequence[Downtime]) -> str:
         """Return when one VM is unavailable: `from 23:39 to 00:07`."""
@@ -310,12 +399,14 @@ class _Teller:
                 text = f"{text} {self._what_clients_notice(worst)}."
             nodes = tuple(dict.fromkeys(cluster.vms[vm].owner for vm in vms))
             ways = (*self._shorter_blackouts(), *self._leaving_out(nodes))
-            yield NightFinding(FindingKind.CLIENTS, Rating.WARNING, text, ways, nodes, tuple(vms), task.ended_ns)
+            finding = NightFinding(FindingKind.CLIENTS, Rating.WARNING, text, ways, nodes, tuple(vms), task.ended_ns)
+            yield replace(finding, advice=_SHORTER_BLACKOUTS.format(_them(vms)))
         if vms := sorted(watch.cut_off):
             text = f"Clients can't reach {vm_names(cluster, vms)} after a move because {watch.cut_off[vms[0]]}."
             nodes = tuple(dict.fromkeys(cluster.vms[vm].owner for vm in vms))
             ways = tuple(self._leaving_out(nodes))
-            yield NightFinding(FindingKind.CLIENTS, Rating.WARNING, text, ways, nodes, tuple(vms), subject="network")
+            finding = NightFinding(FindingKind.CLIENTS, Rating.WARNING, text, ways, nodes, tuple(vms))
+            yield replace(finding, subject="network", advice="Restore that network before the night.")
 
     def _what_clients_notice(self, vm: VmId) -> str:
         task = self._watch.noticed.get(vm)
@@ -347,8 +438,13 @@ class _Teller:
             others = list_names(sorted(one.subject for one in more))
             text += f" {len(more):,} more rules are broken." if is_rule else f" The same happens to {others}."
         kind, vms = FindingKind.RULE if is_rule else FindingKind.OVERLOAD, {vm for one in found for vm in one.vms}
-        ways = (*self._one_at_a_time(), *self._moving_back())
-        finding = NightFinding(kind, Rating.WARNING, text, ways, nodes, tuple(sorted(vms)), subject=subject)
+        ways = (*self._gentler(), *self._leaving_out({node for one in found for node in one.causes}))
+        advice = _MORE_ROOM.format("memory" if worst.worst.aspect is Aspect.MEMORY else "a node")
+        if is_rule:
+            advice = "To avoid it, add a node that can host these VMs, or shut one of them down for the night."
+        finding = NightFinding(
+            kind, Rating.WARNING, text, ways, nodes, tuple(sorted(vms)), subject=subject, advice=advice
+        )
         return self._during(finding, [one.spell for one in found])
 
     def misplaced(self) -> Iterator[NightFinding]:
@@ -364,19 +460,20 @@ class _Teller:
             text = f"{vm_names(self._cluster, list(told))} {where} {self._when(told.values())}."
             # A preferred owner is expected to be unavailable during its own maintenance.
             rating = Rating.WARNING if remaining or kind is Misplacement.OTHER_SITE else Rating.IN_PROGRESS
-            ways = (*self._one_at_a_time(), *self._moving_back()) if rating.is_trouble else ()
+            owners = {self._cluster.vms[vm].owner for vm in told}
+            ways = (*self._gentler(), *self._leaving_out(owners)) if rating.is_trouble else ()
+            advice = f"Move {_them(told)} back afterward." if remaining else "To avoid it, add a node to that site."
             subject = f"{kind.value} afterward" if remaining else kind.value
             finding = NightFinding(FindingKind.RULE, rating, text, ways, vms=tuple(sorted(told)), subject=subject)
-            yield self._during(finding, told.values())
+            yield self._during(replace(finding, advice=advice), told.values())
 
     def afterward(self) -> Iterator[NightFinding]:
         """Tell if the cluster has lost its reserve, because VMs haven't moved back."""
         if self._night.is_completed and any(one.first_node != one.last_node for one in self._night.vms):
             for one in worsened(self._cluster, self._after).about(Aspect.N_MINUS_1, Aspect.SITES):
                 text, ways = f"Afterward, {one.sentence[:1].lower()}{one.sentence[1:]}", tuple(self._moving_back())
-                yield NightFinding(
-                    FindingKind.RULE, Rating.WARNING, text, ways, subject=f"{one.aspect.value} {one.subject}"
-                )
+                subject, advice = f"{one.aspect.value} {one.subject}", "Balance the load when maintenance is done."
+                yield NightFinding(FindingKind.RULE, Rating.WARNING, text, ways, subject=subject, advice=advice)
 
     def elsewhere(self) -> Iterator[NightFinding]:
         """Tell which VMs end on another node although VMs move back, and why."""
@@ -420,51 +517,9 @@ class _Teller:
         end_ns = max(one.last_ns for one in spells) if has_ended else None
         return replace(finding, start_ns=min(one.first_ns for one in spells), end_ns=end_ns)
 
-    # Ways out
 
-    def _leaving_out(self, nodes: Collection[NodeId]) -> Iterator[WayOut]:
-        choices = self._choices
-        rest, out = tuple(n for n in choices.nodes if n not in nodes), [n for n in choices.nodes if n in nodes]
-        if rest and 0 < len(out) <= MAX_OF_A_KIND:
-            names = node_names(self._cluster, out)
-            stays_down = tuple(node for node in choices.stays_down if node in rest)
-            at_once = min(choices.nodes_at_once, len(rest))
-            then = f"{names} {'isn' if len(out) == 1 else 'aren'}'t {'upgraded' if choices.is_upgrade else 'patched'}."
-            label = f"Leave out {names if len(out) == 1 else f'{len(out)} nodes'}"
-            also_fails = choices.also_fails if set(choices.also_fails[:1]) <= set(rest) else ()
-            other = replace(choices, nodes=rest, nodes_at_once=at_once, stays_down=stays_down, also_fails=also_fails)
-            yield WayOut(label, other, then)
-
-    def _allowing(self, vms: Sequence[VmId]) -> Iterator[WayOut]:
-        if vms:
-            label = f"Allow interrupting {self._cluster.vms[vms[0]].name if len(vms) == 1 else f'{len(vms):,} VMs'}"
-            rest = tuple(sorted(self._protected.difference(vms)))
-            yield WayOut(label, replace(self._choices, protected_vms=rest, protected_tags=()))
-
-    def _one_at_a_time(self) -> Iterator[WayOut]:
-        if self._choices.nodes_at_once > 1:
-            yield WayOut("Take one node at a time", replace(self._choices, nodes_at_once=1))
-
-    def _moving_back(self) -> Iterator[WayOut]:
-        if not self._choices.moves_back and not self._choices.is_upgrade:
-            yield WayOut("Move VMs back", replace(self._choices, moves_back=True))
-
-    def _live_migrating(self, vms: Iterable[VmId]) -> Iterator[WayOut]:
-        cluster = self._cluster
-        has_settings = capabilities(cluster.profile).functional_level and not self._choices.live_migrates_all
-        if has_settings and any(is_saved_by_drains(cluster, cluster.vms[vm]) for vm in vms):
-            then = "Drains live-migrate VMs of every priority and move type from then on."
-            yield WayOut("Use live migration", replace(self._choices, live_migrates_all=True), then)
-
-    def _shorter_blackouts(self) -> Iterator[WayOut]:
-        cluster, choices = self._cluster, self._choices
-        if not capabilities(cluster.profile).functional_level:
-            return
-        if (choices.simultaneous_migrations or live_migration_default(cluster)) > 1:
-            yield WayOut("Migrate one VM at a time", replace(choices, simultaneous_migrations=1))
-        for transport, name in ((Transport.SMB, "SMB"), (Transport.COMPRESSION, "compression")):
-            if transport is not (choices.transport or transport_of(cluster)):
-                yield WayOut(f"Migrate with {name}", replace(choices, transport=transport))
+def _them(vms: Collection[VmId]) -> str:
+    return "it" if len(vms) == 1 else "them"
 
 
 def _seconds(downtime: Downtime) -> float:
@@ -474,7 +529,8 @@ def _seconds(downtime: Downtime) -> float:
 def _assumptions(cluster: Cluster) -> Iterator[NightFinding]:
     if doubt := memory_doubt(cluster):
         text = f"It isn't known whether the other nodes can host the VMs of a drained node: {doubt}."
-        yield NightFinding(FindingKind.ASSUMED, Rating.WARNING, text, subject="memory")
+        advice = "Enter the memory in the VM's settings, or import an inventory that has it."
+        yield NightFinding(FindingKind.ASSUMED, Rating.WARNING, text, subject="memory", advice=advice)
     if cluster.pool_doubt:
         yield NightFinding(FindingKind.ASSUMED, Rating.WARNING, cluster.pool_doubt, subject="pool")
 
@@ -517,7 +573,7 @@ def with_runs(
 ) -> tuple[NightFinding, ...]:
     """Return the findings with those about the window, the other runs and the VMs that no client misses."""
     replaced = (FindingKind.TOO_LONG, FindingKind.OTHER_RUNS, FindingKind.UNNOTICED)
-    kept = [one for one in findings if one.kind not in replaced and one.subject != _REPAIR_ESTIMATE]
+    kept = [one for one in findings if one.kind not in replaced and one.subject != REPAIR_ESTIMATE]
     if night.is_completed:
         kept += (*_too_long(choices, night, others), *_in_other_runs(cluster, choices, night, others))
         kept += (*_repair_estimate(cluster, choices, night, others), *_unnoticed(night, others))
@@ -541,13 +597,19 @@ def _too_long(choices: MaintenanceChoices, night: Night, others: Sequence[OtherR
     # Leave room for the runs that haven't been made yet: the spread of a sum grows with the root of its terms.
     node_seconds = (choices.install_seconds or 0.0) + (choices.restart_seconds or 0.0)
     unseen_ns = 0 if len(others) + 1 >= RUNS else nanoseconds(2 * USUAL_SPREAD * node_seconds * len(night.nodes) ** 0.5)
-    needed_ns = -(-max(*ends, night.end_ns + unseen_ns) // _QUARTER_HOUR_NS) * _QUARTER_HOUR_NS
-    ways: tuple[WayOut, ...] = ()
-    if needed_ns - start_ns <= MAX_DAYS * DAY_NS:
-        then = f"The window is {format_minutes(in_seconds(needed_ns - end_ns))} longer."
-        ways = (WayOut(f"End at {format_day_and_time(needed_ns)}", replace(choices, end_ns=needed_ns), then),)
+    ways = _longer_window(choices, max(*ends, night.end_ns + unseen_ns))
+    text += "" if ways else " Divide the nodes among several windows."
     rating = Rating.BAD if night.end_ns > end_ns else Rating.WARNING
     yield NightFinding(FindingKind.TOO_LONG, rating, text, ways, start_ns=end_ns, end_ns=max(ends))
+
+
+def _longer_window(choices: MaintenanceChoices, until_ns: int) -> tuple[WayOut, ...]:
+    """Return the way out that lets the window last until then, unless that is too long."""
+    (start_ns, end_ns), needed_ns = window_of(choices), -(-until_ns // _QUARTER_HOUR_NS) * _QUARTER_HOUR_NS
+    if needed_ns - start_ns > MAX_DAYS * DAY_NS:
+        return ()
+    then = f"The window is {format_minutes(in_seconds(needed_ns - end_ns))} longer."
+    return (WayOut(f"End at {format_day_and_time(needed_ns)}", replace(choices, end_ns=needed_ns), then),)
 
 
 def _repair_estimate(
@@ -561,12 +623,14 @@ def _repair_estimate(
     if count := len(without_disk_load(cluster)):
         text += f" {'One VM has' if count == 1 else f'{count:,} VMs have'} no disk load in the lab,"
         text += f" so {ASSUMED_IOPS:.0f} IOPS {'are' if count == 1 else 'each are'} assumed."
-    if spare_seconds < (_REPAIR_MARGIN - 1) * sum(one.seconds_of(NightStep.REPAIR) for one in night.nodes):
+    wanted_seconds = (_REPAIR_MARGIN - 1) * sum(one.seconds_of(NightStep.REPAIR) for one in night.nodes)
+    if spare_seconds < wanted_seconds:
         kind, rating, room = FindingKind.ASSUMED, Rating.WARNING, "only has room"
+        ways = _longer_window(choices, window_of(choices)[1] + nanoseconds(wanted_seconds - spare_seconds))
     else:
-        kind, rating, room = FindingKind.NOTE, Rating.IN_PROGRESS, "has room"
+        kind, rating, room, ways = FindingKind.NOTE, Rating.IN_PROGRESS, "has room", ()
     text += f" The window {room} for {format_minutes(spare_seconds / len(night.nodes))} more per node."
-    yield NightFinding(kind, rating, text, subject=_REPAIR_ESTIMATE)
+    yield NightFinding(kind, rating, text, ways, subject=REPAIR_ESTIMATE)
 
 
 def _in_other_runs(
@@ -584,9 +648,9 @@ def _in_other_runs(
             names = vm_names(cluster, list(vms))
             text = f"In {count} {of_all}, clients of {names} are interrupted{' too' if vms is not protected else ''}."
             text += f" {'This VM' if len(vms) == 1 else 'These VMs'} must not be interrupted." * (vms is protected)
-            yield NightFinding(
-                FindingKind.OTHER_RUNS, rating, text, vms=tuple(sorted(vms)), subject=rating.name.lower()
-            )
+            finding = NightFinding(FindingKind.OTHER_RUNS, rating, text, vms=tuple(sorted(vms)))
+            advice = f"To avoid it, pause heavy work in {_them(vms)} for the night, or free memory on the other nodes."
+            yield replace(finding, subject=rating.name.lower(), advice=advice)
 
 
 def _unnoticed(night: Night, others: Sequence[OtherRun]) -> Iterator[NightFinding]:
@@ -599,6 +663,11 @@ def _unnoticed(night: Night, others: Sequence[OtherRun]) -> Iterator[NightFindin
     blackout = format_seconds(max(one.longest_blackout_seconds for one in good))
     text = f"{which} without losing a connection. The longest blackout, in which clients wait, is {blackout}."
     yield NightFinding(FindingKind.UNNOTICED, Rating.GOOD, text, vms=tuple(one.vm for one in good))
+
+
+def shows(finding: NightFinding, run: OtherRun) -> bool:
+    """Return whether a run has the trouble of a finding about other runs, or stops before that could be seen."""
+    return bool(run.stopped) or not set(finding.vms).isdisjoint(run.interrupted)
 
 
 def headline_of(forecast: MaintenanceForecast, cluster: Cluster) -> str:

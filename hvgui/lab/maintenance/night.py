@@ -63,16 +63,30 @@ def _on() -> None:
     """Continue without a pause."""
 
 
-def world_at_start(world: World, start_ns: int, pause: Pause = _on, seed: int | None = None) -> World:
+def world_at_start(
+    world: World,
+    start_ns: int,
+    pause: Pause = _on,
+    seed: int | None = None,
+    on_step: Callable[[World], None] | None = None,
+) -> World:
     """Return a copy of the world at the window's start."""
     fork = world.fork(seed)
 
     def should_stop() -> bool:
         pause()
+        if on_step is not None:
+            on_step(fork)
         return False
 
     run.advance_to(fork, start_ns, _Hourly(), should_stop)
     return fork
+
+
+def _at_its_start(start: World, choices: MaintenanceChoices, pause: Pause) -> World:
+    """Return the world for choices whose window may start later than that of the plan."""
+    start_ns = choices.start_ns or 0
+    return world_at_start(start, start_ns, pause) if start_ns > start.now_ns else start
 
 
 def begin_night(world: World, choices: MaintenanceChoices, sink: Sink) -> str:
@@ -121,13 +135,13 @@ def run_night(
 
 def try_choices(start: World, pause: Pause, *, choices: MaintenanceChoices) -> Tried:
     """The job that simulates a night."""
-    tried = run_night(start, choices, pause)
+    tried = run_night(_at_its_start(start, choices, pause), choices, pause)
     return Tried(tried.night, tried.findings)
 
 
 def try_seed(start: World, pause: Pause, *, choices: MaintenanceChoices, seed: int) -> OtherRun:
     """The job that simulates a night with other loads and times, and only notes its end and the interrupted VMs."""
-    world = start.fork(seed)
+    world = _at_its_start(start, choices, pause).fork(seed)
     watch = NightWatch(world, is_thorough=False)
     stopped = begin_night(world, choices, watch) or _follow(world, watch, pause, None)
     return OtherRun(seed, world.now_ns, stopped, tuple(sorted(watch.interrupted())))

@@ -11,30 +11,32 @@ from contextlib import closing
 from functools import lru_cache, partial
 from typing import Any, TypeVar
 
+import msgspec
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.results.assessment import Assessment, Rating
+from hvgui.cluster.results.assessment import Assessment
 from hvgui.cluster.results.maintenance_plan import (
     RUNS,
-    FindingKind,
     MaintenanceChoices,
     MaintenanceForecast,
-    NightFinding,
+    NightSoFar,
+    NodeResult,
     OtherRun,
     Stage,
-    WayOut,
 )
+from hvgui.cluster.values.ids import NodeId
 from hvgui.engine.saving import saved_world
 from hvgui.engine.state.world import World
-from hvgui.lab.maintenance.choices import filled_in, plan_title, window_of
-from hvgui.lab.maintenance.findings import SIMULATED_FAILURE, headline_of, is_removed, new_troubles, with_runs
-from hvgui.lab.maintenance.night import Job, Rounds, Tried, try_choices, try_seed, world_at_start
+from hvgui.lab.maintenance.choices import filled_in, node_nights, plan_title, window_of
+from hvgui.lab.maintenance.findings import headline_of, with_runs
+from hvgui.lab.maintenance.night import Job, Rounds, Tried, run_night, try_seed, world_at_start
 from hvgui.lab.maintenance.risks import can_lose_of, with_risks
 from hvgui.lab.maintenance.shortening import with_shortcuts
+from hvgui.lab.maintenance.ways_out import is_uncertain, with_ways_out, with_ways_out_of_other_runs
 from hvgui.lab.messages.errors import LabError
 from hvgui.lab.what_if.trial import Pause
-from hvgui.lab.workers.process_pool import ProgressCallback, between_steps
+from hvgui.lab.workers.process_pool import ProgressCallback, between_steps, share_news
 from hvgui.requests.checks.assessment import assess
 from hvgui.requests.nodes.maintenance import USUAL_SPREAD
 
@@ -49,6 +51,8 @@ PlanWatcher = Callable[[Stage, int, int], bool]
 _USUAL = MaintenanceChoices()
 _SEED_STEP = 1_000_003
 """Neighboring seeds give neighboring VMs the same bursts of load, so the seeds are further apart than any VMs."""
+_NEWS_BEFORE_START = 100
+"""How often the run to the window's start tells how far it is, at most."""
 _LATER_STAGES: dict[Stage, Callable[[Cluster, MaintenanceForecast], Rounds[MaintenanceForecast]]] = {
     Stage.RISKS: with_risks,
     Stage.SHORTCUTS: with_shortcuts,
@@ -108,10 +112,14 @@ class Planner:
                 if stage in _NEEDS_A_WHOLE_NIGHT and not forecast.night.is_completed:
                     pass
                 elif stage is Stage.WAYS_OUT:
-                    forecast = self._drive(stage, start, _with_ways_out(forecast, tried.findings))
+                    forecast = self._drive(stage, start, with_ways_out(self._cluster, forecast, tried.findings))
                 elif stage is Stage.RANGE:
                     forecast = self._with_range(forecast, start, runs)
                 else:
+                    if stage is Stage.SHORTCUTS and Stage.WAYS_OUT in stages:
+                        # This may take all seeds again, so it doesn't hold up the risks.
+                        rounds = with_ways_out_of_other_runs(self._cluster, forecast)
+                        forecast = self._publish(self._drive(Stage.WAYS_OUT, start, rounds))
                     forecast = self._drive(stage, start, _LATER_STAGES[stage](self._cluster, forecast))
                 forecast = self._publish(replace(forecast, stages=(*forecast.stages, stage)))
         except PlanCanceledError:
@@ -144,7 +152,7 @@ class Planner:
             start_ns=start_ns,
             end_ns=end_ns,
             night=tried.night,
-            findings=tuple(replace(one, ways_out=()) if _is_uncertain(one) else one for one in tried.findings),
+            findings=tuple(replace(one, ways_out=()) if is_uncertain(one) else one for one in tried.findings),
             basis=basis,
         )
 
@@ -187,47 +195,19 @@ class Planner:
             raise PlanCanceledError
 
 
-# Ways out
-
-
-def _is_uncertain(finding: NightFinding) -> bool:
-    """Return whether its ways out have to be tried. A longer window doesn't change the night."""
-    return finding.kind is not FindingKind.TOO_LONG and finding.subject != SIMULATED_FAILURE
-
-
-def _with_ways_out(forecast: MaintenanceForecast, candidates: Sequence[NightFinding]) -> Rounds[MaintenanceForecast]:
-    """Try the ways out of the findings, and keep those that remove their finding without preventing the plan."""
-    others = list(dict.fromkeys(way.choices for one in candidates if _is_uncertain(one) for way in one.ways_out))
-    nights = dict(zip(others, (yield [partial(try_choices, choices=one) for one in others]), strict=True))
-
-    def helping(finding: NightFinding) -> tuple[WayOut, ...]:
-        ways = ((way, nights[way.choices]) for way in finding.ways_out)
-        return tuple(_with_effect(way, tried, forecast) for way, tried in ways if _helps(finding, tried, forecast))
-
-    found = (replace(one, ways_out=helping(one)) if _is_uncertain(one) else one for one in candidates)
-    return replace(forecast, findings=tuple(found))
-
-
-def _helps(finding: NightFinding, tried: Tried, forecast: MaintenanceForecast) -> bool:
-    if not is_removed(finding, tried.findings):
-        return False
-    if tried.night.stopped and finding.rating is not Rating.BAD:
-        return False  # The night may just have ended before the finding.
-    worse = new_troubles(forecast.findings, tried.findings)
-    return not any(one.rating is Rating.BAD and one.kind is not FindingKind.TOO_LONG for one in worse)
-
-
-def _with_effect(way: WayOut, tried: Tried, forecast: MaintenanceForecast) -> WayOut:
-    end = f"{'Stops' if tried.night.stopped else 'Done'} at {forecast.clock(tried.night.end_ns)}."
-    price = [one.text for one in new_troubles(forecast.findings, tried.findings)[:1]]
-    return replace(way, effect=" ".join(filter(None, (way.effect, end, *price))))
-
-
 # Jobs
 
 
 def _saved_at_start(world: World, pause: Pause, *, start_ns: int) -> bytes:
-    return saved_world.snapshot(world_at_start(world, start_ns, pause))
+    step_ns, due_ns = (start_ns - world.now_ns) // _NEWS_BEFORE_START, world.now_ns
+
+    def tell(fork: World) -> None:
+        nonlocal due_ns
+        if fork.now_ns > due_ns:
+            due_ns = fork.now_ns + step_ns
+            share_news(msgspec.json.encode(NightSoFar(fork.now_ns)))
+
+    return saved_world.snapshot(world_at_start(world, start_ns, pause, on_step=tell))
 
 
 def _first_run(start: World, pause: Pause, *, choices: MaintenanceChoices) -> tuple[Tried, str]:
@@ -237,7 +217,17 @@ def _first_run(start: World, pause: Pause, *, choices: MaintenanceChoices) -> tu
     # The first clause is about average loads, whereas the night has those of its hours.
     assumed = ("guests have the load of those hours", times, "all updates succeed", *general.assumed[1:])
     not_checked = tuple(one for one in general.not_checked if one != "N-1 capacity")
-    return try_choices(start, pause, choices=choices), Assessment(assumed=assumed, not_checked=not_checked).basis
+    told: set[NodeId] = set()
+
+    def tell(world: World) -> None:
+        if len(world.cluster.maintenance.done) > len(told):
+            done = (one for one in node_nights(world.cluster, world.now_ns) if one.result is NodeResult.DONE)
+            new = tuple(one for one in done if one.node not in told)
+            told.update(one.node for one in new)
+            share_news(msgspec.json.encode(NightSoFar(world.now_ns, new)))
+
+    run = run_night(start, choices, pause, on_step=tell)
+    return Tried(run.night, run.findings), Assessment(assumed=assumed, not_checked=not_checked).basis
 
 
 def run_job(state: bytes, job: Job, on_progress: ProgressCallback | None = None) -> object:

@@ -14,7 +14,7 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.settings import MaintenancePlan, PlanState
-from hvgui.cluster.records.vms import VmState
+from hvgui.cluster.records.vms import Priority, VmState
 from hvgui.cluster.results.assessment import Rating
 from hvgui.cluster.results.maintenance_plan import (
     DAY_NS,
@@ -157,7 +157,20 @@ def _if_it_stays_down(moment: World, node: NodeId, running: Sequence[VmId], paus
     when = format_night_time(stops_ns, cluster.maintenance.began_ns)
     text = f"If {node_name(cluster, node)} doesn't come back, maintenance stops at {when}. {then}"
     rating = Rating.WARNING if down or offline or not has_quorum else Rating.IN_PROGRESS
-    return Risk(text, rating, down, has_quorum, bool(offline), stops_ns=stops_ns)
+    advice = _more_redundancy(cluster, has_quorum=has_quorum, has_volumes=not offline)
+    if down and not advice:
+        advice = f"To prevent it, remove what keeps {'it' if len(down) == 1 else 'them'} from moving."
+    return Risk(text, rating, down, has_quorum, bool(offline), stops_ns=stops_ns, advice=advice)
+
+
+def _more_redundancy(cluster: Cluster, *, has_quorum: bool, has_volumes: bool) -> str:
+    """Return the advice for a loss of quorum or of volumes. Empty: neither is lost."""
+    if not has_quorum:
+        lacks_witness = len(cluster.nodes) > 2 and not quorum_status(cluster).has_witness
+        return f"To prevent it, add {'a witness or ' * lacks_witness}nodes."
+    if has_volumes:
+        return ""
+    return f"To prevent it, the volumes need {'more resiliency or ' * cluster.pool.exists}more nodes."
 
 
 def _runs(cluster: Cluster, vm: VmId) -> bool:
@@ -236,7 +249,20 @@ def _harm(cluster: Cluster, outcome: WhatIfOutcome, meanwhile: str, *, is_exampl
         then = f"clients can't reach {vm_names(cluster, vms)}"
     which = f"{'another node such as ' * is_example}{node_name(cluster, other)}"
     text = f"If {which} fails {meanwhile}, {then}."
-    return Risk(text, Rating.WARNING, vms, outcome.has_quorum, bool(offline), other)
+    advice = _more_redundancy(cluster, has_quorum=outcome.has_quorum, has_volumes=not offline)
+    advice = advice or _room(cluster, other, down)
+    return Risk(text, Rating.WARNING, vms, outcome.has_quorum, bool(offline), other, advice=advice)
+
+
+def _room(cluster: Cluster, other: NodeId, down: Sequence[VmId]) -> str:
+    """Return the advice for VMs that can't fail over, or that clients can't reach if none is down."""
+    if not down:
+        return "To prevent it, connect every node to their networks."
+    if all(cluster.vms[vm].priority is Priority.NO_AUTO_START for vm in down):
+        return "To prevent it, use another priority than No Auto Start."
+    if SpareCapacity(cluster).without((other,)).why.endswith("enough memory"):
+        return "To prevent it, shut down VMs that you can spare, or add memory."
+    return f"To prevent it, another node must be able to host {'it' if len(down) == 1 else 'them'}."
 
 
 def _sustained(cluster: Cluster, outcomes: Sequence[WhatIfOutcome], meanwhile: str, untried: int) -> Risk:
@@ -318,7 +344,8 @@ def _with_remedies(
                 late = ", after the window ends" if end_ns > forecast.end_ns else ""
                 yield replace(way, effect=f"{way.effect} Done at {forecast.clock(end_ns)}{late}.".lstrip())
 
-    return [replace(one, ways_out=(*helping(one), *one.ways_out)) for one in findings]
+    found = ((one, tuple(helping(one))) for one in findings)
+    return [replace(one, ways_out=(*ways, *one.ways_out)) if ways else one.advised() for one, ways in found]
 
 
 def _risk(of: NodeRisk, kind: FindingKind) -> Risk:
@@ -348,7 +375,8 @@ def _merged(
                 text += f" The same applies to {which}." if is_same else f" The risk is similar for {which}."
         vms = tuple(sorted({vm for one in group for vm in _risk(one, kind).vms}))
         ways = tuple(_trying(cluster, choices, worst, kind))
-        yield NightFinding(kind, risk.rating, text, ways, tuple(one.node for one in group), vms, subject=subject)
+        nodes = tuple(one.node for one in group)
+        yield NightFinding(kind, risk.rating, text, ways, nodes, vms, subject=subject, advice=risk.advice)
 
 
 def _consequence(risk: Risk) -> str:

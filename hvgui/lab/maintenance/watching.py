@@ -92,6 +92,8 @@ class Trouble:
     worst: Statement
     spell: Spell
     vms: set[VmId] = field(default_factory=set)
+    causes: set[NodeId] = field(default_factory=set)
+    """The nodes in whose turn it begins."""
 
 
 class NightWatch(Silent):
@@ -240,6 +242,8 @@ class NightWatch(Silent):
             trouble = self.troubles.setdefault(key, Trouble(statement, Spell(world.now_ns, None)))
             trouble.worst = max(trouble.worst, statement, key=lambda one: one.badness)
             trouble.vms.update(statement.vms)
+            if trouble.spell.since_ns is None:
+                trouble.causes.update(world.cluster.maintenance.batch)
         for key, trouble in self.troubles.items():
             trouble.spell.mark(world.now_ns, is_wrong=key in found)
 

@@ -75,6 +75,8 @@ class _Current(threading.local):
     worker: _Worker | None = None
     duty: DutyCycle | None = None
     """Only a thread in the window's process has to pause."""
+    place: int | None = None
+    """The number of the calculation that it's working on."""
 
 
 _current = _Current()
@@ -134,8 +136,8 @@ class WorkerPool(Executor):
         progress = self._worker.progress
         with self._lock:
             place = progress.begin()
-        answer = self.submit(work, partial(_report_progress, place))
-        return RemoteCalculation(answer, partial(progress.fraction, place), partial(progress.cancel, place))
+        fraction, cancel = partial(progress.fraction, place), partial(progress.cancel, place)
+        return RemoteCalculation(self.submit(_calculate, work, place), fraction, cancel, partial(progress.news, place))
 
     def stop(self) -> None:
         """End the running work at its next step and accept no more, without waiting."""
@@ -238,6 +240,20 @@ def between_steps() -> None:
 def worker_data() -> object:
     """Return what the pool's `load` has created for this worker."""
     return None if _current.worker is None else _current.worker.data
+
+
+def share_news(line: bytes) -> None:
+    """Let whoever waits for the present calculation read a line before it ends. Does nothing outside one."""
+    if _current.worker is not None and _current.place is not None:
+        _current.worker.progress.add_news(_current.place, line)
+
+
+def _calculate(work: Callable[[ProgressCallback], _T], place: int) -> _T:
+    _current.place = place
+    try:
+        return work(partial(_report_progress, place))
+    finally:
+        _current.place = None
 
 
 def _report_progress(place: int, fraction: float) -> None:

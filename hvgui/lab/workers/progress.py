@@ -1,7 +1,7 @@
 """The progress of calculations in other processes, and how to cancel them or replace them with newer ones.
 
 A busy process can't answer queries, so both sides share a few cells of memory. The worker writes its progress into one,
-and reads from the other whether it has been canceled.
+and reads from the other whether it has been canceled. It may also leave lines of news, such as parts of its result.
 """
 
 from __future__ import annotations
@@ -17,6 +17,8 @@ from hvgui.lab.messages.errors import RestoreCanceledError
 
 _PLACES = 8
 """Maximum simultaneous calculations: two running, and some waiting."""
+_NEWS_BYTES = 65_536
+"""The room for the news of one calculation."""
 _T = TypeVar("_T")
 
 
@@ -34,17 +36,32 @@ class SharedProgress:
     def __init__(self) -> None:
         self._fractions: _Cells = RawArray(ctypes.c_double, _PLACES)
         self._cancelled: _Cells = RawArray(ctypes.c_bool, _PLACES)
+        self._news = RawArray(ctypes.c_char, _PLACES * _NEWS_BYTES)
+        self._news_bytes: _Cells = RawArray(ctypes.c_int32, _PLACES)
         self._last = -1
 
     def begin(self) -> int:
         """Return the number for a new calculation. Only the main process may call it."""
         self._last = (self._last + 1) % _PLACES
         self._fractions[self._last], self._cancelled[self._last] = 0.0, False
+        self._news_bytes[self._last] = 0
         return self._last
 
     def fraction(self, place: int) -> float:
         """Return the progress of a calculation, 0..1."""
         return float(self._fractions[place])
+
+    def news(self, place: int) -> bytes:
+        """Return all lines that a calculation has added."""
+        first = place * _NEWS_BYTES
+        return bytes(memoryview(self._news)[first : first + int(self._news_bytes[place])])
+
+    def add_news(self, place: int, line: bytes) -> None:
+        """Add a line if there is room. The length is written last, so that no reader sees half of it."""
+        used = int(self._news_bytes[place])
+        if (size := used + len(line) + 1) <= _NEWS_BYTES:
+            memoryview(self._news).cast("B")[place * _NEWS_BYTES + used : place * _NEWS_BYTES + size] = line + b"\n"
+            self._news_bytes[place] = size
 
     def cancel(self, place: int) -> None:
         """Cancel a calculation."""
@@ -65,8 +82,11 @@ class RemoteCalculation(Generic[_T]):
         future: Future[_T],
         fraction: Callable[[], float] | None = None,
         cancel: Callable[[], None] | None = None,
+        news: Callable[[], bytes] = bytes,
     ) -> None:
         self.future = future
+        self.news = news
+        """Returns the lines that it has passed to `share_news` so far."""
         self._fraction, self._cancel = fraction, cancel
 
     def fraction(self) -> float | None:

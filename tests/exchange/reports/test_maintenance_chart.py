@@ -29,7 +29,7 @@ from hvgui.exchange.reports.maintenance_chart import (
     visible_stretches,
 )
 from hvgui.exchange.reports.maintenance_report import text_width
-from made_up_night import START_NS, first_run_only, made_up_night, stopped_at
+from made_up_night import START_NS, first_run_only, made_up_night, stopped_at, unfinished
 
 LINE = 15
 REFUSED = Night(1, START_NS, START_NS, "It's refused.", (NodeNight(0, "NODE01", NodeResult.NOT_REACHED),))
@@ -45,6 +45,7 @@ NIGHTS = {
     "long names": made_up_night(name="W" * 200),
     "stops at the last node": stopped_at(made_up_night(window_minutes=100), 3, "It fails."),
     "stops among many": stopped_at(made_up_night(64), 40, "It fails."),
+    "unfinished": unfinished(made_up_night(16), 2),
     "refused": replace(first_run_only(made_up_night(1)), night=REFUSED),
 }
 
@@ -137,6 +138,13 @@ def test_what_is_not_calculated_is_said() -> None:
     assert "What the cluster can lose isn't known yet." in chart.summary
 
 
+def test_unfinished_night_has_its_nodes_and_judges_nothing() -> None:
+    chart = chart_of(NIGHTS["unfinished"])
+    assert (captions(chart).count("47 min"), captions(chart).count("Not simulated yet")) == (2, 1)
+    assert not {"End", "Can lose", "Not reached"} & set(captions(chart))
+    assert chart.summary == "Unfinished: 2 of 16 nodes have been simulated."
+
+
 def test_runs_that_stop_are_counted_beside_the_range() -> None:
     forecast = replace(made_up_night(), other_runs=(OtherRun(2, START_NS, "It fails."),))
     assert "01:08 (1 of 2 runs stops)" in captions(chart_of(forecast))
@@ -144,7 +152,7 @@ def test_runs_that_stop_are_counted_beside_the_range() -> None:
 
 def test_stopped_plan_shows_where_and_why() -> None:
     chart = chart_of(stopped_at(made_up_night(), 1, "NODE02 doesn't come back."))
-    assert {"Stops here", "Stops at 23:14", "nothing", "unknown"} <= set(captions(chart))
+    assert {"Stops here", "Stops at 23:14", "0 nodes", "unknown"} <= set(captions(chart))
     assert captions(chart).count("Not reached") == 2
     assert chart.spots[1][-1].text.endswith("NODE02 doesn't come back.")
 

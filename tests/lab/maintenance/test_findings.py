@@ -18,7 +18,16 @@ from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.pool import RepairSpeed
 from hvgui.cluster.records.settings import PlanState, Unmovable
-from hvgui.cluster.records.vm_settings import Clients, DeviceKind, HostDevice, MemoryRegion, MoveType, WritePattern
+from hvgui.cluster.records.vm_settings import (
+    Clients,
+    CurveKind,
+    DeviceKind,
+    HostDevice,
+    LoadCurve,
+    MemoryRegion,
+    MoveType,
+    WritePattern,
+)
 from hvgui.cluster.records.vms import Priority, VirtualMachine, VmState
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.results.assessment import UNKNOWN_MEMORY_NOTE, Rating
@@ -43,6 +52,7 @@ from hvgui.lab.maintenance.choices import filled_in, requests_of
 from hvgui.lab.maintenance.findings import with_runs
 from hvgui.lab.maintenance.night import run_night
 from hvgui.lab.maintenance.planning import plan_maintenance
+from hvgui.lab.maintenance.ways_out import with_ways_out_of_other_runs
 from hvgui.requests.nodes.maintenance import UpdateFunctionalLevel, UpgradeNodes
 from pool_labs import pool_record
 from site_labs import stored, two_sites
@@ -80,6 +90,17 @@ def with_only_gpu() -> ClusterRecord:
 def busy(clients: Clients) -> ClusterRecord:
     hot = MemoryRegion("working set", 6 * GIB, 900e6, WritePattern.CYCLIC)
     return cluster_of(guest(0, 0, 8, (hot,), clients), guest(1, 1))
+
+
+def working(number: int, curve: LoadCurve) -> VirtualMachine:
+    """A VM on the node of its number, with as many processors as that has."""
+    vm = guest(number, number)
+    return replace(vm, vcpus=cluster_of().nodes[0].processor.logical, load=replace(vm.load, cpu=curve))
+
+
+def busy_at_midnight() -> ClusterRecord:
+    curve = LoadCurve(CurveKind.DAILY, level=0.3, swing=0.2, period_seconds=86_400.0, peak_seconds=0.0)
+    return cluster_of(working(0, curve), working(1, curve), nodes=2)
 
 
 def kept_apart() -> ClusterRecord:
@@ -141,7 +162,7 @@ CASES: dict[str, tuple[Callable[[], ClusterRecord], dict[str, Any], FindingKind,
         lambda: cluster_of(guest(0, 0, 20), guest(1, 1, 8), guest(2, 1, 8), nodes=2),
         {"nodes": (0,)},
         FindingKind.DOWNTIME,
-        "NODE2 has 14 GB of memory available and it needs 20 GB",
+        r"NODE2 has 14 GB of memory available and it needs 20 GB.* to 00:\d\d\. Free [^,]*\.$",
         [],
     ),
     "drain fails": (
@@ -198,7 +219,7 @@ CASES: dict[str, tuple[Callable[[], ClusterRecord], dict[str, Any], FindingKind,
         kept_apart,
         {"nodes": (0,)},
         FindingKind.RULE,
-        r"VM00 and VM01 run together on NODE2.*'DC'\. The rule is broken from 00:1\d to 00:\d\d\.",
+        r"VM00 and VM01 run together on NODE2.*'DC'\. The rule is broken from 00:1\d to 00:\d\d\. To avoid it, add",
         [],
     ),
     "preferred owner": (
@@ -206,21 +227,35 @@ CASES: dict[str, tuple[Callable[[], ClusterRecord], dict[str, Any], FindingKind,
         {"moves_back": False},
         FindingKind.RULE,
         "VM00 isn't on a preferred owner from .*, and still when maintenance ends",
-        ["Move VMs back"],
+        ["Move VMs back", "Reverse the order", "Leave out NODE1"],
     ),
     "site": (
         lambda: two_sites(stored(0, 0, VolumeId(1))),
         {"nodes": (0, 1), "nodes_at_once": 2},
         FindingKind.RULE,
         "VM00 runs outside its site from",
-        ["Take one node at a time"],
+        ["Take one node at a time", "Leave out NODE1"],
     ),
     "memory limit": (
         lambda: cluster_of(guest(0, 0, 15), guest(1, 1, 14), nodes=2),
         {},
         FindingKind.OVERLOAD,
-        "is low on memory: its VMs use 29 GB",
+        "is low on memory: its VMs use 29 GB.* To avoid it, shut down VMs .* or add memory",
         [],
+    ),
+    "processors in the busy hours": (
+        busy_at_midnight,
+        {},
+        FindingKind.OVERLOAD,
+        r"is overloaded: .* The same happens to NODE\d\.$",
+        ["Start at Sat 11:10"],
+    ),
+    "processors with two nodes out": (
+        lambda: cluster_of(*(working(number, LoadCurve(level=0.45)) for number in range(4)), nodes=5),
+        {"nodes_at_once": 2, "nodes": (0, 4, 1, 2)},
+        FindingKind.OVERLOAD,
+        "is overloaded",
+        ["Take one node at a time"],
     ),
     "short window": (
         lambda: cluster_of(guest(0, 0)),
@@ -315,6 +350,8 @@ def test_tight_window_is_no_plain_yes_with_a_pool() -> None:
     tight = plan_maintenance(world, MaintenanceChoices(end_ns=roomy.night.end_ns + MINUTE_NS, **values), runs=1)
     assert (tight.fits_window, tight.answer) == (True, "unknown")
     assert "The window only has room for 30 s more per node." in of_kind(tight, FindingKind.ASSUMED)[0].text
+    (longer,) = of_kind(tight, FindingKind.ASSUMED)[0].ways_out
+    assert plan_maintenance(world, longer.choices, runs=1).answer == "yes"
 
 
 @pytest.mark.parametrize("lacks", ["", "memory", "pool"])
@@ -392,6 +429,28 @@ def test_other_runs_take_back_good_news() -> None:
     ]
     assert not replace(forecast, other_runs=others[:1]).fits_window
     assert not replace(forecast, other_runs=others[2:]).fits_window
+
+
+@pytest.mark.parametrize("last_is_fine", [True, False])
+def test_way_out_of_other_runs_has_to_help_with_every_seed(last_is_fine: bool) -> None:
+    record = cluster_of(guest(0, 0), guest(1, 1))
+    world, first = new_world(record, 1), planned(record)
+    others = tuple(OtherRun(seed, first.night.end_ns, interrupted=(VmId(0),) * (seed == 4)) for seed in range(2, 6))
+    findings = with_runs(first.findings, world.cluster, first.choices, first.night, others)
+    rounds = with_ways_out_of_other_runs(world.cluster, replace(first, other_runs=others, findings=findings))
+
+    def result(job: Any) -> object:
+        seed, choices = job.keywords.get("seed"), job.keywords["choices"]
+        is_fine = NodeId(0) not in choices.nodes and (last_is_fine or seed != 5)
+        return job(world, lambda: None) if seed is None else OtherRun(seed, 0, interrupted=(VmId(0),) * (not is_fine))
+
+    with pytest.raises(StopIteration) as end:
+        jobs = next(rounds)
+        while True:
+            jobs = rounds.send([result(job) for job in jobs])
+    (finding,) = of_kind(end.value.value, FindingKind.OTHER_RUNS)
+    assert [way.label for way in finding.ways_out] == ["Leave out NODE1"] * last_is_fine
+    assert ("To avoid it" in finding.text) != last_is_fine
 
 
 @pytest.mark.parametrize("seed", range(4))

@@ -17,7 +17,14 @@ from engine_world import guest
 from hvgui.cluster.records.settings import PlanState
 from hvgui.cluster.releases.profiles import PROFILES, Transport
 from hvgui.cluster.results.assessment import Rating
-from hvgui.cluster.results.maintenance_plan import MINUTE_NS, RUNS, MaintenanceChoices, NightStep, Stage
+from hvgui.cluster.results.maintenance_plan import (
+    MINUTE_NS,
+    RUNS,
+    MaintenanceChoices,
+    MaintenanceForecast,
+    NightStep,
+    Stage,
+)
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.engine import run
 from hvgui.engine.new_world import new_world
@@ -202,6 +209,32 @@ def test_newer_plan_cancels_the_older_and_reuses_its_start(
     assert second.night.end_ns < first.night.end_ns
     in_a_thread.begin(seen(new_world(TINY, 2)), SOON).answer.result(PATIENCE_SECONDS)
     assert len(starts) == 2
+
+
+def test_first_run_tells_each_node_as_it_is_done(in_a_thread: PlanRunner, monkeypatch: pytest.MonkeyPatch) -> None:
+    started: Future[PlanInProgress] = Future()
+    told: list[tuple[str, float]] = []
+    drawn: list[MaintenanceForecast] = []
+
+    def looks(line: bytes) -> None:
+        process_pool.share_news(line)
+        planning = started.result(PATIENCE_SECONDS)
+        # The thread that plans may not have noted this job yet.
+        while not (planning._news().endswith(line + b"\n") or planning.is_called_off):
+            process_pool.between_steps()
+        told.append(planning.activity())
+        drawn.extend(filter(None, [planning.unfinished()]))
+
+    monkeypatch.setattr("hvgui.lab.maintenance.planning.share_news", looks)
+    started.set_result(in_a_thread.begin(seen(new_world(TINY, 1)), MaintenanceChoices()))
+    night = started.result().answer.result(PATIENCE_SECONDS).night
+    assert [words for words, _ in told[-3:]] == ["Simulating node 2 of 3", *["Simulating node 3 of 3"] * 2]
+    assert told[0][0] == "Simulating the time until Sat 22:00"
+    assert [share for _, share in told] == sorted({share for _, share in told})
+    assert [[node.steps for node in one.night.nodes if node.steps] for one in drawn] == [
+        [node.steps for node in night.nodes[:count]] for count in (1, 2, 3)
+    ]
+    assert not any(one.fits_window for one in drawn)
 
 
 def test_mistake_reaches_the_caller(in_a_thread: PlanRunner) -> None:

@@ -83,7 +83,7 @@ def test_night_with_a_failure_says_so_and_leads_back() -> None:
     downtimes = [time for vm in tried.night.vms for time in vm.downtimes]
     assert len(downtimes) == 2
     assert all(one.end_ns is not None for one in downtimes)
-    assert {one.label for one in tried.can_lose} >= {"unknown", "2 more nodes"}
+    assert {one.label for one in tried.can_lose} >= {"unknown", "2 nodes"}
 
 
 @pytest.mark.parametrize("pair", [(0,), (0, 0), (0, 9), (2, 1)])
@@ -145,7 +145,7 @@ def test_volumes_of_a_two_way_mirror_go_offline_as_the_band_says() -> None:
     assert risk.another_fails.has_offline_volumes
     assert not risk.stays_down.has_offline_volumes
     assert "Volume1 and Volume2 go offline, and 4 VMs are unavailable" in risk.another_fails.text
-    assert "nothing" in {one.label for one in forecast.can_lose}
+    assert "0 nodes" in {one.label for one in forecast.can_lose}
     tried = planned(record, way(of_kind(forecast, OTHER_FAILS)[0], "Try it").choices)
     assert tried.night.offline_volumes == ("Volume1", "Volume2")
 

@@ -2,16 +2,20 @@
 
 from __future__ import annotations
 
+import threading
 from collections.abc import Callable
 from pathlib import Path
+from typing import Any
 
+import pytest
 from msgspec.structs import replace
 from PySide6.QtCore import Qt
-from PySide6.QtWidgets import QPushButton, QToolButton
+from PySide6.QtWidgets import QFileDialog, QLineEdit, QPushButton, QToolButton
 from pytestqt.qtbot import QtBot
 
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.settings import PlanState
+from hvgui.cluster.records.vms import Priority
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.results.assessment import Rating
 from hvgui.cluster.results.maintenance_plan import DAY_NS, MINUTE_NS, MaintenanceChoices, MaintenanceForecast, WayOut
@@ -24,6 +28,7 @@ from hvgui.gui.model.objects import Kind, Ref, node_ref
 from hvgui.gui.shell.application import Application
 from hvgui.gui.widgets.runbook_dialog import RunbookPage
 from hvgui.lab.messages.frames import AS_FAST_AS_POSSIBLE
+from hvgui.lab.running.engine_loop import EngineLoop
 from hvgui.requests.vms.settings import SetNotes
 from small_cluster import small_record, small_vm
 from user_actions import cluster_of, label_text, press, run_command, select_object, visible_widget
@@ -58,6 +63,12 @@ def _forecast(qtbot: QtBot, window: MaintenanceWindow) -> MaintenanceForecast:
     return window.forecast
 
 
+def _choose_file(window: MaintenanceWindow, path: Path) -> None:
+    dialog = next(one for one in window.findChildren(QFileDialog) if one.isVisible())
+    dialog.findChildren(QLineEdit, "fileNameEdit")[0].setText(str(path))
+    dialog.accept()
+
+
 def _is_withheld(window: MaintenanceWindow) -> bool:
     buttons = (window.rehearse, window.save_report, window.save_runbook)
     return all(not one.isEnabled() and one.toolTip() for one in buttons) and not window.findings.isEnabled()
@@ -76,7 +87,9 @@ def test_rehearsal_does_what_the_forecast_said_and_nothing_changes_before(
     assert _is_withheld(window)
     forecast = _forecast(qtbot, window)
     assert label_text(window, "plan verdict").startswith(f"Done at {forecast.clock(forecast.night.end_ns)}")
-    window.write_report(str(tmp_path / "plan.html"))
+    press(qtbot, window, "save report")
+    _choose_file(window, tmp_path / "plan")
+    assert label_text(window, "problems") == "Saved as plan.html."
     assert forecast.title in (tmp_path / "plan.html").read_text("utf-8")
     press(qtbot, window, "save runbook")
     page = visible_widget(app, RunbookPage)
@@ -103,6 +116,39 @@ def test_rehearsal_does_what_the_forecast_said_and_nothing_changes_before(
     bridge.session.undo()
     qtbot.waitUntil(lambda: cluster_of(app).maintenance.state is PlanState.NONE, timeout=_LONG_MS)
     assert cluster_of(app).record().migration == before.migration, "the changed setting is part of the same step"
+
+
+def test_canceled_rehearsal_can_be_started_again_and_an_upgrade_ends_as_forecast(
+    qtbot: QtBot, furnished: Furnish, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    vms = (replace(small_vm(0, owner=0), priority=Priority.LOW), small_vm(1, owner=1))
+    app = furnished(small_record(vms, 3, PROFILES["2019"]))
+    bridge, window = app.bridge, _open(qtbot, app)
+    assert bridge is not None and window.form.install.control.property("text") == "10"
+    window.form.mode.value = True
+    forecast = _forecast(qtbot, window)
+    may_go_on, rehearse = threading.Event(), EngineLoop.rehearse
+
+    def held(loop: EngineLoop, *arguments: Any) -> None:
+        may_go_on.wait(_LONG_MS / 1000)  # A small lab would be at the start before anybody could click.
+        rehearse(loop, *arguments)
+
+    monkeypatch.setattr(EngineLoop, "rehearse", held)
+    press(qtbot, window, "rehearse")
+    assert not window.form.isEnabled() and not window.rehearse.isEnabled()
+    press(qtbot, window, "cancel planning")
+    may_go_on.set()
+    qtbot.waitUntil(window.rehearse.isEnabled, timeout=_LONG_MS)
+    assert "canceled" in label_text(window, "problems") and window.form.isEnabled()
+    assert bridge.time_ns < forecast.start_ns and cluster_of(app).maintenance.state is PlanState.NONE
+
+    press(qtbot, window, "rehearse")
+    qtbot.waitUntil(lambda: bridge.pace.playing and bridge.pace.wanted_speed > 1, timeout=_LONG_MS)
+    bridge.session.set_speed(AS_FAST_AS_POSSIBLE)
+    qtbot.waitUntil(lambda: app.window.findChild(MaintenanceResult) is not None, timeout=_LONG_MS)
+    plan, words = cluster_of(app).maintenance, visible_widget(app, MaintenanceResult).verdict.words.text()
+    assert (plan.state, plan.ended_ns, plan.release) == (PlanState.COMPLETED, forecast.night.end_ns, "2022")
+    assert words.endswith(f"Every VM ended where the plan said. {vms[0].name} had downtime while moving.")
 
 
 def test_forecast_is_withheld_while_it_doesnt_match_the_form_or_the_lab(qtbot: QtBot, furnished: Furnish) -> None:
@@ -147,7 +193,8 @@ def test_transcript_supplies_the_times_for_the_next_plan(qtbot: QtBot, furnished
     window.read_transcript([str(path)])
     qtbot.waitUntil(lambda: "night.txt" in label_text(window, "problems"), timeout=_LONG_MS)
     path.write_text(_TRANSCRIPT, "utf-8")
-    window.read_transcript([str(path)])
+    press(qtbot, window, "compare")
+    _choose_file(window, path)
     qtbot.waitUntil(lambda: window.findChild(TranscriptDialog) is not None, timeout=_LONG_MS)
     dialog = visible_widget(app, TranscriptDialog)
     assert dialog.verdict.words.text().startswith("This transcript is from LAB, not from ")
@@ -195,6 +242,18 @@ def test_every_choice_is_visible_in_the_form() -> None:
     with_field = {"is_upgrade", "nodes", "start_ns", "end_ns", "install_seconds", "restart_seconds", "nodes_at_once"}
     with_field |= {"moves_back", "waits_for_repair", "protected_vms", "protected_tags", "unmovable"}
     assert set(MaintenanceChoices.__struct_fields__) == with_field | set(OTHER_CHOICES)
+
+
+def test_more_than_twelve_findings_are_shown_on_request(qtbot: QtBot) -> None:
+    findings = FindingList("What to know", "findings")
+    qtbot.addWidget(findings)
+    lines = [FindingLine(number, Rating.WARNING, f"Finding {number}.") for number in range(20)]
+    with qtbot.waitSignal(findings.rearranged):
+        findings.show_lines(lines, is_new=True)
+    assert ([row.line for row in findings.rows], findings.more.text()) == (lines[:12], "Show 8 more")
+    with qtbot.waitSignal(findings.rearranged):
+        findings.more.click()
+    assert [row.line for row in findings.rows] == lines and findings.more.isHidden()
 
 
 def test_findings_keep_their_places_under_the_pointer(qtbot: QtBot) -> None:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import textwrap
 from collections.abc import Sequence
 
-from PySide6.QtCore import QEvent, QPointF, QRectF, QSize, Qt
+from PySide6.QtCore import QEvent, QPointF, QRectF, QSize, Qt, Signal
 from PySide6.QtGui import QBrush, QColor, QFont, QFontMetricsF, QPainter, QPen, QPolygonF, QRegion, QResizeEvent
 from PySide6.QtWidgets import QSizePolicy, QWidget
 
@@ -35,6 +35,9 @@ _TOOLTIP_COLUMNS = 80
 class MaintenanceChart(PaintedChart):
     """Shows the steps of each node over time. Its height follows from the rows, and its signals name a node."""
 
+    laid_out = Signal()
+    """Emitted when its height may have changed."""
+
     def __init__(self, parent: QWidget | None = None) -> None:
         super().__init__("maintenance_chart", tr("Maintenance schedule"), parent)
         self.setSizePolicy(QSizePolicy.Policy.Expanding, QSizePolicy.Policy.Fixed)
@@ -53,9 +56,10 @@ class MaintenanceChart(PaintedChart):
 
     def set_stale(self, is_stale: bool) -> None:
         """Dim the chart while it shows earlier choices."""
-        self._is_stale = is_stale
-        self.describe()
-        self.update()
+        if is_stale != self._is_stale:
+            self._is_stale = is_stale
+            self.describe()
+            self.update()
 
     def show_now(self, time_ns: int | None) -> None:
         """Mark the present during a rehearsal."""
@@ -137,6 +141,7 @@ class MaintenanceChart(PaintedChart):
                 self._actual,
             )
             self.setFixedHeight(round(self.chart.height))
+            self.laid_out.emit()
         if self.current not in self.items() or self.told(self.current) != node:
             self.current = next((item for item in self.items() if node and self.told(item) == node), None)
         self.describe()

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING
 
 from PySide6.QtCore import QObject, QSize, Qt, Signal
@@ -11,7 +11,9 @@ from PySide6.QtWidgets import QApplication, QFrame, QTreeWidget, QTreeWidgetItem
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.settings import MaintenancePlan, NodeOutcome, NodeTurn, PlanState, PlanStep
+from hvgui.cluster.records.tasks import Task, TaskKind
 from hvgui.cluster.results.maintenance_plan import (
+    FindingKind,
     MaintenanceForecast,
     NightStep,
     NodeNight,
@@ -35,7 +37,8 @@ from hvgui.gui.widgets.forms.lists import listing
 from hvgui.gui.widgets.forms.request_page import RequestPage
 from hvgui.gui.widgets.message_banner import MessageBanner
 from hvgui.lab.maintenance.choices import node_nights
-from hvgui.requests.core.problems import blockers
+from hvgui.lab.maintenance.watching import is_noticed
+from hvgui.requests.core.problems import blockers, vm_names
 from hvgui.requests.nodes.maintenance import CancelMaintenance, UpdateFunctionalLevel
 
 if TYPE_CHECKING:
@@ -61,6 +64,11 @@ _OUTCOMES = {
     NodeOutcome.FAILED: ("Failed", "circle-x", "bad"),
     NodeOutcome.NOT_BACK: ("Didn't come back", "circle-x", "bad"),
     NodeOutcome.CANCELLED: ("Interrupted", "alert-triangle", "warning"),
+}
+_AS_FORECAST = {
+    FindingKind.VOLUME_OFFLINE: "Volumes went offline.",
+    FindingKind.RULE: "A rule was broken.",
+    FindingKind.OVERLOAD: "A node was above its limits for a time.",
 }
 _REPAIR_COLUMN, _FORECAST_COLUMN = 2 + list(NightStep).index(NightStep.REPAIR), 3 + len(NightStep)
 
@@ -152,7 +160,9 @@ class MaintenanceResult(SecondaryWindow):
         for column, tip in enumerate(tips, _FORECAST_COLUMN + 1):
             self.list.headerItem().setToolTip(column, tr(tip))
         self.list.header().setStretchLastSection(True)
+        _align_headers(self.list)
         self._area = _on_base(self.chart)
+        self.chart.laid_out.connect(self._fit_chart)
         buttons = BottomRow(self, only_close=True)
         buttons.setProperty("role", "bottom row")
         self.cancel = buttons.add(tr("Cancel maintenance"), "cancel maintenance", self._cancel, left=True)
@@ -169,7 +179,7 @@ class MaintenanceResult(SecondaryWindow):
         bridge.destroyed.connect(self.reject)
         self.follow()
         table = _row_height(self.list) * (self.list.topLevelItemCount() + 2)
-        chart = 0 if self._area.isHidden() else self.chart.sizeHint().height() + 24
+        chart = 0 if self._area.isHidden() else self.chart.height()
         parts.setStretchFactor(self._area, chart)
         parts.setStretchFactor(self.list, table)
         self.resize(max(980, self.list.header().length() + 64), min(760, 170 + table + chart))
@@ -187,7 +197,7 @@ class MaintenanceResult(SecondaryWindow):
         if shown == self._shown:
             return
         self._shown = shown
-        self.verdict.show_message(*maintenance_verdict(plan, bridge.time_ns, rehearsal))
+        self.verdict.show_message(*maintenance_verdict(cluster, bridge.time_ns, rehearsal, self._moves()))
         nights, forecast = node_nights(cluster, bridge.time_ns), rehearsal.forecast if rehearsal else None
         self._area.setVisible(forecast is not None)
         self.chart.show_forecast(forecast, nights)
@@ -195,6 +205,12 @@ class MaintenanceResult(SecondaryWindow):
         self.list.setColumnHidden(_FORECAST_COLUMN, forecast is None)
         self.list.setColumnHidden(_REPAIR_COLUMN, not cluster.pool.exists)
         self._show_rows(cluster, nights, forecast)
+
+    def _moves(self) -> list[Task]:
+        """Return the migrations of the drains, as far as the window has seen them."""
+        view = self._context.cluster_view
+        seen = None if view is None else view.incidents.log.maintenance
+        return [] if seen is None else [task for drain in seen.drains for task in drain.moves.values()]
 
     def _show_rows(self, cluster: Cluster, nights: tuple[NodeNight, ...], forecast: MaintenanceForecast | None) -> None:
         turns = turns_of(cluster.maintenance)
@@ -222,6 +238,10 @@ class MaintenanceResult(SecondaryWindow):
             least = self.list.columnWidth(column) if self.isVisible() else 0
             self.list.setColumnWidth(column, max(least, _fitting_width(self.list, column)))
 
+    def _fit_chart(self) -> None:
+        """Give the table the room that the chart doesn't need."""
+        self._area.setMaximumHeight(self.chart.height())
+
     def _redraw(self) -> None:
         self._shown = None
         self.follow()
@@ -237,6 +257,11 @@ def _on_base(chart: QWidget) -> QWidget:
     area = scrolled(sheet)
     area.viewport().setBackgroundRole(QPalette.ColorRole.Base)
     return area
+
+
+def _align_headers(table: QTreeWidget) -> None:
+    """Let the titles begin where the texts of their cells do."""
+    table.header().setStyleSheet("QHeaderView::section { padding-left: 3px; }")
 
 
 def _fitting_width(table: QTreeWidget, column: int) -> int:
@@ -292,8 +317,11 @@ def _vms(cluster: Cluster, vms: tuple[VmId, ...], turn: NodeTurn) -> tuple[str, 
     return f"{len(vms):,}" if turn.steps else "", list_names(names, _MAX_NAMES) if names else ""
 
 
-def maintenance_verdict(plan: MaintenancePlan, now_ns: int, rehearsal: PlanRehearsal | None) -> tuple[str, str]:
+def maintenance_verdict(
+    cluster: Cluster, now_ns: int, rehearsal: PlanRehearsal | None, moves: Sequence[Task]
+) -> tuple[str, str]:
     """Return how far maintenance is or how it has ended, against its forecast if there is one, and the tone."""
+    plan = cluster.maintenance
     if plan.state is PlanState.NONE:
         return tr("No maintenance has been started yet."), "muted"
     end_ns = now_ns if plan.state is PlanState.RUNNING else plan.ended_ns or plan.step_since_ns
@@ -310,18 +338,30 @@ def maintenance_verdict(plan: MaintenancePlan, now_ns: int, rehearsal: PlanRehea
         PlanState.FAILED: ("Stopped at {end}, after {span}. {done} of {all} nodes are done.", "bad"),
     }[plan.state]
     sentences = [tr(words, **values), plan.message if plan.state is PlanState.FAILED else ""]
-    stopped = len({vm for turn in plan.turns for vm in turn.stopped})
-    if stopped:
-        sentences.append(counted(stopped, "{count} VM had to be stopped.", "{count} VMs had to be stopped."))
-    is_troubled = bool(stopped)
+    troubles = list(_what_vms_went_through(cluster, moves))
     if rehearsal is not None:
-        forecast = rehearsal.forecast
         sentences += _against_forecast(plan, end_ns, rehearsal)
-        has_findings = plan.state is PlanState.COMPLETED and forecast.rating.is_trouble
-        if has_findings and forecast.headline:
-            sentences.append(tr("From the plan: {headline}", headline=forecast.headline))
-        is_troubled |= has_findings or end_ns > forecast.end_ns
+        # A night that ends in the same nanosecond as its forecast has gone the same way.
+        if plan.state is PlanState.COMPLETED and end_ns == rehearsal.forecast.night.end_ns:
+            kinds = {one.kind for one in rehearsal.forecast.findings if one.rating.is_trouble}
+            troubles += (tr(words) for kind, words in _AS_FORECAST.items() if kind in kinds)
+    sentences += troubles
+    is_troubled = bool(troubles) or (rehearsal is not None and end_ns > rehearsal.forecast.end_ns)
     return " ".join(filter(None, sentences)), "warning" if tone == "good" and is_troubled else tone
+
+
+def _what_vms_went_through(cluster: Cluster, moves: Sequence[Task]) -> Iterator[str]:
+    stopped = {vm for turn in cluster.maintenance.turns for vm in turn.stopped}
+    moves = [task for task in moves if task.vm in cluster.vms and task.vm not in stopped]
+    paused = {task.vm for task in moves if task.kind is not TaskKind.LIVE_MIGRATION and cluster.vms[task.vm].is_running}
+    noticed = {task.vm for task in moves if task.kind is TaskKind.LIVE_MIGRATION and is_noticed(cluster, task)}
+    for vms, words in (
+        (stopped & cluster.vms.keys(), "{names} had to be stopped."),
+        (paused, "{names} had downtime while moving."),
+        (noticed, "Clients of {names} noticed a migration."),
+    ):
+        if vms:
+            yield tr(words, names=vm_names(cluster, list(vms)))
 
 
 def _against_forecast(plan: MaintenancePlan, end_ns: int, rehearsal: PlanRehearsal) -> list[str]:
@@ -354,6 +394,7 @@ class TranscriptDialog(SecondaryWindow):
         tone = "accent" if night.is_complete and not other_cluster else "warning"
         self.verdict.show_message(f"{words} {night.summary}" if other_cluster else night.summary, tone)
         self.list = listing("transcript steps", tr("Steps"), [tr(one) for one in NIGHT_COLUMNS], self, widths=None)
+        _align_headers(self.list)
         for row in night.rows():
             _new_row(self.list, row)
         for column in range(len(NIGHT_COLUMNS)):

@@ -34,7 +34,7 @@ from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.controls import Gap, Label, WrappedLabel, hbox, push_button, spring, tool_button, vbox
 from hvgui.gui.widgets.dialogs import BottomRow, SecondaryWindow
 from hvgui.gui.widgets.forms.choices import Choice
-from hvgui.gui.widgets.forms.fields import Field, check_box, choice, decimal, number
+from hvgui.gui.widgets.forms.fields import ExactNumber, Field, check_box, choice, number
 from hvgui.gui.widgets.forms.form_page import add_row, rows_layout
 from hvgui.gui.widgets.forms.lists import OwnerList, RowFilter, listing
 from hvgui.lab.maintenance.choices import filled_in, tags_of, usual_order
@@ -200,12 +200,10 @@ class MaintenanceForm(QWidget):
             if isinstance(line, QLineEdit):
                 line.setMaxLength(24)
                 line.editingFinished.connect(self._complete_window)
-        minutes = partial(decimal, value=_MINUTE, factor=_MINUTE, unit=tr("min"))
-        self.install = minutes(
-            "install", tr("&Install"), span=(0.0, _MAX_MINUTES), tip=tr("How long the installation takes per node.")
-        )
+        tip = tr("How long the installation takes per node.")
+        self.install = _minutes("install", tr("&Install"), 0.0, tip)
         tip = tr("From the shutdown of a node until it has joined the cluster again.")
-        self.restart = minutes("restart", tr("Res&tart"), span=(1.0, _MAX_MINUTES), tip=tip)
+        self.restart = _minutes("restart", tr("Res&tart"), 1.0, tip)
         tip = tr("How many nodes are out of service at the same time.")
         self.at_once = number("nodes at once", tr("Nodes at &once"), 1, (1, 64), tip=tip)
         for one in (self.install, self.restart, self.at_once):
@@ -468,6 +466,19 @@ class MaintenanceForm(QWidget):
         """Return the last valid choices, without nodes that are only the default or were `selected` in the tree."""
         is_usual = self._shown.nodes in (selected, self._usual(self._shown.is_upgrade).nodes)
         return replace(self._shown, nodes=()) if is_usual else self._shown
+
+
+class _Minutes(ExactNumber):
+    """Only shows a decimal if there is one, as in a measured time."""
+
+    def textFromValue(self, value: float) -> str:
+        return super().textFromValue(value).removesuffix(f"{self.locale().decimalPoint()}0")
+
+
+def _minutes(name: str, caption: str, least: float, tip: str) -> Field[float]:
+    spin = _Minutes(_MINUTE, span=(least, _MAX_MINUTES), factor=_MINUTE)
+    access = (lambda: spin.number, spin.show_number)
+    return Field(name, caption, spin, access, (spin.valueChanged,), unit=tr("min"), tip=tip)
 
 
 def _narrow(control: QWidget) -> QWidget:

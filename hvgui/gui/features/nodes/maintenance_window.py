@@ -15,7 +15,13 @@ from PySide6.QtCore import QSize, Qt, QTimer
 from PySide6.QtGui import QKeyEvent, QPalette
 from PySide6.QtWidgets import QFrame, QProgressBar, QPushButton, QWidget
 
-from hvgui.cluster.results.maintenance_plan import MaintenanceChoices, MaintenanceForecast, WayOut, format_day_and_time
+from hvgui.cluster.results.maintenance_plan import (
+    MaintenanceChoices,
+    MaintenanceForecast,
+    WayOut,
+    format_day_and_time,
+    format_minutes,
+)
 from hvgui.cluster.values.ids import NodeId
 from hvgui.exchange.export.plan import safe_file_name
 from hvgui.exchange.files.atomic_write import write_text_atomically
@@ -61,6 +67,10 @@ _FORM_WIDTH, _MARGIN = 304, 20
 _REST_MS, _POLL_MS = 450, 100
 """The pause after a change before planning starts, and the interval for looking at its progress."""
 _PER_MILLE = 1000
+_POLLS_BEFORE_GROWING = 10
+"""A first run that takes longer than this is drawn node by node. A quick one would only flicker."""
+_MAX_NODES_ABOVE_FINDINGS = 8
+"""A taller chart pushes the findings out of sight."""
 
 
 class MaintenanceWindow(SecondaryWindow):
@@ -78,6 +88,9 @@ class MaintenanceWindow(SecondaryWindow):
         self._planning: PlanInProgress | None = None
         """The work for the present choices and the present lab, also after it has ended."""
         self._is_current = self._has_ended = self._is_built = False
+        self._polls = 0
+        self._unfinished: MaintenanceForecast | None = None
+        """What the chart shows of a first run that hasn't ended."""
         self._obstacle = ""
         """Why there is no forecast, and none is coming."""
         self._last_request: object = None
@@ -128,7 +141,7 @@ class MaintenanceWindow(SecondaryWindow):
         self._is_built = True
         self._last_request = self._lab_requests()
         self.plan()
-        self.form.start.control.setFocus()
+        self.form.mode.control.setFocus()
         yield
 
     def _results(self) -> QWidget:
@@ -147,7 +160,10 @@ class MaintenanceWindow(SecondaryWindow):
         self.back = link_button("", "take back", self._take_back)
         status = QWidget(right)
         status.setFixedHeight(self.fontMetrics().height() + 12)
-        status.setLayout(hbox(self.back, (self.activity, 1), self.bar, self.stop, self.again, margins=0, spacing=12))
+        self.to_findings = link_button(tr("What to know ↓"), "to findings", lambda: self._scroll_to(self.findings))
+        self.to_shortcuts = link_button("", "to shortcuts", lambda: self._scroll_to(self.shortcuts))
+        links = (self.to_findings, self.to_shortcuts, self.back)
+        status.setLayout(hbox(*links, (self.activity, 1), self.bar, self.stop, self.again, margins=0, spacing=12))
         self.activity.setAlignment(Qt.AlignmentFlag.AlignRight | Qt.AlignmentFlag.AlignVCenter)
         self.chart = MaintenanceChart()
         self.findings = FindingList(tr("What to know"), "findings")
@@ -171,6 +187,11 @@ class MaintenanceWindow(SecondaryWindow):
         """Take the room for the scroll bar from the margin, so that nothing moves when it appears."""
         bar = self._area.verticalScrollBar()
         self._sheet.setContentsMargins(0, 0, _MARGIN - (bar.sizeHint().width() if bar.maximum() else 0), 0)
+
+    def _scroll_to(self, part: FindingList) -> None:
+        self._area.verticalScrollBar().setValue(part.y())
+        if first := next((button for row in part.rows for button in row.buttons), None):
+            first.setFocus()
 
     def _make_buttons(self) -> None:
         row = self.buttons = BottomRow(self, only_close=True)
@@ -208,7 +229,7 @@ class MaintenanceWindow(SecondaryWindow):
         self._bridge.frame_arrived.connect(self._take_time)
 
     def _set_tab_order(self) -> None:
-        stops: list[QWidget] = [self.back, self.stop, self.again, self.chart]
+        stops: list[QWidget] = [self.to_findings, self.to_shortcuts, self.back, self.stop, self.again, self.chart]
         for part in (self.findings, self.shortcuts):
             stops += [*(button for row in part.rows for button in row.buttons), part.more]
         stops += [self.save_runbook, self.save_report, self.compare, self.view, self.buttons.cancel, self.rehearse]
@@ -256,7 +277,10 @@ class MaintenanceWindow(SecondaryWindow):
         self._poll.stop()
         self._planning = self._real_night = None
         self._is_current = self._has_ended = False
-        self._obstacle = ""
+        self._obstacle, self._polls = "", 0
+        if self._unfinished is not None:
+            self._unfinished = None
+            self.chart.show_forecast(None)
         self._say("")
 
     def _look(self) -> None:
@@ -279,10 +303,22 @@ class MaintenanceWindow(SecondaryWindow):
                 self._say(str(error) if isinstance(error, LabError) else error_sentence(error), "bad")
         if forecast is not None and (forecast is not self.forecast or self._has_ended):
             self._show_forecast(forecast)
+        self._polls += 1
+        if forecast is None and self._polls >= _POLLS_BEFORE_GROWING:
+            self._show_unfinished(planning.unfinished())
         self._show_state()
+
+    def _show_unfinished(self, unfinished: MaintenanceForecast | None) -> None:
+        """Replace the results of earlier choices by the nodes that have been simulated so far."""
+        if unfinished is not None and unfinished != self._unfinished:
+            self.forecast, self._unfinished = None, unfinished
+            self.chart.show_forecast(unfinished)
+            self.findings.hide()
+            self.shortcuts.hide()
 
     def _show_forecast(self, forecast: MaintenanceForecast) -> None:
         is_new, self._is_current, self.forecast = not self._is_current, True, forecast
+        self._unfinished = None
         self.chart.show_forecast(forecast)
         for part, lines in ((self.findings, finding_lines), (self.shortcuts, shortcut_lines)):
             part.show_lines(lines(forecast, is_busy=not self._has_ended), is_new=is_new)
@@ -362,15 +398,29 @@ class MaintenanceWindow(SecondaryWindow):
         elif self._obstacle:
             self.verdict.show_message(self._obstacle, "warning")
         else:
-            self.verdict.show_message(tr("Simulating the night on a copy of the lab..."), "muted")
-        self.chart.set_stale(forecast is None)
+            words = tr("Simulating the night on a copy of the lab...")
+            if self._unfinished is not None:
+                words = tr("The chart is unfinished. The verdict follows when the whole night has been simulated.")
+            self.verdict.show_message(words, "muted")
+        self.chart.set_stale(forecast is None and self._unfinished is None)
         is_going = self._going is not None
         self.form.setEnabled(not is_going)
         for part in (self.findings, self.shortcuts):
             part.setEnabled(forecast is not None and not is_going)
             part.setToolTip("" if forecast is not None else tr("This belongs to an earlier plan."))
         self._show_progress(forecast)
+        self._show_links(forecast if not is_going else None)
         self._enable_buttons(forecast)
+
+    def _show_links(self, forecast: MaintenanceForecast | None) -> None:
+        """Point to the lists that are usually out of sight."""
+        shortcuts = () if forecast is None else forecast.shortcuts
+        if shortcuts:
+            span = format_minutes(shortcuts[0].saved_seconds)
+            self.to_shortcuts.setText(tr("Make it shorter by up to {span} ↓", span=span))
+        self._set_visible(self.to_shortcuts, bool(shortcuts))
+        is_tall = forecast is not None and len(forecast.night.nodes) > _MAX_NODES_ABOVE_FINDINGS
+        self._set_visible(self.to_findings, is_tall)
 
     def _show_progress(self, forecast: MaintenanceForecast | None) -> None:
         share, words = 0.0, ""
@@ -378,14 +428,13 @@ class MaintenanceWindow(SecondaryWindow):
             share = (self._bridge.time_ns - self._going[0]) / max(1, forecast.start_ns - self._going[0])
             words = tr("Running the lab to {moment}...", moment=format_day_and_time(forecast.start_ns))
         elif self.is_busy and self._planning is not None:
-            share, words = self._planning.fraction, f"{tr(self._planning.progress[0].activity)}..."
+            activity, share = self._planning.activity()
+            words = f"{activity}..."
         elif forecast is not None:
-            words = forecast.not_known or tr("Nothing changes in the lab until you rehearse the plan.")
+            words = forecast.not_known
         elif self.forecast is not None:
             words = tr("The results below are out of date.")
         self.activity.show_message(words)
-        # The first run doesn't know how far it is, and takes minutes in a large cluster.
-        self.bar.setMaximum(0 if self.is_busy and forecast is None else _PER_MILLE)
         self.bar.setValue(round(_PER_MILLE * min(1.0, share)))
         is_working = self.is_busy or self._going is not None
         self.bar.setVisible(is_working)
@@ -431,7 +480,7 @@ class MaintenanceWindow(SecondaryWindow):
 
     def _say(self, sentence: str, tone: str = "muted") -> None:
         """Show the result of an action between the buttons."""
-        self.buttons.reason.setText(sentence)
+        self.buttons.reason.setText(sentence or tr("Nothing changes in the lab until you rehearse."))
         set_tone(self.buttons.reason, "bad" if tone == "bad" else "muted")
         self.view.hide()
 

@@ -41,7 +41,7 @@ def test_keyboard_reaches_steps_and_the_band(chart: MaintenanceChart) -> None:
     assert chart.accessibleDescription().startswith("NODE02: Move back")
     for key in (Qt.Key.Key_PageDown, Qt.Key.Key_Up, Qt.Key.Key_Home, Qt.Key.Key_Right):
         QTest.keyClick(chart, key)
-    assert chart.accessibleDescription() == "Can lose: 1 more node. 22:00 to 22:47 (47 min). Reason 0."
+    assert chart.accessibleDescription() == "Can lose: 1 node. 22:00 to 22:47 (47 min). Reason 0."
 
 
 def test_selection_follows_its_node_through_new_forecasts(chart: MaintenanceChart) -> None:

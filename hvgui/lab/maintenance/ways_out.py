@@ -1,0 +1,133 @@
+"""Tries the ways out of a plan's findings on forks, and keeps those that help. Without one, a finding gives advice."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from functools import partial
+
+import numpy as np
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.results.assessment import Rating
+from hvgui.cluster.results.maintenance_plan import (
+    DAY_NS,
+    MINUTE_NS,
+    FindingKind,
+    MaintenanceForecast,
+    NightFinding,
+    OtherRun,
+    WayOut,
+    format_day_and_time,
+)
+from hvgui.cluster.values.units import NANOSECONDS
+from hvgui.engine.physics.guest_load import Curves, Use
+from hvgui.lab.maintenance.choices import MAX_DAYS
+from hvgui.lab.maintenance.findings import (
+    REPAIR_ESTIMATE,
+    SIMULATED_FAILURE,
+    Candidates,
+    is_removed,
+    new_troubles,
+    shows,
+)
+from hvgui.lab.maintenance.night import Rounds, Tried, try_choices, try_seed
+
+_HOUR_NS, _HOURS = 60 * MINUTE_NS, 24
+_QUIETER = 0.9
+"""Another start is only tried if the guests have at most this share of the load then."""
+_DEPEND_ON_LOAD = (FindingKind.OVERLOAD, FindingKind.CLIENTS)
+_FIRST_SEEDS = 2
+"""Most ways out of other runs already fail with this many of the seeds that had the trouble."""
+
+
+def is_uncertain(finding: NightFinding) -> bool:
+    """Return whether its ways out have to be tried. A longer window doesn't change the night."""
+    return finding.kind is not FindingKind.TOO_LONG and finding.subject not in (SIMULATED_FAILURE, REPAIR_ESTIMATE)
+
+
+def with_ways_out(
+    cluster: Cluster, forecast: MaintenanceForecast, findings: Sequence[NightFinding]
+) -> Rounds[MaintenanceForecast]:
+    """Keep the ways out that remove their finding without preventing the plan. `findings` have all candidates."""
+    later = tuple(_quieter_start(cluster, forecast)) if any(one.kind in _DEPEND_ON_LOAD for one in findings) else ()
+    findings = [replace(one, ways_out=later + one.ways_out) if one.kind in _DEPEND_ON_LOAD else one for one in findings]
+    others = list(dict.fromkeys(way.choices for one in findings if is_uncertain(one) for way in one.ways_out))
+    nights = dict(zip(others, (yield [partial(try_choices, choices=one) for one in others]), strict=True))
+
+    def helping(finding: NightFinding) -> tuple[WayOut, ...]:
+        ways = ((way, nights[way.choices]) for way in finding.ways_out)
+        return tuple(_with_effect(way, tried, forecast) for way, tried in ways if _helps(finding, tried, forecast))
+
+    found = (_offering(one, helping(one), forecast) if is_uncertain(one) else one for one in findings)
+    return replace(forecast, findings=tuple(found))
+
+
+def with_ways_out_of_other_runs(cluster: Cluster, forecast: MaintenanceForecast) -> Rounds[MaintenanceForecast]:
+    """Give each finding about other runs the first way out with which no seed has its trouble."""
+    findings = list(forecast.findings)
+    for place, finding in enumerate(forecast.findings):
+        if finding.kind is FindingKind.OTHER_RUNS:
+            ways: tuple[WayOut, ...] = ()
+            proposed = Candidates(cluster, forecast.choices).for_other_runs(finding)
+            for way in (*_quieter_start(cluster, forecast), *proposed):
+                if ways := (yield from _if_no_run_shows(finding, way, forecast)):
+                    break
+            findings[place] = _offering(finding, ways, forecast)
+    return replace(forecast, findings=tuple(findings))
+
+
+def _if_no_run_shows(finding: NightFinding, way: WayOut, forecast: MaintenanceForecast) -> Rounds[tuple[WayOut, ...]]:
+    seeds = [one.seed for one in sorted(forecast.other_runs, key=lambda one: not shows(finding, one))]
+    for some in (seeds[:_FIRST_SEEDS], seeds[_FIRST_SEEDS:]):
+        runs: list[OtherRun] = yield [partial(try_seed, choices=way.choices, seed=seed) for seed in some]
+        if any(shows(finding, one) for one in runs):
+            return ()
+    tried: Tried = (yield [partial(try_choices, choices=way.choices)])[0]
+    is_interrupted = any(one.is_interrupted and one.vm in finding.vms for one in tried.night.vms)
+    if tried.night.stopped or is_interrupted or _prevents_plan(tried, forecast):
+        return ()
+    return (_with_effect(way, tried, forecast),)
+
+
+def _offering(finding: NightFinding, ways: tuple[WayOut, ...], forecast: MaintenanceForecast) -> NightFinding:
+    """A simulated failure isn't something that the advice would prevent."""
+    finding = replace(finding, ways_out=ways)
+    return finding.advised() if finding.rating.is_trouble and not (ways or forecast.choices.has_failure) else finding
+
+
+def _helps(finding: NightFinding, tried: Tried, forecast: MaintenanceForecast) -> bool:
+    if not is_removed(finding, tried.findings):
+        return False
+    if tried.night.stopped and finding.rating is not Rating.BAD:
+        return False  # The night may just have ended before the finding.
+    return not _prevents_plan(tried, forecast)
+
+
+def _prevents_plan(tried: Tried, forecast: MaintenanceForecast) -> bool:
+    worse = new_troubles(forecast.findings, tried.findings)
+    return any(one.rating is Rating.BAD and one.kind is not FindingKind.TOO_LONG for one in worse)
+
+
+def _with_effect(way: WayOut, tried: Tried, forecast: MaintenanceForecast) -> WayOut:
+    end = f"{'Stops' if tried.night.stopped else 'Done'} at {forecast.clock(tried.night.end_ns)}."
+    price = [one.text for one in new_troubles(forecast.findings, tried.findings)[:1]]
+    return replace(way, effect=" ".join(filter(None, (way.effect, end, *price))))
+
+
+def _quieter_start(cluster: Cluster, forecast: MaintenanceForecast) -> Iterator[WayOut]:
+    """Return the start within the next day at which the guests' processors have the least to do during the night."""
+    vms = [vm for vm in cluster.vms.values() if vm.is_running]
+    if not vms:
+        return
+    hours = min(_HOURS, 1 + (forecast.night.end_ns - forecast.start_ns) // _HOUR_NS)
+    # Bursts and noise would only make the choice random.
+    curves = Curves(Use.CPU, [replace(vm.load.cpu, noise=0.0, burst_share=0.0) for vm in vms])
+    shares = curves.values(0, forecast.start_ns // NANOSECONDS, _HOURS + hours, _HOUR_NS // NANOSECONDS)
+    loads = (shares * np.array([vm.vcpus for vm in vms])).sum(axis=1).round(6).tolist()
+    peaks = [max(loads[first : first + hours + 1]) for first in range(_HOURS)]
+    shift_ns = peaks.index(min(peaks)) * _HOUR_NS
+    start_ns = forecast.start_ns + shift_ns
+    if min(peaks) < _QUIETER * peaks[0] and start_ns - forecast.time_ns < MAX_DAYS * DAY_NS:
+        other = replace(forecast.choices, start_ns=start_ns, end_ns=forecast.end_ns + shift_ns)
+        yield WayOut(f"Start at {format_day_and_time(start_ns)}", other, "The VMs have less load then.")
