@@ -284,6 +284,11 @@ class Cluster:
         self._changed.pop((Task, task), None)
         self._ended_tasks.append(task)
 
+    def drain_records(self) -> Iterable[Record]:
+        """Return only the records of `drain_changes`. That's quicker, for a watcher that asks after every step."""
+        changed, self._changed = self._changed, {}
+        return changed.values()
+
     def drain_changes(self) -> Changes:
         """Return what has changed since the last call."""
         changes = Changes(

@@ -31,6 +31,8 @@ _FIRST_SECONDS, _LONGER = 16, 4
 """The length of the first look-ahead after a change, and how many times as long each further one is."""
 _MAX_RESTLESS = 200
 """If the memory of more VMs may change, following them one by one takes longer than calculating each second."""
+_REMEMBERED_SECONDS = 1024
+"""After so long, a moving average has usually forgotten where it began, down to its last bit."""
 
 RESOURCES = 4
 """Processors, memory, disk, network: the order of `WatchedResource`."""
@@ -108,18 +110,32 @@ class MemoryColumns:
         rest, self.rest = self.rest, None
         if rest is None:
             return
-        vms, assigned, first = self.dynamic_vms, rest.assigned_at_first.copy(), rest.first_tick
+        vms, found = self.dynamic_vms, None
+        if rest.end_tick - rest.first_tick > 2 * _REMEMBERED_SECONDS:
+            # If the lowest and the highest possible average come to the same, so does the one that was left out.
+            first, startup = rest.end_tick - _REMEMBERED_SECONDS, self._startup[vms]
+            before = self.for_all_vms(rest.curves.values(rest.seed, first - 1, 1)[0] * startup)
+            extremes = np.ones(len(vms)), np.maximum(rest.curves.highest * startup, self._average[vms])
+            low, high = (self._followed(rest, first, self.for_all_vms(one), before) for one in extremes)
+            found = low if np.array_equal(low, high) else None
+        self._average, self._before = found or self._followed(rest, rest.first_tick, self._average, self._before)
+
+    def _followed(self, rest: MemoryRest, first: int, average: Column, before: Column) -> tuple[Column, Column]:
+        """Return `average` and `before` at the end of a rest, given those before its second `first`."""
+        vms, assigned = self.dynamic_vms, rest.assigned_at_first.copy()
+        average, before = average.copy(), before.copy()
         for end, vm, assigned_bytes in (*rest.changes, (rest.end_tick, None, 0)):
             while first < end:
                 seconds = min(end - first, longest_block(len(assigned)))
                 demand = rest.curves.values(rest.seed, first, seconds) * self._startup[vms]
-                at_once = balloon.heard_at_once(self._before[vms], demand, assigned[vms])
-                self._average = self.for_all_vms(balloon.averaged(self._average[vms], demand, at_once)[-1])
-                self._before, first = self.for_all_vms(demand[-1]), first + seconds
+                at_once = balloon.heard_at_once(before[vms], demand, assigned[vms])
+                average = self.for_all_vms(balloon.averaged(average[vms], demand, at_once)[-1])
+                before, first = self.for_all_vms(demand[-1]), first + seconds
             if vm is not None:
                 assigned[vm] = assigned_bytes
-                if not assigned_bytes:
-                    self._average[vm] = self._before[vm] = 0.0
+                if not assigned_bytes and end == first:
+                    average[vm] = before[vm] = 0.0
+        return average, before
 
     def narrow(self, rows: int) -> None:
         """Remove the VMs with higher IDs."""

@@ -10,7 +10,6 @@ from collections.abc import Iterator
 from itertools import combinations, islice
 
 import msgspec
-import numpy as np
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
@@ -24,7 +23,7 @@ from hvgui.cluster.rules.quorum import quorum_status
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import nanoseconds
 from hvgui.engine.state.world import Silent, World
-from hvgui.requests.checks.n_minus_1 import MAX_PLACED, SpareCapacity, memory_doubt, offline_then, surely_fit
+from hvgui.requests.checks.n_minus_1 import MAX_PLACED, SpareCapacity, memory_doubt, offline_then
 
 MAX_PAIRS = 150
 """Pairs of nodes that are evaluated one by one for a moment. If more are in doubt, only one node is promised."""
@@ -96,27 +95,8 @@ def _doubtful_pairs(spare: SpareCapacity, up: list[NodeId]) -> Iterator[tuple[No
     # The witness may be lost together with two nodes.
     has_votes = len(quorum.active) == len(up) and quorum.tally.spare >= 2 + quorum.has_witness
     is_pool_safe = has_votes and not (cluster.pool.exists and any(outlook(cluster, Loss.TWO_NODES).values()))
-    certain = _with_room_for_any_two(spare, up) if is_pool_safe else set()
-    pairs = (pair for pair in combinations(up, 2) if not certain.issuperset(pair))
+    pairs = spare.pairs_in_doubt(up) if is_pool_safe else combinations(up, 2)
     return iter(sorted(pairs, key=lambda pair: -sum(map(cluster.assigned_bytes_on, pair))))
-
-
-def _with_room_for_any_two(spare: SpareCapacity, up: list[NodeId]) -> set[NodeId]:
-    """Return nodes of which any two are certain to find room for their VMs, without looking at each pair.
-
-    Two made-up nodes that are as demanding as any of these in every respect must fit without the two roomiest hosts.
-    """
-    every_host = (1 << len(spare.hosts)) - 1
-    of_nodes = {node: spare.needs_of(spare.failing_over_from(node)) for node in up}
-    free_to_move = {node: needs for node, (needs, able) in of_nodes.items() if able & every_host == every_host}
-    if not free_to_move or len(spare.hosts) <= 2:
-        return set()
-    most = np.zeros((max(map(len, free_to_move.values())), 3))
-    for needs in free_to_move.values():
-        most[: len(needs)] = np.maximum(most[: len(needs)], np.sort(needs, axis=0)[::-1])
-    room = spare.room[spare.room[:, 0].argsort()[:-2]]
-    room[:, 1:] = spare.room[:, 1:].min(axis=0)
-    return set(free_to_move) if surely_fit(np.vstack((most, most)), room) else set()
 
 
 def _limit(cluster: Cluster, nodes: tuple[NodeId, ...], why: str) -> str:

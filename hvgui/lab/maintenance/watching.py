@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 
 from msgspec.structs import replace
 
-from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.cluster import Cluster, remembered
 from hvgui.cluster.records.events import Event
 from hvgui.cluster.records.storage import Lun, Volume, VolumeState
 from hvgui.cluster.records.tasks import Task, TaskKind, TaskState
@@ -153,8 +153,8 @@ class NightWatch(Silent):
     def look(self, world: World) -> None:
         """Note what has changed since the last call."""
         cluster, has_vm_changed = world.cluster, False
-        for record in cluster.drain_changes().records:
-            if isinstance(record, VirtualMachine):
+        for record in cluster.drain_records():
+            if type(record) is VirtualMachine:
                 has_vm_changed = True
                 if record.id in self._running:
                     self._note_vm(world, record)
@@ -164,7 +164,7 @@ class NightWatch(Silent):
                 self._note_storage(world, record)
         if not self._is_thorough:
             return
-        if has_vm_changed:
+        if has_vm_changed and cluster.memory_changes != self._memory_changes:
             self._note_fullest(world)
         # Checking the rules takes all VMs, so during a drain it's done once a minute.
         is_due = self._has_moved and world.now_ns - self._checked_ns >= MINUTE_NS
@@ -219,10 +219,8 @@ class NightWatch(Silent):
 
     def _note_fullest(self, world: World) -> None:
         cluster = world.cluster
-        shares = (
-            (cluster.assigned_bytes_on(node.id) / max(1, node.memory_for_vms_bytes), node.id)
-            for node in cluster.nodes.values()
-        )
+        self._memory_changes = cluster.memory_changes
+        shares = [(cluster.assigned_bytes_on(node) / size, node) for node, size in _sizes(cluster)]
         share, node = max(shares, default=(0.0, NodeId(0)))
         last = self.fullest[-1] if self.fullest else None
         if last is None or share < last.share - _VISIBLE_SHARE:
@@ -294,6 +292,11 @@ def is_noticed(cluster: Cluster, task: Task) -> bool:
 def _troubles(world: World) -> list[Statement]:
     found = placement_troubles(world.cluster, world.cluster.nodes, node_cpu_shares(world))
     return [one for one in found if one.aspect is not Aspect.NETWORK]
+
+
+@remembered
+def _sizes(cluster: Cluster) -> list[tuple[NodeId, int]]:
+    return [(node.id, max(1, node.memory_for_vms_bytes)) for node in cluster.nodes.values()]
 
 
 def _has_outages(cluster: Cluster) -> bool:

@@ -13,6 +13,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection, Hashable, Iterable, Sequence
 from functools import cached_property
+from itertools import combinations, compress
 
 import msgspec
 import numpy as np
@@ -90,14 +91,18 @@ def surely_fit(needs: _Numbers, room: _Numbers) -> bool:
     """
     if not len(needs):
         return True
-    room = np.maximum(room, 0.0)
-    if np.floor(room / np.maximum(needs.max(axis=0), 1.0)).min(axis=1).sum() >= len(needs):
-        return True
-    # A VM only finds no node if the others have left less than its size on each one.
-    free = room[(room[:, 1:] >= needs[:, 1:].sum(axis=0)).all(axis=1), 0]
-    sizes = np.unique(needs[:, 0])
-    to_fill = np.maximum(free[np.newaxis, :] - sizes[:, np.newaxis] + 1.0, 0.0).sum(axis=1)
-    return bool((needs[:, 0].sum() - sizes < to_fill).all())
+    return bool(_totals_fit(len(needs), needs.max(axis=0), needs.sum(axis=0), room))
+
+
+def _totals_fit(count: _Numbers | int, largest: _Numbers, total: _Numbers, room: _Numbers) -> NDArray[np.bool_]:
+    """Return `surely_fit` from the number of VMs, and their largest and total needs. A first axis gives many cases."""
+    room, each, together = np.maximum(room, 0.0), largest[..., np.newaxis, :], total[..., np.newaxis, :]
+    places = np.floor(room / np.maximum(each, 1.0)).min(axis=-1).sum(axis=-1)
+    # A VM only finds no node if the others have left less than its size on each one. That's easiest for the largest.
+    is_able = (room[..., 1:] >= together[..., 1:]).all(axis=-1)
+    to_fill = (np.maximum(room[..., 0] - each[..., 0] + 1.0, 0.0) * is_able).sum(axis=-1)
+    fit: NDArray[np.bool_] = (places >= count) | (total[..., 0] - largest[..., 0] < to_fill)
+    return fit
 
 
 def left_without_node(needs: _Numbers, room: _Numbers, crowd: NDArray[np.intp]) -> list[int]:
@@ -176,7 +181,7 @@ class SpareCapacity:
             return _SUSTAINED
         if not others:
             return LossResult("no", "no other node can host virtual machines")
-        needs, able = self.needs_of(vms)
+        needs, able = self.needs_after_failure(*nodes) if len(nodes) == 1 else self.needs_of(vms)
         if surely_fit(needs, self.room[[row for row in others if able >> row & 1]]):
             return _SUSTAINED
         needed_bytes = sum(vm.memory.settings.startup_bytes for vm in vms)
@@ -186,6 +191,23 @@ class SpareCapacity:
             return LossResult("unknown", "there are too many virtual machines to place them one by one")
         self.placed += len(vms)
         return _restarted(self.cluster, vms, nodes)
+
+    def pairs_in_doubt(self, nodes: Sequence[NodeId]) -> list[tuple[NodeId, NodeId]]:
+        """Return the pairs of these nodes whose VMs aren't certain to find room on the other hosts."""
+        needs, able = zip(*map(self.needs_after_failure, nodes), strict=True)
+        counts, totals = np.array([len(one) for one in needs]), np.array([one.sum(axis=0) for one in needs])
+        largest = np.array([one.max(axis=0, initial=0.0) for one in needs])
+        takes = np.array(list(map(self.takers, nodes, able)), dtype=np.bool_)
+        one, other = np.triu_indices(len(nodes), 1)
+        room = self.room * (takes[one] & takes[other])[..., np.newaxis]
+        fit = _totals_fit(
+            counts[one] + counts[other], np.maximum(largest[one], largest[other]), totals[one] + totals[other], room
+        )
+        return list(compress(combinations(nodes, 2), ~fit))
+
+    def takers(self, node: NodeId, able: int) -> list[bool]:
+        """Return which of the `hosts` can take over from a node. `able`: the mask of `needs_of`."""
+        return [host != node and bool(able >> row & 1) for row, host in enumerate(self.hosts)]
 
     def needs_of(self, vms: Sequence[VirtualMachine]) -> tuple[_Numbers, int]:
         """Return what VMs need to restart, in the columns of `room`, and a bit mask of the `hosts` that accept all."""
@@ -214,6 +236,8 @@ class SpareCapacity:
         return self._rooms.free(node), vcpus, places
 
     def _stored_on(self, sans: Collection[SanId]) -> list[VmId]:
+        if not sans:
+            return []
         cluster = self.cluster
         luns = {lun.id for lun in cluster.luns.values() if lun.san in sans}
         vms = {vm for lun in luns for vm in cluster.vms_on_lun(lun)}
@@ -336,7 +360,7 @@ class NMinus1Check:
         self._needs = [now.needs_after_failure(node) for node in self._nodes]
         self._largest = np.array([needs.max(axis=0, initial=1.0) for needs, _ in self._needs]).reshape(-1, 3)
         self._counts = np.array([len(needs) for needs, _ in self._needs])
-        takers = [self._takers(node, able) for node, (_, able) in zip(self._nodes, self._needs, strict=True)]
+        takers = [now.takers(node, able) for node, (_, able) in zip(self._nodes, self._needs, strict=True)]
         self._able = np.array(takers, dtype=np.bool_).reshape(len(self._nodes), len(now.hosts))
         self._before: dict[NodeId, Answer] = {}
         self._looked_at = self._placed = 0
@@ -368,9 +392,6 @@ class NMinus1Check:
                 found[node], self._placed = after.without((node,)).answer, after.placed
         return unsure | {node: answer for node, answer in found.items() if answer != "yes"}
 
-    def _takers(self, node: NodeId, able: int) -> list[bool]:
-        return [host != node and bool(able >> row & 1) for row, host in enumerate(self._now.hosts)]
-
     def _doubtful(self, vm: VirtualMachine, to: NodeId) -> list[NodeId]:
         """Return the nodes whose VMs might not fit on the others. What the VM frees on its owner isn't counted."""
         now = self._now
@@ -384,7 +405,7 @@ class NMinus1Check:
             needs, able = self._needs[row]
             if node == to and vm.highly_available:
                 own, accepted = now.needs_of((vm,))
-                fits = surely_fit(np.vstack((needs, own)), room[self._takers(node, able & accepted)])
+                fits = surely_fit(np.vstack((needs, own)), room[now.takers(node, able & accepted)])
                 fits = fits and vm.priority is not Priority.NO_AUTO_START
             else:
                 fits = is_sure[row] or surely_fit(needs, room[self._able[row]])
