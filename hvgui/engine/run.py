@@ -16,6 +16,7 @@ result bit for bit.
 from __future__ import annotations
 
 from collections.abc import Callable
+from heapq import heappop
 
 import msgspec
 
@@ -34,7 +35,7 @@ from hvgui.engine.procedures.migration.queue import start_waiting
 from hvgui.engine.procedures.nodes import maintenance, shutdown
 from hvgui.engine.procedures.vms import snapshots
 from hvgui.engine.state import operations, streams
-from hvgui.engine.state.agenda import HANDLERS, AgendaEntry, Class, Item
+from hvgui.engine.state.agenda import HANDLERS, AgendaEntry, Class
 from hvgui.engine.state.flows import NEVER, stream_of, task_of
 from hvgui.engine.state.procedure import ProcedureDue
 from hvgui.engine.state.world import Silent, Sink, World
@@ -105,18 +106,19 @@ def advance_to(world: World, until_ns: int, sink: Sink, should_stop: Callable[[]
     sink has `every_seconds`, after each one that is calculated.
     """
     heap, flows = world.agenda.heap, world.flows
+    sharing = flows.sharing
     if world.finishing and not _finish_entry(world, sink, should_stop):
         return False
     while True:
         end_ns, row = flows.next_end()
         due_ns = heap[0][0] if heap else NEVER
         moment = due_ns if due_ns < end_ns else end_ns
-        if not flows.sharing.is_settled and (
+        if not sharing.is_settled and (
             moment > world.now_ns or (due_ns < end_ns and heap[0][1] >= Class.SETTLED)
         ):
             _settle(world)
             continue
-        tick_ns = world.next_tick_ns
+        tick_ns = (world.guests.tick + 1) * NANOSECONDS
         if moment > until_ns and tick_ns > until_ns:
             break
         if tick_ns < moment:
@@ -130,10 +132,10 @@ def advance_to(world: World, until_ns: int, sink: Sink, should_stop: Callable[[]
             if end_ns == moment:
                 _flow_ended(world, row)
             else:
-                entry = world.agenda.pop()[3]
+                entry = heappop(heap)[3]
                 if entry.counts(world):
                     HANDLERS[type(entry)](world, entry)
-                goes_on = _is_one_of_many(heap, moment, entry)
+                goes_on = bool(heap) and heap[0][0] == moment and _is_one_of_many(entry, heap[0][3])
             if not goes_on and not _finish_entry(world, sink, should_stop):
                 return False
         if should_stop is not None and should_stop():
@@ -249,9 +251,9 @@ Their consequences are processed once for all of them, because each would otherw
 """
 
 
-def _is_one_of_many(heap: list[Item], moment: int, entry: AgendaEntry) -> bool:
-    """Return whether the next entry is of the same kind and at the same moment."""
-    return bool(heap) and heap[0][0] == moment and type(heap[0][3]) is type(entry) and isinstance(entry, _TOGETHER)
+def _is_one_of_many(entry: AgendaEntry, following: AgendaEntry) -> bool:
+    """Return whether the consequences of an entry wait for the next one of the same moment."""
+    return type(following) is type(entry) and isinstance(entry, _TOGETHER)
 
 
 def _finish_entry(world: World, sink: Sink, should_stop: Callable[[], bool] | None = None) -> bool:

@@ -15,6 +15,7 @@ from __future__ import annotations
 
 import enum
 from collections.abc import Sequence
+from operator import sub
 
 import msgspec
 import numpy as np
@@ -74,17 +75,22 @@ class Curves:
         kinds: dict[LoadCurve, int] = {}
         self._kind_of = np.array([kinds.setdefault(curve, len(kinds)) for curve in curves], dtype=np.int64)
         self._calm = _Calm(list(kinds))
-        means = [curve.usual for curve in curves] if usual is None else usual
-        self.usual = np.array(means, dtype=np.float64)
+
+        def of_each_vm(values: list[float]) -> NDArray[np.float64]:
+            return np.array(values, dtype=np.float64)[self._kind_of]
+
+        self.usual = of_each_vm([one.usual for one in kinds]) if usual is None else np.array(usual, dtype=np.float64)
         """The usual load: the mean of each curve, or the given value."""
-        self._bursty = np.array([row for row, one in enumerate(curves) if one.kind is CurveKind.BURSTY], dtype=np.int64)
+        self._bursty = np.flatnonzero(of_each_vm([one.kind is CurveKind.BURSTY for one in kinds]))
         bursty = [curves[row] for row in self._bursty.tolist()]
         self._swing = np.array([curve.swing for curve in bursty], dtype=np.float64)
-        self._period = np.array([curve.period_seconds for curve in bursty], dtype=np.float64)
         self._burst_share = np.array([curve.burst_share for curve in bursty], dtype=np.float64)
-        self._noise = np.array([curve.noise for curve in curves], dtype=np.float64)
+        periods: dict[float, int] = {}
+        self._period_of = np.array([periods.setdefault(one.period_seconds, len(periods)) for one in bursty], np.int64)
+        self._periods = np.array(list(periods), dtype=np.float64)
+        self._noise = of_each_vm([one.noise for one in kinds])
         self._is_noisy = bool(self._noise.any())
-        self.highest = np.array([_highest(curve) for curve in kinds], dtype=np.float64)[self._kind_of]
+        self.highest = of_each_vm([_highest(one) for one in kinds])
         """What the value of each curve never exceeds."""
 
     def values(self, seed: int, first_tick: int, ticks: int, every: int = 1) -> NDArray[np.float64]:
@@ -111,18 +117,14 @@ class Curves:
         rows = self._bursty
         if not rows.size:
             return
-        first, last = np.floor(seconds[[0, -1]] / self._period).astype(np.int64)
-        # Draw once per span, not per second, because most spans are longer than the block.
-        most = int((last - first).max()) + 1
-        drawn = uniform_at(seed, self.use.burst, self.vms[np.newaxis, rows], first + np.arange(most)[:, np.newaxis])
-        bursts = self._swing * (drawn < self._burst_share)
-        throughout = np.zeros(values.shape[1])
-        throughout[rows] = bursts[0] * (last == first)
-        values += throughout
-        (others,) = (last != first).nonzero()
-        if others.size:
-            spans = np.floor(seconds / self._period[others]).astype(np.int64) - first[others]
-            values[:, rows[others]] += bursts[spans, others]
+        spans = np.floor(seconds / self._periods).astype(np.int64)
+        # Draw once for each stretch in which no span ends, because most spans are longer than the block.
+        ends = (spans[1:] != spans[:-1]).any(axis=1).nonzero()[0].tolist() if len(spans) > 1 else []
+        firsts = [0, *(end + 1 for end in ends)]
+        drawn = uniform_at(seed, self.use.burst, self.vms[rows], spans[firsts].take(self._period_of, axis=1))
+        bursts = np.zeros((len(firsts), values.shape[1]))
+        bursts[:, rows] = self._swing * (drawn < self._burst_share)
+        values += bursts.repeat(list(map(sub, [*firsts[1:], len(spans)], firsts)), axis=0) if ends else bursts
 
 
 def _highest(curve: LoadCurve) -> float:

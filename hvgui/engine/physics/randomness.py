@@ -22,6 +22,9 @@ _STREAM_STEP = 0xD1B54A32D192ED03
 _INDEX_STEP = 0xA24BAED4963EE407
 _FIRST_FACTOR = 0xBF58476D1CE4E5B9
 _SECOND_FACTOR = 0x94D049BB133111EB
+_word = functools.partial(np.array, dtype=np.uint64)
+_ROUNDS, _LAST_SHIFT = ((_word(30), _word(_FIRST_FACTOR)), (_word(27), _word(_SECOND_FACTOR))), _word(31)
+"""As arrays, which numpy doesn't have to convert at each use."""
 
 
 class RandomStream(enum.IntEnum):
@@ -99,6 +102,6 @@ def _finalised_one(word: int) -> int:
 
 
 def _finalised(words: NDArray[np.uint64]) -> NDArray[np.uint64]:
-    words = (words ^ (words >> np.uint64(30))) * np.uint64(_FIRST_FACTOR)
-    words = (words ^ (words >> np.uint64(27))) * np.uint64(_SECOND_FACTOR)
-    return words ^ (words >> np.uint64(31))
+    for shift, factor in _ROUNDS:
+        words = (words ^ (words >> shift)) * factor
+    return words ^ (words >> _LAST_SHIFT)

@@ -56,6 +56,8 @@ class StorageLayout(msgspec.Struct, frozen=True, eq=False):
     """Whether there is any REDIRECTED at all."""
     disks: dict[VmId, tuple[VirtualDisk, ...]] = {}
     """The disks that the entries stand for."""
+    is_direct: bool = False
+    """Whether every node has DIRECT access to the LUN of every entry."""
 
 
 class Wanted(msgspec.Struct, frozen=True, eq=False):
@@ -81,10 +83,13 @@ class Served(msgspec.Struct, frozen=True, eq=False):
 
 def wanted(layout: StorageLayout, vm_iops: Column, owner: Rows) -> Wanted:
     """Return what the guests need, given the operations per second and the owner of each."""
-    node = owner[layout.vm]
-    way = layout.way[node, layout.lun].astype(np.int64)
-    iops = np.where(way == NO_WAY, 0.0, vm_iops[layout.vm] * layout.share)
-    server = np.where(way == REDIRECTED, layout.coordinator[layout.lun], node)
+    node, iops = owner[layout.vm], vm_iops[layout.vm] * layout.share
+    if layout.is_direct:
+        way, server = np.full(len(node), DIRECT, dtype=np.int64), node
+    else:
+        way = layout.way[node, layout.lun].astype(np.int64)
+        iops = np.where(way == NO_WAY, 0.0, iops)
+        server = np.where(way == REDIRECTED, layout.coordinator[layout.lun], node)
     path = server * len(layout.san_iops) + layout.san[layout.lun]
     return Wanted(iops, iops * layout.bytes_per_io[layout.vm], node, way, path)
 

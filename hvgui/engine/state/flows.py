@@ -7,7 +7,7 @@ specific amount to send (a migration between two passes, a video stream).
 
 from __future__ import annotations
 
-from collections.abc import Container, Iterable
+from collections.abc import Container, Iterable, Mapping
 from math import ceil, inf
 from typing import Any
 
@@ -233,6 +233,14 @@ class LinkRows:
     def san(self, san: SanId) -> int:
         """Return the number of a SAN's bandwidth."""
         return self._san[san]
+
+    def has_san(self, rows: Mapping[int, object]) -> bool:
+        """Return whether one of these links is the bandwidth of a SAN."""
+        return not rows.keys().isdisjoint(self._san.values())
+
+    def paths_among(self, san: SanId, rows: Container[int]) -> list[tuple[NodeId, int]]:
+        """Return the paths to a SAN that are among these links, each with its node."""
+        return [(node, row) for (node, to), row in self._path.items() if row in rows and to == san]
 
     def sans_among(self, rows: Container[int]) -> list[SanId]:
         """Return the SANs whose bandwidth is one of these links."""

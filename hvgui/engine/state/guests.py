@@ -7,6 +7,7 @@ just before a change. Demands that are asked for at regular intervals are calcul
 
 from __future__ import annotations
 
+from operator import attrgetter
 from typing import NamedTuple
 
 import numpy as np
@@ -32,12 +33,22 @@ from hvgui.engine.physics.guest_load import (
 Column = NDArray[np.float64]
 _VALUES_AHEAD, _SECONDS_AHEAD = 2**18, 1024
 """The largest block of demands: enough to hide numpy's overhead, but small enough for a short slice."""
-_BRIEF_VALUES, _BRIEF_SECONDS = 2**14, 48
-"""Tasks ask for demands only while they last, so blocks stop growing at the larger of these sizes."""
+_BRIEF_VALUES, _BRIEF_SECONDS = 16_000, 16
+"""Tasks ask for demands only while they last, so blocks stop growing at the larger of these sizes.
+
+The system also takes longer to provide the memory of larger ones.
+"""
 _LONGER = 4
 """A block that was used up is followed by one that is this many times as long."""
 _FIRST_SECONDS = 16
 _NO_LOAD = Load(cpu=LoadCurve())
+_CURVE_OF = {
+    Use.CPU: attrgetter("cpu"),
+    Use.MEMORY: attrgetter("memory"),
+    Use.DISK: attrgetter("disk_iops"),
+    Use.NETWORK: attrgetter("network_bytes_per_second"),
+    Use.GROWTH: attrgetter("disk_growth_bytes_per_second"),
+}
 _SETTINGS = ("_active", "_vcpus", "_assigned", "_reserve", "_emulated")
 _ZEROS = (*_SETTINGS, "_delivered", "_pace", "work")
 _ONES = ("_weight", "_limit")
@@ -279,6 +290,10 @@ class Guests:
         """Return the maximum disk operations per second of each VM. Emulated devices are slow."""
         return np.where(self._with_drivers, np.inf, MAX_EMULATED_IOPS)
 
+    def within_most_iops(self, iops: Column) -> Column:
+        """Return disk operations per second, limited to `most_iops`."""
+        return iops if np.count_nonzero(self._with_drivers) == len(iops) else np.minimum(iops, self.most_iops)
+
     @property
     def most_network_bytes_per_second(self) -> Column:
         """Return the maximum speed of each VM's network adapters."""
@@ -306,7 +321,11 @@ class Guests:
 
         With `counts_work`, it must be the next second; otherwise work restarts at 0.
         """
-        self.work = self.work + self.pace if counts_work else np.zeros(len(self._owner))
+        if not counts_work:
+            self.work = np.zeros(len(self._owner))
+        else:
+            self._share()
+            self.work = self.work + self._pace
         self.tick, self._unshared = tick, (self._curves_for(Use.CPU, cluster), seed)
 
     @property
@@ -334,7 +353,7 @@ class Guests:
             return
         (curves, seed), self._unshared = self._unshared, None
         running_vcpus, left, claims, unusual = self._terms = self._terms or self._read_terms(curves)
-        wants = self._from(self.tick, curves, seed)[0]
+        wants = self._at(self.tick, curves, seed)
         wants = (np.minimum(wants, self._limit) if unusual.limits else wants) * running_vcpus
         self._delivered = given = share_one_second(wants, self._owner, left, claims)
         usual = unusual.usual
@@ -366,8 +385,7 @@ class Guests:
 
     def wanted_now(self, use: Use, cluster: Cluster, seed: int) -> Column:
         """Return the demand of all VMs in the current second. Don't change the result."""
-        row: Column = self._from(max(0, self.tick), self._curves_for(use, cluster), seed)[0]
-        return row
+        return self._at(max(0, self.tick), self._curves_for(use, cluster), seed)
 
     def wanted_at(self, use: Use, ticks: list[int], cluster: Cluster, seed: int) -> Column:
         """Return the demand of all VMs at the given seconds, which may be past, with one row per second and one
@@ -385,7 +403,11 @@ class Guests:
 
     def memory_wanted_from(self, tick: int, vms: NDArray[np.int64], cluster: Cluster, seed: int) -> Column:
         """Return the memory demand of the given VMs from this second on. Don't change the result."""
-        return self._from(tick, self.memory_curves(vms, cluster), seed, each_second=True)
+        curves = self.memory_curves(vms, cluster)
+        block = self._blocks.get(curves)
+        if block is None or tick not in block.ticks:
+            block = self._next_block(tick, curves, seed, each_second=True)
+        return block.values[block.ticks.index(tick) :]
 
     def memory_curves(self, vms: NDArray[np.int64], cluster: Cluster) -> Curves:
         """Return the curves of the memory demand of the given VMs."""
@@ -396,29 +418,34 @@ class Guests:
             curves = self._of_some = Curves(Use.MEMORY, [load.memory for load in loads], vms=vms)
         return curves
 
-    def _from(self, tick: int, curves: Curves, seed: int, *, each_second: bool = False) -> Column:
-        """Return the rest of the block that has this second. A new block continues the intervals of the last ones."""
+    def _at(self, tick: int, curves: Curves, seed: int) -> Column:
+        """Return the demands of a second."""
         block = self._blocks.get(curves)
         if block is None or tick not in block.ticks:
-            every, count = 1, _FIRST_SECONDS if each_second else 1
-            if block is not None and tick > block.ticks[-1]:
-                apart = tick - block.ticks[-1]
-                every = 1 if each_second else apart
-                count = _LONGER * len(block.ticks) if apart == block.ticks.step else count
-                count = max(count, _FIRST_SECONDS) if apart == 1 else count
-            vms = max(1, len(self._owner))
-            count = count if each_second else min(count, max(_BRIEF_SECONDS, _BRIEF_VALUES // vms))
-            count = min(count, longest_block(vms))
-            ticks = range(tick, tick + count * every, every)
-            block = self._blocks[curves] = _Block(ticks, _values(curves, seed, ticks))
-        return block.values[block.ticks.index(tick) :]
+            block = self._next_block(tick, curves, seed)
+        row: Column = block.values[block.ticks.index(tick)]
+        return row
+
+    def _next_block(self, tick: int, curves: Curves, seed: int, *, each_second: bool = False) -> _Block:
+        """Calculate a block that begins with this second. It continues the intervals of the last ones."""
+        block, every, count = self._blocks.get(curves), 1, _FIRST_SECONDS if each_second else 1
+        if block is not None and tick > block.ticks[-1]:
+            apart = tick - block.ticks[-1]
+            every = 1 if each_second else apart
+            count = _LONGER * len(block.ticks) if apart == block.ticks.step else count
+            count = max(count, _FIRST_SECONDS) if apart == 1 else count
+        vms = max(1, len(self._owner))
+        count = count if each_second else min(count, max(_BRIEF_SECONDS, _BRIEF_VALUES // vms))
+        ticks = range(tick, tick + min(count, longest_block(vms)) * every, every)
+        block = self._blocks[curves] = _Block(ticks, _values(curves, seed, ticks))
+        return block
 
     def _curves_for(self, use: Use, cluster: Cluster) -> Curves:
         curves = self._curves.get(use)
         if curves is None:
             loads = [_load(cluster, vm) for vm in range(len(self._owner))]
             usual = [load.usual_cpu for load in loads] if use is Use.CPU else None
-            curves = self._curves[use] = Curves(use, [_curve(load, use) for load in loads], usual)
+            curves = self._curves[use] = Curves(use, list(map(_CURVE_OF[use], loads)), usual)
         return curves
 
 
@@ -435,13 +462,3 @@ def _values(curves: Curves, seed: int, ticks: range) -> Column:
 def _load(cluster: Cluster, row: int) -> Load:
     vm = cluster.vms.get(VmId(row))
     return vm.load if vm is not None else _NO_LOAD
-
-
-def _curve(load: Load, use: Use) -> LoadCurve:
-    if use is Use.CPU:
-        return load.cpu
-    if use is Use.MEMORY:
-        return load.memory
-    if use is Use.GROWTH:
-        return load.disk_growth_bytes_per_second
-    return load.disk_iops if use is Use.DISK else load.network_bytes_per_second

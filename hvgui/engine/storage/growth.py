@@ -109,12 +109,12 @@ def _grow_quietly(world: World, bytes_per_second: storage.Column) -> bool:
         grown.append(replace(vm, disks=tuple(larger)))
     if any(more_bytes >= leeway_bytes(world, home) for home, more_bytes in by_home.items()):
         return False
-    put = cluster.put_grown if all(volume is not None for volume, _ in by_home) else cluster.put
+    volumes = [(cluster.volumes[volume], more) for (volume, _), more in by_home.items() if volume is not None]
+    put = cluster.put_grown if len(volumes) == len(by_home) else cluster.put
     for vm in grown:
         put(vm)
-    for (volume, _), more_bytes in by_home.items():
-        if volume is not None:
-            occupy(world, volume, more_bytes)
+    for volume, more_bytes in volumes:
+        cluster.put(replace(volume, used_bytes=volume.used_bytes + more_bytes))
     return True
 
 

@@ -10,7 +10,7 @@ from __future__ import annotations
 
 from collections.abc import Collection
 from itertools import compress
-from operator import is_not
+from operator import attrgetter, is_not
 from typing import TYPE_CHECKING
 
 import msgspec
@@ -48,6 +48,8 @@ _READ_SHARE = Load().disk_read_share
 FOLLOWED_WITHIN = 0.02
 """A redirected flow is updated once its guests' demand differs by more than this share."""
 
+_USE_OF_DISK = attrgetter("volume", "lun", "away", "contents")
+"""What `_shares_by_lun` depends on."""
 _WAYS = {Access.DIRECT: DIRECT, Access.REDIRECTED: REDIRECTED, Access.WAITING: NO_WAY, Access.NONE: NO_WAY}
 
 
@@ -100,8 +102,7 @@ def _shared_networks(cluster: Cluster, has_pool: bool) -> set[NetworkId]:
 def share(world: World, *, with_repairs: bool = False) -> None:
     """Share the storage between guests and other transfers."""
     members, rows = world.flows.sharing.members, world.rows
-    busy = _busy_sans(world, with_repairs=with_repairs)
-    if not busy:
+    if not rows.has_san(members) or not (busy := _busy_sans(world, with_repairs=with_repairs)):
         return
     layout = layout_of(world)
     want = wanted_now(world, layout)
@@ -114,11 +115,9 @@ def share(world: World, *, with_repairs: bool = False) -> None:
             continue
         taken = float(on_sans[number]) + world.background.get(san, 0.0)
         _lessen(world, rows.san(san), float(layout.san_bytes_per_second[number]), taken)
-        for node in world.cluster.nodes:
-            row = rows.path(node, san)
-            if row in members:
-                index = node * sans + number
-                _lessen(world, row, float(layout.path_bytes_per_second[index]), float(on_paths[index]))
+        for node, row in rows.paths_among(san, members):
+            index = node * sans + number
+            _lessen(world, row, layout.path_bytes_per_second.item(index), on_paths.item(index))
 
 
 def share_networks(world: World, *, with_repairs: bool = False) -> None:
@@ -176,7 +175,7 @@ def wanted_now(world: World, layout: StorageLayout) -> Wanted:
     """Return what every guest needs in the present second."""
     owner, active, _, _ = world.guests.assignment()
     iops = world.guests.wanted_now(Use.DISK, world.cluster, world.seed) * active
-    return storage.wanted(layout, np.minimum(iops, world.guests.most_iops), owner)
+    return storage.wanted(layout, world.guests.within_most_iops(iops), owner)
 
 
 def background_of(world: World) -> dict[SanId, float]:
@@ -409,7 +408,7 @@ def _read(cluster: Cluster, vms: int, last: StorageLayout | None) -> StorageLayo
     carried = {volume.lun: volume for volume in cluster.volumes.values()}
     rows = max(cluster.luns, default=-1) + 1
     bytes_per_io = np.zeros(vms)
-    bytes_per_io[list(cluster.vms)] = [vm.load.disk_bytes_per_io for vm in cluster.vms.values()]
+    bytes_per_io[np.fromiter(cluster.vms, np.int64)] = [vm.load.disk_bytes_per_io for vm in cluster.vms.values()]
     san, volume, coordinator = (np.zeros(rows, dtype=np.int64) for _ in range(3))
     volume -= 1
     for lun in cluster.luns.values():
@@ -417,7 +416,7 @@ def _read(cluster: Cluster, vms: int, last: StorageLayout | None) -> StorageLayo
         if lun.id in carried:
             volume[lun.id], coordinator[lun.id] = carried[lun.id].id, carried[lun.id].coordinator
     disks = {vm.id: vm.disks for vm in cluster.vms.values()}
-    if last is not None and np.array_equal(last.volume, volume) and _has_same_entries(cluster, last, disks):
+    if last is not None and np.array_equal(last.volume, volume) and _has_same_entries(last, disks):
         entry_vm, entry_lun, entry_share = last.vm, last.lun, last.share
     else:
         entries = [(vm.id, *entry) for vm in cluster.vms.values() for entry in _shares_by_lun(cluster, vm.disks)]
@@ -441,6 +440,7 @@ def _read(cluster: Cluster, vms: int, last: StorageLayout | None) -> StorageLayo
         san_iops=np.array([cluster.sans[one].iops * cluster.sans[one].up for one in sans]),
         san_latency_seconds=np.array([cluster.sans[one].latency_seconds for one in sans]),
         is_redirected=bool((way == REDIRECTED).any()),
+        is_direct=bool((way == DIRECT).all(axis=0)[entry_lun].all()),
         disks=disks,
     )
 
@@ -456,11 +456,11 @@ def _shares_by_lun(cluster: Cluster, disks: tuple[VirtualDisk, ...]) -> list[tup
     return [(lun, number / len(used)) for lun, number in sorted(count.items())]
 
 
-def _has_same_entries(cluster: Cluster, last: StorageLayout, disks: dict[VmId, tuple[VirtualDisk, ...]]) -> bool:
+def _has_same_entries(last: StorageLayout, disks: dict[VmId, tuple[VirtualDisk, ...]]) -> bool:
     """Return whether all VMs use their LUNs as before. Most new layouts only have other ways to them."""
     changed = compress(disks, map(is_not, disks.values(), last.disks.values()))
     return list(disks) == list(last.disks) and all(
-        _shares_by_lun(cluster, disks[vm]) == _shares_by_lun(cluster, last.disks[vm]) for vm in changed
+        list(map(_USE_OF_DISK, disks[vm])) == list(map(_USE_OF_DISK, last.disks[vm])) for vm in changed
     )
 
 

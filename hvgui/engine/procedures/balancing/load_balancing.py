@@ -90,7 +90,7 @@ def tick(world: World) -> None:
     watch = world.cluster.load_watch
     if world.cluster.tips.all:
         _forget_what_has_ended(world)
-    if watch.mode is WatchMode.OFF or world.guests.tick % watch.sample_seconds:
+    if world.guests.tick % watch.sample_seconds or watch.mode is WatchMode.OFF:
         return
     shares, wants = next_sample(world)
     _record(world, shares[np.newaxis], wants[np.newaxis])
