@@ -215,9 +215,13 @@ class Cluster:
         else:
             self._put_rare(record)
 
-    def put_grown(self, vm: VirtualMachine) -> None:
-        """Replace a VM of which only disk files on volumes have grown. That changes no sum or index."""
+    def put_alike(self, vm: VirtualMachine) -> None:
+        """Replace a VM without changing a sum or an index: it has another task, or its files on volumes have grown."""
         self.vms[vm.id] = self._changed[VirtualMachine, vm.id] = vm
+
+    def put_progress(self, task: Task) -> None:
+        """Replace a task of which only the progress and the message have changed. It never waits for memory."""
+        self.tasks[task.id] = self._changed[Task, task.id] = task
 
     def _put_rare(self, record: Record) -> None:
         kind, key = type(record), getattr(record, "id", None)
@@ -353,15 +357,15 @@ class Cluster:
 
     def _count_vm(self, vm: VirtualMachine, sign: int) -> None:
         self.memory_changes += 1
-        on_node = self._vms_on.setdefault(vm.owner, {})
+        node = vm.owner
         if sign > 0:
-            on_node[vm.id] = None
+            self._vms_on.setdefault(node, {})[vm.id] = None
         else:
-            on_node.pop(vm.id, None)
-        self._assigned_on[vm.owner] = self._assigned_on.get(vm.owner, 0) + sign * vm.assigned_bytes
-        self._vcpus_on[vm.owner] = self._vcpus_on.get(vm.owner, 0) + sign * vm.vcpus
+            del self._vms_on[node][vm.id]
+        self._assigned_on[node] = self._assigned_on.get(node, 0) + sign * vm.assigned_bytes
+        self._vcpus_on[node] = self._vcpus_on.get(node, 0) + sign * vm.vcpus
         if vm.assigned_bytes:
-            self._holding_on[vm.owner] = self._holding_on.get(vm.owner, 0) + sign
+            self._holding_on[node] = self._holding_on.get(node, 0) + sign
 
     def _put_task(self, task: Task) -> None:
         before = self.tasks.get(task.id)
@@ -390,11 +394,10 @@ class Cluster:
             self._coming_to[task.target] = self._coming_to.get(task.target, 0) + sign
         self._count_live_migration(task, sign)
         for node in (task.source, task.target):
-            on_node = self._tasks_on.setdefault(node, {})
             if sign > 0:
-                on_node[task.id] = None
+                self._tasks_on.setdefault(node, {})[task.id] = None
             else:
-                on_node.pop(task.id, None)
+                self._tasks_on[node].pop(task.id, None)
 
     def _count_live_migration(self, task: Task, sign: int) -> None:
         if task.kind is TaskKind.LIVE_MIGRATION and task.state is TaskState.RUNNING:

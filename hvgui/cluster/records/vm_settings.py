@@ -255,7 +255,7 @@ class CurveKind(enum.Enum):
     RECORDED = "recorded"
 
 
-class LoadCurve(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
+class LoadCurve(msgspec.Struct, frozen=True, omit_defaults=True, gc=False, cache_hash=True):
     """One kind of load over time, as a share of the virtual processors or memory, in IOPS or in bytes/s.
 
     CONSTANT is `level`. DAILY swings around `level` by `swing`, once in `period_seconds`, highest at `peak_seconds`.

@@ -316,13 +316,21 @@ def memory_file_bytes(profile: Profile, vm: VirtualMachine) -> int:
 
 def memory_file_volume(vm: VirtualMachine) -> VolumeId | None:
     """Return the volume with a VM's memory file and first virtual disk, or None if that disk isn't on a volume."""
-    return next((disk.volume for disk in vm.disks if disk.kind is not DiskKind.PHYSICAL), None)
+    first = _first_virtual_disk(vm)
+    return None if first is None else first.volume
 
 
 def memory_file_lun(vm: VirtualMachine) -> LunId | None:
     """Return the dedicated LUN with a VM's memory file. None: its first virtual disk is somewhere else."""
-    first = next((disk for disk in vm.disks if disk.kind is not DiskKind.PHYSICAL), None)
+    first = _first_virtual_disk(vm)
     return first.lun if first is not None and first.volume is None else None
+
+
+def _first_virtual_disk(vm: VirtualMachine) -> VirtualDisk | None:
+    for disk in vm.disks:
+        if disk.kind is not DiskKind.PHYSICAL:
+            return disk
+    return None
 
 
 def memory_files(profile: Profile, vms: Iterable[VirtualMachine]) -> Counter[VolumeId]:

@@ -65,7 +65,10 @@ def witness_lun(cluster: Cluster) -> LunId | None:
     if chosen is not None and chosen in cluster.luns:
         return chosen
     witness = LunUse.WITNESS
-    return next((lun.id for lun in cluster.luns.values() if lun.use is witness), None)
+    for lun in cluster.luns.values():
+        if lun.use is witness:
+            return lun.id
+    return None
 
 
 def reaches_witness(cluster: Cluster, node: NodeId) -> bool:

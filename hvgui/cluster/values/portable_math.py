@@ -50,9 +50,10 @@ def expm1(x: float) -> float:
         return -1.0
     doublings = round(x / _LN2)
     rest = x - doublings * _LN2_HIGH - doublings * _LN2_LOW
-    scale, total = math.ldexp(1.0, doublings), 0.0
-    for coefficient in _EXPM1:
-        total = total * rest + coefficient
+    scale, (a, b, c, d, e, f, g, h, i, j, k, m, n) = math.ldexp(1.0, doublings), _EXPM1
+    # This is `_polynomial`, whose loop would take twice as long.
+    total = (((((a * rest + b) * rest + c) * rest + d) * rest + e) * rest + f) * rest + g
+    total = (((((total * rest + h) * rest + i) * rest + j) * rest + k) * rest + m) * rest + n
     return scale * (rest * total) + (scale - 1.0)
 
 

@@ -111,8 +111,9 @@ class Sharing:
     def open(self, flow: int, links: FlowLinks, cap: float = inf) -> None:
         """Start a flow. Its speed is 0 until `settle` is called."""
         self.links_of[flow], self.caps[flow], self.rates[flow] = links, cap, 0.0
-        for link in links:
-            self.members.setdefault(link, {})[flow] = self._other(links, link)
+        others = links[::-1] if len(links) > 1 else (len(self.capacities),)
+        for number, link in enumerate(links):
+            self.members.setdefault(link, {})[flow] = others[number]
             self._changed[link] = None
         self._moved[flow], self.is_settled = None, False
 
@@ -143,12 +144,6 @@ class Sharing:
         if self.capacities[link] != capacity:
             self.capacities[link] = capacity
             self._changed[link], self.is_settled = None, False
-
-    def _other(self, links: FlowLinks, link: int) -> int:
-        """Return the second link of a flow, or a placeholder."""
-        if len(links) == 1:
-            return len(self.capacities)
-        return links[1] if links[0] == link else links[0]
 
     # Solving. These are the engine's innermost loops, where `min` would take twice as long as a comparison.
 

@@ -64,6 +64,7 @@ from hvgui.engine.physics.dirty_pages import (
     DirtySet,
     DirtySpan,
     WrittenRegion,
+    page_count,
     phases_after,
     place_writers,
     unique_bytes_per_second,
@@ -264,13 +265,13 @@ def advance(state: Precopy, work_seconds: float) -> Precopy:
 def end_flow(state: Precopy, bandwidth_bytes_per_second: float) -> Step:
     """Continue after `state.flow_bytes` were sent: with the same pass, the next one, or by pausing the guest."""
     if state.course.rule.stop is StopRule.HYPER_V:  # Each pass sends its whole set.
-        return _gather(state, (), state.planned_bytes, bandwidth_bytes_per_second)
+        return _gather(state, (), bandwidth_bytes_per_second)
     planned = _plan(state.course, state.walk, bandwidth_bytes_per_second, state.planned_bytes)
     more = planned - state.planned_bytes
     if more > 0.0:
         return Step(StepKind.MORE, msgspec.structs.replace(state, planned_bytes=planned, flow_bytes=more))
     left = dirty_pages.after_bytes(state.walk, state.planned_bytes)
-    return _gather(state, left, state.planned_bytes, bandwidth_bytes_per_second)
+    return _gather(state, left, bandwidth_bytes_per_second)
 
 
 def sent_bytes(state: Precopy, flow_left_bytes: float) -> float:
@@ -281,12 +282,12 @@ def sent_bytes(state: Precopy, flow_left_bytes: float) -> float:
 def rest_bytes(state: Precopy, flow_left_bytes: float) -> float:
     """Return how much memory would still have to be sent if the guest were paused now."""
     left = dirty_pages.in_address_order(dirty_pages.after_bytes(state.walk, _walked_bytes(state, flow_left_bytes)))
-    return PAGE_BYTES * dirty_pages.page_count(dirty_pages.union(left, _log(state)))
+    return PAGE_BYTES * page_count(dirty_pages.union(left, _log(state)))
 
 
 def pass_memory_bytes(state: Precopy) -> float:
     """Return how much of the guest's memory the current pass has to copy."""
-    return PAGE_BYTES * dirty_pages.page_count(state.walk)
+    return PAGE_BYTES * page_count(state.walk)
 
 
 def threshold_bytes(course: Course, bandwidth_bytes_per_second: float) -> float:
@@ -351,16 +352,20 @@ def _plan(course: Course, walk: Sequence[DirtySpan], bandwidth_bytes_per_second:
     return min(whole, sent + looks * look)
 
 
-def _gather(
-    state: Precopy,
-    left: Sequence[DirtySpan],
-    walked_bytes: float,
-    bandwidth_bytes_per_second: float,
-) -> Step:
+def _gather(state: Precopy, left: Sequence[DirtySpan], bandwidth_bytes_per_second: float) -> Step:
     """Combine the pages that weren't sent with those that have changed, and decide how to continue."""
-    course = state.course
+    course, work_seconds = state.course, state.work_seconds
     dirty = dirty_pages.union(dirty_pages.in_address_order(left), _log(state)) if left else _log(state)
-    record = _record(state, left, dirty, walked_bytes, bandwidth_bytes_per_second)
+    record = PassRecord(
+        number=state.pass_number,
+        set_bytes=round(PAGE_BYTES * page_count(state.walk)),
+        sent_bytes=round(state.planned_bytes),
+        unsent_bytes=round(PAGE_BYTES * page_count(left)) if left else 0,
+        dirtied_bytes=round(PAGE_BYTES * unique_pages(course.writers, work_seconds)),
+        rest_bytes=round(PAGE_BYTES * page_count(dirty)),
+        work_seconds=work_seconds,
+        bandwidth_bytes_per_second=bandwidth_bytes_per_second,
+    )
     reason = _reason_to_stop(course, record)
     cursor = left[0].first_page if left else (state.walk[-1].end_page if state.walk else 0.0)
     walk = tuple(dirty_pages.walk_from(dirty, cursor))
@@ -368,31 +373,16 @@ def _gather(
     following = Precopy(
         course=course,
         walk=walk,
-        phases=phases_after(course.writers, state.phases, state.work_seconds),
+        phases=phases_after(course.writers, state.phases, work_seconds),
         planned_bytes=planned,
         flow_bytes=planned,
         pass_number=state.pass_number + 1,
-        sent_before_bytes=state.sent_before_bytes + walked_bytes,
+        sent_before_bytes=state.sent_before_bytes + state.planned_bytes,
         log=(*state.log[1 - LOG_PASSES :], record),
     )
     if reason is None:
         return Step(StepKind.AGAIN, following)
     return Step(StepKind.STOP, following, _blackout(following, reason))
-
-
-def _record(
-    state: Precopy, left: Sequence[DirtySpan], dirty: DirtySet, walked_bytes: float, bandwidth_bytes_per_second: float
-) -> PassRecord:
-    return PassRecord(
-        number=state.pass_number,
-        set_bytes=round(pass_memory_bytes(state)),
-        sent_bytes=round(walked_bytes),
-        unsent_bytes=round(PAGE_BYTES * dirty_pages.page_count(left)) if left else 0,
-        dirtied_bytes=round(PAGE_BYTES * unique_pages(state.course.writers, state.work_seconds)),
-        rest_bytes=round(PAGE_BYTES * dirty_pages.page_count(dirty)),
-        work_seconds=state.work_seconds,
-        bandwidth_bytes_per_second=bandwidth_bytes_per_second,
-    )
 
 
 def _reason_to_stop(course: Course, record: PassRecord) -> StopReason | None:
@@ -410,7 +400,7 @@ def _blackout(state: Precopy, reason: StopReason) -> Blackout:
     timings = state.course.timings
     return Blackout(
         reason=reason,
-        rest_pages=dirty_pages.page_count(state.walk),
+        rest_pages=page_count(state.walk),
         rest_wire_bytes=math.ceil(dirty_pages.wire_bytes(state.walk)),
         in_flight_bytes=round(min(state.course.lead_bytes, state.sent_before_bytes)),
         device_state_bytes=timings.device_state_bytes,

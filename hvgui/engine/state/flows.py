@@ -114,8 +114,9 @@ class Flows:
 
     def carry(self, row: int, size_bytes: float, from_ns: int) -> None:
         """Assign data to a flow."""
-        self.remaining[row], self.since_ns[row] = float(size_bytes), from_ns
-        self._set_end(row, _end(size_bytes, self.rate[row], from_ns))
+        self.remaining[row], self.since_ns[row], rate = float(size_bytes), from_ns, self.rate[row]
+        span = 0.0 if size_bytes <= 0.0 else size_bytes / rate * 1e9 if rate > 0.0 else inf
+        self._set_end(row, from_ns + ceil(span) if span < _LONGEST_NS else NEVER)
 
     def park(self, row: int) -> None:
         """Let a flow keep its share of the links, with nothing to send."""
@@ -167,15 +168,6 @@ class Flows:
                 self._first = (end_ns, row)
             elif end_ns == self._first[0] != NEVER:
                 self._first = None
-
-
-def _end(size_bytes: float, rate: float, from_ns: int) -> int:
-    if size_bytes <= 0.0:
-        return from_ns
-    if rate <= 0.0:
-        return NEVER
-    span = size_bytes / rate * NANOSECONDS
-    return from_ns + ceil(span) if span < _LONGEST_NS else NEVER
 
 
 def stream_owner(vm: VmId) -> int:

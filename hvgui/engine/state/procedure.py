@@ -142,7 +142,7 @@ def keep(world: World, procedure: P) -> P:
 
 def keep_until(world: World, procedure: P, seconds: float, order: Class = Class.STEP) -> P:
     """Save the new state of a procedure and set its timer, replacing any earlier timer."""
-    procedure = keep(world, replace(procedure, stamp=procedure.stamp + 1))
+    world.procedures[procedure.task] = procedure = replace(procedure, stamp=procedure.stamp + 1)
     due_ns = world.now_ns + nanoseconds(seconds)
     world.agenda.add(due_ns, order, ProcedureDue(procedure.task, procedure.stamp))
     return procedure

@@ -70,6 +70,17 @@ def keep_vm(world: World, vm: VirtualMachine) -> None:
         _tell_of_twins(world, vm)
 
 
+def _keep_with_task(world: World, vm: VirtualMachine) -> None:
+    """Save a VM whose task has begun or ended. For one that runs, that's far less than `keep_vm` has to check."""
+    if vm.state is not VmState.RUNNING or vm.lacks_room or world.lost or world.homeless:
+        keep_vm(world, vm)
+        return
+    world.cluster.put_alike(vm)
+    if vm.memory.settings.dynamic:
+        _follow_memory(world, vm)
+    _follow_stream(world, vm)
+
+
 def _call_coordinators(world: World, vm: VirtualMachine) -> None:
     """Recheck the volumes that share an affinity rule with a VM that has moved, unless it was meant to move alone."""
     procedure = world.procedures.get(vm.task) if vm.task is not None else None
@@ -128,8 +139,8 @@ def halt(world: World, vm: VmId) -> None:
     """Stop the processors of a VM for the switchover. Clients lose contact."""
     world.halted[vm] = None
     world.unreachable[vm] = None
-    _follow_motion(world, world.cluster.vms[vm])
-    _follow_stream(world, world.cluster.vms[vm])
+    _follow_motion(world, record := world.cluster.vms[vm])
+    _follow_stream(world, record)
 
 
 def resume(world: World, vm: VirtualMachine) -> None:
@@ -309,7 +320,8 @@ def open_task(
     )
     # A VM that is moved on purpose doesn't fail back.
     home, follows = (None, None) if kind.is_migration else (vm.fails_back_to, vm.follows_storage_ns)
-    keep_vm(world, replace(vm, task=task, fails_back_to=home, follows_storage_ns=follows))
+    keep = _keep_with_task if vm is world.cluster.vms.get(vm.id) else keep_vm
+    keep(world, replace(vm, task=task, fails_back_to=home, follows_storage_ns=follows))
     return task
 
 
@@ -344,7 +356,7 @@ def end_task(
     end_boot(world, task_id)
     vm = world.cluster.vms.get(task.vm)
     if vm is not None and vm.task == task_id:
-        keep_vm(world, replace(vm, task=None))
+        _keep_with_task(world, replace(vm, task=None))
     code, level = (
         f"{task.kind._value_}-{state._value_}",
         Level.ERROR if state is TaskState.FAILED else Level.INFORMATION,

@@ -166,7 +166,7 @@ def spread(world: World, _entry: SpreadDue) -> None:
             count[node] += 1
             if volume.moving_to is None and volume.going is None and volume.state is not VolumeState.MAINTENANCE:
                 resting.append(volume)
-    while resting:
+    while resting and max(count.values()) - min(count.values()) > 1:
         volume = max(resting, key=lambda one: (count[one.coordinator], one.id))
         resting.remove(volume)
         site = cluster.sans[cluster.luns[volume.lun].san].site

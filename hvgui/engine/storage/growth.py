@@ -110,7 +110,7 @@ def _grow_quietly(world: World, bytes_per_second: storage.Column) -> bool:
     if any(more_bytes >= leeway_bytes(world, home) for home, more_bytes in by_home.items()):
         return False
     volumes = [(cluster.volumes[volume], more) for (volume, _), more in by_home.items() if volume is not None]
-    put = cluster.put_grown if len(volumes) == len(by_home) else cluster.put
+    put = cluster.put_alike if len(volumes) == len(by_home) else cluster.put
     for vm in grown:
         put(vm)
     for volume, more_bytes in volumes:

@@ -86,11 +86,13 @@ def _disturbed(world: World, vms: list[VmId]) -> Iterator[VmId]:
     roomy = (one for one in cluster.volumes.values() if one.size_bytes - one.used_bytes >= CRITICAL_FREE_BYTES)
     sound = {volume.id for volume in roomy if is_open_to_all(cluster, volume)}
     for vm in map(cluster.vms.__getitem__, vms):
-        is_sure = vm.state is running and vm.task is None and vm.owner in working and vm.id not in world.stopped
-        for disk in vm.disks:
-            is_sure = is_sure and disk.volume in sound and not disk.shared
-        if not is_sure:
+        if vm.state is not running or vm.task is not None or vm.owner not in working or vm.id in world.stopped:
             yield vm.id
+            continue
+        for disk in vm.disks:
+            if disk.shared or disk.volume not in sound:
+                yield vm.id
+                break
 
 
 class DiskDue(AgendaEntry, frozen=True, gc=False, tag="disk"):

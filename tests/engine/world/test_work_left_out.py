@@ -103,5 +103,6 @@ def test_shortcuts_for_storage_change_no_result(seed: int, monkeypatch: pytest.M
     quick = lived()
     monkeypatch.setattr("hvgui.engine.storage.lost_access._disturbed", lambda _, vms: vms)
     monkeypatch.setattr("hvgui.engine.storage.io._has_same_entries", lambda *_: False)
-    monkeypatch.setattr(Cluster, "put_grown", Cluster.put)
+    monkeypatch.setattr(Cluster, "put_alike", Cluster.put)
+    monkeypatch.setattr(Cluster, "put_progress", Cluster.put)
     assert lived() == quick

@@ -99,6 +99,8 @@ class LiveStep(enum.Enum):
     HANDOVER = "handover"
     ARP = "arp"
 
+    __hash__ = object.__hash__  # Looked up at every step, and that of enums is written in Python.
+
 
 class LiveMigration(Procedure, frozen=True, kw_only=True, tag="live-migration"):
     """The state of a live migration."""
@@ -127,25 +129,10 @@ class LiveMigration(Procedure, frozen=True, kw_only=True, tag="live-migration"):
     """Whether the cluster started it. If so, it is canceled instead of queued when its target can't host the VM."""
 
     def timer(self, world: World) -> None:
-        match self.step:
-            case LiveStep.SETUP:
-                _join(world, self)
-            case LiveStep.JOINING:
-                _copy(world, self)
-            case LiveStep.HANDOVER:
-                _resume_on_target(world, self)
-            case LiveStep.ARP:
-                succeed(world, self)
-            case LiveStep.SENDING:
-                _hand_over(world, self)
-            case LiveStep.STUNNED:
-                gone = _gone(world, self.target)
-                fail(world, self, f"{title(world, self)} failed: {gone}{where_left(world, self)}")
-            case LiveStep.QUEUED | LiveStep.COPYING:
-                raise AssertionError(f"no clock runs in {self.step}")
+        _WHEN_DUE[self.step](world, self)
 
     def flow_ended(self, world: World) -> None:
-        if self.step is LiveStep.COPYING:
+        if self.blackout is None:
             _end_pass(world, self)
         else:
             _hand_over(world, self)
@@ -243,23 +230,23 @@ def _turn_ns(world: World, procedure: LiveMigration, apart_ns: int) -> int:
 def _join(world: World, procedure: LiveMigration) -> None:
     """Begin to send memory. The speed is calculated at the end of this moment."""
     links = _links(world, procedure)
-    procedure = _with_cores(world, procedure, links)
+    procedure = replace(procedure, most_cores=_cores(world, procedure, links))
     flow = world.flows.open(procedure.task, links, pass_rate(world, procedure))
     keep_until(world, replace(procedure, step=LiveStep.JOINING, flow=flow), 0.0, Class.SETTLED)
     share_limits(world, procedure)
 
 
-def _with_cores(world: World, procedure: LiveMigration, links: tuple[int, int]) -> LiveMigration:
-    """Decide whether memory is compressed. Guests have priority, so a busy source sends it uncompressed."""
+def _cores(world: World, procedure: LiveMigration, links: tuple[int, int]) -> float:
+    """Return how many processors may compress memory. Guests have priority, so a busy source sends it uncompressed."""
     if not max_cores(world, procedure):
-        return replace(procedure, most_cores=0.0)
+        return 0.0
     vm, idle = world.cluster.vms[procedure.vm], world.guests.idle_processors(procedure.source)
     cores = cores_to_compress(world.cluster, vm, idle, _line_rate(world, links))
     if not cores:
         source = world.cluster.nodes[procedure.source].name
         text = f"{title(world, procedure)} isn't compressed because {source} has too little processor time left"
         world.tell("not-compressed", text, vm=vm.id, node=procedure.source, task=procedure.task)
-    return replace(procedure, most_cores=cores)
+    return cores
 
 
 def _line_rate(world: World, links: tuple[int, ...]) -> float:
@@ -309,7 +296,7 @@ def _begin_pass(world: World, procedure: LiveMigration, flow: int, copy: Precopy
     number = copy.pass_number
     message = f"pass {number} started, {format_bytes(copy.planned_bytes)} to send"
     task = world.cluster.tasks[procedure.task]
-    world.cluster.put(replace(task, phase=Phase.COPYING, pass_number=number, message=message))
+    world.cluster.put_progress(replace(task, phase=Phase.COPYING, pass_number=number, message=message))
     text = f"{title(world, procedure)}: {message}"
     world.tell("pass-began", text, vm=procedure.vm, node=procedure.target, task=procedure.task)
 
@@ -358,7 +345,7 @@ def _stop(world: World, procedure: LiveMigration) -> None:
     register.halt(world, procedure.vm)
     why = "" if blackout.reason is StopReason.FITS else f" (limited because {REASONS[blackout.reason]})"
     message = f"blackout started, {format_bytes(blackout.wire_bytes)} to send{why}"
-    register.enter(world, procedure.task, Phase.BLACKOUT, message)
+    world.cluster.put_progress(replace(world.cluster.tasks[procedure.task], phase=Phase.BLACKOUT, message=message))
     text = f"{title(world, procedure)}: {message}"
     world.tell("blackout-began", text, vm=procedure.vm, node=procedure.target, task=procedure.task)
     procedure = replace(procedure, step=LiveStep.SENDING, halted_ns=world.now_ns)
@@ -401,6 +388,11 @@ def _stun(world: World, procedure: LiveMigration) -> None:
     left(world, keep_until(world, stunned, TARGET_DEATH_PAUSE_SECONDS), procedure)
 
 
+def _end_stun(world: World, procedure: LiveMigration) -> None:
+    gone = _gone(world, procedure.target)
+    fail(world, procedure, f"{title(world, procedure)} failed: {gone}{where_left(world, procedure)}")
+
+
 def _resume_on_target(world: World, procedure: LiveMigration) -> None:
     vm = world.cluster.vms[procedure.vm]
     found = storage_problems(world.cluster, vm, procedure.target) + alone_problems(world.cluster, vm)
@@ -414,14 +406,13 @@ def _resume_on_target(world: World, procedure: LiveMigration) -> None:
         text = f"{title(world, procedure)} failed: {problems[0].message.rstrip('.')}{where_left(world, procedure)}"
         fail(world, procedure, text, lost=not source_up)
         return
-    register.release(world, procedure.task)
+    message = f"{vm.name} is running on {world.cluster.nodes[procedure.target].name}"
+    world.cluster.put(replace(world.cluster.tasks[procedure.task], phase=Phase.ARP, message=message, reserved_bytes=0))
     before = world.cluster.vms[vm.id]
     register.change_owner(world, replace(vm, owner=procedure.target))
     if procedure.files is not None:
         growth.follow_luns(world, before, world.cluster.vms[vm.id])
-    name = world.cluster.nodes[procedure.target].name
-    register.enter(world, procedure.task, Phase.ARP, f"{vm.name} is running on {name}")
-    text = f"{title(world, procedure)}: {vm.name} is running on {name}"
+    text = f"{title(world, procedure)}: {message}"
     world.tell("resumed", text, vm=vm.id, node=procedure.target, task=procedure.task)
     keep_until(world, replace(procedure, step=LiveStep.ARP), blackout_of(procedure).arp_seconds)
 
@@ -623,6 +614,17 @@ def succeed(world: World, procedure: LiveMigration) -> None:
     network = world.cluster.networks[procedure.network].name
     text = f"{title(world, procedure)} over {network} succeeded in {took}: {passes}, blackout {dark}"
     register.end_task(world, procedure.task, TaskState.SUCCEEDED, text, result)
+
+
+_WHEN_DUE = {
+    LiveStep.SETUP: _join,
+    LiveStep.JOINING: _copy,
+    LiveStep.STUNNED: _end_stun,
+    LiveStep.SENDING: _hand_over,
+    LiveStep.HANDOVER: _resume_on_target,
+    LiveStep.ARP: succeed,
+}
+"""What follows when the timer of a step expires. The other steps have none."""
 
 
 def fail(
