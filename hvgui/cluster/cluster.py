@@ -105,6 +105,7 @@ class Cluster:
         "_vcpus_on",
         "_vms_on",
         "_waiting_for_memory",
+        "connections",
         "memory_changes",
         "remembered",
     )
@@ -161,6 +162,8 @@ class Cluster:
         self._waiting_for_memory: dict[TaskId, None] = {}
         self.remembered: dict[Hashable, Any] = {}
         """The results of functions that are marked with `remembered`."""
+        self.connections: dict[NodeId, frozenset[tuple[NetworkId, int]]] = {}
+        """What `connectivity` has found out about the links of each node. Nodes change far more often than these."""
         self.memory_changes = 0
         """Increases whenever `free_bytes` may have changed."""
         self._changed: dict[tuple[type, object], Record] = {}
@@ -237,6 +240,8 @@ class Cluster:
                 self.memory_changes += 1
             if isinstance(record, (Node, Network, Link, San)):
                 self.remembered = {}
+            if isinstance(record, (Network, Link)):
+                self.connections = {}
             getattr(self, _TABLES[kind])[key] = record
         self._changed[(kind, key)] = record
 
@@ -259,7 +264,7 @@ class Cluster:
     def remove_node(self, node: NodeId) -> None:
         """Remove a server without VMs, with its links and paths. Its ID isn't reused."""
         del self.nodes[node]
-        self.remembered = {}
+        self.remembered, self.connections = {}, {}
         self.memory_changes += 1
         self._changed.pop((Node, node), None)
         for link in [key for key in self.links if key[0] == node]:
@@ -530,7 +535,7 @@ def remembered(calculate: Callable[[Cluster, *_Arguments], _Result]) -> Callable
 
     @wraps(calculate)
     def look_up(cluster: Cluster, *arguments: *_Arguments) -> _Result:
-        known, key = cluster.remembered, (calculate, arguments)
+        known, key = cluster.remembered, (calculate, arguments) if arguments else calculate
         try:
             result: _Result = known[key]
         except KeyError:

@@ -259,8 +259,8 @@ def _is_one_of_many(entry: AgendaEntry, following: AgendaEntry) -> bool:
 def _finish_entry(world: World, sink: Sink, should_stop: Callable[[], bool] | None = None) -> bool:
     """Work out the consequences of this moment: communication between nodes, access to storage, waiting tasks, failed
     VMs. Returns False if it was stopped before."""
-    world.finishing = True
     while _is_unsettled(world):
+        world.finishing = True
         anywhere = bool(world.regroup or world.storage_changed or world.unplaced)
         if world.regroup:
             world.regroup = False

@@ -23,7 +23,7 @@ _Reach = frozenset[tuple[NetworkId, int]]
 def is_alive(cluster: Cluster, node: NodeId) -> bool:
     """Return whether a node is up and sends heartbeats. An unresponsive Cluster service still sends them."""
     record = cluster.nodes[node]
-    return record.is_member and record.state in (NodeState.UP, NodeState.PAUSED)
+    return record.is_member and record.is_up
 
 
 @remembered
@@ -135,6 +135,8 @@ def sides(cluster: Cluster, nodes: Iterable[NodeId]) -> tuple[Side, ...]:
 
 def _fully_joined(classes: dict[_Reach, list[NodeId]]) -> set[_Reach]:
     """Return the largest group that is left after removing nodes that can't communicate with all others."""
+    if len(classes) == 1:
+        return set(classes)
     left = _largest_component(classes)
     while True:
         heard = {
@@ -165,18 +167,19 @@ def _largest_component(classes: dict[_Reach, list[NodeId]]) -> set[_Reach]:
     return best
 
 
-@remembered
 def _reach(cluster: Cluster, node: NodeId) -> _Reach:
     """Return the cluster networks that a node is connected to, each with its side of a partition."""
     if cluster.nodes[node].blocks_cluster_traffic:
         return frozenset()
+    if (known := cluster.connections.get(node)) is not None:
+        return known
     found = []
     for network in cluster.networks.values():
         if network.role is not NetworkRole.NONE and network.heartbeat_loss < 1.0:
             link = cluster.links.get((node, network.id))
             if _carries(link) and link is not None and link.heartbeat_loss < 1.0:
                 found.append((network.id, network.group_of(node) if network.partition else -1))
-    return frozenset(found)
+    return cluster.connections.setdefault(node, frozenset(found))
 
 
 def _carries(link: Link | None) -> bool:

@@ -15,7 +15,7 @@ from hvgui.cluster.records.events import Level
 from hvgui.cluster.records.vm_settings import MoveType
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.quorum import storage_site
-from hvgui.cluster.rules.switches import lost_networks
+from hvgui.cluster.rules.switches import is_any_link_down, lost_networks
 from hvgui.cluster.rules.versions import protects_networks
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.engine.cluster_service.failover import (
@@ -50,6 +50,8 @@ def tick(world: World) -> None:
     if world.guests.tick % LOOKS_EVERY_SECONDS or not protects_networks(cluster.profile):
         return
     fresh, world.unplugged = world.unplugged, {}
+    if not is_any_link_down(cluster):
+        return
     for node in sorted({link.node for link in cluster.links.values() if not link.up}):
         vms = [vm for one in cluster.vms_on(node) if _is_cut_off(world, vm := cluster.vms[one])]
         able = [vm for vm in vms if _targets(world, vm)]
@@ -65,7 +67,7 @@ def next_due(world: World, latest: int) -> int:
     minute = world.next_multiple(LOOKS_EVERY_SECONDS)
     if minute >= latest or not protects_networks(world.cluster.profile):
         return latest
-    return minute if world.unplugged or not all(link.up for link in world.cluster.links.values()) else latest
+    return minute if world.unplugged or is_any_link_down(world.cluster) else latest
 
 
 def _tell_lost(world: World, node: NodeId, vms: list[VirtualMachine], staying: list[VmId]) -> None:

@@ -77,18 +77,18 @@ def go_on(world: World, freed: Container[NodeId], *, anywhere: bool) -> None:
 
     `freed`: nodes on which capacity has just become free. `anywhere`: other changes have happened too.
     """
-    cluster, all_are_full = world.cluster, _are_all_full(world)
+    cluster, all_are_full = world.cluster, None
     for node in sorted(world.drains):
         drain = world.drains[node]
-        is_held_up = _uses_network(cluster, drain) and (all_are_full or _is_full(cluster, node))
-        if is_held_up and not anywhere and node not in freed:
-            # Nothing has changed for this drain. When half of a cluster is being drained, that is true for almost all
-            # of them.
-            continue
+        if not anywhere and node not in freed and _uses_network(cluster, drain):
+            all_are_full = _are_all_full(world) if all_are_full is None else all_are_full
+            if all_are_full or _is_full(cluster, node):
+                # Nothing has changed for this drain. When half of a cluster is being drained, that is true for almost
+                # all of them.
+                continue
         _start_elsewhere(world, node)
         failover.move_resting(world, node)
-        waits = _send(world, node, drain)
-        all_are_full = _are_all_full(world)
+        waits, all_are_full = _send(world, node, drain), None
         _release_volumes(world, node)
         if any(cluster.vms[task.vm].highly_available for task in cluster.tasks_on(node)):
             continue
@@ -151,7 +151,10 @@ def _send(world: World, node: NodeId, drain: Drain) -> bool:
 def _are_all_full(world: World) -> bool:
     """Return whether there are nodes that accept VMs, and none of them can run another live migration."""
     takers = _takers(world)
-    return bool(takers) and all(_is_full(world.cluster, node) for node in takers)
+    for node in takers:
+        if free_places(world.cluster, node) > 0:
+            return False
+    return bool(takers)
 
 
 def _room(world: World) -> float:

@@ -45,8 +45,12 @@ class NMinus1Capacity:
         self._bound: Mask = bound[of.vm_class] if len(of.vm_class) else np.zeros(0, dtype=np.bool_)
         self._looks_at_bound = of.nodes <= _LOOKED_AT_ALWAYS and bool(self._bound.any())
         self._free: Column = placement.free.copy()
-        self._largest: Column = np.array([self._largest_on(node) for node in range(of.nodes)], dtype=np.float64)
-        self._room: Column = np.array([self._room_for(self._largest[node], node) for node in range(of.nodes)])
+        self._largest: Column = np.zeros(of.nodes)
+        np.maximum.at(self._largest, placement.owner, of.memory_bytes)
+        # This is `_room_for` for all nodes at once.
+        sizes = np.where(self._largest > 0.0, self._largest, 1.0)[:, np.newaxis]
+        pieces = np.floor(np.maximum(self._free, 0.0) / sizes) * self._serves
+        self._room: Column = np.where(self._largest > 0.0, pieces.sum(axis=1) - pieces.diagonal(), np.inf)
 
     def keeps(self, step: BalancingMove) -> bool:
         """Return whether every node that is covered stays covered after the move."""

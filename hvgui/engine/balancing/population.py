@@ -175,7 +175,7 @@ def population(
         vm_class=np.array(classes, dtype=np.int64),
         allowed=reach.allowed(),
         goes=reach.goes(),
-        network=np.array([reach.network_of(vm) for vm in movable], dtype=np.int64),
+        network=reach.networks_of(movable),
         rate=reach.rates(),
         apart=apart,
         apart_from_fixed=apart_from_fixed,
@@ -404,11 +404,11 @@ class Reach:
 
     def _switches(self, vm: VirtualMachine) -> tuple[tuple[str, NetworkId | None], ...]:
         """Return the virtual switches that the VM uses, if not all nodes have them."""
-        found: dict[tuple[str, NetworkId | None], None] = {}
+        found: tuple[tuple[str, NetworkId | None], ...] = ()
         for one in vm.adapters:
-            if self._switches_differ or one.switch:
-                found[one.switch or "", one.network] = None
-        return tuple(found)
+            if (self._switches_differ or one.switch) and (plug := (one.switch or "", one.network)) not in found:
+                found += (plug,)
+        return found
 
     def _wanted(self, vm: VirtualMachine) -> tuple[NodeId, ...] | None:
         """Return the nodes to which load balancing may move the VM. None: any. A VM with failback only moves to a
@@ -426,14 +426,13 @@ class Reach:
     def _among(self, owners: tuple[NodeId, ...]) -> Mask:
         return np.array([node.id in owners for node in self._nodes], dtype=np.bool_)
 
-    def network_of(self, vm: VirtualMachine) -> int:
-        """Return the index of the VM's migration network order."""
-        order = vm.migration_networks
-        number = self._networks.get(order)
-        if number is None:
-            number = self._networks[order] = len(self._rates)
-            self._rates.append(self._rate(vm))
-        return number
+    def networks_of(self, vms: list[VirtualMachine]) -> Rows:
+        """Return the index of each VM's migration network order."""
+        for order, vm in {vm.migration_networks: vm for vm in vms}.items():
+            if order not in self._networks:
+                self._networks[order] = len(self._rates)
+                self._rates.append(self._rate(vm))
+        return np.array([self._networks[vm.migration_networks] for vm in vms], dtype=np.int64)
 
     def owns_lun(self, vm: VirtualMachine) -> bool:
         """Return whether a LUN has to move with the VM."""

@@ -58,7 +58,8 @@ class Sharing:
         self.members: dict[int, dict[int, int]] = {}
         """Flows of each link that has any, each with its other link."""
         self.links_of: dict[int, FlowLinks] = {}
-        self.caps: dict[int, float] = {}
+        self.caps: list[float] = []
+        """By open flow. Flows have low numbers, and the innermost loops read a list quicker."""
         self.rates: dict[int, float] = {}
         self.is_settled = True
         """Whether all speeds are up to date."""
@@ -110,6 +111,8 @@ class Sharing:
 
     def open(self, flow: int, links: FlowLinks, cap: float = inf) -> None:
         """Start a flow. Its speed is 0 until `settle` is called."""
+        if flow >= len(self.caps):
+            self.caps += [inf] * (flow + 1 - len(self.caps))
         self.links_of[flow], self.caps[flow], self.rates[flow] = links, cap, 0.0
         others = links[::-1] if len(links) > 1 else (len(self.capacities),)
         for number, link in enumerate(links):
@@ -126,7 +129,7 @@ class Sharing:
             if not flows:
                 del self.members[link]
             self._changed[link] = None
-        del self.caps[flow], self.rates[flow]
+        del self.rates[flow]
         self._moved.pop(flow, None)
         self.is_settled = False
 
@@ -178,13 +181,13 @@ class Sharing:
             queued.discard(link)
             flows = members.get(link, _NOBODY)
             new = self._poured(link, flows)
-            if new == old or (old < inf and abs(new - old) <= SAME * old):
+            least, most = (old, new) if old < new else (new, old)
+            if new == old or (old < inf and most - least <= SAME * old):
                 continue
             patience -= 1
             if patience < 0:
                 return False
             levels[link] = new
-            least = old if old < new else new
             for flow, other in flows.items():
                 # Flows with a lower limit elsewhere never reach this link's level, before or after the change.
                 if (level := levels[other]) <= least or (cap := caps[flow]) <= least:
@@ -225,7 +228,7 @@ class Sharing:
         nowhere = len(self.capacities)
         pairs = [(*links, nowhere)[:2] for links in self.links_of.values()]
         ends = np.array(pairs, dtype=np.int64).reshape(-1, 2)
-        caps = np.fromiter(self.caps.values(), dtype=np.float64, count=len(flows))
+        caps = np.array([self.caps[flow] for flow in flows], dtype=np.float64)
         capacities = np.array([*self.capacities, inf])
         levels = progressive_filling(capacities, ends, caps)
         self.levels, self._spare = levels.tolist(), {}

@@ -212,6 +212,11 @@ def share_processors(
     return given
 
 
+def have_room(wanted: NDArray[np.float64], owner: NDArray[np.int64], capacities: NDArray[np.float64]) -> bool:
+    """Return whether all nodes can give their VMs this many processors."""
+    return True not in (np.bincount(owner, wanted, len(capacities)) > capacities).tolist()
+
+
 def share_one_second(
     wanted: NDArray[np.float64], owner: NDArray[np.int64], capacities: NDArray[np.float64], claims: Claims | None
 ) -> NDArray[np.float64]:

@@ -60,6 +60,12 @@ class StorageLayout(msgspec.Struct, frozen=True, eq=False):
     """Whether every node has DIRECT access to the LUN of every entry."""
 
 
+class Postponed:
+    """Stands for a layout that hasn't been built, and is known to have no redirected access."""
+
+    is_redirected = False
+
+
 class Wanted(msgspec.Struct, frozen=True, eq=False):
     """The guests' disk demand at one moment."""
 

@@ -129,8 +129,6 @@ class Flows:
 
     def settle(self, now_ns: int) -> dict[int, float]:
         """Recalculate the rates if anything has changed, and return the flows whose rate changed."""
-        if self.sharing.is_settled:
-            return {}
         changed = self.sharing.settle()
         if changed:
             self._move(changed, now_ns)
@@ -138,7 +136,8 @@ class Flows:
 
     def _move(self, rates: dict[int, float], now_ns: int) -> None:
         """Account for what these flows have sent at their old rates, and apply the new rates."""
-        remaining, rate, since_ns, end_ns = self.remaining, self.rate, self.since_ns, self.end_ns
+        remaining, rate, since_ns = self.remaining, self.rate, self.since_ns
+        end_ns = self.end_ns.data  # Writing through numpy takes twice as long.
         for row, new_rate in rates.items():
             left, from_ns = remaining[row], since_ns[row]
             if from_ns < now_ns:

@@ -25,6 +25,7 @@ from hvgui.engine.physics.guest_load import (
     Claims,
     Curves,
     Use,
+    have_room,
     processor_capacity,
     processor_overhead,
     share_one_second,
@@ -33,11 +34,9 @@ from hvgui.engine.physics.guest_load import (
 Column = NDArray[np.float64]
 _VALUES_AHEAD, _SECONDS_AHEAD = 2**18, 1024
 """The largest block of demands: enough to hide numpy's overhead, but small enough for a short slice."""
-_BRIEF_VALUES, _BRIEF_SECONDS = 16_000, 16
-"""Tasks ask for demands only while they last, so blocks stop growing at the larger of these sizes.
-
-The system also takes longer to provide the memory of larger ones.
-"""
+_BRIEF_VALUES, _BRIEF_SECONDS = 24_000, 16
+"""Tasks ask for demands only while they last, so blocks stop growing at the larger of these sizes."""
+_SECONDS_FOR_TASK = 64
 _LONGER = 4
 """A block that was used up is followed by one that is this many times as long."""
 _FIRST_SECONDS = 16
@@ -61,6 +60,8 @@ class _Block(NamedTuple):
 
     ticks: range
     values: Column
+    highest: Column | None
+    """By VM, for the processors while work is counted."""
 
 
 class _Terms(NamedTuple):
@@ -91,6 +92,7 @@ class Guests:
         "_blocks",
         "_burden",
         "_capacities",
+        "_counts_work",
         "_curves",
         "_delivered",
         "_emulated",
@@ -100,6 +102,7 @@ class Guests:
         "_owner",
         "_pace",
         "_reserve",
+        "_roomy",
         "_terms",
         "_translation",
         "_unshared",
@@ -123,6 +126,9 @@ class Guests:
         self._unshared: tuple[Curves, int] | None = None
         """The curves and the seed of the present second, until its shares have been calculated."""
         self._terms: _Terms | None = None
+        self._roomy: tuple[_Block, bool] | None = None
+        """Whether all guests get their demand throughout a block, with the present terms."""
+        self._counts_work = False
         self._unusual: _Unusual | None = None
         self._owner = np.zeros(rows, dtype=np.int64)
         self._active = np.zeros(rows)
@@ -147,6 +153,7 @@ class Guests:
         copy = Guests.__new__(Guests)
         copy.tick, copy._delivered, copy._pace, copy.work = self.tick, self._delivered, self._pace, self.work
         copy._unshared, copy._terms, copy._unusual = self._unshared, self._terms, self._unusual
+        copy._roomy, copy._counts_work = self._roomy, self._counts_work
         copy._owner, copy._active, copy._vcpus = self._owner.copy(), self._active.copy(), self._vcpus.copy()
         copy._assigned, copy._weight, copy._limit = self._assigned.copy(), self._weight.copy(), self._limit.copy()
         copy._reserve, copy._emulated = self._reserve.copy(), self._emulated.copy()
@@ -161,6 +168,7 @@ class Guests:
     def restore(self, delivered: Column, pace: Column, work: Column) -> None:
         """Set the values of the present second."""
         self._delivered, self._pace, self.work, self._unshared = delivered, pace, work, None
+        self._counts_work = True
 
     # External changes
 
@@ -321,12 +329,13 @@ class Guests:
 
         With `counts_work`, it must be the next second; otherwise work restarts at 0.
         """
-        if not counts_work:
-            self.work = np.zeros(len(self._owner))
-        else:
+        if counts_work:
             self._share()
             self.work = self.work + self._pace
-        self.tick, self._unshared = tick, (self._curves_for(Use.CPU, cluster), seed)
+        elif self._counts_work:
+            self.work = np.zeros(len(self._owner))
+        self.tick, self._counts_work = tick, counts_work
+        self._unshared = self._unshared or (self._curves_for(Use.CPU, cluster), seed)
 
     @property
     def delivered(self) -> Column:
@@ -352,10 +361,16 @@ class Guests:
         if self._unshared is None:
             return
         (curves, seed), self._unshared = self._unshared, None
-        running_vcpus, left, claims, unusual = self._terms = self._terms or self._read_terms(curves)
-        wants = self._at(self.tick, curves, seed)
+        if self._terms is None:
+            self._terms, self._roomy = self._read_terms(curves), None
+        running_vcpus, left, claims, unusual = self._terms
+        block = self._block(self.tick, curves, seed, for_task=self._counts_work)
+        if self._roomy is None or self._roomy[0] is not block:
+            is_roomy = block.highest is not None and have_room(block.highest * running_vcpus, self._owner, left)
+            self._roomy = (block, is_roomy)
+        wants = block.values[block.ticks.index(self.tick)]
         wants = (np.minimum(wants, self._limit) if unusual.limits else wants) * running_vcpus
-        self._delivered = given = share_one_second(wants, self._owner, left, claims)
+        self._delivered = given = wants if self._roomy[1] else share_one_second(wants, self._owner, left, claims)
         usual = unusual.usual
         self._pace = (
             np.divide(given, usual, out=self._active.copy(), where=usual > 0.0) if unusual.no_load else given / usual
@@ -385,7 +400,10 @@ class Guests:
 
     def wanted_now(self, use: Use, cluster: Cluster, seed: int) -> Column:
         """Return the demand of all VMs in the current second. Don't change the result."""
-        return self._at(max(0, self.tick), self._curves_for(use, cluster), seed)
+        tick = max(0, self.tick)
+        block = self._block(tick, self._curves_for(use, cluster), seed)
+        row: Column = block.values[block.ticks.index(tick)]
+        return row
 
     def wanted_at(self, use: Use, ticks: list[int], cluster: Cluster, seed: int) -> Column:
         """Return the demand of all VMs at the given seconds, which may be past, with one row per second and one
@@ -403,10 +421,7 @@ class Guests:
 
     def memory_wanted_from(self, tick: int, vms: NDArray[np.int64], cluster: Cluster, seed: int) -> Column:
         """Return the memory demand of the given VMs from this second on. Don't change the result."""
-        curves = self.memory_curves(vms, cluster)
-        block = self._blocks.get(curves)
-        if block is None or tick not in block.ticks:
-            block = self._next_block(tick, curves, seed, each_second=True)
+        block = self._block(tick, self.memory_curves(vms, cluster), seed, each_second=True)
         return block.values[block.ticks.index(tick) :]
 
     def memory_curves(self, vms: NDArray[np.int64], cluster: Cluster) -> Curves:
@@ -418,18 +433,17 @@ class Guests:
             curves = self._of_some = Curves(Use.MEMORY, [load.memory for load in loads], vms=vms)
         return curves
 
-    def _at(self, tick: int, curves: Curves, seed: int) -> Column:
-        """Return the demands of a second."""
+    def _block(
+        self, tick: int, curves: Curves, seed: int, *, each_second: bool = False, for_task: bool = False
+    ) -> _Block:
+        """Return the block that has this second. A new one continues the intervals of the last ones."""
         block = self._blocks.get(curves)
-        if block is None or tick not in block.ticks:
-            block = self._next_block(tick, curves, seed)
-        row: Column = block.values[block.ticks.index(tick)]
-        return row
-
-    def _next_block(self, tick: int, curves: Curves, seed: int, *, each_second: bool = False) -> _Block:
-        """Calculate a block that begins with this second. It continues the intervals of the last ones."""
-        block, every, count = self._blocks.get(curves), 1, _FIRST_SECONDS if each_second else 1
-        if block is not None and tick > block.ticks[-1]:
+        if block is not None and tick in block.ticks:
+            return block
+        every, count = 1, _FIRST_SECONDS if each_second else 1
+        if for_task:
+            count = _SECONDS_FOR_TASK
+        elif block is not None and tick > block.ticks[-1]:
             apart = tick - block.ticks[-1]
             every = 1 if each_second else apart
             count = _LONGER * len(block.ticks) if apart == block.ticks.step else count
@@ -437,7 +451,9 @@ class Guests:
         vms = max(1, len(self._owner))
         count = count if each_second else min(count, max(_BRIEF_SECONDS, _BRIEF_VALUES // vms))
         ticks = range(tick, tick + min(count, longest_block(vms)) * every, every)
-        block = self._blocks[curves] = _Block(ticks, _values(curves, seed, ticks))
+        values = _values(curves, seed, ticks)
+        highest = values.max(axis=0) if for_task and curves.use is Use.CPU else None
+        block = self._blocks[curves] = _Block(ticks, values, highest)
         return block
 
     def _curves_for(self, use: Use, cluster: Cluster) -> Curves:

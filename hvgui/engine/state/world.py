@@ -13,7 +13,7 @@ from hvgui.cluster.records.events import Event, Level
 from hvgui.cluster.records.tasks import EndedTask, Task
 from hvgui.cluster.values.ids import LunId, NodeId, SanId, TaskId, VmId, VolumeId
 from hvgui.cluster.values.units import NANOSECONDS
-from hvgui.engine.physics.storage import StorageLayout
+from hvgui.engine.physics.storage import Postponed, StorageLayout
 from hvgui.engine.state.agenda import Agenda
 from hvgui.engine.state.columns import LoadColumns, MemoryColumns
 from hvgui.engine.state.flows import Flows, LinkRows
@@ -135,7 +135,7 @@ class World(PlainState, kw_only=True, eq=False):
     """Starts that are waiting for other VMs to release memory; see `dynamic_memory`."""
     redirected: dict[RedirectionKey, int] = {}
     """The flow of what each node reads and writes through a volume's coordinator."""
-    layout: StorageLayout | None = None
+    layout: StorageLayout | Postponed | None = None
     """Where each guest's disk traffic goes. None: it has to be rebuilt from the records."""
     last_layout: StorageLayout | None = None
     """The layout that was built last. Its parts are used again if they still apply."""

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections import defaultdict
 from itertools import compress
+from math import inf
 from typing import TYPE_CHECKING
 
 import numpy as np
@@ -90,23 +91,25 @@ def _grow_quietly(world: World, bytes_per_second: storage.Column) -> bool:
     cluster = world.cluster
     if cluster.has_snapshots and any(map(_rewrites, _running(world))):
         return False
-    rows = np.flatnonzero(bytes_per_second.any(axis=0) * world.guests.assignment()[1]).tolist()
-    writers = [(vm, disks) for row in rows if (disks := _growing(vm := cluster.vms[VmId(row)]))]
-    written = bytes_per_second[:, [vm.id for vm, _ in writers]] * float(BOOKED_EVERY_SECONDS)
-    each = (written / np.array([len(disks) for _, disks in writers])).astype(np.int64).sum(axis=0).tolist()
-    grown, by_home = [], defaultdict[Home, int](int)
-    for (vm, growing), each_bytes in compress(zip(writers, each, strict=True), each):
-        larger = []
-        for disk in growing:
-            file_bytes = disk.file_bytes + each_bytes
-            if disk.shared or file_bytes >= disk.size_bytes:
-                return False
-            larger.append(replace(disk, file_bytes=file_bytes))
-            by_home[disk.volume, disk.lun if disk.volume is None else None] += each_bytes
-        if len(larger) < len(vm.disks):
-            new = dict(zip(map(id, growing), larger, strict=True))
-            larger = [new.get(id(disk), disk) for disk in vm.disks]
-        grown.append(replace(vm, disks=tuple(larger)))
+    (rows,) = (np.maximum.reduce(bytes_per_second) * world.guests.assignment()[1]).nonzero()
+    writers = list(map(cluster.vms.__getitem__, rows.tolist()))
+    files_of = list(map(_growing, writers))
+    written = bytes_per_second.take(rows, axis=1) * float(BOOKED_EVERY_SECONDS)
+    each = np.add.reduce((written / [len(disks) or inf for disks in files_of]).astype(np.int64)).tolist()
+    grown = []
+    by_home: dict[Home, int] = defaultdict(int)
+    for vm, growing, each_bytes in compress(zip(writers, files_of, each, strict=True), each):
+        disks = []
+        for disk in vm.disks:
+            if growing and disk is growing[0]:
+                del growing[0]
+                if disk.shared or disk.file_bytes + each_bytes >= disk.size_bytes:
+                    return False
+                by_home[disk.volume, disk.lun if disk.volume is None else None] += each_bytes
+                disks.append(replace(disk, file_bytes=disk.file_bytes + each_bytes))
+            else:
+                disks.append(disk)
+        grown.append(replace(vm, disks=tuple(disks)))
     if any(more_bytes >= leeway_bytes(world, home) for home, more_bytes in by_home.items()):
         return False
     volumes = [(cluster.volumes[volume], more) for (volume, _), more in by_home.items() if volume is not None]

@@ -23,6 +23,7 @@ from hvgui.cluster.records.vm_settings import Load
 from hvgui.cluster.results.metrics import DiskActivity, disks_in_use
 from hvgui.cluster.rules.storage_access import (
     Access,
+    is_open_to_all,
     is_working,
     lun_access,
     path_bytes_per_second,
@@ -34,7 +35,7 @@ from hvgui.cluster.rules.storage_access import (
 from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, SanId, VmId, VolumeId
 from hvgui.engine.physics import storage
 from hvgui.engine.physics.guest_load import Use
-from hvgui.engine.physics.storage import DIRECT, NO_WAY, REDIRECTED, Column, Served, StorageLayout, Wanted
+from hvgui.engine.physics.storage import DIRECT, NO_WAY, REDIRECTED, Column, Postponed, Served, StorageLayout, Wanted
 from hvgui.engine.state.flows import redirection_owner
 from hvgui.engine.storage import growth as storage_growth
 
@@ -55,19 +56,27 @@ _WAYS = {Access.DIRECT: DIRECT, Access.REDIRECTED: REDIRECTED, Access.WAITING: N
 
 def tick(world: World) -> None:
     """Update the disk access for a new second."""
-    if world.flows.sharing.members:
-        share(world)
+    if members := world.flows.sharing.members:
+        if world.rows.has_san(members):
+            share(world)
         share_networks(world)
-    layout = layout_of(world)
-    if layout.is_redirected or world.redirected:
-        _follow_redirection(world, layout)
+    if world.redirected or _is_redirected(world):
+        _follow_redirection(world, layout_of(world))
     storage_growth.tick(world)
 
 
 def next_due(world: World, latest: int) -> int:
     """Return the next second, up to `latest`, in which the guests' disk access changes the speed of a transfer."""
-    meets = world.redirected or layout_of(world).is_redirected or _busy_sans(world) or _shares_network(world)
+    meets = world.redirected or _is_redirected(world) or _busy_sans(world) or _shares_network(world)
     return world.guests.tick + 1 if meets else latest
+
+
+def _is_redirected(world: World) -> bool:
+    """Return whether any node has redirected access. If that's impossible, the layout waits until it's needed."""
+    if world.layout is None:
+        is_sound = all(is_open_to_all(world.cluster, volume) for volume in world.cluster.volumes.values())
+        world.layout = Postponed() if is_sound else layout_of(world)
+    return world.layout.is_redirected
 
 
 def _used_rows(world: World, *, with_repairs: bool) -> Collection[int]:
@@ -102,7 +111,8 @@ def _shared_networks(cluster: Cluster, has_pool: bool) -> set[NetworkId]:
 def share(world: World, *, with_repairs: bool = False) -> None:
     """Share the storage between guests and other transfers."""
     members, rows = world.flows.sharing.members, world.rows
-    if not rows.has_san(members) or not (busy := _busy_sans(world, with_repairs=with_repairs)):
+    busy = _busy_sans(world, with_repairs=with_repairs)
+    if not busy:
         return
     layout = layout_of(world)
     want = wanted_now(world, layout)
@@ -399,7 +409,7 @@ class _Volumes:
 
 def layout_of(world: World) -> StorageLayout:
     """Return the present layout."""
-    if world.layout is None:
+    if not isinstance(world.layout, StorageLayout):
         world.layout = world.last_layout = _read(world.cluster, len(world.guests.work), world.last_layout)
     return world.layout
 

@@ -294,7 +294,9 @@ def candidates(cluster: Cluster, group: Sequence[VirtualMachine]) -> tuple[NodeI
 
 def in_order_of_preference(cluster: Cluster, vm: VirtualMachine, nodes: Collection[NodeId]) -> list[NodeId]:
     """Return some nodes in the order in which they are tried for a VM."""
-    return list(filter(set(nodes).__contains__, _in_order(cluster, vm, nodes, cluster.crowd_on)))
+    if vm.preferred_owners or vm.owner in nodes:
+        return list(filter(set(nodes).__contains__, _in_order(cluster, vm, nodes, cluster.crowd_on)))
+    return _by_site_and_crowd(cluster, vm, set(nodes), cluster.crowd_on)
 
 
 def _in_order(
@@ -303,12 +305,18 @@ def _in_order(
     """Return the nodes one by one, so that those after the first suitable one needn't be examined."""
     yield vm.owner
     yield from dict.fromkeys(node for node in vm.preferred_owners if node in cluster.nodes and node != vm.owner)
-    rest = sorted(set(others).difference((vm.owner,), vm.preferred_owners))
+    yield from _by_site_and_crowd(cluster, vm, set(others).difference((vm.owner,), vm.preferred_owners), crowd_of)
+
+
+def _by_site_and_crowd(
+    cluster: Cluster, vm: VirtualMachine, nodes: set[NodeId], crowd_of: Callable[[NodeId], int]
+) -> list[NodeId]:
+    rest = sorted(nodes)
     rest.sort(key=crowd_of)
     sites = _sites_for(cluster, vm)
     if sites:
         rest.sort(key=lambda node: sites.get(cluster.nodes[node].site, len(sites)))
-    yield from rest
+    return rest
 
 
 def _sites_for(cluster: Cluster, vm: VirtualMachine) -> dict[str, int]:
@@ -322,6 +330,8 @@ def _sites_for(cluster: Cluster, vm: VirtualMachine) -> dict[str, int]:
         cluster.quorum.preferred_site,
         cluster.nodes[vm.owner].site,
     )
+    if not any(wanted):
+        return {}
     return {site: place for place, site in enumerate(dict.fromkeys(filter(None, wanted)))}
 
 

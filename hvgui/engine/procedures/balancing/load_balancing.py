@@ -90,7 +90,7 @@ def tick(world: World) -> None:
     watch = world.cluster.load_watch
     if world.cluster.tips.all:
         _forget_what_has_ended(world)
-    if world.guests.tick % watch.sample_seconds or watch.mode is WatchMode.OFF:
+    if watch.mode is WatchMode.OFF or world.guests.tick % watch.sample_seconds:
         return
     shares, wants = next_sample(world)
     _record(world, shares[np.newaxis], wants[np.newaxis])
@@ -102,8 +102,7 @@ def next_due(world: World, latest: int) -> int:
     cluster, watch = world.cluster, world.cluster.load_watch
     if any(tip.state is TipState.UNDER_WAY or _why_over(world, tip) for tip in cluster.tips.all):
         return world.guests.tick + 1
-    first = world.next_multiple(watch.sample_seconds)
-    if watch.mode is WatchMode.OFF or first >= latest:
+    if watch.mode is WatchMode.OFF or (first := world.next_multiple(watch.sample_seconds)) >= latest:
         return latest
     columns = world.watch
     if cluster.tips.all or columns.held.any() or cluster.vm_rows > _FEW or len(columns.filled) != _size(world):
@@ -464,7 +463,8 @@ def _balance(world: World, settings: AutoBalancer) -> None:
     if len(nodes) < 2:
         return
     loads = _pressure(world)
-    shares = _shares(world, loads, nodes)
+    scale = scales(world.cluster, nodes)[list(MEASURES_WATCHED)][: len(_WATCHED)]
+    shares = _loads_of_nodes(world, loads, nodes) * scale
     if settings.level is BalancerLevel.HIGH:
         limits = shares.mean(axis=1) + ABOVE_AVERAGE
     else:
@@ -472,7 +472,7 @@ def _balance(world: World, settings: AutoBalancer) -> None:
     excess = (shares - limits[:, np.newaxis]).max(axis=0)
     if (excess <= 0.0).all():
         return  # the common case, which avoids examining every VM
-    if not _can_help(world, loads, nodes, shares, limits):
+    if not _can_help(world, loads, nodes, limits[:, np.newaxis] - shares, scale):
         return
     of = population(world.cluster, loads)
     row_of = {node.id: row for row, node in enumerate(nodes)}
@@ -497,18 +497,16 @@ def _balance(world: World, settings: AutoBalancer) -> None:
             share = found.source_after
 
 
-def _can_help(world: World, loads: Loads, nodes: list[Node], shares: Column, limits: Column) -> bool:
+def _can_help(world: World, loads: Loads, nodes: list[Node], room: Column, scale: Column) -> bool:
     """Return whether any VM of an overloaded node fits on another node within the limits.
 
     In a full cluster none does, and this check finds that quickly without evaluating the other conditions for a move.
     """
     owner, active, _, _ = world.guests.assignment()
-    room = limits[:, np.newaxis] - shares
     is_full = (room < 0.0).any(axis=0)
     overloaded = [int(nodes[row].id) for row in np.flatnonzero(is_full).tolist()]
     vms = np.flatnonzero(np.isin(owner, overloaded) & (active > 0.0))
     wants = np.array([loads.processors[vms], loads.memory_bytes[vms]])
-    scale = scales(world.cluster, nodes)[list(MEASURES_WATCHED)][: len(_WATCHED)]
     return any(
         bool((wants * scale[:, [row]] <= room[:, [row]] + _ROUNDING).all(axis=0).any())
         for row in np.flatnonzero(~is_full).tolist()
@@ -538,13 +536,12 @@ def _pressure(world: World) -> Loads:
     return Loads(np.minimum(wanted, 1.0).mean(axis=0) * vcpus * active, assigned.copy(), nothing, nothing)
 
 
-def _shares(world: World, loads: Loads, nodes: list[Node]) -> Column:
+def _loads_of_nodes(world: World, loads: Loads, nodes: list[Node]) -> Column:
     """Return the loads by resource and node."""
     owner = world.guests.assignment()[0]
-    scale = scales(world.cluster, nodes)[list(MEASURES_WATCHED)][: len(_WATCHED)]
     size = max(world.cluster.nodes) + 1
     sums = [np.bincount(owner, weights=one, minlength=size) for one in (loads.processors, loads.memory_bytes)]
-    found: Column = np.array(sums)[:, [node.id for node in nodes]] * scale
+    found: Column = np.array(sums)[:, [node.id for node in nodes]]
     return found
 
 
