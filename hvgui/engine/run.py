@@ -113,9 +113,7 @@ def advance_to(world: World, until_ns: int, sink: Sink, should_stop: Callable[[]
         end_ns, row = flows.next_end()
         due_ns = heap[0][0] if heap else NEVER
         moment = due_ns if due_ns < end_ns else end_ns
-        if not sharing.is_settled and (
-            moment > world.now_ns or (due_ns < end_ns and heap[0][1] >= Class.SETTLED)
-        ):
+        if not sharing.is_settled and (moment > world.now_ns or (due_ns < end_ns and heap[0][1] >= Class.SETTLED)):
             _settle(world)
             continue
         tick_ns = (world.guests.tick + 1) * NANOSECONDS

@@ -10,7 +10,6 @@ from math import inf
 
 from hvgui.cluster.cluster import Cluster, remembered
 from hvgui.cluster.records.network import Link, NetworkRole
-from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.quorum import Distance
 from hvgui.cluster.values.ids import NetworkId, NodeId
 from hvgui.cluster.values.units import nanoseconds

@@ -104,4 +104,5 @@ def _finalised_one(word: int) -> int:
 def _finalised(words: NDArray[np.uint64]) -> NDArray[np.uint64]:
     for shift, factor in _ROUNDS:
         words = (words ^ (words >> shift)) * factor
-    return words ^ (words >> _LAST_SHIFT)
+    words ^= words >> _LAST_SHIFT
+    return words

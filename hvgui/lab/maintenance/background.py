@@ -234,16 +234,19 @@ class PlanRunner:
         )
         warm = self._forecasts if is_cold and self._forecasts is not None and self._forecasts.are_in_processes else None
 
-        numbers = itertools.count()
+        numbers = itertools.count(1)
 
         def calculate(state: bytes, job: Job) -> RemoteCalculation[object]:
-            if warm is not None and next(numbers) < _JOBS_OF_FIRST_RESULT:
-                return warm.beside(partial(_run_beside, job), state)
-            return pool.calculate(partial(run_job, state, job))
+            if warm is None or (number := next(numbers)) > _JOBS_OF_FIRST_RESULT:
+                return pool.calculate(partial(run_job, state, job))
+            calculation = warm.beside(partial(_run_beside, job), state)
+            if number == _JOBS_OF_FIRST_RESULT:
+                calculation.future.add_done_callback(lambda _: _start_processes(pool, 1))
+            return calculation
 
         planner = planning.planner(world, calculate, self._workers)
-        for _ in range(0 if warm is None else self._workers - 1):
-            pool.submit(_be_warm)
+        # Two processors are left for the night and for the job beside it, which starts a process of its own.
+        _start_processes(pool, 0 if warm is None else self._workers - 2)
         state = planning.state = encoded(world, lambda: planning.is_called_off)
         if state is None:
             raise PlanCanceledError
@@ -255,6 +258,12 @@ class PlanRunner:
 
 def _run_beside(job: Job, state: bytes, on_progress: ProgressCallback) -> object:
     return run_job(state, job, on_progress)
+
+
+def _start_processes(pool: WorkerPool, count: int) -> None:
+    with contextlib.suppress(RuntimeError):  # It has been closed.
+        for _ in range(count):
+            pool.submit(_be_warm)
 
 
 def _be_warm() -> None:

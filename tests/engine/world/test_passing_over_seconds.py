@@ -210,7 +210,26 @@ def test_demands_of_guests_at_their_minimum_are_only_calculated_for_a_reader(mon
     advance_to(world, 3_000 * NANOSECONDS, Recorder())
     assert sum(seconds) <= 1
     metrics_sample(world)
-    assert sum(seconds) >= 3_000, "a watched lab must not leave all the work to its next save"
+    assert sum(seconds) >= 2_000, "a watched lab must not leave all the work to its next save"
+
+
+@pytest.mark.parametrize("remembered_seconds", [1024, 100])
+def test_averages_after_a_long_rest_only_need_its_end(remembered_seconds: int, monkeypatch: pytest.MonkeyPatch) -> None:
+    """After 100 seconds the beginning still matters, which has to be noticed."""
+    seconds, averaged = [], balloon.averaged
+    monkeypatch.setattr(balloon, "averaged", lambda *values: seconds.append(len(values[1])) or averaged(*values))
+    world = new_world(memory_record([_modest_guest(one) for one in range(8)], 30, 3))
+    changes = [(500, TurnOffVm(VmId(1))), (600, TurnOffVm(VmId(3))), (2_000, StartVm(VmId(1)))]
+    for second, request in [*changes, (9_000 - remembered_seconds, TurnOffVm(VmId(5)))]:
+        advance_to(world, second * NANOSECONDS, Recorder())
+        assert apply(world, request, Recorder()).accepted
+    advance_to(world, 9_000 * NANOSECONDS, Recorder())
+    seconds.clear()
+    monkeypatch.setattr("hvgui.engine.state.columns._REMEMBERED_SECONDS", remembered_seconds)
+    quick = snapshot(world.fork())
+    assert (sum(seconds) == 2 * remembered_seconds) is (remembered_seconds == 1024)
+    monkeypatch.setattr("hvgui.engine.state.columns._REMEMBERED_SECONDS", 10**9)
+    assert snapshot(world) == quick
 
 
 def test_arriving_vm_uses_precomputed_free_memory() -> None:

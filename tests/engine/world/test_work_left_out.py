@@ -20,6 +20,7 @@ from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.engine.new_world import new_world
 from hvgui.engine.run import advance_to, apply, is_quiet
 from hvgui.engine.saving.saved_world import snapshot
+from hvgui.engine.state.register import keep_vm
 from hvgui.engine.state.world import Recorder, World
 from hvgui.engine.storage.io import layout_of
 from hvgui.exchange.building.generated import generate_cluster
@@ -68,7 +69,17 @@ def test_restart_of_a_node_does_not_examine_the_vms_of_others() -> None:
 
 def test_restart_of_a_node_only_reads_the_disks_that_have_changed() -> None:
     calls, _ = _maintenance()
-    assert 0 < calls["_shares_by_lun"] <= calls["_ways"] * VMS / 4
+    assert 0 < calls["_shares_by_lun"] <= VMS
+
+
+def test_restart_of_a_node_does_not_rebuild_the_layout_of_sound_storage() -> None:
+    calls, _ = _maintenance()
+    assert 0 < calls["_ways"] <= 2 * NODES
+
+
+def test_processors_of_nodes_with_room_are_not_shared_out_each_second() -> None:
+    calls, _ = _maintenance()
+    assert calls["share_one_second"] + calls["have_room"] <= calls["Guests.reach"] / 2
 
 
 def test_automatic_balancer_does_not_forecast_its_moves() -> None:
@@ -78,7 +89,7 @@ def test_automatic_balancer_does_not_forecast_its_moves() -> None:
 
 def test_maintenance_needs_few_calls() -> None:
     calls, sink = _maintenance()
-    assert calls.total() / len(sink.tasks) <= 1_750, "about 1,450 today"
+    assert calls.total() / len(sink.tasks) <= 1_500, "about 1,250 today"
 
 
 def test_live_migration_needs_few_calls() -> None:
@@ -86,11 +97,11 @@ def test_live_migration_needs_few_calls() -> None:
     roomy = tuple(replace(node, memory_bytes=2 * node.memory_bytes) for node in record.nodes)
     world = new_world(replace(record, nodes=roomy, migration=MigrationSettings(simultaneous=VMS)), 1)
     calls, _ = _counted(world, [LiveMigrate(vm.id, NodeId((vm.owner + 1) % NODES)) for vm in record.vms])
-    assert calls.total() / VMS <= 750, "about 630 today"
+    assert calls.total() / VMS <= 700, "about 580 today"
 
 
 @pytest.mark.parametrize("seed", range(6))
-def test_shortcuts_for_storage_change_no_result(seed: int, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_shortcuts_change_no_result(seed: int, monkeypatch: pytest.MonkeyPatch) -> None:
     def lived() -> list[object]:
         world, sink, states = new_world(chaos_record(seed), seed), Recorder(), list[object]()
         apply(world, StartChaos(30.0, chaos_seed=seed, mended_after_seconds=60.0), sink)
@@ -103,6 +114,9 @@ def test_shortcuts_for_storage_change_no_result(seed: int, monkeypatch: pytest.M
     quick = lived()
     monkeypatch.setattr("hvgui.engine.storage.lost_access._disturbed", lambda _, vms: vms)
     monkeypatch.setattr("hvgui.engine.storage.io._has_same_entries", lambda *_: False)
+    monkeypatch.setattr("hvgui.engine.storage.io.is_open_to_all", lambda *_: False)
+    monkeypatch.setattr("hvgui.engine.state.register._keep_with_task", keep_vm)
+    monkeypatch.setattr("hvgui.engine.state.guests.have_room", lambda *_: False)
     monkeypatch.setattr(Cluster, "put_alike", Cluster.put)
     monkeypatch.setattr(Cluster, "put_progress", Cluster.put)
     assert lived() == quick

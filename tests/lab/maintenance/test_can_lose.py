@@ -26,7 +26,7 @@ from hvgui.lab.maintenance.risks import can_lose_of
 from hvgui.lab.what_if.analysis import crashes_of, up_nodes
 from hvgui.lab.what_if.trial import run_trial
 from hvgui.requests.checks.assessment import assess
-from hvgui.requests.checks.n_minus_1 import LossResult, SpareCapacity
+from hvgui.requests.checks.n_minus_1 import LossResult, SpareCapacity, surely_fit
 from pool_labs import pool_record
 from random_clusters import random_cluster
 from small_cluster import small_record, small_vm
@@ -45,6 +45,27 @@ def cluster_of(record: ClusterRecord) -> Cluster:
 
 def band_of(world: World, choices: MaintenanceChoices) -> tuple[CanLose, ...]:
     return can_lose_of(world, lambda: None, choices=filled_in(world.cluster, 0, choices))
+
+
+def test_pairs_of_nodes_with_room_are_not_examined_one_by_one(monkeypatch: pytest.MonkeyPatch) -> None:
+    asked, without = [], SpareCapacity.without
+    monkeypatch.setattr(SpareCapacity, "without", lambda spare, nodes: asked.append(nodes) or without(spare, nodes))
+    assert tolerance(cluster_of(evenly(12, 2))).nodes == 2
+    assert len(asked) == 12
+
+
+def test_all_pairs_at_once_are_judged_like_each_one() -> None:
+    counts = set()
+    for random in map(Random, range(40)):
+        vms = tuple(small_vm(number, number % 6, gigabytes=random.randint(1, 7)) for number in range(24))
+        spare, expected = SpareCapacity(cluster_of(small_record(vms, 6, PROFILES["2022"]))), []
+        for pair in combinations(spare.hosts, 2):
+            needs, _ = spare.needs_of([vm for node in pair for vm in spare.failing_over_from(node)])
+            if not surely_fit(needs, spare.room[[node not in pair for node in spare.hosts]]):
+                expected.append(pair)
+        assert spare.pairs_in_doubt(spare.hosts) == expected
+        counts.add(len(expected))
+    assert counts > {0, 15}
 
 
 def at(band: tuple[CanLose, ...], time_ns: int) -> CanLose:

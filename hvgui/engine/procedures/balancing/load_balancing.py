@@ -541,7 +541,7 @@ def _loads_of_nodes(world: World, loads: Loads, nodes: list[Node]) -> Column:
     owner = world.guests.assignment()[0]
     size = max(world.cluster.nodes) + 1
     sums = [np.bincount(owner, weights=one, minlength=size) for one in (loads.processors, loads.memory_bytes)]
-    found: Column = np.array(sums)[:, [node.id for node in nodes]]
+    found: Column = np.array(sums, dtype=np.float64)[:, [node.id for node in nodes]]
     return found
 
 
