@@ -25,7 +25,7 @@ RUNS = {
     "memory_speed.py": "real time",
     "mutated_imports.py --files 2": "0 faults",
     "overview_speed.py": "unavailable",
-    "selection_speed.py article-lab pages choose menus dialogs forms migrate": "migrations begun",
+    "selection_speed.py article-lab pages choose menus dialogs forms later_steps migrate": "migrations begun",
     "session_speed.py": "file: open",
     "speed.py --alone maintenance": "migrations)",
     "storage_speed.py": "scrolled",

@@ -16,6 +16,7 @@ import time
 from collections.abc import Callable, Iterable
 from functools import partial
 from itertools import product
+from pathlib import Path
 
 from measuring import say
 from PySide6.QtCore import QObject, QPoint, Qt, QTimer
@@ -56,6 +57,7 @@ except ImportError:  # The source of an earlier version is measured for comparis
 
 _LOOK_SECONDS = 4.0
 _CHOSEN = 500
+_OVF = Path(__file__).resolve().parents[1] / "data" / "files" / "05-ovf-2.ovf"
 
 
 class Turns(QObject):
@@ -123,6 +125,14 @@ class Hands:
             f"{self.turns.share:.0%} of the time"
         )
 
+    def wait_until(self, is_true: Callable[[], bool]) -> None:
+        """Let the event loop run until then. Raises TimeoutError after a minute."""
+        end = time.monotonic() + 60
+        while not is_true():
+            if time.monotonic() > end:
+                raise TimeoutError("the window didn't get there")
+            self.opened.wait(0.05)
+
     def rows(self):  # type: ignore[no-untyped-def]
         """The table of all VMs."""
         self.panes.reveal(Ref(Kind.SERVICES))
@@ -135,8 +145,7 @@ class Hands:
 
     def close_dialogs(self) -> None:
         """What is open goes."""
-        while is_assembling():
-            self.opened.wait(0.01)
+        self.wait_until(lambda: not is_assembling())
         for one in self.window.findChildren(QDialog):
             if one.isVisible():
                 one.reject()
@@ -144,6 +153,16 @@ class Hands:
         if popup is not None:
             popup.close()
         self.opened.wait(0.3)
+
+
+def early_graph(hands: Hands) -> None:
+    """A graph right after the lab has opened, while its modules are still being preloaded."""
+    panes = hands.panes
+    node = node_ref(next(iter(panes.cluster_view.cluster.nodes)))
+    hands.opened.wait(0.1)
+    hands.does("graphs of a node, at once", lambda: (panes.reveal(node), panes.details.open_tab("graphs")), 20.0)
+    panes.details.tabs.setCurrentIndex(0)
+    panes.reveal(Ref(Kind.CLUSTER))
 
 
 def pages(hands: Hands) -> None:
@@ -225,6 +244,31 @@ def forms(hands: Hands) -> None:
         hands.close_dialogs()
 
 
+def later_steps(hands: Hands) -> None:
+    """What the main dialogs do after they have opened, and the plan for maintenance."""
+    window = hands.window
+    hands.some(1)
+    window.services.ask_migration(window.context.vms(), TaskKind.LIVE_MIGRATION, None)
+    hands.wait_until(lambda: not is_assembling())
+    dialog = window.findChild(QDialog, "migrate dialog")
+    if not hasattr(dialog, "verdict"):  # Earlier versions have other dialogs.
+        hands.close_dialogs()
+        return
+    hands.wait_until(dialog.migrate_button.isEnabled)
+    hands.does("one migration begun", dialog.accept)
+    hands.wait_until(lambda: dialog.cancel_all() or dialog.runs.are_over)
+    hands.does("New migration", dialog.accept, 10.0)
+    hands.close_dialogs()
+    window.registry.give(BY_ID["file.import-vm"])
+    hands.wait_until(lambda: not is_assembling())
+    hands.does("import source chosen", partial(window.findChild(QDialog, "import dialog").form.source.open, _OVF), 20.0)
+    hands.close_dialogs()
+    for command in ("vm.clone", "cluster.maintenance"):
+        hands.some(1)
+        hands.does(f"dialog of {command}", lambda one=command: window.registry.give(BY_ID[one]), 20.0)
+        hands.close_dialogs()
+
+
 def migrate(hands: Hands) -> None:
     """The migrate dialog, once its modules have been read."""
     hands.some(2)
@@ -262,9 +306,14 @@ def give(hands: Hands) -> None:
     hands.does("all tasks chosen", hands.panes.tasks.selectAll)
     hands.does("all events chosen", hands.panes.events.view.selectAll)
     hands.does("and copied", hands.panes.events.view.copy)
+    hands.rows().selectAll()
+    hands.window.registry.give(BY_ID["vm.pause"])
+    hands.opened.wait(3.0)
+    for dialog in (one for one in hands.window.findChildren(QDialog) if one.isVisible()):
+        hands.does("pausing all VMs confirmed", dialog.accept, 40.0)
 
 
-PARTS = {one.__name__: one for one in (pages, choose, menus, dialogs, forms, migrate, give)}
+PARTS = {one.__name__: one for one in (pages, choose, menus, dialogs, forms, later_steps, migrate, give)}
 
 
 def hold_seconds(
@@ -277,6 +326,7 @@ def hold_seconds(
     with Opened(sample) as opened:
         opened.bridge.session.play()
         hands = Hands(opened, patience, report)
+        early_graph(hands)
         opened.wait(3.0)
         for part in parts:
             PARTS[part](hands)

@@ -23,6 +23,7 @@ from hvgui.gui.cards.painting import (
     tile_face,
 )
 from hvgui.gui.cards.picture import ClusterPicture, VmTile
+from hvgui.gui.model.scheduling import Pacing
 from hvgui.gui.style.reduced_motion import wants_less_motion
 from hvgui.gui.style.theme import colors
 
@@ -30,6 +31,8 @@ MOVE_SECONDS, FLASH_SECONDS = 0.2, 0.5
 _FRAME_MS, _DOTS_MS = 16, 33
 _MAX_REDRAWN = 5
 """Maximum number of small cards redrawn per frame. Others show their previous picture for a few more frames."""
+_MAX_FIRST_DRAWN = 24
+"""The same for small cards that have no picture yet. Others are blank until one of the next frames."""
 _MAX_MOVING = 200
 """If more tiles move at once, they jump."""
 
@@ -230,6 +233,10 @@ class CardsCanvas(QWidget):
             old, picture = self._drawn.get(node, (None, None))
             fits = old is not None and old.rect.size() == placed.rect.size()
             is_current = old is not None and fits and old.rects is placed.rects and old.card == placed.card
+            if picture is None and is_small and Pacing.is_on and redrawn >= _MAX_FIRST_DRAWN:
+                painter.fillRect(placed.rect, self.inks.card)
+                self._is_behind = True
+                continue
             if picture is None or not fits or (not is_current and (redrawn < _MAX_REDRAWN or not is_small)):
                 picture = self._blank(placed.rect.size())
                 drawing = QPainter(picture)

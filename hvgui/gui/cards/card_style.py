@@ -14,6 +14,8 @@ NO_SHADE = 5
 FIRST_CATEGORY, CATEGORIES = 6, 8
 """The shades that follow stand for categories, such as volumes."""
 
+_MAX_MEASURED = 16_384
+_ONE_LINE = int(Qt.TextFlag.TextSingleLine) | int(Qt.TextFlag.TextDontClip)
 LEFT = Qt.AlignmentFlag.AlignLeft | Qt.AlignmentFlag.AlignVCenter
 RIGHT = Qt.AlignmentFlag.AlignRight | Qt.AlignmentFlag.AlignVCenter
 CENTER = Qt.AlignmentFlag.AlignCenter
@@ -82,6 +84,15 @@ class CardStyle:
         return QColor("#ffffff") if luminance > 0.1 or not self.scheme.is_dark else self.text
 
 
+class _MeasuredFont(QFont):
+    """Keeps the widths of its texts, because measuring takes as long as drawing. It must not be changed."""
+
+    def __init__(self, font: QFont) -> None:
+        super().__init__(font)
+        self.metrics = QFontMetrics(font)
+        self.widths: dict[str, int] = {}
+
+
 def _changed(font: QFont, factor: float, *, bold: bool = False) -> QFont:
     made = QFont(font)
     if font.pointSizeF() > 0:
@@ -89,7 +100,7 @@ def _changed(font: QFont, factor: float, *, bold: bool = False) -> QFont:
     else:
         made.setPixelSize(round(font.pixelSize() * factor))
     made.setWeight(QFont.Weight.DemiBold if bold else QFont.Weight.Normal)
-    return made
+    return _MeasuredFont(made)
 
 
 def faded(colour: QColor, opacity: float) -> QColor:
@@ -101,17 +112,22 @@ def faded(colour: QColor, opacity: float) -> QColor:
 
 def text_width(font: QFont, text: str) -> int:
     """Return the width of a text in pixels."""
-    return QFontMetrics(font).horizontalAdvance(text)
+    if not isinstance(font, _MeasuredFont):
+        return QFontMetrics(font).horizontalAdvance(text)
+    if text not in font.widths:
+        if len(font.widths) > _MAX_MEASURED:
+            font.widths.clear()
+        font.widths[text] = font.metrics.horizontalAdvance(text)
+    return font.widths[text]
 
 
 def write(painter: QPainter, rect: QRectF, text: str, font: QFont, colour: QColor, align: Qt.AlignmentFlag) -> None:
     """Write one line, shortened in the middle if it doesn't fit."""
     painter.setFont(font)
     painter.setPen(colour)
-    metrics = painter.fontMetrics()
-    if metrics.horizontalAdvance(text) > rect.width():
-        text = metrics.elidedText(text, Qt.TextElideMode.ElideMiddle, int(rect.width()))
-    painter.drawText(rect, int(align) | int(Qt.TextFlag.TextSingleLine) | int(Qt.TextFlag.TextDontClip), text)
+    if text_width(font, text) > rect.width():
+        text = painter.fontMetrics().elidedText(text, Qt.TextElideMode.ElideMiddle, int(rect.width()))
+    painter.drawText(rect, int(align) | _ONE_LINE, text)
 
 
 def box(

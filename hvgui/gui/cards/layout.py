@@ -309,6 +309,8 @@ class _Placer:
         slots = slots_for(vms, () if old is None else old.slots, _squares(well, pitch))
         left, top, down = int(well.left()), int(well.top()), max(1, int(well.height() // pitch))
         squares = _square_rects(left, top, pitch, down, max(len(slots), _squares(well, pitch)))
+        if slots == tuple(vms):
+            return PlacedCard(card, rect, well, squares[: len(vms)], slots=slots, scale=pitch)
         rects = tuple(map(dict(zip(slots, squares, strict=False)).__getitem__, vms))
         return PlacedCard(card, rect, well, rects, slots=slots, scale=pitch)
 

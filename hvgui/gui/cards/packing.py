@@ -103,6 +103,8 @@ class RowPacker:
 def slots_for(vms: Sequence[int], before: Slots, most: int) -> Slots:
     """Return the squares of a small card. VMs keep theirs and new ones fill the gaps, unless that takes more than
     `most` squares."""
+    if not before or before == tuple(vms):
+        return tuple(vms)
     here = set(vms)
     slots = [vm if vm in here else None for vm in before]
     known = set(before)

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from itertools import groupby
+from operator import attrgetter
 from typing import TYPE_CHECKING, Protocol
 
 from hvgui.cluster.cluster import Cluster
@@ -200,9 +202,10 @@ class CommandContext:
     @refs.setter
     def refs(self, refs: tuple[Ref, ...]) -> None:
         self._refs, self._vms = refs, None
-        self._by_kind = {}
-        for kind in {ref.kind for ref in refs}:
-            self._by_kind[kind] = tuple(ref for ref in refs if ref.kind is kind)
+        by_kind: dict[Kind, list[Ref]] = {}
+        for kind, alike in groupby(refs, attrgetter("kind")):
+            by_kind.setdefault(kind, []).extend(alike)
+        self._by_kind = {kind: tuple(alike) for kind, alike in by_kind.items()}
 
     @property
     def kinds(self) -> frozenset[Kind]:

@@ -10,7 +10,8 @@ from enum import Enum, auto
 from typing import TYPE_CHECKING, Any
 from weakref import WeakSet
 
-from PySide6.QtCore import QEvent, QObject
+from PySide6.QtCore import QEvent, QObject, Qt
+from PySide6.QtGui import QKeyEvent
 from PySide6.QtWidgets import QApplication, QDialog, QWidget
 
 from hvgui.cluster.values.ids import NodeId, VmId
@@ -81,7 +82,9 @@ def built(made: Any) -> Any:
 def open_in_steps(context: CommandContext, made: Any, place: OpenMode, vms: Iterable[VmId] | None = None) -> None:
     """Open a dialog or a page, or what `Steps` return. `vms`: the VMs that it is about, if not the selected ones."""
     if made is not None:
-        Assembly(context, context.parent, context.vms() if vms is None else vms).begin(_opening(made, place))
+        assembly = Assembly(context, context.parent, context.vms() if vms is None else vms)
+        assembly.can_escape = True
+        assembly.begin(_opening(made, place))
 
 
 def _opening(made: Any, place: OpenMode) -> Steps:
@@ -93,6 +96,8 @@ def _opening(made: Any, place: OpenMode) -> Steps:
         dialog = dialog.in_dialog()
     if not dialog.isVisible():
         yield dialog
+        if hasattr(dialog, "fill_in"):
+            yield from dialog.fill_in()
     if place is OpenMode.OVER:
         dialog.open()
         return
@@ -107,6 +112,9 @@ class Assembly(QObject):
     A key press or a click runs the remaining steps at once, so that input never meets a window whose dialog is yet to
     come.
     """
+
+    can_escape = False
+    """Whether Escape discards it instead, as it would close the dialog."""
 
     def __init__(self, context: CommandContext, parent: QWidget, vms: Iterable[VmId] = ()) -> None:
         """If one of the `vms` is deleted in the meantime, what was built is discarded."""
@@ -135,22 +143,26 @@ class Assembly(QObject):
 
     def eventFilter(self, watched: QObject, event: QEvent) -> bool:
         """Finish before any input is handled."""
-        if event.type() in _INPUT:
-            self.finish()
+        if event.type() not in _INPUT or not self._slices.is_busy or self._is_in_step:
+            return False
+        if self.can_escape and isinstance(event, QKeyEvent) and event.key() == Qt.Key.Key_Escape:
+            event.accept()
+            self.discard()
+            return True
+        self.finish()
         return False
 
     def _run(self, steps: Steps) -> Iterator[None]:
-        application = QApplication.instance() or self
+        # All input passes through a window before it reaches a widget.
+        for window in QApplication.topLevelWindows():
+            window.installEventFilter(self)
         try:
             self._is_in_step = True
             for part in steps:
                 self._parts += [] if part is None else [part]
-                # Only between steps, because creating widgets sends thousands of events.
-                application.installEventFilter(self)
                 self._is_in_step, Pacing.stepped_at_seconds = False, time.thread_time()
                 yield
                 self._is_in_step = True
-                application.removeEventFilter(self)
         except Exception:
             self.stop()
             raise

@@ -14,7 +14,7 @@ from PySide6.QtWidgets import QFrame, QScrollArea, QWidget
 from hvgui.cluster.values.ids import LunId, SanId, VolumeId
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.objects import Kind, Ref
-from hvgui.gui.model.scheduling import soon
+from hvgui.gui.model.scheduling import PreloadedCall
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import vbox
 
@@ -53,7 +53,7 @@ class GraphsTab(QWidget):
         self.setObjectName(topic.value)
         self.setAccessibleName(tr(_NAMES[topic]))
         # Deferred, because each tab is briefly visible while tabs are being swapped.
-        self._soon = soon("build graphs", self, self._build)
+        self._soon = PreloadedCall("build graphs", self, self._build)
         # The graphs scroll if bands and notices leave little height. The window must not outgrow its screen.
         self._scroll = QScrollArea(self)
         self._scroll.setWidgetResizable(True)

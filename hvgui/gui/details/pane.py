@@ -146,10 +146,12 @@ class DetailsPane(QWidget):
     def show_ref(self, ref: Ref) -> None:
         """Show another object."""
         self._ref = ref
+        is_other_kind, self._kind = ref.kind is not self._kind, ref.kind
+        if is_other_kind:
+            self._remove_tabs()
         if PAGES[ref.kind].overview:
             self.overview.show_ref(ref)
-        if ref.kind is not self._kind:
-            self._kind = ref.kind
+        if is_other_kind:
             self._build_tabs()
         page = PAGES[ref.kind]
         for kind, rows in (*page.tables, *page.own_tables):
@@ -199,7 +201,7 @@ class DetailsPane(QWidget):
         for view in self.tables.values():
             view.keep_settings()
 
-    def _build_tabs(self) -> None:
+    def _remove_tabs(self) -> None:
         self.tabs.blockSignals(True)
         # The current tab goes last. Otherwise Qt would show each of the others in its place.
         current = self.tabs.currentIndex()
@@ -207,6 +209,10 @@ class DetailsPane(QWidget):
             if number != current:
                 self.tabs.removeTab(number)
         self.tabs.removeTab(0)
+        self.tabs.blockSignals(False)
+
+    def _build_tabs(self) -> None:
+        self.tabs.blockSignals(True)
         for model in self._models.values():
             model.set_shown(False)
         page = PAGES[self._ref.kind]

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import time
+from collections.abc import Iterator
 from concurrent.futures import Future
 from typing import NamedTuple
 
@@ -25,6 +26,7 @@ from hvgui.gui.details.tiles import TileRow, tiles, trends
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.model.objects import Kind, Ref
+from hvgui.gui.model.scheduling import Pacing, Slices
 from hvgui.gui.style.icons import pixmap
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.background_work import LabQuestions
@@ -60,40 +62,52 @@ class SummaryTab(QScrollArea):
         self._tiles: TileRow | None = None
         self._graphs: GraphsTab | None = None
         self._cards: QWidget | None = None
+        self._sections: tuple[Section, ...] = ()
+        self._kind: Kind | None = None
+        self._building = Slices("build summary", self, steps=1)
         self._content = QWidget(self.viewport())
         self._column = vbox(margins=(16, 12, 16, 12), spacing=12)
+        self._column.addStretch()  # Keeps the rest at the top until there are cards.
         self._content.setLayout(self._column)
         self.setWidget(self._content)
         self.failure_forecast: FailureForecast | None = None
 
     def show_ref(self, cluster_view: ClusterView, ref: Ref) -> None:
         """Update all values."""
-        sections = properties(cluster_view, ref)
+        sections = self._sections = properties(cluster_view, ref)
+        is_other_kind, self._kind = ref.kind is not self._kind, ref.kind
         captions = tuple((heading, tuple(caption for caption, _ in rows)) for heading, rows in sections)
         columns = 2 if self.viewport().width() >= _TWO_COLUMNS else 1
         has_graphs = ref.kind in (Kind.VM, Kind.NODE) and self.height() >= _HIGH
         if captions != self._captions or columns != self._columns or has_graphs is not (self._graphs is not None):
             self._captions, self._columns = captions, columns
-            self._build(sections, columns, cluster_view, has_graphs=has_graphs)
+            self._build(cluster_view, has_graphs=has_graphs)
+            self._building.begin(self._building_cards(sections, columns), at_once=False)
+            # Below the graphs of a new page, hardly anyone sees that the cards come a moment later.
+            if not (Pacing.is_on and has_graphs and is_other_kind):
+                self._building.finish()
         if self.failure_forecast is not None:
             self.failure_forecast.show_vm(ref.vm if ref.kind is Kind.VM else None)
         if self._graphs is not None:
             self._graphs.show_ref(ref)
         if self._tiles is not None:
             self._tiles.show_tiles(tiles(cluster_view, ref), trends(cluster_view.bridge, ref))
-        values = (value for _, rows in sections for _, value in rows)
+        if not self._building.is_busy:
+            self._show_values()
+
+    def _show_values(self) -> None:
+        values = (value for _, rows in self._sections for _, value in rows)
         for shown, value in zip(self._values, values, strict=True):
             if shown.text() != value:
                 _show_value(shown, value)
 
-    def _build(
-        self, sections: tuple[Section, ...], columns: int, cluster_view: ClusterView, *, has_graphs: bool
-    ) -> None:
-        """Replace the cards. Widgets are created in their final parents, because Qt styles them again after a move."""
+    def _build(self, cluster_view: ClusterView, *, has_graphs: bool) -> None:
+        """Create what is above the cards, and remove them. Widgets are created in their final parents, because Qt
+        styles them again after a move."""
         if self._tiles is None:
             self.failure_forecast, self._tiles = FailureForecast(cluster_view, self._content), TileRow(self._content)
-            self._column.addWidget(self.failure_forecast)
-            self._column.addWidget(self._tiles)
+            self._column.insertWidget(0, self.failure_forecast)
+            self._column.insertWidget(1, self._tiles)
         if has_graphs and self._graphs is None:
             self._graphs = GraphsTab(cluster_view.bridge, GraphTopic.GLANCE, self._content)
             self._graphs.setFixedHeight(_GRAPHS_HEIGHT)
@@ -103,7 +117,12 @@ class SummaryTab(QScrollArea):
             self._graphs = None
         if self._cards is not None:
             shiboken6.delete(self._cards)
+            self._cards = None
+
+    def _building_cards(self, sections: tuple[Section, ...], columns: int) -> Iterator[None]:
+        """Create and style one card per step, and then show them all."""
         cards = self._cards = QWidget(self._content)
+        cards.hide()
         row = hbox(margins=0, spacing=12)
         cards.setLayout(row)
         self._values = []
@@ -111,13 +130,18 @@ class SummaryTab(QScrollArea):
         lengths = [0] * columns
         for heading, rows in sections:
             shortest = lengths.index(min(lengths))
-            stacks[shortest].addWidget(self._card(heading, rows, cards))
+            card = self._card(heading, rows, cards)
+            card.ensurePolished()
+            stacks[shortest].addWidget(card)
             lengths[shortest] += len(rows) + 2
+            yield
         for stack in stacks:
             stack.setSpacing(12)
             stack.addStretch()
             row.addLayout(stack, 1)
-        self._column.addWidget(cards, 1)
+        self._show_values()
+        self._column.insertWidget(self._column.count() - 1, cards, 1)
+        cards.show()
 
     def _card(self, heading: str, rows: tuple[tuple[str, str], ...], parent: QWidget) -> QFrame:
         card = QFrame(parent)

@@ -24,7 +24,7 @@ from hvgui.gui.graphs.axes import AxisScale, Ticks, scale_for, time_ticks
 from hvgui.gui.graphs.colors import line_color, stack_color
 from hvgui.gui.graphs.plot import ChartStyle, Drawing, Line, LineStyle, Plot, as_steps, value_at
 from hvgui.gui.graphs.ring_buffers import decimate
-from hvgui.gui.model.scheduling import soon
+from hvgui.gui.model.scheduling import PreloadedCall
 from hvgui.gui.style.accessibility import set_accessible_role
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import hbox, vbox
@@ -74,7 +74,7 @@ class Chart(QWidget):
         self._plot_row = hbox((self._room, 1), spacing=_BESIDE_GAP)
         self._layout = vbox(self._legend, (self._plot_row, 1), margins=0, spacing=1)
         self.setLayout(self._layout)
-        self._opener = soon("open chart", self, self._open)
+        self._opener = PreloadedCall("open chart", self, self._open)
         self.setSizePolicy(QSizePolicy.Policy.Expanding, QSizePolicy.Policy.Expanding)
         self.setFocusPolicy(Qt.FocusPolicy.TabFocus)
         set_accessible_role(self, QAccessible.Role.Chart)

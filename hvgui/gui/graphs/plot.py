@@ -71,12 +71,14 @@ class Plot:
 
     def restyle(self, lines: tuple[LineStyle, ...]) -> None:
         """Replace all lines by empty ones with these styles."""
-        for curve in self._curves:
-            self._box.removeItem(curve)
         self._styles = lines
-        self._curves = [pyqtgraph().PlotCurveItem(antialias=False, skipFiniteCheck=True) for _ in lines]
+        while len(self._curves) > len(lines):
+            self._box.removeItem(self._curves.pop())
         for curve in self._curves:
-            self._box.addItem(curve, ignoreBounds=True)
+            curve.setData(x=EMPTY_LINE[0], y=EMPTY_LINE[1], fillLevel=None, brush=None)
+        while len(self._curves) < len(lines):
+            self._curves.append(pyqtgraph().PlotCurveItem(antialias=False, skipFiniteCheck=True))
+            self._box.addItem(self._curves[-1], ignoreBounds=True)
         self.dress()
 
     def _lay_out(self) -> None:

@@ -34,7 +34,7 @@ from hvgui.cluster.values.ids import NodeId, TaskId, VmId
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.folders import Folders, GatheredVms
 from hvgui.gui.model.labels.vms import vm_status
-from hvgui.gui.model.objects import Ref
+from hvgui.gui.model.objects import Ref, vm_ref
 from hvgui.gui.model.scheduling import STEPS, SleepingTimer, Slices
 from hvgui.gui.style.settings import remember, remembered_list
 from hvgui.gui.style.translate import use_terms_of
@@ -161,8 +161,8 @@ class ClusterView(QObject):
         """Start refreshing."""
         self._timer.start()
         if len(self.cluster.vms) > STEPS:
-            # Otherwise the first letter in the filter would have to wait for this.
-            known = (self.haystack(vm) for vm in tuple(self.cluster.vms) if vm in self.cluster.vms)
+            # Otherwise the first letter in the filter and the first table would have to wait for this.
+            known = ((self.haystack(vm), vm_ref(vm)) for vm in tuple(self.cluster.vms) if vm in self.cluster.vms)
             self._indexing.begin(known, at_once=False)
 
     def stop(self) -> None:

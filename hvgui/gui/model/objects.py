@@ -104,6 +104,7 @@ _LINK_MASK = (1 << _LINK_BITS) - 1
 _NUMBER_BITS = 44
 _NUMBER_MASK = (1 << _NUMBER_BITS) - 1
 _KIND_SHIFT = _NUMBER_BITS
+_VM = Kind.VM
 _KINDS = {int(kind): kind for kind in Kind}
 """Faster than Kind(number), which is needed for every row of the tree."""
 _ON_NODE = 1 << 52
@@ -180,7 +181,8 @@ def key_in_search(vm: int, search: int) -> int:
 def ref_of(key: int) -> Ref:
     """Return the object with this tree key."""
     key &= _OBJECT_MASK
-    return Ref(_KINDS[key >> _KIND_SHIFT], key & _NUMBER_MASK)
+    kind = _KINDS[key >> _KIND_SHIFT]
+    return vm_ref(key & _NUMBER_MASK) if kind is _VM else Ref(kind, key & _NUMBER_MASK)
 
 
 def vm_keys(vms: Iterable[int], *, on_node: bool = False) -> list[int]:

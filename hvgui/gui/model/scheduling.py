@@ -14,14 +14,13 @@ from PySide6.QtCore import QObject, Qt, QTimer, Signal
 STEPS = 200
 """Number of steps in a slice if each takes microseconds."""
 _FIRST_SECONDS, _MAX_SECONDS = 0.025, 0.008
-"""Processor time after which a slice of slow steps ends early. Short jobs should fit into the first."""
+"""Processor time after which a slice of slow steps ends early. The first is for a job's first slice without pacing."""
 _BUSY_SECONDS = 0.006
 """After this much other work, deferred work lets input and painting go first."""
-_MAX_WAITS = 3
-_LATE_SECONDS = 0.015
+_MAX_WAITS = 6
+_LATE_SECONDS = 0.008
 _GIVE_WAY_MS = 5
-_LOOK_EVERY = 2
-"""Number of steps between checks of the elapsed time."""
+_PRELOAD_LOOK_MS = 30
 
 
 class Pacing:
@@ -31,6 +30,8 @@ class Pacing:
     """Whether deferred work gives way to other work, and dialogs are built in steps."""
     stepped_at_seconds = 0.0
     """Processor time at the end of the last step of a dialog. Other deferred work waits for a turn without one."""
+    is_preloading = False
+    """Whether the modules of graphs are being imported in the background. A graph would have to wait for them."""
 
 
 class DeferredCall(QTimer):
@@ -67,6 +68,16 @@ class DeferredCall(QTimer):
             self._due.emit()
 
 
+class PreloadedCall(DeferredCall):
+    """Also waits for the end of preloading, instead of holding the window until its modules are imported."""
+
+    def _call_or_give_way(self) -> None:
+        if Pacing.is_on and Pacing.is_preloading:
+            self._wait(_PRELOAD_LOOK_MS)
+        else:
+            super()._call_or_give_way()
+
+
 class Slices(QObject):
     """Runs one job at a time."""
 
@@ -87,7 +98,7 @@ class Slices(QObject):
         this returns, or later if requested."""
         self._steps = steps
         if at_once:
-            self._run(_FIRST_SECONDS)
+            self._run(_MAX_SECONDS if Pacing.is_on else _FIRST_SECONDS)
         else:
             self._timer.start()
 
@@ -114,7 +125,7 @@ class Slices(QObject):
         if steps is None:
             return
         end = time.thread_time() + seconds
-        for number in range(1, self._in_a_slice + 1):
+        for _ in range(self._in_a_slice):
             try:
                 next(steps)
             except StopIteration:
@@ -123,7 +134,7 @@ class Slices(QObject):
                 return
             if self._steps is not steps:
                 return
-            if number % _LOOK_EVERY == 0 and time.thread_time() > end:
+            if time.thread_time() > end:
                 break
         self._timer.start()
 

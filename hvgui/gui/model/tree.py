@@ -150,8 +150,11 @@ class Inventory:
 
     def place_on(self, siblings: list[int], vm: VmId) -> int:
         """Return the row that keeps a node's VMs in order."""
-        keys = [(self._name_keys[ref_of(key).vm], ref_of(key).number) for key in siblings]
-        return bisect_left(keys, (self._name_keys[vm], int(vm)))
+
+        def order(one: VmId) -> tuple[NameKey, VmId]:
+            return self._name_keys[one], one
+
+        return bisect_left(siblings, order(vm), key=lambda key: order(ref_of(key).vm))
 
     def filter_differs(self, refresh: Refresh) -> bool:
         """Return whether a changed state or owner affects which VMs match the filter."""
@@ -206,7 +209,7 @@ class Inventory:
         cluster = self._cluster_view.cluster
         order = self._ordered()
         self._owners = {vm.id: vm.owner for vm in cluster.vms.values()}
-        self._passing = {vm: self._passes(vm) for vm in order} if self._wanted else {}
+        self._passing = dict(zip(order, self._each_passes(order), strict=True)) if self._wanted else {}
         shown = [vm for vm in order if self._passing[vm]] if self._wanted else order
         below: dict[NodeId, list[int]] = {node: [] for node in cluster.nodes}
         for vm in shown:
@@ -275,6 +278,11 @@ class Inventory:
         place = Ref(Kind.FOLDER, above) if above else Ref(Kind.SERVICES)
         children[tree_key(place)] = shown + inside[above]
         return bool(children[tree_key(place)])
+
+    def _each_passes(self, vms: list[VmId]) -> Iterator[bool]:
+        if self._cluster_view.folders.folders:
+            return map(self._passes, vms)
+        return map(self._wanted.fits_vm, map(self._cluster_view.haystack, vms))
 
     def _passes(self, vm: VmId) -> bool:
         """Return whether a VM or the name of an enclosing folder matches the filter."""

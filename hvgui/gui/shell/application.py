@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import gc
 import importlib
 import signal
 import sys
@@ -18,7 +19,7 @@ from PySide6.QtGui import QFileOpenEvent
 from PySide6.QtWidgets import QApplication, QMessageBox
 
 from hvgui.cluster.values.units import format_clock
-from hvgui.gui.model.scheduling import Slices, importing
+from hvgui.gui.model.scheduling import Pacing, Slices, importing
 from hvgui.gui.shell.error_handling import ErrorReporter, GarbageCollector, Log
 from hvgui.gui.shell.main_window import MainWindow
 from hvgui.gui.shell.opening import LAB_SUFFIX, Opened, Opener, OpeningFailure, WhatToOpen, remember_size, what_to_open
@@ -38,17 +39,19 @@ if TYPE_CHECKING:
     from hvgui.lab.running.session import Session
 
 _REPORTED_EVENTS = 30
-_PRELOADED = (
+_PRELOADED_GRAPHS = (
     "hvgui.gui.graphs.graph_panel",
     "hvgui.gui.graphs.metric_panels",
     "hvgui.gui.graphs.live_migration_panel",
+    "hvgui.gui.features.vms.memory.node_memory",
+)
+_PRELOADED_DIALOGS = (
     "hvgui.gui.vm_settings.memory_page",
     "hvgui.gui.vm_settings.window",
     "hvgui.gui.features.migration.live_migration_form",
     "hvgui.gui.features.migration.live_migration_dialog",
     "hvgui.gui.features.storage.disks.add_disk_dialog",
     "hvgui.gui.features.vms.memory.dynamic_memory_dialog",
-    "hvgui.gui.features.vms.memory.node_memory",
     "hvgui.gui.features.vms.import_export.export_dialog",
     "hvgui.exchange.imports.scanning",
     "hvgui.gui.features.vms.import_export.import_form",
@@ -360,11 +363,13 @@ class Preloader(QObject):
     def start(self) -> None:
         """Begin in small steps, unless pyqtgraph is there or on its way."""
         if self._thread is None and "pyqtgraph" not in sys.modules:
+            Pacing.is_preloading = True
             self._slices.begin(self._steps(), at_once=False)
 
     def stop(self) -> None:
         """Skip the remaining steps, and wait for an import that has begun."""
         self._slices.stop()
+        Pacing.is_preloading = False
         if self._thread is not None:
             self._thread.join()
 
@@ -381,7 +386,14 @@ class Preloader(QObject):
         self._thread.start()
         while self._thread.is_alive():
             yield
-        yield from importing(*_PRELOADED)
+        try:
+            yield from importing(*_PRELOADED_GRAPHS)
+        finally:
+            Pacing.is_preloading = False
+        yield from importing(*_PRELOADED_DIALOGS)
+        # The modules stay, and the garbage collector would take 40 ms to go through them.
+        if not gc.isenabled():
+            gc.freeze()
 
 
 def _import_pyqtgraph() -> None:

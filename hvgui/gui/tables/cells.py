@@ -7,6 +7,7 @@ down painting.
 from __future__ import annotations
 
 from collections.abc import Container, Iterable, Iterator
+from functools import cache
 from typing import Any, NamedTuple, Protocol
 
 from PySide6.QtCore import (
@@ -24,15 +25,15 @@ from PySide6.QtCore import (
     QSize,
     Qt,
 )
-from PySide6.QtGui import QColor, QDrag, QFont, QFontMetrics, QIcon, QPainter, QPixmap
+from PySide6.QtGui import QColor, QDrag, QFont, QFontMetrics, QIcon, QPainter, QPixmap, QStaticText
 from PySide6.QtWidgets import QAbstractItemView, QStyle, QStyledItemDelegate, QStyleOptionViewItem, QWidget
 
 from hvgui.gui.style.theme import colors
 
 Index = QModelIndex | QPersistentModelIndex
+Area = tuple[int, int, int, int]
+"""Left, top, width and height. A QRect is slower to create and to read."""
 
-_LEFT = int(Qt.AlignmentFlag.AlignLeft | Qt.AlignmentFlag.AlignVCenter | Qt.TextFlag.TextSingleLine)
-_RIGHT = int(Qt.AlignmentFlag.AlignRight | Qt.AlignmentFlag.AlignVCenter | Qt.TextFlag.TextSingleLine)
 _SELECTED = QStyle.StateFlag.State_Selected
 _ICON = 16
 _MARGIN = 4
@@ -66,72 +67,104 @@ class CellModel(Protocol):
         """Return the cell, or None if the index is no longer valid."""
 
 
+@cache
+def ink(color: str) -> QColor:
+    """Return a color for `#rrggbb`. Don't change it: it is shared."""
+    return QColor(color)
+
+
+class Lettering:
+    """Writes the texts of rows in one font. They are laid out only once, which takes most of the time."""
+
+    def __init__(self) -> None:
+        self._texts: dict[tuple[str, int, bool], tuple[QStaticText, int]] = {}
+        self._widths: dict[str, int] = {}
+        self._take(QFont())
+
+    def use_font(self, font: QFont) -> None:
+        """Set the font, which must be the painter's."""
+        if len(self._texts) + len(self._widths) > _MAX_KEPT or font != self.font:
+            self._take(font)
+
+    def _take(self, font: QFont) -> None:
+        self._texts.clear()
+        self._widths.clear()
+        self.font, self._metrics = QFont(font), QFontMetrics(font)
+        self._height = self._metrics.height()
+
+    def width(self, text: str) -> int:
+        """Return the width of a text in pixels."""
+        if text not in self._widths:
+            self._widths[text] = self._metrics.horizontalAdvance(text)
+        return self._widths[text]
+
+    def write(self, painter: QPainter, area: Area, text: str, *, at_right: bool, is_name: bool) -> None:
+        """Write one line, shortened if necessary. Names lose their middle, because their ends often differ."""
+        left, top, room, height = area
+        key = (text, room, is_name)
+        line, width = self._texts.get(key) or self._texts.setdefault(key, self._laid_out(*key))
+        painter.drawStaticText(left + room - width if at_right else left, top + (height - self._height + 1) // 2, line)
+
+    def _laid_out(self, text: str, room: int, is_name: bool) -> tuple[QStaticText, int]:
+        text = " ".join(text.splitlines())
+        if self.width(text) > room:
+            mode = Qt.TextElideMode.ElideMiddle if is_name else Qt.TextElideMode.ElideRight
+            text = self._metrics.elidedText(text, mode, room)
+        line = QStaticText(text)
+        line.setTextFormat(Qt.TextFormat.PlainText)
+        return line, self.width(text)
+
+
 class CellDelegate(QStyledItemDelegate):
     """Paints the cells of a `CellModel`."""
 
     def __init__(self, model: CellModel, parent: QWidget) -> None:
         super().__init__(parent)
         self._model = model
-        self._font = QFont()
-        self._cut: dict[tuple[str, int, bool], str] = {}
+        self.lettering = Lettering()
 
     def paint(self, painter: QPainter, option: QStyleOptionViewItem, index: Index) -> None:
         """Paint background, icon and text. The view draws the focus line."""
-        self.use_font(option.font)
-        self.paint_cell(painter, index, option.rect, chosen=bool(option.state & _SELECTED))
+        area, chosen = option.rect, bool(option.state & _SELECTED)
+        self.lettering.use_font(option.font)
+        if chosen:
+            painter.fillRect(area, ink(colors().selected))
+        self.paint_cell(painter, index, (area.left(), area.top(), area.width(), area.height()), chosen=chosen)
 
-    def use_font(self, font: QFont) -> None:
-        """Set the font that `paint_cell` measures with."""
-        if len(self._cut) > _MAX_KEPT or font != self._font:
-            self._cut.clear()
-            self._font = QFont(font)
-
-    def paint_cell(self, painter: QPainter, index: Index, area: QRect, *, chosen: bool) -> None:
-        """Paint a cell without the style options that Qt prepares for `paint`."""
+    def paint_cell(self, painter: QPainter, index: Index, area: Area, *, chosen: bool) -> None:
+        """Paint a cell on its background, without the style options that Qt prepares for `paint`."""
         cell = self._model.cell(index)
         if cell is None:
             return
-        scheme = colors()
-        if chosen:
-            painter.fillRect(area, QColor(scheme.selected))
-        left = area.left() + _MARGIN + (_ICON + _GAP) * cell.is_indented
+        left, top, width, height = area
+        right = left + width - 1 - _MARGIN
+        left += _MARGIN + (_ICON + _GAP) * cell.is_indented
         if cell.per_mille is not None:
-            bar = QRectF(left, area.center().y() - _BAR_HEIGHT / 2 + 0.5, _BAR, _BAR_HEIGHT)
+            bar = QRectF(left, top + (height - 1) // 2 - _BAR_HEIGHT / 2 + 0.5, _BAR, _BAR_HEIGHT)
             paint_progress(painter, bar, cell.per_mille)
             left += _BAR + _GAP
         if cell.icon is not None:
-            cell.icon.paint(painter, left, area.top() + (area.height() - _ICON) // 2, _ICON, _ICON)
+            cell.icon.paint(painter, left, top + (height - _ICON) // 2, _ICON, _ICON)
             left += _ICON + _GAP
-        width = area.right() - _MARGIN - left
-        if width <= 0 or not cell.text:
+        if right <= left or not cell.text:
             return
-        tint = cell.tint or ("accent" if cell.is_link else "text")
-        painter.setPen(QColor(scheme.on_selected if chosen and not cell.is_link else getattr(scheme, tint)))
-        place = QRect(left, area.top(), width, area.height())
-        stands = _RIGHT if cell.is_number else _LEFT
-        text = self._elided(cell, width)
-        if not cell.is_link:
-            painter.drawText(place, stands, text)
-            return
-        font = QFont(self._font)
-        font.setUnderline(True)
-        painter.setFont(font)
-        painter.drawText(place, stands, text)
-        painter.setFont(self._font)
+        scheme, tint = colors(), cell.tint or ("accent" if cell.is_link else "text")
+        painter.setPen(ink(scheme.on_selected if chosen and not cell.is_link else getattr(scheme, tint)))
+        if cell.is_link:
+            font = QFont(self.lettering.font)
+            font.setUnderline(True)
+            painter.setFont(font)
+        place = (left, top, right - left, height)
+        self.lettering.write(painter, place, cell.text, at_right=cell.is_number, is_name=cell.is_name)
+        if cell.is_link:
+            painter.setFont(self.lettering.font)
 
     def sizeHint(self, option: QStyleOptionViewItem, index: Index) -> QSize:
         """Rows have the same height in every table and in the tree."""
-        return QSize(super().sizeHint(option, index).width(), option.fontMetrics.height() + _ROW_AIR)
-
-    def _elided(self, cell: Cell, width: int) -> str:
-        """Return the text, shortened if necessary. Results are cached, because measuring takes as long as drawing."""
-        kept = self._cut.get((cell.text, width, cell.is_name))
-        if kept is None:
-            mode = Qt.TextElideMode.ElideMiddle if cell.is_name else Qt.TextElideMode.ElideRight
-            kept = self._cut[cell.text, width, cell.is_name] = QFontMetrics(self._font).elidedText(
-                cell.text, mode, width
-            )
-        return kept
+        cell, metrics = self._model.cell(index) or Cell(""), option.fontMetrics
+        icons = (_ICON + _GAP) * (cell.is_indented + (cell.icon is not None))
+        bar = 0 if cell.per_mille is None else _BAR + _GAP
+        return QSize(metrics.horizontalAdvance(cell.text) + icons + bar + 2 * _MARGIN + 1, metrics.height() + _ROW_AIR)
 
 
 def paint_progress(painter: QPainter, area: QRectF, per_mille: int) -> None:

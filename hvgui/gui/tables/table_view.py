@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Hashable, Iterable, Iterator
+from collections.abc import Hashable, Iterable, Iterator, Sequence
+from operator import itemgetter
 from typing import Any
 
 from PySide6.QtCore import QEvent, QItemSelection, QItemSelectionModel, QModelIndex, QObject, QPoint, QRect, Qt, Signal
 from PySide6.QtGui import (
+    QAccessible,
     QAction,
     QContextMenuEvent,
     QGuiApplication,
@@ -30,8 +32,9 @@ from PySide6.QtWidgets import (
 
 from hvgui.gui.style.accessibility import keep_space, paint_focus_line
 from hvgui.gui.style.settings import remember, remembered_bytes, remembered_flag, written_together
+from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import counted, tr
-from hvgui.gui.tables.cells import CellDelegate, Index, LargeSelection, drag_many, selected_spans
+from hvgui.gui.tables.cells import CellDelegate, Index, LargeSelection, drag_many, ink, selected_spans
 from hvgui.gui.tables.table_model import Column, TableKind, TableModel
 from hvgui.gui.widgets.controls import hbox
 
@@ -192,21 +195,29 @@ class TableView(QTreeView):
             return
         row, top, height = index.row(), option.rect.top(), option.rect.height()
         chosen = self.selectionModel().isSelected(index)
-        stripe = option.palette.alternateBase() if row % 2 and self.alternatingRowColors() else None
+        if self._painted and (chosen or (row % 2 and self.alternatingRowColors())):
+            start, end = self._painted[0][1], self._painted[-1][1] + self._painted[-1][2]
+            ground = ink(colors().selected) if chosen else option.palette.alternateBase()
+            painter.fillRect(QRect(start, top, end - start, height), ground)
         for column, left, width in self._painted:
-            area = QRect(left, top, width, height)
-            if stripe is not None:
-                painter.fillRect(area, stripe)
-            self._cells.paint_cell(painter, index.sibling(row, column), area, chosen=chosen)
+            self._cells.paint_cell(painter, index.sibling(row, column), (left, top, width, height), chosen=chosen)
+
+    def dataChanged(self, first: Index, last: Index, roles: Sequence[int] = ()) -> None:
+        """Only repaint the rows. Qt would measure their cells, which is left to it for screen readers."""
+        if QAccessible.isActive() or self.isColumnHidden(0):
+            super().dataChanged(first, last, list(roles))
+        elif self.isVisible():
+            top, bottom = (self.visualRect(one.sibling(one.row(), 0)) for one in (first, last))
+            self.viewport().update(QRect(0, top.top(), self.viewport().width(), bottom.bottom() + 1 - top.top()))
 
     def _columns_in(self, area: QRect) -> list[tuple[int, int, int]] | None:
-        """Return number, position and width of the columns in an area, or None if one has a delegate of its own."""
+        """Return number, position and width of the columns in an area from the left, or None if one has a delegate."""
         numbers = [number for number in range(len(self._model.columns)) if not self.isColumnHidden(number)]
         if self.itemDelegate() is not self._cells or any(map(self.itemDelegateForColumn, numbers)):
             return None
-        self._cells.use_font(self.font())
+        self._cells.lettering.use_font(self.font())
         places = ((number, self.columnViewportPosition(number), self.columnWidth(number)) for number in numbers)
-        return [(number, left, width) for number, left, width in places if area.left() - width < left <= area.right()]
+        return sorted((one for one in places if area.left() - one[2] < one[1] <= area.right()), key=itemgetter(1))
 
     def _emit_chosen(self) -> None:
         rows = self.chosen_rows()

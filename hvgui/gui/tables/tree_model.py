@@ -9,7 +9,7 @@ are therefore kept, and used again for a later shape.
 
 from __future__ import annotations
 
-from collections.abc import Container, Iterable, Iterator
+from collections.abc import Callable, Container, Iterable, Iterator
 from contextlib import contextmanager
 
 from PySide6.QtCore import (
@@ -320,36 +320,44 @@ class TreeModel(QStandardItemModel):
             self._inventory.note_owner(vm)
             if source is not None and source != target:
                 moves.append((vm, key, source, target))
-        if any(self._branches.row_of(target) is None for *_, target in moves):
+        if any(target not in self._items for *_, target in moves):
             self._rearrange()
         elif moves:
-            with self._changing_layout():
+            with self._changing_layout() as follow_rows:
                 for vm, key, source, target in moves:
                     place = self._inventory.place_on(self._branches.children(target), vm)
                     self._branches.move(key, source, target, place)
+                    self._items[target].setRowCount(self._items[target].rowCount() + 1)
+                follow_rows()
+                for _, _, source, _ in moves:
+                    self._items[source].setRowCount(self._items[source].rowCount() - 1)
 
     def _rearrange(self) -> None:
         """Rebuild the tree."""
         branches = self._inventory.branches()
-        if branches != self._branches:
-            with self._changing_layout():
-                self._branches = branches
+        if branches == self._branches:
+            return
+        with self._changing_layout() as follow_rows:
+            old_items, old_branches, self._branches = self._items, self._branches, branches
+            self._add_shape()
+            follow_rows()
+            self.takeRow(0)
+            self._take_apart(old_items, old_branches)
 
     @contextmanager
-    def _changing_layout(self) -> Iterator[None]:
-        """Let the branches be changed, and keep the selection and the expanded rows."""
+    def _changing_layout(self) -> Iterator[Callable[[], None]]:
+        """Let the shape be changed. Call the yielded function while both the old and the new rows exist: it moves the
+        selection and the expanded rows."""
         self.layoutAboutToBeChanged.emit()
         before = self.persistentIndexList()
         kept = [(self._key_or_none(index), index.column()) for index in before]
-        items, branches = self._items, self._branches
-        yield
-        # Both the old and the new indexes must exist while they are exchanged.
-        with QSignalBlocker(self):
-            self._add_shape()
+
+        def follow_rows() -> None:
             after = [QModelIndex() if key is None else self.index_of(key, column) for key, column in kept]
             self.changePersistentIndexList(before, after)
-            self.takeRow(0)
-        self._take_apart(items, branches)
+
+        with QSignalBlocker(self):
+            yield follow_rows
         self.layoutChanged.emit()
 
     def _take_apart(self, items: dict[int, QStandardItem], branches: Branches) -> None:

@@ -11,7 +11,19 @@ from dataclasses import dataclass
 from functools import partial
 from html import escape
 
-from PySide6.QtCore import QEvent, QModelIndex, QPersistentModelIndex, QPoint, QPointF, QRect, QRectF, QSize, Qt, Signal
+from PySide6.QtCore import (
+    QEvent,
+    QModelIndex,
+    QPersistentModelIndex,
+    QPoint,
+    QPointF,
+    QRect,
+    QRectF,
+    QSignalBlocker,
+    QSize,
+    Qt,
+    Signal,
+)
 from PySide6.QtGui import (
     QColor,
     QFont,
@@ -83,6 +95,7 @@ _BAR = 70
 """The width of a full bar."""
 _SCARCE, _LOW = 0.1, 0.25
 
+_MAX_MEASURED = 1_000
 _MAX_CHECKED = 500
 """Up to this number of VMs times nodes, the number of possible migrations is shown for each node."""
 _MAX_ASKED = 25
@@ -154,7 +167,10 @@ class TargetList(QTreeWidget):
         for number, row in enumerate(rows):
             item = self.topLevelItem(number)
             if item is not None and (number >= len(self._rows) or row != self._rows[number] or not item.text(NAME)):
-                _fill(item, row)
+                # One signal, because the list measures the row after each.
+                with QSignalBlocker(self.model()):
+                    _fill(item, row)
+                item.emitDataChanged()
             if item is not None and row.node == chosen and item is not self.currentItem():
                 self.setCurrentItem(item)
         self._rows = rows
@@ -231,13 +247,21 @@ class TargetDelegate(QStyledItemDelegate):
     def __init__(self, parent: QTreeWidget) -> None:
         super().__init__(parent)
         self._view = parent
+        self._heights: dict[tuple[str, int, int], int] = {}
+        """The heights of sentences by text, width and line height."""
 
     def sizeHint(self, option: QStyleOptionViewItem, index: Index) -> QSize:
         """Return the height that the sentence needs."""
         note = _text(index, NOTES)
         width = max(80, self._view.viewport().width() - _LEFT - _AIR)
-        height = option.fontMetrics.boundingRect(QRect(0, 0, width, 1000), _WRAPPED, note).height() if note else 0
-        return QSize(width, 2 * _AIR + option.fontMetrics.height() + (_TEXT_GAP + height if note else 0))
+        metrics = option.fontMetrics
+        key = (note, width, metrics.height())
+        if key not in self._heights:
+            if len(self._heights) > _MAX_MEASURED:
+                self._heights.clear()
+            below = _TEXT_GAP + metrics.boundingRect(QRect(0, 0, width, 1000), _WRAPPED, note).height() if note else 0
+            self._heights[key] = 2 * _AIR + metrics.height() + below
+        return QSize(width, self._heights[key])
 
     def paint(self, painter: QPainter, option: QStyleOptionViewItem, index: Index) -> None:
         scheme, area = colors(), QRect(option.rect)

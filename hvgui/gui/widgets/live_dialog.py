@@ -6,17 +6,18 @@ its form (usually a `RequestPage`), adds its graphs to `pictures`, and updates t
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from concurrent.futures import Future
 from typing import TYPE_CHECKING
 
 import numpy as np
-from PySide6.QtCore import QEvent, QObject, QSize, Qt, QTimer, Signal
+from PySide6.QtCore import QEvent, QObject, QRect, QSize, Qt, QTimer, Signal
 from PySide6.QtGui import QShowEvent
 from PySide6.QtWidgets import QApplication, QFrame, QScrollArea, QToolButton, QWidget
 
 from hvgui.cluster.results.metrics import Column
 from hvgui.cluster.values.units import NANOSECONDS, format_seconds, in_seconds
+from hvgui.gui.model.scheduling import DeferredCall
 from hvgui.gui.model.undo import reason_of
 from hvgui.gui.style.application_style import fit_on_screen
 from hvgui.gui.style.icons import icon
@@ -68,8 +69,7 @@ class LiveDialog(SecondaryWindow):
         self._copied: tuple[Request, ...] = ()
         self.buttons.put_left(self.command)
         self.forecast = LiveForecast(bridge, self)
-        self._redraw_timer = _timer("redraw live dialog", _REDRAW_MS, self)
-        self._redraw_timer.timeout.connect(self._redraw_if_seen)
+        self._redraw_timer = DeferredCall("redraw live dialog", self, self._redraw_if_seen, _REDRAW_MS)
         self._lay_out(form_width)
         page.changed.connect(self.recheck)
         self.forecast.changed.connect(self.redraw_soon)
@@ -80,8 +80,9 @@ class LiveDialog(SecondaryWindow):
         bridge.destroyed.connect(self._close_with_lab)
 
     def _lay_out(self, form_width: int) -> None:
-        self.form_area = scrolled(self.page, self)
+        self.form_area = scrolled(None, self)
         """Scrolls only when opened sections need more room."""
+        self.page.setParent(self.form_area.viewport())
         self.form_area.verticalScrollBar().rangeChanged.connect(self._keep_form_width)
         self._keep_form_width()
         self.form_area.setFixedWidth(round(form_width * max(1.0, self.font().pointSizeF() / 9)))
@@ -165,6 +166,26 @@ class LiveDialog(SecondaryWindow):
 
     def _close_with_lab(self) -> None:
         self.done(self.DialogCode.Rejected)
+
+    def fill_in(self) -> Iterator[None]:
+        """Style, fill and measure the contents in steps, so that the turn that shows the dialog has only that to do."""
+        self._place_form()
+        yield
+        self.recheck()
+        self.redraw()
+        yield
+        self.grab(QRect(0, 0, 1, 1))  # This lays out all widgets.
+        yield
+
+    def _place_form(self) -> None:
+        if self.form_area.widget() is None:
+            self.form_area.setWidget(self.page)
+
+    def setVisible(self, visible: bool) -> None:
+        """Place the form if `fill_in` hasn't."""
+        if visible:
+            self._place_form()
+        super().setVisible(visible)
 
     def showEvent(self, event: QShowEvent) -> None:
         """Draw everything and focus the first field."""

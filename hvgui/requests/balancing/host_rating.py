@@ -108,15 +108,17 @@ class HostRatings:
     def for_new(self, machine: VirtualMachine) -> tuple[Target, ...]:
         """Return all nodes as the owner of a VM that doesn't exist yet; the owner in its record is ignored. It's off at
         first, so a lack of memory is only a warning."""
-        rated = []
+        return best_first(list(self.each_for_new(machine)))
+
+    def each_for_new(self, machine: VirtualMachine) -> Iterator[Target]:
+        """Yield the targets of `for_new` one by one, unsorted."""
         for node in self._cluster.nodes.values():
             found = (*self._rules(machine, node), *self._scarce(machine, node))
             target = self._rated(machine, node.id, found)
             if target.is_suitable and _macs_of(machine):
                 text = f"{target.explanation}, {self.macs[node.id]} MAC addresses available"
                 target = replace(target, explanation=text)
-            rated.append(target)
-        return best_first(rated)
+            yield target
 
     def ranked(self, vm: VirtualMachine) -> list[NodeId]:
         """Return the nodes except the VM's owner in the order of `order_for`. This is fast enough for many VMs."""

@@ -352,13 +352,7 @@ class DiskPlan:
 
     @cached_property
     def _attached_files(self) -> frozenset[DiskKey]:
-        # A dialog plans the same disks three times: for their problems, their picture and their PowerShell.
-        disks = list(map(attrgetter("disks", "snapshots"), self.cluster.vms.values()))
-        of, files = _LastFiles.found
-        if disks != of:
-            files = frozenset(disk.key for vm in self.cluster.vms.values() for disk in _files_of(vm))
-            _LastFiles.found = (disks, files)
-        return files
+        return attached_files(self.cluster)
 
     def _space_problems(self) -> Iterator[Problem]:
         for (volume, lun), need in self._need.items():
@@ -408,6 +402,16 @@ def growth_ahead_bytes(cluster: Cluster, volume: VolumeId | None, lun: LunId | N
         if (disk.volume, disk.lun) == (volume, lun) and disk.kind in (DiskKind.DYNAMIC, DiskKind.DIFFERENCING)
     }
     return sum(growing.values())
+
+
+def attached_files(cluster: Cluster) -> frozenset[DiskKey]:
+    """Return the files of all VMs and their snapshots. Dialogs ask several times, so the last answer is kept."""
+    disks = list(map(attrgetter("disks", "snapshots"), cluster.vms.values()))
+    of, files = _LastFiles.found
+    if disks != of:
+        files = frozenset(disk.key for vm in cluster.vms.values() for disk in _files_of(vm))
+        _LastFiles.found = (disks, files)
+    return files
 
 
 class _LastFiles:

@@ -22,7 +22,7 @@ from hvgui.cluster.rules.storage_access import disk_access, is_working, reaches_
 from hvgui.cluster.rules.switches import free_macs, mac_text, macs_left, pool_of
 from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, VmId, VolumeId
 from hvgui.cluster.values.units import format_bytes, one_line
-from hvgui.requests.checks.disk_plan import free_bytes, growth_ahead_bytes
+from hvgui.requests.checks.disk_plan import attached_files, free_bytes, growth_ahead_bytes
 from hvgui.requests.checks.start_checks import switch_problems
 from hvgui.requests.core.problems import Problem, blockers, lun_name, volume_name, warning
 
@@ -254,10 +254,7 @@ def _has_parent(cluster: Cluster, disk: VirtualDisk, own: Iterable[str]) -> bool
 
 def files_of(cluster: Cluster) -> set[DiskKey]:
     """Return every virtual disk file in the cluster: of VMs, of their snapshots, and detached ones."""
-    found = set(cluster.detached_disks)
-    for vm in cluster.vms.values():
-        found.update(disk.key for disk in all_disks(vm))
-    return found
+    return {*cluster.detached_disks, *attached_files(cluster)}
 
 
 def reach_problems(cluster: Cluster, machine: VirtualMachine) -> Iterator[Problem]:

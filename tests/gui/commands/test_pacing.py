@@ -6,22 +6,33 @@ from collections.abc import Iterator
 from itertools import count, pairwise
 
 import pytest
-from PySide6.QtCore import QObject, QPointF, Qt
-from PySide6.QtGui import QEnterEvent
+from msgspec.structs import replace
+from PySide6.QtCore import QEvent, QObject, QPointF, Qt
+from PySide6.QtGui import QEnterEvent, QStaticText
+from PySide6.QtTest import QTest
 from PySide6.QtWidgets import QApplication, QDialog, QLabel, QWidget
 from pytestqt.qtbot import QtBot
 
 from hvgui.cluster.values.ids import VmId
+from hvgui.gui.cards import canvas
+from hvgui.gui.cards.picture import CardGroup, ClusterPicture, NodeCard
 from hvgui.gui.commands.opens import Assembly, finish_assemblies, is_assembling
 from hvgui.gui.features.migration import live_migration_form
 from hvgui.gui.features.migration.live_migration_dialog import MigrateDialog
+from hvgui.gui.features.vms.import_export import import_plan
+from hvgui.gui.features.vms.import_export.import_plan import CopyDraft, CopyPlanning, Guids
+from hvgui.gui.graphs.chart import Chart
 from hvgui.gui.model import scheduling
 from hvgui.gui.model.bridge import Bridge
-from hvgui.gui.model.objects import vm_ref
+from hvgui.gui.model.objects import Kind, Ref, node_ref, tree_key, vm_ref
 from hvgui.gui.model.scheduling import Pacing, soon
 from hvgui.gui.shell.main_window import MainWindow
 from hvgui.gui.shell.menus.all_commands import BY_ID
+from hvgui.gui.tables import cells
+from hvgui.gui.tables.tree_model import TreeModel
 from hvgui.gui.vm_settings.window import SettingsWindow
+from hvgui.gui.widgets.forms.fields import text
+from hvgui.gui.widgets.forms.form_page import FormPage
 from hvgui.requests.balancing.host_rating import HostRatings
 from stand_in import StandInSession
 
@@ -63,14 +74,41 @@ def test_no_turn_builds_the_whole_dialog_and_it_is_shown_only_when_complete(pace
 
 
 @pytest.mark.parametrize("by_mouse", [True, False])
-def test_input_completes_the_dialog_first(qtbot: QtBot, paced: MainWindow, by_mouse: bool) -> None:
+def test_input_completes_the_dialog_first(paced: MainWindow, by_mouse: bool) -> None:
     paced.registry.give(BY_ID["vm.properties"])
     assert not _shown(paced)
     if by_mouse:
-        qtbot.mouseClick(paced.panes.inventory.line, Qt.MouseButton.LeftButton)
+        QTest.mouseClick(paced.windowHandle(), Qt.MouseButton.LeftButton)
     else:
-        qtbot.keyClick(paced.panes.inventory.line, Qt.Key.Key_Home)
+        QTest.keyClick(paced.windowHandle(), Qt.Key.Key_Home)
     assert len(_shown(paced)) == 1
+
+
+@pytest.mark.parametrize("command", [*DIALOGS, "vm.clone"])
+def test_escape_discards_a_dialog_after_any_step(paced: MainWindow, command: str) -> None:
+    for steps in count():
+        paced.registry.give(BY_ID[command])
+        for _ in range(steps):
+            _step(paced)
+        if not is_assembling():
+            break
+        QTest.keyClick(paced.windowHandle(), Qt.Key.Key_Escape)
+        QApplication.sendPostedEvents(None, QEvent.Type.DeferredDelete.value)
+        assert not is_assembling()
+        assert not paced.findChildren(QDialog)
+    assert len(_shown(paced)) == 1
+
+
+def test_second_command_completes_the_first_dialog_for_its_own_vm(paced: MainWindow) -> None:
+    paced.registry.give(BY_ID["vm.memory"])
+    paced.panes.reveal(vm_ref(1))
+    paced.registry.give(BY_ID["vm.add-disk"])
+    finish_assemblies()
+    vms = paced.context.cluster.vms
+    assert [one.windowTitle() for one in _shown(paced)] == [
+        f"Dynamic Memory of {vms[VM].name}",
+        f"Add disk to {vms[VmId(1)].name}",
+    ]
 
 
 def test_command_given_twice_opens_one_window(qtbot: QtBot, paced: MainWindow) -> None:
@@ -96,9 +134,12 @@ def test_dialog_is_discarded_when_its_vm_is_deleted_meanwhile(
     assert "no longer" in paced.notice.text
 
 
-def test_lab_is_closed_while_a_dialog_is_built(paced: MainWindow) -> None:
-    paced.registry.give(BY_ID["vm.live-migrate-ask"])
+@pytest.mark.parametrize("command", DIALOGS)
+def test_lab_is_closed_while_a_dialog_is_built(paced: MainWindow, command: str) -> None:
+    paced.registry.give(BY_ID[command])
+    _step(paced)
     paced.drop_lab()
+    QApplication.processEvents()
     assert not is_assembling()
     assert not _shown(paced)
 
@@ -137,6 +178,91 @@ def test_large_cluster_rates_the_same_targets_in_steps(
     form.queue.value = not form.queue.value
     assert form.targets.rows is before
     qtbot.waitUntil(lambda: form.targets.rows is not before)
+    form.choose_best_target()
+    qtbot.waitUntil(lambda: form.draft.target == whole.draft.target)
+
+
+def test_large_cluster_rates_one_node_per_step_for_a_copy(paced: MainWindow, monkeypatch: pytest.MonkeyPatch) -> None:
+    cluster, guids, rated, rate = paced.context.cluster, Guids(), [], HostRatings._rated
+    draft = CopyDraft((cluster.vms[VM],), ("COPY",))
+    whole = CopyPlanning(draft, cluster, guids)
+    list(whole.steps())
+    monkeypatch.setattr(import_plan, "FEW_VMS", 0)
+    monkeypatch.setattr(HostRatings, "_rated", lambda *given: rated.append(1) or rate(*given))
+    planning = CopyPlanning(draft, cluster, guids)
+    counts = [len(rated) for _ in planning.steps()]
+    assert max(after - before for before, after in pairwise([0, *counts])) == 1
+    assert planning.plan == whole.plan
+
+
+def test_graph_waits_for_preloading(qtbot: QtBot, paced: MainWindow, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(Pacing, "is_preloading", True)
+    paced.panes.details.open_tab("graphs")
+    tab = paced.panes.details.tabs.currentWidget()
+    for _ in range(10):
+        tab._soon.timeout.emit()
+    assert not tab.findChildren(Chart)
+    Pacing.is_preloading = False
+    qtbot.waitUntil(lambda: any(one.is_open for one in tab.findChildren(Chart)))
+
+
+def test_cards_of_a_new_summary_come_later_and_have_the_latest_values(qtbot: QtBot, paced: MainWindow) -> None:
+    paced.resize(1240, 900)
+    QApplication.processEvents()
+    paced.panes.show_tab(node_ref(0), "summary")
+    paced.panes.reveal(vm_ref(VM))
+    summary = paced.panes.details.tabs.currentWidget()
+    assert not [one for one in summary.findChildren(QLabel) if one.property("caption")]
+    cluster = paced.context.cluster
+    other = next(vm for vm in cluster.vms.values() if vm.owner != cluster.vms[VM].owner)
+    paced.panes.reveal(vm_ref(other.id))
+
+    def owners() -> list[str]:
+        labels = summary.findChildren(QLabel)
+        return [one.text() for one in labels if one.property("caption") == "Owner node" and one.isVisible()]
+
+    qtbot.waitUntil(lambda: owners() == [cluster.nodes[other.owner].name])
+
+
+def test_first_frame_draws_only_some_small_cards(
+    qtbot: QtBot, paced: MainWindow, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    drawn = []
+    monkeypatch.setattr(canvas, "paint_card", lambda _painter, placed, *_, **__: drawn.append(placed.card.node))
+    cards = canvas.CardsCanvas()
+    qtbot.addWidget(cards)
+    cards.resize(900, 600)
+    cards.show_picture(ClusterPicture((CardGroup("", tuple(NodeCard(n, f"N{n}", 1, (), b"") for n in range(64))),)))
+    cards.grab()
+    assert 0 < len(drawn) < 32
+    cards.show()
+    qtbot.waitUntil(lambda: len(set(drawn)) == 64 and not cards.is_animating)
+
+
+def test_form_does_not_style_its_fields_before_it_is_laid_out(paced: MainWindow) -> None:
+    page = FormPage("", "", "test", (text("name", "&Name", ""),))
+    assert not page["name"].control.testAttribute(Qt.WidgetAttribute.WA_WState_Polished)
+    assert page.form.labelForField(page["name"]).minimumSizeHint().height() == page["name"].sizeHint().height()
+
+
+def test_rows_are_laid_out_once_and_a_move_creates_no_items(
+    paced: MainWindow, office_bridge: Bridge, stand_in: StandInSession, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    paced.panes.reveal(Ref(Kind.SERVICES))
+    views = (paced.panes.inventory.tree, paced.panes.details.tables["vms"])
+    for view in views:
+        view.grab()
+    monkeypatch.setattr(cells, "QStaticText", None)
+    for view in views:
+        view.grab()
+    monkeypatch.setattr(cells, "QStaticText", QStaticText)
+    monkeypatch.setattr(TreeModel, "_item", None)
+    vm = stand_in.cluster.vms[VM]
+    stand_in.put(replace(vm, owner=(vm.owner + 1) % 3))
+    office_bridge.tick()
+    paced.panes.cluster_view.flush()
+    model = paced.panes.model
+    assert model.ref_at(model.index_of(tree_key(vm_ref(VM), on_node=True)).parent()) == node_ref((vm.owner + 1) % 3)
 
 
 def test_shortcuts_follow_the_selection_at_once_and_other_commands_soon(qtbot: QtBot, paced: MainWindow) -> None:
@@ -148,7 +274,7 @@ def test_shortcuts_follow_the_selection_at_once_and_other_commands_soon(qtbot: Q
     qtbot.waitUntil(lambda: not any(one.isEnabled() for one in on_vms))
 
 
-@pytest.mark.parametrize(("busy_seconds", "turns"), [(0.0, 1), (1.0, 4)])
+@pytest.mark.parametrize(("busy_seconds", "turns"), [(0.0, 1), (1.0, 7)])
 def test_deferred_call_gives_way_to_other_work_but_not_forever(
     qapp: QApplication, monkeypatch: pytest.MonkeyPatch, busy_seconds: float, turns: int
 ) -> None:

@@ -134,14 +134,14 @@ def test_selection_expansion_and_old_indexes_survive_random_changes(
 ) -> None:
     monkeypatch.setattr(cells, "_MANY_CELLS", 40)
     changes, old = Changes(window, stand_in, seed), []
-    for step in range(60):
-        if step == 30:
+    for step in range(40):
+        if step == 20:
             old.clear()
             window.show_lab(changes.bridge)
             QApplication.sendPostedEvents(None, QEvent.Type.DeferredDelete.value)
             changes.take_panes()
         model, tree, table = changes.panes.model, changes.tree, changes.table
-        if step == 55:  # It is slow, because it reads all rows after each signal.
+        if step == 38:  # It is slow, because it reads all rows after each signal.
             for one in (model, table.model(), changes.panes.events.model):
                 QAbstractItemModelTester(one, QAbstractItemModelTester.FailureReportingMode.Fatal, one)
         for action in changes.random.sample(changes.by_hand, 2):

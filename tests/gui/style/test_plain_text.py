@@ -37,6 +37,7 @@ HTML = ("RichText", "MarkdownText", "AutoText", "setHtml", "insertHtml", "setMar
 SPEAK_HTML = {
     "style/plain_text.py",
     "style/rich_tooltip.py",
+    "tables/cells.py",  # Its QStaticText is set to plain text.
     "features/analysis/what_if/results.py",
     "shell/help/guide.py",
 }

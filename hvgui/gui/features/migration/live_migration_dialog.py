@@ -15,7 +15,7 @@ from hvgui.cluster.values.units import format_bytes, in_seconds
 from hvgui.gui.commands.opens import Steps, built
 from hvgui.gui.features.migration import results
 from hvgui.gui.features.migration.comparison import open_comparison
-from hvgui.gui.features.migration.live_migration_form import DraftPage
+from hvgui.gui.features.migration.live_migration_form import DraftPage, MigrateForm
 from hvgui.gui.features.migration.live_migration_graphs import MigrationGraphs, MigrationScene, metrics_of
 from hvgui.gui.features.migration.results import MigrationRun, MigrationRuns, VmRowText
 from hvgui.gui.graphs.history import history_of
@@ -395,10 +395,13 @@ def migrate_dialog(
     parent: QWidget | None, bridge: Bridge, vms: tuple[VmId, ...], kind: TaskKind, target: NodeId | None
 ) -> Steps:
     """Build the dialog of `open_migrate_dialog`."""
-    page = DraftPage(bridge, vms, kind, target)
+    form = MigrateForm(bridge, vms, kind, target)
+    yield form
+    page = DraftPage(bridge, form)
     yield page
     if page.form.rates_in_steps:
         yield from islice(page.form.rating(), 0, None, _NODES_PER_STEP)
+        yield None
     return MigrateDialog(parent, bridge, vms, page)
 
 

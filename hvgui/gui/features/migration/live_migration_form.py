@@ -70,9 +70,9 @@ _MAX_LIST_HEIGHT, _MAX_HEIGHT_BESIDE_VMS = 160, 132
 class DraftPage(Page):
     """Keeps the plan, its problems, its commands and its forecast in step with the form and with the cluster."""
 
-    def __init__(self, bridge: Bridge, vms: tuple[VmId, ...], kind: TaskKind, target: NodeId | None) -> None:
+    def __init__(self, bridge: Bridge, form: MigrateForm) -> None:
         super().__init__(tr("Migrate"), "", "migrate")
-        self._bridge = bridge
+        self._bridge, vms = bridge, form.draft.vms
         self._planned: dict[VmId, PlannedMigration] = {}
         self._planning = Slices("plan migrations", self, steps=_PAGE_CHECKS_PER_SLICE, rest_ms=_PAGE_PAUSE_MS)
         self._startable = 0
@@ -85,7 +85,7 @@ class DraftPage(Page):
         self._stopped = False
         self.is_resting = False
         """Whether the requests were sent, which freezes the form."""
-        self.form = MigrateForm(bridge, vms, kind, target)
+        self.form = form
         self.commands: tuple[str, ...] = ()
         self.failure = ""
         """Why the forecast couldn't be calculated."""
@@ -454,7 +454,10 @@ class MigrateForm(FormPage):
     def choose_best_target(self) -> None:
         """Propose a target again, because the VMs may have moved."""
         self._target = None
-        self._choose_target(self._best_node() if len(self._vms) == 1 else None)
+        if self.rates_in_steps:
+            self._rated_for = None
+            self._counting.begin(self.rating(), at_once=False)
+        self._choose_target(self._best_node() if len(self._vms) == 1 and not self.rates_in_steps else None)
 
     def _best_node(self) -> NodeId | None:
         vm = self._vms[0]
@@ -540,7 +543,7 @@ class MigrateForm(FormPage):
         if len(self.draft.vms) * len(self._bridge.cluster.nodes) > _MAX_CHECKS:
             self._counting.stop()
         elif is_another or not self._counting.is_busy:
-            self._counting.begin(self._count_fits())
+            self._counting.begin(self._count_fits(), at_once=len(self._vms) <= FEW)
 
     def _count_fits(self) -> Iterator[None]:
         """Check each VM against each node, one check per step, and show the results when all are done."""

@@ -6,6 +6,7 @@ from PySide6.QtCore import QRectF, Qt, Signal
 from PySide6.QtGui import QContextMenuEvent, QPainter, QPaintEvent, QResizeEvent, QShowEvent
 from PySide6.QtWidgets import QFrame, QScrollArea, QWidget
 
+from hvgui.gui.cards.layout import CardsLayout
 from hvgui.gui.commands.opens import import_named
 from hvgui.gui.features.overview.lab_cards import LabCards
 from hvgui.gui.features.overview.small_graphs import SmallGraphs, Total
@@ -84,6 +85,9 @@ class OverviewTab(QWidget):
         if only != self.cards.lab.only:
             self.cards.lab.only = only
             self.cards.clear_selection()
+            if not self.isVisible():
+                # Otherwise the previous picture would be laid out again while the tab is being shown.
+                self.cards.show_picture(CardsLayout().picture)
             self._fit()
             self._catch_up()
 

@@ -205,9 +205,10 @@ def vm_on_isolated_node(cluster: Cluster, vm: VirtualMachine) -> str:
     """Return briefly why a VM is paused or unmonitored, or an empty string if it is neither."""
     if vm.lacks_room:
         return tr("No space for its disks")
-    is_held = cluster.nodes[vm.owner].isolated_since_ns is not None and vm.highly_available
+    if cluster.nodes[vm.owner].isolated_since_ns is None or not vm.highly_available:
+        return ""
     waits = vm.state in (VmState.PAUSED_CRITICAL, VmState.CRITICAL) or is_unmonitored(cluster, vm)
-    return tr("On an isolated node") if is_held and waits else ""
+    return tr("On an isolated node") if waits else ""
 
 
 def resiliency_rows(cluster: Cluster) -> tuple[tuple[str, str], ...]:

@@ -23,11 +23,9 @@ from PySide6.QtCore import (
 )
 from PySide6.QtGui import (
     QAccessible,
-    QColor,
     QContextMenuEvent,
     QDragLeaveEvent,
     QDragMoveEvent,
-    QFont,
     QKeyEvent,
     QMouseEvent,
     QPainter,
@@ -37,7 +35,6 @@ from PySide6.QtGui import (
 from PySide6.QtWidgets import (
     QAbstractItemView,
     QHeaderView,
-    QStyle,
     QStyledItemDelegate,
     QStyleOptionViewItem,
     QTreeView,
@@ -54,7 +51,7 @@ from hvgui.gui.style.accessibility import paint_focus_line
 from hvgui.gui.style.rich_tooltip import RichTip
 from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import counted, tr
-from hvgui.gui.tables.cells import Index, LargeSelection, drag_many, selected_spans
+from hvgui.gui.tables.cells import Area, Index, LargeSelection, Lettering, drag_many, ink, selected_spans
 from hvgui.gui.tables.tree_model import TreeModel, refs_as_mime
 from hvgui.gui.widgets.host_rating import why_html
 from hvgui.requests.balancing.host_rating import HostRatings
@@ -67,15 +64,10 @@ _INSET = 3
 """Space in pixels before the first arrow."""
 _MODIFIERS = Qt.KeyboardModifier.AltModifier | Qt.KeyboardModifier.ControlModifier
 
-_LEFT = int(Qt.AlignmentFlag.AlignLeft | Qt.AlignmentFlag.AlignVCenter | Qt.TextFlag.TextSingleLine)
-_RIGHT = int(Qt.AlignmentFlag.AlignRight | Qt.AlignmentFlag.AlignVCenter | Qt.TextFlag.TextSingleLine)
-_SELECTED = QStyle.StateFlag.State_Selected
-_FOCUSED = QStyle.StateFlag.State_HasFocus
 _ICON, _MARGIN, _GAP, _BETWEEN, _EDGE = 16, 8, 6, 12, 8
 _MIN_HEIGHT = 20
 _MIN_STATE = 48
 """Minimum width for showing the state. Below that there is only the icon."""
-_MAX_KEPT = 16_384
 
 
 class Tree(QTreeView):
@@ -114,7 +106,8 @@ class Tree(QTreeView):
         header.setStretchLastSection(False)
         header.setSectionResizeMode(0, QHeaderView.ResizeMode.Stretch)
         self.setColumnHidden(1, True)
-        self.setItemDelegate(TreeDelegate(model, self))
+        self._rows = TreeDelegate(model, self)
+        self.setItemDelegate(self._rows)
         self._dragged_over = _NOBODY
         self.drop_tip = RichTip(self)
         self._told: tuple[Ref, ...] = ()
@@ -221,6 +214,7 @@ class Tree(QTreeView):
             super().keyPressEvent(event)
 
     def paintEvent(self, event: QPaintEvent) -> None:
+        self._rows.lettering.use_font(self.font())
         super().paintEvent(event)
         paint_focus_line(self)
 
@@ -245,14 +239,19 @@ class Tree(QTreeView):
         if event.button() is Qt.MouseButton.LeftButton:
             self.emit_selection()
 
-    def drawBranches(self, painter: QPainter, rect: QRect, index: Index) -> None:
-        """Paint the selection across the full width."""
-        if self.selectionModel().isSelected(index):
-            painter.fillRect(rect, QColor(colors().selected))
-            painter.fillRect(QRect(0, rect.top(), 3, rect.height()), QColor(colors().accent))
-        painter.translate(_INSET, 0)
-        super().drawBranches(painter, rect, index)
-        painter.translate(-_INSET, 0)
+    def drawRow(self, painter: QPainter, option: QStyleOptionViewItem, index: Index) -> None:
+        """Paint a row in one call, with the selection across the full width. Qt would consult the style sheet."""
+        top, height, left = option.rect.top(), option.rect.height(), self.visualRect(index).left()
+        chosen, width = self.selectionModel().isSelected(index), self.columnWidth(0)
+        if chosen:
+            painter.fillRect(0, top, width, height, ink(colors().selected))
+            painter.fillRect(0, top, 3, height, ink(colors().accent))
+        elif self.hasFocus() and index == self.currentIndex():
+            painter.setPen(QPen(ink(colors().accent), 2))
+            painter.drawRect(left + 1, top + 1, width - left - 2, height - 2)
+        if self._model.hasChildren(index):
+            self.drawBranches(painter, QRect(_INSET, top, left, height), index)
+        self._rows.paint_row(painter, index, (left, top, width - left, height), chosen=chosen)
 
     def dragMoveEvent(self, event: QDragMoveEvent) -> None:
         """Show how suitable the node under the pointer is for the dragged VM."""
@@ -288,51 +287,35 @@ class TreeDelegate(QStyledItemDelegate):
     def __init__(self, model: TreeModel, parent: QWidget) -> None:
         super().__init__(parent)
         self._model = model
-        self._font = QFont()
-        self._cut: dict[tuple[str, int], str] = {}
-        self._widths: dict[str, int] = {}
+        self.lettering = Lettering()
 
     def sizeHint(self, option: QStyleOptionViewItem, index: Index) -> QSize:
         """All rows have the height of the first."""
         return QSize(_MIN_HEIGHT, max(_MIN_HEIGHT, option.fontMetrics.height() + 4))
 
-    def paint(self, painter: QPainter, option: QStyleOptionViewItem, index: Index) -> None:
-        """Paint the row, starting at its icon."""
+    def paint_row(self, painter: QPainter, index: Index, area: Area, *, chosen: bool) -> None:
+        """Paint the row on its background, starting at its icon."""
         cells = self._model.row_cells(index)
         if cells is None:
             return
-        name, state = cells
-        self._forget_other_font(option)
-        scheme, area = colors(), option.rect
-        chosen = bool(option.state & _SELECTED)
-        if chosen:
-            painter.fillRect(area, QColor(scheme.selected))
-        if option.state & _FOCUSED and not chosen:
-            painter.setPen(QPen(QColor(scheme.accent), 2))
-            painter.drawRect(area.adjusted(1, 1, -1, -1))
-        first = left = area.left() + _MARGIN
+        (name, state), (left, top, width, height) = cells, area
+        scheme, lettering = colors(), self.lettering
+        first, right = left + _MARGIN, left + width - 1 - _EDGE
         if name.icon is not None:
-            name.icon.paint(painter, left, area.top() + (area.height() - _ICON) // 2, _ICON, _ICON)
-        left += _ICON + _GAP
-        room = area.right() - _EDGE - left
-        if room <= 0:
+            name.icon.paint(painter, first, top + (height - _ICON) // 2, _ICON, _ICON)
+        left = first + _ICON + _GAP
+        if right <= left:
             return
-        width = self._width(name.text, option)
-        beside = room - width - _BETWEEN
-        if state.text and beside >= min(_MIN_STATE, self._width(state.text, option)):
-            painter.setPen(QColor(scheme.on_selected if chosen else getattr(scheme, state.tint or "text")))
-            words = self._elided(state.text, beside, option, Qt.TextElideMode.ElideRight)
-            painter.drawText(QRect(left, area.top(), room, area.height()), _RIGHT, words)
-        painter.setPen(QColor(scheme.on_selected if chosen else getattr(scheme, name.tint or "text")))
-        # Names are shortened in the middle, because they often differ only at the end.
-        words = self._elided(name.text, room, option, Qt.TextElideMode.ElideMiddle)
-        painter.drawText(QRect(left, area.top(), room, area.height()), _LEFT, words)
+        beside = right - left - lettering.width(name.text) - _BETWEEN
+        if state.text and beside >= min(_MIN_STATE, lettering.width(state.text)):
+            painter.setPen(ink(scheme.on_selected if chosen else getattr(scheme, state.tint or "text")))
+            lettering.write(painter, (right - beside, top, beside, height), state.text, at_right=True, is_name=False)
+        painter.setPen(ink(scheme.on_selected if chosen else getattr(scheme, name.tint or "text")))
+        lettering.write(painter, (left, top, right - left, height), name.text, at_right=False, is_name=True)
         done = self._done(index)
         if done is not None:
-            line = QRect(first, area.bottom() - 1, area.right() - _EDGE - first, 2)
-            painter.fillRect(line, QColor(scheme.border))
-            line.setWidth(max(2, round(line.width() * done)))
-            painter.fillRect(line, QColor(scheme.accent))
+            painter.fillRect(first, top + height - 2, right - first, 2, ink(scheme.border))
+            painter.fillRect(first, top + height - 2, max(2, round((right - first) * done)), 2, ink(scheme.accent))
 
     def _done(self, index: Index) -> float | None:
         """Return the progress of a VM's task, or None if there is none or it is unknown."""
@@ -344,28 +327,6 @@ class TreeDelegate(QStyledItemDelegate):
         if task is None or not (task.kind.is_migration or task.id in view.progress):
             return None
         return share_done(view, task)
-
-    # Measuring text takes as long as drawing it, so the results are cached.
-
-    def _forget_other_font(self, option: QStyleOptionViewItem) -> None:
-        if len(self._cut) + len(self._widths) > _MAX_KEPT or option.font != self._font:
-            self._cut.clear()
-            self._widths.clear()
-            self._font = QFont(option.font)
-
-    def _width(self, text: str, option: QStyleOptionViewItem) -> int:
-        kept = self._widths.get(text)
-        if kept is None:
-            kept = self._widths[text] = option.fontMetrics.horizontalAdvance(text)
-        return kept
-
-    def _elided(self, text: str, width: int, option: QStyleOptionViewItem, mode: Qt.TextElideMode) -> str:
-        if self._width(text, option) <= width:
-            return text
-        kept = self._cut.get((text, width))
-        if kept is None:
-            kept = self._cut[text, width] = option.fontMetrics.elidedText(text, mode, width)
-        return kept
 
 
 def drop_hint(cluster_view: ClusterView, vms: tuple[VmId, ...], node: NodeId | None) -> str:

@@ -13,6 +13,7 @@ from PySide6.QtWidgets import (
     QButtonGroup,
     QComboBox,
     QGridLayout,
+    QListView,
     QRadioButton,
     QStyle,
     QStyleOptionComboBox,
@@ -24,6 +25,7 @@ from PySide6.QtWidgets import (
 from hvgui.gui.widgets.controls import WrappedLabel
 
 T = TypeVar("T", bound=Hashable | None)
+_MANY = 200
 _LETTERS = 18
 _LIST_FRAME = 24
 """Space for the frame and the scroll bar of an open list."""
@@ -81,9 +83,11 @@ class ChoiceBox(QComboBox, Generic[T]):
         blocker = QSignalBlocker(self)
         self.clear()
         self.choices = choices
+        if len(choices) > _MANY and isinstance(view := self.view(), QListView):
+            view.setUniformItemSizes(True)  # Otherwise Qt measures all rows whenever the box is styled.
+        self.addItems([one.title for one in choices])
+        model = self.model()
         for row, one in enumerate(choices):
-            self.addItem(one.title)
-            model = self.model()
             if one.reason and isinstance(model, QStandardItemModel):
                 model.item(row).setEnabled(False)
                 self.setItemData(row, one.reason, Qt.ItemDataRole.ToolTipRole)

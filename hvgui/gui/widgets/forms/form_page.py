@@ -4,11 +4,21 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
-from typing import Any, TypeVar
+from typing import Any, TypeGuard, TypeVar
 
 from msgspec.structs import replace
-from PySide6.QtCore import Qt
-from PySide6.QtWidgets import QCheckBox, QFormLayout, QGridLayout, QLabel, QLineEdit, QScrollArea, QTabWidget, QWidget
+from PySide6.QtCore import QSize, Qt
+from PySide6.QtWidgets import (
+    QCheckBox,
+    QFormLayout,
+    QGridLayout,
+    QLabel,
+    QLineEdit,
+    QScrollArea,
+    QSizePolicy,
+    QTabWidget,
+    QWidget,
+)
 
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Explanation, hbox, spring, vbox, with_name
@@ -159,18 +169,30 @@ def add_row(form: QFormLayout, row: QWidget) -> None:
     first = row.first if isinstance(row, FieldRow) else row
     if isinstance(row, Field):
         row.form = form
-    captions = _caption(first)
-    if not captions:
+    if _has_caption(first):
+        form.addRow(_RowCaption(first), row)
+    else:
         form.addRow(row)
-    for label in captions:
-        width = label.sizeHint().width()
-        label.setWordWrap(width > _WIDEST)
-        label.setMinimumWidth(min(_WIDEST, max(_NARROWEST, width)))
-        label.setMinimumHeight(min(first.sizeHint().height(), _ONE_LINE))
-        if not label.wordWrap():
+
+
+class _RowCaption(QLabel):
+    """It measures its field only when the form is laid out. That makes Qt style the field, which it would do again
+    after each change of a parent."""
+
+    def __init__(self, field: Field[Any]) -> None:
+        super().__init__(field.caption)
+        self.setBuddy(field.control)
+        self._field, self._height = field, 0
+        width = self.fontMetrics().size(Qt.TextFlag.TextShowMnemonic, field.caption).width()
+        self.setWordWrap(width > _WIDEST)
+        self.setMinimumWidth(min(_WIDEST, max(_NARROWEST, width)))
+        if not self.wordWrap():
             # Otherwise the caption slides down when an error appears below the field.
-            label.setMaximumHeight(max(label.minimumHeight(), label.sizeHint().height()))
-        form.addRow(label, row)
+            self.setSizePolicy(QSizePolicy.Policy.Preferred, QSizePolicy.Policy.Fixed)
+
+    def minimumSizeHint(self) -> QSize:
+        self._height = self._height or min(self._field.control.sizeHint().height(), _ONE_LINE)
+        return super().minimumSizeHint().expandedTo(QSize(0, self._height))
 
 
 def in_columns(rows: Iterable[Sequence[QWidget]]) -> QWidget:
@@ -191,8 +213,12 @@ def in_columns(rows: Iterable[Sequence[QWidget]]) -> QWidget:
     return holder
 
 
+def _has_caption(part: QWidget) -> TypeGuard[Field[Any]]:
+    return isinstance(part, Field) and bool(part.caption) and not isinstance(part.control, QCheckBox | ChoiceButtons)
+
+
 def _caption(part: QWidget) -> tuple[QLabel, ...]:
-    if not isinstance(part, Field) or not part.caption or isinstance(part.control, QCheckBox | ChoiceButtons):
+    if not _has_caption(part):
         return ()
     label = QLabel(part.caption)
     label.setBuddy(part.control)
@@ -208,13 +234,14 @@ def form_of(rows: Iterable[QWidget]) -> QWidget:
     return holder
 
 
-def scrolled(widget: QWidget, parent: QWidget | None = None) -> QScrollArea:
+def scrolled(widget: QWidget | None, parent: QWidget | None = None) -> QScrollArea:
     """Return a scroll area for contents that may be taller than the page.
 
     Give the final `parent` if you can: whenever a widget gets another one, Qt styles everything in it again.
     """
     area = QScrollArea(parent)
-    area.setWidget(widget)
+    if widget is not None:
+        area.setWidget(widget)
     area.setWidgetResizable(True)
     area.setFrameShape(QScrollArea.Shape.NoFrame)
     area.setHorizontalScrollBarPolicy(Qt.ScrollBarPolicy.ScrollBarAlwaysOff)

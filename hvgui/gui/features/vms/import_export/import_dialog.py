@@ -370,7 +370,7 @@ def import_dialog(context: CommandContext, path: str = "", node: NodeId | None =
 
 def _around(form: ImportForm) -> Steps:
     yield form
-    form.begin()
+    yield from form.building()
     yield None
     return ImportDialog(form)
 

@@ -26,6 +26,7 @@ from hvgui.gui.features.vms.import_export.disk_locations import (
     room_text,
 )
 from hvgui.gui.features.vms.import_export.import_plan import (
+    FEW_VMS,
     CopyDraft,
     CopyPlan,
     CopyPlanning,
@@ -43,7 +44,7 @@ from hvgui.gui.model.tree import name_key
 from hvgui.gui.style.plain_text import escape_mnemonic
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Explanation, Label, WrappedLabel, hbox, push_button, spring, vbox, with_name
-from hvgui.gui.widgets.forms.choices import Choice
+from hvgui.gui.widgets.forms.choices import Choice, choices_of
 from hvgui.gui.widgets.forms.fields import Field, check_box, choice, number, text
 from hvgui.gui.widgets.forms.form_page import FormPage, add_row, rows_layout
 from hvgui.gui.widgets.host_rating import stars_text
@@ -99,35 +100,46 @@ class ImportForm(FormPage):
         self._entered: set[Field[Any]] = set()
         """The fields that the user has changed. The others follow the defaults."""
         self.source = None if originals else ExportSource(path, lambda: context.cluster)
-        top = self._original_rows(originals) if self.source is None else (self.source, self._identity_row())
-        super().__init__(title, "", "import", (*top, *self._main_rows(), self._notes_row(), self._more_options()))
+        self._originals, self._wanted_node, self._wanted_place = originals, node, place
+        super().__init__(title, "", "import")
+        if self.source is not None:  # They are deleted with the form even if it is never completed.
+            self.source.setParent(self)
+            self.source.contents.setParent(self)
         self._planning = Slices("plan imports", self, rest_ms=0)
         self._plan_timer = QTimer(self)
         self._plan_timer.setObjectName("plan imports soon")
         self._plan_timer.setSingleShot(True)
         self._plan_timer.timeout.connect(self.plan_now)
+
+    def building(self) -> Iterator[None]:
+        """Create the rows and make the first plan, in steps. Run this once, before the form is shown."""
+        vms = self.context.cluster.vms
+        names = {vm: vms[vm].name for vm in self._originals if vm in vms}
+        names = dict(sorted(names.items(), key=lambda one: name_key(one[1])))
+        yield
+        originals = choices_of(names)
+        yield
+        self.add_rows(self._original_rows(originals) if self.source is None else (self.source, self._identity_row()))
+        yield
+        self.add_rows((*self._main_rows(), self._notes_row(), self._more_options()))
+        yield
         with self.filling():
             self._offer_nodes()
             self._offer_places()
-            self.node.value = node
-            if place is not None:
-                self.place.value = place
+            self.node.value = self._wanted_node
+            if self._wanted_place is not None:
+                self.place.value = self._wanted_place
                 self._entered.add(self.place)
         (self.original.changed if self.source is None else self.source.changed).connect(self._take_source)
-        if context.cluster_view is not None:
-            context.cluster_view.refreshed.connect(self._follow)
+        if self.context.cluster_view is not None:
+            self.context.cluster_view.refreshed.connect(self._follow)
         self.column.addStretch(1)
-
-    def begin(self) -> None:
-        """Propose the defaults and make the first plan. Call this once, before the form is shown."""
         self._take_source()
 
     # Rows
 
-    def _original_rows(self, originals: tuple[VmId, ...]) -> tuple[QWidget, ...]:
-        vms = self.context.cluster.vms
-        names = {vm: vms[vm].name for vm in sorted(originals, key=lambda one: name_key(vms[one].name))}
-        self.original = choice("copy original", "", originals[0], names, spoken=tr("Virtual machine to copy"))
+    def _original_rows(self, originals: tuple[Choice[VmId], ...]) -> tuple[QWidget, ...]:
+        self.original = choice("copy original", "", self._originals[0], originals, spoken=tr("Virtual machine to copy"))
         caption = Label(tr("Virtual &machine to copy"), role="section")
         caption.setBuddy(self.original.control)
         self.shut_down = push_button("", "shut down original", self._shut_down_original)
@@ -450,13 +462,15 @@ class ImportForm(FormPage):
         self._plan_timer.stop()
         if self.is_locked:
             return
-        self._planning.begin(self._plan())
+        self._planning.begin(self._plan(), at_once=len(self.context.cluster.vms) <= FEW_VMS)
         if self._planning.is_busy:
             self.changed.emit()
 
     def _plan(self) -> Iterator[None]:
         with self.filling():
             self._propose()
+        if len(self.context.cluster.vms) > FEW_VMS:
+            yield
         draft = self._drafted()
         planning = CopyPlanning(draft, self.context.cluster, self._guids, self._cpu_shares)
         yield from planning.steps()

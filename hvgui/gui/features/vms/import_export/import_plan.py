@@ -23,12 +23,12 @@ from hvgui.exchange.imports.found_vms import FoundVm, ImportRefusedError
 from hvgui.exchange.imports.plan import ImportChoices, plan_import
 from hvgui.gui.features.vms.import_export.disk_locations import Place, SpecialLocation
 from hvgui.gui.style.translate import tr
-from hvgui.requests.balancing.host_rating import HostRatings, Target
-from hvgui.requests.checks.new_vm_checks import Arrivals, Home, needs_of, next_id
+from hvgui.requests.balancing.host_rating import HostRatings, Target, best_first
+from hvgui.requests.checks.new_vm_checks import Arrivals, Home, files_of, needs_of, next_id
 from hvgui.requests.core.problems import Problem, Severity, blockers, busy_problem, held_by, vm_names, warning
 from hvgui.requests.vms.import_and_clone import CloneVm, ImportVm, cloned, copy_problem
 
-_FEW_VMS = 500
+FEW_VMS = 500
 """In a cluster with more VMs, the rating of nodes is prepared in steps."""
 
 Source = FoundVm | VirtualMachine
@@ -166,31 +166,46 @@ class CopyPlanning:
         """Plan the next VM."""
         draft = self._draft
         wanted = [(0, name) for name in draft.names] or [(number, "") for number in range(len(draft.sources))]
-        if draft.sources and len(self._cluster.vms) > _FEW_VMS:
+        if draft.sources and len(self._cluster.vms) > FEW_VMS:
             yield from self._places.preparing()
+            files_of(self._cluster)  # Its result is kept.
+            yield
+            _ = self._arrivals
+            yield
         for number, name in wanted if draft.sources else ():
             before = machine_of(draft.sources[number])
             try:
-                self._copies.append(self._planned(number, name))
+                if number not in self._rated:
+                    yield from self._rating(number, name)
+                yield from self._planning(number, name)
             except ImportRefusedError as error:
                 self._copies.append(
                     PlannedCopy(name or before.name, before, problems=(Problem("refused", str(error)),))
                 )
             yield
 
-    def _planned(self, number: int, name: str) -> PlannedCopy:
+    def _rating(self, number: int, name: str) -> Iterator[None]:
+        """Rate the nodes for a source, in a large cluster one per step."""
+        source, is_large = self._draft.sources[number], len(self._cluster.vms) > FEW_VMS
+        _, model, _ = self._made(source, name, next(iter(self._cluster.nodes)))
+        # An import's possible owners are those of its old cluster. Its plan adds the node that it gets.
+        owners = None if isinstance(source, FoundVm) else model.possible_owners
+        model = replace(model, id=next_id(self._cluster), possible_owners=owners)
+        targets, shown = [], self._draft.shown_node
+        for target in self._places.each_for_new(model):
+            targets.append(target)
+            if is_large:
+                yield
+        rated = sorted(best_first(targets), key=lambda one: (-one.stars, one.node != shown))
+        self._rated[number] = (model, tuple(rated))
+
+    def _planning(self, number: int, name: str) -> Iterator[None]:
         source = self._draft.sources[number]
-        if number not in self._rated:
-            _, model, _ = self._made(source, name, next(iter(self._cluster.nodes)))
-            # An import's possible owners are those of its old cluster. Its plan adds the node that it gets.
-            owners = None if isinstance(source, FoundVm) else model.possible_owners
-            model = replace(model, id=next_id(self._cluster), possible_owners=owners)
-            shown = self._draft.shown_node
-            rated = sorted(self._places.for_new(model), key=lambda one: (-one.stars, one.node != shown))
-            self._rated[number] = (model, tuple(rated))
         model, targets = self._rated[number]
         node = self._node(model, targets)
         request, machine, notes = self._made(source, name, node)
+        if not self._copies:
+            yield  # The first check reads the names and addresses of all VMs.
         of_node = next(one.problems for one in targets if one.node == node)
         problems = (
             *self._of_original(source),
@@ -201,7 +216,7 @@ class CopyPlanning:
         )
         after = replace(machine, id=next_id(self._later), adapters=self._with_macs(machine))
         self._later.put(after)
-        return PlannedCopy(after.name, machine_of(source), after, request, tuple(dict.fromkeys(problems)))
+        self._copies.append(PlannedCopy(after.name, machine_of(source), after, request, tuple(dict.fromkeys(problems))))
 
     def _made(
         self, source: Source, name: str, node: NodeId
