@@ -400,7 +400,8 @@ class LabMaintenancePlan:
         if not forecast.can_work:
             raise LabError(f"Can't save a runbook for a plan that can't work. {forecast.findings[0].text}")
         requests = requests_of(self.cluster, forecast.choices)
-        return runbook_of_plan(saved_world.snapshot(self._world), forecast.start_ns, requests, lab=lab_name)
+        state = saved_world.snapshot(self._world)
+        return runbook_of_plan(state, forecast.start_ns, requests, lab=lab_name, end_ns=forecast.end_ns)
 
     def save_runbook(self, path: str | Path, lab_name: str = "") -> tuple[Path, Path]:
         """Write the script (`.ps1`) and its list of steps (`.html`), and return both. Raises LabError or OSError."""

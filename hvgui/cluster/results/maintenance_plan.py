@@ -493,7 +493,8 @@ class MaintenanceForecast(msgspec.Struct, frozen=True, kw_only=True):
         night = self.night
         if night.stopped:
             stops = f"stops at {self.clock(night.end_ns)}" if night.end_ns > night.start_ns else "can't start"
-            return f"This plan can't work: maintenance {stops}. {self.headline}".rstrip()
+            lead = "With the simulated failure," if self.choices.has_failure else "This plan can't work:"
+            return f"{lead} maintenance {stops}. {self.headline}".rstrip()
         spare = self.end_ns // MINUTE_NS - night.end_ns // MINUTE_NS
         side = "before" if night.end_ns <= self.end_ns else "after"
         margin = f"{format_minutes(60 * abs(spare))} {side}" if spare else f"just {side}"
@@ -506,8 +507,12 @@ class MaintenanceForecast(msgspec.Struct, frozen=True, kw_only=True):
                 text += f" (the same in {self.runs} runs)"
         of_the_night = (one for one in self.findings if one.kind is not FindingKind.TOO_LONG)
         if any(one.rating is Rating.BAD for one in of_the_night):
-            return f"This plan can't work. {self.headline} It would be done {text}."
-        return f"Done {text}. {self.headline}".rstrip()
+            lead = "With the simulated failure, this" if self.choices.has_failure else "This"
+            return f"{lead} plan can't work. {self.headline} It would be done {text}."
+        lead = "With the simulated failure: done" if self.choices.has_failure else "Done"
+        if night.end_ns <= self.end_ns and any(one.end_ns > self.end_ns for one in self.other_runs):
+            lead = f"It may not fit. {lead}"
+        return f"{lead} {text}. {self.headline}".rstrip()
 
     @property
     def not_known(self) -> str:
@@ -516,7 +521,7 @@ class MaintenanceForecast(msgspec.Struct, frozen=True, kw_only=True):
         return f"Not known yet: {'; '.join(missing)}." if missing else ""
 
     def clock(self, time_ns: int) -> str:
-        """Format a moment of this night, with its weekday if it's a day or more after the start."""
+        """Format a moment of this night, with its weekday if it's 12 hours or more after the start."""
         return format_night_time(time_ns, self.start_ns)
 
 
@@ -529,8 +534,8 @@ _MISSING = {
 
 
 def format_night_time(time_ns: int, start_ns: int) -> str:
-    """Format a moment of a night, with its weekday if it's a day or more after the start."""
-    return format_time_of_day(time_ns) if time_ns - start_ns < DAY_NS else format_day_and_time(time_ns)
+    """Format a moment of a night, with its weekday if it's 12 hours or more after the start."""
+    return format_time_of_day(time_ns) if time_ns - start_ns < DAY_NS // 2 else format_day_and_time(time_ns)
 
 
 def worst_first(findings: tuple[NightFinding, ...]) -> tuple[NightFinding, ...]:

@@ -337,7 +337,7 @@ class _ChartBuilder:
 
     def _verticals(self, places: Sequence[float], top: float, bottom: float) -> list[tuple[Point, Point]]:
         """Return vertical lines with gaps where they would cross a caption."""
-        runs, half = [], self._line / 2
+        runs, half = [], self._line / 2 + 1.5
         captions = sorted((mark for mark in self._marks if isinstance(mark, ChartCaption)), key=lambda mark: mark.y)
         for place in places:
             x, y = int(place) + 0.5, top

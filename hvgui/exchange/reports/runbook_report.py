@@ -29,6 +29,17 @@ def save_runbook(runbook: Runbook, path: Path) -> tuple[Path, Path]:
     return script, report
 
 
+def is_another_page(path: Path) -> bool:
+    """Return whether there is a file that isn't known to be the list of a runbook's steps, such as a plan's report."""
+    try:
+        if not path.is_file():
+            return False
+        with path.open("rb") as file:
+            return b"<title>Runbook: " not in file.read(1024)
+    except OSError:
+        return True
+
+
 def runbook_html(runbook: Runbook) -> Iterator[str]:
     """Generate the HTML file in chunks."""
     return render(
@@ -48,13 +59,13 @@ def _facts(runbook: Runbook) -> Sequence[tuple[str, str]]:
     by_hand = sum(step.is_by_hand for step in runbook.steps)
     steps = f"{runbook.length}" + (f", {by_hand} of them manual" if by_hand else "")
     affected = (
-        f"{clients:,} connections are interrupted, for up to {format_seconds(longest)}; {lost:,} of them are lost"
+        f"Blackouts make {clients:,} connections wait, for up to {format_seconds(longest)}; {lost:,} of them are lost"
     )
     return (
         ("Cluster", f"{runbook.cluster}, Windows Server {runbook.platform}"),
-        ("Rehearsal", f"{runbook.rehearsed}, {runbook.lab}"),
-        ("Inventory", runbook.inventory or "None (the rehearsal didn't start from an inventory)"),
-        ("Duration", f"{format_seconds(runbook.seconds)}, {steps}"),
+        (runbook.origin, f"{runbook.rehearsed}, {runbook.lab}"),
+        ("Inventory", runbook.inventory or "None (the lab didn't start from an inventory)"),
+        ("Duration", f"{format_seconds(runbook.seconds)}, {steps}, and a final check"),
         ("Clients", affected if clients or lost else "Clients aren't interrupted"),
     )
 
@@ -76,7 +87,7 @@ def _plan_row(step: RunbookStep) -> tuple[str, ...]:
     forecast = step.forecast
     return (
         str(step.number),
-        step.title,
+        f"{step.title} (begin by {step.begin_by})" if step.begin_by else step.title,
         step.duration,
         _names(forecast.moves),
         format_seconds(forecast.interruption_seconds) if forecast.interruption_seconds else "",

@@ -9,6 +9,7 @@ import msgspec
 from msgspec.structs import replace
 
 from hvgui.cluster.results.maintenance_plan import NightStep
+from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_seconds
 from hvgui.requests.core.powershell import commands_of
 
@@ -25,6 +26,7 @@ IF_GIVEN = "-IfGiven  # without -Work, the restart only installs pending updates
 ONE = " | Confirm-One"
 """Stops the script unless exactly one object comes down the pipeline."""
 
+_MAX_PROTECTED = 30
 _QUOTE = "['\u2018\u2019\u201a\u201b]"
 _TEXT = re.compile(f"{_QUOTE}(?:[^{_QUOTE[1:]}|{_QUOTE}{{2}})*{_QUOTE}|(?<!\\S)#.*")
 """A string literal or a comment. These contain names, which must never be mistaken for code."""
@@ -91,6 +93,8 @@ class RunbookStep(msgspec.Struct, frozen=True):
     """The bar in the chart of a maintenance plan that it belongs to."""
     nodes: tuple[str, ...] = ()
     """The nodes whose bar that is."""
+    begin_by: str = ""
+    """For a drain of a plan: the last clock time that leaves its nodes enough of the window."""
 
     @property
     def has_forecast(self) -> bool:
@@ -139,6 +143,33 @@ class Runbook(msgspec.Struct, frozen=True):
     final_checks: tuple[str, ...]
     """Conditions that must hold at the end, as PowerShell."""
     final_nodes: tuple[FinalNode, ...]
+    window: str = ""
+    """That of the maintenance plan that it's from: `Sat 22:00 to Sun 03:00`. Empty: it's from a rehearsal."""
+    protected: tuple[str, ...] = ()
+    """The VMs that the plan must not interrupt."""
+
+    @property
+    def origin(self) -> str:
+        """Return what it's made from, as a heading."""
+        return "Plan" if self.window else "Rehearsal"
+
+    @property
+    def notes(self) -> tuple[str, ...]:
+        """Return what the operator has to know before starting."""
+        found = []
+        if any(line.endswith(IF_GIVEN) for step in self.steps for line in step.run):
+            found.append("Without -Work, the script installs nothing. Restarts then only finish pending updates.")
+        if self.window:
+            found.append(
+                f"The window is {self.window}. Each drain says when to begin it. The script doesn't enforce that."
+            )
+        if self.protected:
+            found.append(f"{list_names(self.protected, _MAX_PROTECTED)} must not be interrupted.")
+        if any(step.forecast.moves for step in self.steps if step.phase in (NightStep.INSTALL, NightStep.REPAIR)):
+            found.append(
+                "VMs that move during installation or repair are moved by the cluster's load balancing or failback."
+            )
+        return tuple(found)
 
     @property
     def length(self) -> str:

@@ -36,12 +36,12 @@ def runbook_script(runbook: Runbook, name: str = "runbook.ps1") -> str:
 
 
 def step_forecast_text(forecast: StepForecast) -> str:
-    """`2 min 5 s, VMs interrupted for up to 0.3 s, 4 connections lost`."""
+    """`2 min 5 s, blackouts of up to 0.3 s, 4 connections lost`."""
     words = [forecast.duration]
     if len(forecast.moves) > 1:
         words.append(f"{len(forecast.moves)} VMs move")
     if forecast.interruption_seconds:
-        words.append(f"VMs interrupted for up to {format_seconds(forecast.interruption_seconds)}")
+        words.append(f"blackouts of up to {format_seconds(forecast.interruption_seconds)}")
     if forecast.connections_lost:
         words.append(f"{forecast.connections_lost} connections lost")
     return ", ".join(words)
@@ -51,17 +51,20 @@ def _header(runbook: Runbook, name: str) -> Iterator[str]:
     """Write the text for Get-Help. Names are untrusted, so none of them may end the comment."""
     yield "<#"
     yield ".SYNOPSIS"
-    yield f"{_said(runbook.title)}: {runbook.length} on {_said(runbook.cluster)}, as rehearsed in hvgui."
+    how = "planned" if runbook.window else "rehearsed"
+    yield f"{_said(runbook.title)}: {runbook.length} on {_said(runbook.cluster)}, as {how} in hvgui."
     yield ""
     yield ".DESCRIPTION"
     yield f"Cluster    {_said(runbook.cluster)}, Windows Server {_said(runbook.platform)}"
-    yield f"Rehearsal  {_said(runbook.rehearsed)}, {_said(runbook.lab)}"
-    yield f"Inventory  {_said(runbook.inventory) or 'none (the rehearsal started without an inventory)'}"
+    yield f"{runbook.origin:<11}{_said(runbook.rehearsed)}, {_said(runbook.lab)}"
+    yield f"Inventory  {_said(runbook.inventory) or 'none (the lab started without an inventory)'}"
     yield f"Forecast   {format_seconds(runbook.seconds)} in total"
     yield ""
+    yield from (*map(_said, runbook.notes), "") if runbook.notes else ()
     width = max((len(step.title) for step in runbook.steps), default=0)
     for step in runbook.steps:
-        yield f"{step.number:3}  {_said(step.title).ljust(min(width, 60))}  {step.duration}"
+        yield f"{step.number:3}  {_said(step.title).ljust(min(width, 60))}  {step.duration}{_begin_by(step)}"
+    yield f"{runbook.last_number:3}  {FINAL_TITLE}"
     for remark in dict.fromkeys(remark for step in runbook.steps for remark in step.remarks):
         yield f"Note: {_said(remark)}"
     for sentence in runbook.left_out:
@@ -71,7 +74,7 @@ def _header(runbook: Runbook, name: str) -> Iterator[str]:
     yield "Run it in Windows PowerShell as a cluster administrator, on a computer with the cluster management tools."
     for one in _asked(runbook):
         yield f"It requires -{one.name}: {_said(one.prompt)}"
-    for how, what in (
+    for option, what in (
         ("-WhatIf", "shows the steps and changes nothing"),
         ("-Confirm", "asks before each step"),
         ("-Work update.ps1", "runs your script for each drained node of a maintenance, to install its updates"),
@@ -79,9 +82,13 @@ def _header(runbook: Runbook, name: str) -> Iterator[str]:
     ):
         yield ""
         yield ".EXAMPLE"
-        yield f"powershell -ExecutionPolicy Bypass -File {_said(name)} {how}"
+        yield f"powershell -ExecutionPolicy Bypass -File {_said(name)} {option}"
         yield f"This {what}."
     yield "#>"
+
+
+def _begin_by(step: RunbookStep) -> str:
+    return f", begin by {step.begin_by}" if step.begin_by else ""
 
 
 def _said(text: str) -> str:
@@ -136,7 +143,7 @@ def _steps(runbook: Runbook) -> Iterator[str]:
 def _step(step: RunbookStep) -> Iterator[str]:
     for remark in step.remarks:
         yield f"# {one_line(remark)}"
-    forecast = quoted(step_forecast_text(step.forecast) if step.has_forecast else step.duration)
+    forecast = quoted((step_forecast_text(step.forecast) if step.has_forecast else step.duration) + _begin_by(step))
     head = f"Invoke-Step {step.number} {quoted(one_line(step.title))} -Forecast {forecast}"
     blocks = (("Before", step.before), ("Run", step.run), ("After", step.after))
     end = f" -Minutes {step.patience_minutes} -Seconds '{step.forecast.seconds:.1f}'"

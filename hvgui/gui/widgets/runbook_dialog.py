@@ -11,7 +11,7 @@ import platformdirs
 from hvgui.cluster.values.names import unique_name
 from hvgui.cluster.values.units import format_seconds
 from hvgui.exchange.export.plan import safe_file_name
-from hvgui.exchange.reports.runbook_report import save_runbook
+from hvgui.exchange.reports.runbook_report import is_another_page, save_runbook
 from hvgui.exchange.runbook.plan import Runbook, RunbookStep
 from hvgui.exchange.vhd.writing import Watch
 from hvgui.gui.commands.context import CommandContext
@@ -29,20 +29,23 @@ from hvgui.lab.messages.errors import LabError
 class RunbookPage(WorkPage):
     """Finds the steps first, with `read` on a worker thread, and can then write the runbook."""
 
-    def __init__(self, lab: Path, cluster: str, read: Callable[[Watcher], Runbook], about: str) -> None:
+    def __init__(
+        self, lab: Path, cluster: str, read: Callable[[Watcher], Runbook], about: str, folder: Path | None = None
+    ) -> None:
+        """`folder`: where to propose the file, instead of beside the lab."""
         self._read = read
         self._report: Path | None = None
         self._found: Runbook | None = None
         self._nothing = tr("this lab has no steps to save")
         kinds = (tr("PowerShell script (*.ps1)"),)
         self.file = path_field(
-            "runbook file", tr("&File"), str(_free_name(lab, cluster)), asks=PathKind.NEW_FILE, kinds=kinds
+            "runbook file", tr("&File"), str(_free_name(lab, cluster, folder)), asks=PathKind.NEW_FILE, kinds=kinds
         )
         super().__init__(
             tr("Save runbook"), (Explanation(about), self.file), self._writing, name="runbook", verb=tr("&Save")
         )
         self.min_width = 720
-        self.view = push_button(tr("&View report"), "view report", self._view_report, self)
+        self.view = push_button(tr("&View steps"), "view report", self._view_report, self)
         self.view.hide()
         self.column.insertLayout(self.column.count() - 1, hbox(self.view, spring()))
         self.file.changed.connect(self._show_replaced_files)
@@ -63,7 +66,7 @@ class RunbookPage(WorkPage):
 
     def _ended(self, sentence: str, went_well: bool) -> None:
         if self._found is not None and len(self.fields) == 1:
-            titles = (tr("Step"), tr("Duration"), tr("Interruption"))
+            titles = (tr("Step"), tr("Duration"), tr("Blackout"))
             rows = {step.number: _row(step) for step in self._found.steps}
             self.steps = row_checks("runbook steps", tr("Steps"), titles, rows, tuple(rows))
             self.add_rows((self.steps,))
@@ -81,7 +84,8 @@ class RunbookPage(WorkPage):
     def _show_replaced_files(self) -> None:
         path = self.file.value
         there = next((one.name for one in (_files(path) if path is not None else ()) if one.exists()), "")
-        self.told.setText(tr("{file} will be replaced.", file=there) if there else "")
+        is_replaced = path is not None and there and not is_another_page(_files(path)[1])
+        self.told.setText(tr("{file} will be replaced.", file=there) if is_replaced else "")
 
     def _writing(self) -> FileJob:
         found, path = self._found, self.file.value
@@ -94,10 +98,12 @@ class RunbookPage(WorkPage):
             raise ValueError(tr("enter the name of a file"))
         if not path.parent.is_dir():
             raise ValueError(tr("the folder doesn't exist"))
+        if is_another_page(steps := _files(path)[1]):
+            raise ValueError(tr("the list of its steps would replace {file}. Enter another name", file=steps.name))
 
         def work(_watch: Watch) -> str:
             script, self._report = save_runbook(chosen, path)
-            words = "The runbook was saved as {script}, and the report as {report}."
+            words = "The runbook was saved as {script}, and the list of its steps as {report}."
             return tr(words, script=script, report=self._report)
 
         return work
@@ -108,7 +114,7 @@ def _files(path: Path) -> tuple[Path, Path]:
     return path.with_suffix(".ps1"), path.with_suffix(".html")
 
 
-def _free_name(lab: Path, cluster: str) -> Path:
+def _free_name(lab: Path, cluster: str, folder: Path | None) -> Path:
     """Return an unused script name beside the lab.
 
     Unnamed labs are kept in a folder that is hard to find, so their scripts go to Documents.
@@ -118,6 +124,7 @@ def _free_name(lab: Path, cluster: str) -> Path:
         documents = platformdirs.user_documents_path()
         name = safe_file_name(tr("Runbook {cluster}", cluster=cluster))
         beside = (documents if documents.is_dir() else Path.home()) / f"{name}.ps1"
+    beside = beside if folder is None else folder / beside.name
     name = unique_name(
         lambda number: f"{beside.stem}-{number}.ps1",
         lambda name: any(one.exists() for one in _files(beside.with_name(name))),
@@ -138,7 +145,7 @@ def open_runbook(context: CommandContext) -> PageDialog | None:
     if bridge is None:
         return None
     read = partial(runbook_of, bridge.session.path, until_ns=bridge.time_ns)
-    about = tr("Saves the steps of this lab as a script for the real cluster, with a printable report.")
+    about = tr("Saves the steps of this lab as a script for the real cluster, with a printable list of its steps.")
     dialog = PageDialog(RunbookPage(bridge.session.path, bridge.cluster.name, read, about), context.parent)
     bridge.destroyed.connect(dialog.reject)
     dialog.open()

@@ -15,8 +15,9 @@ from hvgui.cluster.records.nodes import Node, NodeState
 from hvgui.cluster.records.settings import MaintenancePlan, PlanState, RepairWait
 from hvgui.cluster.records.tasks import Task, TaskKind, TaskState
 from hvgui.cluster.records.vms import VmState
+from hvgui.cluster.results.maintenance_plan import NightStep, format_day_and_time, format_night_time
 from hvgui.cluster.values.ids import NodeId, TaskId, VmId
-from hvgui.cluster.values.units import NANOSECONDS, format_clock, format_seconds, in_seconds
+from hvgui.cluster.values.units import NANOSECONDS, format_clock, format_seconds, in_seconds, nanoseconds
 from hvgui.engine import run
 from hvgui.engine.saving import saved_world
 from hvgui.engine.state.world import Recorder, World
@@ -156,11 +157,12 @@ def runbook_of_plan(
     *,
     title: str = "",
     lab: str = "",
+    end_ns: int | None = None,
 ) -> Runbook:
     """Return the runbook that a rehearsal of a plan would give, without the failures that the plan simulates.
 
     `state` is the saved world that the plan was made for. `watcher` gets the numbers of finished and of all nodes.
-    Raises LabError if a request is refused, or if the maintenance doesn't complete.
+    `end_ns` is the end of its window. Raises LabError if a request is refused, or if maintenance doesn't complete.
     """
     world = saved_world.restore(state)
     real = [replace(one, stays_down=(), also_fails=()) if isinstance(one, PatchNodes) else one for one in requests]
@@ -180,7 +182,25 @@ def runbook_of_plan(
     if plan.state is not PlanState.COMPLETED:
         raise LabError(f"Can't save a runbook because maintenance doesn't complete. {plan.message}".rstrip())
     found = _assembled(before, world.cluster, list(past.steps()), past.left_out, past)
-    return replace(found, title=title or found.cluster, lab=lab, rehearsed=wall_time()[:10])
+    found = replace(found, title=title or found.cluster, lab=lab, rehearsed=wall_time()[:10])
+    if end_ns is None:
+        return found
+    protected = {vm for one in real if isinstance(one, PatchNodes) for vm in one.protected}
+    return replace(
+        found,
+        steps=tuple(_with_deadline(step, found.steps, start_ns, end_ns) for step in found.steps),
+        window=f"{format_day_and_time(start_ns)} to {format_day_and_time(end_ns)}",
+        protected=tuple(sorted(vm_name(before, vm) for vm in protected)),
+    )
+
+
+def _with_deadline(step: RunbookStep, steps: Sequence[RunbookStep], start_ns: int, end_ns: int) -> RunbookStep:
+    """Tell by when a drain has to begin, so that its nodes are back in service when the window ends."""
+    turn = [one for one in steps if not set(one.nodes).isdisjoint(step.nodes)] if step.phase is NightStep.DRAIN else []
+    if not turn or turn[0] is not step:
+        return step
+    needed_ns = nanoseconds(sum(one.forecast.seconds for one in turn))
+    return replace(step, begin_by=format_night_time(max(0, end_ns - needed_ns), start_ns))
 
 
 def replay_as_runbook(world: World, commands: Iterable[LoggedRequest], until_ns: int) -> Runbook:
@@ -467,7 +487,7 @@ def _move(cluster: Cluster, task: Task) -> str:
     text = f"{vm_name(cluster, task.vm)} to {node_name(cluster, task.target)}"
     if task.result is None or task.result.blackout_seconds < 1.0:
         return text
-    return f"{text} (interrupted for {format_seconds(task.result.blackout_seconds)})"
+    return f"{text} (blackout of {format_seconds(task.result.blackout_seconds)})"
 
 
 def _within(task: Task, began_ns: int, ended_ns: int) -> bool:

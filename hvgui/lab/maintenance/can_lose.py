@@ -19,7 +19,7 @@ from hvgui.cluster.results.assessment import Rating
 from hvgui.cluster.results.maintenance_plan import CanLose, format_time_of_day
 from hvgui.cluster.rules.connectivity import distance_of
 from hvgui.cluster.rules.pool_health import Loss, outlook, present_outage, why_unhealthy
-from hvgui.cluster.rules.quorum import quorum_status
+from hvgui.cluster.rules.quorum import quorum_status, quorum_status_among
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import nanoseconds
 from hvgui.engine.state.world import Silent, World
@@ -58,6 +58,10 @@ def tolerance(cluster: Cluster) -> Tolerance:
     if not up:
         return Tolerance(0, "No node is up.")
     if spare.is_unsettled:
+        # Where the VMs end up doesn't matter to quorum and volumes.
+        for node in up:
+            if offline_then(cluster, (node,)) or not quorum_status_among(cluster, set(up) - {node}).active:
+                return Tolerance(0, _limit(cluster, (node,), spare.without((node,)).why))
         return Tolerance(None, "Clustered VMs are waiting for a node, or are on one that has left the cluster.")
     doubt = ""
     for node in up:

@@ -13,7 +13,9 @@ from collections.abc import Collection, Iterable, Iterator, Sequence
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.settings import Unmovable
+from hvgui.cluster.records.tasks import Task
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.releases.profiles import Transport, capabilities
 from hvgui.cluster.results.assessment import Aspect, Rating
@@ -53,6 +55,7 @@ from hvgui.lab.maintenance.watching import (
     Stop,
     StopCause,
     Trouble,
+    is_noticed,
 )
 from hvgui.requests.checks.assessment import worsened
 from hvgui.requests.checks.drain_checks import bound_vms, is_saved_by_drains
@@ -67,6 +70,7 @@ MAX_OF_A_KIND = 3
 SIMULATED_FAILURE = "simulated failure"
 """The subject of the finding that says so."""
 _QUARTER_HOUR_NS = 15 * MINUTE_NS
+_MAX_BLACKOUTS = 6
 _SHORT_SECONDS = 120.0
 """A shorter downtime is given to the second."""
 _CAUSES = {
@@ -260,8 +264,7 @@ class _Teller(Candidates):
             return
         ways = [*self._one_at_a_time()]
         if choices.has_failure:
-            label = "Assume that no node fails" if choices.also_fails else "Assume that it comes back"
-            ways.insert(0, WayOut(label, choices.without_failure))
+            ways.insert(0, WayOut("Remove the failure", choices.without_failure))
         elif failed:
             bound = [node for node in choices.nodes if bound_vms(cluster, node)]
             if choices.unmovable is Unmovable.STOP_PLAN:
@@ -291,7 +294,7 @@ class _Teller(Candidates):
             return
         first = min(vms, key=lambda vm: cluster.vms[vm].name)
         name = cluster.vms[first].name
-        text = f"{vm_names(cluster, vms)} must not be interrupted, but"
+        text = f"{vm_names(cluster, vms)} must not be interrupted, but{' would be. For example,' * (len(vms) > 1)}"
         if self._threatened:
             text = interruption_text(self._after, self._threatened)
         elif first in self._watch.downtimes:
@@ -392,15 +395,16 @@ class _Teller(Candidates):
         cluster, watch = self._cluster, self._watch
         if vms := sorted(watch.noticed):
             worst = max(vms, key=lambda vm: watch.blackouts[vm])
-            task, names = watch.noticed[worst], vm_names(cluster, vms)
+            moments, names = [one.ended_ns or one.asked_ns for one in self._noticed(*vms)], vm_names(cluster, vms)
             text = f"Clients of {names} notice {self._what_clients_notice(worst)}."
             if len(vms) > 1:
-                text = f"Clients of {names} notice live migrations. Those of {cluster.vms[worst].name} notice"
-                text = f"{text} {self._what_clients_notice(worst)}."
+                text = f"Clients of {names} notice {len(moments):,} live migrations, the first at"
+                text += f" {self._clock(moments[0])} and the last at {self._clock(moments[-1])}."
+                text += f" Those of {cluster.vms[worst].name} notice {self._what_clients_notice(worst)}."
             nodes = tuple(dict.fromkeys(cluster.vms[vm].owner for vm in vms))
             ways = (*self._shorter_blackouts(), *self._leaving_out(nodes))
-            finding = NightFinding(FindingKind.CLIENTS, Rating.WARNING, text, ways, nodes, tuple(vms), task.ended_ns)
-            yield replace(finding, advice=_SHORTER_BLACKOUTS.format(_them(vms)))
+            finding = NightFinding(FindingKind.CLIENTS, Rating.WARNING, text, ways, nodes, tuple(vms), moments[0])
+            yield replace(finding, end_ns=moments[-1], advice=_SHORTER_BLACKOUTS.format(_them(vms)))
         if vms := sorted(watch.cut_off):
             text = f"Clients can't reach {vm_names(cluster, vms)} after a move because {watch.cut_off[vms[0]]}."
             nodes = tuple(dict.fromkeys(cluster.vms[vm].owner for vm in vms))
@@ -412,11 +416,24 @@ class _Teller(Candidates):
         task = self._watch.noticed.get(vm)
         if task is None or task.result is None:
             return f"that {self._watch.cut_off[vm]}"
-        result = task.result
-        is_only_video = result.streams_stalled and not result.connections_lost
-        effect = f"stalls a video for {format_seconds(result.stall_seconds)}" if is_only_video else "ends connections"
-        when = self._clock(task.ended_ns or task.asked_ns)
-        return f"a blackout of {format_seconds(result.blackout_seconds)} at {when}, which {effect}"
+        tasks = self._noticed(vm)
+        results = [one.result for one in tasks if one.result is not None]
+        is_only_video = all(one.streams_stalled and not one.connections_lost for one in results)
+        stall = f"{'up to ' * (len(tasks) > 1)}{format_seconds(max(one.stall_seconds for one in results))}"
+        each = [
+            f"{format_seconds(result.blackout_seconds)} at {self._clock(one.ended_ns or one.asked_ns)}"
+            for one, result in zip(tasks, results, strict=True)
+        ]
+        if len(tasks) == 1:
+            effect = f"stalls a video for {stall}" if is_only_video else "ends connections"
+            return f"a blackout of {each[0]}, which {effect}"
+        effect = f"stall a video for {stall}" if is_only_video else "end connections"
+        return f"{len(tasks):,} blackouts, which {effect}: {list_names(each, _MAX_BLACKOUTS)}"
+
+    def _noticed(self, *vms: VmId) -> list[Task]:
+        """Return the live migrations of these VMs that their clients notice, in the order of time."""
+        wanted = set(vms)
+        return [one for one in self._watch.migrations if one.vm in wanted and is_noticed(self._cluster, one)]
 
     # Rules
 
@@ -541,9 +558,16 @@ def _notes(cluster: Cluster, choices: MaintenanceChoices) -> Iterator[NightFindi
         is_not = "isn't" if len(away) == 1 else "aren't"
         text = f"{node_names(cluster, away, 3)} {is_not} up, and {is_not} part of this plan."
         yield NightFinding(FindingKind.NOTE, Rating.IN_PROGRESS, text, nodes=tuple(away), subject="nodes away")
+    if paused := [node for node in choices.nodes if cluster.nodes[node].state is NodeState.PAUSED]:
+        verb, its = ("is", "its turn") if len(paused) == 1 else ("are", "their turns")
+        text = f"{node_names(cluster, paused, 3)} {verb} paused now, and {verb} resumed at the end of {its}."
+        yield NightFinding(FindingKind.NOTE, Rating.IN_PROGRESS, text, nodes=tuple(paused), subject="nodes paused")
     for problem in requests_of(cluster, choices)[-1].check(cluster) if choices.is_upgrade else ():
         if (rating := _OF_UPGRADES.get(problem.code)) is not None:
             yield NightFinding(FindingKind.NOTE, rating, str(problem), subject=problem.code)
+    if choices.install_seconds == 0:
+        text = "No time is planned for installing, so the nodes only restart."
+        yield NightFinding(FindingKind.NOTE, Rating.IN_PROGRESS, text, subject="no installation")
     if cluster.chaos.faults_per_hour:
         text = "Random failures are on, and are part of this forecast. Stop them to see the maintenance alone."
         yield NightFinding(FindingKind.NOTE, Rating.IN_PROGRESS, text, subject="random failures")
@@ -592,8 +616,9 @@ def _too_long(choices: MaintenanceChoices, night: Night, others: Sequence[OtherR
         text += f" {format_minutes(in_seconds(end_ns - start_ns))} long. {list_names(left)}"
         text += f" {'isn' if len(left) == 1 else 'aren'}'t done at {format_night_time(end_ns, start_ns)}."
     else:
+        minutes = max(ends) // MINUTE_NS - end_ns // MINUTE_NS  # As the clock shows the two.
         text = f"{late} of {1 + len(others)} runs {'ends' if late == 1 else 'end'} after the window,"
-        text += f" by up to {format_minutes(in_seconds(max(ends) - end_ns))}."
+        text += f" by up to {format_minutes(60 * minutes or in_seconds(max(ends) - end_ns))}."
     # Leave room for the runs that haven't been made yet: the spread of a sum grows with the root of its terms.
     node_seconds = (choices.install_seconds or 0.0) + (choices.restart_seconds or 0.0)
     unseen_ns = 0 if len(others) + 1 >= RUNS else nanoseconds(2 * USUAL_SPREAD * node_seconds * len(night.nodes) ** 0.5)
@@ -608,7 +633,7 @@ def _longer_window(choices: MaintenanceChoices, until_ns: int) -> tuple[WayOut, 
     (start_ns, end_ns), needed_ns = window_of(choices), -(-until_ns // _QUARTER_HOUR_NS) * _QUARTER_HOUR_NS
     if needed_ns - start_ns > MAX_DAYS * DAY_NS:
         return ()
-    then = f"The window is {format_minutes(in_seconds(needed_ns - end_ns))} longer."
+    then = f"The window is {format_minutes(in_seconds(needed_ns - end_ns))} longer, with room for slower nights."
     return (WayOut(f"End at {format_day_and_time(needed_ns)}", replace(choices, end_ns=needed_ns), then),)
 
 
@@ -617,7 +642,7 @@ def _repair_estimate(
 ) -> Iterator[NightFinding]:
     """Tell how far the least certain part of a night with a pool may be off."""
     spare_seconds = in_seconds(window_of(choices)[1] - max([night.end_ns, *(one.end_ns for one in others)]))
-    if not cluster.pool.exists or spare_seconds < 0:
+    if not cluster.pool.exists:
         return
     text = "Storage repair is estimated from the simulated writes of the VMs, and can take several times as long."
     if count := len(without_disk_load(cluster)):
@@ -629,7 +654,8 @@ def _repair_estimate(
         ways = _longer_window(choices, window_of(choices)[1] + nanoseconds(wanted_seconds - spare_seconds))
     else:
         kind, rating, room, ways = FindingKind.NOTE, Rating.IN_PROGRESS, "has room", ()
-    text += f" The window {room} for {format_minutes(spare_seconds / len(night.nodes))} more per node."
+    more = f"{room} for {format_minutes(max(0.0, spare_seconds) / len(night.nodes))} more per node"
+    text += f" The window {more if spare_seconds > 0 else 'has no room for that'}."
     yield NightFinding(kind, rating, text, ways, subject=REPAIR_ESTIMATE)
 
 
@@ -675,21 +701,35 @@ def headline_of(forecast: MaintenanceForecast, cluster: Cluster) -> str:
     findings = forecast.findings
     troubles = [one for one in findings if one.rating.is_trouble and one.kind is not FindingKind.TOO_LONG]
     of_kind = {one.kind: one for one in reversed(troubles)}
+    stopped = f"{forecast.night.stopped.partition('. ')[0].rstrip('.')}." if forecast.night.stopped else ""
+    told = [stopped]
     if one := of_kind.get(FindingKind.PROTECTED):
-        return f"{vm_names(cluster, one.vms)} must not be interrupted, but would be."
-    if forecast.night.stopped:
-        return f"{forecast.night.stopped.partition('. ')[0].rstrip('.')}."
+        told = [
+            stopped * forecast.choices.has_failure,
+            f"{vm_names(cluster, one.vms)} must not be interrupted, but would be.",
+        ]
+    downtimes = [one for one in troubles if one.kind is FindingKind.DOWNTIME]
+    if any(told):
+        told += [_in_short(downtimes)] if downtimes and forecast.choices.has_failure else []
+        return " ".join(filter(None, told))
     late = [one.text for one in findings if one.kind is FindingKind.TOO_LONG and one.rating is Rating.WARNING]
-    doubts = ["It rests on assumptions."] * (FindingKind.ASSUMED in of_kind)
+    is_late = any(one.kind is FindingKind.TOO_LONG for one in findings)
+    assumed = (one.subject for one in troubles if one.kind is FindingKind.ASSUMED)
+    doubts = [_DOUBTS[subject] for subject in assumed if not (is_late and subject == REPAIR_ESTIMATE)]
     return " ".join((*late, *([_in_short(troubles)] if troubles and troubles[0].kind in _SHORT else ()), *doubts))
 
 
+_DOUBTS = {
+    "memory": "The forecast rests on assumptions about the memory of VMs.",
+    "pool": "The forecast rests on assumptions about the storage pool.",
+    REPAIR_ESTIMATE: "A slow storage repair wouldn't fit.",
+}
 _SHORT = {
     FindingKind.VOLUME_OFFLINE: "Volumes go offline.",
     FindingKind.DOWNTIME: "",
     FindingKind.CLIENTS: "",
     FindingKind.RULE: "A rule is broken.",
-    FindingKind.OVERLOAD: "Nodes are above their limits for a time.",
+    FindingKind.OVERLOAD: "",
     FindingKind.NODE_STAYS_DOWN: "If a node doesn't come back, VMs or volumes stay offline.",
     FindingKind.OTHER_NODE_FAILS: "The cluster can't sustain another failure meanwhile.",
     FindingKind.OTHER_RUNS: "Some runs have more problems.",
@@ -704,6 +744,9 @@ def _in_short(troubles: Sequence[NightFinding]) -> str:
         if troubles[0].rating is Rating.BAD:
             return "Not all VMs run again."
         return "One VM has downtime." if count == 1 else f"{count:,} VMs have downtime."
+    if kind is FindingKind.OVERLOAD:
+        state = "low on memory" if alike[0].subject == Aspect.MEMORY.value else "overloaded"
+        return f"{'A node is' if len(alike[0].nodes) == 1 else 'Nodes are'} {state} for a time."
     if kind is FindingKind.CLIENTS:
         return f"Clients of {'one VM' if count == 1 else f'{count:,} VMs'} notice."
     if kind is FindingKind.OTHER_RUNS and troubles[0].rating is Rating.BAD:

@@ -244,7 +244,7 @@ def _harm(cluster: Cluster, outcome: WhatIfOutcome, meanwhile: str, *, is_exampl
         then = f"{volume_names(cluster, offline)} {'goes' if len(offline) == 1 else 'go'} offline"
         then += _and_stopped(len(down), "unavailable")
     elif down:
-        then = f"{vm_names(cluster, down)} can't fail over and {'stays' if len(down) == 1 else 'stay'} off"
+        then = f"its VMs stop, and {vm_names(cluster, down)} can't restart until a node is back"
     else:
         then = f"clients can't reach {vm_names(cluster, vms)}"
     which = f"{'another node such as ' * is_example}{node_name(cluster, other)}"

@@ -176,10 +176,12 @@ def _not_worth_trying(night: Night) -> Iterator[str]:
 def _of_order(cluster: Cluster, choices: MaintenanceChoices) -> Iterator[_Idea]:
     usual = usual_order(cluster, is_upgrade=choices.is_upgrade)
     fewest = (*(node for node in usual if node in choices.nodes), *(n for n in choices.nodes if n not in usual))
+    is_even = len({len(cluster.vms_on(node)) for node in choices.nodes}) == 1
     for nodes, word in ((fewest, "fewest"), (fewest[::-1], "most")):
         if nodes != choices.nodes:
-            phrase = f"taking the nodes with the {word} VMs first"
-            yield _idea(_Lever.ORDER, "Change the order", phrase, replace(choices, nodes=nodes))
+            phrase = "taking the nodes in another order" if is_even else f"taking the nodes with the {word} VMs first"
+            order = f"The order is {list_names([cluster.nodes[node].name for node in nodes], 4)}."
+            yield _idea(_Lever.ORDER, "Change the order", phrase, replace(choices, nodes=nodes), order)
 
 
 def _of_migrations(cluster: Cluster, choices: MaintenanceChoices) -> Iterator[_Idea]:
@@ -189,7 +191,8 @@ def _of_migrations(cluster: Cluster, choices: MaintenanceChoices) -> Iterator[_I
     for count in (2 * now, 4 * now):
         if count <= MAX_SIMULTANEOUS:
             other = replace(choices, simultaneous_migrations=count)
-            yield _idea(_Lever.SIMULTANEOUS, f"Migrate {count} at once", f"migrating {count} VMs at once", other)
+            phrase = f"migrating {count} VMs at once instead of {now}"
+            yield _idea(_Lever.SIMULTANEOUS, f"Migrate {count} at once", phrase, other)
     transport = choices.transport or transport_of(cluster)
     if transport is not Transport.COMPRESSION:
         other = replace(choices, transport=Transport.COMPRESSION)
@@ -205,7 +208,7 @@ def _of_repairs(cluster: Cluster, choices: MaintenanceChoices) -> Iterator[_Idea
     for speed in (RepairSpeed.HIGH, RepairSpeed.VERY_HIGH):
         if cluster.profile.functional_level >= REPAIR_SPEED_FROM and speed.queue_depth > now.queue_depth:
             other, price = replace(choices, repair_speed=speed), "VMs have slower storage during repairs."
-            yield _idea(_Lever.REPAIR_SPEED, f"Use {speed.value}", f"{speed.value} repair speed", other, price)
+            yield _idea(_Lever.REPAIR_SPEED, f"Use {speed.value} speed", f"{speed.value} repair speed", other, price)
     if choices.waits_for_repair and choices.moves_back:
         other, phrase = replace(choices, waits_for_repair=False), "moving VMs back during the repair"
         yield _idea(_Lever.REPAIR_MEANWHILE, "Move back sooner", phrase, other)
@@ -222,7 +225,10 @@ def _combinations(choices: MaintenanceChoices, helpful: Sequence[_Idea]) -> list
     staying = any(_Lever.STAY in one.levers for one in helpful)
     mild = [one for one in helpful if not one.levers & _DRASTIC and one.choices.transport is choices.transport]
     every = [one for one in helpful if not (staying and _Lever.REPAIR_MEANWHILE in one.levers)]
-    return [_together(choices, parts) for parts in ([mild] if mild == every else [mild, every]) if len(parts) > 1]
+    found = [_together(choices, parts) for parts in ([mild] if mild == every else [mild, every]) if len(parts) > 1]
+    if len(found) == 2:
+        found[0] = replace(found[0], label=f"Use these {len(mild)}")
+    return found
 
 
 def _together(choices: MaintenanceChoices, parts: Sequence[_Idea]) -> _Idea:

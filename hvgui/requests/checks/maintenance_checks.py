@@ -99,17 +99,21 @@ def _interruption(cluster: Cluster, vm: VirtualMachine, *, restarts: bool) -> St
         return Stay("its move type is quick migration, which saves it", "Change its move type.")
     if is_saved_by_drains(cluster, vm):
         remedy = "Raise its priority, or change which VMs a drain quick-migrates."
-        return Stay("a drain saves VMs of its priority to move them", remedy)
+        return Stay("its priority is so low that a drain quick-migrates it", remedy)
     return None
 
 
 def interruption_text(cluster: Cluster, found: Mapping[VmId, Stay]) -> str:
     """Return sentences that say why VMs that must not be interrupted would be, and what to do."""
-    told = [
-        f"{vm.name} must not be interrupted, but can't leave {node_name(cluster, vm.owner)} while it runs because "
-        f"{found[vm.id].reason}. {found[vm.id].remedy}".rstrip()
-        for vm in (cluster.vms[one] for one in list(found)[:MAX_NAMED])
-    ]
+    told, before = list[str](), None
+    for vm in (cluster.vms[one] for one in list(found)[:MAX_NAMED]):
+        stay, node = found[vm.id], node_name(cluster, vm.owner)
+        if stay == before:
+            told.append(f"The same applies to {vm.name} on {node}.")
+        else:
+            text = f"{vm.name} must not be interrupted, but can't leave {node} while it runs because {stay.reason}."
+            told.append(f"{text} {stay.remedy}".rstrip())
+        before = stay
     if (more := len(found) - MAX_NAMED) > 0:
         told.append(f"{more} more would be interrupted.")
     return " ".join(told)

@@ -230,7 +230,7 @@ def test_a_vm_that_cannot_move_is_stopped_for_the_turn_of_its_node(choice: Unmov
     ("vm", "words"),
     [
         (bound(), "its only possible owner"),
-        (replace(guest(), priority=Priority.LOW), "a drain saves VMs of its priority"),
+        (replace(guest(), priority=Priority.LOW), "its priority is so low that a drain quick-migrates it"),
         (replace(guest(), move_type=MoveType.QUICK), "its move type"),
         (replace(guest(), highly_available=False), "it isn't clustered"),
         (guest(gigabytes=28), "of memory available"),

@@ -23,7 +23,7 @@ from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.engine.new_world import new_world
 from hvgui.engine.saving import saved_world
 from hvgui.exchange.building.samples import sample
-from hvgui.exchange.reports.runbook_report import runbook_html
+from hvgui.exchange.reports.runbook_report import runbook_files, runbook_html
 from hvgui.exchange.runbook.plan import Runbook, StepForecast
 from hvgui.exchange.runbook.script import MARK, runbook_script
 from hvgui.exchange.runbook.steps import maintenance_steps, step_of, with_forecast
@@ -228,6 +228,18 @@ def test_runbook_of_a_plan_has_its_times_and_is_that_of_its_rehearsal(name: str,
         assert sum(step.forecast.seconds for step in steps) == pytest.approx(node.seconds_of(phase))
     commands = [LoggedRequest(number, forecast.start_ns, one) for number, one in enumerate(requests)]
     assert replay_as_runbook(world, commands, forecast.night.end_ns) == replace(planned, rehearsed="")
+
+
+def test_runbook_of_a_plan_names_its_window_and_when_a_drain_has_to_begin() -> None:
+    state = saved_world.snapshot(new_world(lab_record(guest(), profile=PROFILES["2019"]), 1))
+    request = PatchNodes((NODE1,), install_seconds=600.0, restart_seconds=300.0, protected=(VM,))
+    planned = runbook_of_plan(state, 0, [request], end_ns=60 * MINUTE_NS)
+    latest = f"00:{int(60 - planned.seconds / 60):02d}"
+    assert [step.begin_by for step in planned.steps if step.begin_by] == [latest]
+    for text in runbook_files(planned, Path("night.ps1")).values():
+        for words in ("Sat 00:00 to Sat 01:00", f"begin by {latest}", "must not be interrupted", "Without -Work"):
+            assert words.encode() in text
+        assert b"as rehearsed" not in text
 
 
 def test_simulated_failure_of_a_plan_never_gets_into_a_runbook(tmp_path: Path) -> None:

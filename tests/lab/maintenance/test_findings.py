@@ -183,7 +183,7 @@ CASES: dict[str, tuple[Callable[[], ClusterRecord], dict[str, Any], FindingKind,
         lambda: cluster_of(bound(0, 0), bound(1, 1), guest(2, 2)),
         {"protected_vms": (0, 1)},
         FindingKind.PROTECTED,
-        "VM00 must not be interrupted.*VM01 must not be interrupted",
+        "VM00 must not be interrupted.*VM01",
         ["Leave out 2 nodes", "Allow interrupting 2 VMs"],
     ),
     "protected GPU": (
@@ -204,17 +204,17 @@ CASES: dict[str, tuple[Callable[[], ClusterRecord], dict[str, Any], FindingKind,
         lambda: busy(Clients(5)),
         {"protected_vms": (0,)},
         FindingKind.PROTECTED,
-        "VM00 must not be interrupted, but its clients notice a blackout of",
+        "VM00 must not be interrupted, but its clients notice 2 blackouts",
         ["Leave out NODE1", "Allow interrupting VM00"],
     ),
     "long blackout": (
         lambda: busy(Clients(5)),
         {},
         FindingKind.CLIENTS,
-        r"Clients of VM00 notice a blackout of \d+ s at .*, which ends connections",
+        r"Clients of VM00 notice 2 blackouts, which end connections: \d+ s at [\d:]+ and \d+ s at [\d:]+\.",
         ["Leave out NODE1"],
     ),
-    "unknown clients": (lambda: busy(Clients()), {}, FindingKind.CLIENTS, "ends connections", ["Leave out NODE1"]),
+    "unknown clients": (lambda: busy(Clients()), {}, FindingKind.CLIENTS, "end connections", ["Leave out NODE1"]),
     "anti-affinity": (
         kept_apart,
         {"nodes": (0,)},
@@ -318,7 +318,8 @@ def test_rule_that_is_already_broken_is_not_blamed_on_the_plan() -> None:
 
 def test_vm_of_a_node_that_stays_down_does_not_run_again() -> None:
     forecast = planned(cluster_of(bound(), guest(1, 1)), nodes=(0, 1), stays_down=(0,))
-    assert forecast.verdict.startswith("This plan can't work: maintenance stops at")
+    assert forecast.verdict.startswith("With the simulated failure, maintenance stops at")
+    assert forecast.verdict.endswith("Not all VMs run again.")
     assert of_kind(forecast, FindingKind.DOWNTIME)[0].text.endswith("and doesn't run again.")
     assert not forecast.fits_window
     assert not of_kind(forecast, FindingKind.UNNOTICED)
@@ -330,6 +331,14 @@ def test_node_that_is_down_and_mixed_mode_are_mentioned() -> None:
     away, mixed = of_kind(planned(replace(record, nodes=(*record.nodes[:3], down)), is_upgrade=True), FindingKind.NOTE)
     assert away.text == "NODE4 isn't up, and isn't part of this plan."
     assert "Finish within four weeks" in mixed.text
+
+
+def test_paused_node_is_said_to_be_resumed_and_is() -> None:
+    first, *others = cluster_of().nodes
+    world = new_world(replace(cluster_of(guest(0, 0)), nodes=(replace(first, state=NodeState.PAUSED), *others)), 1)
+    tried = run_night(world, filled_in(world.cluster, 0, MaintenanceChoices(start_ns=0, nodes=(first.id,))))
+    assert "NODE1 is paused now, and is resumed at the end of its turn." in {one.text for one in tried.findings}
+    assert tried.world.cluster.nodes[first.id].state is NodeState.UP
 
 
 def test_vms_that_load_balancing_moves_are_named_and_stay_without_it() -> None:
@@ -352,6 +361,8 @@ def test_tight_window_is_no_plain_yes_with_a_pool() -> None:
     assert "The window only has room for 30 s more per node." in of_kind(tight, FindingKind.ASSUMED)[0].text
     (longer,) = of_kind(tight, FindingKind.ASSUMED)[0].ways_out
     assert plan_maintenance(world, longer.choices, runs=1).answer == "yes"
+    late = (OtherRun(2, tight.end_ns + MINUTE_NS),)
+    assert "has no room for that" in with_runs(tight.findings, world.cluster, tight.choices, tight.night, late)[1].text
 
 
 @pytest.mark.parametrize("lacks", ["", "memory", "pool"])

@@ -109,7 +109,9 @@ def test_worst_other_node_is_the_one_whose_vms_find_no_node() -> None:
     tied = replace(record.vms[4], possible_owners=(NodeId(0), NodeId(4)))
     forecast = planned(replace(record, vms=(*record.vms[:4], tied, record.vms[5])), nodes=(0, 1))
     first, second = (one.another_fails for one in forecast.risks)
-    assert first.text == "If NODE5 fails while NODE1 is down, VM04 can't fail over and stays off."
+    assert (
+        first.text == "If NODE5 fails while NODE1 is down, its VMs stop, and VM04 can't restart until a node is back."
+    )
     assert (first.rating, first.vms, second.rating, second.other) == (Rating.WARNING, (4,), Rating.IN_PROGRESS, 3)
 
 

@@ -81,7 +81,7 @@ def test_old_release_is_not_offered_settings_and_is_told_why_two_cannot_go() -> 
     forecast = planned(evenly(3, 1, "2008 R2 SP1"))
     assert "igrating" not in everything_said(forecast)
     assert "Take 2 at once" not in texts(forecast)
-    assert "Taking the nodes with the most VMs first saves no time." in forecast.tried_in_vain
+    assert "Taking the nodes in another order saves no time." in forecast.tried_in_vain
     assert any(one.startswith("Taking two nodes at once doesn't work.") for one in forecast.tried_in_vain)
 
 
@@ -104,7 +104,7 @@ def _with_long_repairs() -> ClusterRecord:
 def test_pool_is_offered_a_higher_repair_speed_and_never_two_nodes() -> None:
     record = _with_long_repairs()
     forecast = planned(record, nodes=(0, 1), restart_seconds=1800.0)
-    (text,) = (one.text for one in forecast.shortcuts if one.way.label in ("Use high", "Use very high"))
+    (text,) = (one.text for one in forecast.shortcuts if one.way.label in ("Use high speed", "Use very high speed"))
     assert "Storage repair takes" in text
     assert text.endswith("VMs have slower storage during repairs.")
     assert not any(one.way.choices.nodes_at_once == 2 for one in forecast.shortcuts)

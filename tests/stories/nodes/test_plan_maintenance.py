@@ -20,6 +20,7 @@ from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.results.assessment import Rating
 from hvgui.cluster.results.maintenance_plan import DAY_NS, MINUTE_NS, MaintenanceChoices, MaintenanceForecast, WayOut
 from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.exchange.reports.runbook_report import is_another_page
 from hvgui.gui.features.nodes.maintenance_dialogs import MaintenanceResult, TranscriptDialog
 from hvgui.gui.features.nodes.maintenance_findings import FindingLine, FindingList
 from hvgui.gui.features.nodes.maintenance_form import OTHER_CHOICES, ProtectedVmsDialog
@@ -94,10 +95,14 @@ def test_rehearsal_does_what_the_forecast_said_and_nothing_changes_before(
     press(qtbot, window, "save runbook")
     page = visible_widget(app, RunbookPage)
     qtbot.waitUntil(lambda: not page.why_not(), timeout=_LONG_MS)
+    assert page.file.value is not None and page.file.value.parent == tmp_path
+    page.file.value = tmp_path / "plan.ps1"
+    assert "would replace plan.html" in page.why_not()
     page.file.value = tmp_path / "night"
     press(qtbot, page.window())
     qtbot.waitUntil(lambda: "The runbook was saved as" in page.told.text(), timeout=_LONG_MS)
     assert "Suspend-ClusterNode" in (tmp_path / "night.ps1").read_text("utf-8-sig")
+    assert not is_another_page(tmp_path / "night.html"), "a runbook may replace its own list of steps"
     page.window().close()
     assert (cluster_of(app).record(), bridge.time_ns) == (before, 0)
 
@@ -216,7 +221,10 @@ def test_ways_out_are_visible_and_reversible_and_choices_are_remembered(qtbot: Q
     for item in filter(None, items):
         item.setCheckState(0, Qt.CheckState.Checked)
     press(qtbot, picker)
-    form.restart.value = 420.0
+    form.restart.control.setFocus()
+    qtbot.keyClick(form.restart.control, Qt.Key.Key_A, Qt.KeyboardModifier.ControlModifier)
+    qtbot.keyClicks(form.restart.control, "7,5")
+    assert form.restart.value == 450.0
     usual = form.read()
     assert (usual.protected_tags, usual.protected_vms) == (("a&b",), (0,))
     window.plan()

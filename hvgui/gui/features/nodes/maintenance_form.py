@@ -458,6 +458,7 @@ class MaintenanceForm(QWidget):
                     raise ValueError(tr("The window ends before it starts. Enter a later time."))
         except ValueError as error:
             field.show_message(str(error))
+            self._length.setText("")
             return str(error)
         self._show_window(start_ns, end_ns, while_typing=True)
         return ""
@@ -469,7 +470,11 @@ class MaintenanceForm(QWidget):
 
 
 class _Minutes(ExactNumber):
-    """Only shows a decimal if there is one, as in a measured time."""
+    """Only shows a decimal if there is one, as in a measured time. Both a point and a comma begin it."""
+
+    def validate(self, text: str, position: int) -> object:
+        point = self.locale().decimalPoint()
+        return super().validate(text.replace(",", point).replace(".", point), position)
 
     def textFromValue(self, value: float) -> str:
         return super().textFromValue(value).removesuffix(f"{self.locale().decimalPoint()}0")
@@ -477,6 +482,7 @@ class _Minutes(ExactNumber):
 
 def _minutes(name: str, caption: str, least: float, tip: str) -> Field[float]:
     spin = _Minutes(_MINUTE, span=(least, _MAX_MINUTES), factor=_MINUTE)
+    spin.setGroupSeparatorShown(False)
     access = (lambda: spin.number, spin.show_number)
     return Field(name, caption, spin, access, (spin.valueChanged,), unit=tr("min"), tip=tip)
 

@@ -342,7 +342,8 @@ class MaintenanceWindow(SecondaryWindow):
         replaced = {name: value for name, value in before.items() if value != after[name]}
         self.form.show_choices(way.choices)
         self._choices = None
-        self._ways_taken.append((way.label, replaced))
+        is_failure = way.choices.has_failure and not replaced.keys().isdisjoint(("stays_down", "also_fails"))
+        self._ways_taken.append((tr("Simulate the failure") if is_failure else way.label, replaced))
         self.plan()
         self.back.setFocus()
 
@@ -535,9 +536,11 @@ class MaintenanceWindow(SecondaryWindow):
             requests,
             title=bridge.name,
             lab=bridge.session.path.name,
+            end_ns=forecast.end_ns,
         )
         about = tr("Saves this plan as a script for the real cluster, with a printable list of its steps.")
-        PageDialog(RunbookPage(bridge.session.path, forecast.cluster, read, about), self).open()
+        folder = None if self._report is None else self._report.parent
+        PageDialog(RunbookPage(bridge.session.path, forecast.cluster, read, about, folder), self).open()
 
     def _ask_report(self) -> None:
         current = self._current()
