@@ -182,7 +182,8 @@ def run_maintenance(options: argparse.Namespace) -> int:
     outputs = [path for path in (options.html, script) if path is not None]
     # If both have the same name, the plan's report takes the place of the runbook's list of steps.
     steps = None if script is None or not script.name else script.with_suffix(".html")
-    if steps is not None and not (options.html is not None and steps.absolute() == options.html.absolute()):
+    is_same_name = steps is not None and options.html is not None and steps.absolute() == options.html.absolute()
+    if steps is not None and not is_same_name:
         outputs.append(steps)
     check_outputs(outputs, (Path(options.named), *(options.transcript or ())), overwrite=options.force)
     plan, name = _plan(options), Path(options.named).name
@@ -203,6 +204,8 @@ def run_maintenance(options: argparse.Namespace) -> int:
     else:
         print_lines(_text_lines(plan))
         print_lines(f"The {_kind(path, options)} was saved as {path}." for path in files)
+        if script in files and is_same_name:
+            print_lines(["The list of the runbook's steps wasn't saved, because the report has its name."])
     if refusal:
         print_error(refusal)
     return SUCCESS if plan.answer == "yes" and not refusal else FAILURE

@@ -306,6 +306,7 @@ class FindingKind(enum.Enum):
     """What a finding is about. Of equally serious findings, the earlier kind comes first."""
 
     STOPS = "stops"
+    NO_QUORUM = "quorum-lost"
     VOLUME_OFFLINE = "volume-offline"
     PROTECTED = "must-not-be-interrupted"
     TOO_LONG = "exceeds-window"
@@ -372,6 +373,8 @@ class Risk(msgspec.Struct, frozen=True):
     """When maintenance gives up on a node that doesn't come back."""
     advice: str = ""
     """A sentence on what would prevent it."""
+    has_reserve: bool = True
+    """False: all VMs run without the node that doesn't come back, but they wouldn't without another one."""
 
 
 class NodeRisk(msgspec.Struct, frozen=True):

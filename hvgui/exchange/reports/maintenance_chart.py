@@ -640,7 +640,7 @@ class _ChartBuilder:
                 self._add_stretch(key, box)
             else:
                 self._marks.append(box._replace(height=size - 5, fill="border", radius=1.0))
-                self._marks.append(box._replace(y=box.y + size - 4, height=4, fill="text", radius=1.0))
+                self._marks.append(box._replace(y=box.y + size - 4, height=4, fill=NightStep.DRAIN.value, radius=1.0))
             self._write(box.x + box.width + 5, self._y + self._line / 2, text)
             x += width + 2 * _GAP
         self._y += self._line + 2 if entries else 0

@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator, Sequence
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.events import Level
 from hvgui.cluster.records.nodes import DrainState, Node, NodeState
-from hvgui.cluster.records.settings import PlanStep
-from hvgui.cluster.records.tasks import Task, TaskState
+from hvgui.cluster.records.settings import NodeOutcome, PlanStep
+from hvgui.cluster.records.tasks import Task, TaskKind, TaskState
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.assessment import Aspect
 from hvgui.cluster.values.ids import NodeId
@@ -29,11 +29,14 @@ from hvgui.gui.details.status import (
     span,
 )
 from hvgui.gui.model.cluster_view import ClusterView
+from hvgui.gui.model.labels.nodes import what_was_interrupted
 from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.model.migration import ProgressStep, share_done
 from hvgui.gui.model.objects import Kind, Ref, node_ref
 from hvgui.gui.style.translate import counted, tr
+from hvgui.lab.maintenance.watching import is_noticed
 from hvgui.lab.messages.incidents import DrainIncident, Ending, Maintenance
+from hvgui.requests.core.problems import vm_names
 from hvgui.requests.nodes.pause_and_drain import drained_vms
 
 _EVERYWHERE = (Kind.CLUSTER, Kind.NODES)
@@ -248,7 +251,10 @@ def _plan(view: ClusterView, node: Node) -> Status:
         skip_way(),
         StatusAction(tr("Details"), "cluster.maintenance-result", me),
         StatusAction(
-            tr("Cancel"), "cluster.maintenance-cancel", me, tip=tr("Resumes the current node and ends the plan.")
+            tr("Cancel"),
+            "cluster.maintenance-cancel",
+            me,
+            tip=tr("Resumes the current node as it is, and ends the plan."),
         ),
     )
     return Status(title, text, icon="tool", steps=steps, ways=ways, next_ns=end_ns)
@@ -262,7 +268,7 @@ def _moves_so_far(view: ClusterView) -> str:
 
 
 def _moves(plan: Maintenance) -> list[Task]:
-    return [task for drain in plan.drains for task in drain.moves.values()]
+    return list(plan.moves.values())
 
 
 # The result
@@ -354,16 +360,15 @@ def _maintained(view: ClusterView, maintenance: Maintenance, took: str) -> Statu
     if maintenance.is_partial:
         text = tr("The task list has the latest migrations.")
     troubles = remaining_troubles(view, view.cluster.nodes, _AFTER_MAINTENANCE)
-    stopped = len({vm for turn in plan.turns for vm in turn.stopped})
-    interrupted = counted(stopped, "{count} VM had to be stopped.", "{count} VMs had to be stopped.") if stopped else ""
+    interrupted = joined(*what_was_interrupted(view.cluster, moves))
     text = joined(troubles, interrupted, text)
     if maintenance.ending is Ending.COMPLETED:
         title = tr("{plan} succeeded in {span}.", plan=plan.title(), span=took)
-        tone, icon = ("warning", ALERT) if troubles or stopped or _lost(moves) else ("good", "circle-check")
+        tone, icon = ("warning", ALERT) if troubles or interrupted or _lost(moves) else ("good", "circle-check")
     elif maintenance.ending is Ending.CANCELLED:
         title, tone, icon = tr("{plan} was canceled after {span}.", plan=plan.title(), span=took), "warning", ALERT
     else:
         title, tone, icon = tr("{plan} failed after {span}.", plan=plan.title(), span=took), "bad", "circle-x"
         text = joined(sentence(plan.message), text)
-    way = StatusAction(tr("Result by node"), "cluster.maintenance-result", (Ref(Kind.CLUSTER),))
+    way = StatusAction(tr("Details"), "cluster.maintenance-result", (Ref(Kind.CLUSTER),))
     return Status(joined(title, nodes), text, tone, icon, ways=(way,), result_of=maintenance)

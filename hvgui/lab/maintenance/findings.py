@@ -130,6 +130,7 @@ def findings_of(
     teller = _Teller(choices, night, watch, after)
     found = (
         *teller.stop(),
+        *teller.lost_quorum(),
         *teller.offline_volumes(),
         *teller.protected(),
         *teller.downtimes(),
@@ -279,6 +280,11 @@ class _Teller(Candidates):
         has_begun = night.end_ns > night.start_ns
         text = f"Maintenance stops at {self._clock(night.end_ns)}. {night.stopped}" if has_begun else night.stopped
         yield NightFinding(FindingKind.STOPS, Rating.BAD, text, tuple(ways), failed, start_ns=night.end_ns)
+
+    def lost_quorum(self) -> Iterator[NightFinding]:
+        if (time_ns := self._watch.quorum_lost_ns) is not None:
+            text = f"The cluster loses quorum at {self._clock(time_ns)}, and all clustered VMs stop."
+            yield NightFinding(FindingKind.NO_QUORUM, Rating.BAD, text, tuple(self._one_at_a_time()), start_ns=time_ns)
 
     def offline_volumes(self) -> Iterator[NightFinding]:
         if spells := self._watch.offline:
@@ -708,15 +714,19 @@ def headline_of(forecast: MaintenanceForecast, cluster: Cluster) -> str:
             stopped * forecast.choices.has_failure,
             f"{vm_names(cluster, one.vms)} must not be interrupted, but would be.",
         ]
+    if FindingKind.NO_QUORUM in of_kind:
+        told.insert(0, "The cluster loses quorum.")
     downtimes = [one for one in troubles if one.kind is FindingKind.DOWNTIME]
     if any(told):
-        told += [_in_short(downtimes)] if downtimes and forecast.choices.has_failure else []
+        told += [_in_short(downtimes, forecast.night)] if downtimes and forecast.choices.has_failure else []
         return " ".join(filter(None, told))
     late = [one.text for one in findings if one.kind is FindingKind.TOO_LONG and one.rating is Rating.WARNING]
     is_late = any(one.kind is FindingKind.TOO_LONG for one in findings)
     assumed = (one.subject for one in troubles if one.kind is FindingKind.ASSUMED)
     doubts = [_DOUBTS[subject] for subject in assumed if not (is_late and subject == REPAIR_ESTIMATE)]
-    return " ".join((*late, *([_in_short(troubles)] if troubles and troubles[0].kind in _SHORT else ()), *doubts))
+    return " ".join(
+        (*late, *([_in_short(troubles, forecast.night)] if troubles and troubles[0].kind in _SHORT else ()), *doubts)
+    )
 
 
 _DOUBTS = {
@@ -736,14 +746,21 @@ _SHORT = {
 }
 
 
-def _in_short(troubles: Sequence[NightFinding]) -> str:
+def _downtime_in_short(count: int, night: Night) -> str:
+    text = "One VM has downtime" if count == 1 else f"{count:,} VMs have downtime"
+    longest = (max(map(_seconds, one.downtimes)) for one in night.vms if one.downtimes)
+    if not (long := [seconds for seconds in longest if seconds >= _SHORT_SECONDS]):
+        return f"{text}."
+    which = f", {len(long):,} of them" if len(long) < count else ""
+    return f"{text}{which} for {'up to ' * (len(long) > 1)}{format_minutes(max(long))}."
+
+
+def _in_short(troubles: Sequence[NightFinding], night: Night) -> str:
     kind = troubles[0].kind
     alike = [one for one in troubles if one.kind is kind]
     count = len({vm for one in alike for vm in one.vms})
     if kind is FindingKind.DOWNTIME:
-        if troubles[0].rating is Rating.BAD:
-            return "Not all VMs run again."
-        return "One VM has downtime." if count == 1 else f"{count:,} VMs have downtime."
+        return "Not all VMs run again." if troubles[0].rating is Rating.BAD else _downtime_in_short(count, night)
     if kind is FindingKind.OVERLOAD:
         state = "low on memory" if alike[0].subject == Aspect.MEMORY.value else "overloaded"
         return f"{'A node is' if len(alike[0].nodes) == 1 else 'Nodes are'} {state} for a time."

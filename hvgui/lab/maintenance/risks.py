@@ -34,6 +34,7 @@ from hvgui.cluster.results.what_if import WhatIfCase, WhatIfKind, WhatIfOutcome
 from hvgui.cluster.rules.quorum import quorum_status, quorum_status_among
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import list_names
+from hvgui.cluster.values.units import in_seconds
 from hvgui.engine import run
 from hvgui.engine.state.world import Silent, Sink, World
 from hvgui.lab.maintenance.can_lose import CanLoseWatcher
@@ -145,7 +146,7 @@ def _if_it_stays_down(moment: World, node: NodeId, running: Sequence[VmId], paus
     _follow(world, stops_ns + AFTERMATH_NS, sink, pause, lambda: run.is_quiet(world, with_repairs=False))
     down = tuple(vm for vm in running if vm in cluster.vms and not _runs(cluster, vm))
     offline, has_quorum = offline_then(cluster, ()), bool(quorum_status(cluster).active)
-    volumes = volume_names(cluster, offline) if offline else ""
+    volumes, has_reserve = volume_names(cluster, offline) if offline else "", True
     if not has_quorum:
         then = "The cluster has lost quorum, and all clustered VMs are stopped."
     elif offline:
@@ -153,14 +154,18 @@ def _if_it_stays_down(moment: World, node: NodeId, running: Sequence[VmId], paus
     elif down:
         then = f"{vm_names(cluster, down)} {'stays' if len(down) == 1 else 'stay'} off until it's back."
     else:
-        then = "All VMs keep running." if running else "No VM is affected."
+        spare = SpareCapacity(cluster)
+        has_reserve = all(spare.without((one.id,)).answer != "no" for one in cluster.nodes.values() if one.is_up)
+        then = "All VMs keep running" if running else "No VM is affected"
+        then += "." if has_reserve else ", but the cluster can't lose another node."
+    waited = format_minutes(in_seconds(stops_ns - moment.now_ns))
     when = format_night_time(stops_ns, cluster.maintenance.began_ns)
-    text = f"If {node_name(cluster, node)} doesn't come back, maintenance stops at {when}. {then}"
+    text = f"If {node_name(cluster, node)} doesn't come back, maintenance waits {waited} and stops at {when}. {then}"
     rating = Rating.WARNING if down or offline or not has_quorum else Rating.IN_PROGRESS
     advice = _more_redundancy(cluster, has_quorum=has_quorum, has_volumes=not offline)
     if down and not advice:
         advice = f"To prevent it, remove what keeps {'it' if len(down) == 1 else 'them'} from moving."
-    return Risk(text, rating, down, has_quorum, bool(offline), stops_ns=stops_ns, advice=advice)
+    return Risk(text, rating, down, has_quorum, bool(offline), stops_ns=stops_ns, advice=advice, has_reserve=has_reserve)
 
 
 def _more_redundancy(cluster: Cluster, *, has_quorum: bool, has_volumes: bool) -> str:
@@ -382,6 +387,8 @@ def _merged(
 def _consequence(risk: Risk) -> str:
     if not risk.has_quorum:
         return "quorum"
+    if not risk.has_reserve:
+        return "no reserve"
     return "volumes" if risk.has_offline_volumes else "vms" if risk.vms else risk.rating.name.lower()
 
 

@@ -114,6 +114,7 @@ class NightWatch(Silent):
         self.stops: dict[VmId, Stop] = {}
         self.strayed: dict[VmId, Event] = {}
         """The last event that has taken a VM to another node, or kept it there, apart from drains."""
+        self.quorum_lost_ns: int | None = None
         self.offline: dict[str, Spell] = {}
         self.misplaced: dict[Misplacement, dict[VmId, Spell]] = {one: {} for one in Misplacement}
         self.troubles: dict[tuple[Aspect, str], Trouble] = {}
@@ -132,7 +133,9 @@ class NightWatch(Silent):
         self._note_fullest(world)
 
     def event(self, event: Event) -> None:
-        """Note why a VM may end on another node."""
+        """Note why a VM may end on another node, and a loss of quorum."""
+        if event.code == "quorum-lost" and self.quorum_lost_ns is None:
+            self.quorum_lost_ns = event.time_ns
         if event.code in STRAYING and event.vm is not None:
             self.strayed[event.vm] = event
 

@@ -221,10 +221,16 @@ class Maintenance(Incident):
     """A rolling maintenance or upgrade."""
 
     drains: list[DrainIncident] = field(default_factory=list)
+    moves: dict[TaskId, Task] = field(default_factory=dict)
+    """All migrations that have succeeded meanwhile: those of its drains, of moving back, and of load balancing."""
     is_partial: bool = False
     """Whether some of its migrations ended too long before the lab was opened or the moment was shown."""
     ending: Ending | None = None
     last: Event | None = None
+
+    def includes(self, task: Task) -> bool:
+        """Return whether a task was asked for while it was in progress."""
+        return self.first.time_ns <= task.asked_ns and (self.last is None or task.asked_ns < self.last.time_ns)
 
 
 class IncidentLog:
@@ -275,7 +281,11 @@ class IncidentLog:
             if incident is not None:
                 self.of_event[event.serial] = incident
                 self.revision += 1
+        plan = self.maintenance
         for task in moves:
+            if plan is not None and plan.includes(task) and task.state is TaskState.SUCCEEDED:
+                plan.moves[task.id] = task
+                self.revision += 1
             drain = self.drains.get(task.source)
             if drain is None or task.state is not TaskState.SUCCEEDED or (task.ended_ns or 0) < drain.first.time_ns:
                 continue

@@ -252,6 +252,8 @@ def _clause(cluster: Cluster, vm: VirtualMachine, code: str, nodes: list[NodeId]
     text = _CLAUSES.get(code, _OTHERWISE)[len(nodes) > 1]
     conflict = affinity_conflict(cluster, vm, nodes[0]) if code == "affinity" else None
     rule = "" if conflict is None else conflict.rule.name
+    if not free:
+        text = text.replace("up to ", "").replace("{free} of", "no")
     return text.format(nodes=names, free=format_bytes(free), needed=format_bytes(vm.memory_bytes), rule=rule)
 
 

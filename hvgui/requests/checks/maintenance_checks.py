@@ -56,7 +56,9 @@ def restart_problems(cluster: Cluster, batch: Sequence[NodeId]) -> Iterator[Prob
     if len(batch) == 1:
         if not (left if is_dynamic else votes.has_quorum):
             text = f"{refusal} because the cluster would lose quorum ({votes})."
-            yield Problem("stops-cluster", text, "Bring other nodes up first, or configure a quorum witness.")
+            would_help = not now.has_witness and Tally(votes.present + 1, votes.votes + 1).has_quorum
+            remedy = f"Bring other nodes up first{', or configure a quorum witness' * would_help}."
+            yield Problem("stops-cluster", text, remedy)
         return
     if is_dynamic and votes.has_quorum and votes.votes > 1:
         voters = [one for one in now.active if cluster.nodes[one].may_vote]

@@ -300,7 +300,7 @@ def test_downtime_covers_the_restart_of_its_node() -> None:
     assert downtime.start_ns == first.steps[0].start_ns
     assert (downtime.end_ns or 0) > first.steps[2].end_ns
     assert [(one.vms_moved, one.vms_interrupted) for one in forecast.night.nodes] == [(0, 1), (2, 0)]
-    assert forecast.verdict.endswith("One VM has downtime.")
+    assert re.search(r"One VM has downtime for \d+ min\.$", forecast.verdict)
     assert forecast.findings[-1].text.startswith("The other 2 VMs move without losing a connection.")
 
 
@@ -323,6 +323,12 @@ def test_vm_of_a_node_that_stays_down_does_not_run_again() -> None:
     assert of_kind(forecast, FindingKind.DOWNTIME)[0].text.endswith("and doesn't run again.")
     assert not forecast.fits_window
     assert not of_kind(forecast, FindingKind.UNNOTICED)
+
+
+def test_verdict_names_the_loss_of_quorum_in_a_simulated_failure() -> None:
+    forecast = planned(cluster_of(guest(0, 0), guest(1, 1), nodes=2), nodes=(0,), also_fails=(0, 1), protected_vms=(1,))
+    assert re.match("With the simulated failure.* The cluster loses quorum", forecast.verdict)
+    assert [one.rating for one in of_kind(forecast, FindingKind.NO_QUORUM)] == [Rating.BAD]
 
 
 def test_node_that_is_down_and_mixed_mode_are_mentioned() -> None:
@@ -362,7 +368,8 @@ def test_tight_window_is_no_plain_yes_with_a_pool() -> None:
     (longer,) = of_kind(tight, FindingKind.ASSUMED)[0].ways_out
     assert plan_maintenance(world, longer.choices, runs=1).answer == "yes"
     late = (OtherRun(2, tight.end_ns + MINUTE_NS),)
-    assert "has no room for that" in with_runs(tight.findings, world.cluster, tight.choices, tight.night, late)[1].text
+    found = with_runs(tight.findings, world.cluster, tight.choices, tight.night, late)
+    assert any(one.text.endswith("The window has no room for that.") for one in found)
 
 
 @pytest.mark.parametrize("lacks", ["", "memory", "pool"])

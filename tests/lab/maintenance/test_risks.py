@@ -64,7 +64,8 @@ def test_equal_risks_share_a_line_and_each_node_keeps_its_own() -> None:
     assert tried.night.stopped
     assert tried.night.end_ns == forecast.risks[0].stays_down.stops_ns
     assert stays.text == (
-        f"If NODE1 doesn't come back, maintenance stops at {tried.clock(tried.night.end_ns)}. All VMs keep running."
+        f"If NODE1 doesn't come back, maintenance waits 45 min and stops at {tried.clock(tried.night.end_ns)}. "
+        "All VMs keep running."
         " The same applies to the other 5 nodes."
     )
     assert not any(one.downtimes for one in tried.night.vms)

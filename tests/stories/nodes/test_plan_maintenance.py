@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 from msgspec.structs import replace
 from PySide6.QtCore import Qt
-from PySide6.QtWidgets import QFileDialog, QLineEdit, QPushButton, QToolButton
+from PySide6.QtWidgets import QFileDialog, QLabel, QLineEdit, QPushButton, QToolButton
 from pytestqt.qtbot import QtBot
 
 from hvgui.cluster.records.changes import ClusterRecord
@@ -30,6 +30,7 @@ from hvgui.gui.shell.application import Application
 from hvgui.gui.widgets.runbook_dialog import RunbookPage
 from hvgui.lab.messages.frames import AS_FAST_AS_POSSIBLE
 from hvgui.lab.running.engine_loop import EngineLoop
+from hvgui.requests.nodes.maintenance import PatchNodes
 from hvgui.requests.vms.settings import SetNotes
 from small_cluster import small_record, small_vm
 from user_actions import cluster_of, label_text, press, run_command, select_object, visible_widget
@@ -121,6 +122,18 @@ def test_rehearsal_does_what_the_forecast_said_and_nothing_changes_before(
     bridge.session.undo()
     qtbot.waitUntil(lambda: cluster_of(app).maintenance.state is PlanState.NONE, timeout=_LONG_MS)
     assert cluster_of(app).record().migration == before.migration, "the changed setting is part of the same step"
+
+
+def test_result_counts_the_moves_back(qtbot: QtBot, furnished: Furnish) -> None:
+    app = _lab(furnished)
+    assert app.bridge is not None
+    app.bridge.submit(PatchNodes((NodeId(0),), failback=True, restart_seconds=60.0))
+    app.bridge.session.skip_to(60 * MINUTE_NS)
+    qtbot.waitUntil(lambda: cluster_of(app).maintenance.state is PlanState.COMPLETED, timeout=_LONG_MS)
+    (turn,) = cluster_of(app).maintenance.turns
+    assert len(turn.moved) == len(turn.returned) == 2
+    select_object(app, Ref(Kind.CLUSTER))
+    qtbot.waitUntil(lambda: any("There were 4 migrations." in one.text() for one in app.window.findChildren(QLabel)))
 
 
 def test_canceled_rehearsal_can_be_started_again_and_an_upgrade_ends_as_forecast(
@@ -221,9 +234,8 @@ def test_ways_out_are_visible_and_reversible_and_choices_are_remembered(qtbot: Q
     for item in filter(None, items):
         item.setCheckState(0, Qt.CheckState.Checked)
     press(qtbot, picker)
-    form.restart.control.setFocus()
-    qtbot.keyClick(form.restart.control, Qt.Key.Key_A, Qt.KeyboardModifier.ControlModifier)
-    qtbot.keyClicks(form.restart.control, "7,5")
+    form.restart.control.findChildren(QLineEdit)[0].selectAll()
+    qtbot.keyClicks(form.restart.control, "7,5\t")
     assert form.restart.value == 450.0
     usual = form.read()
     assert (usual.protected_tags, usual.protected_vms) == (("a&b",), (0,))

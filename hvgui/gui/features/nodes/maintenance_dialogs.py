@@ -2,21 +2,24 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+import math
+from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
+from msgspec.structs import replace
 from PySide6.QtCore import QObject, QSize, Qt, Signal
 from PySide6.QtGui import QFont, QFontMetrics, QPalette
 from PySide6.QtWidgets import QApplication, QFrame, QTreeWidget, QTreeWidgetItem, QWidget
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.settings import MaintenancePlan, NodeOutcome, NodeTurn, PlanState, PlanStep
-from hvgui.cluster.records.tasks import Task, TaskKind
+from hvgui.cluster.records.tasks import Task
 from hvgui.cluster.results.maintenance_plan import (
     FindingKind,
     MaintenanceForecast,
     NightStep,
     NodeNight,
+    Stage,
     format_minutes,
     format_night_time,
 )
@@ -24,6 +27,7 @@ from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_seconds, in_seconds
 from hvgui.exchange.runbook.transcript import NIGHT_COLUMNS, RealNight
+from hvgui.gui.model.labels.nodes import what_was_interrupted
 from hvgui.gui.features.nodes.maintenance_chart import MaintenanceChart
 from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.model.objects import Kind, Ref
@@ -37,8 +41,7 @@ from hvgui.gui.widgets.forms.lists import listing
 from hvgui.gui.widgets.forms.request_page import RequestPage
 from hvgui.gui.widgets.message_banner import MessageBanner
 from hvgui.lab.maintenance.choices import node_nights
-from hvgui.lab.maintenance.watching import is_noticed
-from hvgui.requests.core.problems import blockers, vm_names
+from hvgui.requests.core.problems import blockers
 from hvgui.requests.nodes.maintenance import CancelMaintenance, UpdateFunctionalLevel
 
 if TYPE_CHECKING:
@@ -71,6 +74,7 @@ _AS_FORECAST = {
     FindingKind.OVERLOAD: "A node was above its limits for a time.",
 }
 _REPAIR_COLUMN, _FORECAST_COLUMN = 2 + list(NightStep).index(NightStep.REPAIR), 3 + len(NightStep)
+_MOVE_BACK_COLUMN = 2 + list(NightStep).index(NightStep.MOVE_BACK)
 
 
 class PlanRehearsal(QObject):
@@ -82,6 +86,8 @@ class PlanRehearsal(QObject):
         self.command = began.command
         """The number of its request in the lab's journal."""
         self.forecast = forecast
+        self.drawn = replace(forecast, stages=tuple(Stage))
+        """For the chart, which would otherwise promise what is no longer being calculated."""
         self.elsewhere: int | None = None
         """How many VMs weren't on the node of the forecast at the end. None: it hasn't ended."""
         self._speed = max(1.0, float(f"{forecast.night.seconds / _PLAYING_SECONDS:.1g}"))
@@ -191,26 +197,28 @@ class MaintenanceResult(SecondaryWindow):
         plan, rehearsal = cluster.maintenance, PlanRehearsal.of(bridge)
         hindered = self._context.past_reason or next(map(str, blockers(CancelMaintenance().check(cluster))), "")
         self.cancel.setEnabled(not hindered)
-        self.cancel.setToolTip(hindered or tr("Resumes the current node and ends the plan."))
+        self.cancel.setToolTip(hindered or tr("Resumes the current node as it is, and ends the plan."))
         now_ns = bridge.time_ns if plan.state is PlanState.RUNNING else None
         shown = (plan, now_ns, rehearsal, rehearsal and rehearsal.elsewhere)
         if shown == self._shown:
             return
         self._shown = shown
         self.verdict.show_message(*maintenance_verdict(cluster, bridge.time_ns, rehearsal, self._moves()))
-        nights, forecast = node_nights(cluster, bridge.time_ns), rehearsal.forecast if rehearsal else None
+        nights, forecast = node_nights(cluster, bridge.time_ns), rehearsal.drawn if rehearsal else None
         self._area.setVisible(forecast is not None)
         self.chart.show_forecast(forecast, nights)
         self.chart.show_now(now_ns)
         self.list.setColumnHidden(_FORECAST_COLUMN, forecast is None)
         self.list.setColumnHidden(_REPAIR_COLUMN, not cluster.pool.exists)
+        for column in (_MOVE_BACK_COLUMN, self.list.columnCount() - 1):
+            self.list.setColumnHidden(column, not plan.failback)
         self._show_rows(cluster, nights, forecast)
 
     def _moves(self) -> list[Task]:
-        """Return the migrations of the drains, as far as the window has seen them."""
+        """Return its migrations, as far as the window has seen them."""
         view = self._context.cluster_view
         seen = None if view is None else view.incidents.log.maintenance
-        return [] if seen is None else [task for drain in seen.drains for task in drain.moves.values()]
+        return [] if seen is None else list(seen.moves.values())
 
     def _show_rows(self, cluster: Cluster, nights: tuple[NodeNight, ...], forecast: MaintenanceForecast | None) -> None:
         turns = turns_of(cluster.maintenance)
@@ -273,7 +281,7 @@ def _fitting_width(table: QTreeWidget, column: int) -> int:
 
 def _new_row(table: QTreeWidget, texts: Sequence[str] = ()) -> QTreeWidgetItem:
     item = QTreeWidgetItem(table, list(texts))
-    item.setData(table.columnCount() - 1, Qt.ItemDataRole.SizeHintRole, QSize(0, _row_height(table)))
+    item.setData(1, Qt.ItemDataRole.SizeHintRole, QSize(0, _row_height(table)))
     return item
 
 
@@ -326,7 +334,7 @@ def maintenance_verdict(
         return tr("No maintenance has been started yet."), "muted"
     end_ns = now_ns if plan.state is PlanState.RUNNING else plan.ended_ns or plan.step_since_ns
     values = {
-        "span": format_seconds(round(in_seconds(end_ns - plan.began_ns))),
+        "span": format_seconds(math.ceil(round(in_seconds(end_ns - plan.began_ns), 3))),  # rounded as in the band
         "end": format_night_time(end_ns, plan.began_ns),
         "done": len(plan.done),
         "all": len(plan.done) + len(plan.nodes),
@@ -338,7 +346,7 @@ def maintenance_verdict(
         PlanState.FAILED: ("Stopped at {end}, after {span}. {done} of {all} nodes are done.", "bad"),
     }[plan.state]
     sentences = [tr(words, **values), plan.message if plan.state is PlanState.FAILED else ""]
-    troubles = list(_what_vms_went_through(cluster, moves))
+    troubles = list(what_was_interrupted(cluster, moves))
     if rehearsal is not None:
         sentences += _against_forecast(plan, end_ns, rehearsal)
         # A night that ends in the same nanosecond as its forecast has gone the same way.
@@ -348,20 +356,6 @@ def maintenance_verdict(
     sentences += troubles
     is_troubled = bool(troubles) or (rehearsal is not None and end_ns > rehearsal.forecast.end_ns)
     return " ".join(filter(None, sentences)), "warning" if tone == "good" and is_troubled else tone
-
-
-def _what_vms_went_through(cluster: Cluster, moves: Sequence[Task]) -> Iterator[str]:
-    stopped = {vm for turn in cluster.maintenance.turns for vm in turn.stopped}
-    moves = [task for task in moves if task.vm in cluster.vms and task.vm not in stopped]
-    paused = {task.vm for task in moves if task.kind is not TaskKind.LIVE_MIGRATION and cluster.vms[task.vm].is_running}
-    noticed = {task.vm for task in moves if task.kind is TaskKind.LIVE_MIGRATION and is_noticed(cluster, task)}
-    for vms, words in (
-        (stopped & cluster.vms.keys(), "{names} had to be stopped."),
-        (paused, "{names} had downtime while moving."),
-        (noticed, "Clients of {names} noticed a migration."),
-    ):
-        if vms:
-            yield tr(words, names=vm_names(cluster, list(vms)))
 
 
 def _against_forecast(plan: MaintenancePlan, end_ns: int, rehearsal: PlanRehearsal) -> list[str]:

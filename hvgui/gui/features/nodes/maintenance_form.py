@@ -10,6 +10,7 @@ from typing import Any
 import msgspec
 from msgspec.structs import replace
 from PySide6.QtCore import QSignalBlocker, QSize, Qt, Signal
+from PySide6.QtGui import QValidator
 from PySide6.QtWidgets import QLineEdit, QPushButton, QSizePolicy, QTreeWidgetItem, QWidget
 
 from hvgui.cluster.cluster import Cluster
@@ -472,7 +473,7 @@ class MaintenanceForm(QWidget):
 class _Minutes(ExactNumber):
     """Only shows a decimal if there is one, as in a measured time. Both a point and a comma begin it."""
 
-    def validate(self, text: str, position: int) -> object:
+    def validate(self, text: str, position: int) -> tuple[QValidator.State, str, int]:
         point = self.locale().decimalPoint()
         return super().validate(text.replace(",", point).replace(".", point), position)
 

@@ -3,15 +3,20 @@
 from __future__ import annotations
 
 import enum
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import DrainState, Node, NodeState, ServiceState
+from hvgui.cluster.records.settings import NodeOutcome, PlanStep
+from hvgui.cluster.records.tasks import Task, TaskKind
 from hvgui.cluster.rules.misconfigurations import Misconfiguration, is_misconfigured
 from hvgui.cluster.rules.quorum import FaultDomain
 from hvgui.gui.model.labels.states import NODE_ICONS, NODE_STATES
 from hvgui.gui.model.objects import place_ref
 from hvgui.gui.style.translate import tr
+from hvgui.lab.maintenance.watching import is_noticed
+from hvgui.requests.core.problems import vm_names
+from hvgui.requests.core.request import node_name
 
 
 class _Condition(enum.Enum):
@@ -139,3 +144,33 @@ def virtualization_text(node: Node) -> str:
         return now
     then = tr("on") if node.virtualisation_at_start else tr("off")
     return tr("{now} ({then} after the next start)", now=now, then=then)
+
+
+# Maintenance
+
+_CANCELED_IN = {
+    PlanStep.WAITING: "{node} wasn't drained.",
+    PlanStep.DRAINING: "{node} was left during its drain, and has no updates yet.",
+    PlanStep.INSTALLING: "{node} was left during its installation, and hasn't finished its updates.",
+    PlanStep.RESTARTING: "{node} was left during its restart.",
+    PlanStep.REPAIRING: "{node} has restarted, and its storage was still being repaired.",
+    PlanStep.RETURNING: "{node} has restarted, and its VMs were still moving back.",
+}
+
+
+def what_was_interrupted(cluster: Cluster, moves: Sequence[Task]) -> Iterator[str]:
+    """Return sentences on the nodes that a canceled maintenance has left half done, and on the VMs that noticed it."""
+    for turn in cluster.maintenance.turns:
+        if turn.outcome is NodeOutcome.CANCELLED and turn.steps:
+            yield tr(_CANCELED_IN[turn.steps[-1].step], node=node_name(cluster, turn.node))
+    stopped = {vm for turn in cluster.maintenance.turns for vm in turn.stopped}
+    moves = [task for task in moves if task.vm in cluster.vms and task.vm not in stopped]
+    paused = {task.vm for task in moves if task.kind is not TaskKind.LIVE_MIGRATION and cluster.vms[task.vm].is_running}
+    noticed = {task.vm for task in moves if task.kind is TaskKind.LIVE_MIGRATION and is_noticed(cluster, task)}
+    for vms, words in (
+        (stopped & cluster.vms.keys(), "{names} had to be stopped."),
+        (paused, "{names} had downtime while moving."),
+        (noticed, "Clients of {names} noticed a migration."),
+    ):
+        if vms:
+            yield tr(words, names=vm_names(cluster, list(vms)))
