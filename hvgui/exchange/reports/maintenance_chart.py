@@ -152,7 +152,14 @@ def night_chart(
     actual: Sequence[NodeNight] = (),
 ) -> NightChart:
     """Lay out the chart for a width and a font. `actual` is what really happened, by the names of the nodes."""
-    return _ChartBuilder(forecast, width, measure, line_height, actual).chart()
+    return next(filter(None, night_chart_in_steps(forecast, width, measure, line_height, actual)))
+
+
+def night_chart_in_steps(
+    forecast: MaintenanceForecast, width: float, measure: Measure, line_height: float, actual: Sequence[NodeNight] = ()
+) -> Iterator[NightChart | None]:
+    """Yield None after each node, and then the chart. With many nodes, the window does other things in between."""
+    return _ChartBuilder(forecast, width, measure, line_height, actual).steps()
 
 
 def step_edges(steps: Sequence[StepSpan], scale: NightScale) -> list[Point]:
@@ -224,7 +231,7 @@ class _ChartBuilder:
         self._enlarged: NightScale | None = None
         self._scale = self._time_scale()
 
-    def chart(self) -> NightChart:
+    def steps(self) -> Iterator[NightChart | None]:
         ticks = self._ticks()
         self._add_axis(ticks, self._add_headings())
         top = self._y
@@ -236,6 +243,7 @@ class _ChartBuilder:
                     ChartPath([[(x, self._y - 0.5) for x in (_INSET, self._width)]], "border", width=0.7)
                 )
             self._add_node(row)
+            yield None
         self._y += 4
         if not self._is_unfinished:
             self._add_end()
@@ -253,7 +261,7 @@ class _ChartBuilder:
             self._marks.append(ChartPath(runs, self._window_color(), width=1.5, is_dashed=True))
         self._add_legend()
         marks: tuple[ChartMark, ...] = (*behind, *self._marks)
-        return NightChart(
+        yield NightChart(
             self._width + _INSET, self._y, marks, tuple(self._spots), self._scale, top, bottom, self._summary()
         )
 
@@ -584,7 +592,8 @@ class _ChartBuilder:
         top, height = self._y, round(2.7 * self._line)
         right = scale.x(max(night.end_ns, self._forecast.end_ns))
         spots = []
-        for words, group in groupby(self._levels(right, 12.0), key=lambda level: self._fullest_text(level[2])):
+        places = [*(scale.x(one.time_ns) for one in night.fullest), right]
+        for words, group in groupby(self._levels(places, 12.0), key=lambda level: self._fullest_text(level[2])):
             levels = list(group)
             box = ChartBox(levels[0][0], top, levels[-1][1] - levels[0][0], height)
             spots.append(ChartSpot(box, f"{self._clock(max(levels[0][2].time_ns, scale.start_ns))}: {words}"))
@@ -592,22 +601,25 @@ class _ChartBuilder:
             "Fullest node", height, f"At worst ({self._clock(peak.time_ns)}), {self._fullest_text(peak)}", spots
         )
         full, bottom = max(1.0, peak.share), top + height
-        line = [(x, bottom - height * one.share / full) for *edges, one in self._levels(right, 1.5) for x in edges]
+        line = [(x, bottom - height * one.share / full) for *edges, one in self._levels(places, 1.5) for x in edges]
         self._marks.append(ChartPath([[(line[0][0], bottom), *line, (right, bottom)]], fill="memory"))
         limit = round(bottom - height / full) + 0.5
         self._marks.append(ChartPath([[(scale.left, limit), (right, limit)]], "border"))
         self._marks.append(ChartPath([line], "accent", width=1.5))
         self._write(scale.left - 4, limit, "100%", anchor="end")
 
-    def _levels(self, right: float, least: float) -> list[tuple[float, float, FullestNode]]:
-        """Return the edges of each level of memory. Of those closer than `least` pixels, the highest counts."""
+    def _levels(self, places: Sequence[float], least: float) -> list[tuple[float, float, FullestNode]]:
+        """Return the edges of each level of memory. Of those closer than `least` pixels, the highest counts.
+
+        `places`: where each level begins, and where the last one ends.
+        """
         starts: list[tuple[float, FullestNode]] = []
-        places = [*(self._scale.x(one.time_ns) for one in self._night.fullest), right]
+        right = places[-1]
         for one, (begin, end) in zip(self._night.fullest, pairwise(places), strict=True):
             x = begin
             if starts and x - starts[-1][0] < least:
                 left, before = starts[-1]
-                starts[-1] = (left, max(before, one, key=lambda level: level.share))
+                starts[-1] = (left, one if one.share > before.share else before)
                 x = left + least
                 if starts[-1][1] is one or end <= x:
                     continue

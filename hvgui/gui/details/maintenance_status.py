@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.events import Level
 from hvgui.cluster.records.nodes import DrainState, Node, NodeState
-from hvgui.cluster.records.settings import NodeOutcome, PlanStep
-from hvgui.cluster.records.tasks import Task, TaskKind, TaskState
+from hvgui.cluster.records.settings import PlanStep
+from hvgui.cluster.records.tasks import Task, TaskState
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.assessment import Aspect
 from hvgui.cluster.values.ids import NodeId
@@ -34,9 +34,7 @@ from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.model.migration import ProgressStep, share_done
 from hvgui.gui.model.objects import Kind, Ref, node_ref
 from hvgui.gui.style.translate import counted, tr
-from hvgui.lab.maintenance.watching import is_noticed
 from hvgui.lab.messages.incidents import DrainIncident, Ending, Maintenance
-from hvgui.requests.core.problems import vm_names
 from hvgui.requests.nodes.pause_and_drain import drained_vms
 
 _EVERYWHERE = (Kind.CLUSTER, Kind.NODES)

@@ -165,7 +165,9 @@ def _if_it_stays_down(moment: World, node: NodeId, running: Sequence[VmId], paus
     advice = _more_redundancy(cluster, has_quorum=has_quorum, has_volumes=not offline)
     if down and not advice:
         advice = f"To prevent it, remove what keeps {'it' if len(down) == 1 else 'them'} from moving."
-    return Risk(text, rating, down, has_quorum, bool(offline), stops_ns=stops_ns, advice=advice, has_reserve=has_reserve)
+    return Risk(
+        text, rating, down, has_quorum, bool(offline), stops_ns=stops_ns, advice=advice, has_reserve=has_reserve
+    )
 
 
 def _more_redundancy(cluster: Cluster, *, has_quorum: bool, has_volumes: bool) -> str:

@@ -10,13 +10,14 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster, remembered
 from hvgui.cluster.records.events import Event
+from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.storage import Lun, Volume, VolumeState
 from hvgui.cluster.records.tasks import Task, TaskKind, TaskState
 from hvgui.cluster.records.vm_settings import MoveType
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.results.assessment import Aspect, Statement
 from hvgui.cluster.results.maintenance_plan import MINUTE_NS, Downtime, FullestNode, VmNight
-from hvgui.cluster.rules.quorum import storage_site
+from hvgui.cluster.rules.quorum import quorum_status, storage_site
 from hvgui.cluster.rules.switches import NetworkOutages, is_any_link_down
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import NANOSECONDS
@@ -115,6 +116,7 @@ class NightWatch(Silent):
         self.strayed: dict[VmId, Event] = {}
         """The last event that has taken a VM to another node, or kept it there, apart from drains."""
         self.quorum_lost_ns: int | None = None
+        self._has_node_changed = False
         self.offline: dict[str, Spell] = {}
         self.misplaced: dict[Misplacement, dict[VmId, Spell]] = {one: {} for one in Misplacement}
         self.troubles: dict[tuple[Aspect, str], Trouble] = {}
@@ -133,9 +135,7 @@ class NightWatch(Silent):
         self._note_fullest(world)
 
     def event(self, event: Event) -> None:
-        """Note why a VM may end on another node, and a loss of quorum."""
-        if event.code == "quorum-lost" and self.quorum_lost_ns is None:
-            self.quorum_lost_ns = event.time_ns
+        """Note why a VM may end on another node."""
         if event.code in STRAYING and event.vm is not None:
             self.strayed[event.vm] = event
 
@@ -165,8 +165,12 @@ class NightWatch(Silent):
                     self._running[record.id] = record
             elif isinstance(record, (Lun, Volume)):
                 self._note_storage(world, record)
+            elif type(record) is Node:
+                self._has_node_changed = True
         if not self._is_thorough:
             return
+        if self._has_node_changed and not world.finishing:
+            self._note_quorum(world)
         if has_vm_changed and cluster.memory_changes != self._memory_changes:
             self._note_fullest(world)
         # Checking the rules takes all VMs, so during a drain it's done once a minute.
@@ -174,6 +178,12 @@ class NightWatch(Silent):
         if is_due or (cluster.maintenance is not self._plan and cluster.maintenance.step is not self._plan.step):
             self.check_rules(world)
         self._plan = cluster.maintenance
+
+    def _note_quorum(self, world: World) -> None:
+        self._has_node_changed = False
+        is_lost = not quorum_status(world.cluster).active and quorum_status(self.before).active
+        if is_lost and self.quorum_lost_ns is None:
+            self.quorum_lost_ns = world.now_ns
 
     def _note_vm(self, world: World, vm: VirtualMachine) -> None:
         was = self._running[vm.id]

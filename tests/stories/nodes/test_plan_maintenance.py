@@ -235,7 +235,8 @@ def test_ways_out_are_visible_and_reversible_and_choices_are_remembered(qtbot: Q
         item.setCheckState(0, Qt.CheckState.Checked)
     press(qtbot, picker)
     form.restart.control.findChildren(QLineEdit)[0].selectAll()
-    qtbot.keyClicks(form.restart.control, "7,5\t")
+    qtbot.keyClicks(form.restart.control, "7,5")
+    qtbot.keyClick(form.restart.control, Qt.Key.Key_Return)
     assert form.restart.value == 450.0
     usual = form.read()
     assert (usual.protected_tags, usual.protected_vms) == (("a&b",), (0,))
@@ -243,9 +244,12 @@ def test_ways_out_are_visible_and_reversible_and_choices_are_remembered(qtbot: Q
     way = WayOut("Try a&b", replace(usual, simultaneous_migrations=4, stays_down=(NodeId(1),), moves_back=False))
     window.take_way(way)
     assert form.read() == way.choices
-    assert window.back.text() == "Take back: Try a&&b"
+    assert window.back.text() == "Take back: Simulate the failure"
     press(qtbot, window, "take back")
     assert form.read() == usual and window.back.isHidden()
+    window.take_way(replace(way, choices=way.choices.without_failure))
+    assert window.back.text() == "Take back: Try a&&b"
+    press(qtbot, window, "take back")
     window.take_way(way)
     assert label_text(window, "simultaneous_migrations") == "Simultaneous live migrations: 4"
     qtbot.mouseClick(window.findChildren(QToolButton, "remove simultaneous_migrations")[-1], Qt.MouseButton.LeftButton)

@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import textwrap
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
+from functools import cache
 
 from PySide6.QtCore import QEvent, QPointF, QRectF, QSize, Qt, Signal
 from PySide6.QtGui import QBrush, QColor, QFont, QFontMetricsF, QPainter, QPen, QPolygonF, QRegion, QResizeEvent
@@ -18,9 +19,10 @@ from hvgui.exchange.reports.maintenance_chart import (
     ChartPath,
     ChartSpot,
     NightChart,
-    night_chart,
+    night_chart_in_steps,
 )
 from hvgui.gui.graphs.painted_chart import PaintedChart
+from hvgui.gui.model.scheduling import Slices
 from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import tr
 
@@ -28,6 +30,7 @@ SpotIndex = tuple[int, int]
 """The row of a spot, and its position in the row."""
 
 _MIN_WIDTH, _WIDTH, _EMPTY_HEIGHT = 420, 760, 300
+_NODES_IN_A_TURN = 13
 _STALE_OPACITY = 0.4
 _TOOLTIP_COLUMNS = 80
 
@@ -40,6 +43,7 @@ class MaintenanceChart(PaintedChart):
 
     def __init__(self, parent: QWidget | None = None) -> None:
         super().__init__("maintenance_chart", tr("Maintenance schedule"), parent)
+        self._slices = Slices("lay out the night", self, steps=_NODES_IN_A_TURN)
         self.setSizePolicy(QSizePolicy.Policy.Expanding, QSizePolicy.Policy.Fixed)
         self.setFixedHeight(_EMPTY_HEIGHT)
         self.chart: NightChart | None = None
@@ -129,17 +133,23 @@ class MaintenanceChart(PaintedChart):
         super().changeEvent(event)
 
     def _lay_out(self) -> None:
-        node = None if self.current is None else self.told(self.current)
-        self.chart = None
+        self._slices.begin(self._laying_out())
+        if self._forecast is None or len(self._forecast.night.nodes) < _NODES_IN_A_TURN:
+            self._slices.finish()
+
+    def _laying_out(self) -> Iterator[None]:
+        """The chart of a large cluster takes several turns. The one before is shown meanwhile."""
+        chart = None
         if self._forecast is not None:
             metrics = [QFontMetricsF(font) for font in self._fonts()]
-            self.chart = night_chart(
-                self._forecast,
-                max(_MIN_WIDTH, self.width()),
-                lambda text, is_bold: metrics[is_bold].horizontalAdvance(text),
-                round(metrics[0].height()),
-                self._actual,
-            )
+            measure = cache(lambda text, is_bold: metrics[is_bold].horizontalAdvance(text))
+            width, line = max(_MIN_WIDTH, self.width()), round(metrics[0].height())
+            for chart in night_chart_in_steps(self._forecast, width, measure, line, self._actual):
+                if chart is None:
+                    yield
+        node = None if self.current is None else self.told(self.current)
+        self.chart = chart
+        if self.chart is not None:
             self.setFixedHeight(round(self.chart.height))
             self.laid_out.emit()
         if self.current not in self.items() or self.told(self.current) != node:

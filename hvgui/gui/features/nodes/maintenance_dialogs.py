@@ -27,8 +27,8 @@ from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_seconds, in_seconds
 from hvgui.exchange.runbook.transcript import NIGHT_COLUMNS, RealNight
-from hvgui.gui.model.labels.nodes import what_was_interrupted
 from hvgui.gui.features.nodes.maintenance_chart import MaintenanceChart
+from hvgui.gui.model.labels.nodes import what_was_interrupted
 from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.style.application_style import fit_on_screen

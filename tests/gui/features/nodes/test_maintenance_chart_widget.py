@@ -55,10 +55,12 @@ def test_selection_follows_its_node_through_new_forecasts(chart: MaintenanceChar
     assert chart.accessibleDescription() == "There is no forecast yet."
 
 
-def test_size_follows_the_rows_and_the_width(chart: MaintenanceChart) -> None:
+def test_size_follows_the_rows_and_the_width(qtbot: QtBot, chart: MaintenanceChart) -> None:
     height = chart.height()
-    chart.show_forecast(made_up_night(64))
-    chart.resize(500, chart.height())
+    with qtbot.waitSignal(chart.laid_out):
+        chart.show_forecast(made_up_night(64))
+        chart.resize(500, chart.height())
+        assert chart.height() == height, "so many nodes aren't laid out in one turn"
     chart.choose_node("NODE64")
     assert height < chart.place_of(chart.current).bottom() < chart.height()
     assert chart.place_of(chart.current).width() == 500
