@@ -14,7 +14,7 @@ from PySide6.QtWidgets import QFrame, QScrollArea, QWidget
 from hvgui.cluster.values.ids import LunId, SanId, VolumeId
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.objects import Kind, Ref
-from hvgui.gui.model.scheduling import PreloadedCall
+from hvgui.gui.model.scheduling import Pacing, PreloadedCall, soon
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import vbox
 
@@ -54,6 +54,7 @@ class GraphsTab(QWidget):
         self.setAccessibleName(tr(_NAMES[topic]))
         # Deferred, because each tab is briefly visible while tabs are being swapped.
         self._soon = PreloadedCall("build graphs", self, self._build)
+        self._place_soon = soon("place graphs", self, self._place)
         # The graphs scroll if bands and notices leave little height. The window must not outgrow its screen.
         self._scroll = QScrollArea(self)
         self._scroll.setWidgetResizable(True)
@@ -82,7 +83,16 @@ class GraphsTab(QWidget):
             self._panel.deleteLater()
         self._panel = self._made(self._wanted)
         self._built = self._wanted
-        self._scroll.setWidget(self._panel)
+        self._panel.setParent(self._scroll.viewport())
+        if Pacing.is_on:
+            self._place_soon.start()
+        else:
+            self._place()
+
+    def _place(self) -> None:
+        """Style and show the panel, which takes as long as making it."""
+        if self._panel is not None:
+            self._scroll.setWidget(self._panel)
 
     def _made(self, ref: Ref) -> QWidget:
         from hvgui.gui.graphs import live_migration_panel, metric_panels  # noqa: PLC0415  300 ms, which the first paint must not wait for

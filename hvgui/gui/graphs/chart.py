@@ -204,6 +204,8 @@ class Chart(QWidget):
         return Plot(self.style_of_chart.lines, self, shows_time=self._shows_time)
 
     def _open(self) -> None:
+        if not self.isVisible():
+            return
         if self._plot is None:
             self._plot = self._new_plot()
             self._plot.watch_pointer(self)
@@ -212,7 +214,7 @@ class Chart(QWidget):
             self._plot.widget.setMinimumHeight(self._min_height)
             self._plot.widget.show()
             self._layout.activate()
-        if self._drawing is not None and self.isVisible():
+        if self._drawing is not None:
             self._paint(self._plot, self._drawing)
 
     def changeEvent(self, event: QEvent) -> None:

@@ -12,7 +12,7 @@ from collections import deque
 from collections.abc import Callable, Iterable, Iterator
 from concurrent.futures import Future
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, TypeVar
 
 import shiboken6
 from PySide6.QtCore import QObject, Signal
@@ -35,6 +35,8 @@ if TYPE_CHECKING:
 TICK_MS = 33
 """Interval for reading the outbox: thirty times a second."""
 
+_T = TypeVar("_T")
+_MAX_EXAMINED = 1_000
 _MAX_TOLD = 200
 """Maximum number of answers reported at once."""
 
@@ -227,12 +229,7 @@ class Bridge(QObject):
         return IncidentLog.at(self.cluster, opening.time_ns, (*opening.earlier, *opening.events), ended)
 
     def _answer_sent(self) -> None:
-        waiting, self._sent, told = self._sent, [], 0
-        for future, submission in waiting:
-            if told >= _MAX_TOLD or not future.done():
-                self._sent.append((future, submission))
-                continue
-            told += 1
+        for future, submission in self._take_done(self._sent):
             sentences, is_silent = why_refused(future), future in self._silent
             self._silent.discard(future)
             if sentences and is_silent:
@@ -241,24 +238,28 @@ class Bridge(QObject):
                 self.request_refused.emit(Refusal(submission, sentences))
             else:
                 self.request_accepted.emit(submission)
-        if told >= _MAX_TOLD:
-            self._timer.wake()
 
     def _answer_followed(self) -> None:
-        waiting, self._followed, told = self._followed, [], 0
-        for future, reference in waiting:
-            if told >= _MAX_TOLD or not future.done():
-                self._followed.append((future, reference))
-                continue
-            told += 1
+        done = self._take_done(self._followed)
+        for future, reference in done:
             slot = reference()
             owner = getattr(slot, "__self__", None)
             if slot is not None and isinstance(owner, QObject) and shiboken6.isValid(owner):
                 slot(future)
-        if told >= _MAX_TOLD:
-            self._timer.wake()
-        if told:
+        if done:
             self.answered.emit()
+
+    def _take_done(self, waiting: list[tuple[Future[Any], _T]]) -> list[tuple[Future[Any], _T]]:
+        """Remove and return the futures that are done. Of thousands, the oldest ones are enough for one tick."""
+        done: list[tuple[Future[Any], _T]] = []
+        rest: list[tuple[Future[Any], _T]] = []
+        has_more = len(waiting) > _MAX_EXAMINED
+        for one in waiting[:_MAX_EXAMINED]:
+            (done if len(done) < _MAX_TOLD and one[0].done() else rest).append(one)
+        waiting[:_MAX_EXAMINED] = rest
+        if len(done) == _MAX_TOLD or (done and has_more):
+            self._timer.wake()
+        return done
 
 
 def why_refused(future: Future[Receipt]) -> tuple[str, ...]:

@@ -9,7 +9,7 @@ import threading
 import time
 from collections.abc import Callable, Iterator
 
-from PySide6.QtCore import QObject, Qt, QTimer, Signal
+from PySide6.QtCore import QCoreApplication, QEvent, QObject, Qt, QTimer, Signal
 
 STEPS = 200
 """Number of steps in a slice if each takes microseconds."""
@@ -58,6 +58,9 @@ class DeferredCall(QTimer):
         super().start(milliseconds)
 
     def _call_or_give_way(self) -> None:
+        if Pacing.is_on:
+            # Painting that is due counts as other work. It would follow in the same turn.
+            QCoreApplication.sendPostedEvents(None, QEvent.Type.UpdateRequest)
         if Pacing.is_on and Pacing.stepped_at_seconds > self._since_seconds:
             self._wait(1)
         elif Pacing.is_on and self._waits < _MAX_WAITS and time.thread_time() - self._since_seconds > _BUSY_SECONDS:
@@ -155,11 +158,7 @@ class SleepingTimer(QObject):
         self._timer.setInterval(interval_ms)
         self._timer.timeout.connect(self._sleep_unless_wanted)
         self._timer.timeout.connect(self._call_or_give_way)
-        self._later = QTimer(self)
-        self._later.setObjectName(f"{name}, later")
-        self._later.setSingleShot(True)
-        self._later.setInterval(_GIVE_WAY_MS)
-        self._later.timeout.connect(self._due)
+        self._later = DeferredCall(f"{name}, later", self, self._emit_due, _GIVE_WAY_MS)
         self._fired_at = 0.0
         self._due.connect(work)
         self._woken.connect(self._get_up, Qt.ConnectionType.QueuedConnection)
@@ -199,6 +198,9 @@ class SleepingTimer(QObject):
             self._later.start()
         else:
             self._due.emit()
+
+    def _emit_due(self) -> None:
+        self._due.emit()
 
     def _sleep_unless_wanted(self) -> None:
         """Stay awake for one more interval after a request, so that a stream of them is served at an even pace."""

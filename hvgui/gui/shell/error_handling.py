@@ -16,7 +16,7 @@ from types import TracebackType
 from PySide6.QtCore import QAbstractEventDispatcher, QObject, QTimer, Signal
 
 from hvgui import __version__
-from hvgui.gui.model.scheduling import SleepingTimer
+from hvgui.gui.model.scheduling import Pacing, SleepingTimer, soon
 from hvgui.gui.style.translate import tr
 
 _log = logging.getLogger(__name__)
@@ -51,10 +51,11 @@ class GarbageCollector(QObject):
         self._timer.timeout.connect(self._collect_or_sleep)
         self._timer.start()
         self._is_asleep = False
+        self._collect_soon = soon("collect garbage", self, self.collect)
 
     def _collect_or_sleep(self) -> None:
         if gc.get_count()[0] >= _FEW_OBJECTS:
-            self.collect()
+            (self._collect_soon.start if Pacing.is_on else self.collect)()
         else:
             self._timer.stop()
             self._set_asleep(True)
@@ -86,6 +87,7 @@ class GarbageCollector(QObject):
     def stop(self) -> None:
         """Return to Python's own garbage collection."""
         self._timer.stop()
+        self._collect_soon.stop()
         self._set_asleep(False)
         gc.unfreeze()
         if self._was_enabled:

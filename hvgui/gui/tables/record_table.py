@@ -93,9 +93,8 @@ class RecordTable(TableModel):
         changed = [vm_ref(vm) for vm in refresh.vms]
         if (
             refresh.replaced
-            or refresh.nodes
             or refresh.removed_vms
-            or refresh.things
+            or ((refresh.nodes or refresh.things) and not self._has_same_vms_by_name())
             or any(self.row_of(ref) is None for ref in changed)
         ):
             return True
@@ -104,6 +103,13 @@ class RecordTable(TableModel):
         if self._filter or len(self._rows) != len(self._cluster_view.cluster.vms):
             return bool(changed)
         return any(place != self._places[ref] for ref, place in zip(changed, self.places(changed), strict=True))
+
+    def _has_same_vms_by_name(self) -> bool:
+        """Return whether the rows are the same VMs as before, in an order that no other object affects."""
+        is_by_name = self._sorted_by is not None and self.columns[self._sorted_by].id == "name" and not self._filter
+        if not (is_by_name and self._rows and self._rows[0].kind is _VM):
+            return False
+        return list(self.source()) == list(self._places)
 
     def dragged(self, rows: tuple[Ref, ...]) -> tuple[QMimeData, str] | None:
         """Return VMs as data for dragging to a node in the tree."""

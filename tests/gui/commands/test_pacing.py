@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from concurrent.futures import Future
 from itertools import count, pairwise
 
 import pytest
@@ -19,11 +20,13 @@ from hvgui.gui.cards.picture import CardGroup, ClusterPicture, NodeCard
 from hvgui.gui.commands.opens import Assembly, finish_assemblies, is_assembling
 from hvgui.gui.features.migration import live_migration_form
 from hvgui.gui.features.migration.live_migration_dialog import MigrateDialog
+from hvgui.gui.features.overview import tab as overview_tab
 from hvgui.gui.features.vms.import_export import import_plan
 from hvgui.gui.features.vms.import_export.import_plan import CopyDraft, CopyPlanning, Guids
 from hvgui.gui.graphs.chart import Chart
 from hvgui.gui.model import scheduling
 from hvgui.gui.model.bridge import Bridge
+from hvgui.gui.model.cluster_view import Refresh
 from hvgui.gui.model.objects import Kind, Ref, node_ref, tree_key, vm_ref
 from hvgui.gui.model.scheduling import Pacing, soon
 from hvgui.gui.shell.main_window import MainWindow
@@ -237,6 +240,52 @@ def test_first_frame_draws_only_some_small_cards(
     assert 0 < len(drawn) < 32
     cards.show()
     qtbot.waitUntil(lambda: len(set(drawn)) == 64 and not cards.is_animating)
+
+
+def test_large_overview_is_laid_out_in_a_later_turn(
+    qtbot: QtBot, paced: MainWindow, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(overview_tab, "_MANY_VMS", 0)
+    cards = paced.panes.details.overview.cards
+    paced.panes.reveal(node_ref(0))
+    paced.panes.reveal(Ref(Kind.CLUSTER))
+    assert not cards.placed.cards
+    qtbot.waitUntil(lambda: len(cards.placed.cards) == 3)
+
+
+def test_table_of_vms_is_not_sorted_again_for_a_change_of_a_node(
+    paced: MainWindow, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    paced.panes.reveal(Ref(Kind.SERVICES))
+    table, sorts = paced.panes.details.tables["vms"], []
+    for column, wanted in ((0, 0), (2, 1)):
+        table.sortByColumn(column, Qt.SortOrder.AscendingOrder)
+        with monkeypatch.context() as patch:
+            patch.setattr(table.model(), "rearrange", lambda: sorts.append(1))
+            table.model().follow(Refresh(nodes={0}))
+        assert len(sorts) == wanted
+
+
+def test_tick_examines_only_the_oldest_of_thousands_of_futures(office_bridge: Bridge) -> None:
+    class Counted(Future):
+        def done(self) -> bool:
+            asked.append(self)
+            return super().done()
+
+    class Listener(QObject):
+        def take(self, future: Future) -> None:
+            told.append(future)
+
+    asked, told, listener, futures = [], [], Listener(), [Counted() for _ in range(3_000)]
+    for future in futures:
+        office_bridge.follow(future, listener.take)
+    office_bridge.tick()
+    assert len(asked) <= 1_000
+    for future in futures:
+        future.set_result(None)
+    for _ in range(15):
+        office_bridge.tick()
+    assert told == futures
 
 
 def test_form_does_not_style_its_fields_before_it_is_laid_out(paced: MainWindow) -> None:

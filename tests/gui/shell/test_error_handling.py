@@ -123,7 +123,7 @@ def test_f6_cycles_through_the_panes(qtbot: QtBot, window: MainWindow) -> None:
 
 def test_the_collector_sleeps_until_objects_are_created(qtbot: QtBot) -> None:
     collector = GarbageCollector()
-    (timer,) = collector.findChildren(QTimer)
+    timer = collector.findChild(QTimer, "garbage")
     timer.setInterval(1)
     qtbot.waitUntil(lambda: not timer.isActive())
     cycles: list[list[object]] = [[] for _ in range(2_000)]

@@ -14,11 +14,12 @@ from hvgui.gui.features.overview.top_line import ClusterVerdict, ColorChooser, T
 from hvgui.gui.model.cluster_view import ClusterView, Refresh
 from hvgui.gui.model.folders import SearchFilter
 from hvgui.gui.model.objects import Kind, Ref, vm_ref
-from hvgui.gui.model.scheduling import soon
+from hvgui.gui.model.scheduling import Pacing, soon
 from hvgui.gui.style.settings import remember, remembered_text
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Gap, hbox, spring, vbox
 
+_MANY_VMS = 2_000
 _COLOURING = "overview/color"
 _EDGE = 16
 _WIDE = 900
@@ -64,6 +65,7 @@ class OverviewTab(QWidget):
         self.cards.lab.colouring = TileColoring.__members__.get(remembered_text(_COLOURING), TileColoring.CPU)
         self.colours.show_colouring(self.cards.lab.colouring)
         # Deferred: with 8,000 VMs, updating the tree and the cards together would block the window for too long.
+        self._catch_up_soon = soon("fill overview", self, self._catch_up)
         self._soon = soon("refresh overview", self, self._refresh)
         self._connect()
 
@@ -169,7 +171,11 @@ class OverviewTab(QWidget):
     def showEvent(self, event: QShowEvent) -> None:
         """Show what has changed while the tab was hidden."""
         super().showEvent(event)
-        self._catch_up()
+        is_slow = self.cards.lab.only is None and len(self._view.cluster.vms) > _MANY_VMS
+        if Pacing.is_on and is_slow and not self.cards.placed.cards:
+            self._catch_up_soon.start()  # By then, the tab has its final size.
+        else:
+            self._catch_up()
 
     def resizeEvent(self, event: QResizeEvent) -> None:
         """Leave out what doesn't fit."""

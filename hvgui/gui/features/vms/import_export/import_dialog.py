@@ -98,7 +98,8 @@ class ImportDialog(LiveDialog):
         source = self.form.source
         titles = (tr("In the export"), tr("After the import")) if self._imports else (tr("Original"), tr("Copy"))
         self.identity, self.list = IdentityTable(titles), ImportList()
-        self.tabs, self._pages = with_name(QTabBar(), "import tabs", tr("Details")), QStackedWidget()
+        home = self.pictures.parentWidget()  # Qt would style them again after a move.
+        self.tabs, self._pages = with_name(QTabBar(home), "import tabs", tr("Details")), QStackedWidget(home)
         self.tabs.setDrawBase(False)
         self.tabs.setExpanding(False)
         for title, page in ((tr("Identity"), self.identity), ("", self.list)):
