@@ -238,7 +238,9 @@ class Cluster:
             elif isinstance(record, Node):
                 self.last_node_id = max(self.last_node_id, record.id)
                 self.memory_changes += 1
-            if isinstance(record, (Node, Network, Link, San)):
+            known = self.luns.get(record.id) if isinstance(record, Lun) else None
+            is_new_use = isinstance(record, Lun) and (known is None or known.use is not record.use)
+            if is_new_use or isinstance(record, (Node, Network, Link, San, StoragePath)):
                 self.remembered = {}
             if isinstance(record, (Network, Link)):
                 self.connections = {}
@@ -528,7 +530,7 @@ class Cluster:
 
 
 def remembered(calculate: Callable[[Cluster, *_Arguments], _Result]) -> Callable[[Cluster, *_Arguments], _Result]:
-    """Cache the results of a function until a node, a network, a link or a SAN changes.
+    """Cache the results of a function until a node, a network, a link, a SAN, a path or the use of a LUN changes.
 
     The function must not read any other part of the cluster, and callers must not modify its results.
     """

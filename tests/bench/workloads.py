@@ -316,6 +316,8 @@ class _Run:
     """A simulation that is driven directly."""
 
     def __init__(self, record: Any) -> None:
+        import numpy.random  # noqa: F401 - early commits load it with the engine, and later ones at its first use
+
         from hvgui.engine import run
         from hvgui.engine.settling import settled
         from hvgui.engine.sink import Recorder

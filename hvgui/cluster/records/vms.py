@@ -310,7 +310,7 @@ def memory_file_bytes(profile: Profile, vm: VirtualMachine) -> int:
     """Return the size of a VM's memory file. A failed VM keeps its file."""
     if vm.state is VmState.OFF:
         return 0
-    is_written = vm.state in (VmState.SAVING, VmState.SAVED, VmState.RESTORING)
+    is_written = vm.state._value_ in ("saving", "saved", "restoring")  # by value, which is quicker
     return vm.memory_bytes if is_written or reserves_memory_file(profile, vm) else 0
 
 

@@ -42,6 +42,8 @@ def _uncompressed_over(timings: MigrationTimings, is_smb: bool) -> MigrationTimi
 
 def uncompressed(timings: MigrationTimings) -> MigrationTimings:
     """Return the same times and sizes for memory that is sent uncompressed."""
+    if timings.idle_compression == timings.busy_compression == 1.0:
+        return timings
     return replace(timings, idle_compression=1.0, busy_compression=1.0)
 
 

@@ -64,11 +64,17 @@ def witness_lun(cluster: Cluster) -> LunId | None:
     chosen = cluster.quorum.witness_lun
     if chosen is not None and chosen in cluster.luns:
         return chosen
-    witness = LunUse.WITNESS
-    for lun in cluster.luns.values():
-        if lun.use is witness:
-            return lun.id
-    return None
+    return _lun_for_witness(cluster)
+
+
+@remembered
+def _lun_for_witness(cluster: Cluster) -> LunId | None:
+    return next((lun.id for lun in cluster.luns.values() if lun.use is LunUse.WITNESS), None)
+
+
+@remembered
+def _voting(cluster: Cluster) -> frozenset[NodeId]:
+    return frozenset(node for node in members(cluster) if cluster.nodes[node].has_vote)
 
 
 def reaches_witness(cluster: Cluster, node: NodeId) -> bool:
@@ -174,9 +180,9 @@ def tally_of(cluster: Cluster, side: Iterable[NodeId], *, with_witness: bool) ->
     model = model_of(cluster)
     if model is QuorumModel.DISK_ONLY:
         return Tally(int(with_witness), 1)
-    voting = {node for node in members(cluster) if cluster.nodes[node].has_vote}
+    voting = _voting(cluster)
     witness = int(model.has_witness and cluster.quorum.witness_votes)
-    return Tally(sum(node in voting for node in side) + witness * int(with_witness), len(voting) + witness)
+    return Tally(len(voting.intersection(side)) + witness * int(with_witness), len(voting) + witness)
 
 
 def quorum_status_among(cluster: Cluster, nodes: Iterable[NodeId], *, is_running: bool = True) -> QuorumStatus:

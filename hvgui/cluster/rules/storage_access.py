@@ -230,13 +230,14 @@ def is_open_to_all(cluster: Cluster, volume: Volume) -> bool:
     lun = cluster.luns[volume.lun]
     if volume.share or volume.state is not VolumeState.DIRECT or lun.paths is not None or not lun.up:
         return False
-    is_cut = any(not path.up and path.san == lun.san for path in cluster.paths.values())
-    return not is_cut and _is_linked_to_all(cluster, lun.san)
+    return _is_linked_to_all(cluster, lun.san)
 
 
 @remembered
 def _is_linked_to_all(cluster: Cluster, san: SanId) -> bool:
-    """Return whether a SAN is up, and so is every node's link to it if it uses a network."""
+    """Return whether a SAN is up, and so is every node's path to it, and its link if the SAN uses a network."""
+    if any(not path.up and path.san == san for path in cluster.paths.values()):
+        return False
     network = cluster.sans[san].network
     links = () if network is None else (cluster.links.get((node, network)) for node in cluster.nodes)
     return cluster.sans[san].up and all(link is not None and link.up for link in links)

@@ -88,8 +88,8 @@ class Curves:
         periods: dict[float, int] = {}
         self._period_of = np.array([periods.setdefault(one.period_seconds, len(periods)) for one in bursty], np.int64)
         self._periods = np.array(list(periods), dtype=np.float64)
-        self._noise = of_each_vm([one.noise for one in kinds])
-        self._is_noisy = bool(self._noise.any())
+        self._noise_width = of_each_vm([2.0 * one.noise for one in kinds])
+        self._is_noisy = bool(self._noise_width.any())
         self.highest = of_each_vm([_highest(one) for one in kinds])
         """What the value of each curve never exceeds."""
 
@@ -105,9 +105,8 @@ class Curves:
             random = uniform_rows(seed, self.use.noise, first_tick, ticks, int(self.vms[-1]) + 1, every)
             if random.shape != values.shape:
                 random = random.take(self.vms, axis=1)
-            random *= 2.0
-            random -= 1.0
-            random *= self._noise
+            random -= 0.5
+            random *= self._noise_width
             random += 1.0
             values *= random
         np.maximum(values, 0.0, out=values)

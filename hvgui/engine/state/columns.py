@@ -160,17 +160,21 @@ class MemoryColumns:
         for name in self._COLUMNS:
             getattr(self, name)[vm] = 1.0 if name in _ONES else 0
 
-    def follow(self, cluster: Cluster, vm: VirtualMachine, *, stands_still: bool = False) -> None:
+    def follow(
+        self, cluster: Cluster, vm: VirtualMachine, *, stands_still: bool = False, has_same_settings: bool = False
+    ) -> None:
         """Update a VM's settings, and whether its memory can change."""
         row, settings = vm.id, vm.memory.settings
+        is_known = has_same_settings or ((self.rest or self.outlook) is not None and self._has_settings_of(vm))
         part = settings.dynamic and not stands_still and takes_part(cluster, vm)
-        if self.rest is not None and self._has_settings_of(vm) and (not part or vm.assigned_bytes == self._low[row]):
+        if self.rest is not None and is_known and (not part or vm.assigned_bytes == self._low.item(row)):
             self.rest.follow(vm)
             self._part[row], self._is_dynamic = part, part or None
-            self.visible[row] = max(self.visible[row], vm.assigned_bytes) if vm.assigned_bytes else 0.0
+            if not 0 < vm.assigned_bytes <= self.visible.item(row):
+                self.visible[row] = vm.assigned_bytes
             return
         is_as_expected = self.outlook is not None and 0 < vm.assigned_bytes == self.outlook.assigned[row]
-        if self.outlook is not None and is_as_expected and self._has_settings_of(vm):
+        if self.outlook is not None and is_as_expected and is_known:
             if self._part[row] == part:
                 return
             self._part[row] = part

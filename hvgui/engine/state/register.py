@@ -163,8 +163,12 @@ def _follow(world: World, vm: VirtualMachine, before: VirtualMachine | None = No
 
     Parts that are unchanged since `before` are skipped.
     """
-    if before is None or not _runs_alike(before, vm):
+    if before is None or not _is_set_alike(before, vm):
         world.guests.follow(vm, stands_still=vm.id in world.halted)
+        _follow_memory(world, vm, has_same_settings=False)
+    elif before.state is not vm.state or before.assigned_bytes != vm.assigned_bytes:
+        world.guests.assign(vm.id, vm.assigned_bytes)
+        world.guests.follow_motion(vm, stands_still=vm.id in world.halted)
         _follow_memory(world, vm)
     elif before.owner != vm.owner:
         _follow_motion(world, vm)
@@ -173,12 +177,10 @@ def _follow(world: World, vm: VirtualMachine, before: VirtualMachine | None = No
     _follow_stream(world, vm)
 
 
-def _runs_alike(before: VirtualMachine, vm: VirtualMachine) -> bool:
-    """Return whether a VM is unchanged for the processor and memory tables, apart from its owner and task."""
+def _is_set_alike(before: VirtualMachine, vm: VirtualMachine) -> bool:
+    """Return whether the settings of a VM are unchanged for the processor and memory tables."""
     return (
-        before.state is vm.state
-        and before.assigned_bytes == vm.assigned_bytes
-        and before.vcpus == vm.vcpus
+        before.vcpus == vm.vcpus
         and before.memory is vm.memory
         and before.scheduling is vm.scheduling
         and before.guest is vm.guest
@@ -193,9 +195,9 @@ def _follow_motion(world: World, vm: VirtualMachine) -> None:
         _follow_memory(world, vm)
 
 
-def _follow_memory(world: World, vm: VirtualMachine) -> None:
+def _follow_memory(world: World, vm: VirtualMachine, *, has_same_settings: bool = True) -> None:
     could_not_give = bool(world.lost) and not world.memory.parts[vm.id]
-    world.memory.follow(world.cluster, vm, stands_still=vm.id in world.halted)
+    world.memory.follow(world.cluster, vm, stands_still=vm.id in world.halted, has_same_settings=has_same_settings)
     if could_not_give and world.memory.parts[vm.id]:
         # From now on, it can release memory for a waiting VM.
         world.freed[vm.owner] = None

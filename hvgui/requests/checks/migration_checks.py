@@ -15,7 +15,14 @@ from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.releases.profiles import capabilities
 from hvgui.cluster.rules.connectivity import are_joined
 from hvgui.cluster.rules.live_migration import live_migration_default, storage_migration_limit
-from hvgui.cluster.rules.storage_access import Access, is_out_of_service, is_working, reaches_lun, volume_access
+from hvgui.cluster.rules.storage_access import (
+    Access,
+    is_open_to_all,
+    is_out_of_service,
+    is_working,
+    reaches_lun,
+    volume_access,
+)
 from hvgui.cluster.rules.switches import loses_networks
 from hvgui.cluster.rules.versions import binding_features
 from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, VmId
@@ -163,9 +170,9 @@ def memory_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tuple[P
 
 def storage_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tuple[Problem, ...]:
     """Check that the node can access every disk, and the image in the DVD drive."""
-    found = [*dvd_problems(cluster, vm, to)]
+    found = dvd_problems(cluster, vm, to)
     for disk in vm.disks:
-        found.extend(_disk_problems(cluster, vm, disk, to))
+        found += _disk_problems(cluster, vm, disk, to)
     return tuple(dict.fromkeys(found)) if found else ()
 
 
@@ -179,14 +186,16 @@ def _disk_problems(cluster: Cluster, vm: VirtualMachine, disk: VirtualDisk, to: 
                 "Move the disk to shared storage first.",
             ),
         )
-    lun_id = cluster.volumes[disk.volume].lun if disk.volume is not None else disk.lun
-    if disk.volume is not None and is_out_of_service(cluster.volumes[disk.volume]):
-        volume = cluster.volumes[disk.volume]
+    volume = None if disk.volume is None else cluster.volumes[disk.volume]
+    if volume is not None and volume.going is None and is_open_to_all(cluster, volume):
+        return ()
+    lun_id = disk.lun if volume is None else volume.lun
+    if volume is not None and is_out_of_service(volume):
         return (Problem("volume-away", f"{volume.name} is {label(volume.state)}.", "Bring it online first."),)
     if lun_id is None or not is_working(cluster, to):
         return ()
-    if disk.volume is not None:
-        return _volume_problems(cluster, cluster.volumes[disk.volume], to)
+    if volume is not None:
+        return _volume_problems(cluster, volume, to)
     lun = cluster.luns[lun_id]
     if not reaches_lun(cluster, to, lun):
         return (
@@ -561,7 +570,7 @@ def running_move_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId, *, i
         *processor_problems(cluster, vm, to),
         *memory_problems(cluster, vm, to),
         *storage_problems(cluster, vm, to),
-        *apart_problems(cluster, vm, to),
+        *(apart_problems(cluster, vm, to) if vm.anti_affinity else ()),
         *slow_storage_problems(cluster, vm),
     )
 
