@@ -114,7 +114,7 @@ def storm_floor(nodes: int, vms: int, transport: str) -> Work:
         Sharing: ("set_cap",),
         precopy: ("begin", "advance", "end_flow"),
         Guests: ("reach", "follow_motion", "set_burden", "idle_processors", "work_seconds"),
-        Cluster: ("put", "end_task"),
+        Cluster: ("put", "put_alike", "put_progress", "end_task"),
     }
     run, migrate = _storm(nodes, vms, transport)
     copy = run.world.fork()
@@ -316,7 +316,7 @@ class _Run:
     """A simulation that is driven directly."""
 
     def __init__(self, record: Any) -> None:
-        import numpy.random  # noqa: F401 - early commits load it with the engine, and later ones at its first use
+        import numpy.random  # noqa: F401 - early commits load it while they build the lab, and later ones at its first use
 
         from hvgui.engine import run
         from hvgui.engine.settling import settled

@@ -153,6 +153,8 @@ def _three_figures(value: float) -> str:
     size = abs(value)
     if size >= 99.5:
         return f"{value:.0f}"
+    if size >= 10.0 or 1.0 <= size < 9.95:
+        return f"{value:.3g}"
     return (f"{value:.1f}" if size >= 9.95 else f"{value:.2f}").rstrip("0").rstrip(".")
 
 

@@ -348,6 +348,7 @@ class Reach:
         self._fewest_processors = min(self._logical.tolist(), default=0)
         self._outages = NetworkOutages(cluster)
         self._no_network: list[Mask] = []
+        self._nowhere: Mask = np.zeros(len(nodes), dtype=np.bool_)
 
     def class_of(self, vm: VirtualMachine) -> int:
         """Return the index of the VM's class."""
@@ -424,6 +425,8 @@ class Reach:
         return tuple(node.id for node in self._nodes if node.site == site)
 
     def _among(self, owners: tuple[NodeId, ...]) -> Mask:
+        if not owners:
+            return self._nowhere
         return np.array([node.id in owners for node in self._nodes], dtype=np.bool_)
 
     def networks_of(self, vms: list[VirtualMachine]) -> Rows:

@@ -160,7 +160,9 @@ class Sharing:
         for flow in self._moved:
             links = self.links_of[flow]
             granted[flow] = min(self.caps[flow], levels[links[0]], levels[links[-1]])
-        changed = {flow: rate for flow, rate in granted.items() if rate != rates[flow]}
+        changed = granted
+        if not rates.items().isdisjoint(granted.items()):
+            changed = {flow: rate for flow, rate in granted.items() if rate != rates[flow]}
         rates.update(changed)
         self._changed, self._moved, self.is_settled = {}, {}, True
         return changed

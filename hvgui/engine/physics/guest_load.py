@@ -15,7 +15,7 @@ from __future__ import annotations
 
 import enum
 from collections.abc import Sequence
-from operator import sub
+from itertools import pairwise
 
 import msgspec
 import numpy as np
@@ -123,7 +123,11 @@ class Curves:
         drawn = uniform_at(seed, self.use.burst, self.vms[rows], spans[firsts].take(self._period_of, axis=1))
         bursts = np.zeros((len(firsts), values.shape[1]))
         bursts[:, rows] = self._swing * (drawn < self._burst_share)
-        values += bursts.repeat(list(map(sub, [*firsts[1:], len(spans)], firsts)), axis=0) if ends else bursts
+        if len(firsts) == len(values):
+            values += bursts
+            return
+        for (first, end), row in zip(pairwise([*firsts, len(values)]), bursts, strict=True):
+            values[first:end] += row
 
 
 def _highest(curve: LoadCurve) -> float:
@@ -143,6 +147,11 @@ class _Calm:
             kind: np.array([row for row, curve in enumerate(curves) if curve.kind is kind], dtype=np.int64)
             for kind in CurveKind
         }
+        days: dict[tuple[float, float], int] = {}
+        daily = (curves[row] for row in self._of_kind[CurveKind.DAILY].tolist())
+        self._day_of = np.array([days.setdefault((one.peak_seconds, one.period_seconds), len(days)) for one in daily])
+        self._day_peak, self._day_period = np.array(list(days), dtype=np.float64).reshape(-1, 2).T
+        """Many daily curves differ only in their height."""
         self._recorded = {
             row: np.array(curves[row].recorded or (curves[row].level,))
             for row in self._of_kind[CurveKind.RECORDED].tolist()
@@ -153,8 +162,8 @@ class _Calm:
         values = self._level[np.newaxis].repeat(len(seconds), axis=0)
         rows = self._of_kind[CurveKind.DAILY]
         if rows.size:
-            turns = (seconds - self._peak[rows]) / self._period[rows]
-            values[:, rows] += self._swing[rows] * cos_of_turns(turns)
+            waves = cos_of_turns((seconds - self._day_peak) / self._day_period)
+            values[:, rows] += self._swing[rows] * waves.take(self._day_of, axis=1)
         rows = self._of_kind[CurveKind.RAMP]
         if rows.size:
             done = np.clip((seconds - self._peak[rows]) / self._period[rows], 0.0, 1.0)

@@ -74,8 +74,9 @@ def look_again(world: World) -> None:
     later = in_turn[MAX_AT_ONCE:]
     for vm in _disturbed(world, in_turn[:MAX_AT_ONCE]) if luns else in_turn[:MAX_AT_ONCE]:
         _look_at(world, vm, known)
-    world.suspects.update(dict.fromkeys(later))
-    if not later:
+    if later:
+        world.suspects.update(dict.fromkeys(later))
+    else:
         coordinators.finish_leaving(world)
 
 

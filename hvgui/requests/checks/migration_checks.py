@@ -90,9 +90,9 @@ def target_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tuple[P
     elif not node.takes_vms:
         text = f"The Cluster service of {node.name} isn't responding."
         found.append(Problem("service-hangs", text, "Wait until the node has restarted, or select another one."))
-    found.extend(virtualisation_problems(node, vm))
-    found.extend(switch_problems(cluster, vm, to))
-    found.extend(rule_problems(cluster, vm, to))
+    found += virtualisation_problems(node, vm)
+    found += switch_problems(cluster, vm, to)
+    found += rule_problems(cluster, vm, to)
     if vm.possible_owners is not None and to not in vm.possible_owners:
         found.append(
             Problem(

@@ -437,6 +437,8 @@ def tick_auto_balancer(world: World) -> None:
     if world.returns or world.shutdowns:
         return  # Balancing would take the capacity that returning VMs need, or keep moving VMs that are about to stop.
     settings = world.cluster.auto_balancer
+    if tick % EVERY_SECONDS and tuple(world.balanced) == taking_vms(world.cluster):
+        return
     here = dict.fromkeys(taking_vms(world.cluster))
     has_joined = bool(world.balanced) and not here.keys() <= world.balanced.keys()
     world.balanced = here
