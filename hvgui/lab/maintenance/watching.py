@@ -101,7 +101,6 @@ class NightWatch(Silent):
     """Call `look` after every step of the simulation. Without `is_thorough`, it only notes what VMs go through."""
 
     def __init__(self, world: World, *, is_thorough: bool = True) -> None:
-        self.every_seconds = 60 if is_thorough else 3600
         self.before = world.cluster.fork()
         self.moves: Counter[VmId] = Counter()
         self.blackouts: dict[VmId, float] = {}
@@ -138,6 +137,11 @@ class NightWatch(Silent):
         """Note why a VM may end on another node."""
         if event.code in STRAYING and event.vm is not None:
             self.strayed[event.vm] = event
+
+    @property
+    def every_seconds(self) -> int:
+        """Return how often it has to see the world. After a VM has moved, the rules are checked within a minute."""
+        return 60 if self._is_thorough and self._has_moved else 3600
 
     def task_ended(self, task: Task) -> None:
         """Count a migration, and note whether clients have noticed it."""

@@ -117,6 +117,8 @@ def test_shortcuts_change_no_result(seed: int, monkeypatch: pytest.MonkeyPatch) 
     monkeypatch.setattr("hvgui.engine.storage.io.is_open_to_all", lambda *_: False)
     monkeypatch.setattr("hvgui.engine.state.register._keep_with_task", keep_vm)
     monkeypatch.setattr("hvgui.engine.state.guests.have_room", lambda *_: False)
+    monkeypatch.setattr("hvgui.engine.state.register._is_set_alike", lambda *_: False)
+    monkeypatch.setattr("hvgui.requests.checks.migration_checks.is_open_to_all", lambda *_: False)
     monkeypatch.setattr(Cluster, "put_alike", Cluster.put)
     monkeypatch.setattr(Cluster, "put_progress", Cluster.put)
     assert lived() == quick
