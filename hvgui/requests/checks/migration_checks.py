@@ -172,7 +172,9 @@ def storage_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tuple[
     """Check that the node can access every disk, and the image in the DVD drive."""
     found = dvd_problems(cluster, vm, to)
     for disk in vm.disks:
-        found += _disk_problems(cluster, vm, disk, to)
+        volume = None if disk.volume is None or disk.local_node is not None else cluster.volumes[disk.volume]
+        if volume is None or volume.going is not None or not is_open_to_all(cluster, volume):
+            found += _disk_problems(cluster, vm, disk, to)
     return tuple(dict.fromkeys(found)) if found else ()
 
 
@@ -187,8 +189,6 @@ def _disk_problems(cluster: Cluster, vm: VirtualMachine, disk: VirtualDisk, to: 
             ),
         )
     volume = None if disk.volume is None else cluster.volumes[disk.volume]
-    if volume is not None and volume.going is None and is_open_to_all(cluster, volume):
-        return ()
     lun_id = disk.lun if volume is None else volume.lun
     if volume is not None and is_out_of_service(volume):
         return (Problem("volume-away", f"{volume.name} is {label(volume.state)}.", "Bring it online first."),)
