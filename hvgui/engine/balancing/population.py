@@ -175,7 +175,7 @@ def population(
         vm_class=np.array(classes, dtype=np.int64),
         allowed=reach.allowed(),
         goes=reach.goes(),
-        network=reach.networks_of(movable),
+        network=np.array([reach.network_of(vm) for vm in movable], dtype=np.int64),
         rate=reach.rates(),
         apart=apart,
         apart_from_fixed=apart_from_fixed,
@@ -429,13 +429,14 @@ class Reach:
             return self._nowhere
         return np.array([node.id in owners for node in self._nodes], dtype=np.bool_)
 
-    def networks_of(self, vms: list[VirtualMachine]) -> Rows:
-        """Return the index of each VM's migration network order."""
-        for order, vm in {vm.migration_networks: vm for vm in vms}.items():
-            if order not in self._networks:
-                self._networks[order] = len(self._rates)
-                self._rates.append(self._rate(vm))
-        return np.array([self._networks[vm.migration_networks] for vm in vms], dtype=np.int64)
+    def network_of(self, vm: VirtualMachine) -> int:
+        """Return the index of the VM's migration network order."""
+        order = vm.migration_networks
+        number = self._networks.get(order)
+        if number is None:
+            number = self._networks[order] = len(self._rates)
+            self._rates.append(self._rate(vm))
+        return number
 
     def owns_lun(self, vm: VirtualMachine) -> bool:
         """Return whether a LUN has to move with the VM."""
