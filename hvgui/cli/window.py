@@ -57,10 +57,10 @@ def check_opened(opened: str) -> None:
         raise BadInputError(f"Can't open {opened}: {(error.strerror or str(error)).lower()}.") from None
     import difflib
 
-    from hvgui.exchange.building.samples import sample_names
+    from hvgui.exchange.building.samples import sample_named, sample_names
 
     names = sample_names()
-    if opened not in names:
+    if sample_named(opened) is None:
         similar = difflib.get_close_matches(opened, (*COMMANDS, *names), 1, 0.6)
         hint = f"did you mean '{similar[0]}'?" if similar else f"available samples: {', '.join(names)}."
         raise BadInputError(f"there is no file, sample or command named '{opened}'; {hint}")

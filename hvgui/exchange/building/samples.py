@@ -85,12 +85,18 @@ def sample_title(name: str) -> str:
     return name if definition is None else definition.title
 
 
+def sample_named(text: str) -> str | None:
+    """The name of the sample that a person means, by its name or by its title in any case. None: there is none."""
+    wanted = text.strip().casefold()
+    return next((name for name, one in _definitions().items() if wanted in (name, one.title.casefold())), None)
+
+
 def sample(name: str, seed: int = 1) -> ClusterRecord:
-    """The sample of that name; the same seed gives the same cluster.
+    """The sample with that name or title; the same seed gives the same cluster.
 
     Raises ValueError, which lists the available samples.
     """
-    definition = _definitions().get(name)
+    definition = _definitions().get(sample_named(name) or name)
     if definition is None:
         raise ValueError(f"There is no sample cluster '{name}'. Available: {', '.join(sample_names())}.")
     return build_sample(definition, seed)

@@ -9,7 +9,7 @@ from dataclasses import dataclass, replace
 import numpy as np
 from PySide6.QtCore import QLineF, Qt
 from PySide6.QtGui import QBrush, QColor, QPen, QTransform
-from PySide6.QtWidgets import QGraphicsLineItem, QGraphicsPathItem, QGraphicsSimpleTextItem, QWidget
+from PySide6.QtWidgets import QGraphicsLineItem, QGraphicsPathItem, QGraphicsRectItem, QGraphicsSimpleTextItem, QWidget
 
 from hvgui.gui.graphs.axes import Quantity, Ticks, ticks_around_now
 from hvgui.gui.graphs.chart import Chart
@@ -36,6 +36,7 @@ _LINE_WIDTH = 1.6
 _YOUNG_LAB_SPANS_SECONDS = (30.0, 60.0, 120.0)
 """A new lab has little history, so the axis grows with it in steps instead of being mostly empty."""
 _ROOM_AHEAD = 0.06
+_LABEL_GROUND = 0.8
 _SAMPLE_SECONDS = 1.0
 
 
@@ -232,7 +233,7 @@ class _LivePlot(Plot):
 
     def __init__(self, lines: tuple[LineStyle, ...], parent: QWidget, *, shows_time: bool) -> None:
         self._now, self._hatch = QGraphicsLineItem(), QGraphicsPathItem()
-        self._limits: list[tuple[QGraphicsLineItem, QGraphicsSimpleTextItem]] = []
+        self._limits: list[tuple[QGraphicsLineItem, QGraphicsSimpleTextItem, QGraphicsRectItem]] = []
         super().__init__(lines, parent, shows_time=shows_time)
         for item, height in ((self._now, 30), (self._hatch, -5)):
             item.setZValue(height)
@@ -274,8 +275,12 @@ class _LivePlot(Plot):
             label.setZValue(25)
             for item in (line, label):
                 self._box.addItem(item, ignoreBounds=True)
-            self._limits.append((line, label))
-        for number, (line, label) in enumerate(self._limits):
+            ground = QGraphicsRectItem(label)  # so that no grid line strikes the label through
+            ground.setFlag(QGraphicsRectItem.GraphicsItemFlag.ItemStacksBehindParent)
+            ground.setPen(QPen(Qt.PenStyle.NoPen))
+            ground.setOpacity(_LABEL_GROUND)
+            self._limits.append((line, label, ground))
+        for number, (line, label, ground) in enumerate(self._limits):
             limit = limits[number] if number < len(limits) and math.isfinite(limits[number].value) else None
             line.setVisible(limit is not None and limit.value <= top)
             label.setVisible(line.isVisible())
@@ -286,6 +291,8 @@ class _LivePlot(Plot):
                 label.setBrush(colour)
                 label.setText(limit.label)
                 label.setPos(start, limit.value)
+                ground.setRect(label.boundingRect().adjusted(-2, 2, 2, -2))
+                ground.setBrush(QColor(colors().base))
                 # Above its line where there is room, because curves stay below a maximum.
                 height = label.boundingRect().height()
                 has_room = (1 - limit.value / top) * self.canvas.height() >= height

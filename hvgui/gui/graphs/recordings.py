@@ -21,6 +21,9 @@ KEPT_RECORDINGS = 128
 KEPT_TASKS = 2_000
 ENDED_A_VM = 6
 _ROWS = 2_048
+_GAP_SECONDS = 2.0
+_AGREEMENT = 0.02
+"""How much the data sent during a gap may differ from a preview's, as a share."""
 _CODES = {phase: code for code, phase in enumerate(Phase)}
 
 MOVING_OWNERSHIP, READING = "moving-ownership", "reading-state"
@@ -50,6 +53,7 @@ class Recording:
         """The time of the request, which distinguishes it from tasks with the same number on other branches."""
         self._ring = ThinningRing(_ROWS, COLUMNS)
         self.latest: MigrationProgress | None = None
+        self._filled_seconds = -np.inf
 
     def take(self, progress: MigrationProgress) -> None:
         """Add a row, unless the time hasn't changed."""
@@ -57,6 +61,7 @@ class Recording:
             if progress.time_ns == self.latest.time_ns:
                 return
             self._ring.forget_after(in_seconds(progress.time_ns))
+            self._filled_seconds = -np.inf
         self.latest = progress
         self._ring.append(
             (
@@ -77,6 +82,27 @@ class Recording:
     def rows(self) -> Series:
         """The rows so far, with the columns named above."""
         return self._ring.view()
+
+    def fill_gaps(self, expected: Series) -> None:
+        """Add what the window missed while the lab skipped ahead, from the rows of a preview of the same task.
+
+        The simulation repeats itself, so the preview is what happened, if the row after the gap confirms it.
+        """
+        rows = self.rows()
+        if len(rows) < 2 or not len(expected):
+            return
+        gaps = (np.diff(rows[:, TIME]) > _GAP_SECONDS) & (rows[:-1, TIME] >= self._filled_seconds)
+        for place in np.flatnonzero(gaps):
+            before, after = rows[place], rows[place + 1]
+            missed = expected[(expected[:, TIME] > before[TIME]) & (expected[:, TIME] < after[TIME])]
+            due = np.interp(after[TIME], expected[:, TIME], expected[:, SENT])
+            if len(missed) and abs(due - after[SENT]) <= _AGREEMENT * (after[SENT] - before[SENT]):
+                self._filled_seconds, later = float(after[TIME]), rows[place + 1 :].copy()
+                self._ring.forget_after(float(before[TIME]))
+                for row in (*missed, *later):
+                    self._ring.append(row)
+                self.fill_gaps(expected)
+                return
 
 
 class MigrationRecordings:

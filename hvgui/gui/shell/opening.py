@@ -99,12 +99,13 @@ class OpeningFailure:
 
 def what_to_open(argument: str | None) -> WhatToOpen:
     """Interpret an argument of the command line as an existing file or the name of a sample."""
-    from hvgui.exchange.building.samples import DEFAULT_SAMPLE, sample_names  # noqa: PLC0415  not before the first paint
+    from hvgui.exchange.building.samples import DEFAULT_SAMPLE, sample_named  # noqa: PLC0415  not before the first paint
 
     if argument is None:
         return WhatToOpen(sample=DEFAULT_SAMPLE)
-    if argument in sample_names():
-        return WhatToOpen(sample=argument)
+    name = sample_named(argument)
+    if name == argument or (name is not None and not Path(argument).is_file()):
+        return WhatToOpen(sample=name)
     return WhatToOpen(path=Path(argument))
 
 

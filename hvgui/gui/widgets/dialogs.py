@@ -6,13 +6,14 @@ from collections.abc import Callable
 from typing import TYPE_CHECKING
 
 import shiboken6
-from PySide6.QtCore import QSize, Qt, Signal
+from PySide6.QtCore import QEvent, QSize, Qt, Signal
 from PySide6.QtGui import QPalette
 from PySide6.QtWidgets import QDialog, QFrame, QLabel, QPushButton, QWidget
 
+from hvgui.cluster.results.assessment import Aspect
 from hvgui.gui.commands.command import Command, CommandPlan
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.model.labels.quorum import consequences
+from hvgui.gui.model.labels.quorum import consequences, counts_votes
 from hvgui.gui.style.application_style import fit_on_screen
 from hvgui.gui.style.icons import pixmap
 from hvgui.gui.style.theme import set_tone
@@ -256,18 +257,26 @@ class ConfirmDialog(SecondaryWindow):
                 label.setTextInteractionFlags(Qt.TextInteractionFlag.TextSelectableByMouse)
                 words.addWidget(label)
         if len(self._requests) == 1 and isinstance(self._requests[0], _FORETOLD):
-            words.addWidget(self._foretell(self._requests[0]))
+            words.addWidget(self._foretell(self._requests[0], lost))
         top = hbox(sign, (words, 1), margins=(20, 18, 20, 14), spacing=14)
         buttons = self._buttons(command, plan)
         self.setLayout(vbox((top, 1), buttons, margins=0, spacing=0))
         self.setMinimumWidth(max(440, buttons.main.sizeHint().width() + _BESIDE_MAIN_BUTTON))
 
-    def _foretell(self, request: Request) -> ForecastPanel:
+    def _foretell(self, request: Request, lost: tuple[str, ...]) -> ForecastPanel:
         from hvgui.gui.widgets.forecast_panel import ForecastPanel  # noqa: PLC0415  brings numpy along
 
         self.forecast = ForecastPanel(self._context, self)
+        self.forecast.told_elsewhere = (Aspect.QUORUM,) if any(map(counts_votes, lost)) else ()
         self.forecast.ask(("", request))
         return self.forecast
+
+    def event(self, event: QEvent) -> bool:
+        """Keep the height that the text needs. Wrapped labels only know theirs once they have a width."""
+        is_handled = super().event(event)
+        if event.type() == QEvent.Type.LayoutRequest and self.isVisible() and self.hasHeightForWidth():
+            self.resize(self.width(), self.heightForWidth(self.width()))
+        return is_handled
 
     def done(self, result: int) -> None:
         """Stop waiting for forecasts."""

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING
 from PySide6.QtCore import QObject
 from PySide6.QtWidgets import QLabel, QWidget
 
+from hvgui.cluster.results.assessment import Aspect
 from hvgui.cluster.values.ids import NodeId
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.style.translate import tr
@@ -45,6 +46,8 @@ class ForecastPanel(QWidget):
         self.verdicts: list[tuple[QLabel, MessageBanner]] = []
         self._asked: list[Asked] = []
         self._answers = 0
+        self.told_elsewhere: tuple[Aspect, ...] = ()
+        """What the dialog already warns of."""
         self.basis = WrappedLabel(parent=self, role="muted", name="forecast basis")
         self.basis.hide()
         self.column = vbox(self.basis, spring(), margins=0, spacing=8)
@@ -98,7 +101,10 @@ class ForecastPanel(QWidget):
         # For a small change, the tooltip is enough.
         self.basis.setText(found.basis)
         self.basis.setVisible(forecast.is_of_cluster)
-        self._show_message(found.as_list(forecast.message), forecast_tone(forecast), found.basis)
+        message = forecast.message
+        for statement in found.about(*self.told_elsewhere):
+            message = message.replace(f" {statement.forecast}", "")
+        self._show_message(found.as_list(message), forecast_tone(forecast), found.basis)
 
     def _failed(self, sentence: str) -> None:
         self._show_message(sentence, "warning")

@@ -123,7 +123,7 @@ def target_row(cluster: Cluster, target: Target) -> TargetRow:
     """Return the row for a rated node, with its first problem or what would be left."""
     first = next(iter(blockers(target.problems) or target.problems), None)
     tone = "" if first is None and not target.uncovered else "warning" if target.is_suitable else "bad"
-    note = target.explanation if first is None else str(first)
+    note = tr("Afterwards {left}", left=target.explanation) if first is None else str(first)
     free = tr("{size} free", size=format_bytes(max(0, cluster.free_bytes_on(target.node))))
     why, spoken = why_html(cluster, target), why_text(cluster, target)
     return TargetRow(target.node, node_name(cluster, target.node), target.stars, free, note, tone, why, spoken)

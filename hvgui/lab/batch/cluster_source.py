@@ -7,7 +7,7 @@ from pathlib import Path
 import msgspec
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.exchange.building.samples import sample, sample_names
+from hvgui.exchange.building.samples import sample, sample_named, sample_names
 from hvgui.exchange.inventory.reading import read_inventory
 from hvgui.lab.file.opening import last_saved_world
 from hvgui.lab.messages.errors import LabError
@@ -28,7 +28,7 @@ def load_cluster(named: str) -> LoadedCluster:
     Raises LabError or InventoryError.
     """
     path = Path(named)
-    if named in sample_names() and not path.is_file():
+    if sample_named(named) and not path.is_file():
         return LoadedCluster(Cluster(sample(named)))
     if path.suffix.lower() == LAB_SUFFIX:
         world = last_saved_world(path)

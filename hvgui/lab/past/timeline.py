@@ -22,6 +22,7 @@ from hvgui.lab.messages.frames import MAX_COMMANDS, BranchMark, CommandMark, Tim
 
 MAX_TITLE = 300
 """Maximum length of a command's title, because the file may be untrusted."""
+_PLANS = ("patch-nodes", "upgrade-nodes")
 
 
 class _Step(msgspec.Struct, frozen=True):
@@ -29,8 +30,12 @@ class _Step(msgspec.Struct, frozen=True):
 
     title: str
     more: int = 0
+    plan: str = ""
+    """The title of the maintenance that it ends with. The requests before that only prepare it."""
 
     def __str__(self) -> str:
+        if self.more and self.plan:
+            return f"{self.plan}, with the plan's settings"
         return f"{self.title} and {self.more:,} more" if self.more else self.title
 
 
@@ -62,9 +67,14 @@ class TimelineRecorder:
         self._undo = self._redo = None
         if below is not None:
             first = first_of_step(lab.connection, below)
-            self._undo = _Step(title_of(lab, first), below - first)
+            self._undo = _Step(title_of(lab, first), below - first, self._plan_title(below))
         if lab.undone and above is not None:
-            self._redo = _Step(title_of(lab, above), last_of_step(lab.connection, lived, above) - above)
+            last = last_of_step(lab.connection, lived, above)
+            self._redo = _Step(title_of(lab, above), last - above, self._plan_title(last))
+
+    def _plan_title(self, number: int) -> str:
+        mark = next((one for one in reversed(self._marks) if one.number == number), None)
+        return mark.title if mark is not None and mark.do in _PLANS else ""
 
     def add(self, number: int, time_ns: int, title: str, do: str, *, joins: bool = False) -> None:
         """Add a new request of the current branch. `do`: its name; `joins`: it's undone with the one before."""
@@ -75,7 +85,8 @@ class TimelineRecorder:
         mark = self._branches.get(self._branch)
         if mark is not None:
             self._branches[mark.id] = replace(mark, commands=mark.commands + 1)
-        self._undo = _Step(self._undo.title, self._undo.more + 1) if joins and self._undo else _Step(title)
+        step = self._undo if joins else None
+        self._undo = _Step(title) if step is None else _Step(step.title, step.more + 1, self._plan_title(number))
         self._redo = None
 
     def timeline(self, present_ns: int, looking: PathMoment | None) -> Timeline:

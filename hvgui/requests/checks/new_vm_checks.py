@@ -83,7 +83,8 @@ def spelling_problems(name: str) -> Iterator[Problem]:
         text = f"Can't use '{shown}' as the name of a virtual machine."
         yield Problem("name", text, f"Enter 1 to {LONGEST_NAME} characters on one line.")
     elif any(letter in name for letter in _NOT_IN_NAMES):
-        text = f"Can't use '{shown}' as the name of a virtual machine, because its folder has the same name."
+        found = " ".join(dict.fromkeys(letter for letter in name if letter in _NOT_IN_NAMES))
+        text = f"Can't use '{shown}' as the name of a virtual machine, because it contains {found}."
         yield Problem("name", text, 'Enter a name without < > : " / \\ | ? *.')
 
 

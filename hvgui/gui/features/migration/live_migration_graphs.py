@@ -101,6 +101,8 @@ class MigrationGraphs(QWidget):
         super().__init__(parent)
         self._bridge, self._history = bridge, history_of(bridge)
         self._previewed: tuple[Preview, MigrationSeries] | None = None
+        self._foreseen: tuple[Task, Recording] | None = None
+        """The last preview with graphs. It outlasts the migration, whose end may be skipped as well."""
         self.steps, self.passes, self.route = StepBar(self), PassChart(self), RoutePicture(self)
         self.threshold = Label(parent=self, name="threshold")
         self.threshold.setToolTip(
@@ -112,7 +114,7 @@ class MigrationGraphs(QWidget):
             label.setSizePolicy(QSizePolicy.Policy.Ignored, QSizePolicy.Policy.Fixed)
         self.threshold.setAlignment(Qt.AlignmentFlag.AlignRight)
         self.memory = LiveChart(tr("Memory"), Quantity.BYTES, self)
-        self.network = LiveChart(tr("Network"), Quantity.RATE, self, min_plot_height=SMALL_PLOT_HEIGHT)
+        self.network = LiveChart(tr("All networks"), Quantity.RATE, self, min_plot_height=SMALL_PLOT_HEIGHT)
         self.buffer = LiveChart(tr("Video"), Quantity.SECONDS, self, min_plot_height=SMALL_PLOT_HEIGHT)
         self._about_passes = QWidget(self)
         heading = hbox(Label(tr("Memory to copy in each pass"), self, role="strong"), (self.threshold, 1))
@@ -129,6 +131,7 @@ class MigrationGraphs(QWidget):
         asked_ns = scene.asked_ns(now_ns)
         shift = 0.0 if scene.expected is None else in_seconds(asked_ns - scene.expected.asked_ns)
         has_begun = scene.task is not None and scene.task.started_ns is not None
+        self._fill_gaps(scene.task)
         real = series_of(self._bridge, scene.task) if scene.task is not None and has_begun else None
         ahead = self._expected_series(scene)
         ahead = None if ahead is None else ahead.shifted(shift)
@@ -153,6 +156,14 @@ class MigrationGraphs(QWidget):
         self._draw(self.network, self._network_curves(scene, previewed[0], shift, span[0]), span, plain)
         self._show_buffer(scene, ahead, span, plain)
 
+    def _fill_gaps(self, task: Task | None) -> None:
+        """Keep the solid lines from cutting straight across a stretch that was skipped."""
+        if task is None or self._foreseen is None:
+            return
+        (expected, rows), recording = self._foreseen, self._history.migrations.of_task(task.id)
+        if recording is not None and (expected.id, expected.asked_ns) == (task.id, task.asked_ns):
+            recording.fill_gaps(rows.rows())
+
     def _expected_series(self, scene: MigrationScene) -> MigrationSeries | None:
         """Return the forecast, at the times of its own run."""
         task, preview, timings = scene.expected, scene.preview, self._bridge.cluster.profile.timings
@@ -162,6 +173,7 @@ class MigrationGraphs(QWidget):
             recording = Recording()
             for progress in preview.progress:
                 recording.take(progress)
+            self._foreseen = task, recording
             is_real = scene.task is not None and scene.task.asked_ns == task.asked_ns
             marks = dict(self._history.migrations.marks_of(task.id)) if is_real else {}
             told = (event for event in preview.events if event.task == task.id and event.code in MARKS)
@@ -330,7 +342,8 @@ class MigrationGraphs(QWidget):
         """Return curves for what the node sends and, if there is room, the rate at which the guest changes memory."""
         times, _, _, measured, _ = self._history.node_series(scene.source, since_seconds)
         source = node_name(self._bridge.cluster, scene.source)
-        self.network.setToolTip(tr("Data that {node} sends on all its networks.", node=source))
+        words = "Data that {node} sends on all its networks: the migration, and the traffic of its VMs."
+        self.network.setToolTip(tr(words, node=source))
         name = tr("Sent") if scene.vm.clients.video is not None else tr("Sent by {node}", node=source)
         curves = (Curve(name, ColorRole.MAIN, (times, measured), sent, filled=True),)
         if scene.kind is not TaskKind.LIVE_MIGRATION or scene.vm.clients.video is not None:

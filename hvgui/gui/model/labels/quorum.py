@@ -32,6 +32,7 @@ from hvgui.requests.storage.sans import FailLun, FailSan
 
 _MAX_PLACED = 1_000
 """With more VMs than this, placement isn't computed in advance."""
+_LAST_VOTE = "The cluster will keep running with {tally}."
 
 
 def consequences(cluster: Cluster, requests: Sequence[Request]) -> tuple[str, ...]:
@@ -42,6 +43,11 @@ def consequences(cluster: Cluster, requests: Sequence[Request]) -> tuple[str, ..
         return ()
     before, after = quorum_status(cluster), quorum_status(changed)
     return (*_of_quorum(cluster, changed, before, after), *_of_vms(cluster, changed, requests, after))
+
+
+def counts_votes(sentence: str) -> bool:
+    """Return whether one of the consequences is the one on the votes that remain."""
+    return sentence.startswith(tr(_LAST_VOTE, tally="\n").partition("\n")[0])
 
 
 def stops_nodes(cluster: Cluster, requests: Sequence[Request]) -> bool:
@@ -143,7 +149,7 @@ def _of_quorum(cluster: Cluster, changed: Cluster, before: QuorumStatus, after: 
             )
     tally = _counted_again(changed, after)
     if tally.spare == 0 and before.tally.spare > 0:
-        yield tr("The cluster will keep running with {tally}.", tally=tally)
+        yield tr(_LAST_VOTE, tally=tally)
 
 
 def _counted_again(changed: Cluster, after: QuorumStatus) -> Tally:

@@ -186,6 +186,7 @@ class SimulatedDemand(QWidget):
         self.slider = with_name(QSlider(Qt.Orientation.Horizontal), "demand slider", spoken)
         self.slider.setPageStep(_NOTCHES // 12)
         self.amount = with_name(QuantityField(_DEMAND, None), "demand", spoken)
+        self.amount.setToolTip(tr("The level of the demand. A guest's usual demand varies around it."))
         self.amount.setAlignment(Qt.AlignmentFlag.AlignCenter)
         self.amount.setFixedWidth(16 * self.fontMetrics().averageCharWidth() + 24)
         self._least, self._most = Label("0", role="muted"), Label(role="muted")
