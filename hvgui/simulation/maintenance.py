@@ -36,7 +36,7 @@ from hvgui.cluster.values.units import in_seconds
 from hvgui.engine.saving import saved_world
 from hvgui.exchange.files.atomic_write import write_files_atomically
 from hvgui.exchange.reports.maintenance_report import maintenance_report
-from hvgui.exchange.reports.runbook_report import save_runbook
+from hvgui.exchange.reports.runbook_report import is_another_page, save_runbook
 from hvgui.exchange.runbook.plan import Runbook
 from hvgui.exchange.runbook.transcript import RealNight, TranscriptError, read_night
 from hvgui.lab.batch.runbook import runbook_of_plan
@@ -404,7 +404,12 @@ class LabMaintenancePlan:
         return runbook_of_plan(state, forecast.start_ns, requests, lab=lab_name, end_ns=forecast.end_ns)
 
     def save_runbook(self, path: str | Path, lab_name: str = "") -> tuple[Path, Path]:
-        """Write the script (`.ps1`) and its list of steps (`.html`), and return both. Raises LabError or OSError."""
+        """Write the script (`.ps1`) and its list of steps (`.html`), and return both. Raises LabError or OSError.
+
+        The list never replaces another page, such as the report.
+        """
+        if is_another_page(steps := Path(path).with_suffix(".html")):
+            raise LabError(f"Can't save the runbook because its list of steps would replace {steps}. Use another name.")
         return save_runbook(self.runbook(lab_name), Path(path))
 
     def table(self) -> tuple[tuple[str, ...], list[tuple[str, ...]]]:

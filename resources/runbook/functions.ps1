@@ -3,6 +3,7 @@
 $isPreview = [bool] $WhatIfPreference
 $isContinued = $PSBoundParameters.ContainsKey('From')
 $hasOwnTranscript = $PSBoundParameters.ContainsKey('Transcript')
+$hasOwnWindow = $PSBoundParameters.ContainsKey('WindowMinutes')
 # An unfinished run saves its last step and what it knows about the roles in this file, so that a later run can continue.
 $progressFile = [IO.Path]::Combine([IO.Path]::GetDirectoryName($Transcript), "$($MyInvocation.MyCommand.Name).progress")
 $wasOnline = @{}
@@ -46,7 +47,7 @@ function Write-Entry([string] $Text, [switch] $Quiet) {
 
 function Invoke-Step([int] $Number, [string] $Title, [string] $Forecast, [scriptblock] $Before, [scriptblock] $Run,
     [scriptblock] $After, [int] $Minutes = 5, [string[]] $Hosts, [string[]] $Outside, [string[]] $TakesDown,
-    [string] $Seconds = '0', [string] $Phase, [string[]] $Nodes) {
+    [string] $Seconds = '0', [string] $Phase, [string[]] $Nodes, [int] $MinutesToEnd) {
     if ($script:isFirstRound) { $script:forecasts += "Forecast for step $($Number): $Seconds s | $Phase | $($Nodes -join ', ') | $Title" }
     if ($Number -lt $From) { return }
     if ($script:isFirstRound) {
@@ -71,6 +72,7 @@ function Invoke-Step([int] $Number, [string] $Title, [string] $Forecast, [script
     Write-Entry "Step $Number begins: $Title (forecast: $Forecast)"
     $state = 'The step changed nothing.'
     try {
+        if ($MinutesToEnd) { Confirm-Window $MinutesToEnd }
         if ($Before) { & $Before }
         if ($Run) {
             Save-Progress $Number
@@ -106,6 +108,7 @@ function Show-Step([scriptblock] $Before, [scriptblock] $Run) {
 
 function Read-Progress {
     $script:unfinishedStep = 0
+    $script:windowEnd = (Get-Date).ToUniversalTime().AddMinutes($WindowMinutes)
     if ($isContinued -and (Test-Path -LiteralPath $progressFile)) {
         $lines = @(Get-Content -LiteralPath $progressFile)
         if ($lines[0] -eq $Cluster) {
@@ -113,6 +116,7 @@ function Read-Progress {
             foreach ($line in @($lines | Select-Object -Skip 2)) {
                 $kind, $name, $rest = $line -split '\|'
                 if ($kind -eq 'home') { $script:homes[$name] = @($rest | Where-Object { $_ }) }
+                elseif ($kind -eq 'window') { if (-not $hasOwnWindow) { $script:windowEnd = [datetime] [long] $name } }
                 elseif ($kind -ne 'transcript') { $wasOnline[$line] = $true }
                 elseif (-not $hasOwnTranscript) { $script:Transcript = [IO.Path]::Combine([IO.Path]::GetDirectoryName($Transcript), $name) }
             }
@@ -126,6 +130,7 @@ function Read-Progress {
 
 function Save-Progress([int] $Step) {
     $lines = @($Cluster, $Step, "transcript|$([IO.Path]::GetFileName($Transcript))") + @($wasOnline.Keys)
+    if ($WindowMinutes) { $lines += "window|$($script:windowEnd.Ticks)" }
     foreach ($node in @($script:homes.Keys)) { $lines += (@('home', $node) + $script:homes[$node]) -join '|' }
     Set-Content -LiteralPath $progressFile -Value $lines -Encoding UTF8 -Confirm:$false
 }
@@ -154,6 +159,17 @@ function Wait-ByHand([string] $What) {
         if ("$(Read-Host 'Do this by hand, then type done')".Trim() -eq 'done') { return }
     }
     throw "The manual work wasn't confirmed."
+}
+
+function Confirm-Window([int] $MinutesToEnd) {
+    # Between two nodes, the cluster is whole, so this is the place to stop.
+    $left = [math]::Max(0, [math]::Round(($script:windowEnd - (Get-Date).ToUniversalTime()).TotalMinutes))
+    if (-not $WindowMinutes -or $MinutesToEnd -le $left) { return }
+    Write-Entry "The remaining steps are forecast to take $MinutesToEnd min, but the window has $left min left."
+    if ("$(Read-Host 'Type go to drain anyway, or press Enter to stop here')".Trim() -ne 'go') {
+        throw "The rest doesn't fit into the window. In the next one, add -WindowMinutes with its length."
+    }
+    $script:began = Get-Date
 }
 
 function Find-Work([string] $Name) {

@@ -180,10 +180,13 @@ def run_maintenance(options: argparse.Namespace) -> int:
     """Plan, and write the files. Returns 1 unless the plan is known to work and to fit. Raises BadInputError."""
     script: Path | None = options.runbook
     outputs = [path for path in (options.html, script) if path is not None]
-    # If both have the same name, the plan's report takes the place of the runbook's list of steps.
     steps = None if script is None or not script.name else script.with_suffix(".html")
-    is_same_name = steps is not None and options.html is not None and steps.absolute() == options.html.absolute()
-    if steps is not None and not is_same_name:
+    if steps is not None:
+        if options.html is not None and steps.absolute() == options.html.absolute():
+            raise BadInputError(
+                f"Can't save the report as {options.html}, because the runbook's list of steps gets that name. "
+                "Enter another name for one of them."
+            )
         outputs.append(steps)
     check_outputs(outputs, (Path(options.named), *(options.transcript or ())), overwrite=options.force)
     plan, name = _plan(options), Path(options.named).name
@@ -192,7 +195,7 @@ def run_maintenance(options: argparse.Namespace) -> int:
     refusal = ""
     if script is not None:
         try:
-            files = {path: text for path, text in runbook_files(plan.runbook(name), script).items() if path in outputs}
+            files = runbook_files(plan.runbook(name), script)
         except LabError as error:
             refusal = str(error)
     if options.html is not None:
@@ -204,8 +207,6 @@ def run_maintenance(options: argparse.Namespace) -> int:
     else:
         print_lines(_text_lines(plan))
         print_lines(f"The {_kind(path, options)} was saved as {path}." for path in files)
-        if script in files and is_same_name:
-            print_lines(["The list of the runbook's steps wasn't saved, because the report has its name."])
     if refusal:
         print_error(refusal)
     return SUCCESS if plan.answer == "yes" and not refusal else FAILURE

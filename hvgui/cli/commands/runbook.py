@@ -41,8 +41,8 @@ from hvgui.lab.messages.errors import LabError
 def add_runbook_arguments(parser: argparse.ArgumentParser) -> None:
     """Declare the help and the arguments of `hvgui runbook`."""
     parser.description = (
-        "Saves the rehearsal in a lab as a PowerShell script for the real cluster, together with a report, or compares "
-        "the\ntranscript of such a script with its forecast."
+        "Saves the rehearsal in a lab as a PowerShell script for the real cluster, with a list of its steps, or "
+        "compares the\ntranscript of such a script with its forecast."
     )
     parser.epilog = (
         textwrap.dedent(
@@ -78,7 +78,7 @@ def add_runbook_arguments(parser: argparse.ArgumentParser) -> None:
         "--output",
         type=Path,
         metavar="OUT.ps1",
-        help="the script to create; the report is saved in the same folder",
+        help="the script to create; the list of its steps is saved in the same folder",
     )
     parser.add_argument(
         "--steps", type=_parse_steps, default=frozenset(), metavar="STEPS", help="only these steps, such as 1-3,7"
@@ -135,7 +135,7 @@ def run_runbook(options: argparse.Namespace) -> int:
         shown = None if options.steps else night
         print_lines(_step_lines(found) if found is not None and not rows else _comparison_lines(rows, shown))
         if outputs:
-            print_line(f"The runbook was saved as {outputs[0]}, and the report as {outputs[1]}.")
+            print_line(f"The runbook was saved as {outputs[0]}, and the list of its steps as {outputs[1]}.")
     return FAILURE if any(row.result in ("failed", "not finished") for row in rows) else SUCCESS
 
 

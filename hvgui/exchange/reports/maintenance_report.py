@@ -123,7 +123,7 @@ def real_rows(forecast: MaintenanceForecast, night: RealNight) -> tuple[NodeNigh
             if one.start_seconds is not None and one.seconds:
                 start_ns = forecast.start_ns + nanoseconds(one.start_seconds)
                 steps.append(StepSpan(NightStep(one.phase), start_ns, start_ns + nanoseconds(one.seconds)))
-        results = {one.result for one in phases} - {"no work"}
+        results = {one.result for one in phases}
         # A node with steps of unknown length has no total to compare.
         result = NodeResult.DONE if results == {"done"} else NodeResult.IN_PROGRESS
         steps.sort(key=lambda one: one.start_ns)

@@ -9,7 +9,7 @@ from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_seconds
 from hvgui.exchange.files.atomic_write import write_files_atomically
 from hvgui.exchange.reports.rendering import render
-from hvgui.exchange.runbook.plan import Runbook, RunbookStep
+from hvgui.exchange.runbook.plan import FinalNode, Runbook, RunbookStep
 from hvgui.exchange.runbook.script import MARK, runbook_script
 
 _MAX_VMS = 12
@@ -48,8 +48,12 @@ def runbook_html(runbook: Runbook) -> Iterator[str]:
         facts=_facts(runbook),
         plan=[_plan_row(step) for step in runbook.steps],
         risks=_risks(runbook),
-        final_nodes=[(node.name, node.state, len(node.vms), _names(node.vms)) for node in runbook.final_nodes],
+        final_nodes=[(node.name, _state(node), len(node.vms), _names(node.vms)) for node in runbook.final_nodes],
     )
+
+
+def _state(node: FinalNode) -> str:
+    return f"{node.real_state} ({node.state} in the lab, after a simulated failure)" if node.real_state else node.state
 
 
 def _facts(runbook: Runbook) -> Sequence[tuple[str, str]]:

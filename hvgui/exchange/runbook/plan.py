@@ -108,7 +108,7 @@ class RunbookStep(msgspec.Struct, frozen=True):
 
     @property
     def is_by_hand(self) -> bool:
-        """Return whether the release has no cmdlet for the step, so that its lines describe manual work."""
+        """Return whether the step is work for a person, or for their own script."""
         return all(line.startswith(("#", BY_HAND, WORK)) and not line.endswith(IF_GIVEN) for line in self.run)
 
 
@@ -118,6 +118,8 @@ class FinalNode(msgspec.Struct, frozen=True):
     name: str
     state: str
     vms: tuple[str, ...]
+    real_state: str = ""
+    """What the script expects instead, if a simulated failure has caused `state`."""
 
 
 class Runbook(msgspec.Struct, frozen=True):
@@ -147,6 +149,7 @@ class Runbook(msgspec.Struct, frozen=True):
     """That of the maintenance plan that it's from: `Sat 22:00 to Sun 03:00`. Empty: it's from a rehearsal."""
     protected: tuple[str, ...] = ()
     """The VMs that the plan must not interrupt."""
+    window_minutes: int = 0
 
     @property
     def origin(self) -> str:
@@ -159,9 +162,13 @@ class Runbook(msgspec.Struct, frozen=True):
         found = []
         if any(line.endswith(IF_GIVEN) for step in self.steps for line in step.run):
             found.append("Without -Work, the script installs nothing. Restarts then only finish pending updates.")
+        elif any(line.startswith(WORK) for step in self.steps for line in step.run):
+            found.append("Without -Work, the script waits at each drained node until you have installed its updates.")
         if self.window:
+            found.append(f"The window is {self.window}. Each drain says when to begin it at the latest.")
             found.append(
-                f"The window is {self.window}. Each drain says when to begin it. The script doesn't enforce that."
+                f"Before a drain, the script asks you if the rest no longer fits into {self.window_minutes} minutes "
+                "from its start. If you start late, give the minutes that are left as -WindowMinutes."
             )
         if self.protected:
             found.append(f"{list_names(self.protected, _MAX_PROTECTED)} must not be interrupted.")
@@ -175,6 +182,10 @@ class Runbook(msgspec.Struct, frozen=True):
     def length(self) -> str:
         """Return the length as text: `1 step`, `9 steps`."""
         return "1 step" if len(self.steps) == 1 else f"{len(self.steps)} steps"
+
+    def seconds_from(self, number: int) -> float:
+        """Return the duration of a step and all later ones."""
+        return sum(step.forecast.seconds for step in self.steps if step.number >= number)
 
     def only(self, numbers: Collection[int]) -> Runbook:
         """Return the runbook with only these steps, which may be none."""

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Iterable, Iterator
 
 from hvgui.cluster.values.units import format_seconds, one_line
@@ -108,11 +109,15 @@ def _parameters(runbook: Runbook) -> Iterator[str]:
     yield "    $Work,"
     yield "    [string[]] $Ignore = @(),"
     yield "    [int] $RepairMinutes = 720,"
+    if runbook.window:
+        yield f"    [int] $WindowMinutes = {runbook.window_minutes},"
     yield f"    [string] $Cluster = {quoted(runbook.cluster)},"
     yield "    [string] $Transcript = (Join-Path (Get-Location) ('runbook-{0:yyyy-MM-dd-HHmm}.txt' -f (Get-Date)))"
     yield ")"
     yield ""
     yield _REFUSAL
+    if not runbook.window:
+        yield "$WindowMinutes = 0"
     yield f"$rehearsedOn = {quoted(runbook.cluster)}"
     if runbook.has_modules:
         yield ""
@@ -133,14 +138,15 @@ def _steps(runbook: Runbook) -> Iterator[str]:
     """Write the steps inside a function, so that readers see them before the helpers that they use."""
     yield "function Invoke-Runbook {"
     for step in runbook.steps:
-        yield from (f"    {line}" for line in _step(step))
+        yield from (f"    {line}" for line in _step(step, runbook))
         yield ""
-    last = f"Invoke-Step {runbook.last_number} {quoted(FINAL_TITLE)} -Forecast 'same as at the end of the rehearsal'"
+    forecast = quoted(f"same as at the end of the {runbook.origin.lower()}")
+    last = f"Invoke-Step {runbook.last_number} {quoted(FINAL_TITLE)} -Forecast {forecast}"
     yield from (f"    {line}" for line in _call(last, [("After", runbook.final_checks)]))
     yield "}"
 
 
-def _step(step: RunbookStep) -> Iterator[str]:
+def _step(step: RunbookStep, runbook: Runbook) -> Iterator[str]:
     for remark in step.remarks:
         yield f"# {one_line(remark)}"
     forecast = quoted((step_forecast_text(step.forecast) if step.has_forecast else step.duration) + _begin_by(step))
@@ -148,6 +154,7 @@ def _step(step: RunbookStep) -> Iterator[str]:
     blocks = (("Before", step.before), ("Run", step.run), ("After", step.after))
     end = f" -Minutes {step.patience_minutes} -Seconds '{step.forecast.seconds:.1f}'"
     end += "" if step.phase is None else f" -Phase {quoted(step.phase.value)}"
+    end += f" -MinutesToEnd {math.ceil(runbook.seconds_from(step.number) / 60.0)}" if step.begin_by else ""
     lists = {"Nodes": step.nodes, "Hosts": step.hosts, "Outside": step.outside, "TakesDown": step.takes_down}
     for name, hosts in lists.items():
         end += f" -{name} {quoted_list(hosts)}" if hosts else ""

@@ -432,7 +432,7 @@ class _Batch:
         with_drives = [node for node in self._nodes if node in cluster.pool.nodes]
         phase = NightStep.RESTART if request.restarts else None
         if request.restarts and request.install_seconds:
-            yield INSTALL, NightStep.INSTALL, self._work_step(f"Install updates on {self._named}", f" {IF_GIVEN}")
+            yield INSTALL, NightStep.INSTALL, self._work_step(f"Install updates on {self._named}")
         for node in with_drives:
             yield "", phase, _storage_mode_step(cluster, EnableStorageMaintenance(node), is_paused=True)
         if request.restarts:
@@ -442,8 +442,8 @@ class _Batch:
         for node in with_drives:
             yield "", phase, _storage_mode_step(cluster, DisableStorageMaintenance(node), is_paused=True)
 
-    def _work_step(self, title: str, more: str = "") -> RunbookStep:
-        run, after = (f"{WORK} {self._listed}{more}",), (_are(self._cluster, self._nodes, "Paused"),)
+    def _work_step(self, title: str) -> RunbookStep:
+        run, after = (f"{WORK} {self._listed}",), (_are(self._cluster, self._nodes, "Paused"),)
         return RunbookStep(title, run, self._ready(self._nodes), after, self._minutes, hosts=self._names)
 
     def _restart_step(self) -> RunbookStep:

@@ -15,7 +15,6 @@ from pathlib import Path
 import msgspec
 
 from hvgui.cluster.results.maintenance_plan import NightStep, format_minutes
-from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_seconds, one_line
 from hvgui.exchange.runbook.plan import FINAL_TITLE, Runbook
 
@@ -26,7 +25,7 @@ _LINE = re.compile(r"^\ufeff?(\S+)[ \t]+((?:Step|Forecast for step|The runbook|N
 _RUN = re.compile(r"The runbook (starts|continues) on (.*)\.")
 _FORECAST = re.compile(r"Forecast for step (\d{1,6}): (\d{1,9}(?:\.\d+)?) s \| ([a-z-]*) \| (.*?) \| (.*)")
 _STEP = re.compile(
-    r"Step (\d{1,6}) (begins|failed|was left out|was done earlier|has no work|(?:done after|worked for) (\d{1,9}) s)"
+    r"Step (\d{1,6}) (begins|failed|was left out|was done earlier|(?:done after|worked for) (\d{1,9}) s)"
     r":? ?(.*)"
 )
 _IN_WORDS = re.compile(r"(\d{1,9}(?:\.\d+)?) (s|min|h|d)\b")
@@ -69,7 +68,7 @@ class RealPhase(msgspec.Struct, frozen=True):
     seconds: float | None
     """None: unknown."""
     result: str
-    """As in `ComparedStep`, or `no work` for an installation without `-Work`."""
+    """As in `ComparedStep`."""
     start_seconds: float | None = None
     """How long after the start of the night it began."""
 
@@ -102,7 +101,7 @@ def _row(one: RealPhase) -> tuple[str, ...]:
     forecast = "" if one.forecast_seconds is None else format_seconds(one.forecast_seconds)
     head = (one.node, NightStep(one.phase).title, forecast)
     if one.seconds is None:
-        return (*head, "unknown" if one.result in ("no work", "done earlier") else one.result, "")
+        return (*head, "unknown" if one.result == "done earlier" else one.result, "")
     more = 0 if one.forecast_seconds is None else round(one.seconds - one.forecast_seconds)
     return (*head, _whole(one.seconds), f"{'+' if more > 0 else '-'}{_whole(abs(more))}" if more else "")
 
@@ -129,7 +128,6 @@ class _NotedStep(msgspec.Struct):
     start_seconds: float | None = None
     seconds: float | None = None
     work_seconds: float | None = None
-    has_no_work: bool = False
 
 
 class _Transcript:
@@ -174,9 +172,7 @@ class _Transcript:
             self.refusal = one_line(entry.removeprefix("Nothing was run: "))
 
     def _note(self, step: _NotedStep, moment: datetime | None, what: str, seconds: float, text: str) -> None:
-        if what == "has no work":
-            step.has_no_work = True
-        elif what.startswith("worked"):
+        if what.startswith("worked"):
             step.work_seconds = seconds
         elif what.startswith("done"):
             # The script's own measure is right even if the clocks change in that night.
@@ -201,7 +197,7 @@ class _Transcript:
 
 def _begin(step: _NotedStep, text: str, start_seconds: float) -> None:
     step.result, step.message, step.start_seconds = "not finished", "", start_seconds
-    step.seconds, step.work_seconds, step.has_no_work = None, None, False
+    step.seconds, step.work_seconds = None, None
     step.attempts += 1
     if step.forecast_seconds is not None:
         return
@@ -335,8 +331,6 @@ def _phase(node: str, phase: NightStep, steps: Sequence[_NotedStep]) -> RealPhas
     result = min((step.result for step in steps), key=_WORST_FIRST.index)
     if result == "not run" and any(step.result != result for step in steps):
         result = "not finished"
-    if result == "done" and phase is NightStep.INSTALL and any(step.has_no_work for step in steps):
-        result = "no work"
     forecasts = [step.forecast_seconds for step in steps if step.forecast_seconds is not None]
     seconds = sum(step.seconds or 0.0 for step in steps) if result == "done" else None
     start = next((step.start_seconds for step in steps if step.start_seconds is not None), None)
@@ -389,14 +383,11 @@ def _events(read: _Transcript) -> Iterator[str]:
 
 def _unknown_times(phases: Sequence[RealPhase], install: float | None, restart: float | None) -> Iterator[str]:
     installs = [one for one in phases if one.phase == NightStep.INSTALL.value]
-    without = [one.node for one in installs if one.result == "no work"]
-    if install is None and (without or not installs):
+    if install is None and not installs:
         yield "The time to install is unknown, because the runbook ran without -Work."
         if restart is not None:
             yield "The time to restart includes the updates that Windows installed meanwhile."
     elif install is None:
         yield "The time to install is unknown, because no installation was completed at the first attempt."
-    elif without:
-        yield f"The time to install on {list_names(without)} is unknown, because the runbook ran without -Work."
     if restart is None:
         yield "The time to restart is unknown, because no restart was completed at the first attempt."

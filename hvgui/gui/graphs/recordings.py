@@ -83,26 +83,28 @@ class Recording:
         """The rows so far, with the columns named above."""
         return self._ring.view()
 
-    def fill_gaps(self, expected: Series) -> None:
+    def fill_gaps(self, expected: Series) -> list[tuple[float, float]]:
         """Add what the window missed while the lab skipped ahead, from the rows of a preview of the same task.
 
         The simulation repeats itself, so the preview is what happened, if the row after the gap confirms it.
+        Returns the start and the end of each gap that was filled.
         """
         rows = self.rows()
         if len(rows) < 2 or not len(expected):
-            return
+            return []
         gaps = (np.diff(rows[:, TIME]) > _GAP_SECONDS) & (rows[:-1, TIME] >= self._filled_seconds)
         for place in np.flatnonzero(gaps):
             before, after = rows[place], rows[place + 1]
             missed = expected[(expected[:, TIME] > before[TIME]) & (expected[:, TIME] < after[TIME])]
             due = np.interp(after[TIME], expected[:, TIME], expected[:, SENT])
             if len(missed) and abs(due - after[SENT]) <= _AGREEMENT * (after[SENT] - before[SENT]):
-                self._filled_seconds, later = float(after[TIME]), rows[place + 1 :].copy()
-                self._ring.forget_after(float(before[TIME]))
+                gap, later = (float(before[TIME]), float(after[TIME])), rows[place + 1 :].copy()
+                self._filled_seconds = gap[1]
+                self._ring.forget_after(gap[0])
                 for row in (*missed, *later):
                     self._ring.append(row)
-                self.fill_gaps(expected)
-                return
+                return [gap, *self.fill_gaps(expected)]
+        return []
 
 
 class MigrationRecordings:

@@ -259,7 +259,7 @@ class ConfirmDialog(SecondaryWindow):
         if len(self._requests) == 1 and isinstance(self._requests[0], _FORETOLD):
             words.addWidget(self._foretell(self._requests[0], lost))
         top = hbox(sign, (words, 1), margins=(20, 18, 20, 14), spacing=14)
-        buttons = self._buttons(command, plan)
+        self.buttons = buttons = self._buttons(command, plan)
         self.setLayout(vbox((top, 1), buttons, margins=0, spacing=0))
         self.setMinimumWidth(max(440, buttons.main.sizeHint().width() + _BESIDE_MAIN_BUTTON))
 

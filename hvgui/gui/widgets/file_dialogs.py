@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+import os
 import re
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from functools import partial
 from pathlib import Path
 from typing import Any
 
+import platformdirs
 from PySide6.QtCore import Qt
 from PySide6.QtWidgets import QFileDialog, QMessageBox, QWidget
 
@@ -78,8 +80,19 @@ def _dialog(parent: QWidget, title: str, name: str, start: str = "") -> QFileDia
     return dialog
 
 
+def last_folder() -> Path:
+    """Return the folder of the file that was last opened or saved. At first it's Documents."""
+    folders = (remembered_text(_FOLDER), platformdirs.user_documents_dir())
+    return next((Path(one) for one in folders if one and os.path.isdir(one)), Path.home())  # noqa: PTH112  never raises
+
+
+def remember_folder(file: Path) -> None:
+    """Let the next file dialog start in the folder of this file."""
+    remember(_FOLDER, str(file.parent))
+
+
 def _take(path: str, use: Use) -> None:
-    remember(_FOLDER, str(Path(path).parent))
+    remember_folder(Path(path))
     use(path)
 
 

@@ -20,6 +20,7 @@ from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.background_work import FileJob
 from hvgui.gui.widgets.controls import Explanation, hbox, push_button, spring
 from hvgui.gui.widgets.dialogs import PageDialog
+from hvgui.gui.widgets.file_dialogs import last_folder, remember_folder
 from hvgui.gui.widgets.forms.file_forms import PathKind, WorkPage, path_field
 from hvgui.gui.widgets.forms.lists import ListedRow, row_checks
 from hvgui.lab.batch.runbook import Watcher, runbook_of
@@ -74,6 +75,8 @@ class RunbookPage(WorkPage):
             # The reason is shown beside the disabled button.
             self._nothing, sentence = sentence.rstrip("."), ""
         self.view.setVisible(self._report is not None)
+        if self._report is not None:
+            remember_folder(self._report)
         super()._ended(sentence, went_well)
 
     def _view_report(self) -> None:
@@ -117,13 +120,12 @@ def _files(path: Path) -> tuple[Path, Path]:
 def _free_name(lab: Path, cluster: str, folder: Path | None) -> Path:
     """Return an unused script name beside the lab.
 
-    Unnamed labs are kept in a folder that is hard to find, so their scripts go to Documents.
+    Unnamed labs are kept in a folder that is hard to find, so their scripts go to the folder that was last used.
     """
     beside = lab
     if lab.is_relative_to(platformdirs.user_data_path("hvgui")):
-        documents = platformdirs.user_documents_path()
         name = safe_file_name(tr("Runbook {cluster}", cluster=cluster))
-        beside = (documents if documents.is_dir() else Path.home()) / f"{name}.ps1"
+        beside = last_folder() / f"{name}.ps1"
     beside = beside if folder is None else folder / beside.name
     name = unique_name(
         lambda number: f"{beside.stem}-{number}.ps1",

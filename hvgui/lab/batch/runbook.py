@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import sqlite3
-from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from pathlib import Path
 
 import msgspec
@@ -15,7 +15,7 @@ from hvgui.cluster.records.nodes import Node, NodeState
 from hvgui.cluster.records.settings import MaintenancePlan, PlanState, RepairWait
 from hvgui.cluster.records.tasks import Task, TaskKind, TaskState
 from hvgui.cluster.records.vms import VmState
-from hvgui.cluster.results.maintenance_plan import NightStep, format_day_and_time, format_night_time
+from hvgui.cluster.results.maintenance_plan import MINUTE_NS, NightStep, format_day_and_time, format_night_time
 from hvgui.cluster.values.ids import NodeId, TaskId, VmId
 from hvgui.cluster.values.units import NANOSECONDS, format_clock, format_seconds, in_seconds, nanoseconds
 from hvgui.engine import run
@@ -44,10 +44,16 @@ from hvgui.requests.checks.pool_checks import heals_by_itself
 from hvgui.requests.core.powershell import is_2012, is_2016, quoted
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.core.request import NodeRequest, Request, node_name, vm_name
+from hvgui.requests.failover.quorum import ForceQuorum
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.quick_migration import MoveVm, QuickMigrate
+from hvgui.requests.nodes.failures import PowerOnNode
 from hvgui.requests.nodes.maintenance import PatchNodes
+from hvgui.requests.nodes.membership import AddNode, StartClusterService, StopClusterService
+from hvgui.requests.nodes.pause_and_drain import DrainNode, PauseNode, ResumeNode
+from hvgui.requests.nodes.shutdown import ShutDownCluster, ShutDownNode, StartCluster
 from hvgui.requests.storage.shared_volumes import LeaveRequest, users_of
+from hvgui.requests.vms.memory_and_processors import SetClients, SetLoad
 
 Watcher = Callable[[float, float, str], None]
 """Called at least every simulated minute with the lab's clock, its end and the clock in words. It may raise to stop."""
@@ -125,6 +131,45 @@ class _Witness(Recorder):
         self._each_second()
 
 
+class _RealNodes:
+    """Knows the states that the real nodes will have, where no failure is simulated."""
+
+    def __init__(self, first: Cluster) -> None:
+        self._kept_down = {node.id for node in first.nodes.values() if node.state is NodeState.DOWN}
+        """Those that were down at the start, or that a step has stopped."""
+        self._paused = {node.id for node in first.nodes.values() if node.state is NodeState.PAUSED}
+        self._has_failures = False
+
+    def note(self, request: Request, cluster: Cluster) -> None:
+        """Follow a request that was accepted."""
+        match request:
+            case StopClusterService() | ShutDownNode():
+                self._kept_down.add(request.node)
+            case StartClusterService() | PowerOnNode() | ForceQuorum() | AddNode():
+                self._kept_down.discard(request.node)
+            case PauseNode() | DrainNode():
+                self._paused.add(request.node)
+            case ResumeNode():
+                self._paused.discard(request.node)
+            case ShutDownCluster():
+                self._kept_down.update(cluster.nodes)
+            case StartCluster():
+                self._kept_down.clear()
+            case PatchNodes():
+                self._paused.difference_update(request.meant(cluster))
+                self._has_failures |= bool(request.stays_down or request.also_fails)
+            case _ if isinstance(request, ONLY_SIMULATED) and not isinstance(request, SetLoad | SetClients):
+                self._has_failures = True
+
+    def state_of(self, node: Node) -> NodeState:
+        """Return the state of a node at the end."""
+        if not self._has_failures or node.state in (NodeState.UP, NodeState.PAUSED):
+            return node.state
+        if node.id in self._kept_down:
+            return NodeState.DOWN
+        return NodeState.PAUSED if node.id in self._paused else NodeState.UP
+
+
 class NoStepsError(LabError):
     """Nothing was done in a lab that a runbook could repeat."""
 
@@ -174,7 +219,7 @@ def runbook_of_plan(
 
     # Like a runbook of the lab itself, it knows the cluster from now on.
     before = world.cluster.fork()
-    past = _Past(world, watch, start_ns, before)
+    past = _Past(world, watch, start_ns, before, _RealNodes(before))
     for number, request in enumerate(real):
         past.ask(LoggedRequest(number, start_ns, request), refusal="is refused")
     past.finish_maintenance()
@@ -190,6 +235,7 @@ def runbook_of_plan(
         found,
         steps=tuple(_with_deadline(step, found.steps, start_ns, end_ns) for step in found.steps),
         window=f"{format_day_and_time(start_ns)} to {format_day_and_time(end_ns)}",
+        window_minutes=max(1, (end_ns - start_ns) // MINUTE_NS),
         protected=tuple(sorted(vm_name(before, vm) for vm in protected)),
     )
 
@@ -214,8 +260,9 @@ def _runbook(parts: list[_Part], until_ns: int, watcher: Watcher | None) -> Runb
     ends_ns = [*(part.world.now_ns for part in parts[1:]), max(until_ns, world.now_ns)]
     found: list[RunbookStep] = []
     left_out: list[str] = []
+    nodes = _RealNodes(before)
     for part, end_ns in zip(parts, ends_ns, strict=True):
-        past = _Past(part.world, watcher, ends_ns[-1], before)
+        past = _Past(part.world, watcher, ends_ns[-1], before, nodes)
         past.go_through(part, end_ns, continues=part is not parts[-1])
         found += past.steps()
         left_out += past.left_out
@@ -227,6 +274,8 @@ def _assembled(
 ) -> Runbook:
     """Return the runbook with these steps. `cluster` and `past` are those of the end."""
     steps = [replace(step, number=number) for number, step in enumerate(found, start=1)]
+    states = {node.id: past.nodes.state_of(node) for node in cluster.nodes.values()}
+    states |= dict.fromkeys(past.failed_nodes, NodeState.UP)
     return Runbook(
         title=cluster.name,
         cluster=cluster.name,
@@ -238,8 +287,8 @@ def _assembled(
         inventory=cluster.collected[:10],
         steps=tuple(with_unique_parameters(steps)),
         left_out=tuple(left_out),
-        final_checks=tuple(_final_checks(cluster, past.stopped(), past.failed_nodes)),
-        final_nodes=tuple(_final_node(cluster, node) for node in cluster.nodes.values()),
+        final_checks=tuple(_final_checks(cluster, past.stopped(), states)),
+        final_nodes=tuple(_final_node(cluster, node, states[node.id]) for node in cluster.nodes.values()),
     )
 
 
@@ -284,7 +333,8 @@ def _rehearsed(connection: sqlite3.Connection, line: branches.Line) -> str:
 class _Past:
     """A replay of the history."""
 
-    def __init__(self, world: World, watcher: Watcher | None, until_ns: int, first: Cluster) -> None:
+    def __init__(self, world: World, watcher: Watcher | None, until_ns: int, first: Cluster, nodes: _RealNodes) -> None:
+        self.nodes = nodes
         self._world, self._sink = world, _Witness(watcher, until_ns, self._settle, lambda: bool(self._open))
         self._real = frozenset(first.vms) if first.collected else frozenset()
         """VMs whose IDs are those of the real cluster."""
@@ -340,6 +390,7 @@ class _Past:
         run.advance_to(self._world, self._world.now_ns, self._sink)
         asked.task, asked.operation = outcome.task, outcome.operation
         self._follow(meant)
+        self.nodes.note(meant, before)
         self._were_running.update(saved)
         remarks = tuple(str(problem) for problem in outcome.problems)
         if isinstance(meant, PatchNodes):
@@ -494,22 +545,25 @@ def _within(task: Task, began_ns: int, ended_ns: int) -> bool:
     return began_ns <= task.asked_ns and task.ended_ns is not None and task.ended_ns <= ended_ns != began_ns
 
 
-def _final_checks(cluster: Cluster, stopped: Iterable[VmId], failed: Collection[NodeId]) -> Iterator[str]:
+def _final_checks(cluster: Cluster, stopped: Iterable[VmId], states: Mapping[NodeId, NodeState]) -> Iterator[str]:
     """Return what the script checks at its end: nodes, VMs, witness, volumes and the pool.
 
-    The nodes in `failed` may be down in the lab, but not in reality.
+    `states` are those of the real nodes. In the lab, they may be down after a simulated failure.
     """
     members = [node for node in cluster.nodes.values() if node.is_member]
     for state, said in ((NodeState.UP, "Up"), (NodeState.PAUSED, "Paused"), (NodeState.DOWN, "Down")):
-        names = [quoted(node.name) for node in members if (NodeState.UP if node.id in failed else node.state) is state]
+        names = [quoted(node.name) for node in members if states[node.id] is state]
         if names:
             yield f"Assert-Node {', '.join(names)} {said}"
     yield from checks.is_healthy(cluster, stopped)
-    nodes = (cluster.nodes[node] for node in cluster.pool.nodes)
-    if cluster.pool.exists and heals_by_itself(cluster) and all(node.state is NodeState.UP for node in nodes):
+    if (
+        cluster.pool.exists
+        and heals_by_itself(cluster)
+        and all(states[node] is NodeState.UP for node in cluster.pool.nodes)
+    ):
         yield from checks.pool_is_repaired(cluster)
 
 
-def _final_node(cluster: Cluster, node: Node) -> FinalNode:
+def _final_node(cluster: Cluster, node: Node, real: NodeState) -> FinalNode:
     vms = tuple(sorted(cluster.vms[vm].name for vm in cluster.vms_on(node.id) if cluster.vms[vm].state.holds_memory))
-    return FinalNode(node.name, node.state.value, vms)
+    return FinalNode(node.name, node.state.value, vms, "" if real is node.state else real.value)

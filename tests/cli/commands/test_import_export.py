@@ -138,7 +138,7 @@ def test_ovf_and_third_party_export_are_imported(lab: Path, tmp_path: Path, caps
         (("one.hvlab", "--count", "0"), "Can't create 0 VMs at once"),
         (("one.hvlab", "--count", "2", "--restore"), "--restore"),
         (("one.hvlab", "--name", "VM00"), "A virtual machine named VM00 already exists"),
-        (("one.hvlab", "--name", "a/b"), "as the name of a virtual machine"),
+        (("one.hvlab", "--name", "a/b"), "as the name of a virtual machine, because it contains /."),
         (("one.hvlab", "--volume", "LUN1"), "is used as a Cluster Shared Volume"),
     ],
 )

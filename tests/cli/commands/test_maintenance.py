@@ -51,7 +51,12 @@ def planned(capsys: Said, *arguments: str) -> tuple[int, dict[str, Any]]:
 
 
 def test_plan_is_printed_and_saved_without_changing_the_lab(lab: str, tmp_path: Path, capsys: Said) -> None:
-    before, report, script = Path(lab).read_bytes(), tmp_path / "night.html", tmp_path / "night.ps1"
+    before, report, script = Path(lab).read_bytes(), tmp_path / "plan.html", tmp_path / "night.ps1"
+    for more in ((), ("--force",)):
+        assert (
+            main(["maintenance", lab, "--html", str(script.with_suffix(".html")), "--runbook", str(script), *more]) == 2
+        )
+        assert "the runbook's list of steps gets that name" in capsys.readouterr().err and not script.exists()
     assert main(["maintenance", lab, *QUICK, "--html", str(report), "--runbook", str(script)]) == 0
     said = capsys.readouterr().out
     assert all(text in said for text in ("Patch 3 nodes", "before the window ends", "What to know", TIED))
@@ -164,6 +169,8 @@ def test_rehearsal_in_python_does_what_the_plan_said(tmp_path: Path) -> None:
     with pytest.raises(LabError, match="has already started"):
         lab.rehearse(plan)
     plan.save_report(tmp_path / "plan.html")
+    with pytest.raises(LabError, match="its list of steps would replace"):
+        plan.save_runbook(tmp_path / "plan.ps1")
     assert [path.name for path in plan.save_runbook(tmp_path / "night.ps1")] == ["night.ps1", "night.html"]
     assert plan.runbook().seconds == pytest.approx(plan.duration_seconds)
 

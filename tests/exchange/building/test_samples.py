@@ -9,6 +9,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
+from hvgui.cli.window import check_opened
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.network import GIGABIT, GOODPUT_SHARE, MachineRole
@@ -24,7 +25,15 @@ from hvgui.engine import run
 from hvgui.engine.new_world import new_world
 from hvgui.engine.state.world import Recorder
 from hvgui.exchange.building.generated import generate_cluster
-from hvgui.exchange.building.samples import SampleDefinition, build_sample, sample, sample_infos, sample_names
+from hvgui.exchange.building.samples import (
+    SampleDefinition,
+    build_sample,
+    sample,
+    sample_infos,
+    sample_named,
+    sample_names,
+)
+from hvgui.lab.batch.cluster_source import load_cluster
 from hvgui.requests.checks.migration_checks import migration_network
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.migration.live_migration import LiveMigrate
@@ -47,6 +56,14 @@ def test_the_welcome_menu_has_the_samples_in_order_of_size() -> None:
         assert info.title
         assert info.description.endswith(".")
         assert "\n" not in info.description
+
+
+def test_samples_are_found_by_the_titles_that_the_window_shows() -> None:
+    for info in sample_infos():
+        assert sample_named(info.title) == sample_named(info.title.upper()) == sample_named(info.name) == info.name
+    assert sample_named("business") is None
+    assert load_cluster("Small business").cluster.record() == load_cluster("small-business").cluster.record()
+    check_opened("Medium business")
 
 
 def test_unknown_sample_error_lists_available_samples() -> None:

@@ -12,8 +12,12 @@ from engine_world import NODE1, NODE2
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.settings import RepairWait, Unmovable
 from hvgui.cluster.releases.profiles import PROFILES
+from hvgui.cluster.results.maintenance_plan import MINUTE_NS
+from hvgui.engine.new_world import new_world
+from hvgui.engine.saving import saved_world
 from hvgui.exchange.building.generated import generate_cluster
 from hvgui.exchange.runbook.transcript import night_of
+from hvgui.lab.batch.runbook import runbook_of_plan
 from hvgui.requests.nodes.maintenance import PatchNodes, UpgradeNodes
 from pool_labs import pool_record
 from powershell_checker import check_powershell
@@ -63,8 +67,10 @@ def test_transcript_has_install_and_restart_apart(night: Rehearsed, real: StandI
     ]
 
 
-def test_install_time_is_unknown_without_work_also_in_a_continued_run(night: Rehearsed, real: StandInCluster) -> None:
-    assert start(real, night, fails=RESUME, restartSeconds=400).code == 1
+def test_operator_installs_without_work_also_in_a_continued_run(night: Rehearsed, real: StandInCluster) -> None:
+    run = start(real, night, answer="")
+    assert run.code == 1 and RESTART not in run.commands, "no restart until the installation is confirmed"
+    assert start(real, night, fails=RESUME, restartSeconds=400, byHand="$Real.seconds += 500").code == 1
     first = real.state()["transcriptPath"]
     real.do("$Real.quirks.fails = ''; $Real.seconds += 1200")
     assert real.run(From=4).code == 0
@@ -72,9 +78,25 @@ def test_install_time_is_unknown_without_work_also_in_a_continued_run(night: Reh
     assert state["transcriptPath"] == first
     found = night_of(state["transcript"])
     assert found is not None
-    assert (found.install_seconds, found.restart_seconds, found.is_complete) == (None, 400, True)
-    assert "The time to install is unknown, because the runbook ran without -Work." in found.notes
+    assert (found.install_seconds, found.restart_seconds, found.is_complete) == (500, 400, True)
     assert "20 min of them for interruptions" in found.summary
+
+
+def test_script_asks_before_a_drain_if_the_rest_does_not_fit(night: Rehearsed, real: StandInCluster) -> None:
+    state = saved_world.snapshot(new_world(record_of(), 1))
+    planned = night._replace(
+        runbook=runbook_of_plan(state, 0, [PatchNodes((NODE1, NODE2), **TIMES)], end_ns=20 * MINUTE_NS)
+    )
+    check_powershell(planned.script, "2025")
+    work, node = {"Work": "Update-Node"}, [DRAIN, "work", RESTART, RESUME]
+    assert start(real, planned, work).commands == node * 2
+    late = start(real, planned, work, restartSeconds=400)
+    assert (late.code, late.commands) == (1, [*node, "by hand"]), late.said
+    assert "but the window has 2 min left" in late.said and "The step changed nothing" in late.said
+    assert "the window has 2 min left" in real.run(From=5, **work).said, "a continued run has the same window"
+    assert real.run(From=5, WindowMinutes=30, **work).code == 0
+    anyway = start(real, planned, work, restartSeconds=400, answer="go")
+    assert (anyway.code, anyway.commands) == (0, [*node, "by hand", *node])
 
 
 @pytest.mark.parametrize(
@@ -87,7 +109,8 @@ def test_vm_that_cannot_move_is_stopped_and_started_on_its_node(
     found = rehearsed(tied(profile), PatchNodes((NODE1,), failback=False, unmovable=unmovable, **TIMES))
     assert (titles(found)[0], titles(found)[-1]) == (f"{verb} {NAME} and drain NODE1", f"Resume NODE1 and start {NAME}")
     run = start(real, found)
-    assert (run.code, run.commands) == (0, [stop, DRAIN, RESTART, RESUME, "Move-ClusterGroup", "Start-ClusterGroup"])
+    back = [RESUME, "Move-ClusterGroup", "Start-ClusterGroup"]
+    assert (run.code, run.commands) == (0, [stop, DRAIN, "by hand", RESTART, *back])
     assert (places(real.state())[NAME], real.state()["harm"]) == (("NODE1", "Running"), [])
 
 

@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+import msgspec
 import pytest
 
-from hvgui.cluster.results.metrics import StreamProgress
+from hvgui.cluster.records.tasks import Phase
+from hvgui.cluster.results.metrics import MigrationProgress, StreamProgress
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import nanoseconds
-from hvgui.gui.graphs.recordings import StreamHistory, StreamTrack
+from hvgui.gui.graphs.recordings import DIRTY, Recording, StreamHistory, StreamTrack
 
 
 def moment(
@@ -69,3 +71,21 @@ def test_rewind_drops_later_data() -> None:
     track = history.track(VmId(0))
     assert track is not None
     assert track.buffer()[0].tolist() == [1.0, 1.5]
+
+
+def recording_of(seconds: tuple[int, ...], bytes_per_second: int) -> Recording:
+    blank = {field.name: 0 for field in msgspec.structs.fields(MigrationProgress)}
+    recording = Recording()
+    for second in seconds:
+        values = {"time_ns": nanoseconds(second), "sent_bytes": second * bytes_per_second, "phase": Phase.COPYING}
+        row = blank | values | {"dirty_bytes_per_second": second**2}
+        recording.take(MigrationProgress(**row))  # type: ignore[arg-type]
+    return recording
+
+
+@pytest.mark.parametrize(("expected_rate", "seconds"), [(100, range(11)), (80, (0, 1, 5, 10))])
+def test_gaps_are_only_filled_from_a_preview_that_came_true(expected_rate: int, seconds: tuple[int, ...]) -> None:
+    recording = recording_of((0, 1, 5, 10), 100)
+    for _ in range(2):
+        recording.fill_gaps(recording_of(tuple(range(20)), expected_rate).rows())
+        assert list(recording.rows()[:, DIRTY]) == [second**2 for second in seconds]

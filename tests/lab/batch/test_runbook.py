@@ -19,6 +19,7 @@ from hvgui.cluster.records.pool import RepairSpeed
 from hvgui.cluster.records.vm_settings import Clients, Load
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.results.maintenance_plan import MINUTE_NS, MaintenanceChoices, NightStep
+from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.engine.new_world import new_world
 from hvgui.engine.saving import saved_world
@@ -39,12 +40,15 @@ from hvgui.lab.scenarios.scenario import End, Scenario
 from hvgui.requests.core.request import Request
 from hvgui.requests.failover.resiliency import ClearQuarantine
 from hvgui.requests.migration.live_migration import LiveMigrate
+from hvgui.requests.nodes.failures import CrashNode
 from hvgui.requests.nodes.maintenance import PatchNodes, UpdateFunctionalLevel, UpgradeNodes
-from hvgui.requests.nodes.membership import EvictNode
+from hvgui.requests.nodes.membership import EvictNode, StopClusterService
+from hvgui.requests.nodes.pause_and_drain import PauseNode
 from hvgui.requests.vms.lifecycle import SaveVm
 from hvgui.requests.vms.memory_and_processors import SetLoad
 from hvgui.requests.vms.settings import SetNotes
 from powershell_checker import check_powershell
+from runbook_labs import record_of
 
 NAME = "Anna\u2019s [1]"
 """Of the VM that moves."""
@@ -252,6 +256,23 @@ def test_simulated_failure_of_a_plan_never_gets_into_a_runbook(tmp_path: Path) -
     assert "rehearsed with a simulated failure" in rehearsed.left_out[0]
     with pytest.raises(LabError, match=r"maintenance doesn't complete\. NODE1 wasn't back"):
         runbook_of_plan(state, 0, [replace(usual, restart_timeout_seconds=30.0)])
+
+
+@pytest.mark.parametrize(
+    ("requests", "expected"),
+    [
+        ((CrashNode(NODE2),), ["'NODE1', 'NODE2', 'NODE3' Up"]),
+        ((CrashNode(NODE2), CrashNode(NODE1), CrashNode(NodeId(2))), ["'NODE1', 'NODE2', 'NODE3' Up"]),
+        ((PauseNode(NODE2), CrashNode(NODE2)), ["'NODE1', 'NODE3' Up", "'NODE2' Paused"]),
+        ((StopClusterService(NODE2), CrashNode(NODE1)), ["'NODE1', 'NODE3' Up", "'NODE2' Down"]),
+    ],
+)
+def test_final_check_expects_no_simulated_failure(requests: tuple[Request, ...], expected: list[str]) -> None:
+    commands = [LoggedRequest(number, number * MINUTE_NS, one) for number, one in enumerate(requests)]
+    found = replay_as_runbook(new_world(record_of(), 1), commands, 10 * MINUTE_NS)
+    checks = [one.removeprefix("Assert-Node ") for one in found.final_checks if one.startswith("Assert-Node")]
+    assert checks == expected
+    assert "in the lab, after a simulated failure" in "".join(runbook_html(found))
 
 
 def test_script_waits_longer_for_vms_that_take_hours_to_move_back(found: Runbook) -> None:

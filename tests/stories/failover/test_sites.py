@@ -4,16 +4,18 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
+from PySide6.QtWidgets import QLabel
 from pytestqt.qtbot import QtBot
 
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.rules.quorum import FaultDomain
-from hvgui.cluster.values.ids import SanId
+from hvgui.cluster.values.ids import NodeId, SanId
+from hvgui.exchange.building.samples import sample
 from hvgui.gui.details.pane import PAGES
 from hvgui.gui.details.properties import properties
 from hvgui.gui.details.state_line import state_line
 from hvgui.gui.features.analysis.what_if.window import WhatIfWindow
-from hvgui.gui.model.objects import Kind, Ref, place_ref, vm_ref
+from hvgui.gui.model.objects import Kind, Ref, node_ref, place_ref, vm_ref
 from hvgui.gui.shell.application import Application
 from hvgui.gui.widgets.dialogs import ConfirmDialog
 from site_labs import SOUTH, stored, two_sites
@@ -52,3 +54,24 @@ def test_a_site_fails_and_is_restored_from_the_tree(
     run_command(app, "place.what-if")
     window = visible_widget(app, WhatIfWindow)
     window.close()
+
+
+def test_question_before_a_failure_fits_its_text_and_counts_votes_once(
+    qtbot: QtBot, furnished: Callable[[ClusterRecord], Application]
+) -> None:
+    app = furnished(sample("small-business"))
+    select_object(app, node_ref(NodeId(0)))
+    run_command(app, "node.crash")
+    qtbot.waitUntil(lambda: any(one.isVisible() for one in app.window.findChildren(ConfirmDialog)), timeout=_LONG_MS)
+    dialog = visible_widget(app, ConfirmDialog)
+    qtbot.waitUntil(lambda: dialog.forecast is not None and "restarted" in dialog.forecast.text, timeout=_LONG_MS)
+    assert " ".join(one.text() for one in dialog.findChildren(QLabel)).count("2 of 3 votes") == 1
+    assert dialog.forecast is not None
+    banner = dialog.forecast.verdicts[0][1]
+    words = banner.words
+
+    def fits() -> bool:
+        is_whole = banner.height() >= words.height() >= words.heightForWidth(words.width())
+        return is_whole and dialog.height() == dialog.heightForWidth(dialog.width())
+
+    qtbot.waitUntil(fits)

@@ -6,6 +6,7 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 
 import msgspec
+import numpy as np
 import pytest
 from PySide6.QtCore import QEvent
 from PySide6.QtWidgets import QApplication, QWidget
@@ -385,3 +386,23 @@ def test_native_queue_is_not_labeled_as_an_hvgui_feature(office: Callable[[Clust
     dialog = room.open()
     assert dialog.page.form.queue.value
     assert "hvgui" not in dialog.page.form.queue.caption
+
+
+def test_graphs_have_the_stretch_that_was_skipped(office: Callable[[ClusterRecord], Office]) -> None:
+    record = writing_vm(GIB, 60 * MIB)
+    user = office(msgspec.structs.replace(record, vms=(msgspec.structs.replace(record.vms[0], clients=Clients()),)))
+    dialog = user.open()
+    user.forecast(dialog)
+    user.session.set_speed(0.1)
+    dialog.migrate_button.click()
+    user.until(lambda: dialog.run is not None and dialog.run.last is not None and user.bridge.time_ns > 0)
+    user.session.pause()
+    user.until(lambda: not user.bridge.pace.playing and dialog.forecast.is_current)
+    dialog.redraw()
+    expected_times, expected = dialog.graphs.network.curve("Memory changes").forecast
+    user.session.skip_to(nanoseconds(15.0))
+    user.until(lambda: user.bridge.time_ns == nanoseconds(15.0))
+    dialog.redraw()
+    times, rates = dialog.graphs.network.curve("Memory changes").measured
+    assert max(np.diff(times).max(), np.diff(dialog.graphs.network.curves[0].measured[0]).max()) < 2.5
+    assert np.interp(8.0, times, rates) == pytest.approx(np.interp(8.0, expected_times, expected), rel=0.05)

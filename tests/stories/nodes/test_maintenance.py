@@ -7,6 +7,7 @@ from collections.abc import Callable
 import pytest
 from msgspec.structs import replace
 from PySide6.QtCore import Qt
+from PySide6.QtWidgets import QLabel
 from pytestqt.qtbot import QtBot
 
 from hvgui.cluster.cluster import Cluster
@@ -118,11 +119,13 @@ def test_every_node_is_maintained_in_its_turn(qtbot: QtBot, furnished: Furnish) 
     panes = app.window.panes
     assert panes is not None
     assert panes.activity._titles[0] == "Tasks"
+    assert (cluster.name, "Rolling maintenance") in [row[:2] for row in panes.task_model.written()]
     # Maintenance may be the last to end: then only the record of operations changes.
     panes.activity.show_titles("Tasks (1)", panes.activity._titles[1])
     cluster.put(replace(cluster.operations))
     panes._count_tasks(Refresh(metrics=True))
     assert panes.activity._titles[0] == "Tasks"
+    assert (cluster.name, "Rolling maintenance") in [row[:2] for row in panes.task_model.written()]
     assert all(node.state is NodeState.UP for node in cluster.nodes.values())
     progress.close()
 
@@ -153,6 +156,12 @@ def test_a_plan_is_cancelled_and_its_node_resumed(qtbot: QtBot, furnished: Furni
     progress = _begin(qtbot, app, restarts=False)
     assert cluster.maintenance.step is PlanStep.DRAINING
     qtbot.mouseClick(progress.cancel, Qt.MouseButton.LeftButton)
+    visible_widget(app, ConfirmDialog).reject()
+    qtbot.mouseClick(progress.cancel, Qt.MouseButton.LeftButton)
+    question = visible_widget(app, ConfirmDialog)
+    assert any("is draining. It's resumed without its updates" in one.text() for one in question.findChildren(QLabel))
+    assert cluster.maintenance.state is PlanState.RUNNING
+    question.accept()
     qtbot.waitUntil(lambda: cluster.maintenance.state is PlanState.CANCELLED, timeout=_LONG_MS)
     qtbot.waitUntil(lambda: progress.verdict.words.text().startswith("Canceled"), timeout=_LONG_MS)
     assert cluster.nodes[NodeId(0)].state is NodeState.UP

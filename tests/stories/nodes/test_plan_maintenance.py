@@ -119,8 +119,11 @@ def test_rehearsal_does_what_the_forecast_said_and_nothing_changes_before(
     assert "as long as its forecast. Every VM ended where the plan said." in result.verdict.words.text()
     qtbot.waitUntil(lambda: not bridge.pace.playing, timeout=_LONG_MS)
 
+    title = bridge.timeline and bridge.timeline.undo_title
+    assert title and "rolling maintenance" in title and title.endswith(", with the plan's settings")
     bridge.session.undo()
     qtbot.waitUntil(lambda: cluster_of(app).maintenance.state is PlanState.NONE, timeout=_LONG_MS)
+    qtbot.waitUntil(lambda: bridge.timeline is not None and bridge.timeline.redo_title == title, timeout=_LONG_MS)
     assert cluster_of(app).record().migration == before.migration, "the changed setting is part of the same step"
 
 

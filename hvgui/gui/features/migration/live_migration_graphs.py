@@ -101,8 +101,10 @@ class MigrationGraphs(QWidget):
         super().__init__(parent)
         self._bridge, self._history = bridge, history_of(bridge)
         self._previewed: tuple[Preview, MigrationSeries] | None = None
-        self._foreseen: tuple[Task, Recording] | None = None
+        self._foreseen: tuple[Task, Recording, Line] | None = None
         """The last preview with graphs. It outlasts the migration, whose end may be skipped as well."""
+        self._skipped: tuple[Task | None, Line] = (None, EMPTY_LINE)
+        """What the source node sent while that task's progress was skipped, according to previews that came true."""
         self.steps, self.passes, self.route = StepBar(self), PassChart(self), RoutePicture(self)
         self.threshold = Label(parent=self, name="threshold")
         self.threshold.setToolTip(
@@ -160,9 +162,13 @@ class MigrationGraphs(QWidget):
         """Keep the solid lines from cutting straight across a stretch that was skipped."""
         if task is None or self._foreseen is None:
             return
-        (expected, rows), recording = self._foreseen, self._history.migrations.of_task(task.id)
-        if recording is not None and (expected.id, expected.asked_ns) == (task.id, task.asked_ns):
-            recording.fill_gaps(rows.rows())
+        (expected, rows, (times, sent)), recording = self._foreseen, self._history.migrations.of_task(task.id)
+        if recording is None or not _is_same(task, expected):
+            return
+        for start, end in recording.fill_gaps(rows.rows()):
+            known = self._skipped[1] if _is_same(task, self._skipped[0]) else EMPTY_LINE
+            inside = (times > start) & (times < end)
+            self._skipped = task, _merged(known, (times[inside], sent[inside]))
 
     def _expected_series(self, scene: MigrationScene) -> MigrationSeries | None:
         """Return the forecast, at the times of its own run."""
@@ -173,7 +179,7 @@ class MigrationGraphs(QWidget):
             recording = Recording()
             for progress in preview.progress:
                 recording.take(progress)
-            self._foreseen = task, recording
+            self._foreseen = task, recording, _previewed(preview, metrics_of(task.vm, scene.source)[0], 0.0)
             is_real = scene.task is not None and scene.task.asked_ns == task.asked_ns
             marks = dict(self._history.migrations.marks_of(task.id)) if is_real else {}
             told = (event for event in preview.events if event.task == task.id and event.code in MARKS)
@@ -341,6 +347,8 @@ class MigrationGraphs(QWidget):
     ) -> tuple[Curve, ...]:
         """Return curves for what the node sends and, if there is room, the rate at which the guest changes memory."""
         times, _, _, measured, _ = self._history.node_series(scene.source, since_seconds)
+        if _is_same(scene.task, self._skipped[0]):
+            times, measured = self._history.up_to_now(*_merged((times, measured), self._skipped[1]))
         source = node_name(self._bridge.cluster, scene.source)
         words = "Data that {node} sends on all its networks: the migration, and the traffic of its VMs."
         self.network.setToolTip(tr(words, node=source))
@@ -393,6 +401,17 @@ def _previewed(preview: Preview | None, metric: Metric, shift_seconds: float) ->
     if preview is None or metric not in preview.values:
         return EMPTY_LINE
     return preview.seconds + in_seconds(preview.asked_ns) + shift_seconds, preview.values[metric]
+
+
+def _is_same(task: Task | None, other: Task | None) -> bool:
+    """Return whether they are one task. Its number alone may belong to another one on another branch."""
+    return task is not None and other is not None and (task.id, task.asked_ns) == (other.id, other.asked_ns)
+
+
+def _merged(line: Line, more: Line) -> Line:
+    """Return the points of both in their order. Where both have one, the first line counts."""
+    times, places = np.unique(np.concatenate((line[0], more[0])), return_index=True)
+    return times, np.concatenate((line[1], more[1]))[places]
 
 
 def _zero_outside(line: Line, start_seconds: float, end_seconds: float) -> Line:

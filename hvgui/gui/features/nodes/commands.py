@@ -334,10 +334,10 @@ MAINTENANCE_COMMANDS = (
     ),
     Command(
         "cluster.maintenance-cancel",
-        "Cancel maintenance",
+        "Cancel maintenance...",
         CLUSTER_MENU,
         icon="x",
-        run=sends(CancelMaintenance()),
+        run=calls("features.nodes.maintenance_dialogs:ask_cancel"),
         reason=why_not(CancelMaintenance()),
         changes=True,
         explanation="Resumes the current node. The remaining nodes aren't changed.",

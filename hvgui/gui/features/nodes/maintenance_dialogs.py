@@ -27,6 +27,7 @@ from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_seconds, in_seconds
 from hvgui.exchange.runbook.transcript import NIGHT_COLUMNS, RealNight
+from hvgui.gui.commands.command import CLUSTER_MENU, Command, CommandPlan
 from hvgui.gui.features.nodes.maintenance_chart import MaintenanceChart
 from hvgui.gui.model.labels.nodes import what_was_interrupted
 from hvgui.gui.model.labels.vms import node_name
@@ -35,13 +36,13 @@ from hvgui.gui.style.application_style import fit_on_screen
 from hvgui.gui.style.icons import icon
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.controls import WrappedLabel, spring, vbox
-from hvgui.gui.widgets.dialogs import BottomRow, SecondaryWindow
+from hvgui.gui.widgets.dialogs import BottomRow, ConfirmDialog, SecondaryWindow
 from hvgui.gui.widgets.forms.form_page import scrolled
 from hvgui.gui.widgets.forms.lists import listing
 from hvgui.gui.widgets.forms.request_page import RequestPage
 from hvgui.gui.widgets.message_banner import MessageBanner
 from hvgui.lab.maintenance.choices import node_nights
-from hvgui.requests.core.problems import blockers
+from hvgui.requests.core.problems import blockers, warning
 from hvgui.requests.nodes.maintenance import CancelMaintenance, UpdateFunctionalLevel
 
 if TYPE_CHECKING:
@@ -73,6 +74,15 @@ _AS_FORECAST = {
     FindingKind.RULE: "A rule was broken.",
     FindingKind.OVERLOAD: "A node was above its limits for a time.",
 }
+_LEFT_IN = {
+    PlanStep.WAITING: "{node} hasn't been drained, and stays as it is.",
+    PlanStep.DRAINING: "{node} is draining. It's resumed without its updates, and its VMs don't move back.",
+    PlanStep.INSTALLING: "{node} is installing. It's resumed half updated, without a restart, and can then get VMs.",
+    PlanStep.RESTARTING: "{node} is restarting. It returns to service afterwards, and its VMs don't move back.",
+    PlanStep.REPAIRING: "{node} has restarted. Its storage repair continues, and no more VMs move back to it.",
+    PlanStep.RETURNING: "{node} has restarted. Some of its VMs may stay on other nodes.",
+}
+_QUESTION_MARGIN = 60
 _REPAIR_COLUMN, _FORECAST_COLUMN = 2 + list(NightStep).index(NightStep.REPAIR), 3 + len(NightStep)
 _MOVE_BACK_COLUMN = 2 + list(NightStep).index(NightStep.MOVE_BACK)
 
@@ -171,7 +181,7 @@ class MaintenanceResult(SecondaryWindow):
         self.chart.laid_out.connect(self._fit_chart)
         buttons = BottomRow(self, only_close=True)
         buttons.setProperty("role", "bottom row")
-        self.cancel = buttons.add(tr("Cancel maintenance"), "cancel maintenance", self._cancel, left=True)
+        self.cancel = buttons.add(tr("Cancel maintenance..."), "cancel maintenance", self._cancel, left=True)
         page = QFrame(self)
         page.setAutoFillBackground(True)
         page.setBackgroundRole(QPalette.ColorRole.Base)
@@ -255,7 +265,35 @@ class MaintenanceResult(SecondaryWindow):
         self.follow()
 
     def _cancel(self) -> None:
-        self._context.submit((CancelMaintenance(),))
+        ask_cancel(self._context, self)
+
+
+def ask_cancel(context: CommandContext, parent: QWidget | None = None) -> None:
+    """Ask before canceling a maintenance. The clock waits, so that the question stays true."""
+    if context.bridge is None:
+        return
+    session, was_playing = context.bridge.session, context.bridge.pace.playing
+    session.pause()
+    warnings = tuple(warning("half-done", sentence) for sentence in left_by_cancel(context.cluster))
+    command = Command("cluster.maintenance-cancel", "Cancel maintenance", CLUSTER_MENU)
+    dialog = ConfirmDialog(command, CommandPlan(((CancelMaintenance(), warnings),)), context, parent or context.parent)
+    dialog.buttons.cancel.setText(tr("Continue maintenance"))
+    dialog.setMinimumWidth(dialog.buttons.sizeHint().width() + _QUESTION_MARGIN)
+    if was_playing:
+        dialog.finished.connect(lambda _result: session.play())
+    context.bridge.destroyed.connect(dialog.close)
+    dialog.open()
+
+
+def left_by_cancel(cluster: Cluster) -> tuple[str, ...]:
+    """Return sentences on the state in which canceling now would leave the nodes."""
+    plan = cluster.maintenance
+    words = _LEFT_IN[plan.step]
+    if plan.release and plan.step is PlanStep.INSTALLING:
+        words = "{node} is being reinstalled. It rejoins the cluster when that is done, without its VMs."
+    waiting = [node_name(cluster, node) for node in plan.nodes if node not in plan.batch]
+    rest = (tr("{names} won't be updated.", names=list_names(waiting)),) if waiting else ()
+    return (*(tr(words, node=node_name(cluster, node)) for node in plan.batch), *rest)
 
 
 def _on_base(chart: QWidget) -> QWidget:

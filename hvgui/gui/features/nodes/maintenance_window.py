@@ -47,7 +47,7 @@ from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.background_work import BackgroundWork, error_sentence
 from hvgui.gui.widgets.controls import ElidedLabel, hbox, spring, vbox, with_name
 from hvgui.gui.widgets.dialogs import BottomRow, PageDialog, SecondaryWindow
-from hvgui.gui.widgets.file_dialogs import ask_files, ask_new_file, save_at
+from hvgui.gui.widgets.file_dialogs import ask_files, ask_new_file, last_folder, save_at
 from hvgui.gui.widgets.forms.form_page import scrolled
 from hvgui.gui.widgets.message_banner import MessageBanner
 from hvgui.gui.widgets.runbook_dialog import RunbookPage
@@ -539,15 +539,16 @@ class MaintenanceWindow(SecondaryWindow):
             end_ns=forecast.end_ns,
         )
         about = tr("Saves this plan as a script for the real cluster, with a printable list of its steps.")
-        folder = None if self._report is None else self._report.parent
-        PageDialog(RunbookPage(bridge.session.path, forecast.cluster, read, about, folder), self).open()
+        PageDialog(RunbookPage(bridge.session.path, forecast.cluster, read, about, last_folder()), self).open()
 
     def _ask_report(self) -> None:
         current = self._current()
         if current is not None and current[1].cluster is not None:
             name = safe_file_name(tr("Maintenance plan {cluster}", cluster=current[0].cluster))
             kinds = (tr("Web page (*.html)"),)
-            ask_new_file(self, tr("Save report"), kinds, self.write_report, proposed=f"{name}.html")
+            ask_new_file(
+                self, tr("Save report"), kinds, self.write_report, proposed=str(last_folder() / f"{name}.html")
+            )
 
     def write_report(self, path: str) -> None:
         """Save the report of the present plan."""
