@@ -179,7 +179,7 @@ class TaskModel(NewestFirst):
     def _name_of(self, task: Task | Operation) -> str:
         if isinstance(task, Operation):
             # A list of nodes doesn't fit into the column. The band and its details name them.
-            is_of_several = task.request in ("patch-nodes", "upgrade-nodes") and " and " in task.subject
+            is_of_several = task.request in ("patch-nodes", "upgrade-nodes") and ", " in task.subject
             return self._cluster_view.cluster.name if is_of_several else task.subject
         vm = self._cluster_view.cluster.vms.get(task.vm)
         return vm.name if vm is not None else tr("VM {number}", number=int(task.vm))
