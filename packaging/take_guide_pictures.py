@@ -12,11 +12,13 @@ import argparse
 import contextlib
 import sys
 import tempfile
+from collections import Counter
 from collections.abc import Callable
 from functools import partial
 from pathlib import Path
 
 from PySide6.QtCore import QDeadlineTimer, QEvent, QSettings, Qt, QThread
+from PySide6.QtGui import QImage
 from PySide6.QtWidgets import QApplication, QWidget
 
 from hvgui.cli.window import draw_off_screen
@@ -68,6 +70,13 @@ def run(scene: type[Scene], description: str | None) -> int:
             app.close()
             QApplication.sendPostedEvents(None, QEvent.Type.DeferredDelete.value)
     return 0
+
+
+def with_palette(image: QImage) -> QImage:
+    """Return a picture with its 256 most frequent colors. A picture that is mostly text takes half the space then."""
+    image = image.convertToFormat(QImage.Format.Format_RGB32)
+    counts = Counter(memoryview(image.constBits()).cast("I"))
+    return image.convertToFormat(QImage.Format.Format_Indexed8, [color for color, _ in counts.most_common(256)])
 
 
 def _has_reached(dialog: DynamicMemoryDialog, seconds: float) -> bool:
@@ -256,14 +265,15 @@ class GuideScene(Scene):
         plan.resize(1120, 668)
         self._wait(lambda: not plan.is_busy)
         self._settle(600)
-        self._take("maintenance", plan)
+        self._take("maintenance", plan, has_palette=True)
         plan.reject()
 
-    def _take(self, name: str, widget: QWidget) -> None:
+    def _take(self, name: str, widget: QWidget, *, has_palette: bool = False) -> None:
         picture = widget.grab()
         if picture.width() > _WINDOW[0]:
             picture = picture.scaledToWidth(_WINDOW[0], Qt.TransformationMode.SmoothTransformation)
-        if not picture.save(str(self._into / f"{name}.png"), None, 0):
+        image = with_palette(picture.toImage()) if has_palette else picture.toImage()
+        if not image.save(str(self._into / f"{name}.png"), None, 0):
             raise SystemExit(f"{name}.png could not be written.")
         print(f"{name}.png: {(self._into / f'{name}.png').stat().st_size / 1000:.0f} KB")
 

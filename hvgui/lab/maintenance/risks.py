@@ -173,7 +173,10 @@ def _if_it_stays_down(moment: World, node: NodeId, running: Sequence[VmId], paus
 def _more_redundancy(cluster: Cluster, *, has_quorum: bool, has_volumes: bool) -> str:
     """Return the advice for a loss of quorum or of volumes. Empty: neither is lost."""
     if not has_quorum:
-        lacks_witness = len(cluster.nodes) > 2 and not quorum_status(cluster).has_witness
+        # Without dynamic quorum, one of three nodes and a witness have only half of the votes.
+        least = 3 if cluster.profile.features.dynamic_quorum else 4
+        is_large_enough = sum(one.is_member for one in cluster.nodes.values()) >= least
+        lacks_witness = is_large_enough and not quorum_status(cluster).has_witness
         return f"To prevent it, add {'a witness or ' * lacks_witness}nodes."
     if has_volumes:
         return ""

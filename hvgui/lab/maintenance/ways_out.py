@@ -91,9 +91,12 @@ def _if_no_run_shows(finding: NightFinding, way: WayOut, forecast: MaintenanceFo
 
 
 def _offering(finding: NightFinding, ways: tuple[WayOut, ...], forecast: MaintenanceForecast) -> NightFinding:
-    """A simulated failure isn't something that the advice would prevent."""
-    finding = replace(finding, ways_out=ways)
-    return finding.advised() if finding.rating.is_trouble and not (ways or forecast.choices.has_failure) else finding
+    """Add the advice if no way out is left. It isn't meant for the consequences of a simulated failure."""
+    finding, choices = replace(finding, ways_out=ways), forecast.choices
+    if finding.kind in (FindingKind.OVERLOAD, FindingKind.RULE):
+        # A node that is left out only brings the same trouble on another night.
+        ways = tuple(way for way in ways if len(way.choices.nodes) == len(choices.nodes))
+    return finding.advised() if finding.rating.is_trouble and not (ways or choices.has_failure) else finding
 
 
 def _helps(finding: NightFinding, tried: Tried, forecast: MaintenanceForecast) -> bool:

@@ -396,7 +396,7 @@ def test_small_and_old_clusters_get_a_whole_plan(release: str, nodes: int, value
     forecast = plan_maintenance(world, MaintenanceChoices(start_ns=START_NS, **values), runs=2)
     assert forecast.answer == "yes", forecast.verdict
     assert len(of_kind(forecast, FindingKind.UNNOTICED)[0].vms) == 2
-    assert "loses quorum" in of_kind(forecast, FindingKind.OTHER_NODE_FAILS)[0].text
+    assert re.search("loses quorum.* To prevent it, add nodes", of_kind(forecast, FindingKind.OTHER_NODE_FAILS)[0].text)
 
 
 def test_upgrade_with_a_pool_ends_ready_for_the_new_functional_level() -> None:

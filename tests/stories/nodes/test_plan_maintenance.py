@@ -89,6 +89,7 @@ def test_rehearsal_does_what_the_forecast_said_and_nothing_changes_before(
     assert _is_withheld(window)
     forecast = _forecast(qtbot, window)
     assert label_text(window, "plan verdict").startswith(f"Done at {forecast.clock(forecast.night.end_ns)}")
+    assert window.to_shortcuts.isVisible() and window.to_findings.isHidden()
     press(qtbot, window, "save report")
     _choose_file(window, tmp_path / "plan")
     assert label_text(window, "problems") == "Saved as plan.html."

@@ -72,7 +72,7 @@ _OUTCOMES = {
 _AS_FORECAST = {
     FindingKind.VOLUME_OFFLINE: "Volumes went offline.",
     FindingKind.RULE: "A rule was broken.",
-    FindingKind.OVERLOAD: "A node was above its limits for a time.",
+    FindingKind.OVERLOAD: "A node was low on memory or overloaded for a time.",
 }
 _LEFT_IN = {
     PlanStep.WAITING: "{node} hasn't been drained, and stays as it is.",

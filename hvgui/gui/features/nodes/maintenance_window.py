@@ -415,11 +415,11 @@ class MaintenanceWindow(SecondaryWindow):
 
     def _show_links(self, forecast: MaintenanceForecast | None) -> None:
         """Point to the lists that are usually out of sight."""
-        shortcuts = () if forecast is None else forecast.shortcuts
-        if shortcuts:
-            span = format_minutes(shortcuts[0].saved_seconds)
-            self.to_shortcuts.setText(tr("Make it shorter by up to {span} ↓", span=span))
-        self._set_visible(self.to_shortcuts, bool(shortcuts))
+        words = tr("Make it shorter ↓")
+        if forecast is not None and forecast.shortcuts:
+            words = tr("Make it shorter by up to {span} ↓", span=format_minutes(forecast.shortcuts[0].saved_seconds))
+        self.to_shortcuts.setText(words)
+        self._set_visible(self.to_shortcuts, forecast is not None and forecast.night.is_completed)
         is_tall = forecast is not None and len(forecast.night.nodes) > _MAX_NODES_ABOVE_FINDINGS
         self._set_visible(self.to_findings, is_tall)
 
