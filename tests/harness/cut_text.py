@@ -63,11 +63,12 @@ def _is_covered(label: QLabel) -> bool:
 
 
 def _is_too_narrow(button: QPushButton) -> bool:
-    """The main button is drawn bold."""
+    """The main button is drawn bold, and a link has no padding."""
     font = QFont(button.font())
     font.setWeight(QFont.Weight.DemiBold if button.isDefault() else font.weight())
     words = QFontMetrics(font).horizontalAdvance(_text_of(button))
-    return words + _BESIDE_WORDS > button.width() + _TOLERANCE
+    beside = 0 if button.property("role") == "link" else _BESIDE_WORDS
+    return words + beside > button.width() + _TOLERANCE
 
 
 def _text_of(widget: QWidget) -> str:

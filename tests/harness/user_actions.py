@@ -67,7 +67,8 @@ def main_button(page: QWidget) -> QPushButton:
 
 def press(qtbot: QtBot, holder: QWidget, name: str = "apply") -> None:
     """Click a button, which must be enabled."""
-    button = holder.findChild(QPushButton, name) or holder.window().findChild(QPushButton, name)
-    assert button is not None
+    found = holder.findChildren(QPushButton, name) or holder.window().findChildren(QPushButton, name)
+    assert found
+    button = min(found, key=QPushButton.isHidden)  # One that was replaced is hidden until it's deleted.
     assert button.isEnabled(), button.toolTip()
     qtbot.mouseClick(button, Qt.MouseButton.LeftButton)

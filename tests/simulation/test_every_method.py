@@ -20,7 +20,8 @@ from hvgui.lab.batch.verification import verify
 
 SEED = int(os.environ.get("HVGUI_TEST_SEED", "1"))
 MAKERS = {"new", "sample", "open", "inventory", "load"}
-SLOW = {"what_if", "validate", "balance", "balance_plan", "save", "run_until"}
+SLOW = {"what_if", "validate", "balance", "balance_plan", "save", "run_until", "plan_maintenance", "rehearse"}
+SHORT_PLAN = {"start": "01:00", "end": "04:00", "seeds": 1}
 
 
 def arguments(lab: Lab, chance: random.Random, folder: Path) -> dict[str, Callable[[], Any]]:
@@ -40,6 +41,7 @@ def arguments(lab: Lab, chance: random.Random, folder: Path) -> dict[str, Callab
         "clock": lambda: "{:02}:{:02}:{:02}".format(*_clock(int(lab.now_seconds) + 5)),
         "path": lambda: folder / "saved.hvlab",
         "task": lambda: lab.tasks[0].id,
+        "plan": lambda: lab.plan_maintenance(**SHORT_PLAN),
     }
 
 
@@ -56,6 +58,7 @@ def call(lab: Lab, name: str, chance: random.Random, folder: Path) -> None:
         if "request" in given:
             given["vm"] = known["vm"]()
         given |= {"run": {"seconds": 3.0}, "what_if": {"crashes_only": True}}.get(name, {})
+        given |= SHORT_PLAN if name == "plan_maintenance" else {}
         with contextlib.suppress(RefusedError, WrongRequestError):
             found = found(**given)
     assert repr(found)

@@ -176,8 +176,9 @@ class Assembly(QObject):
 
     def discard(self) -> None:
         """Skip the remaining steps, and delete what was built."""
+        parts = self._parts
         self.stop()
-        for part in self._parts:
+        for part in parts:
             if isinstance(part, QDialog):
                 part.done(QDialog.DialogCode.Rejected)
             elif hasattr(part, "rest"):
@@ -187,7 +188,7 @@ class Assembly(QObject):
     def stop(self) -> None:
         """Skip the remaining steps."""
         _UNFINISHED.discard(self)
-        self._vms = frozenset()
+        self._vms, self._parts = frozenset(), []
         self._slices.stop()
         self.deleteLater()
 

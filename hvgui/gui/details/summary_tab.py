@@ -167,8 +167,8 @@ class SummaryTab(QScrollArea):
         label.setProperty("caption", caption)
         _show_value(label, value)
         label.setTextFormat(Qt.TextFormat.PlainText)
-        label.setWordWrap(True)
         label.setSizePolicy(QSizePolicy.Policy.Ignored, QSizePolicy.Policy.Preferred)
+        label.setWordWrap(True)  # Last, because a new size policy forgets that the height depends on the width.
         self._values.append(label)
         return label
 
