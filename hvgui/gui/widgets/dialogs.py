@@ -209,8 +209,8 @@ class PageDialog(SecondaryWindow):
 
     def reject(self) -> None:
         """Close the dialog, unless the page has to complete something first."""
-        # A closing lab also calls this for a deleted dialog that Python still refers to. When the program ends, the page
-        # may be deleted before its dialog is closed.
+        # A closing lab also calls this for a deleted dialog that Python still refers to. When the program ends, the
+        # page may be deleted before its dialog is closed.
         if shiboken6.isValid(self) and (not shiboken6.isValid(self.page) or self.page.left()):
             super().reject()
 
