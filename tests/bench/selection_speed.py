@@ -34,7 +34,6 @@ from PySide6.QtWidgets import (
 from window_speed import Opened
 
 from hvgui.gui.model.objects import Kind, Ref, node_ref, tree_key, vm_ref
-from hvgui.gui.style.theme import Theme
 
 try:
     from hvgui.gui.commands.opens import is_assembling
@@ -46,10 +45,12 @@ try:
     from hvgui.cluster.records.vms import VmState
     from hvgui.gui.shell.menus.all_commands import BY_ID
     from hvgui.gui.shell.menus.command_menus import ChoiceMenu
+    from hvgui.gui.style.theme import Theme
     from hvgui.gui.tables import cells
 except ImportError:  # The source of an earlier version is measured for comparison.
     from hvgui.cluster.machines import VmState
     from hvgui.cluster.tasks import TaskKind
+    from hvgui.gui.look.theme import Theme
     from hvgui.gui.shell.all_commands import BY_ID
     from hvgui.gui.tables import chosen_rows as cells
 
