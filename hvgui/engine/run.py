@@ -36,7 +36,7 @@ from hvgui.engine.procedures.nodes import maintenance, shutdown
 from hvgui.engine.procedures.vms import snapshots
 from hvgui.engine.state import operations, streams
 from hvgui.engine.state.agenda import HANDLERS, AgendaEntry, Class
-from hvgui.engine.state.flows import NEVER, stream_of, task_of
+from hvgui.engine.state.flows import NEVER, task_of
 from hvgui.engine.state.procedure import ProcedureDue
 from hvgui.engine.state.world import Silent, Sink, World
 from hvgui.engine.storage import coordinators, growth, lost_access, pool
@@ -173,10 +173,8 @@ def _settle(world: World) -> None:
         changed = world.flows.settle(world.now_ns)
         if world.repair_flows and not changed.keys().isdisjoint(world.repair_flows):
             pool.rates_changed(world)
-        for row, rate in changed.items() if world.streams else ():
-            vm = stream_of(world.flows.owners[row])
-            if vm is not None:
-                streams.rate_changed(world, vm, rate)
+        for vm, rate in world.flows.streams_among(changed) if world.streams else ():
+            streams.rate_changed(world, vm, rate)
 
 
 def _every_seconds(sink: Sink, should_stop: Callable[[], bool] | None) -> int:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections import Counter
 from functools import lru_cache
-from itertools import islice
+from itertools import filterfalse, islice
 
 import msgspec
 from msgspec.structs import replace
@@ -274,7 +274,7 @@ def free_macs(cluster: Cluster, node: NodeId, wanted: int) -> tuple[str, ...]:
     """Return the next free MAC addresses of a node, fewer than requested if it doesn't have enough."""
     if not wanted:
         return ()
-    return tuple(islice((mac for mac in _texts(pool_of(cluster, node)) if not cluster.uses_mac(mac)), wanted))
+    return tuple(islice(filterfalse(cluster.uses_mac, _texts(pool_of(cluster, node))), wanted))
 
 
 @lru_cache(maxsize=128)

@@ -134,6 +134,13 @@ class Flows:
             self._move(changed, now_ns)
         return changed
 
+    def streams_among(self, rates: dict[int, float]) -> list[tuple[VmId, float]]:
+        """Return the VMs whose video streams are among these flows, each with its rate."""
+        owners = self.owners
+        # Thousands of saved states may share a SAN. A task's ID is never negative, which rules them out quickly.
+        others = ((stream_of(owners[row]), rates[row]) for row in rates if owners[row] < 0)
+        return [(vm, rate) for vm, rate in others if vm is not None]
+
     def _move(self, rates: dict[int, float], now_ns: int) -> None:
         """Account for what these flows have sent at their old rates, and apply the new rates."""
         remaining, rate, since_ns = self.remaining, self.rate, self.since_ns

@@ -107,13 +107,13 @@ def take_over(world: World, lun: LunId) -> None:
     if can_coordinate(cluster, volume.coordinator, volume):
         _keep_rules(world, volume)
         return
+    was = cluster.nodes[volume.coordinator]
+    if was.is_unnoticed:
+        return
     able = [node for node in cluster.nodes if can_coordinate(cluster, node, volume)]
     if not able:
         return
     to = best_coordinator(cluster, volume, able)
-    if cluster.nodes[volume.coordinator].is_unnoticed:
-        return
-    was = cluster.nodes[volume.coordinator]
     what = "has lost its path to the storage" if is_working(cluster, was.id) else f"has {was.fate}"
     text = f"{was.name}, the coordinator of {volume.name}, {what}. {cluster.nodes[to].name} takes over as coordinator"
     if cluster.profile.failures.isolates:

@@ -72,7 +72,9 @@ def look_again(world: World) -> None:
     known: dict[_Home, str] = {}
     in_turn = sorted(found)
     later = in_turn[MAX_AT_ONCE:]
-    for vm in _disturbed(world, in_turn[:MAX_AT_ONCE]) if luns else in_turn[:MAX_AT_ONCE]:
+    # Sifting examines every node and volume, which doesn't pay for a few VMs.
+    are_many = bool(luns) or len(in_turn) > len(world.cluster.nodes) + len(world.cluster.volumes)
+    for vm in _disturbed(world, in_turn[:MAX_AT_ONCE]) if are_many else in_turn[:MAX_AT_ONCE]:
         _look_at(world, vm, known)
     if later:
         world.suspects.update(dict.fromkeys(later))
@@ -137,6 +139,8 @@ def plan_end(world: World, vm: VirtualMachine) -> None:
 
 def _look_at(world: World, vm_id: VmId, known: dict[_Home, str]) -> None:
     vm = world.cluster.vms[vm_id]
+    if vm.task is None and not vm.state.holds_memory:
+        return
     lost = _lost(world.cluster, vm, known)
     if vm.task is not None:
         procedure = world.procedures[vm.task]

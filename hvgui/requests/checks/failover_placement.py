@@ -10,7 +10,7 @@ on which, from 2012 on, other VMs would have to release some. Soft anti-affinity
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
-from functools import cached_property, lru_cache
+from functools import cached_property, lru_cache, partial
 
 import msgspec
 
@@ -65,6 +65,8 @@ _RULES = {
 }
 Ties = tuple[tuple[str, NodeId], ...]
 """VMs by name, and the nodes that they keep a shared LUN on."""
+Sites = tuple[str, ...]
+"""The sites that a VM prefers, the best one first."""
 
 MAX_PLACE_NAME_LENGTH = 80
 
@@ -79,6 +81,7 @@ class Rooms:
         self._free: dict[NodeId, int] = {}
         self._held: Mapping[NodeId, int] = {}
         self._crowd: dict[NodeId, int] = {}
+        self._ranks: dict[tuple[frozenset[NodeId], Sites], list[NodeId]] = {}
         self._unwilling: dict[NodeId, str] = {}
         self._homeless: dict[object, dict[str, list[str]]] = {}
         self._lowest: Priority | None = None
@@ -135,12 +138,19 @@ class Rooms:
 
     def in_order(self, vm: VirtualMachine, others: Iterable[NodeId]) -> Iterator[NodeId]:
         """Return the VM's owner, its preferred owners and some other nodes, in the order in which they are tried."""
-        return _in_order(self._cluster, vm, others, self.crowd)
+        return _in_order(self._cluster, vm, others, self._ranked)
+
+    def _ranked(self, nodes: frozenset[NodeId], sites: Sites) -> list[NodeId]:
+        """Sort nodes by site and crowd. The order holds until a VM is placed, so VMs that find no node share it."""
+        if (nodes, sites) not in self._ranks:
+            self._ranks[nodes, sites] = _by_site_and_crowd(self._cluster, self.crowd, nodes, sites)
+        return self._ranks[nodes, sites]
 
     def placed(self, node: NodeId) -> None:
         """Subtract a VM that moves to a node."""
         self._free.pop(node, None)
         self._crowd.pop(node, None)
+        self._ranks.clear()
 
     def is_cut_off(self, group: Sequence[VirtualMachine]) -> bool:
         """Return whether no node can access the storage of one of the VMs, so that checking the nodes is pointless."""
@@ -150,10 +160,13 @@ class Rooms:
         home = (disk.volume, disk.lun)
         if home not in self._cut_off:
             cluster, alone = self._cluster, msgspec.structs.replace(vm, disks=(disk,), dvd=None)
-            working = [node for node in cluster.nodes if is_working(cluster, node)]
-            away = (bool(blockers(storage_problems(cluster, alone, node))) for node in working)
-            self._cut_off[home] = bool(working) and all(away)
+            away = (bool(blockers(storage_problems(cluster, alone, node))) for node in self._working)
+            self._cut_off[home] = bool(self._working) and all(away)
         return self._cut_off[home]
+
+    @cached_property
+    def _working(self) -> list[NodeId]:
+        return [node for node in self._cluster.nodes if is_working(self._cluster, node)]
 
     def why_homeless(self, group: Sequence[VirtualMachine]) -> dict[str, list[str]] | None:
         """Return the cached reasons why no node could host an identical VM.
@@ -289,50 +302,51 @@ def _reasons_text(vm: VirtualMachine, reasons: dict[str, list[str]]) -> str:
 
 def candidates(cluster: Cluster, group: Sequence[VirtualMachine]) -> tuple[NodeId, ...]:
     """Return the owner and all other nodes, in the order in which they are tried."""
-    return tuple(_in_order(cluster, group[0], members(cluster), cluster.crowd_on))
+    return tuple(_in_order(cluster, group[0], members(cluster), partial(_by_site_and_crowd, cluster, cluster.crowd_on)))
 
 
 def in_order_of_preference(cluster: Cluster, vm: VirtualMachine, nodes: Collection[NodeId]) -> list[NodeId]:
     """Return some nodes in the order in which they are tried for a VM."""
+    ranked = partial(_by_site_and_crowd, cluster, cluster.crowd_on)
     if vm.preferred_owners or vm.owner in nodes:
-        return list(filter(set(nodes).__contains__, _in_order(cluster, vm, nodes, cluster.crowd_on)))
-    return _by_site_and_crowd(cluster, vm, set(nodes), cluster.crowd_on)
+        return list(filter(set(nodes).__contains__, _in_order(cluster, vm, nodes, ranked)))
+    return ranked(frozenset(nodes), _sites_for(cluster, vm))
 
 
 def _in_order(
-    cluster: Cluster, vm: VirtualMachine, others: Iterable[NodeId], crowd_of: Callable[[NodeId], int]
+    cluster: Cluster,
+    vm: VirtualMachine,
+    others: Iterable[NodeId],
+    ranked: Callable[[frozenset[NodeId], Sites], list[NodeId]],
 ) -> Iterator[NodeId]:
     """Return the nodes one by one, so that those after the first suitable one needn't be examined."""
     yield vm.owner
     yield from dict.fromkeys(node for node in vm.preferred_owners if node in cluster.nodes and node != vm.owner)
-    yield from _by_site_and_crowd(cluster, vm, set(others).difference((vm.owner,), vm.preferred_owners), crowd_of)
+    yield from ranked(frozenset(others).difference((vm.owner,), vm.preferred_owners), _sites_for(cluster, vm))
 
 
 def _by_site_and_crowd(
-    cluster: Cluster, vm: VirtualMachine, nodes: set[NodeId], crowd_of: Callable[[NodeId], int]
+    cluster: Cluster, crowd_of: Callable[[NodeId], int], nodes: frozenset[NodeId], sites: Sites
 ) -> list[NodeId]:
     rest = sorted(nodes)
     rest.sort(key=crowd_of)
-    sites = _sites_for(cluster, vm)
     if sites:
-        rest.sort(key=lambda node: sites.get(cluster.nodes[node].site, len(sites)))
+        places, last = {site: place for place, site in enumerate(sites)}, len(sites)
+        rest.sort(key=lambda node: places.get(cluster.nodes[node].site, last))
     return rest
 
 
-def _sites_for(cluster: Cluster, vm: VirtualMachine) -> dict[str, int]:
-    """Return the rank of each preferred site: the storage's site, the VM's preferred site, the cluster's preferred
-    site, then the VM's current site."""
+def _sites_for(cluster: Cluster, vm: VirtualMachine) -> Sites:
+    """Return the storage's site, the VM's preferred site, the cluster's preferred site, then the VM's current site."""
     if not cluster.profile.failures.preferred_site:
-        return {}
+        return ()
     wanted = (
         storage_site(cluster, vm),
         vm.preferred_site,
         cluster.quorum.preferred_site,
         cluster.nodes[vm.owner].site,
     )
-    if not any(wanted):
-        return {}
-    return {site: place for place, site in enumerate(dict.fromkeys(filter(None, wanted)))}
+    return tuple(dict.fromkeys(filter(None, wanted)))
 
 
 def refusal(cluster: Cluster, group: Sequence[VirtualMachine], node: NodeId, could_give_bytes: int = 0) -> str:

@@ -37,6 +37,7 @@ class Run:
     def __init__(self, record: ClusterRecord, requests: list[Request]) -> None:
         world, self.sink, self.lines = new_world(record, 1), Recorder(), 0
         self._is_in_tick = False
+        self.calls = Counter[str]()
         advance_to(world, NANOSECONDS, self.sink)
         before = sys.gettrace()
         sys.settrace(self._count)
@@ -58,6 +59,8 @@ class Run:
             return None
         else:
             self.lines += event == "line"
+            if event == "call":
+                self.calls[frame.f_code.co_name] += 1
         return self._count
 
 
@@ -120,7 +123,21 @@ def site_failure(nodes: int) -> Run:
 
 
 def test_site_failure_work_grows_no_faster_than_the_cluster() -> None:
-    assert site_failure(24).lines <= 1.25 * 4 * site_failure(6).lines
+    assert site_failure(24).lines <= 1.1 * 4 * site_failure(6).lines
+
+
+@pytest.mark.parametrize("nodes", [6, 24])
+def test_site_failure_compares_all_nodes_only_when_the_answer_is_new(nodes: int) -> None:
+    run = site_failure(nodes)
+    assert run.calls["best_coordinator"] == run.codes["volume-paused"] > 0
+    # VMs that find no node share one order of the nodes.
+    assert 0 < run.calls["_by_site_and_crowd"] <= 0.6 * run.calls["_sites_for"]
+
+
+@pytest.mark.parametrize("nodes", [6, 24])
+def test_site_failure_examines_the_disks_of_few_vms(nodes: int) -> None:
+    """The large cluster has more VMs than fit into one step."""
+    assert 0 < site_failure(nodes).calls["_lost"] <= 0.15 * 30 * nodes
 
 
 def test_a_waiting_vm_is_not_reported_again_for_the_same_reasons() -> None:
