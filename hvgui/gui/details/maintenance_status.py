@@ -35,6 +35,7 @@ from hvgui.gui.model.migration import ProgressStep, share_done
 from hvgui.gui.model.objects import Kind, Ref, node_ref
 from hvgui.gui.style.translate import counted, tr
 from hvgui.lab.messages.incidents import DrainIncident, Ending, Maintenance
+from hvgui.requests.nodes.maintenance import UpdateFunctionalLevel
 from hvgui.requests.nodes.pause_and_drain import drained_vms
 
 _EVERYWHERE = (Kind.CLUSTER, Kind.NODES)
@@ -368,5 +369,8 @@ def _maintained(view: ClusterView, maintenance: Maintenance, took: str) -> Statu
     else:
         title, tone, icon = tr("{plan} failed after {span}.", plan=plan.title(), span=took), "bad", "circle-x"
         text = joined(sentence(plan.message), text)
-    way = StatusAction(tr("Details"), "cluster.maintenance-result", (Ref(Kind.CLUSTER),))
-    return Status(joined(title, nodes), text, tone, icon, ways=(way,), result_of=maintenance)
+    me = (Ref(Kind.CLUSTER),)
+    ways = [StatusAction(tr("Details"), "cluster.maintenance-result", me)]
+    if plan.release and not UpdateFunctionalLevel().refusals(view.cluster):
+        ways.append(StatusAction(tr("Update functional level..."), "cluster.functional-level", me))
+    return Status(joined(title, nodes), text, tone, icon, ways=tuple(ways), result_of=maintenance)

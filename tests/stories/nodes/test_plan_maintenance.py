@@ -27,6 +27,7 @@ from hvgui.gui.features.nodes.maintenance_form import OTHER_CHOICES, ProtectedVm
 from hvgui.gui.features.nodes.maintenance_window import MaintenanceWindow
 from hvgui.gui.model.objects import Kind, Ref, node_ref
 from hvgui.gui.shell.application import Application
+from hvgui.gui.widgets.dialogs import PageDialog
 from hvgui.gui.widgets.runbook_dialog import RunbookPage
 from hvgui.lab.messages.frames import AS_FAST_AS_POSSIBLE
 from hvgui.lab.running.engine_loop import EngineLoop
@@ -171,6 +172,9 @@ def test_canceled_rehearsal_can_be_started_again_and_an_upgrade_ends_as_forecast
     plan, words = cluster_of(app).maintenance, visible_widget(app, MaintenanceResult).verdict.words.text()
     assert (plan.state, plan.ended_ns, plan.release) == (PlanState.COMPLETED, forecast.night.end_ns, "2022")
     assert words.endswith(f"Every VM ended where the plan said. {vms[0].name} had downtime while moving.")
+    visible_widget(app, MaintenanceResult).close()
+    press(qtbot, app.window.panes.page.band, "band cluster.functional-level")
+    assert visible_widget(app, PageDialog).windowTitle() == "Update cluster functional level"
 
 
 def test_forecast_is_withheld_while_it_doesnt_match_the_form_or_the_lab(qtbot: QtBot, furnished: Furnish) -> None:
