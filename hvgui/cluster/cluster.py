@@ -74,6 +74,7 @@ _SETTINGS: dict[type, str] = {
 }
 """The records of which a cluster has exactly one each."""
 
+_LIVE_MIGRATION, _RUNNING = TaskKind.LIVE_MIGRATION, TaskState.RUNNING
 _Home = tuple[bool, int]
 """(True, a volume's ID) or (False, a LUN's ID)."""
 
@@ -400,16 +401,19 @@ class Cluster:
         if task.source != task.target:
             self._coming_to[task.target] = self._coming_to.get(task.target, 0) + sign
         self._count_live_migration(task, sign)
-        for node in (task.source, task.target):
-            if sign > 0:
-                self._tasks_on.setdefault(node, {})[task.id] = None
-            else:
-                self._tasks_on[node].pop(task.id, None)
+        if sign > 0:
+            self._tasks_on.setdefault(task.source, {})[task.id] = None
+            self._tasks_on.setdefault(task.target, {})[task.id] = None
+        else:
+            self._tasks_on[task.source].pop(task.id, None)
+            self._tasks_on[task.target].pop(task.id, None)
 
     def _count_live_migration(self, task: Task, sign: int) -> None:
-        if task.kind is TaskKind.LIVE_MIGRATION and task.state is TaskState.RUNNING:
-            for node in {task.source, task.target}:
-                self._live_migrations_on[node] = self._live_migrations_on.get(node, 0) + sign
+        if task.kind is _LIVE_MIGRATION and task.state is _RUNNING:
+            counts = self._live_migrations_on
+            counts[task.source] = counts.get(task.source, 0) + sign
+            if task.target != task.source:
+                counts[task.target] = counts.get(task.target, 0) + sign
 
     # Queries
 

@@ -45,6 +45,8 @@ from hvgui.requests.checks.storage_checks import vms_above
 from hvgui.requests.core.problems import Problem, blockers
 from hvgui.requests.core.request import Request
 
+_SETTLED = int(Class.SETTLED)
+
 
 class Outcome(msgspec.Struct, frozen=True):
     """The immediate result of a request. If it was refused, nothing has changed and `problems` says why."""
@@ -113,7 +115,7 @@ def advance_to(world: World, until_ns: int, sink: Sink, should_stop: Callable[[]
         end_ns, row = flows.next_end()
         due_ns = heap[0][0] if heap else NEVER
         moment = due_ns if due_ns < end_ns else end_ns
-        if not sharing.is_settled and (moment > world.now_ns or (due_ns < end_ns and heap[0][1] >= Class.SETTLED)):
+        if not sharing.is_settled and (moment > world.now_ns or (due_ns < end_ns and heap[0][1] >= _SETTLED)):
             _settle(world)
             continue
         tick_ns = (world.guests.tick + 1) * NANOSECONDS
@@ -255,7 +257,8 @@ def _is_one_of_many(entry: AgendaEntry, following: AgendaEntry) -> bool:
 def _finish_entry(world: World, sink: Sink, should_stop: Callable[[], bool] | None = None) -> bool:
     """Work out the consequences of this moment: communication between nodes, access to storage, waiting tasks, failed
     VMs. Returns False if it was stopped before."""
-    while _is_unsettled(world):
+    # This is `_is_unsettled`, written out because it's asked after every entry.
+    while world.regroup or world.freed or world.storage_changed or world.suspects or world.unplaced or world.hopeful:
         world.finishing = True
         anywhere = bool(world.regroup or world.storage_changed or world.unplaced)
         if world.regroup:
@@ -265,8 +268,7 @@ def _finish_entry(world: World, sink: Sink, should_stop: Callable[[], bool] | No
                 pool.look(world)
         concerned = snapshots.vms_to_merge(world)
         if world.lost and not world.unplaced:
-            above = (vm for lun in world.storage_changed for vm in vms_above(world.cluster, lun))
-            world.hopeful.update(dict.fromkeys(vm for vm in above if vm in world.lost))
+            _raise_hopes(world)
         lost_access.look_again(world)
         snapshots.start_merges(world, concerned)
         nodes, world.freed = world.freed, {}
@@ -294,6 +296,12 @@ def _finish_entry(world: World, sink: Sink, should_stop: Callable[[], bool] | No
     if world.news:
         _deliver(world, sink)
     return True
+
+
+def _raise_hopes(world: World) -> None:
+    """Note the failed VMs whose storage has changed."""
+    above = (vm for lun in world.storage_changed for vm in vms_above(world.cluster, lun))
+    world.hopeful.update(dict.fromkeys(vm for vm in above if vm in world.lost))
 
 
 def _is_unsettled(world: World) -> bool:

@@ -33,8 +33,11 @@ def taking_vms(cluster: Cluster) -> tuple[NodeId, ...]:
 
 def are_joined(cluster: Cluster, network: NetworkId, one: NodeId, other: NodeId) -> bool:
     """Return whether a network connects two nodes: both links are up, and they are in the same partition."""
-    are_up = _carries(cluster.links.get((one, network))) and _carries(cluster.links.get((other, network)))
-    return are_up and not cluster.networks[network].separates(one, other)
+    here, there = cluster.links.get((one, network)), cluster.links.get((other, network))
+    if here is None or there is None or not (here.up and there.up):
+        return False
+    have_speed = here.bytes_per_second > 0.0 and there.bytes_per_second > 0.0
+    return have_speed and not cluster.networks[network].separates(one, other)
 
 
 def can_communicate(cluster: Cluster, one: NodeId, other: NodeId) -> bool:

@@ -15,6 +15,8 @@ from hvgui.cluster.values.ids import NodeId
 
 _PART_OF_PROCESSORS = 0.25
 """The maximum share of a node's logical processors that one migration uses for compression."""
+_COMPRESSION, _SMB = Transport.COMPRESSION, Transport.SMB
+"""Every step of a migration asks for these, and looking them up in their class is slow."""
 
 
 def transport_of(cluster: Cluster, vm: VirtualMachine | None = None) -> Transport:
@@ -30,7 +32,7 @@ def transport_of(cluster: Cluster, vm: VirtualMachine | None = None) -> Transpor
 def migration_timings(cluster: Cluster, vm: VirtualMachine | None = None) -> MigrationTimings:
     """Return the times and sizes of a live migration with the transport that is set, or that the VM needs."""
     timings, transport = cluster.profile.timings, transport_of(cluster, vm)
-    return timings if transport is Transport.COMPRESSION else _uncompressed_over(timings, transport is Transport.SMB)
+    return timings if transport is _COMPRESSION else _uncompressed_over(timings, transport is _SMB)
 
 
 @lru_cache(maxsize=64)
@@ -54,7 +56,8 @@ def smb_limit(cluster: Cluster, node: NodeId) -> float:
 
 def has_smb_limit(cluster: Cluster) -> bool:
     """Return whether live migrations use SMB, and a limit is set for it."""
-    return bool(smb_limit_share(cluster)) and transport_of(cluster) is Transport.SMB
+    transport = cluster.migration.transport or cluster.profile.transport
+    return transport is _SMB and smb_limit_share(cluster) != 0.0
 
 
 def smb_limit_share(cluster: Cluster) -> float:

@@ -102,8 +102,11 @@ def has_switch(cluster: Cluster, adapter: NetworkAdapter, node: NodeId) -> bool:
 
 def lacking_switches(cluster: Cluster, vm: VirtualMachine, node: NodeId) -> tuple[str, ...]:
     """Return the names of the switches that a VM is connected to and a node doesn't have."""
-    missing = [switch_name(cluster, one) for one in vm.adapters if not has_switch(cluster, one, node)]
-    return tuple(dict.fromkeys(missing)) if missing else ()
+    missing: dict[str, None] = {}
+    for adapter in vm.adapters:
+        if not has_switch(cluster, adapter, node):
+            missing[switch_name(cluster, adapter)] = None
+    return tuple(missing)
 
 
 def inner_switches(cluster: Cluster, vm: VirtualMachine) -> tuple[VirtualSwitch, ...]:

@@ -8,7 +8,6 @@ the last place of the true value.
 from __future__ import annotations
 
 import math
-from functools import lru_cache
 from typing import TYPE_CHECKING, TypeVar
 
 if TYPE_CHECKING:  # The start page needs this module, and is painted before numpy is loaded.
@@ -43,7 +42,6 @@ def cos_of_turns(turns: _Values) -> _Values:
     return angle * _polynomial(_SINE, angle * angle)
 
 
-@lru_cache(maxsize=16, typed=True)  # Each pass of a live migration asks for its values twice.
 def expm1(x: float) -> float:
     """Return exp(x) - 1 for x up to 700."""
     if x < _SATURATED:

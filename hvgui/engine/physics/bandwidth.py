@@ -15,7 +15,8 @@ freezing every locally minimal link in each pass (`progressive_filling`).
 
 from __future__ import annotations
 
-from heapq import heapify, heappop, heappush
+from collections.abc import Iterable
+from heapq import heappop, heappush
 from math import inf
 
 import numpy as np
@@ -114,10 +115,11 @@ class Sharing:
         if flow >= len(self.caps):
             self.caps += [inf] * (flow + 1 - len(self.caps))
         self.links_of[flow], self.caps[flow], self.rates[flow] = links, cap, 0.0
-        others = links[::-1] if len(links) > 1 else (len(self.capacities),)
-        for number, link in enumerate(links):
-            self.members.setdefault(link, {})[flow] = others[number]
-            self._changed[link] = None
+        first, last = links[0], links[-1]
+        self.members.setdefault(first, {})[flow] = len(self.capacities) if len(links) == 1 else last
+        if len(links) > 1:
+            self.members.setdefault(last, {})[flow] = first
+        self._changed[first] = self._changed[last] = None
         self._moved[flow], self.is_settled = None, False
 
     def close(self, flow: int) -> None:
@@ -160,12 +162,11 @@ class Sharing:
         for flow in self._moved:
             links = self.links_of[flow]
             granted[flow] = min(self.caps[flow], levels[links[0]], levels[links[-1]])
-        changed = granted
-        if not rates.items().isdisjoint(granted.items()):
-            changed = {flow: rate for flow, rate in granted.items() if rate != rates[flow]}
-        rates.update(changed)
+        for flow, _ in granted.items() & rates.items():
+            del granted[flow]
+        rates.update(granted)
         self._changed, self._moved, self.is_settled = {}, {}, True
-        return changed
+        return granted
 
     def _ripple(self, granted: dict[int, float]) -> bool:
         """Update only the links that a change affects, and enter the new speeds of their flows.
@@ -173,46 +174,52 @@ class Sharing:
         Returns False if a full recalculation is faster.
         """
         levels, members, caps, spare = self.levels, self.members, self.caps, self._spare
-        waiting = [(levels[link], link) for link in self._changed]
-        heapify(waiting)
+        # A comprehension would turn `levels` into a closure variable, which is slower to read.
+        waiting = sorted(zip(map(levels.__getitem__, self._changed), self._changed, strict=True))
         # The dummy link counts as queued, so that it's never poured.
         queued = {*self._changed, len(self.capacities)}
         patience = 200 + 20 * len(members)
         while waiting:
             old, link = heappop(waiting)
-            queued.discard(link)
-            flows = members.get(link, _NOBODY)
+            queued.remove(link)
+            flows = members.get(link, _NOBODY).items()
             new = self._poured(link, flows)
-            least, most = (old, new) if old < new else (new, old)
-            if new == old or (old < inf and most - least <= SAME * old):
+            if new == old or abs(new - old) <= SAME * old < inf:
                 continue
             patience -= 1
             if patience < 0:
                 return False
             levels[link] = new
-            for flow, other in flows.items():
-                # Flows with a lower limit elsewhere never reach this link's level, before or after the change.
-                if (level := levels[other]) <= least or (cap := caps[flow]) <= least:
-                    continue
-                rate = new if new < cap else cap
-                granted[flow] = level if level < rate else rate
-                if other in queued:
-                    continue
-                if level == inf:
-                    # A link that isn't full stays so if its flow gets slower, or gains less than the link has left.
-                    if new < old:
+            # Flows with a lower limit elsewhere never reach this link's level, before or after the change.
+            # A link that isn't full stays so if its flow gets slower, or gains less than the link has left.
+            if new < old:
+                for flow, other in flows:
+                    level = levels[other]
+                    if level > new and caps[flow] > new:
+                        granted[flow] = new
+                        if level < inf and other not in queued:
+                            queued.add(other)
+                            heappush(waiting, (level, other))
+                continue
+            for flow, other in flows:
+                level = levels[other]
+                if level > old and (cap := caps[flow]) > old:
+                    rate = new if new < cap else cap
+                    granted[flow] = level if level < rate else rate
+                    if other in queued:
                         continue
-                    spare[other] = left = spare.get(other, 0.0) - (rate - old)
-                    if left > 0.0:
-                        continue
-                queued.add(other)
-                heappush(waiting, (level, other))
+                    if level == inf:
+                        spare[other] = left = spare.get(other, 0.0) - (rate - old)
+                        if left > 0.0:
+                            continue
+                    queued.add(other)
+                    heappush(waiting, (level, other))
         return True
 
-    def _poured(self, link: int, flows: dict[int, int]) -> float:
+    def _poured(self, link: int, flows: Iterable[tuple[int, int]]) -> float:
         """Return the speed that the link's flows get, given their other limits."""
         levels, caps, limits = self.levels, self.caps, []
-        for flow, other in flows.items():
+        for flow, other in flows:
             level, cap = levels[other], caps[flow]
             limits.append(level if level < cap else cap)
         limits.sort()

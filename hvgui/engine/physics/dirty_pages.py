@@ -241,28 +241,39 @@ def phases_after(writers: Sequence[WrittenRegion], phases: Sequence[float], work
 def written_pages(
     writers: Sequence[WrittenRegion], phases: Sequence[float], work_seconds: float, page_bytes: float
 ) -> DirtySet:
-    """Return the pages that have changed, given where the guest was in each region (`phases`) at the beginning.
+    """Return the pages that have changed, given where the guest was in each region (`phases`) at the beginning."""
+    return write(writers, phases, work_seconds, page_bytes)[0]
+
+
+def write(
+    writers: Sequence[WrittenRegion], phases: Sequence[float], work_seconds: float, page_bytes: float
+) -> tuple[DirtySet, float, tuple[float, ...]]:
+    """Let the guest work, and return `written_pages`, `unique_pages` and `phases_after` together.
 
     `page_bytes` is what a written page costs on the wire. A cyclic writer leaves an arc behind it, in one piece or,
     where it has gone past the end of its region, in two.
     """
-    spans: list[DirtySpan] = []
-    for number, writer in enumerate(writers):
-        first, pages = writer.first_page, writer.pages
+    spans: DirtySet = ()
+    after: tuple[float, ...] = ()
+    unique = 0.0
+    for writer in writers:
+        first, pages, phase = writer.first_page, writer.pages, phases[len(after)]
         end = first + pages
         written = writer.pages_per_second * work_seconds
+        turns = written / pages
+        after += ((phase + turns) % 1.0,)
+        share = 1.0 if writer.cyclic else -expm1(-turns)
+        unique += min(pages, written) if writer.cyclic else pages * share
         if written < SLIVER_PAGES:
             continue
-        if not writer.cyclic:
-            spans.append(DirtySpan(first, end, -expm1(-written / pages), page_bytes))
-        elif written >= pages:
-            spans.append(DirtySpan(first, end, 1.0, page_bytes))
-        else:
-            start = first + phases[number] * pages
-            stop = start + written
-            if stop > end:
-                spans.append(DirtySpan(first, stop - pages, 1.0, page_bytes))
-                stop = end
-            if stop > start:
-                spans.append(DirtySpan(start, stop, 1.0, page_bytes))
-    return tuple(spans)
+        if not writer.cyclic or written >= pages:
+            spans += (DirtySpan(first, end, share, page_bytes),)
+            continue
+        start = first + phase * pages
+        stop = start + written
+        if stop > end:
+            spans += (DirtySpan(first, stop - pages, 1.0, page_bytes),)
+            stop = end
+        if stop > start:
+            spans += (DirtySpan(start, stop, 1.0, page_bytes),)
+    return spans, unique, after

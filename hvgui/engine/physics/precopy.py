@@ -52,7 +52,7 @@ from __future__ import annotations
 
 import enum
 import math
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 
 import msgspec
 
@@ -65,10 +65,8 @@ from hvgui.engine.physics.dirty_pages import (
     DirtySpan,
     WrittenRegion,
     page_count,
-    phases_after,
     place_writers,
     unique_bytes_per_second,
-    unique_pages,
     written_pages,
 )
 
@@ -79,6 +77,7 @@ PACED_LOOK_SECONDS = 0.1
 LOG_PASSES = 200
 """How many finished passes a state keeps, so that a migration that never converges doesn't grow without bound."""
 
+_HYPER_V = StopRule.HYPER_V
 _Part = tuple[float, float, float, bool]
 """A part of a guest's memory: first page, end, share of zero pages, and whether it's written to."""
 
@@ -176,11 +175,6 @@ class Course(msgspec.Struct, frozen=True, gc=False):
         """
         return float(PAGE_BYTES + self.timings.page_overhead_bytes) / self.timings.busy_compression
 
-    @property
-    def idle_page_bytes(self) -> float:
-        """Return the bytes needed to send an unchanged page."""
-        return float(PAGE_BYTES + self.timings.page_overhead_bytes) / self.timings.idle_compression
-
 
 class Precopy(msgspec.Struct, frozen=True, gc=False):
     """The state of the copying phase."""
@@ -224,14 +218,15 @@ def begin(
 ) -> Precopy:
     """Begin the first pass, which sends all of the guest's memory.
 
-    `phases` holds one number (0..1) for each writer (see `writers_of`): its position when the pass begins.
+    `phases` holds one number (0..1) for each writer (see `writers_of`): its position when the pass begins. If
+    it's empty, all are at 0.
     `bandwidth_bytes_per_second` is what the passes may expect, `line_bytes_per_second` what the link gives without the
     cap.
     """
     memory_pages = assigned_bytes / PAGE_BYTES
     cap = timings.bandwidth_cap_bytes_per_second
     paced = 0.0 < cap < line_bytes_per_second
-    parts = list(_parts(guest, memory_pages, timings))
+    walk, zero_pages = _whole_memory(guest, memory_pages, timings)
     course = Course(
         memory_pages,
         place_writers(guest.regions, memory_pages),
@@ -239,14 +234,13 @@ def begin(
         timings,
         0.0 if paced else float(timings.in_flight_bytes),
         PACED_LOOK_SECONDS if paced else LOOK_SECONDS,
-        sum([(end - first) * share for first, end, share, _ in parts]),
+        zero_pages,
     )
-    walk = _whole_memory(parts, course)
     planned = _plan(course, walk, bandwidth_bytes_per_second)
     return Precopy(
         course=course,
         walk=walk,
-        phases=tuple(phases),
+        phases=tuple(phases) or (0.0,) * len(course.writers),
         planned_bytes=planned,
         flow_bytes=max(0.0, planned - course.lead_bytes),
     )
@@ -262,16 +256,21 @@ def advance(state: Precopy, work_seconds: float) -> Precopy:
     return msgspec.structs.replace(state, work_seconds=state.work_seconds + work_seconds)
 
 
-def end_flow(state: Precopy, bandwidth_bytes_per_second: float) -> Step:
-    """Continue after `state.flow_bytes` were sent: with the same pass, the next one, or by pausing the guest."""
-    if state.course.rule.stop is StopRule.HYPER_V:  # Each pass sends its whole set.
-        return _gather(state, (), bandwidth_bytes_per_second)
+def end_flow(state: Precopy, bandwidth_bytes_per_second: float, more_work_seconds: float = 0.0) -> Step:
+    """Continue after `state.flow_bytes` were sent: with the same pass, the next one, or by pausing the guest.
+
+    `more_work_seconds` is added as by `advance`.
+    """
+    work_seconds = state.work_seconds + more_work_seconds
+    if state.course.rule.stop is _HYPER_V:  # Each pass sends its whole set.
+        return _gather(state, (), bandwidth_bytes_per_second, work_seconds)
     planned = _plan(state.course, state.walk, bandwidth_bytes_per_second, state.planned_bytes)
     more = planned - state.planned_bytes
     if more > 0.0:
-        return Step(StepKind.MORE, msgspec.structs.replace(state, planned_bytes=planned, flow_bytes=more))
+        longer = msgspec.structs.replace(state, planned_bytes=planned, flow_bytes=more, work_seconds=work_seconds)
+        return Step(StepKind.MORE, longer)
     left = dirty_pages.after_bytes(state.walk, state.planned_bytes)
-    return _gather(state, left, bandwidth_bytes_per_second)
+    return _gather(state, left, bandwidth_bytes_per_second, work_seconds)
 
 
 def sent_bytes(state: Precopy, flow_left_bytes: float) -> float:
@@ -282,7 +281,8 @@ def sent_bytes(state: Precopy, flow_left_bytes: float) -> float:
 def rest_bytes(state: Precopy, flow_left_bytes: float) -> float:
     """Return how much memory would still have to be sent if the guest were paused now."""
     left = dirty_pages.in_address_order(dirty_pages.after_bytes(state.walk, _walked_bytes(state, flow_left_bytes)))
-    return PAGE_BYTES * page_count(dirty_pages.union(left, _log(state)))
+    written = written_pages(state.course.writers, state.phases, state.work_seconds, state.course.page_bytes)
+    return PAGE_BYTES * page_count(dirty_pages.union(left, written))
 
 
 def pass_memory_bytes(state: Precopy) -> float:
@@ -307,30 +307,23 @@ def _walked_bytes(state: Precopy, flow_left_bytes: float) -> float:
     return max(0.0, state.planned_bytes - flow_left_bytes)
 
 
-def _log(state: Precopy) -> DirtySet:
-    course = state.course
-    return written_pages(course.writers, state.phases, state.work_seconds, course.page_bytes)
-
-
-def _whole_memory(parts: list[_Part], course: Course) -> DirtySet:
-    """Return all pages of the guest."""
-    spans = []
-    for first, end, zeros, busy in parts:
-        page_bytes = course.page_bytes if busy else course.idle_page_bytes
-        spans.append(DirtySpan(first, end, 1.0, (1.0 - zeros) * page_bytes + zeros * course.timings.zero_page_bytes))
-    return tuple(spans)
-
-
-def _parts(guest: GuestMemory, memory_pages: float, timings: MigrationTimings) -> Iterator[_Part]:
-    """Yield each part of the guest's memory."""
+def _whole_memory(guest: GuestMemory, memory_pages: float, timings: MigrationTimings) -> tuple[DirtySet, float]:
+    """Return all pages of the guest, and how many of them contain only zeros."""
+    parts: list[_Part] = []
     first = 0.0
     for region in guest.regions:
         end = min(first + region.size_bytes / PAGE_BYTES, memory_pages)
         if end > first:
-            yield first, end, region.zero_share, region.write_bytes_per_second > 0.0
+            parts.append((first, end, region.zero_share, region.write_bytes_per_second > 0.0))
             first = end
     if first < memory_pages:
-        yield first, memory_pages, max(guest.cold_zero_share, timings.least_zero_share), False
+        parts.append((first, memory_pages, max(guest.cold_zero_share, timings.least_zero_share), False))
+    spans, zero_pages, plain_bytes = [], 0.0, PAGE_BYTES + timings.page_overhead_bytes
+    for first, end, zeros, busy in parts:
+        page_bytes = plain_bytes / (timings.busy_compression if busy else timings.idle_compression)
+        spans.append(DirtySpan(first, end, 1.0, (1.0 - zeros) * page_bytes + zeros * timings.zero_page_bytes))
+        zero_pages += (end - first) * zeros
+    return tuple(spans), zero_pages
 
 
 def _threshold_pages(rule: PassRule, bandwidth_bytes_per_second: float) -> float:
@@ -341,7 +334,7 @@ def _threshold_pages(rule: PassRule, bandwidth_bytes_per_second: float) -> float
 def _plan(course: Course, walk: Sequence[DirtySpan], bandwidth_bytes_per_second: float, sent: float = 0.0) -> float:
     """Return how much data a pass must send before it can end."""
     whole = dirty_pages.wire_bytes(walk)
-    if course.rule.stop is StopRule.HYPER_V or bandwidth_bytes_per_second <= 0.0:
+    if course.rule.stop is _HYPER_V or bandwidth_bytes_per_second <= 0.0:
         return whole
     unsent = max(0.0, math.ceil(_threshold_pages(course.rule, bandwidth_bytes_per_second)) - 1.0)
     needed = whole - dirty_pages.wire_bytes(dirty_pages.last_pages(walk, unsent))
@@ -352,28 +345,30 @@ def _plan(course: Course, walk: Sequence[DirtySpan], bandwidth_bytes_per_second:
     return min(whole, sent + looks * look)
 
 
-def _gather(state: Precopy, left: Sequence[DirtySpan], bandwidth_bytes_per_second: float) -> Step:
+def _gather(state: Precopy, left: Sequence[DirtySpan], bandwidth_bytes_per_second: float, work_seconds: float) -> Step:
     """Combine the pages that weren't sent with those that have changed, and decide how to continue."""
-    course, work_seconds = state.course, state.work_seconds
-    dirty = dirty_pages.union(dirty_pages.in_address_order(left), _log(state)) if left else _log(state)
+    course = state.course
+    dirty, dirtied_pages, phases = dirty_pages.write(course.writers, state.phases, work_seconds, course.page_bytes)
+    if left:
+        dirty = dirty_pages.union(dirty_pages.in_address_order(left), dirty)
     record = PassRecord(
         number=state.pass_number,
         set_bytes=round(PAGE_BYTES * page_count(state.walk)),
         sent_bytes=round(state.planned_bytes),
         unsent_bytes=round(PAGE_BYTES * page_count(left)) if left else 0,
-        dirtied_bytes=round(PAGE_BYTES * unique_pages(course.writers, work_seconds)),
+        dirtied_bytes=round(PAGE_BYTES * dirtied_pages),
         rest_bytes=round(PAGE_BYTES * page_count(dirty)),
         work_seconds=work_seconds,
         bandwidth_bytes_per_second=bandwidth_bytes_per_second,
     )
     reason = _reason_to_stop(course, record)
     cursor = left[0].first_page if left else (state.walk[-1].end_page if state.walk else 0.0)
-    walk = tuple(dirty_pages.walk_from(dirty, cursor))
+    walk = dirty if len(dirty) == 1 and dirty[0].end_page <= cursor else tuple(dirty_pages.walk_from(dirty, cursor))
     planned = 0.0 if reason else _plan(course, walk, bandwidth_bytes_per_second)
     following = Precopy(
         course=course,
         walk=walk,
-        phases=phases_after(course.writers, state.phases, work_seconds),
+        phases=phases,
         planned_bytes=planned,
         flow_bytes=planned,
         pass_number=state.pass_number + 1,
@@ -391,7 +386,7 @@ def _reason_to_stop(course: Course, record: PassRecord) -> StopReason | None:
         return StopReason.FITS
     if 0 < rule.max_passes <= record.number:
         return StopReason.PASSES
-    if rule.stop is StopRule.HYPER_V and record.rest_bytes > rule.not_shrinking_ratio * record.set_bytes:
+    if rule.stop is _HYPER_V and record.rest_bytes > rule.not_shrinking_ratio * record.set_bytes:
         return StopReason.NOT_SHRINKING
     return None
 

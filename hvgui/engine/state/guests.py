@@ -103,6 +103,7 @@ class Guests:
         "_pace",
         "_reserve",
         "_roomy",
+        "_rows_on",
         "_terms",
         "_translation",
         "_unshared",
@@ -131,6 +132,8 @@ class Guests:
         self._counts_work = False
         self._unusual: _Unusual | None = None
         self._owner = np.zeros(rows, dtype=np.int64)
+        self._rows_on: dict[int, NDArray[np.intp]] = {}
+        """The rows of the nodes that have been asked for since a VM last came or left."""
         self._active = np.zeros(rows)
         self._vcpus: Column = np.zeros(rows)
         self._assigned: Column = np.zeros(rows)
@@ -161,7 +164,7 @@ class Guests:
         # Shared, so that only the first of many forks reads the curves. A fork that discards them starts a new cache.
         copy._capacities, copy._curves = self._capacities, self._curves
         copy._logical, copy._translation = self._logical, self._translation
-        copy._burden = self._burden
+        copy._burden, copy._rows_on = self._burden, {}
         copy._of_some, copy._blocks, copy.curve_changes = self._of_some, self._blocks.copy(), self.curve_changes
         return copy
 
@@ -190,16 +193,21 @@ class Guests:
         if self._vcpus.item(row) != vm.vcpus:
             self._before_change()
             self._vcpus[row], self._unusual = vm.vcpus, None
-        if self._active.item(row) != active or self._owner.item(row) != vm.owner:
+        if self._active.item(row) != active:
             self._before_change()
-            self._owner[row], self._active[row] = vm.owner, active
+            self._active[row] = active
+        if (owner := self._owner.item(row)) != vm.owner:
+            self._before_change()
+            self._owner[row] = vm.owner
+            self._rows_on.pop(owner, None)
+            self._rows_on.pop(vm.owner, None)
 
     def grow(self, rows: int) -> None:
         """Add rows for new VMs."""
         self._before_change()
         more = rows - len(self._owner)
         if more > 0:
-            nothing, one = np.zeros(more), np.ones(more)
+            nothing, one, self._rows_on = np.zeros(more), np.ones(more), {}
             self._owner = np.concatenate([self._owner, np.zeros(more, dtype=np.int64)])
             self._with_drivers = np.concatenate([self._with_drivers, np.ones(more, dtype=np.bool_)])
             for name in _ZEROS:
@@ -212,6 +220,7 @@ class Guests:
         """Clear the row of a deleted VM."""
         self._before_change()
         self._owner[vm], self._with_drivers[vm], self._unusual = 0, True, None
+        self._rows_on = {}
         for names, value in ((_SETTINGS, 0.0), (_ONES, 1.0)):
             for name in names:
                 getattr(self, name)[vm] = value
@@ -267,7 +276,9 @@ class Guests:
 
     def idle_processors(self, node: NodeId) -> float:
         """Return how many processors of a node are idle in the present second."""
-        (mine,) = (self._owner == node).nonzero()
+        mine = self._rows_on.get(node)
+        if mine is None:
+            mine = self._rows_on[node] = (self._owner == node).nonzero()[0]
         used = self.delivered[mine]
         if self._unusual is None or self._unusual.emulation:
             used += self._emulated[mine] * self._active[mine]
@@ -361,16 +372,19 @@ class Guests:
         if self._unshared is None:
             return
         (curves, seed), self._unshared = self._unshared, None
+        has_changed = self._terms is None
         if self._terms is None:
             self._terms, self._roomy = self._read_terms(curves), None
         running_vcpus, left, claims, unusual = self._terms
         block = self._block(self.tick, curves, seed, for_task=self._counts_work)
-        if self._roomy is None or self._roomy[0] is not block:
+        # Looking ahead only pays off while the terms last.
+        if not has_changed and (self._roomy is None or self._roomy[0] is not block):
             is_roomy = block.highest is not None and have_room(block.highest * running_vcpus, self._owner, left)
             self._roomy = (block, is_roomy)
         wants = block.values[block.ticks.index(self.tick)]
         wants = (np.minimum(wants, self._limit) if unusual.limits else wants) * running_vcpus
-        self._delivered = given = wants if self._roomy[1] else share_one_second(wants, self._owner, left, claims)
+        has_room = self._roomy is not None and self._roomy[1]
+        self._delivered = given = wants if has_room else share_one_second(wants, self._owner, left, claims)
         usual = unusual.usual
         self._pace = (
             np.divide(given, usual, out=self._active.copy(), where=usual > 0.0) if unusual.no_load else given / usual

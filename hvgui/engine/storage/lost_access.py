@@ -30,6 +30,7 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.events import Level
 from hvgui.cluster.records.nodes import Node
+from hvgui.cluster.records.storage import Volume
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules.storage_access import is_open_to_all, needed_disks
 from hvgui.cluster.values.ids import LunId, NodeId, VmId, VolumeId
@@ -86,8 +87,7 @@ def _disturbed(world: World, vms: list[VmId]) -> Iterator[VmId]:
     """Leave out the VMs that are sure to run on. That's nearly all of them when a node leaves or joins."""
     cluster, running = world.cluster, VmState.RUNNING
     working = {node.id for node in cluster.nodes.values() if node.is_up}
-    roomy = (one for one in cluster.volumes.values() if one.size_bytes - one.used_bytes >= CRITICAL_FREE_BYTES)
-    sound = {volume.id for volume in roomy if is_open_to_all(cluster, volume)}
+    sound = {volume.id for volume in cluster.volumes.values() if _is_sound(cluster, volume)}
     for vm in map(cluster.vms.__getitem__, vms):
         if vm.state is not running or vm.task is not None or vm.owner not in working or vm.id in world.stopped:
             yield vm.id
@@ -137,9 +137,27 @@ def plan_end(world: World, vm: VirtualMachine) -> None:
         world.agenda.add(max(world.now_ns, _end_ns(world, vm)), Class.NODE, DiskDue(vm.id, world.stopped[vm.id]))
 
 
+def _runs_on(world: World, vm: VirtualMachine) -> bool:
+    """Return whether a VM is sure to run on, as nearly all do after a task. `_disturbed` asks this for many."""
+    cluster = world.cluster
+    if vm.state is not VmState.RUNNING or vm.task is not None or vm.lacks_room or vm.id in world.stopped:
+        return False
+    for disk in vm.disks:
+        if disk.shared or disk.volume is None or not _is_sound(cluster, cluster.volumes.get(disk.volume)):
+            return False
+    return cluster.nodes[vm.owner].is_up
+
+
+def _is_sound(cluster: Cluster, volume: Volume | None) -> bool:
+    """Return whether a volume has room, and every node that is up can access it."""
+    if volume is None or volume.size_bytes - volume.used_bytes < CRITICAL_FREE_BYTES:
+        return False
+    return is_open_to_all(cluster, volume)
+
+
 def _look_at(world: World, vm_id: VmId, known: dict[_Home, str]) -> None:
     vm = world.cluster.vms[vm_id]
-    if vm.task is None and not vm.state.holds_memory:
+    if _runs_on(world, vm) or (vm.task is None and not vm.state.holds_memory):
         return
     lost = _lost(world.cluster, vm, known)
     if vm.task is not None:

@@ -7,7 +7,7 @@ from collections.abc import Iterable, Iterator
 from hvgui.cluster.cluster import Cluster, remembered
 from hvgui.cluster.labels import label
 from hvgui.cluster.records.network import SLOW_LINK, Network, NetworkRole
-from hvgui.cluster.records.nodes import NodeState
+from hvgui.cluster.records.nodes import Node, NodeState
 from hvgui.cluster.records.settings import SETS_HOSTS
 from hvgui.cluster.records.storage import LunUse, VirtualDisk, Volume
 from hvgui.cluster.records.tasks import TaskKind
@@ -81,15 +81,8 @@ def target_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tuple[P
     found: list[Problem] = []
     if to == vm.owner:
         found.append(Problem("same-node", f"{vm.name} is already on {node.name}.", "Select another node."))
-    if node.state is NodeState.PAUSED:
-        found.append(
-            Problem("paused", f"{node.name} can't host virtual machines because it is paused.", "Resume the node.")
-        )
-    elif node.state is not NodeState.UP:
-        found.append(Problem("node-down", f"{node.name} is {node.state_text}.", "Bring the node up first."))
-    elif not node.takes_vms:
-        text = f"The Cluster service of {node.name} isn't responding."
-        found.append(Problem("service-hangs", text, "Wait until the node has restarted, or select another one."))
+    if not node.takes_vms:
+        found.append(_why_closed(node))
     found += virtualisation_problems(node, vm)
     found += switch_problems(cluster, vm, to)
     found += rule_problems(cluster, vm, to)
@@ -114,6 +107,16 @@ def target_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tuple[P
                 )
             )
     return (*found, *_ratio(cluster, vm, to))
+
+
+def _why_closed(node: Node) -> Problem:
+    """Return why a node doesn't accept VMs."""
+    if node.state is NodeState.PAUSED:
+        return Problem("paused", f"{node.name} can't host virtual machines because it is paused.", "Resume the node.")
+    if node.state is not NodeState.UP:
+        return Problem("node-down", f"{node.name} is {node.state_text}.", "Bring the node up first.")
+    text = f"The Cluster service of {node.name} isn't responding."
+    return Problem("service-hangs", text, "Wait until the node has restarted, or select another one.")
 
 
 def _ratio(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tuple[Problem, ...]:
@@ -254,8 +257,8 @@ def network_order(cluster: Cluster, vm: VirtualMachine) -> tuple[Network, ...]:
     This is the VM's own order if it has one, or else the cluster's configured order, or else the default order.
     """
     order = vm.migration_networks or cluster.migration.networks
-    chosen = [cluster.networks[one] for one in order if one in cluster.networks] if order else ()
-    return tuple(chosen) or usual_networks(cluster)
+    chosen = tuple(filter(None, map(cluster.networks.get, order))) if order else ()
+    return chosen or usual_networks(cluster)
 
 
 def usual_networks(cluster: Cluster) -> tuple[Network, ...]:
@@ -304,10 +307,11 @@ def migration_network(
         if wanted is not None or not _who_refuses(cluster, network, (vm.owner, to)):
             return network
         refused = refused or network
-    if refused is None:
-        return None
-    managing = (one for one in cluster.networks.values() if one.has_gateway)
-    return next((one for one in managing if are_joined(cluster, one.id, vm.owner, to)), refused)
+    if refused is not None:
+        for network in cluster.networks.values():
+            if network.has_gateway and are_joined(cluster, network.id, vm.owner, to):
+                return network
+    return refused
 
 
 def _who_refuses(cluster: Cluster, network: Network, nodes: Iterable[NodeId]) -> list[NodeId]:
@@ -322,8 +326,6 @@ def _who_refuses(cluster: Cluster, network: Network, nodes: Iterable[NodeId]) ->
 
 def _host_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId, network: Network) -> Iterator[Problem]:
     """Warn if the hosts' own settings route a live migration over the management network."""
-    if cluster.nodes[vm.owner].migration_networks is None and cluster.nodes[to].migration_networks is None:
-        return
     joined = (one for one in network_order(cluster, vm) if are_joined(cluster, one.id, vm.owner, to))
     preferred = next(joined, network)
     refusing = _who_refuses(cluster, preferred, (vm.owner, to))
@@ -353,7 +355,8 @@ def network_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId, wanted: N
                 "Restore the link, or allow cluster communication on a network.",
             ),
         )
-    found = tuple(_host_problems(cluster, vm, to, network)) if wanted is None else ()
+    hosts_choose = cluster.nodes[vm.owner].migration_networks, cluster.nodes[to].migration_networks
+    found = tuple(_host_problems(cluster, vm, to, network)) if wanted is None and hosts_choose != (None, None) else ()
     links = cluster.links
     slowest = min(links[(vm.owner, network.id)].bytes_per_second, links[(to, network.id)].bytes_per_second)
     if slowest >= SLOW_LINK:

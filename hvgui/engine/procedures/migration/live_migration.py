@@ -28,6 +28,7 @@ from __future__ import annotations
 import enum
 from collections.abc import Iterable
 from math import ceil, inf
+from operator import attrgetter
 from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
@@ -35,6 +36,7 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import LinkKey
 from hvgui.cluster.records.storage import VirtualDisk
 from hvgui.cluster.records.tasks import MemoryPass, MigrationResult, Phase, TaskKind, TaskState
+from hvgui.cluster.records.vm_settings import WritePattern
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.releases.profiles import Transport
 from hvgui.cluster.rules.live_migration import (
@@ -73,6 +75,7 @@ TARGET_DEATH_PAUSE_SECONDS = 0.012
 """How long the guest was paused when the target of a measured migration was killed during copying."""
 HANDOVER_CROSSINGS = 3
 """Trips between the nodes after the last byte: it arrives, the target confirms, the source releases the disks."""
+_PATTERN = attrgetter("pattern")
 
 # Messages
 
@@ -259,11 +262,12 @@ def _copy(world: World, procedure: LiveMigration) -> None:
     """Begin the first pass."""
     vm, flow = world.cluster.vms[procedure.vm], _flow(procedure)
     sharing, timings = world.flows.sharing, register.timings_for(world.cluster, vm)
+    compresses = max_cores(world, procedure) > 0.0
     copy = precopy.begin(
         vm.memory,
         vm.assigned_bytes,
         world.cluster.profile.pass_rule,
-        timings if max_cores(world, procedure) else uncompressed(timings),
+        timings if compresses else uncompressed(timings),
         phases=_writer_phases(world, vm),
         bandwidth_bytes_per_second=sharing.rates[flow],
         line_bytes_per_second=_line_rate(world, sharing.links_of[flow]),
@@ -273,7 +277,7 @@ def _copy(world: World, procedure: LiveMigration) -> None:
         step=LiveStep.COPYING,
         copy=copy,
         work_mark=world.guests.work_seconds(vm.id, world.now_ns),
-        cores=busy_cores(world, procedure, sharing.rates[flow]),
+        cores=busy_cores(world, procedure, sharing.rates[flow]) if compresses else 0.0,
         pass_started_ns=world.now_ns,
     )
     _begin_pass(world, procedure, flow, copy)
@@ -283,16 +287,18 @@ def _copy(world: World, procedure: LiveMigration) -> None:
 
 def _writer_phases(world: World, vm: VirtualMachine) -> tuple[float, ...]:
     """Return the guest's position in each memory region, which starts at random and advances with time."""
+    if WritePattern.CYCLIC not in map(_PATTERN, vm.memory.regions):
+        return ()  # A guest that writes anywhere has no position.
     writers = dirty_pages.place_writers(vm.memory.regions, vm.assigned_bytes / PAGE_BYTES)
     if not any(writer.cyclic for writer in writers):
-        return (0.0,) * len(writers)  # A guest that writes anywhere has no position.
+        return ()
     first = [uniform(world.seed, RandomStream.WRITER_PHASE, vm.id, number) for number in range(len(writers))]
     return dirty_pages.phases_after(writers, first, in_seconds(world.now_ns))
 
 
 def _begin_pass(world: World, procedure: LiveMigration, flow: int, copy: Precopy) -> None:
     world.flows.carry(flow, copy.flow_bytes, procedure.pass_started_ns)
-    keep(world, procedure)
+    world.procedures[procedure.task] = procedure
     number = copy.pass_number
     message = f"pass {number} started, {format_bytes(copy.planned_bytes)} to send"
     task = world.cluster.tasks[procedure.task]
@@ -303,21 +309,24 @@ def _begin_pass(world: World, procedure: LiveMigration, flow: int, copy: Precopy
 
 def _end_pass(world: World, procedure: LiveMigration) -> None:
     """Continue after a part was sent: with the same pass, the next one, or the switchover."""
-    flow = _flow(procedure)
-    bandwidth = world.flows.sharing.rates[flow]
-    copy, mark = worked(world, procedure)
-    step = precopy.end_flow(copy, bandwidth)
-    if step.kind is StepKind.MORE:
-        world.flows.carry(flow, step.state.flow_bytes, world.now_ns)
-        keep(world, replace(procedure, copy=step.state, work_mark=mark))
+    flow, now_ns = _flow(procedure), world.now_ns
+    mark = world.guests.work_seconds(procedure.vm, now_ns)
+    step = precopy.end_flow(_copy_of(procedure), world.flows.sharing.rates[flow], mark - procedure.work_mark)
+    copy, blackout = step.state, step.blackout
+    if blackout is None and step.kind is StepKind.MORE:
+        world.flows.carry(flow, copy.flow_bytes, now_ns)
+        keep(world, replace(procedure, copy=copy, work_mark=mark))
         return
-    passes = (*procedure.passes[1 - LOG_PASSES :], _finished_pass(world, procedure, step.state))
-    if step.blackout is None:
-        from_ns = world.now_ns + nanoseconds(world.cluster.profile.timings.sync_seconds)
-        procedure = replace(procedure, copy=step.state, work_mark=mark, passes=passes, pass_started_ns=from_ns)
-        _begin_pass(world, procedure, flow, step.state)
-    else:
-        _stop(world, replace(procedure, copy=step.state, work_mark=mark, passes=passes, blackout=step.blackout))
+    passes = (*procedure.passes[1 - LOG_PASSES :], _finished_pass(world, procedure, copy))
+    if blackout is None:
+        from_ns = now_ns + nanoseconds(world.cluster.profile.timings.sync_seconds)
+        procedure = replace(procedure, copy=copy, work_mark=mark, passes=passes, pass_started_ns=from_ns)
+        _begin_pass(world, procedure, flow, copy)
+        return
+    procedure = replace(
+        procedure, step=LiveStep.SENDING, copy=copy, work_mark=mark, passes=passes, blackout=blackout, halted_ns=now_ns
+    )
+    _stop(world, procedure, flow, blackout)
 
 
 def worked(world: World, procedure: LiveMigration) -> tuple[Precopy, float]:
@@ -339,23 +348,22 @@ def _finished_pass(world: World, procedure: LiveMigration, state: Precopy) -> Me
     )
 
 
-def _stop(world: World, procedure: LiveMigration) -> None:
+def _stop(world: World, procedure: LiveMigration, flow: int, blackout: Blackout) -> None:
     """Pause the guest for the switchover."""
-    blackout, flow = blackout_of(procedure), _flow(procedure)
     register.halt(world, procedure.vm)
     why = "" if blackout.reason is StopReason.FITS else f" (limited because {REASONS[blackout.reason]})"
-    message = f"blackout started, {format_bytes(blackout.wire_bytes)} to send{why}"
+    wire_bytes = blackout.wire_bytes
+    message = f"blackout started, {format_bytes(wire_bytes)} to send{why}"
     world.cluster.put_progress(replace(world.cluster.tasks[procedure.task], phase=Phase.BLACKOUT, message=message))
     text = f"{title(world, procedure)}: {message}"
     world.tell("blackout-began", text, vm=procedure.vm, node=procedure.target, task=procedure.task)
-    procedure = replace(procedure, step=LiveStep.SENDING, halted_ns=world.now_ns)
     own_line = world.cluster.profile.timings.stop_line_bytes_per_second
     if own_line > 0.0:
         world.flows.park(flow)
-        keep_until(world, procedure, blackout.stop_seconds + blackout.wire_bytes / own_line)
+        keep_until(world, procedure, blackout.stop_seconds + wire_bytes / own_line)
         return
     world.flows.sharing.set_cap(flow, max_rate(world, procedure))
-    world.flows.carry(flow, float(blackout.wire_bytes), world.now_ns + nanoseconds(blackout.stop_seconds))
+    world.flows.carry(flow, wire_bytes, world.now_ns + nanoseconds(blackout.stop_seconds))
     keep(world, procedure)
 
 
@@ -398,8 +406,7 @@ def _resume_on_target(world: World, procedure: LiveMigration) -> None:
     found = storage_problems(world.cluster, vm, procedure.target) + alone_problems(world.cluster, vm)
     if procedure.files is not None:
         found, vm = (), growth.relocated(world, vm, procedure.files)
-    problems = blockers(found)
-    if problems:
+    if found and (problems := blockers(found)):
         source_up = world.cluster.nodes[procedure.source].is_up
         if not source_up:
             register.lose_vm(world, procedure.vm)
@@ -537,10 +544,15 @@ def max_rate(world: World, procedure: LiveMigration, smb_shares: dict[NodeId, fl
         shares = {} if smb_shares is None else smb_shares
         for node in (procedure.source, procedure.target):
             if node not in shares:
-                sharing = sum(_is_over_smb(world, one) for one in _copying(world, node))
-                shares[node] = smb_limit(world.cluster, node) / max(1, sharing)
+                shares[node] = _smb_share(world, node)
             rate = min(rate, shares[node])
     return rate
+
+
+def _smb_share(world: World, node: NodeId) -> float:
+    """Return what each migration of a node gets of its limit for SMB."""
+    sharing = sum(_is_over_smb(world, one) for one in _copying(world, node))
+    return smb_limit(world.cluster, node) / max(1, sharing)
 
 
 def max_cores(world: World, procedure: LiveMigration) -> float:
@@ -591,7 +603,11 @@ def left(world: World, now: LiveMigration, before: LiveMigration) -> None:
 
 def follow_processors(world: World, node: NodeId) -> None:
     """Update the processor time that compression uses on a node."""
-    world.guests.set_burden(node, sum([one.cores for one in _copying(world, node) if one.source == node]))
+    cores = 0.0
+    for one in map(world.procedures.get, world.cluster.task_ids_on(node)):
+        if type(one) is LiveMigration and one.source == node and one.flow is not None:
+            cores += one.cores
+    world.guests.set_burden(node, cores)
 
 
 def _is_over_smb(world: World, procedure: LiveMigration) -> bool:
@@ -673,7 +689,7 @@ def _result(world: World, procedure: LiveMigration, blackout_seconds: float, mor
 
 def _flow_left(world: World, procedure: LiveMigration) -> float:
     """Return how much data of the current pass wasn't sent."""
-    if procedure.step is not LiveStep.COPYING or procedure.flow is None:
+    if procedure.flow is None or procedure.step is not LiveStep.COPYING:
         return 0.0
     return world.flows.left_bytes(procedure.flow, world.now_ns)
 
