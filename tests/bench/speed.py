@@ -1,7 +1,7 @@
 """Print the table of hvgui's speed, beside that of an earlier commit: `python tests/bench/speed.py [ROW ...]`.
 
 Each measurement has a process of its own. The two sources take turns, and the lowest processor time of each counts.
-The whole table takes about six minutes. The work itself is in `workloads.py`.
+The whole table takes about ten minutes. The work itself is in `workloads.py`.
 """
 
 from __future__ import annotations
@@ -100,13 +100,15 @@ def table_rows(size: str) -> dict[str, Row]:
             [Line(f"{hour:g} h of `{large}`, {large_vms} VMs", ("sample_hours", large, hour), times_as_fast=3)]
         ),
         "maintenance": Row(
-            [Line(f"Rolling maintenance, {cluster(*patched)}", ("rolling_maintenance", *patched), times_as_fast=4)]
+            [Line(f"Rolling maintenance, {cluster(*patched)}", ("rolling_maintenance", *patched), times_as_fast=4)],
+            turns=7,
         ),
         "storm": Row(
             [
                 Line(f"{stormy[1]:,} live migrations at once, {words}", ("storm", *stormy, transport), times_as_fast=2)
                 for transport, words in (("tcp_ip", "TCP/IP"), ("compression", "compression"), ("smb", "SMB"))
             ],
+            turns=7,
             baseline=STORM_BASELINE,
         ),
         "floor": Row(
@@ -130,7 +132,6 @@ def table_rows(size: str) -> dict[str, Row]:
                 Line(f"A site fails, {cluster(*large_site)}", large_failure),
                 Line("Its growth for 10 times the VMs", large_failure, per=(small_failure, "value"), limit=10),
             ],
-            turns=2,
         ),
         "pool": Row([*repair("resync"), *repair("rebuild")], baseline=None),
         "start": Row(
