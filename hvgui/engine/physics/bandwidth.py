@@ -15,7 +15,6 @@ freezing every locally minimal link in each pass (`progressive_filling`).
 
 from __future__ import annotations
 
-from collections.abc import Iterable
 from heapq import heappop, heappush
 from math import inf
 
@@ -38,6 +37,7 @@ class Sharing:
 
     __slots__ = (
         "_changed",
+        "_least_cap",
         "_moved",
         "_spare",
         "capacities",
@@ -61,6 +61,8 @@ class Sharing:
         self.links_of: dict[int, FlowLinks] = {}
         self.caps: list[float] = []
         """By open flow. Flows have low numbers, and the innermost loops read a list quicker."""
+        self._least_cap = inf
+        """No open flow has a lower maximum speed. It only saves work."""
         self.rates: dict[int, float] = {}
         self.is_settled = True
         """Whether all speeds are up to date."""
@@ -76,7 +78,7 @@ class Sharing:
         copy.members = {link: flows.copy() for link, flows in self.members.items()}
         copy.links_of, copy.caps, copy.rates = self.links_of.copy(), self.caps.copy(), self.rates.copy()
         copy._changed, copy._moved = self._changed.copy(), self._moved.copy()
-        copy._spare, copy.is_settled = {}, self.is_settled
+        copy._spare, copy._least_cap, copy.is_settled = {}, self._least_cap, self.is_settled
         return copy
 
     @property
@@ -114,6 +116,8 @@ class Sharing:
         """Start a flow. Its speed is 0 until `settle` is called."""
         if flow >= len(self.caps):
             self.caps += [inf] * (flow + 1 - len(self.caps))
+        if cap < self._least_cap or not self.links_of:
+            self._least_cap = cap
         self.links_of[flow], self.caps[flow], self.rates[flow] = links, cap, 0.0
         first, last = links[0], links[-1]
         self.members.setdefault(first, {})[flow] = len(self.capacities) if len(links) == 1 else last
@@ -139,7 +143,7 @@ class Sharing:
         """Change the maximum speed of a flow."""
         if self.caps[flow] == cap:
             return
-        self.caps[flow] = cap
+        self.caps[flow], self._least_cap = cap, min(cap, self._least_cap)
         self._moved[flow], self.is_settled = None, False
         for link in self.links_of[flow]:
             self._changed[link] = None
@@ -182,7 +186,7 @@ class Sharing:
         while waiting:
             old, link = heappop(waiting)
             queued.remove(link)
-            flows = members.get(link, _NOBODY).items()
+            flows = members.get(link, _NOBODY)
             new = self._poured(link, flows)
             if new == old or abs(new - old) <= SAME * old < inf:
                 continue
@@ -193,7 +197,7 @@ class Sharing:
             # Flows with a lower limit elsewhere never reach this link's level, before or after the change.
             # A link that isn't full stays so if its flow gets slower, or gains less than the link has left.
             if new < old:
-                for flow, other in flows:
+                for flow, other in flows.items():
                     level = levels[other]
                     if level > new and caps[flow] > new:
                         granted[flow] = new
@@ -201,7 +205,7 @@ class Sharing:
                             queued.add(other)
                             heappush(waiting, (level, other))
                 continue
-            for flow, other in flows:
+            for flow, other in flows.items():
                 level = levels[other]
                 if level > old and (cap := caps[flow]) > old:
                     rate = new if new < cap else cap
@@ -216,14 +220,20 @@ class Sharing:
                     heappush(waiting, (level, other))
         return True
 
-    def _poured(self, link: int, flows: Iterable[tuple[int, int]]) -> float:
+    def _poured(self, link: int, flows: dict[int, int]) -> float:
         """Return the speed that the link's flows get, given their other limits."""
-        levels, caps, limits = self.levels, self.caps, []
-        for flow, other in flows:
-            level, cap = levels[other], caps[flow]
-            limits.append(level if level < cap else cap)
+        levels, left = self.levels, self.capacities[link]
+        limits: list[float] = []
+        if self._least_cap >= left:  # Caps above the link's speed make no difference here.
+            for other in flows.values():
+                limits.append(levels[other])  # noqa: PERF401 - quicker for a few values
+        else:
+            caps = self.caps
+            for flow, other in flows.items():
+                level, cap = levels[other], caps[flow]
+                limits.append(level if level < cap else cap)
         limits.sort()
-        left, count = self.capacities[link], float(len(limits))
+        count = float(len(limits))
         for limit in limits:
             if limit * count >= left:
                 return left / count
