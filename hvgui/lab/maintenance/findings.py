@@ -55,8 +55,8 @@ from hvgui.lab.maintenance.watching import (
     Stop,
     StopCause,
     Trouble,
-    is_noticed,
 )
+from hvgui.lab.messages.incidents import is_noticed
 from hvgui.requests.checks.assessment import worsened
 from hvgui.requests.checks.drain_checks import bound_vms, is_saved_by_drains
 from hvgui.requests.checks.maintenance_checks import interruption_text, interruptions

@@ -22,8 +22,8 @@ from hvgui.cluster.rules.switches import NetworkOutages, is_any_link_down
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.engine.metrics import node_cpu_shares
-from hvgui.engine.physics.clients import connections_lost
 from hvgui.engine.state.world import Silent, World
+from hvgui.lab.messages.incidents import is_noticed
 from hvgui.requests.checks.assessment import placement_troubles
 from hvgui.requests.checks.drain_checks import Stay, is_saved_by_drains, why_it_stays
 from hvgui.requests.checks.host_rules import restarts_to_move
@@ -293,17 +293,6 @@ class NightWatch(Silent):
             )
             for vm in sorted(self.before.vms.values(), key=lambda one: one.id)
         )
-
-
-def is_noticed(cluster: Cluster, task: Task) -> bool:
-    """Return whether clients notice a live migration."""
-    result = task.result
-    if result is None:
-        return False
-    # Imported VMs have no clients in the lab, but their real ones would time out all the same.
-    one_client = replace(cluster.vms[task.vm].clients, connections=1)
-    times_out = connections_lost(one_client, result.blackout_seconds, cluster.profile)
-    return bool(result.connections_lost or result.streams_stalled or times_out)
 
 
 def _troubles(world: World) -> list[Statement]:

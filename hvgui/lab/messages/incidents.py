@@ -11,6 +11,8 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 from itertools import islice
 
+from msgspec.structs import replace
+
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.events import Event, Level
 from hvgui.cluster.records.nodes import DrainState
@@ -444,3 +446,14 @@ def _assumed(code: str, time_ns: int, node: NodeId | None = None) -> Event:
 def is_restarting(cluster: Cluster, task: TaskId | None) -> bool:
     """Return whether a VM's task is a failover."""
     return task is not None and task in cluster.tasks and cluster.tasks[task].kind is TaskKind.FAILOVER
+
+
+def is_noticed(cluster: Cluster, task: Task) -> bool:
+    """Return whether clients notice a live migration."""
+    result = task.result
+    if result is None:
+        return False
+    # Imported VMs have no clients in the lab, but their real ones would time out all the same.
+    one_client = replace(cluster.vms[task.vm].clients, connections=1)
+    times_out = connections_lost(one_client, result.blackout_seconds, cluster.profile)
+    return bool(result.connections_lost or result.streams_stalled or times_out)

@@ -24,6 +24,7 @@ from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.engine.new_world import new_world
 from hvgui.engine.run import advance_to, apply, is_quiet
 from hvgui.engine.state.world import Recorder
+from hvgui.engine.storage import lost_access
 from hvgui.exchange.building.generated import generate_cluster
 from hvgui.requests.core.request import Request
 from hvgui.requests.failover.fault_domains import FailPlace
@@ -137,7 +138,9 @@ def test_site_failure_compares_all_nodes_only_when_the_answer_is_new(nodes: int)
 @pytest.mark.parametrize("nodes", [6, 24])
 def test_site_failure_examines_the_disks_of_few_vms(nodes: int) -> None:
     """The large cluster has more VMs than fit into one step."""
-    assert 0 < site_failure(nodes).calls["_lost"] <= 0.15 * 30 * nodes
+    calls = site_failure(nodes).calls
+    assert calls[lost_access._look_at.__name__] > 0
+    assert calls[lost_access._lost.__name__] <= 0.15 * 30 * nodes
 
 
 def test_a_waiting_vm_is_not_reported_again_for_the_same_reasons() -> None:

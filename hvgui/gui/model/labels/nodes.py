@@ -14,7 +14,7 @@ from hvgui.cluster.rules.quorum import FaultDomain
 from hvgui.gui.model.labels.states import NODE_ICONS, NODE_STATES
 from hvgui.gui.model.objects import place_ref
 from hvgui.gui.style.translate import tr
-from hvgui.lab.maintenance.watching import is_noticed
+from hvgui.lab.messages.incidents import is_noticed
 from hvgui.requests.core.problems import vm_names
 from hvgui.requests.core.request import node_name
 
