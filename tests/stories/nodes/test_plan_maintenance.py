@@ -173,7 +173,9 @@ def test_canceled_rehearsal_can_be_started_again_and_an_upgrade_ends_as_forecast
     assert (plan.state, plan.ended_ns, plan.release) == (PlanState.COMPLETED, forecast.night.end_ns, "2022")
     assert words.endswith(f"Every VM ended where the plan said. {vms[0].name} had downtime while moving.")
     visible_widget(app, MaintenanceResult).close()
-    press(qtbot, app.window.panes.page.band, "band cluster.functional-level")
+    band, update = app.window.panes.page.band, "band cluster.functional-level"
+    qtbot.waitUntil(lambda: any(one.objectName() == update for one in band.buttons), timeout=_LONG_MS)
+    press(qtbot, band, update)
     assert visible_widget(app, PageDialog).windowTitle() == "Update cluster functional level"
 
 
