@@ -296,8 +296,8 @@ CALLS: dict[str, Callable[..., Any]] = {
         world, "engine.cluster_service.heartbeats:SilenceDue", since_ns
     ),
     "engine.physics.balloon:heard_over": lambda average, before, demand, assigned: now(
-        "engine.physics.balloon:averaged"
-    )(average, demand, now("engine.physics.balloon:heard_at_once")(before, demand, assigned)),
+        "engine.shortcuts.many_seconds_of_memory:averaged"
+    )(average, demand, now("engine.shortcuts.many_seconds_of_memory:counts_at_once")(before, demand, assigned)),
     "engine.procedures.handovers:lun_due": lambda world, lun_id: _handle(
         world, "engine.storage.coordinators:LunDue", lun_id, 0
     ),
@@ -498,10 +498,13 @@ OLD_MEMBERS: dict[str, dict[str, str]] = {
     "engine.shortcuts.memory_forecast:MemoryAhead": {"follow": "continue_from"},
     "engine.shortcuts.memory_forecast:MemoryRest": {"follow": "update_vm"},
     "engine.state.guests:Guests": {
+        "burden": "own_processors",
         "follow": "update_vm",
         "follow_motion": "update_state",
         "follow_nodes": "update_nodes",
         "reach": "advance_to_second",
+        "set_burden": "set_own_processors",
+        "wanted_at": "curve_values_at",
     },
     "engine.state.load_columns:LoadColumns": {"take_all": "add_samples"},
     "engine.state.memory_columns:MemoryColumns": {
@@ -519,6 +522,13 @@ OLD_MEMBERS: dict[str, dict[str, str]] = {
     "lab.validation.running:PacedProgress": {"breathe": "yield_control"},
     "lab.validation.running:ValidationProgress": {"breathe": "yield_control"},
     "lab.workers.progress:SharedProgress": {"tell": "report"},
+    "requests.checks.failover_rooms:Rooms": {
+        "free": "free_bytes",
+        "given_up": "reclaimable_bytes",
+        "is_homeless": "remember_refusals",
+        "placed": "reread",
+        "why_homeless": "known_refusals",
+    },
     "requests.checks.preemption:RoomMaking": {"follow": "update_reservations"},
     "requests.storage.guest_disks:PartitionRequest": {"called": "partition_text"},
     "requests.vms.snapshots:OneSnapshot": {"called": "snapshot_text"},

@@ -12,7 +12,7 @@ The layers, from the bottom up. Each uses only those before it:
 - `cluster_service` (membership, quorum, failover) and `balancing` (scores and plans).
 - `procedures`: what each request does, step by step.
 - `automation` (the moves that a cluster makes by itself) and `metrics`.
-- `shortcuts`: the caches that make all this fast. The layers below it are the model, and know nothing of them.
+- `shortcuts`: the caches that carry results from one second to the next. The layers below it are the model.
 - `run` and `new_world`, and then `saving`.
 
 To follow a request: `run.apply` -> `procedures/dispatch` -> its handler in `procedures/<subject>` -> `state/register`

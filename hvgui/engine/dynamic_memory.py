@@ -125,12 +125,13 @@ def _remove_memory(world: World, steps: Column, nodes: int) -> Column:
 
 def _add_memory(world: World, steps: Column, free: Column, released: Column) -> None:
     """Add memory in these steps, as far as each node has it. Balloons are slow, so it may not have all of it yet."""
-    # A waiting start (free below 0) doesn't keep VMs from what was just released: their targets leave room for it.
+    # `free` is below 0 where a start waits. Steps that were just released are taken even there, because the targets
+    # leave room for that start. If the VMs want more than that, the start comes first, and they share the rest.
     is_short = _by_node(world, steps, len(free)) > np.maximum(free, 0.0) + released
     for node in np.flatnonzero(is_short).tolist():
         vms = np.flatnonzero((steps > 0.0) & (world.guests.owner == node))
-        available = max(0.0, float(free[node] + released[node]))
-        steps[vms] = balloon.growth_that_fits(steps[vms], world.memory.weight[vms], available)
+        rest_bytes = max(0.0, float(free[node] + released[node]))
+        steps[vms] = balloon.growth_that_fits(steps[vms], world.memory.weight[vms], rest_bytes)
     for vm in np.flatnonzero(steps).tolist():
         if step_bytes := _within_memory_file(world, VmId(vm), int(steps[vm])):
             change_memory(world, VmId(vm), step_bytes)

@@ -121,7 +121,7 @@ def node_cpu(world: World, taken: Column) -> tuple[Column, Column]:
     """
     guests = world.guests
     logical, translation = guests.processors()
-    emulated = summed(guests.owner, guests.emulation, len(logical)) + guests.burden
+    emulated = summed(guests.owner, guests.emulation, len(logical)) + guests.own_processors
     up = np.zeros(len(logical))
     for node in world.cluster.nodes.values():
         up[node.id] = node.is_up

@@ -87,7 +87,6 @@ _TOGETHER = (
 
 Their consequences are worked out once for all of them, because each would otherwise examine the whole cluster.
 """
-_SETTLED = int(Class.SETTLED)
 
 
 class Outcome(msgspec.Struct, frozen=True):
@@ -201,7 +200,7 @@ def _next_entry(world: World) -> tuple[int, int | None]:
         entry_ns = end_ns if is_flow else due_ns
         # New rates move the ends of flows. They are calculated as late as possible, once for the whole instant: before
         # time moves on, or before an entry that reads them.
-        needs_rates = entry_ns > world.now_ns or (not is_flow and entry_class >= _SETTLED)
+        needs_rates = entry_ns > world.now_ns or (not is_flow and entry_class >= Class.SETTLED)
         if needs_rates and not world.flows.sharing.is_settled:
             _update_rates(world)
         else:

@@ -38,7 +38,8 @@ from hvgui.engine.run import advance_to, apply
 from hvgui.engine.state.world import Recorder, World
 from hvgui.exchange.building.cluster_builder import with_pool
 from hvgui.requests.balancing.load_balancing import SetLoadWatch
-from hvgui.requests.checks.failover_placement import moving_group, place, refusal
+from hvgui.requests.checks.failover_placement import moving_group, place
+from hvgui.requests.checks.failover_refusals import refusal
 from hvgui.requests.checks.storage_checks import CRITICAL_FREE_BYTES
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.core.request import Request

@@ -30,7 +30,7 @@ from hvgui.lab.validation.running import ALL_TESTS, ValidationPlan, validate
 from hvgui.lab.what_if.analysis import stopped_to_make_room
 from hvgui.lab.what_if.trial import run_trial
 from hvgui.requests.checks.assessment import assess
-from hvgui.requests.checks.failover_placement import refusal
+from hvgui.requests.checks.failover_refusals import refusal
 from hvgui.requests.checks.n_minus_1 import NMinus1Check, SpareCapacity
 from small_cluster import small_record, small_vm
 

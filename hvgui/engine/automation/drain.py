@@ -11,9 +11,10 @@ A VM on the node                        What becomes of it
 runs                                    live migration to the best node that takes it; quick migration where live
                                         is impossible, before 2012 R2 when the cluster service stops, and from then
                                         on for low priority (`MoveTypeThreshold`) or by its move type
+is protected by the maintenance plan    live migration, or it stays
 is off or saved                         its group changes node at once
-shares an enforced anti-affinity class  is saved, and starts again as soon as a node can host it
-with a VM on each other node
+shares an enforced anti-affinity class  if the node is being paused: is saved, and starts again as soon as a node can
+with a VM on each other node            host it
 can't go anywhere                       stays; once nothing else is in progress the drain has failed and says why. From
                                         2012 R2 on it is saved where the cluster service is going to stop
 has a GPU of the node alone             is shut down and starts on a node that has one free
@@ -26,8 +27,7 @@ A failed migration is retried, for three attempts in total. A VM that stops runn
 from __future__ import annotations
 
 import enum
-from collections.abc import Container, Iterator, Sequence
-from math import inf
+from collections.abc import Container, Sequence
 from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
@@ -51,7 +51,7 @@ from hvgui.engine.state import register
 from hvgui.engine.state.in_progress import Drain, DrainKind
 from hvgui.engine.storage import coordinators
 from hvgui.requests.checks.drain_checks import is_saved_by_drains, still_there
-from hvgui.requests.checks.failover_placement import hosts_anti_affined, in_order_of_preference
+from hvgui.requests.checks.failover_order import hosts_anti_affined, in_order_of_preference
 from hvgui.requests.checks.host_rules import affinity_conflict, belongs_with_vms_of, restarts_to_move
 from hvgui.requests.checks.maintenance_checks import is_protected
 from hvgui.requests.checks.migration_checks import free_places, neighbours
@@ -65,7 +65,7 @@ if TYPE_CHECKING:
 
 MAX_TRIES = 3
 _SAVE_TRIED = MAX_TRIES + 1
-"""In `Drain.tries`, marks a VM that the drain has tried to save as a last resort."""
+"""Saving a VM is the try after its last migration. `Drain.tries` has this number once the drain has come to that."""
 
 Migration = LiveMigrate | QuickMigrate | MoveVm
 
@@ -81,8 +81,10 @@ class NoMigration(enum.Enum):
 
 def advance(world: World, freed: Container[NodeId], *, anywhere: bool) -> None:
     """Continue all drains. `freed`: the nodes that have gained capacity. `anywhere`: more than that has changed."""
-    for node in sorted(world.drains) if anywhere else _drains_worth_advancing(world, freed):
-        _advance_drain(world, node)
+    for node in sorted(world.drains):
+        # If nothing has ended on a node and it still has no slot, its drain is where it was.
+        if anywhere or node in freed or not _has_no_slot(world, node):
+            _advance_drain(world, node)
 
 
 def _advance_drain(world: World, node: NodeId) -> None:
@@ -112,33 +114,41 @@ def _redirect_waiting_starts(world: World, node: NodeId) -> None:
 
 
 def _start_migrations(world: World, node: NodeId) -> bool:
-    """Start the migrations that are possible now. Returns whether VMs are waiting for other tasks to end."""
-    cluster, drain = world.cluster, world.drains[node]
-    tries, has_no_slot = dict(drain.tries), _has_no_slot(world, node)
-    some_wait, max_bytes = False, inf
-    for vm in still_there(cluster, node):
-        # A VM that shares a LUN with an earlier one has just got a task along with it.
-        is_busy = vm.task is not None or cluster.vms[vm.id].task is not None
-        if is_busy or vm.state is not VmState.RUNNING or tries.get(vm.id, 0) >= MAX_TRIES:
+    """Start the migrations that are possible now, by priority. Returns whether VMs wait for other tasks to end."""
+    drain, some_wait = world.drains[node], False
+    in_turn = still_there(world.cluster, node)
+    while in_turn:
+        vm = in_turn.pop(0)
+        if not _may_migrate(world.cluster, vm, drain):
             continue
-        if has_no_slot:
-            return True
-        if vm.memory_bytes > max_bytes:
-            continue
+        if _has_no_slot(world, node):
+            return True  # Also a VM that would leave by quick migration waits for its turn.
         choice = _choose_migration(world, vm, drain)
-        if choice is NoMigration.CANT_LEAVE:
-            if drain.kind is DrainKind.PAUSE and _is_only_kept_apart(world, vm):
-                _save_for_anti_affinity(world, vm)
-            continue
         if choice is NoMigration.WAIT:
             some_wait = True
-        else:
-            _record_tries(world, node, {vm.id: tries.get(vm.id, 0) + 1})
+        elif choice is not NoMigration.CANT_LEAVE:
+            _record_tries(world, node, {vm.id: drain.tries_of(vm.id) + 1})
             _begin_migration(world, vm, choice)
-            has_no_slot = _has_no_slot(world, node)
-        if some_wait:
-            max_bytes = _largest_vm_worth_trying(world, drain)
+        elif drain.kind is DrainKind.PAUSE and _is_only_kept_apart(world, vm):
+            _save_for_anti_affinity(world, vm)
+        if some_wait and _migrates_live(world.cluster, drain):
+            in_turn = _that_can_overtake(world, in_turn)
     return some_wait
+
+
+def _may_migrate(cluster: Cluster, vm: VirtualMachine, drain: Drain) -> bool:
+    """Return whether a VM runs, has no task, and has attempts left."""
+    # The record is read again, because a VM that shares a LUN with an earlier one has just got a task along with it.
+    has_task = vm.task is not None or cluster.vms[vm.id].task is not None
+    return not has_task and vm.state is VmState.RUNNING and drain.tries_of(vm.id) < MAX_TRIES
+
+
+def _that_can_overtake(world: World, vms: list[VirtualMachine]) -> list[VirtualMachine]:
+    """Return the VMs that may leave before one that waits: those that fit into a node with a free slot."""
+    cluster = world.cluster
+    free_bytes = (max(0, cluster.free_bytes_on(node)) for node in _targets(world) if not _is_full(cluster, node))
+    most_bytes = max(free_bytes, default=0)
+    return [vm for vm in vms if vm.memory_bytes <= most_bytes]
 
 
 def _begin_migration(world: World, vm: VirtualMachine, request: Migration) -> None:
@@ -207,6 +217,13 @@ def _choose_migration(world: World, vm: VirtualMachine, drain: Drain) -> Migrati
     if choice is NoMigration.CANT_LEAVE and cluster.affinity.rules and not cluster.profile.failures.hard_affinity_rules:
         return _first_accepted(cluster, vm, types, nodes, ignores_rules=True)  # A soft rule gives way to a drain.
     return choice
+
+
+def _can_only_wait(cluster: Cluster, vm: VirtualMachine, nodes: list[NodeId]) -> bool:
+    """Return whether none of these nodes has a free slot, but one can host the VM later."""
+    if not all(_is_full(cluster, node) for node in nodes):
+        return False
+    return any(are_temporary(blockers(LiveMigrate(vm.id, node).check(cluster))) for node in nodes)
 
 
 def _migration_types(cluster: Cluster, vm: VirtualMachine, drain: Drain) -> tuple[type[Migration], ...]:
@@ -320,8 +337,7 @@ def _save_before_service_stops(world: World, node: NodeId, stuck: list[VirtualMa
     cluster, drain = world.cluster, world.drains[node]
     if not drain.stops_service or not (_migrates_live(cluster, drain) or node in world.shutdowns):
         return False
-    tries = dict(drain.tries)
-    saving = [vm.id for vm in stuck if tries.get(vm.id, 0) < _SAVE_TRIED and _can_be_saved(cluster, vm.id)]
+    saving = [vm.id for vm in stuck if drain.tries_of(vm.id) < _SAVE_TRIED and _can_be_saved(cluster, vm.id)]
     if not saving:
         return False
     _record_tries(world, node, dict.fromkeys(saving, _SAVE_TRIED))
@@ -333,40 +349,3 @@ def _save_before_service_stops(world: World, node: NodeId, stuck: list[VirtualMa
 
 def _can_be_saved(cluster: Cluster, vm: VmId) -> bool:
     return not blockers(SaveVm(vm).check(cluster))
-
-
-# Who waits without being checked. With 64 nodes and a hundred VMs on each, checking every VM on every node takes a
-# second, and a drain advances after each migration in the cluster. These are rules, not `shortcuts`: a VM that would
-# leave by quick migration waits with the others for a slot, although it needs none.
-
-
-def _drains_worth_advancing(world: World, freed: Container[NodeId]) -> Iterator[NodeId]:
-    """Yield the drained nodes, except those on which nothing has ended and which still have no slot.
-
-    When half of a cluster is being drained, that leaves out almost all of them.
-    """
-    cluster, are_all_full = world.cluster, None
-    for node in sorted(world.drains):
-        if node not in freed and _migrates_live(cluster, world.drains[node]):
-            if are_all_full is None:
-                are_all_full = _are_all_targets_full(world)
-            if are_all_full or _is_full(cluster, node):
-                continue
-        yield node
-        are_all_full = None  # That drain may have taken the last slots.
-
-
-def _largest_vm_worth_trying(world: World, drain: Drain) -> float:
-    """Return the most free bytes on a node with a free slot. Once a VM waits, those larger than that wait with it."""
-    cluster = world.cluster
-    if not _migrates_live(cluster, drain):
-        return inf
-    free_bytes = (max(0, cluster.free_bytes_on(node)) for node in _targets(world) if not _is_full(cluster, node))
-    return max(free_bytes, default=inf)
-
-
-def _can_only_wait(cluster: Cluster, vm: VirtualMachine, nodes: list[NodeId]) -> bool:
-    """Return whether all these nodes are full, and one can host the VM later. Then they needn't be ranked."""
-    if not all(_is_full(cluster, node) for node in nodes):
-        return False
-    return any(are_temporary(blockers(LiveMigrate(vm.id, node).check(cluster))) for node in nodes)

@@ -39,7 +39,15 @@ from hvgui.engine.cluster_service import offline_vms, restart, retries
 from hvgui.engine.cluster_service.group_sets import StartOrder
 from hvgui.engine.cluster_service.preemption import Preemption, requeue_preempted
 from hvgui.engine.state import register
-from hvgui.requests.checks.failover_placement import Placement, Rooms, by_importance, largest_part, moving_group, place
+from hvgui.requests.checks.failover_placement import (
+    Placement,
+    by_importance,
+    largest_part,
+    moving_group,
+    place,
+    reason_for,
+)
+from hvgui.requests.checks.failover_rooms import Rooms
 
 if TYPE_CHECKING:
     from hvgui.engine.state.world import World
@@ -121,7 +129,7 @@ class _PlacementRound:
         for vm in group:
             if _stays_off(vm):
                 _leave_off(world, vm)
-                self.rooms.placed(vm.owner)
+                self.rooms.reread(vm.owner)
         starting = [world.cluster.vms[vm.id] for vm in group if world.cluster.vms[vm.id].is_awaited]
         if starting:
             self._start_together(starting, first.id)
@@ -135,7 +143,7 @@ class _PlacementRound:
             if vm.id != first and (why := self._start_order.waits_for(vm)):
                 mark_waiting(world, vm, why)
             elif placement.node is None:
-                self._wait_for_node(vm, _reason_for(vm, placement, group), may_preempt=len(group) == 1)
+                self._wait_for_node(vm, reason_for(vm, placement, group), may_preempt=len(group) == 1)
             elif retries.has_reached_limit(world, vm, placement.node):
                 retries.leave_failed(world, vm)
             else:
@@ -143,7 +151,7 @@ class _PlacementRound:
                 restart.begin(world, world.cluster.vms[vm.id], placement.node)
             if placement.node is not None:
                 world.without_host.pop(vm.id, None)
-                self.rooms.placed(placement.node)
+                self.rooms.reread(placement.node)
                 self._preemption.update_reservations(vm.id)
 
     def _choose_node(self, group: list[VirtualMachine]) -> tuple[list[VirtualMachine], Placement]:
@@ -158,14 +166,16 @@ class _PlacementRound:
             return group, of_all
         part, of_part = largest_part(world.cluster, group, of_all, world.silent_nodes, self.rooms)
         for vm in by_importance(group)[len(part) :]:
-            mark_waiting(world, vm, _reason_for(vm, of_all, group))
+            mark_waiting(world, vm, reason_for(vm, of_all, group))
             world.without_host[vm.id] = None
         return part, of_part
 
     def _wait_for_node(self, vm: VirtualMachine, why: str, *, may_preempt: bool) -> None:
         """Let a VM that no node can host wait, while others are saved for it if that helps."""
-        # If its record already has this reason, preemption was tried in the same situation and didn't help.
-        if may_preempt and vm.pending != why and self._preemption.make_room(vm):
+        # Preemption is tried once for each situation. The reason names what every node lacks, so a VM whose record
+        # already has this reason is in the situation of its last try.
+        is_new_situation = vm.pending != why
+        if may_preempt and is_new_situation and self._preemption.make_room(vm):
             why = f"{vm.name} waits until VMs of lower priority are saved."
         mark_waiting(self._world, vm, why)
         if not self._preemption.is_for(vm.id):
@@ -199,11 +209,6 @@ def _leave_off(world: World, vm: VirtualMachine) -> None:
         offline_vms.move_to_best_node(world, world.cluster.vms[vm.id])
 
 
-def _reason_for(vm: VirtualMachine, placement: Placement, group: list[VirtualMachine]) -> str:
-    """Return why a group finds no node, as a sentence about one of its VMs. `placement.why` is about the first."""
-    return placement.why.replace(group[0].name, vm.name, 1)
-
-
 def mark_waiting(world: World, vm: VirtualMachine, why: str) -> None:
     """Write into a VM's record what it waits for. Each new reason is logged as an event."""
     world.without_host.pop(vm.id, None)
@@ -232,7 +237,7 @@ def _vms_worth_trying(world: World, changed: dict[VmId, None], freed: Iterable[N
     cluster, failed = world.cluster, world.failed_vms
     # A failed node frees all its memory with its last VM, but no VM can use it.
     usable = [node for node in freed if cluster.nodes[node].is_up]
-    room_bytes = max((rooms.free(node) + rooms.given_up(node) for node in usable), default=0)
+    room_bytes = max((rooms.free_bytes(node) + rooms.reclaimable_bytes(node) for node in usable), default=0)
     if room_bytes <= 0:
         return [vm for vm in changed if vm in failed]
     return [vm for vm in failed if vm in changed or vm not in cluster.vms or cluster.vms[vm].memory_bytes <= room_bytes]

@@ -16,7 +16,7 @@ from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import plural
 from hvgui.engine.state import register
 from hvgui.engine.state.agenda import HANDLERS
-from hvgui.requests.checks.failover_placement import Rooms
+from hvgui.requests.checks.failover_rooms import Rooms
 from hvgui.requests.checks.preemption import RoomMaking
 from hvgui.requests.core.problems import vm_names
 from hvgui.requests.vms.lifecycle import SaveVm

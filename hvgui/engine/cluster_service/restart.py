@@ -32,7 +32,8 @@ from hvgui.engine.cluster_service.storage_site_timer import check_storage_site
 from hvgui.engine.state import register
 from hvgui.engine.state.procedure import Procedure, keep, keep_until, procedure_fields
 from hvgui.engine.storage import transfers
-from hvgui.requests.checks.failover_placement import Rooms, lacking_bytes, refusal
+from hvgui.requests.checks.failover_refusals import lacking_bytes, refusal
+from hvgui.requests.checks.failover_rooms import Rooms
 from hvgui.requests.checks.migration_checks import storage_problems
 from hvgui.requests.core.problems import blockers
 
@@ -136,7 +137,7 @@ def _wait_for_memory(world: World, procedure: Failover, vm: VirtualMachine) -> N
 def _check_memory(world: World, procedure: Failover) -> None:
     """Keep waiting as long as other VMs can release enough memory. Otherwise fail, so that another node is tried."""
     cluster, vm = world.cluster, world.cluster.vms[procedure.vm]
-    if lacking_bytes(cluster, (vm,), procedure.target) <= Rooms(cluster).given_up(procedure.target):
+    if lacking_bytes(cluster, (vm,), procedure.target) <= Rooms(cluster).reclaimable_bytes(procedure.target):
         keep_until(world, procedure, MEMORY_CHECK_SECONDS)
         return
     needed, name = format_bytes(vm.memory_bytes), cluster.nodes[procedure.target].name

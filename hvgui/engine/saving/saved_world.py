@@ -310,7 +310,7 @@ def _guests(cluster: Cluster, record: _Columns, plain: PlainState) -> Guests:
     for vm in plain.halted:
         guests.update_state(cluster.vms[vm], stands_still=True)
     for node, cores in _burdens(record).items():
-        guests.set_burden(node, cores)
+        guests.set_own_processors(node, cores)
     return guests
 
 

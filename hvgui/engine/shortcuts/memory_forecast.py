@@ -26,6 +26,7 @@ from hvgui.engine.physics import balloon
 from hvgui.engine.physics.balloon import Column, Rows
 from hvgui.engine.physics.guest_load import Curves
 from hvgui.engine.shortcuts.demand_blocks import longest_block
+from hvgui.engine.shortcuts.many_seconds_of_memory import GuestState, averaged, counts_at_once, course
 from hvgui.engine.shortcuts.shared_settings import fork_sharing, own_columns
 from hvgui.engine.state.memory_columns import MemoryColumns
 
@@ -103,11 +104,11 @@ class FastMemory(MemoryColumns):
         """Return the memory that some VMs should have for these demands, if their memory can change."""
         return balloon.wanted(average, self.buffer_factor[vms], self.minimum[vms], self.maximum[vms])
 
-    def guest(self, vm: int, assigned: Column) -> balloon.GuestState:
+    def guest(self, vm: int, assigned: Column) -> GuestState:
         """Return the values of one VM."""
         columns = (self.average, self.last_demand, assigned, self.visible, self.moving)
         settings = (self.buffer_factor, self.minimum, self.maximum)
-        return balloon.GuestState._make(column.item(vm) for column in (*columns, *settings))
+        return GuestState._make(column.item(vm) for column in (*columns, *settings))
 
     # Resting
 
@@ -148,8 +149,8 @@ class FastMemory(MemoryColumns):
             while first < end:
                 seconds = min(end - first, longest_block(len(assigned)))
                 demand = rest.curves.values(rest.seed, first, seconds) * self.startup[vms]
-                at_once = balloon.heard_at_once(last_demand[vms], demand, assigned[vms])
-                average = self.for_all_vms(balloon.averaged(average[vms], demand, at_once)[-1])
+                at_once = counts_at_once(last_demand[vms], demand, assigned[vms])
+                average = self.for_all_vms(averaged(average[vms], demand, at_once)[-1])
                 last_demand, first = self.for_all_vms(demand[-1]), first + seconds
             if vm is not None:
                 assigned[vm] = assigned_bytes
@@ -323,8 +324,8 @@ class MemoryAhead:
         """
         vms = memory.dynamic_vms
         assigned, can_change = self.assigned[vms], memory.can_change[vms]
-        at_once = balloon.heard_at_once(memory.last_demand[vms], demand, assigned)
-        average = balloon.averaged(memory.average[vms], demand, at_once)
+        at_once = counts_at_once(memory.last_demand[vms], demand, assigned)
+        average = averaged(memory.average[vms], demand, at_once)
         # A target rises with the average, so the extremes show which VMs may change.
         gaps = memory.targets_of(vms, np.array([average.min(axis=0), average.max(axis=0)])) - assigned
         widest = np.abs(gaps).max(axis=0)
@@ -334,7 +335,7 @@ class MemoryAhead:
         if len(restless) <= _MAX_RESTLESS:
             for column in restless:
                 vm = VmId(vms.item(column))
-                average[:, column], steps = balloon.course(memory.guest(vm, self.assigned), demand[:, column].tolist())
+                average[:, column], steps = course(memory.guest(vm, self.assigned), demand[:, column].tolist())
                 self.changes += [MemoryChange(self.first_tick + at, step > 0, vm, step) for at, step in steps]
             self.changes.sort()
             seconds = self._seconds_with_room(memory, average, free)

@@ -121,12 +121,12 @@ class FastGuests(Guests):
         tick = max(0, self.tick)
         return self.demands.block(self.demands.curves(use, cluster), tick, seed).at(tick)
 
-    def wanted_at(self, use: Use, ticks: list[int], cluster: Cluster, seed: int) -> Column:
+    def curve_values_at(self, use: Use, ticks: list[int], cluster: Cluster, seed: int) -> Column:
         # The cluster's balancer looks back at even intervals, which is one block read backward.
         apart = ticks[0] - ticks[1] if len(ticks) > 1 else 0
         if apart > 0 and ticks == list(range(ticks[0], ticks[-1] - 1, -apart)):
             return self._curves(use, cluster).values(seed, ticks[-1], len(ticks), apart)[::-1].copy()
-        return super().wanted_at(use, ticks, cluster, seed)
+        return super().curve_values_at(use, ticks, cluster, seed)
 
     def _curves(self, use: Use, cluster: Cluster) -> Curves:
         return self.demands.curves(use, cluster)
@@ -154,10 +154,10 @@ class FastGuests(Guests):
         self._terms = None
         super().update_nodes(cluster)
 
-    def set_burden(self, node: NodeId, processors: float) -> None:
-        if self.burden.item(node) != processors:
+    def set_own_processors(self, node: NodeId, processors: float) -> None:
+        if self.own_processors.item(node) != processors:
             self._terms = None
-            super().set_burden(node, processors)
+            super().set_own_processors(node, processors)
 
     def forget(self, vm: VmId) -> None:
         self._terms, self._known_vms_on = None, {}

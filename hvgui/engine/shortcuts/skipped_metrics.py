@@ -95,7 +95,7 @@ def _memory(world: FastWorld, ticks: range) -> Tables:
 
 def _memory_state(world: FastWorld) -> tuple[Column, ...]:
     """Return what only changes when a VM gets or releases memory. That includes the space for its memory file."""
-    assigned, nodes = world.guests.assigned_bytes.copy(), len(world.guests.burden)
+    assigned, nodes = world.guests.assigned_bytes.copy(), len(world.guests.own_processors)
     on_nodes, shadows = metrics.node_memory(world, nodes), metrics.shadow_bytes(world, nodes)
     return assigned, world.memory.balloons(assigned), on_nodes, shadows, storage_io.volumes_free_bytes(world.cluster)
 
@@ -104,7 +104,7 @@ def _processors(world: FastWorld, ticks: range) -> Tables:
     guests = world.guests
     demand = _wanted(world, Use.CPU, ticks)
     delivered = guests.shares_of(demand, world.cluster)
-    busy, overheads = metrics.node_cpu(world, _summed(guests.owner, delivered, len(guests.burden)))
+    busy, overheads = metrics.node_cpu(world, _summed(guests.owner, delivered, len(guests.own_processors)))
     return {
         "vm_cpu_wanted_share": demand * guests.running,
         "vm_cpu_share": np.divide(delivered, guests.vcpus, out=np.zeros(demand.shape), where=guests.vcpus > 0.0),
@@ -114,7 +114,7 @@ def _processors(world: FastWorld, ticks: range) -> Tables:
 
 
 def _networks(world: FastWorld, ticks: range, layout: StorageLayout, want: Wanted) -> Tables:
-    guests, link_nodes, nodes = world.guests, world.rows.link_nodes, len(world.guests.burden)
+    guests, link_nodes, nodes = world.guests, world.rows.link_nodes, len(world.guests.own_processors)
     link_sent, link_received = (_in_each_second(rates, ticks) for rates in metrics.link_rates(world))
     sent, received = _summed(link_nodes, link_sent, nodes), _summed(link_nodes, link_received, nodes)
     lines = metrics.line_rates(world)

@@ -46,7 +46,11 @@ _RUNNING_STATES = (VmState.RUNNING, VmState.STARTING, VmState.STOPPING)
 
 
 class SharingTerms(NamedTuple):
-    """Everything but the demand that decides how nodes share their processors. Columns are by VM, but for the last."""
+    """Everything but the demand that decides how nodes share their processors in one second.
+
+    It has its own copies of the columns, so that a VM that starts or arrives during that second doesn't change it.
+    Columns are by VM, but for the last.
+    """
 
     owner: Rows
     running_vcpus: Column
@@ -78,7 +82,10 @@ class SharingTerms(NamedTuple):
 
 
 class Guests(VmColumns):
-    """What each guest has and gets. Only its methods change it; `register` calls them when a record changes."""
+    """What each guest has and gets. Only its methods change it; `register` calls them when a record changes.
+
+    Shares, curves and the VMs of a node are always read through a method, so that a subclass can supply them.
+    """
 
     owner: Rows
     running: Column
@@ -114,7 +121,7 @@ class Guests(VmColumns):
         self._pace: Column = np.zeros(rows)
         self.work: Column = np.zeros(rows)
         """Seconds of work done up to the beginning of `tick`, since work has been counted."""
-        self.burden: Column = np.zeros(0)
+        self.own_processors: Column = np.zeros(0)
         """By node: how many processors it uses itself, to compress memory for live migrations."""
         self.update_nodes(cluster)
         for vm in cluster.vms.values():
@@ -137,16 +144,22 @@ class Guests(VmColumns):
 
     def _sharing_terms(self, curves: Curves) -> SharingTerms:
         # Hyper-V gives VMs priority on the processors. Its own work gets at most half of them.
-        left = self._capacities - np.minimum(self.burden, self._capacities / 2.0)
+        left = self._capacities - np.minimum(self.own_processors, self._capacities / 2.0)
         if np.count_nonzero(self._emulation_processors):
             left = np.maximum(left - np.bincount(self.owner, weights=self.emulation, minlength=len(left)), 0.0)
-        claims = None
-        if np.count_nonzero(self._reserve) or np.count_nonzero(self._weight != 1.0):
-            claims = Claims(self._weight.copy(), self._reserve * self.vcpus * self.running)
         usual = curves.usual * self.vcpus
-        pace_without_load = self.running.copy() if np.count_nonzero(usual) < len(usual) else None
-        limit = self._limit.copy() if np.count_nonzero(self._limit < 1.0) else None
-        return SharingTerms(self.owner.copy(), self.vcpus * self.running, usual, pace_without_load, limit, claims, left)
+        some_are_idle = np.count_nonzero(usual) < len(usual)
+        some_have_limits = np.count_nonzero(self._limit < 1.0)
+        some_have_claims = np.count_nonzero(self._reserve) or np.count_nonzero(self._weight != 1.0)
+        return SharingTerms(
+            owner=self.owner.copy(),
+            running_vcpus=self.vcpus * self.running,
+            usual_processors=usual,
+            pace_without_load=self.running.copy() if some_are_idle else None,
+            limit=self._limit.copy() if some_have_limits else None,
+            claims=Claims(self._weight.copy(), self._reserve * self.vcpus * self.running) if some_have_claims else None,
+            left_for_guests=left,
+        )
 
     @property
     def delivered(self) -> Column:
@@ -167,7 +180,7 @@ class Guests(VmColumns):
         """Return how many processors of a node are idle in the present second."""
         vms = self._vms_on(node)
         used = self.delivered[vms] + self._emulation_processors[vms] * self.running[vms]
-        return max(0.0, self._capacities.item(node) - (float(np.add.reduce(used)) + self.burden.item(node)))
+        return max(0.0, self._capacities.item(node) - (float(np.add.reduce(used)) + self.own_processors.item(node)))
 
     def _vms_on(self, node: NodeId) -> NDArray[np.intp]:
         (vms,) = np.nonzero(self.owner == node)
@@ -185,8 +198,8 @@ class Guests(VmColumns):
         """Return the demand at evenly spaced seconds, with a row for each second and a column for each VM."""
         return demand_in(self._curves(use, cluster), ticks, seed)
 
-    def wanted_at(self, use: Use, ticks: list[int], cluster: Cluster, seed: int) -> Column:
-        """Return the values of the load curves at any seconds, with a row for each second and a column for each VM."""
+    def curve_values_at(self, use: Use, ticks: list[int], cluster: Cluster, seed: int) -> Column:
+        """Return the load curves at any seconds (row: second, column: VM). Unlike a demand, they may exceed 1."""
         curves = self._curves(use, cluster)
         return np.array([curves.values(seed, tick, 1)[0] for tick in ticks])
 
@@ -256,12 +269,12 @@ class Guests(VmColumns):
             self._logical[node.id] = logical = cluster.logical_processors_of(node.id)
             self._capacities[node.id] = processor_capacity(node.processor, logical)
             self._translation[node.id] = processor_overhead(node.processor)
-        self.burden = _resized(self.burden, nodes)
+        self.own_processors = _resized(self.own_processors, nodes)
 
-    def set_burden(self, node: NodeId, processors: float) -> None:
+    def set_own_processors(self, node: NodeId, processors: float) -> None:
         """Set how many processors a node uses itself."""
-        self.burden = self.burden.copy()
-        self.burden[node] = processors
+        self.own_processors = self.own_processors.copy()
+        self.own_processors[node] = processors
 
     def restore(self, delivered: Column, pace: Column, work: Column) -> None:
         """Set the values of the present second."""

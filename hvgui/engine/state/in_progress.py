@@ -58,6 +58,10 @@ class Drain(msgspec.Struct, frozen=True, gc=False):
     targets: tuple[tuple[VmId, NodeId], ...] = ()
     """SAVE_POWER: where each VM goes."""
 
+    def tries_of(self, vm: VmId) -> int:
+        """Return a VM's number in `tries`."""
+        return dict(self.tries).get(vm, 0)
+
     @property
     def stops_service(self) -> bool:
         """Return whether the node's Cluster service stops when the drain has ended."""

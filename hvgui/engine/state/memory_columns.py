@@ -65,7 +65,7 @@ class MemoryColumns(VmColumns):
     def record_demand(self, demand: Column, assigned: Column) -> Mask:
         """Record the demand of a second, and return the VMs whose demand is the same as in the second before."""
         is_steady: Mask = demand == self.last_demand
-        average = balloon.heard(self.average, demand, self.last_demand, assigned)
+        average = balloon.effective_demand(self.average, demand, self.last_demand, assigned)
         self._average, self._last_demand = average * self.has_dynamic_memory, demand
         return is_steady
 

@@ -31,7 +31,7 @@ from hvgui.lab.health.parts import (
 )
 from hvgui.lab.health.space import roomiest_volume
 from hvgui.requests.checks.drain_checks import is_saved_by_drains
-from hvgui.requests.checks.failover_placement import has_no_failover_left
+from hvgui.requests.checks.failover_limits import has_no_failover_left
 from hvgui.requests.checks.migration_checks import processor_problems
 from hvgui.requests.core.problems import Problem, capitalized
 from hvgui.requests.core.request import Request

@@ -31,7 +31,9 @@ from hvgui.cluster.rules.quorum import quorum_status_among, witness_host
 from hvgui.cluster.rules.storage_access import reaches_lun
 from hvgui.cluster.rules.switches import NetworkOutages
 from hvgui.cluster.values.ids import LunId, NodeId, SanId, VmId, VolumeId
-from hvgui.requests.checks.failover_placement import Rooms, has_no_failover_left, refusal
+from hvgui.requests.checks.failover_limits import has_no_failover_left
+from hvgui.requests.checks.failover_refusals import refusal
+from hvgui.requests.checks.failover_rooms import Rooms
 from hvgui.requests.checks.pool_checks import volume_names
 from hvgui.requests.checks.restarts import Restarts, restarts_after
 from hvgui.requests.checks.start_checks import min_vcpus
@@ -280,7 +282,7 @@ class SpareCapacity:
         if not takers or self.cluster.group_sets.sets or any(vm.resiliency_seconds for vm in vms):
             return False  # These change the order.
         needs, room = self.sizes_of(sorted(vms, key=lambda vm: (-vm.priority, vm.id))), self.room[takers]
-        room[:, 0] += [self._rooms.given_up(self.hosts[row]) for row in takers]
+        room[:, 0] += [self._rooms.reclaimable_bytes(self.hosts[row]) for row in takers]
         memory = room[(room[:, 1:] >= needs[:, 1:].sum(axis=0)).all(axis=1), 0]
         # A VM only finds no node if those before it have left less than its size on each one.
         to_fill = np.maximum(memory - needs[:, :1] + 1.0, 0.0).sum(axis=1)
@@ -388,7 +390,7 @@ class SpareCapacity:
         cluster = self.cluster
         vcpus = min_vcpus(cluster, cluster.nodes[node]) - cluster.vcpus_on(node)
         places = cluster.profile.limits.running_vms_per_node - len(cluster.vms_on(node))
-        return self._rooms.free(node), vcpus, places
+        return self._rooms.free_bytes(node), vcpus, places
 
     # Nodes that can run a VM if they have the room, as bits in the order of `hosts`
 

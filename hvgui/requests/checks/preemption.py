@@ -13,7 +13,8 @@ from itertools import takewhile
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.values.ids import NodeId, VmId
-from hvgui.requests.checks.failover_placement import Rooms, refusal
+from hvgui.requests.checks.failover_refusals import refusal
+from hvgui.requests.checks.failover_rooms import Rooms
 from hvgui.requests.checks.host_rules import device_problems
 from hvgui.requests.checks.storage_checks import save_room_problems
 from hvgui.requests.core.problems import blockers, held_by
@@ -107,7 +108,7 @@ class RoomMaking(ABC):
             if node in self._absent or (node != vm.owner and rooms.unwilling(node)):
                 continue
             # Saving other VMs may free more than the VM that they are saved for needs. This VM can use the rest.
-            lacks = vm.memory_bytes - rooms.free(node) + min(0, promised)
+            lacks = vm.memory_bytes - rooms.free_bytes(node) + min(0, promised)
             giving = _who_gives_way(cluster, vm, takewhile(partial(_is_below, best_priority), able), lacks)
             is_coming = lacks <= 0 and bool(to_spare)
             if (giving or is_coming) and not refusal(cluster, (vm,), node, max(lacks, vm.memory_bytes)):

@@ -32,16 +32,17 @@ from hvgui.cluster.rules.dynamic_memory import (
 from hvgui.cluster.rules.quorum import sans_of
 from hvgui.cluster.rules.storage_access import reaches_lun
 from hvgui.cluster.values.ids import NodeId, TaskId, VmId
+from hvgui.requests.checks.failover_limits import has_no_failover_left
 from hvgui.requests.checks.failover_placement import (
-    Rooms,
     by_importance,
-    has_no_failover_left,
-    lacking_bytes,
     largest_part,
     moving_group,
     place,
     place_resting,
+    reason_for,
 )
+from hvgui.requests.checks.failover_refusals import lacking_bytes
+from hvgui.requests.checks.failover_rooms import Rooms
 from hvgui.requests.checks.migration_checks import own_luns
 from hvgui.requests.checks.preemption import RoomMaking
 
@@ -245,13 +246,15 @@ class _FailoverOnCopy:
         saving = _Saving(cluster, rooms, self._preempted, self._begin_saves)
         saving.hold_room()
         up = (node for node in self._freed if cluster.nodes[node].is_up)
-        room_bytes = max((rooms.free(node) + rooms.given_up(node) for node in up), default=0)
+        room_bytes = max((rooms.free_bytes(node) + rooms.reclaimable_bytes(node) for node in up), default=0)
         vms = map(cluster.vms.__getitem__, self._waiting)
-        hopeful = [vm for vm in vms if vm.id in self._unexamined or vm.memory_bytes <= room_bytes]
+        worth_trying = [vm for vm in vms if vm.id in self._unexamined or vm.memory_bytes <= room_bytes]
         self._unexamined, self._freed = {}, {}
-        self._effort += len(hopeful) + (len(cluster.vms) // _SCANNED_PER_PLACEMENT if hopeful else 0)
+        self._effort += len(worth_trying) + (len(cluster.vms) // _SCANNED_PER_PLACEMENT if worth_trying else 0)
         seen, turns = set[VmId](), dict[str, int]()
-        for vm in sorted(hopeful, key=lambda vm: (self._turn(self._set_of.get(vm.id), turns), -vm.priority, vm.id)):
+        for vm in sorted(
+            worth_trying, key=lambda vm: (self._turn(self._set_of.get(vm.id), turns), -vm.priority, vm.id)
+        ):
             if vm.id in self._waiting and vm.id not in seen and not self._waits_for_sets(vm):
                 group = moving_group(cluster, cluster.vms[vm.id])
                 seen.update(member.id for member in group)
@@ -263,21 +266,21 @@ class _FailoverOnCopy:
             if vm.priority is Priority.NO_AUTO_START and not vm.starts_again:
                 self._give_up(replace(vm, state=VmState.OFF), "stays off because it isn't started automatically")
                 self._give_away(cluster.vms[vm.id])
-                rooms.placed(vm.owner)
+                rooms.reread(vm.owner)
         going = [cluster.vms[vm.id] for vm in group if cluster.vms[vm.id].is_awaited]
         if not going:
             return
         found = place(cluster, going, (), rooms)
         if found.node is None and len(going) > 1:
-            whole, why = by_importance(going), found.why
+            whole, of_whole = by_importance(going), found
             going, found = largest_part(cluster, going, found, (), rooms)
             for vm in whole[len(going) :]:
-                self._found.offline[vm.id] = why.replace(whole[0].name, vm.name, 1)
+                self._found.offline[vm.id] = reason_for(vm, of_whole, whole)
         for vm in going:
             if vm.id != group[0].id and self._waits_for_sets(vm):
                 continue
             if found.node is None:
-                why = found.why.replace(going[0].name, vm.name, 1)
+                why = reason_for(vm, found, going)
                 # The cluster only tries to make room when the reason is new.
                 if self._found.offline.get(vm.id) != why and len(going) == 1 and saving.make_room(vm):
                     why = f"{vm.name} waits until VMs of lower priority are saved."
@@ -289,7 +292,7 @@ class _FailoverOnCopy:
                 self._give_up(replace(vm, is_failed=True), f"is left failed because {_why_no_failover(vm)}")
             else:
                 self._set_out(replace(vm, failed_over_ns=(*vm.failed_over_ns, 0)), found.node)
-            rooms.placed(found.node)
+            rooms.reread(found.node)
             saving.update_reservations(vm.id)
 
     def _give_up(self, vm: VirtualMachine, why: str) -> None:

@@ -11,8 +11,8 @@ from hvgui.cluster.records.nodes import Node, NodeState
 from hvgui.cluster.records.storage import San
 from hvgui.cluster.rules.quorum import FaultDomain, has_witness, has_witness_without_site, nodes_in, places, sans_in
 from hvgui.cluster.values.ids import VmId
-from hvgui.requests.checks.failover_placement import fault_domain_release_problems, place_name_problems, sites_of
 from hvgui.requests.checks.pool_checks import offline_warnings
+from hvgui.requests.checks.site_checks import fault_domain_release_problems, place_name_problems, sites_of
 from hvgui.requests.checks.storage_checks import loss_warnings, vms_on_san
 from hvgui.requests.core.powershell import comment, get, get_role, quoted, steps
 from hvgui.requests.core.problems import Problem, blockers, san_name, warning

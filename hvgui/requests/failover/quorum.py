@@ -22,7 +22,7 @@ from hvgui.cluster.records.storage import LunUse
 from hvgui.cluster.rules.quorum import members, model_of, quorum_status, voters, witness_lun
 from hvgui.cluster.rules.storage_access import reaches_lun
 from hvgui.cluster.values.ids import LunId, NetworkId
-from hvgui.requests.checks.failover_placement import site_problems, sites_of
+from hvgui.requests.checks.site_checks import site_problems, sites_of
 from hvgui.requests.core.powershell import asked, comment, get, is_2012, quoted, steps
 from hvgui.requests.core.problems import Problem, lun_name, warning
 from hvgui.requests.core.request import NodeRequest, Request, node_name, node_names

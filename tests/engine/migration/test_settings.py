@@ -50,9 +50,9 @@ def test_compression_sends_a_quarter_of_idle_memory_and_keeps_processors_busy() 
     one = lab(Transport.COMPRESSION)
     one.ask(LiveMigrate(VM, NODE2, network=MIGRATION))
     one.until(5.0)
-    assert one.world.guests.burden[NODE1] == pytest.approx(4 * LINK / 300e6), "one processor for 300 MB/s"
+    assert one.world.guests.own_processors[NODE1] == pytest.approx(4 * LINK / 300e6), "one processor for 300 MB/s"
     one.until_quiet()
-    assert not one.world.guests.burden.any()
+    assert not one.world.guests.own_processors.any()
 
 
 def test_compression_halves_memory_that_the_guest_writes_to() -> None:

@@ -15,9 +15,9 @@ from hvgui.cluster.values.units import GIB, NANOSECONDS
 from hvgui.engine import dynamic_memory
 from hvgui.engine.metrics import metrics_sample
 from hvgui.engine.new_world import new_world
-from hvgui.engine.physics import balloon
 from hvgui.engine.run import advance_to, apply
 from hvgui.engine.saving.saved_world import snapshot
+from hvgui.engine.shortcuts import memory_forecast
 from hvgui.engine.state.world import Recorder
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.quick_migration import QuickMigrate
@@ -109,8 +109,10 @@ def test_postponed_averages_of_memory_equal_immediate_ones(seed: int, vms: int) 
 
 
 def test_demands_of_guests_at_their_minimum_are_only_calculated_for_a_reader(monkeypatch: pytest.MonkeyPatch) -> None:
-    seconds, averaged = [], balloon.averaged
-    monkeypatch.setattr(balloon, "averaged", lambda *values: seconds.append(len(values[1])) or averaged(*values))
+    seconds, averaged = [], memory_forecast.averaged
+    monkeypatch.setattr(
+        memory_forecast, "averaged", lambda *values: seconds.append(len(values[1])) or averaged(*values)
+    )
     world = new_world(memory_record([_modest_guest(one) for one in range(4)], 30, 3))
     advance_to(world, 3_000 * NANOSECONDS, Recorder())
     metrics_sample(world)
@@ -123,8 +125,10 @@ def test_demands_of_guests_at_their_minimum_are_only_calculated_for_a_reader(mon
 @pytest.mark.parametrize("remembered_seconds", [1024, 100])
 def test_averages_after_a_long_rest_only_need_its_end(remembered_seconds: int, monkeypatch: pytest.MonkeyPatch) -> None:
     """After 100 seconds the beginning still matters, which has to be noticed."""
-    seconds, averaged = [], balloon.averaged
-    monkeypatch.setattr(balloon, "averaged", lambda *values: seconds.append(len(values[1])) or averaged(*values))
+    seconds, averaged = [], memory_forecast.averaged
+    monkeypatch.setattr(
+        memory_forecast, "averaged", lambda *values: seconds.append(len(values[1])) or averaged(*values)
+    )
     world = new_world(memory_record([_modest_guest(one) for one in range(8)], 30, 3))
     changes = [(500, TurnOffVm(VmId(1))), (600, TurnOffVm(VmId(3))), (2_000, StartVm(VmId(1)))]
     for second, request in [*changes, (9_000 - remembered_seconds, TurnOffVm(VmId(5)))]:

@@ -11,7 +11,8 @@ from chaos_labs import chaos_record
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.values.ids import NodeId, VmId
-from hvgui.requests.checks.failover_placement import Rooms, moving_group, place
+from hvgui.requests.checks.failover_placement import moving_group, place
+from hvgui.requests.checks.failover_rooms import Rooms
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.quick_migration import MoveVm, QuickMigrate
 from hvgui.requests.nodes.membership import AddNode
@@ -76,5 +77,5 @@ def test_batch_placement_matches_single_placement() -> None:
             if found.node is not None and len(group) == 1:
                 needed = vm.memory.settings.startup_bytes
                 cluster.put(replace(vm, owner=found.node, state=VmState.STARTING, assigned_bytes=needed))
-                rooms.placed(found.node)
-                rooms.placed(vm.owner)
+                rooms.reread(found.node)
+                rooms.reread(vm.owner)

@@ -483,7 +483,7 @@ def _pressure(world: World) -> Loads:
     active, vcpus, assigned = world.guests.running, world.guests.vcpus, world.guests.assigned_bytes
     tick = world.guests.tick
     moments = [max(0, tick - MEAN_SECONDS * number // SAMPLES) for number in range(SAMPLES)]
-    wanted = world.guests.wanted_at(Use.CPU, moments, world.cluster, world.random_key)
+    wanted = world.guests.curve_values_at(Use.CPU, moments, world.cluster, world.random_key)
     nothing = np.zeros(len(active))
     return Loads(np.minimum(wanted, 1.0).mean(axis=0) * vcpus * active, assigned.copy(), nothing, nothing)
 

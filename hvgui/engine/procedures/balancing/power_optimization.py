@@ -53,7 +53,8 @@ from hvgui.engine.procedures import dispatch
 from hvgui.engine.procedures.migration.live_migration import make_optional
 from hvgui.engine.procedures.nodes import failures, membership, pause_and_drain
 from hvgui.engine.state.in_progress import DrainKind
-from hvgui.requests.checks.failover_placement import moving_group, refusal
+from hvgui.requests.checks.failover_placement import moving_group
+from hvgui.requests.checks.failover_refusals import refusal
 from hvgui.requests.core.problems import blockers, vm_names
 from hvgui.requests.migration.live_migration import LiveMigrate
 

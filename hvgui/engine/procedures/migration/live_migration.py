@@ -635,7 +635,7 @@ def update_compression_load(world: World, node: NodeId) -> None:
     for migration in map(world.procedures.get, world.cluster.task_ids_on(node)):
         if type(migration) is LiveMigration and migration.source == node and migration.flow is not None:
             cores += migration.cores
-    world.guests.set_burden(node, cores)
+    world.guests.set_own_processors(node, cores)
 
 
 def _is_over_smb(world: World, procedure: LiveMigration) -> bool:

@@ -12,7 +12,7 @@ from hvgui.gui.commands.opens import opens, the_vms
 from hvgui.gui.commands.request_commands import always_refused, no_lab, no_node, no_vm
 from hvgui.gui.model.objects import Ref, place_at
 from hvgui.gui.style.translate import tr
-from hvgui.requests.checks.failover_placement import sites_of
+from hvgui.requests.checks.site_checks import sites_of
 from hvgui.requests.core.request import Request
 from hvgui.requests.failover.fault_domains import FailPlace, PlaceRequest, RestorePlace, SetPreferredSite
 from hvgui.requests.failover.resiliency import ClearQuarantine, isolation_problems

@@ -15,7 +15,7 @@ from hvgui.gui.widgets.forms.fields import Field, choice, number, options, quant
 from hvgui.gui.widgets.forms.form_page import multiple_objects_note
 from hvgui.gui.widgets.forms.quantity_field import DURATION, QuantityField
 from hvgui.gui.widgets.forms.request_page import RequestPage
-from hvgui.requests.checks.failover_placement import sites_of
+from hvgui.requests.checks.site_checks import sites_of
 from hvgui.requests.checks.storage_checks import storage_pause_seconds
 from hvgui.requests.failover.fault_domains import SetFaultDomain, SetPreferredSite, SetSanFaultDomain
 from hvgui.requests.failover.resiliency import MAX_ISOLATIONS, SetResiliency, SetVmResiliency

@@ -23,7 +23,7 @@ from hvgui.gui.widgets.controls import Explanation
 from hvgui.gui.widgets.forms.choices import Choice
 from hvgui.gui.widgets.forms.fields import Field, choice, number, options, text
 from hvgui.gui.widgets.forms.request_page import RequestPage
-from hvgui.requests.checks.failover_placement import sites_of
+from hvgui.requests.checks.site_checks import sites_of
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.failover.quorum import SetHeartbeat, SetQuorum
 

@@ -1,0 +1,196 @@
+"""Why a node can't host a failed VM, in the few words that a VM's record and the events show."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from functools import lru_cache
+
+import msgspec
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.nodes import DrainState, Node, NodeState, ServiceState
+from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.rules.dynamic_memory import promised_bytes
+from hvgui.cluster.rules.storage_access import disk_access
+from hvgui.cluster.rules.switches import lacking_switches
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.values.units import format_bytes
+from hvgui.requests.checks.host_rules import affinity_conflict, gpu_problems, rule_problems
+from hvgui.requests.checks.migration_checks import neighbours, own_luns, processor_problems, storage_problems
+from hvgui.requests.checks.start_checks import guests_on, more_vcpus_problems, reserve_problems
+from hvgui.requests.core.problems import blockers
+
+NO_HEARTBEATS = "no heartbeats"
+_NO_OWNER = "not a possible owner"
+_NO_VIRTUALISATION = "no hardware virtualization"
+_NO_SLAT = "no second level address translation"
+
+_NO_PROCESSORS = "no virtual processors available"
+_NO_RESERVES = "processors reserved by other VMs"
+_TOO_SMALL = "fewer logical processors than it has virtual ones"
+_OTHER_PROCESSOR = "processor can't restore the saved state"
+_OLD_RELEASE = "its release can't run the configuration version"
+_ANTI_AFFINITY = "Anti-Affinity Conflict"
+_NO_DISKS = "no access to its disks"
+_NO_GPU = "no GPU available"
+_NO_SWITCH = "no virtual switch named "
+_RULE = "affinity rule "
+_OF_THE_VM = (
+    *(_NO_PROCESSORS, _NO_RESERVES, _TOO_SMALL, _OTHER_PROCESSOR, _OLD_RELEASE),
+    *(_ANTI_AFFINITY, _NO_DISKS, _NO_GPU, _NO_SWITCH, _RULE),
+)
+
+_BY_PROBLEM_CODE = {
+    "anti-affinity-conflict": _ANTI_AFFINITY,
+    "no-slat": _NO_SLAT,
+    "vm-version": _OLD_RELEASE,
+    "no-gpu": _NO_GPU,
+    "too-few-processors": _TOO_SMALL,
+}
+Ties = tuple[tuple[str, NodeId], ...]
+"""VMs by name, and the nodes that they keep a shared LUN on."""
+
+
+def refusal(cluster: Cluster, group: Sequence[VirtualMachine], node: NodeId, could_give_bytes: int = 0) -> str:
+    """Return in a few words why a node can't host VMs. Empty: it can. `could_give_bytes`: memory that its other VMs
+    would release."""
+    lacks_bytes = lacking_bytes(cluster, group, node)
+    return refusal_given(cluster, group, node, could_give_bytes, lacks_bytes, ties_of(cluster, group))
+
+
+def refusal_given(
+    cluster: Cluster, group: Sequence[VirtualMachine], node: NodeId, could_give_bytes: int, lacks_bytes: int, ties: Ties
+) -> str:
+    """Return the `refusal` for a caller that already knows `lacking_bytes` and `ties_of`."""
+    why = why_not_taking(cluster.nodes[node], at_home=all(vm.owner == node for vm in group))
+    if why:
+        return why
+    if any(vm.possible_owners is not None and node not in vm.possible_owners for vm in group):
+        return _NO_OWNER
+    return (
+        _bound_elsewhere(ties, node)
+        or _no_switch(cluster, group, node)
+        or _no_rule(cluster, group, node)
+        or _no_room(cluster, group, node, could_give_bytes, lacks_bytes)
+        or _no_way(cluster, group, node)
+    )
+
+
+def refusal_at_home(cluster: Cluster, vm: VirtualMachine, could_give_bytes: int) -> str:
+    """Return why a VM that isn't clustered can't start on its own node. The state of the cluster doesn't matter."""
+    group, node = (vm,), vm.owner
+    reaches_disks = all(disk_access(cluster, node, disk).is_there for disk in vm.disks)
+    return (
+        _bound_elsewhere(ties_of(cluster, group), node)
+        or _no_rule(cluster, group, node)
+        or _no_room(cluster, group, node, could_give_bytes, lacking_bytes(cluster, group, node))
+        or (_no_switch(cluster, group, node) if reaches_disks else _NO_DISKS)
+    )
+
+
+def depends_on_vm(why: str) -> bool:
+    """Return whether a refusal may not apply to another VM with the same memory and owners."""
+    return why.startswith(_OF_THE_VM)
+
+
+def why_not_taking(node: Node, *, at_home: bool) -> str:
+    """Return why a node doesn't accept any VMs. A paused node still starts its own VMs."""
+    reasons = (
+        (not node.is_member, "not in the cluster"),
+        (node.drain is not DrainState.NONE, "being drained"),
+        (node.state is NodeState.PAUSED and not at_home, "paused"),
+        (not node.is_up, node.state_text),
+        (node.service is not ServiceState.RUNNING, "Cluster service not responding"),
+    )
+    return next((why for applies, why in reasons if applies), "")
+
+
+def ties_of(cluster: Cluster, group: Sequence[VirtualMachine]) -> Ties:
+    """Return the VMs that share a LUN with the group and are running or on their way, with their nodes."""
+    if not any(own_luns(cluster, vm) for vm in group):
+        return ()
+    ids = {vm.id for vm in group}
+    others: dict[VmId, VirtualMachine] = {}
+    for vm in group:
+        # A rule may keep VMs of several LUNs together. Those of one LUN have the same neighbours.
+        if vm.id not in others:
+            others.update((other.id, other) for other in neighbours(cluster, vm))
+    ties: list[tuple[str, NodeId]] = []
+    for other in others.values():
+        if other.id not in ids and (other.state.holds_memory or other.task is not None):
+            place = cluster.tasks[other.task].target if other.task in cluster.tasks else other.owner
+            ties.append((other.name, place))
+    return tuple(ties)
+
+
+def _bound_elsewhere(ties: Ties, node: NodeId) -> str:
+    """Return the refusal for a LUN that a VM on another node also uses."""
+    return next((f"{name} uses the LUN on another node" for name, place in ties if place != node), "")
+
+
+def lacking_bytes(cluster: Cluster, group: Sequence[VirtualMachine], node: NodeId) -> int:
+    """Return how much memory a node lacks for VMs, besides what is reserved there. 0 or less: it has enough."""
+    wanted = sum(vm.memory_bytes for vm in group)
+    return wanted - cluster.free_bytes_on(node) + promised_bytes(cluster, node, [vm.id for vm in group])
+
+
+def _no_room(
+    cluster: Cluster, group: Sequence[VirtualMachine], node: NodeId, could_give_bytes: int, lacks_bytes: int
+) -> str:
+    if not cluster.nodes[node].hardware_virtualisation:
+        return _NO_VIRTUALISATION
+    if lacks_bytes > could_give_bytes:
+        even_so = ", even with memory from other VMs" if could_give_bytes else ""
+        return f"{_short_of(sum(vm.memory_bytes for vm in group))}{even_so}"
+    coming, most = _coming(cluster, node), cluster.profile.limits.running_vms_per_node - len(group)
+    if cluster.vm_count_on(node) + len(coming) > most and len(guests_on(cluster, node)) + len(coming) > most:
+        return "maximum number of VMs reached"
+    if any(more_vcpus_problems(cluster, cluster.nodes[node], group, coming)):
+        return _NO_PROCESSORS
+    reserving = (msgspec.structs.replace(vm, owner=node) for vm in group if vm.scheduling.reserve_percent)
+    if any(reserve_problems(cluster, vm, vm.vcpus, vm.scheduling) for vm in reserving):
+        return _NO_RESERVES
+    return ""
+
+
+@lru_cache(maxsize=256)
+def _short_of(wanted_bytes: int) -> str:
+    """Return the message for insufficient memory.
+
+    It's cached, because a full cluster needs it for every VM and node.
+    """
+    return f"less than {format_bytes(wanted_bytes)} of memory available"
+
+
+def _coming(cluster: Cluster, node: NodeId) -> list[VirtualMachine]:
+    """Return the VMs that are on their way to a node and have memory reserved there."""
+    vms, tasks = cluster.vms, cluster.tasks_on(node)
+    return [vms[task.vm] for task in tasks if task.target == node and task.reserved_bytes and task.vm in vms]
+
+
+def _no_switch(cluster: Cluster, group: Sequence[VirtualMachine], node: NodeId) -> str:
+    lacking = next((names[0] for vm in group if (names := lacking_switches(cluster, vm, node))), "")
+    return f"{_NO_SWITCH}{lacking}" if lacking else ""
+
+
+def _no_rule(cluster: Cluster, group: Sequence[VirtualMachine], node: NodeId) -> str:
+    """Return which rule of the platform or the cluster prevents a node from hosting one of the VMs."""
+    for vm in group:
+        for problem in rule_problems(cluster, vm, node):
+            if problem.code != "affinity":
+                return _BY_PROBLEM_CODE[problem.code]
+            conflict = affinity_conflict(cluster, vm, node)
+            if conflict is not None and cluster.profile.failures.hard_affinity_rules:
+                return f"{_RULE}{conflict.rule.name}"
+    if len(group) == 1:
+        return ""
+    # Each finds a GPU, but they must do so together.
+    together = msgspec.structs.replace(group[0], devices=tuple(device for vm in group for device in vm.devices))
+    return _NO_GPU if any(gpu_problems(cluster, together, node)) else ""
+
+
+def _no_way(cluster: Cluster, group: Sequence[VirtualMachine], node: NodeId) -> str:
+    if any(blockers(storage_problems(cluster, vm, node)) for vm in group):
+        return _NO_DISKS
+    saved = (vm for vm in group if vm.state is VmState.SAVED)
+    return _OTHER_PROCESSOR if any(blockers(processor_problems(cluster, vm, node)) for vm in saved) else ""
