@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import Any
 
 from hvgui.cluster.values.units import GIB
-from hvgui.exchange.inventory.reading import ImportedInventory
+from hvgui.exchange.inventory.imported import ImportedInventory
 from hvgui.lab.importing.inventory import import_inventory
 
 READ_AT = datetime(2026, 11, 25, 8, tzinfo=UTC)

@@ -127,7 +127,11 @@ class WatchRecord(msgspec.Struct, frozen=True):
 _WorldRecord: Any = msgspec.defstruct("_WorldRecord", _PLAIN, bases=(_Columns,), frozen=True, kw_only=True)
 """The complete state of a world, as plain data."""
 
-_DECODER: msgspec.msgpack.Decoder[_Columns] = msgspec.msgpack.Decoder(_WorldRecord)
+
+def _decoded(data: bytes) -> _Columns:
+    # Not with a decoder of this module: msgspec takes 50 ms to read all the types, which a new lab needn't wait for.
+    record: _Columns = msgspec.msgpack.decode(loading.in_our_format(data), type=_WorldRecord)
+    return record
 
 
 def snapshot(world: World) -> bytes:
@@ -213,7 +217,7 @@ def restore(data: bytes, *, shortcuts: bool = True) -> World:
     if len(data) > MAX_BYTES:
         raise ValueError(f"The saved state has {len(data):,} bytes, which is more than hvgui supports.")
     try:
-        world = _world(_DECODER.decode(loading.in_our_format(data)))
+        world = _world(_decoded(data))
         return with_shortcuts(world) if shortcuts else world
     except msgspec.DecodeError as error:
         raise ValueError(f"The saved state is damaged: {error}.") from error
@@ -223,7 +227,7 @@ def restore(data: bytes, *, shortcuts: bool = True) -> World:
 
 def record_of(data: bytes) -> msgspec.Struct:
     """Return the saved values by name, for comparison. Raises ValueError or msgspec.DecodeError."""
-    return _DECODER.decode(loading.in_our_format(data))
+    return _decoded(data)
 
 
 def _plain_state(record: _Columns) -> PlainState:

@@ -8,7 +8,6 @@ contains.
 from __future__ import annotations
 
 from collections import Counter
-from datetime import datetime
 from math import inf
 from pathlib import Path
 
@@ -24,7 +23,7 @@ from hvgui.cluster.rules.consistency import beyond_limits, inconsistencies
 from hvgui.cluster.rules.sources import ASSUMED_MIGRATION_SPEED, READ, Subject, sources_of, subject_of
 from hvgui.cluster.values.ids import NetworkId, NodeId
 from hvgui.cluster.values.units import format_link_speed
-from hvgui.exchange.findings import Finding, Findings
+from hvgui.exchange.findings import Findings
 from hvgui.exchange.inventory.facts import gaps_of
 from hvgui.exchange.inventory.failover import (
     InventoryRoles,
@@ -40,6 +39,7 @@ from hvgui.exchange.inventory.failover import (
     with_smb_limit,
     with_votes,
 )
+from hvgui.exchange.inventory.imported import ImportedInventory
 from hvgui.exchange.inventory.loads import with_loads
 from hvgui.exchange.inventory.measurements import Measurements
 from hvgui.exchange.inventory.network import InventoryNetworks, InventorySwitches, with_host_networks
@@ -105,15 +105,6 @@ _USUAL_ORIGINS = {
     Input.MIGRATION_SPEED: ASSUMED_MIGRATION_SPEED,
 }
 """Where inputs come from unless the import has noted something else. All others were read."""
-
-
-class ImportedInventory(msgspec.Struct, frozen=True):
-    """A cluster that was read from an inventory, with all findings, the most serious first."""
-
-    record: ClusterRecord
-    findings: tuple[Finding, ...]
-    collected: datetime | None = None
-    """When the collector ran, if the file says so."""
 
 
 def read_inventory(path: Path) -> ImportedInventory:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass
 from functools import partial
 from typing import TYPE_CHECKING
@@ -22,7 +22,6 @@ from hvgui.gui.features.capacity.tab import CapacityTab
 from hvgui.gui.features.failover.quorum.tab import QuorumTab
 from hvgui.gui.features.health.tab import HealthBadge, HealthTab, badge_of
 from hvgui.gui.features.history.event_log import EventArea
-from hvgui.gui.features.network.map_tab import NetworkMapTab
 from hvgui.gui.features.storage.disks.tab import DisksTab
 from hvgui.gui.features.vms.checkpoints.tab import SnapshotsTab
 from hvgui.gui.model.cluster_view import ClusterView, Refresh
@@ -63,13 +62,15 @@ from hvgui.requests.checks.storage_checks import vms_above
 
 if TYPE_CHECKING:
     from hvgui.gui.commands.context import CommandContext
+    from hvgui.gui.features.network.map_tab import NetworkMapTab
+    from hvgui.gui.features.overview.tab import OverviewTab
     from hvgui.gui.features.storage.pool.tab import PoolTab
 
 Rows = Callable[[Ref, ClusterView], Iterable[Ref]]
 
 
 class DetailsPane(QWidget):
-    """Shows one object of a lab at a time. Tables are built when they are first needed."""
+    """Shows one object of a lab at a time. Tables, and tabs that the cluster lacks, are built when first needed."""
 
     chosen = Signal(object)
     """Emitted with the rows that are selected in a table."""
@@ -90,12 +91,13 @@ class DetailsPane(QWidget):
 
         super().__init__(parent)
         self.setObjectName("details")
-        self._cluster_view, bridge = cluster_view, cluster_view.bridge
+        self._context, self._cluster_view = context, cluster_view
         self._ref = Ref(Kind.CLUSTER)
         self._kind: Kind | None = None
         self.tabs = QTabWidget(self)
         self.tabs.setObjectName("details tabs")
         self.tabs.setAccessibleName(tr("Details"))
+        self.setLayout(vbox((self.tabs, 1), margins=0, spacing=0))
         # Tabs are created in their final parent, because Qt would style everything in them again after a move.
         home = self._home = self.tabs.findChild(QStackedWidget) or self
         self._models: dict[str, RecordTable] = {}
@@ -114,27 +116,20 @@ class DetailsPane(QWidget):
         remember(f"details/tab/{Kind.CLUSTER.name}", self.overview.objectName())
         self.pool: PoolTab | None = None
         """Built when a pool is first shown."""
-        self.summary = SummaryTab(self)
-        self._graphs = GraphsTab(bridge, GraphTopic.FIGURES, home)
-        self._migration = GraphsTab(bridge, GraphTopic.MIGRATION, home)
-        self._memory = GraphsTab(bridge, GraphTopic.MEMORY, home)
-        self._snapshots = SnapshotsTab(cluster_view, home)
-        self._snapshots.wanted.connect(self.snapshot_wanted)
-        self._map = NetworkMapTab(cluster_view, home)
+        self.summary = SummaryTab(home)
+        self._graphs: dict[GraphTopic, GraphsTab] = {}
+        self._snapshots: SnapshotsTab | None = None
+        self._map: NetworkMapTab | None = None
+        self._disks: DisksTab | None = None
         self._quorum = QuorumTab(cluster_view, home)
         self._tips = TipsTab(cluster_view, home)
         self._tips.asked.connect(self.tip_asked)
-        for tab in (self.overview, self._map, self._quorum, self._tips):
-            tab.chosen.connect(self.chosen)
-            tab.opened.connect(self.opened)
-            tab.menu_wanted.connect(self.menu_wanted)
-        self.event_area = EventArea(bridge, home)
-        self.disks = DisksTab(self._table(DISK_TABLE), home)
-        self.disks.hide()
-        graphs = (self._graphs, self._migration, self._memory)
-        for widget in (self.summary, *graphs, self._snapshots, self._map, self._quorum, self._tips, self.event_area):
+        for tab in (self.overview, self._quorum, self._tips):
+            self._forward_selection(tab)
+        # It has to hear the events from the beginning.
+        self.event_area = EventArea(cluster_view.bridge, home)
+        for widget in (self.summary, self._quorum, self._tips, self.event_area):
             widget.hide()
-        self.setLayout(vbox((self.tabs, 1), margins=0, spacing=0))
         self.event_area.pane.opened.connect(self.opened)
         self.tabs.currentChanged.connect(self._tab_changed)
         cluster_view.refreshed.connect(self.follow)
@@ -157,11 +152,16 @@ class DetailsPane(QWidget):
         page = PAGES[ref.kind]
         for kind, rows in (*page.tables, *page.own_tables):
             self._models[kind.id].show_scope(scope(rows, ref))
-        for tab in (self._graphs, self._migration, self._memory):
+        for tab in self._graphs.values():
             tab.show_ref(ref)
         if page.snapshots:
-            self._snapshots.show_ref(ref)
+            self._snapshots_tab().show_ref(ref)
         self.refresh()
+
+    def update_buttons(self) -> None:
+        """Check the commands above a VM's disks again."""
+        if self._disks is not None:
+            self._disks.update_buttons(self._context, self._ref)
 
     def open_tab(self, name: str) -> None:
         """Open a tab of the current object by the name that the settings use for it."""
@@ -182,7 +182,7 @@ class DetailsPane(QWidget):
             return
         if self.summary.isVisible() and refresh:
             self.summary.show_ref(self._cluster_view, self._ref)
-        if self._map.isVisible() and refresh:
+        if self._map is not None and self._map.isVisible() and refresh:
             self._map.refresh()
         if self._quorum.isVisible() and refresh:
             self._quorum.refresh()
@@ -191,7 +191,7 @@ class DetailsPane(QWidget):
         if self.pool is not None and self.pool.isVisible() and (refresh.things or refresh.nodes):
             self.pool.refresh()
         self._count_on_tabs()
-        if self._snapshots.isVisible() and self._ref.kind is Kind.VM and refresh:
+        if self._snapshots is not None and self._snapshots.isVisible() and self._ref.kind is Kind.VM and refresh:
             self._snapshots.refresh()
 
     def redraw(self) -> None:
@@ -199,10 +199,9 @@ class DetailsPane(QWidget):
         self.overview.redraw()
         self.health.redraw()
         self.capacity.redraw()
-        self._snapshots.redraw()
-        self._tips.redraw()
-        if self.pool is not None:
-            self.pool.redraw()
+        for tab in (self._snapshots, self._tips, self.pool):
+            if tab is not None:
+                tab.redraw()
 
     def keep_settings(self) -> None:
         """Save the columns of the tables."""
@@ -223,35 +222,8 @@ class DetailsPane(QWidget):
         self.tabs.blockSignals(True)
         for model in self._models.values():
             model.set_shown(False)
-        page = PAGES[self._ref.kind]
-        if page.overview:
-            self.tabs.addTab(self.overview, tr("Overview"))
-        if page.health:
-            self.tabs.addTab(self.health, tr("Health"))
-        if page.capacity:
-            self.tabs.addTab(self.capacity, tr("Capacity"))
-        if page.pool:
-            self.tabs.addTab(self._pool_tab(), tr("Overview"))
-        if page.summary:
-            self.tabs.addTab(self.summary, tr("Summary"))
-        for kind, _ in page.tables:
-            self.tabs.addTab(self._table(kind), tr(kind.rows))
-        for wanted, widget, title in (
-            (page.graphs, self._graphs, tr("Graphs")),
-            (page.migration, self._migration, tr("Migration")),
-            (page.memory, self._memory, tr("Memory")),
-            (page.snapshots, self._snapshots, tr("Snapshots")),
-            (page.map, self._map, tr("Map")),
-            (page.quorum, self._quorum, tr("Quorum")),
-            (page.tips, self._tips, tr("Recommendations")),
-            (page.events, self.event_area, tr("Events")),
-        ):
-            if wanted:
-                self.tabs.addTab(widget, title)
-        for kind, _ in page.own_tables:
-            self.tabs.addTab(self.disks if kind is DISK_TABLE else self._table(kind), tr(kind.rows))
-        if page.properties:
-            self.tabs.addTab(self.summary, tr("Properties"))
+        for tab, title in self._tabs_of(PAGES[self._ref.kind]):
+            self.tabs.addTab(tab, title)
         wanted_tab = remembered_text(f"details/tab/{self._ref.kind.name}")
         widgets = [self.tabs.widget(number) for number in range(self.tabs.count())]
         names = [widget.objectName() for widget in widgets if widget is not None]
@@ -259,6 +231,44 @@ class DetailsPane(QWidget):
         self.tabs.blockSignals(False)
         self._count_on_tabs()
         self._show_badge()
+
+    def _tabs_of(self, page: ObjectTabs) -> Iterator[tuple[QWidget, str]]:
+        """Yield the tabs of a kind of object in their order, with their titles."""
+        if page.overview:
+            yield self.overview, tr("Overview")
+        if page.health:
+            yield self.health, tr("Health")
+        if page.capacity:
+            yield self.capacity, tr("Capacity")
+        if page.pool:
+            yield self._pool_tab(), tr("Overview")
+        if page.summary:
+            yield self.summary, tr("Summary")
+        for kind, _ in page.tables:
+            yield self._table(kind), tr(kind.rows)
+        yield from self._topic_tabs_of(page)
+        for kind, _ in page.own_tables:
+            yield self._disks_tab() if kind is DISK_TABLE else self._table(kind), tr(kind.rows)
+        if page.properties:
+            yield self.summary, tr("Properties")
+
+    def _topic_tabs_of(self, page: ObjectTabs) -> Iterator[tuple[QWidget, str]]:
+        if page.graphs:
+            yield self._graphs_tab(GraphTopic.FIGURES), tr("Graphs")
+        if page.migration:
+            yield self._graphs_tab(GraphTopic.MIGRATION), tr("Migration")
+        if page.memory:
+            yield self._graphs_tab(GraphTopic.MEMORY), tr("Memory")
+        if page.snapshots:
+            yield self._snapshots_tab(), tr("Snapshots")
+        if page.map:
+            yield self._map_tab(), tr("Map")
+        if page.quorum:
+            yield self._quorum, tr("Quorum")
+        if page.tips:
+            yield self._tips, tr("Recommendations")
+        if page.events:
+            yield self.event_area, tr("Events")
 
     def _show_badge(self) -> None:
         """Show the number of the most serious findings beside the title of the Health tab."""
@@ -284,7 +294,7 @@ class DetailsPane(QWidget):
         if vm is not None:
             number = len(vm.snapshots)
             words = tr("Snapshots ({count})", count=number) if number else tr("Snapshots")
-            self._name_tab(self._snapshots, words)
+            self._name_tab(self._snapshots_tab(), words)
         place = self.tabs.indexOf(self._tips)
         if place >= 0:
             cluster = self._cluster_view.cluster
@@ -306,10 +316,38 @@ class DetailsPane(QWidget):
         if kind.id not in self.tables:
             model = self._models[kind.id] = RecordTable(kind, self._cluster_view, self)
             view = self.tables[kind.id] = TableView(model, self._home)
-            view.chosen.connect(self.chosen)
-            view.opened.connect(self.opened)
-            view.menu_wanted.connect(self.menu_wanted)
+            self._forward_selection(view)
         return self.tables[kind.id]
+
+    def _forward_selection(self, tab: TableView | OverviewTab | NetworkMapTab | QuorumTab | TipsTab) -> None:
+        tab.chosen.connect(self.chosen)
+        tab.opened.connect(self.opened)
+        tab.menu_wanted.connect(self.menu_wanted)
+
+    def _graphs_tab(self, topic: GraphTopic) -> GraphsTab:
+        if topic not in self._graphs:
+            self._graphs[topic] = GraphsTab(self._cluster_view.bridge, topic, self._home)
+        return self._graphs[topic]
+
+    def _snapshots_tab(self) -> SnapshotsTab:
+        if self._snapshots is None:
+            self._snapshots = SnapshotsTab(self._cluster_view, self._home)
+            self._snapshots.wanted.connect(self.snapshot_wanted)
+        return self._snapshots
+
+    def _map_tab(self) -> NetworkMapTab:
+        if self._map is None:
+            from hvgui.gui.features.network.map_tab import NetworkMapTab  # noqa: PLC0415  not before it is wanted
+
+            self._map = NetworkMapTab(self._cluster_view, self._home)
+            self._forward_selection(self._map)
+        return self._map
+
+    def _disks_tab(self) -> DisksTab:
+        if self._disks is None:
+            self._disks = DisksTab(self._table(DISK_TABLE), self._home)
+            self.update_buttons()
+        return self._disks
 
     def _pool_tab(self) -> PoolTab:
         if self.pool is None:
@@ -344,16 +382,16 @@ class DetailsPane(QWidget):
         has_badge = Depth.FIRST_LOOK if PAGES[self._ref.kind].health else Depth.NONE
         self._cluster_view.health.watch(Depth.COMPLETE if current is self.health else has_badge)
         for one, view in self.tables.items():
-            self._models[one].set_shown(view is (self.disks.table if current is self.disks else current))
+            self._models[one].set_shown(view is (current.table if isinstance(current, DisksTab) else current))
         if current is self.summary:
             self.summary.show_ref(self._cluster_view, self._ref)
         elif self.pool is not None and current is self.pool:
             self.pool.refresh()
-        elif current is self._map:
+        elif self._map is not None and current is self._map:
             self._map.show_ref(self._ref)
         elif current is self._quorum:
             self._quorum.refresh()
-        elif current is self._snapshots:
+        elif self._snapshots is not None and current is self._snapshots:
             self._snapshots.show_ref(self._ref)
 
 

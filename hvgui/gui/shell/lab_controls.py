@@ -185,7 +185,7 @@ class LabControls(QObject):
         self.context.refs = refs
         self.registry.follow_selection()
         if self._window.panes is not None:
-            self._window.panes.details.disks.update_buttons(self.context, self._window.panes.details.ref)
+            self._window.panes.details.update_buttons()
 
     def _follow(self, refresh: Refresh) -> None:
         bridge, panes = self.context.bridge, self._window.panes
@@ -215,7 +215,7 @@ class LabControls(QObject):
         self.things_to_try.refresh()
         if self._window.panes is not None:
             self._window.panes.page.update_commands_soon(self.context)
-            self._window.panes.details.disks.update_buttons(self.context, self._window.panes.details.ref)
+            self._window.panes.details.update_buttons()
 
     def _show_frame(self, frame: Frame) -> None:
         self.time_row.show_clock(frame.time_ns)

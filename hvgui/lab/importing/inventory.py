@@ -11,7 +11,8 @@ from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.events import Level
 from hvgui.cluster.records.past_migrations import PastMigrations
 from hvgui.exchange.findings import Finding
-from hvgui.exchange.inventory.reading import ImportedInventory, read_inventory
+from hvgui.exchange.inventory.imported import ImportedInventory
+from hvgui.exchange.inventory.reading import read_inventory
 from hvgui.exchange.inventory.summary import with_findings
 from hvgui.lab.health.check import with_health
 from hvgui.lab.importing.calibration import calibrated

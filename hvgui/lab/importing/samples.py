@@ -8,8 +8,7 @@ from msgspec.structs import replace
 
 from hvgui.exchange.building.sample_catalog import INHERITED, inherited_inventories, sample_named, sample_names
 from hvgui.exchange.building.samples import sample
-from hvgui.exchange.inventory.reading import ImportedInventory
-from hvgui.lab.importing.inventory import import_inventory
+from hvgui.exchange.inventory.imported import ImportedInventory
 
 
 def load_sample(name: str, seed: int = 1) -> ImportedInventory:
@@ -25,6 +24,8 @@ def load_sample(name: str, seed: int = 1) -> ImportedInventory:
 
 @cache
 def _inherited() -> ImportedInventory:
+    from hvgui.lab.importing.inventory import import_inventory  # noqa: PLC0415  the other samples open without it
+
     older, newer = map(import_inventory, inherited_inventories())
     readings = newer.record.readings.plus(older.record.readings)
     return replace(newer, record=replace(newer.record, readings=readings))

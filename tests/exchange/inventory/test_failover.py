@@ -20,7 +20,8 @@ from hvgui.cluster.values.ids import LunId, NodeId, SanId
 from hvgui.cluster.values.units import GIB
 from hvgui.exchange.building.samples import sample
 from hvgui.exchange.inventory.anonymizing import anonymize_inventory
-from hvgui.exchange.inventory.reading import ImportedInventory, read_inventory
+from hvgui.exchange.inventory.imported import ImportedInventory
+from hvgui.exchange.inventory.reading import read_inventory
 from hvgui.exchange.inventory.writing import inventory_of, write_inventory
 from site_labs import SOUTH, stored, two_sites
 

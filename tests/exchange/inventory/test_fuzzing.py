@@ -13,8 +13,9 @@ from hypothesis import strategies as st
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.rules.consistency import inconsistencies
+from hvgui.exchange.inventory.imported import ImportedInventory
 from hvgui.exchange.inventory.powershell_json import InventoryError
-from hvgui.exchange.inventory.reading import ImportedInventory, read_inventory
+from hvgui.exchange.inventory.reading import read_inventory
 
 DATA = Path(__file__).parents[1] / "data"
 FILES = sorted(DATA.glob("*.json"))

@@ -12,7 +12,8 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vm_settings import DeviceKind, HostDevice
 from hvgui.cluster.values.ids import NodeId
 from hvgui.exchange.inventory.anonymizing import anonymize_inventory
-from hvgui.exchange.inventory.reading import ImportedInventory, read_inventory
+from hvgui.exchange.inventory.imported import ImportedInventory
+from hvgui.exchange.inventory.reading import read_inventory
 from hvgui.exchange.inventory.writing import write_inventory
 from hvgui.requests.checks.host_rules import gpu_problems
 

@@ -16,7 +16,8 @@ from hvgui.cluster.records.storage import LunUse
 from hvgui.cluster.records.vm_settings import IntegrationService
 from hvgui.cluster.records.vms import VmState
 from hvgui.exchange.inventory.anonymizing import anonymize_inventory
-from hvgui.exchange.inventory.reading import ImportedInventory, read_inventory
+from hvgui.exchange.inventory.imported import ImportedInventory
+from hvgui.exchange.inventory.reading import read_inventory
 from hvgui.exchange.inventory.writing import inventory_of
 from hvgui.gui.features.overview.top_line import assess
 from hvgui.gui.model.labels.vms import vm_state

@@ -19,7 +19,8 @@ from hvgui.cluster.records.vm_settings import CheckpointType
 from hvgui.cluster.releases.profiles import PROFILES, Transport
 from hvgui.cluster.values.ids import NetworkId
 from hvgui.exchange.building.samples import sample
-from hvgui.exchange.inventory.reading import ImportedInventory, read_inventory
+from hvgui.exchange.inventory.imported import ImportedInventory
+from hvgui.exchange.inventory.reading import read_inventory
 from hvgui.exchange.inventory.writing import inventory_of
 from hvgui.requests.checks.migration_checks import live_migration_limit
 

@@ -21,7 +21,8 @@ from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import GIB
 from hvgui.exchange.inventory.anonymizing import anonymize_inventory
 from hvgui.exchange.inventory.changes import changes_between
-from hvgui.exchange.inventory.reading import ImportedInventory, read_inventory
+from hvgui.exchange.inventory.imported import ImportedInventory
+from hvgui.exchange.inventory.reading import read_inventory
 from hvgui.exchange.inventory.writing import inventory_of
 from hvgui.requests.checks.assessment import assess
 from pool_labs import pool_record

@@ -14,6 +14,7 @@ from hvgui.engine.procedures.storage.disks import FORMAT_BYTES_PER_SECOND
 from hvgui.exchange.building.samples import sample
 from hvgui.gui.features.storage.disks.add_disk_dialog import AddDiskDialog
 from hvgui.gui.features.storage.disks.disk_draft import DiskSource, DraftDisk
+from hvgui.gui.features.storage.disks.tab import DisksTab
 from hvgui.gui.model.objects import disk_ref, vm_ref
 from hvgui.requests.storage.disks import RemoveDisk
 from hvgui.requests.vms.lifecycle import TurnOffVm
@@ -200,11 +201,12 @@ def test_disks_tab_adds_another_disk_while_one_is_selected(qtbot, app):
     vm, details = vm_named(app), app.window.panes.details
     select_object(app, vm_ref(vm.id))
     details.open_tab("table disks")
-    remove = details.disks.findChild(QPushButton, "disk.remove")
+    disks = details.findChild(DisksTab)
+    remove = disks.findChild(QPushButton, "disk.remove")
     assert (remove.isEnabled(), remove.toolTip()) == (False, "Select a disk first.")
-    details.disks.table.choose((disk_ref(vm.id, (SCSI, 0, 0)),))
+    disks.table.choose((disk_ref(vm.id, (SCSI, 0, 0)),))
     assert remove.isEnabled()
-    press(qtbot, details.disks, "vm.add-disk")
+    press(qtbot, disks, "vm.add-disk")
     dialog = visible_widget(app, AddDiskDialog)
     dialog.form["format disk"].value = False
     for count in (3, 4):

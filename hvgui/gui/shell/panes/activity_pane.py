@@ -9,7 +9,9 @@ from PySide6.QtGui import QResizeEvent
 from PySide6.QtWidgets import QSizePolicy, QSplitter, QTabBar, QToolButton, QWidget
 
 from hvgui.cluster.records.events import Event, Level
+from hvgui.gui.features.history.event_log import EventArea
 from hvgui.gui.features.history.event_model import KEPT
+from hvgui.gui.features.history.task_list import TaskModel, TaskView
 from hvgui.gui.style.accessibility import keep_space
 from hvgui.gui.style.icons import icon
 from hvgui.gui.style.settings import remember, remembered_text
@@ -17,8 +19,6 @@ from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.controls import hbox, spring, vbox
 
 if TYPE_CHECKING:
-    from hvgui.gui.features.history.event_log import EventArea
-    from hvgui.gui.features.history.task_list import TaskView
     from hvgui.gui.model.bridge import Bridge
     from hvgui.lab.messages.frames import Opening
 
@@ -31,16 +31,25 @@ _SHARE_OF_TASKS = 0.6
 class ActivityColumn(QWidget):
     """One of the two lists, below its tabs."""
 
-    def __init__(self, name: str, view: QWidget, tools: QWidget, parent: QWidget) -> None:
+    view: QWidget
+    tools: QWidget
+
+    def __init__(self, name: str, parent: QWidget) -> None:
         super().__init__(parent)
         self.name = name
-        self.view, self.tools = view, tools
         self.tabs = QTabBar(self)
         self.tabs.setObjectName(f"{name} tabs")
         self.tabs.setDrawBase(False)
         self.tabs.setExpanding(False)
-        self.row = hbox(self.tabs, spring(), tools, margins=(8, 0, 8, 0), spacing=8)
-        self.setLayout(vbox(self.row, (view, 1), margins=0, spacing=0))
+        self.row = hbox(self.tabs, spring(), margins=(8, 0, 8, 0), spacing=8)
+        self._column = vbox(self.row, margins=0, spacing=0)
+        self.setLayout(self._column)
+
+    def hold(self, view: QWidget, tools: QWidget) -> None:
+        """Show a list. It's created inside the column, because Qt would style all of it again after a move."""
+        self.view, self.tools = view, tools
+        self.row.addWidget(tools)
+        self._column.addWidget(view, 1)
 
 
 class ActivityPane(QWidget):
@@ -49,17 +58,19 @@ class ActivityPane(QWidget):
     closed = Signal(bool)
     """Whether the pane is collapsed to its tabs."""
 
-    def __init__(self, tasks: TaskView, events: EventArea, parent: QWidget) -> None:
+    def __init__(self, task_model: TaskModel, bridge: Bridge, parent: QWidget) -> None:
         super().__init__(parent)
         self.setObjectName("activity")
         self._titles = [tr("Tasks"), tr("Events")]
         self._split = QSplitter(Qt.Orientation.Horizontal, self)
         self._split.setObjectName("tasks and events")
         self._split.setChildrenCollapsible(False)
-        self._columns = (
-            ActivityColumn("tasks", tasks, tasks.tools, self._split),
-            ActivityColumn("events", events, events.pane.tools, self._split),
-        )
+        self.setLayout(vbox(self._split, margins=0))
+        for_tasks, for_events = ActivityColumn("tasks", self._split), ActivityColumn("events", self._split)
+        self._columns = (for_tasks, for_events)
+        self.tasks, self.event_area = TaskView(task_model, for_tasks), EventArea(bridge, for_events)
+        for_tasks.hold(self.tasks, self.tasks.tools)
+        for_events.hold(self.event_area, self.event_area.pane.tools)
         self._fold = QToolButton(self)
         self._fold.setObjectName("fold activity")
         self._fold.setAutoRaise(True)
@@ -70,7 +81,6 @@ class ActivityPane(QWidget):
             self._split.addWidget(column)
             column.tabs.tabBarClicked.connect(self._clicked)
             column.tabs.currentChanged.connect(self._turned)
-        self.setLayout(vbox(self._split, margins=0))
         self._shown = 1 if remembered_text("activity/shown") == "events" else 0
         self._is_wide = False
         self._is_folded = True

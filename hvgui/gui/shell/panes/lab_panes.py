@@ -14,7 +14,8 @@ from hvgui.gui.details.pane import PAGES
 from hvgui.gui.features.balancing.tips_tab import TipsBadge
 from hvgui.gui.features.history.event_log import EventArea
 from hvgui.gui.features.history.task_details import open_task_details
-from hvgui.gui.features.history.task_list import TaskModel, TaskView
+from hvgui.gui.features.history.task_list import TaskModel
+from hvgui.gui.features.storage.disks.tab import DisksTab
 from hvgui.gui.model.cluster_view import ClusterView, Refresh
 from hvgui.gui.model.objects import Kind, Ref, existing_refs, exists, vm_ref
 from hvgui.gui.shell.menus.all_commands import BY_ID
@@ -76,11 +77,10 @@ class LabPanes(QObject):
         self.page = ObjectPage(context, cluster_view, self.area.down)
         self.details = self.page.details
         self.task_model = TaskModel(cluster_view, self)
-        self.tasks = TaskView(self.task_model)
-        self.event_area = EventArea(bridge)
+        self.activity = ActivityPane(self.task_model, bridge, self.area.down)
+        self.tasks, self.event_area = self.activity.tasks, self.activity.event_area
         self.events = self.event_area.pane
         self._unseen = UnseenEvents(bridge, self.event_area)
-        self.activity = ActivityPane(self.tasks, self.event_area, self.area.down)
         self.badge = TipsBadge(cluster_view)
         """Shown in the corner of the menu bar."""
         self.area.hold(self.inventory, self.page, self.activity)
@@ -133,8 +133,8 @@ class LabPanes(QObject):
         if isinstance(focus, TableView):
             return focus
         tab = self.details.tabs.currentWidget()
-        if tab is self.details.disks:
-            return self.details.disks.table
+        if isinstance(tab, DisksTab):
+            return tab.table
         return tab.pane.view if isinstance(tab, EventArea) else tab if isinstance(tab, TableView) else None
 
     def dispose(self) -> None:

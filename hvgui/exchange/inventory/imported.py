@@ -1,0 +1,19 @@
+"""The result of importing a cluster. It stands apart from `reading`, because opening a sample needs no reader."""
+
+from __future__ import annotations
+
+from datetime import datetime
+
+import msgspec
+
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.exchange.findings import Finding
+
+
+class ImportedInventory(msgspec.Struct, frozen=True):
+    """A cluster that was read from an inventory, with all findings, the most serious first."""
+
+    record: ClusterRecord
+    findings: tuple[Finding, ...]
+    collected: datetime | None = None
+    """When the collector ran, if the file says so."""
