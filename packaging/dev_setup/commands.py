@@ -100,9 +100,9 @@ def _pytest(python: str, arguments: list[str]) -> bool:
 
 
 def _processes() -> int:
-    """Return one process per core, up to the maximum. 0 means pytest's own process."""
+    """Return one process more than there are cores, because tests also wait. 0 means pytest's own process."""
     cores = os.cpu_count() or 1
-    return min(MAX_PROCESSES, cores) if cores > 1 else 0
+    return min(MAX_PROCESSES, cores + 1) if cores > 1 else 0
 
 
 def _exec(command: list[str], folder: Path | None = None) -> int:

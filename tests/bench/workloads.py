@@ -161,9 +161,11 @@ def repair(nodes: int, vms: int, kind: str, seconds: int) -> Work:
 
 def what_if(nodes: int, vms: int) -> Work:
     """Analyze the failure of each node, without worker processes."""
+    from hvgui.engine.saving.saved_world import restore, snapshot
     from hvgui.lab.what_if.study import cases_of, study
 
     world = _Run(_generated(nodes, vms)).world
+    restore(snapshot(world))  # Early commits prepare the decoder when it's imported, and later ones at its first use.
     cases = cases_of(world.cluster, 1, drains=False, load=False)
 
     def work() -> None:

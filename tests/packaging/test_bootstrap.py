@@ -309,12 +309,12 @@ def test_every_check_runs_even_if_one_fails_and_pytest_comes_last(
     mypy = [f"-m mypy --platform {one} --cache-dir .mypy_cache/{one}" for one in ("linux", "win32", "darwin")]
     mypy[1:] = [f"{words} --follow-imports silent hvgui/cli/terminal.py" for words in mypy[1:]]
     assert sorted(before) == sorted(["-m ruff check", "-m ruff format --check", "lint-imports", *mypy])
-    assert last == "-m pytest -n 2 --dist loadfile --no-loadscope-reorder -x"
+    assert last == "-m pytest -n 3 --dist loadfile --no-loadscope-reorder -x"
     printed = capsys.readouterr().out
     assert all(f"{words} said this" in printed for words in before)
 
 
-@pytest.mark.parametrize(("cores", "processes"), [(None, "0"), (1, "0"), (2, "2"), (64, "4")])
+@pytest.mark.parametrize(("cores", "processes"), [(None, "0"), (1, "0"), (2, "3"), (64, "4")])
 def test_tests_run_in_parallel_on_several_cores(
     monkeypatch: pytest.MonkeyPatch, started: list[list[str]], cores: int | None, processes: str
 ) -> None:
