@@ -13,6 +13,7 @@ import os
 import pkgutil
 import sys
 import tempfile
+from multiprocessing import forkserver
 from pathlib import Path
 from types import ModuleType
 
@@ -86,6 +87,16 @@ def _import_everything() -> None:
     gc.freeze()  # Otherwise each fork copies these objects in its first collection.
 
 
+def _share_a_fork_server() -> None:
+    """Start the workers of all benchmarks from one server, so that they don't each import the engine."""
+    original, forking = multiprocessing.get_context, multiprocessing.get_context("forkserver")
+    forking.set_forkserver_preload(["hvgui.lab.running.session"])
+    forkserver.ensure_running()
+    # Only its parent can ask whether the server still runs, and the benchmarks are its siblings.
+    forkserver.ForkServer.ensure_running = lambda _: None
+    multiprocessing.get_context = lambda method=None: forking if method == "spawn" else original(method)
+
+
 def main(scripts: list[str]) -> int:
     """Run the scripts that are named, or all."""
     failed = 0
@@ -94,6 +105,7 @@ def main(scripts: list[str]) -> int:
         os.environ.update(BENCH_TINY="1", SAMPLE="article-lab", PYTHONPATH=str(BENCH.parents[1]))
         os.environ["QT_QPA_PLATFORM"] = "offscreen"
         sys.path.insert(0, str(BENCH.parents[1]))
+        _share_a_fork_server()
         _import_everything()
         for command in RUNS:
             if not scripts or command.split()[0] in scripts:

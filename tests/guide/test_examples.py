@@ -23,6 +23,7 @@ from write_reference import GUIDE, MARKED
 
 from hvgui.cli import main
 from hvgui.cli.arguments import parse
+from long_form import IS_LONG, short_or_long
 from powershell_checker import literals
 
 TOP = GUIDE.parents[1]
@@ -43,6 +44,8 @@ PRINTS = {
 """Patterns in the output of a page, where the text relies on more than success."""
 QUICKER = {"maintenance": ("--seeds", "1", "--workers", "1"), "whatif": ("--workers", "1")}
 """Options that save time without changing what a command does."""
+SOONER = short_or_long({"Sat 22:00": "22:00"}, {})
+"""The imported sample begins on Tuesday, and simulating the days until Saturday takes most of the time of a plan."""
 
 _MEASUREMENTS = "tests/data/measured_migrations.csv"
 _CODE = re.compile(r"^ *```(?P<kind>\w*)\n(?P<block>.*?)^ *```|`(?P<span>[^`]+)`", re.DOTALL | re.MULTILINE)
@@ -100,6 +103,7 @@ def _run_command(line: str, capsys: pytest.CaptureFixture[str]) -> None:
     if _MEASUREMENTS in words:  # Other tests compare all rows.
         Path(_MEASUREMENTS).parent.mkdir(parents=True)
         Path(_MEASUREMENTS).write_bytes(b"".join((TOP / _MEASUREMENTS).read_bytes().splitlines(keepends=True)[:2]))
+    words = [SOONER.get(word, word) for word in words]
     stated = re.search(r"#.*exit code (\d+)", line)
     code = main([*words, *QUICKER.get(words[0], ())])
     assert code == (int(stated[1]) if stated else 0), (line, capsys.readouterr())
@@ -127,6 +131,8 @@ def test_examples_of_a_page_work_in_their_order(
     page: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     monkeypatch.chdir(tmp_path)
+    if not IS_LONG:  # The tests of capacity simulate the patch night of each option.
+        monkeypatch.setattr("hvgui.lab.capacity.options.MAX_VMS_OF_NIGHT", 0)
     variables: dict[str, object] = {}
     printed = ""
     for example in EXAMPLES[page]:

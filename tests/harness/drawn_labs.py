@@ -23,11 +23,13 @@ from hvgui.requests.storage.pool import FailDrive
 from hvgui.requests.vms.lifecycle import StartVm, TurnOffVm
 from hvgui.requests.vms.memory_and_processors import SetLoad
 from hvgui.requests.vms.snapshots import TakeSnapshot
+from long_form import short_or_long
 from memory_labs import memory_record
 from random_guests import random_load, random_vm
 
 SECONDS = 2_400
-SEEDS, POOL_SEEDS = range(10), (10, 11)
+SEEDS, POOL_SEEDS = short_or_long((1, 2, 4, 6, 7), tuple(range(10))), (10, 11)
+"""The few still have each script, each mode of load balancing and each kind of threshold."""
 Script = list[tuple[int, Request]]
 
 

@@ -113,7 +113,7 @@ def _copy_with_holes(path: Path, place: Path) -> None:
         make_sparse(target)
         for offset in range(0, size, _COPY_BYTES):
             data = source.read(_COPY_BYTES) if has_data(source.fileno(), source.seek(offset), _COPY_BYTES) else b""
-            if data.strip(b"\0"):
+            if data != bytes(len(data)):
                 target.seek(offset)
                 target.write(data)
         set_length(target, size)

@@ -17,6 +17,7 @@ from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.rules.consistency import inconsistencies
 from hvgui.exchange.inventory.writing import write_inventory
 from hvgui.lab.batch.verification import verify
+from long_form import short_or_long
 
 SEED = int(os.environ.get("HVGUI_TEST_SEED", "1"))
 MAKERS = {"new", "sample", "open", "inventory", "load"}
@@ -81,7 +82,7 @@ def test_every_method_works_or_says_why_not(platform: str, tmp_path: Path) -> No
     first.run_until_idle()
     names = sorted(name for name in dir(Lab) if not name.startswith("_") and name not in MAKERS)
     for name in names:
-        for _ in range(1 if name in SLOW else 3):
+        for _ in range(1 if name in SLOW else short_or_long(2, 3)):
             lab = first.fork()
             # Alone, and in the middle of whatever two others have begun.
             for before in chance.sample(sorted(set(names) - SLOW - {"run_until_idle"}), chance.choice((0, 2))):

@@ -33,6 +33,7 @@ from hvgui.requests.nodes.pause_and_drain import PauseNode, ResumeNode
 from hvgui.requests.nodes.servers import NewServer
 from hvgui.requests.vms.lifecycle import TurnOffVm
 from hvgui.requests.vms.memory_and_processors import SetLoad
+from long_form import short_or_long
 
 MANUAL = LoadWatch(WatchMode.MANUAL, window_seconds=60, aggressiveness=4)
 AUTOMATIC = replace(MANUAL, mode=WatchMode.AUTOMATIC)
@@ -305,7 +306,7 @@ def random_watch(dice: Random, aggressiveness: int) -> LoadWatch:
     return LoadWatch(WatchMode.AUTOMATIC, aggressiveness, dice.choice((60, 90, 300)), None, None, *limits, hysteresis)
 
 
-@settings(max_examples=4, deadline=None, suppress_health_check=[HealthCheck.too_slow])
+@settings(max_examples=short_or_long(2, 4), deadline=None, suppress_health_check=[HealthCheck.too_slow])
 @given(st.integers(0, 2**32 - 1), st.integers(1, 5))
 def test_at_steady_load_nothing_is_ever_moved_twice(seed: int, aggressiveness: int) -> None:
     dice = Random(seed)
@@ -378,7 +379,7 @@ def overloaded_windows(shares: NDArray[np.float64], limit: float) -> NDArray[np.
     return found
 
 
-@pytest.mark.parametrize("seed", [100, 107, 113, 117])
+@pytest.mark.parametrize("seed", short_or_long([100, 107], [100, 107, 113, 117]))
 def test_balancing_a_crowded_cluster_reduces_the_worst_overload(seed: int) -> None:
     """Bursts use 70 % of all processors, so any node that receives a VM sometimes exceeds the limit, too."""
     dice, vms = Random(seed), []

@@ -18,10 +18,11 @@ from hvgui.cluster.values.ids import NodeId
 from hvgui.engine.balancing.planner import Wish, plan
 from hvgui.engine.balancing.score import usual_loads
 from hvgui.requests.migration.live_migration import LiveMigrate
+from long_form import short_or_long
 from random_clusters import SEEDS, random_cluster
 from small_cluster import small_record, small_vm
 
-PATIENT = settings(max_examples=40, deadline=None, suppress_health_check=[HealthCheck.too_slow])
+PATIENT = settings(max_examples=short_or_long(12, 40), deadline=None, suppress_health_check=[HealthCheck.too_slow])
 
 
 def spread_over(nodes: int, *vms: VirtualMachine) -> ClusterRecord:

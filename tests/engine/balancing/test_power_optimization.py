@@ -31,9 +31,12 @@ from hvgui.requests.nodes.failures import CrashNode, PowerOnNode
 from hvgui.requests.nodes.membership import EvictNode, StopClusterService
 from hvgui.requests.nodes.pause_and_drain import DrainNode, PauseNode, ResumeNode
 from hvgui.requests.vms.memory_and_processors import SetLoad
+from long_form import short_or_long
 from storage_labs import storage_record
 
 HOUR = 3600.0
+SETTLED_SECONDS = short_or_long(HOUR, 3 * HOUR)
+"""Long enough to turn off four nodes, with a rest after each."""
 SAVING = LoadWatch(WatchMode.AUTOMATIC, window_seconds=150, power=PowerSaving(is_on=True, rest_seconds=600))
 
 
@@ -84,14 +87,14 @@ def test_one_of_five_nodes_is_drained_and_shut_down_cleanly() -> None:
     assert "over the last 2.5 minutes, no node used more than" in event_messages(lab, "power-off")[0]
     assert "node-removed" not in lab.codes
     assert "node-down" not in lab.codes
-    lab.until(3 * HOUR)
+    lab.until(SETTLED_SECONDS)
     assert off(lab) == [node], "five nodes: one, as System Center has it"
 
 
 @pytest.mark.parametrize(("nodes", "most"), [(4, 0), (6, 1), (7, 2)])
 def test_number_of_nodes_turned_off_follows_the_system_center_rule(nodes: int, most: int) -> None:
     lab = saving(quiet(nodes))
-    lab.until(2 * HOUR)
+    lab.until(SETTLED_SECONDS)
     assert len(off(lab)) == most
 
 
@@ -100,7 +103,7 @@ def test_number_of_nodes_turned_off_follows_the_system_center_rule(nodes: int, m
 def test_quorum_survives_one_more_failure_regardless_of_settings(nodes: int, profile: str) -> None:
     record = replace(quiet(nodes, 1), profile=PROFILES[profile])
     lab = saving(record, with_power(least_nodes=2))
-    lab.until(3 * HOUR)
+    lab.until(SETTLED_SECONDS)
     up = [node.id for node in lab.world.cluster.nodes.values() if node.is_up]
     assert len(up) >= 2
     if profile == "2012 R2" and nodes > 3:
@@ -134,10 +137,10 @@ def test_schedule_is_respected_and_nodes_return_when_it_ends() -> None:
 def test_vm_that_fits_nowhere_else_keeps_its_node_on() -> None:
     """The nodes that stay on must keep N-1 capacity."""
     lab = saving(lab_record(*(small(number, number, 20) for number in range(5)), nodes=5))
-    lab.until(2 * HOUR)
+    lab.until(SETTLED_SECONDS)
     assert off(lab) == []
     lab = saving(lab_record(*(small(number, number, 12) for number in range(5)), nodes=5))
-    lab.until(2 * HOUR)
+    lab.until(SETTLED_SECONDS)
     assert len(off(lab)) == 1
 
 
@@ -148,14 +151,14 @@ def test_pinned_vm_keeps_its_node_on() -> None:
     )
     apart = replace(record.vms[4], highly_available=False)
     lab = saving(replace(record, vms=(*bound, apart, *record.vms[5:])))
-    lab.until(2 * HOUR)
+    lab.until(SETTLED_SECONDS)
     assert off(lab) == []
 
 
 def test_high_load_keeps_all_nodes_on() -> None:
     busy = (replace(small(number, number % 5, 1, 0.9), vcpus=4) for number in range(15))
     lab = saving(lab_record(*busy, nodes=5))
-    lab.until(2 * HOUR)
+    lab.until(SETTLED_SECONDS)
     assert off(lab) == []
 
 
@@ -365,7 +368,7 @@ def test_load_that_turns_a_node_off_never_turns_it_back_on(percent: int) -> None
     """At any constant load, nodes that received VMs stay below the limit that would turn the node on again."""
     vms = (replace(small(number, number % 5, 1, percent / 100), vcpus=2) for number in range(40))
     lab = saving(lab_record(*vms, nodes=5), with_power(least_nodes=2, rest_seconds=300))
-    lab.until(2 * HOUR)
+    lab.until(SETTLED_SECONDS)
     assert "power-on" not in lab.codes, event_messages(lab, "power-on")
     assert "tip-raised" not in lab.codes
     assert (len(off(lab)) > 0) == (percent <= 45)
@@ -388,7 +391,7 @@ def test_node_stays_on_for_vms_that_share_a_lun() -> None:
     assert {lab.world.cluster.vms[VmId(number)].owner for number in range(2)} == {NodeId(4)}
 
 
-@settings(max_examples=5, deadline=None, suppress_health_check=[HealthCheck.too_slow])
+@settings(max_examples=short_or_long(2, 5), deadline=None, suppress_health_check=[HealthCheck.too_slow])
 @given(st.integers(0, 2**32 - 1), st.integers(1, 5))
 def test_at_steady_load_nothing_is_switched_off_and_on_again(seed: int, aggressiveness: int) -> None:
     dice = Random(seed)

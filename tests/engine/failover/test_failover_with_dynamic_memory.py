@@ -21,6 +21,7 @@ from hvgui.engine.state.world import Recorder
 from hvgui.requests.nodes.failures import CrashNode
 from hvgui.requests.nodes.pause_and_drain import PauseNode
 from hvgui.requests.vms.memory_and_processors import SetMemory
+from long_form import short_or_long
 from memory_labs import SP1, MemoryLab, assigned_mib, dynamic_guest, fits, memory_record
 
 NODE1, NODE2, NODE3 = NodeId(0), NodeId(1), NodeId(2)
@@ -149,7 +150,7 @@ def test_waiting_state_survives_fork_and_checkpoint() -> None:
         assert snapshot(copy) == snapshot(lab.world)
 
 
-@settings(max_examples=12, deadline=None)
+@settings(max_examples=short_or_long(6, 12), deadline=None)
 @given(
     st.lists(st.tuples(st.integers(50, 6000), st.integers(1, 6), st.integers(0, 2)), min_size=2, max_size=9),
     st.integers(6, 14),

@@ -51,6 +51,7 @@ from hvgui.requests.nodes.pause_and_drain import DrainNode, PauseNode, ResumeNod
 from hvgui.requests.nodes.random_failures import StartChaos, StopChaos
 from hvgui.requests.storage.sans import FailLun, FailPath, FailSan, PresentLun, RestoreLun, RestorePath, RestoreSan
 from hvgui.requests.vms.lifecycle import ResetVm, SaveVm, ShutDownVm, StartVm, TurnOffVm
+from long_form import short_or_long
 
 HOUR = 3600.0
 
@@ -234,5 +235,5 @@ class AnythingMayHappen(RuleBasedStateMachine):
         assert settle(self.lab.world, self.lab.sink) == []
 
 
-AnythingMayHappen.TestCase.settings = settings(max_examples=8, stateful_step_count=25, deadline=None)
+AnythingMayHappen.TestCase.settings = settings(max_examples=short_or_long(4, 8), stateful_step_count=25, deadline=None)
 test_anything_may_happen = AnythingMayHappen.TestCase

@@ -55,6 +55,7 @@ from hvgui.requests.storage.disks import AddDisks
 from hvgui.requests.storage.sans import FailPath, RestorePath, SetPathSpeed
 from hvgui.requests.storage.shared_volumes import MoveCoordinator, TurnOffRedirectedAccess, TurnOnRedirectedAccess
 from hvgui.requests.vms.lifecycle import SaveVm, StartVm
+from long_form import short_or_long
 from storage_labs import OWN, VOLUME1, VOLUME2, busy_guest, storage_record
 
 SAN = SanId(0)
@@ -183,7 +184,7 @@ def scripts(of: st.SearchStrategy[Request], most: int) -> st.SearchStrategy[Scri
 # No side effects
 
 
-@settings(max_examples=60, deadline=None)
+@settings(max_examples=short_or_long(20, 60), deadline=None)
 @given(scripts(busy_requests, 14), MOMENTS, st.sampled_from([3, 7, 8]))
 def test_adding_an_idle_server_does_not_affect_work_in_progress(script: Script, at: float, count: int) -> None:
     record = crowded_record(count)
@@ -256,7 +257,7 @@ def test_balancing_and_power_saving_ignore_an_idle_server() -> None:
 # The world as a value
 
 
-@settings(max_examples=60, deadline=None)
+@settings(max_examples=short_or_long(20, 60), deadline=None)
 @given(scripts(growing_requests, 22), st.floats(0, HORIZON_SECONDS))
 def test_growing_and_shrinking_world_forks_and_replays_exactly(script: Script, cut: float) -> None:
     script = sorted([*script, (min(cut, 20.0), SERVER)], key=lambda one: one[0])

@@ -5,7 +5,7 @@ from __future__ import annotations
 import itertools
 
 import pytest
-from hypothesis import given
+from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from hvgui.engine.physics.dirty_pages import (
@@ -21,6 +21,7 @@ from hvgui.engine.physics.dirty_pages import (
     walk_from,
     wire_bytes,
 )
+from long_form import short_or_long
 
 PAGE_WIRE_BYTES = 4104.0
 
@@ -49,6 +50,7 @@ def test_union_treats_shares_as_independent_and_stays_sorted(one: DirtySet, othe
     assert shares(both) == pytest.approx(expected)
 
 
+@settings(max_examples=short_or_long(40, 100))
 @given(dirty_sets(), dirty_sets(), dirty_sets())
 def test_union_is_commutative_and_associative(one: DirtySet, two: DirtySet, three: DirtySet) -> None:
     assert shares(union(one, two)) == pytest.approx(shares(union(two, one)))

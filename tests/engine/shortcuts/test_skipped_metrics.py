@@ -16,6 +16,7 @@ from hvgui.engine.new_world import new_world
 from hvgui.engine.run import advance_to, apply
 from hvgui.engine.saving.saved_world import snapshot
 from hvgui.engine.state.world import Recorder, World
+from long_form import short_or_long
 
 
 class Sampler(Recorder):
@@ -60,7 +61,7 @@ def _compare(record: ClusterRecord, script: Script, every_seconds: int) -> float
     return jumping.skipped / len(jumping.samples)
 
 
-@pytest.mark.parametrize("seed", [0, 1, 2, 3, 5, 7, POOL_SEEDS[0]])
+@pytest.mark.parametrize("seed", [*short_or_long((1, 2, 7), (0, 1, 2, 3, 5, 7)), POOL_SEEDS[0]])
 def test_labs_near_their_limits(seed: int) -> None:
     _compare(*drawn_lab(seed), every_seconds=23)
 

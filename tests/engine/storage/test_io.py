@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import numpy as np
 import pytest
-from hypothesis import given
+from hypothesis import given, settings
 from hypothesis import strategies as st
 from msgspec.structs import replace
 
@@ -24,6 +24,7 @@ from hvgui.requests.storage.disks import RemoveDisk
 from hvgui.requests.storage.sans import FailPath, FailSan, SetPathSpeed
 from hvgui.requests.storage.shared_volumes import TurnOnRedirectedAccess
 from hvgui.requests.vms.lifecycle import ResumeVm, SaveVm, StartVm
+from long_form import short_or_long
 from small_cluster import CLIENTS
 from storage_labs import OWN, SAN, SCSI, VOLUME1, VOLUME2, busy_guest, storage_record
 
@@ -202,6 +203,7 @@ def busy_lab(iops: list[float], growth: list[float], owners: list[int], *, on_lu
     return Lab(storage_record(*vms))
 
 
+@settings(max_examples=short_or_long(40, 100))
 @given(
     iops=st.lists(st.floats(0, 60_000), min_size=3, max_size=3),
     growth=st.lists(st.floats(0, 50e6), min_size=3, max_size=3),
@@ -241,6 +243,7 @@ def test_throughput_never_exceeds_capacity(
     assert all(0 <= volume.used_bytes <= volume.size_bytes for volume in cluster.volumes.values())
 
 
+@settings(max_examples=short_or_long(25, 100))
 @given(
     iops=st.lists(st.floats(1, 20_000), min_size=3, max_size=3),
     growth=st.lists(st.floats(0, 5e6), min_size=3, max_size=3),

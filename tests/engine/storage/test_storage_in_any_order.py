@@ -39,6 +39,7 @@ from hvgui.requests.storage.shared_volumes import (
     TurnOnRedirectedAccess,
 )
 from hvgui.requests.vms.lifecycle import SaveVm, ShutDownVm, StartVm, TurnOffVm
+from long_form import short_or_long
 from small_cluster import CLIENTS, MIGRATION
 from storage_labs import OWN, SAN, VOLUME2, busy_guest, storage_record
 
@@ -252,4 +253,4 @@ class StorageInAnyOrder(RuleBasedStateMachine):
 
 
 TestStorageInAnyOrder = StorageInAnyOrder.TestCase
-TestStorageInAnyOrder.settings = settings(max_examples=60, stateful_step_count=40, deadline=None)
+TestStorageInAnyOrder.settings = settings(max_examples=short_or_long(25, 60), stateful_step_count=40, deadline=None)

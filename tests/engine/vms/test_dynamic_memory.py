@@ -29,6 +29,7 @@ from hvgui.requests.nodes.failures import CrashNode
 from hvgui.requests.storage.sans import FailSan
 from hvgui.requests.vms.lifecycle import ResetVm, SaveVm, StartVm, TurnOffVm
 from hvgui.requests.vms.memory_and_processors import SetMemory
+from long_form import short_or_long
 from memory_labs import (
     SP1,
     MemoryLab,
@@ -283,7 +284,7 @@ def test_memory_always_stays_within_vm_and_node_limits(
             fits(lab)
 
 
-@settings(max_examples=60, deadline=None)
+@settings(max_examples=short_or_long(25, 60), deadline=None)
 @given(st.lists(st.tuples(st.integers(50, 6000), st.integers(0, 10_000)), min_size=2, max_size=7), st.integers(8, 16))
 def test_constant_demand_settles_in_time_without_oscillating(asked: list[tuple[int, int]], gigabytes: int) -> None:
     guests = [dynamic_guest(number, wants, weight=weight) for number, (wants, weight) in enumerate(asked)]

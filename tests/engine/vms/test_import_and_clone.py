@@ -5,7 +5,7 @@ from __future__ import annotations
 import uuid
 
 import pytest
-from hypothesis import given
+from hypothesis import given, settings
 from hypothesis import strategies as st
 from msgspec.structs import replace
 
@@ -42,6 +42,7 @@ from hvgui.requests.vms.create_and_delete import DeleteVm
 from hvgui.requests.vms.import_and_clone import CancelImport, CloneVm, Generalise, ImportVm, RecordExport, SetTemplate
 from hvgui.requests.vms.lifecycle import StartVm
 from hvgui.requests.vms.snapshots import DeleteSnapshot, TakeSnapshot
+from long_form import short_or_long
 from storage_labs import OWN, SPARE, VOLUME1, VOLUME2, busy_guest, disk, storage_record
 
 ORIGINAL, COPY = VmId(0), VmId(1)
@@ -350,6 +351,7 @@ def test_invalid_requests_are_refused(change: dict[str, object], code: str) -> N
 STEPS = ("import", "clone", "start", "delete", "cancel", "snapshot", "merge", "wait", "crash")
 
 
+@settings(max_examples=short_or_long(35, 100))
 @given(st.lists(st.sampled_from(STEPS), max_size=14), st.integers(0, 3))
 def test_records_forks_and_restored_worlds_agree_in_any_request_order(steps: list[str], pick: int) -> None:
     record = storage_record(off(), busy_guest(1, 1))

@@ -37,6 +37,7 @@ from hvgui.requests.nodes.pause_and_drain import DrainNode
 from hvgui.requests.storage.sans import FailLun, FailPath, FailSan
 from hvgui.requests.vms.lifecycle import SaveVm, StartVm, TurnOffVm
 from hvgui.requests.vms.snapshots import TakeSnapshot
+from long_form import short_or_long
 
 SAN, OWN = SanId(0), LunId(1)
 BEGUN: dict[str, tuple[Request, ...]] = {
@@ -108,7 +109,7 @@ def phases(name: str) -> list[float]:
 def test_two_faults_in_any_phase_stop_no_vm_permanently(name: str) -> None:
     dice = Random(name)
     for after in phases(name):
-        for fault in dice.sample(FAULTS, 3):
+        for fault in dice.sample(FAULTS, short_or_long(2, 3)):
             lab, who = start_procedure(name)
             lab.until(lab.seconds + after)
             apply(lab.world, fault, lab.sink)
@@ -124,7 +125,9 @@ def test_two_faults_in_any_phase_stop_no_vm_permanently(name: str) -> None:
             assert {vm.state for vm in lab.world.cluster.vms.values()} == {VmState.RUNNING}
 
 
-@pytest.mark.parametrize("number", [15, 36, 50, 1165, 1857, 5914, 6479, 7129, 9217, 9223, *range(200, 204)])
+@pytest.mark.parametrize(
+    "number", [15, 36, 50, 1165, 1857, 5914, 6479, 7129, 9217, 9223, *range(200, short_or_long(201, 204))]
+)
 def test_vms_run_again_after_an_hour_of_chaos_and_a_full_repair(number: int) -> None:
     """A few of the runs that `chaos_runs` does by the thousand.
 

@@ -40,6 +40,7 @@ from hvgui.requests.network.cluster_networks import CutLink, RestoreLink, SetLin
 from hvgui.requests.nodes.failures import CrashNode, PowerOnNode
 from hvgui.requests.vms.lifecycle import PauseVm, ResumeVm, SaveVm, ShutDownVm, StartVm, TurnOffVm
 from hvgui.requests.vms.memory_and_processors import SetLoad
+from long_form import short_or_long
 from memory_labs import dynamic_guest, memory_lab
 from small_cluster import small_record
 
@@ -127,7 +128,7 @@ def check_bookkeeping(world: World) -> None:
     assert all(owner < 0 or owner in world.procedures for owner in world.flows.owners.values())
 
 
-@settings(max_examples=60, deadline=None)
+@settings(max_examples=short_or_long(30, 60), deadline=None)
 @given(scripts)
 def test_any_requests_keep_the_world_consistent_and_deterministic(
     script: list[tuple[float, Request]],
@@ -147,7 +148,7 @@ def test_any_requests_keep_the_world_consistent_and_deterministic(
     assert all(one.time_ns <= other.time_ns for one, other in zip(first.events, first.events[1:], strict=False))
 
 
-@settings(max_examples=40, deadline=None)
+@settings(max_examples=short_or_long(20, 40), deadline=None)
 @given(scripts, st.integers(1, 7), st.floats(0.05, 5.0), st.booleans())
 def test_slicing_the_time_changes_nothing(
     script: list[tuple[float, Request]], patience: int, slice_seconds: float, looking: bool

@@ -23,6 +23,7 @@ from hvgui.cluster.values.units import GIB
 from hvgui.exchange.building.lab_plan import ARTICLE, LARGER, LabPlan, NetworkPlan, PlanPart, VmGroup, typical_vm_mix
 from hvgui.exchange.building.new_lab import build_lab_cluster, layout_of, plan_problems
 from hvgui.exchange.building.workloads import WORKLOADS
+from long_form import short_or_long
 
 NETWORKS = st.lists(
     st.builds(
@@ -59,7 +60,7 @@ PLANS = st.builds(
 
 
 @given(PLANS)
-@settings(max_examples=250, deadline=None)
+@settings(max_examples=short_or_long(100, 250), deadline=None)
 def test_every_plan_gives_a_valid_cluster_or_reports_blockers(plan: LabPlan) -> None:
     problems = plan_problems(plan)
     if problems:

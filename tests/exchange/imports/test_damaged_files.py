@@ -14,6 +14,7 @@ from hypothesis import strategies as st
 
 from import_checks import check_import, state_of
 from import_fuzzing import HARMS, copy_folder, corrupt_folder, intact_folders
+from long_form import short_or_long
 
 pytestmark = pytest.mark.skipif(os.name == "nt", reason="links and pipes as POSIX has them")
 
@@ -28,7 +29,7 @@ def test_intact_folders_are_imported(originals: list[Path]) -> None:
     assert [check_import(folder) for folder in originals] == ["imported"] * 6
 
 
-@settings(max_examples=60, deadline=None)
+@settings(max_examples=short_or_long(20, 60), deadline=None)
 @given(st.integers(0, 5), st.integers(0, 2**32))
 def test_randomly_damaged_input_is_handled_safely(
     originals: list[Path], tmp_path_factory: pytest.TempPathFactory, kind: int, seed: int

@@ -41,6 +41,18 @@ def allocated_bytes(folder: Path) -> int:
     return sum(path.stat().st_blocks * 512 for path in folder.rglob("*") if path.is_file())
 
 
+def written_pages(path: Path) -> dict[int, bytes]:
+    """The pages that aren't all zeros, by offset. Reading the holes too would take seconds."""
+    pages, offset, size = {}, 0, path.stat().st_size
+    with path.open("rb", buffering=0) as file:
+        while offset < size:  # The file ends with its footer, so there is always more data.
+            offset = file.seek(file.seek(offset, os.SEEK_DATA) // 4096 * 4096)
+            if (page := file.read(4096)) != bytes(4096):
+                pages[offset] = page
+            offset += 4096
+    return pages
+
+
 @pytest.mark.skipif(os.name == "nt", reason="NTFS fills holes that nobody asked for")
 def test_mostly_empty_100_gb_disk(tmp_path: Path) -> None:
     lab = MemoryLab(storage_record(replace(stopped_vm(saved=False), disks=(large(),))))
@@ -61,7 +73,8 @@ def test_mostly_empty_100_gb_disk(tmp_path: Path) -> None:
     second = exported(lab.world.cluster, tmp_path / "second", VmId(1))
     assert allocated_bytes(second) == pytest.approx(allocated_bytes(folder), rel=0.05)
     names = [next(one.glob("Virtual Hard Disks/*")) for one in (folder, second)]
-    assert subprocess.run(["cmp", "-s", *names], check=False).returncode == 0
+    assert written_pages(names[0]) == written_pages(names[1]) != {}
+    assert names[0].stat().st_size == names[1].stat().st_size
 
 
 def test_disk_is_copied_at_storage_speed(tmp_path: Path) -> None:

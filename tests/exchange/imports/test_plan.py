@@ -37,6 +37,7 @@ from hvgui.exchange.vhd.image import open_image
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.vms.snapshots import ApplySnapshot, DeleteSnapshot, TakeSnapshot
 from import_folders import VM, exported, hyper_v_export, ovf_text, stopped_vm, with_vm, world_with_snapshots
+from long_form import short_or_long
 from memory_labs import MemoryLab
 from storage_labs import OWN, VOLUME1, VOLUME2, storage_record
 
@@ -229,13 +230,21 @@ def test_vm_without_saved_memory_is_imported_turned_off(tmp_path: Path) -> None:
 # Export, import, export
 
 
+def without_zeros_at_end(data: bytes) -> bytes:
+    """Like `rstrip`, which takes milliseconds for each empty megabyte."""
+    end, zeros = len(data), bytes(4096)
+    while data.endswith(zeros, 0, end):
+        end -= len(zeros)
+    return data[:end].rstrip(b"\0")
+
+
 def guest_data(folder: Path) -> dict[str, list[tuple[int, bytes]]]:
     """The contents of each disk without holes, by file name without its added suffix."""
     seen: dict[str, list[tuple[int, bytes]]] = {}
     for path in sorted(folder.rglob("*vhd")):
         with open_image(path, within=folder) as image:
             ranges = image.data_ranges()
-            seen[path.name] = [(offset, image.read(offset, length).rstrip(b"\0")) for offset, length in ranges]
+            seen[path.name] = [(offset, without_zeros_at_end(image.read(offset, length))) for offset, length in ranges]
     return seen
 
 
@@ -310,7 +319,7 @@ def machines(draw: st.DrawFn) -> VirtualMachine:
     )
 
 
-@settings(max_examples=15, deadline=None)
+@settings(max_examples=short_or_long(8, 15), deadline=None)
 @given(machines(), st.lists(st.sampled_from(["take", "apply", "delete"]), max_size=5))
 def test_export_import_export_differs_only_where_it_must(
     tmp_path_factory: pytest.TempPathFactory, vm: VirtualMachine, acts: list[str]

@@ -16,11 +16,14 @@ from hvgui.cluster.rules.consistency import inconsistencies
 from hvgui.exchange.inventory.imported import ImportedInventory
 from hvgui.exchange.inventory.powershell_json import InventoryError
 from hvgui.exchange.inventory.reading import read_inventory
+from long_form import short_or_long
 
 DATA = Path(__file__).parents[1] / "data"
 FILES = sorted(DATA.glob("*.json"))
 RELAXED = settings(
-    max_examples=120, deadline=None, suppress_health_check=[HealthCheck.function_scoped_fixture, HealthCheck.too_slow]
+    max_examples=short_or_long(35, 120),
+    deadline=None,
+    suppress_health_check=[HealthCheck.function_scoped_fixture, HealthCheck.too_slow],
 )
 
 NASTY = st.one_of(

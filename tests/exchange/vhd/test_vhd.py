@@ -24,6 +24,7 @@ from hvgui.exchange.vhd.errors import StoppedError, VhdError
 from hvgui.exchange.vhd.image import open_image
 from hvgui.exchange.vhd.vhd_format import VhdType
 from hvgui.exchange.vhd.writing import create_disk, footer_of, new_file, writer_for
+from long_form import short_or_long
 
 QEMU = shutil.which("qemu-img")
 Writes = list[tuple[int, bytes]]
@@ -80,7 +81,7 @@ def test_written_data_is_read_back(tmp_path: Path, kind: VhdType) -> None:
     assert not check_disk(path)
 
 
-@settings(max_examples=25, deadline=None)
+@settings(max_examples=short_or_long(12, 25), deadline=None)
 @given(st.lists(st.integers(0, 10**6), min_size=1, max_size=4), st.sampled_from([VhdType.FIXED, VhdType.DYNAMIC]))
 def test_chain_returns_the_latest_write(
     tmp_path_factory: pytest.TempPathFactory, seeds: list[int], kind: VhdType
@@ -408,7 +409,7 @@ def child(tmp_path_factory: pytest.TempPathFactory) -> Path:
     return written(folder / "child.avhd", VhdType.DIFFERENCING, 5 * MIB, [(0, b"\2" * 4096)], base)
 
 
-@settings(max_examples=300, deadline=None)
+@settings(max_examples=short_or_long(100, 300), deadline=None)
 @given(st.lists(st.tuples(st.integers(0, 3200), st.integers(0, 255)), min_size=1, max_size=4), st.booleans())
 def test_mutated_file_is_readable_or_gives_a_clear_error(
     child: Path, changes: list[tuple[int, int]], mends: bool

@@ -25,6 +25,7 @@ from hvgui.lab.batch.measured_migrations import (
     summarize_comparison,
 )
 from large_files import resize
+from long_form import short_or_long
 
 MEASURED_FILE = Path(__file__).parents[2] / "data" / "measured_migrations.csv"
 
@@ -194,7 +195,7 @@ def test_corrupted_bytes_never_cause_a_traceback(
         assert "\n" not in str(error)
 
 
-@settings(max_examples=10, deadline=None)
+@settings(max_examples=short_or_long(5, 10), deadline=None)
 @given(
     memory=st.integers(1, 4096),
     share=st.floats(0.0, 1.0),

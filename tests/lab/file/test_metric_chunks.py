@@ -12,7 +12,7 @@ from typing import Any
 
 import numpy as np
 import pytest
-from hypothesis import given
+from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from hvgui.cluster.results.metrics import MetricsSample
@@ -21,6 +21,7 @@ from hvgui.cluster.values.units import MIB, NANOSECONDS
 from hvgui.lab.file import metric_chunks
 from hvgui.lab.running.session import Session
 from hvgui.requests.vms.lifecycle import TurnOffVm
+from long_form import short_or_long
 
 PATIENCE_SECONDS = 20.0
 
@@ -40,6 +41,7 @@ def chunk_of(samples: list[MetricsSample]) -> metric_chunks.VmChunk:
     return chunk
 
 
+@settings(max_examples=short_or_long(40, 100))
 @given(st.integers(1, 40), st.integers(1, 150), st.integers(0, 2**32 - 1))
 def test_vm_metrics_round_trip_at_their_stored_resolution(rows: int, vms: int, seed: int) -> None:
     dice = np.random.default_rng(seed)
@@ -71,6 +73,7 @@ def test_metric_that_was_not_recorded_is_unknown() -> None:
     assert np.isnan(figures[1:]).all()
 
 
+@settings(max_examples=short_or_long(40, 100))
 @given(st.integers(1, 30), st.integers(0, 31), st.integers(1, 100))
 def test_chunk_can_be_split_in_two(rows: int, cut: int, vms: int) -> None:
     dice = np.random.default_rng(rows * 1_000 + vms)

@@ -86,7 +86,7 @@ def test_second_failure_is_blamed_on_the_offline_pool() -> None:
 
 
 def test_drive_that_stops_the_preflight_is_no_yes() -> None:
-    options = {"nodes": ["LARK-HV2"], "start": "Sat 22:00", "seeds": 1}
+    options = {"nodes": ["LARK-HV2"], "start": "22:00", "seeds": 1}
     lab = Lab.sample("inherited-cluster")
     plan = lab.plan_maintenance(**options)
     assert (plan.can_work, plan.fits_window, plan.answer) == (True, True, "unknown")

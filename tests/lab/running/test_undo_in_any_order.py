@@ -35,6 +35,7 @@ from hvgui.requests.migration.quick_migration import MoveVm, QuickMigrate
 from hvgui.requests.network.cluster_networks import CutLink, RestoreLink
 from hvgui.requests.nodes.failures import CrashNode, PowerOnNode
 from hvgui.requests.vms.lifecycle import PauseVm, ResumeVm, SaveVm, ShutDownVm, StartVm, TurnOffVm
+from long_form import short_or_long
 
 RECORD: ClusterRecord = first_lab()
 VMS = st.integers(0, 3).map(VmId)
@@ -233,4 +234,4 @@ class AnyPast(RuleBasedStateMachine):
 
 
 TestAnyPast = AnyPast.TestCase
-TestAnyPast.settings = settings(max_examples=10, stateful_step_count=30, deadline=None)
+TestAnyPast.settings = settings(max_examples=short_or_long(5, 10), stateful_step_count=30, deadline=None)

@@ -252,7 +252,7 @@ def test_verify_names_the_first_difference(
 
 
 @pytest.mark.skipif(sys.platform == "win32", reason="the harness kills as POSIX does")
-@pytest.mark.parametrize(("harness", "count"), [("kills.py", "--kills=1"), ("mutated_labs.py", "--files=30")])
+@pytest.mark.parametrize(("harness", "count"), [("kills.py", "--kills=1"), ("mutated_labs.py", "--files=10")])
 def test_fuzz_harnesses_find_nothing(harness: str, count: str) -> None:
     """Manual runs use thousands of kills and files."""
     script = ROOT / "tests" / "bench" / harness

@@ -29,6 +29,7 @@ from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.quick_migration import start_request
 from hvgui.requests.vms.import_and_clone import CloneVm, cloned
 from hvgui.requests.vms.lifecycle import StartVm
+from long_form import short_or_long
 from random_clusters import SEEDS, random_cluster
 from small_cluster import small_record, small_vm
 
@@ -103,7 +104,7 @@ def test_node_with_a_vm_of_the_same_class_is_second_choice() -> None:
     assert rated[1].is_suitable
 
 
-@settings(max_examples=60, deadline=None)
+@settings(max_examples=short_or_long(25, 60), deadline=None)
 @given(SEEDS)
 def test_ratings_are_in_half_stars_and_zero_when_refused(seed: int) -> None:
     record = random_cluster(seed)

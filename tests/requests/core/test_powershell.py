@@ -73,10 +73,9 @@ def harmless(text: str) -> list[Token]:
 
 @pytest.mark.parametrize("name", HOSTILE, ids=repr)
 def test_no_name_runs_as_code_in_any_request(name: str) -> None:
-    for cluster in clusters(name):
-        for one in ONE_OF_EACH:
-            request: Request = named(one, name)
-            harmless(request.powershell(cluster))
+    requests: list[Request] = [named(request, name) for request in ONE_OF_EACH]
+    for text in {request.powershell(cluster) for cluster in clusters(name) for request in requests}:
+        harmless(text)
 
 
 @pytest.mark.parametrize("seed", range(20))

@@ -37,6 +37,7 @@ from hvgui.requests.vms.snapshots import (
     RevertVm,
     TakeSnapshot,
 )
+from long_form import short_or_long
 from snapshot_labs import R2, TODAY, every_parent_is_there
 from storage_labs import LUN1, OWN, SAN, VOLUME1, busy_guest, storage_record
 
@@ -290,4 +291,4 @@ class SnapshotsInAnyOrder(RuleBasedStateMachine):
 
 
 TestSnapshotsInAnyOrder = SnapshotsInAnyOrder.TestCase
-TestSnapshotsInAnyOrder.settings = settings(max_examples=26, stateful_step_count=40, deadline=None)
+TestSnapshotsInAnyOrder.settings = settings(max_examples=short_or_long(13, 26), stateful_step_count=40, deadline=None)
