@@ -68,6 +68,12 @@ _PRELOADED_DIALOGS = (
     "hvgui.gui.features.vms.import_export.import_dialog",
     "hvgui.gui.shell.menus.command_palette",
 )
+_PRELOADED_TABS = (
+    "hvgui.gui.features.health.page",
+    "hvgui.gui.features.capacity.chart_panel",
+    "hvgui.gui.features.capacity.page",
+    "hvgui.gui.features.network.map_tab",
+)
 _AFTER_START_MS = 250
 _QT_NAMES_PER_STEP = 30
 _PRELOAD_REST_MS = 5
@@ -373,7 +379,7 @@ class Application(QObject):
 
 
 class Preloader(QObject):
-    """Imports what the first graph and the main dialogs need, so that those clicks don't wait for it."""
+    """Imports what the first graph, the main dialogs and the tabs need, so that those clicks don't wait for it."""
 
     def __init__(self, parent: QObject) -> None:
         super().__init__(parent)
@@ -410,7 +416,7 @@ class Preloader(QObject):
             yield from importing(*_PRELOADED_GRAPHS)
         finally:
             Pacing.is_preloading = False
-        yield from importing(*_PRELOADED_DIALOGS)
+        yield from importing(*_PRELOADED_DIALOGS, *_PRELOADED_TABS)
         # The modules stay, and the garbage collector would take 40 ms to go through them.
         if not gc.isenabled():
             gc.freeze()

@@ -66,7 +66,7 @@ class CapacityPage(QScrollArea):
         self.setWidgetResizable(True)
         self.setFrameShape(QFrame.Shape.NoFrame)
         self.setFocusPolicy(Qt.FocusPolicy.NoFocus)
-        self._build(QWidget(self))
+        self._build(QWidget(self.viewport()))
         self.answers.changed.connect(self.refresh)
         for card in self.cards:
             card.clicked.connect(self._choose_card)
@@ -82,13 +82,14 @@ class CapacityPage(QScrollArea):
         self.options.try_it.clicked.connect(self._try_option)
 
     def _build(self, sheet: QWidget) -> None:
+        # The picture is filled in its final place, because Qt would style everything in it again after a move.
         picture = QWidget(sheet)
+        self.answer = AnswerView(sheet, "capacity answer", picture)
         self._column = QWidget(picture)
         self.cards = [ResourceCard(key, tr(title), self._column) for key, title in _CARDS.items()]
         self.room, self.chart_panel = RoomCard(self._column), ChartPanel(picture)
         self._column.setLayout(vbox(*self.cards, self.room, margins=0, spacing=6))
         picture.setLayout(hbox(self._column, (self.chart_panel, 1), margins=0, spacing=10))
-        self.answer = AnswerView(sheet, "capacity answer", picture)
         self.answer.column.setSpacing(_GAP)
         self.spare_for = with_name(QComboBox(self.answer), "spare for", tr("The failure to keep room for"))
         self.spare_for.addItems([spare.phrase.capitalize() for spare in SpareFor])
