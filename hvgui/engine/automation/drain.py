@@ -11,7 +11,7 @@ A VM on the node                        What becomes of it
 runs                                    live migration to the best node that takes it; quick migration where live
                                         is impossible, before 2012 R2 when the cluster service stops, and from then
                                         on for low priority (`MoveTypeThreshold`) or by its move type
-is protected by the maintenance plan    live migration, or it stays
+is protected by the maintenance plan    live migration, or it stays; in a quarantine, it leaves like any other
 is off or saved                         its group changes node at once
 shares an enforced anti-affinity class  if the node is being paused: is saved, and starts again as soon as a node can
 with a VM on each other node            host it
@@ -76,7 +76,7 @@ class NoMigration(enum.Enum):
     WAIT = enum.auto()
     """It can once other tasks have ended."""
     CANT_LEAVE = enum.auto()
-    """No node can host it."""
+    """No node accepts it in a way that it may leave."""
 
 
 def advance(world: World, freed: Container[NodeId], *, anywhere: bool) -> None:
@@ -126,11 +126,10 @@ def _start_migrations(world: World, node: NodeId) -> bool:
         choice = _choose_migration(world, vm, drain)
         if choice is NoMigration.WAIT:
             some_wait = True
-        elif choice is not NoMigration.CANT_LEAVE:
-            _record_tries(world, node, {vm.id: drain.tries_of(vm.id) + 1})
+        elif choice is NoMigration.CANT_LEAVE:
+            _save_if_kept_apart(world, vm, drain)
+        else:
             _begin_migration(world, vm, choice)
-        elif drain.kind is DrainKind.PAUSE and _is_only_kept_apart(world, vm):
-            _save_for_anti_affinity(world, vm)
         if some_wait and _migrates_live(world.cluster, drain):
             in_turn = _that_can_overtake(world, in_turn)
     return some_wait
@@ -153,6 +152,7 @@ def _that_can_overtake(world: World, vms: list[VirtualMachine]) -> list[VirtualM
 
 def _begin_migration(world: World, vm: VirtualMachine, request: Migration) -> None:
     cluster = world.cluster
+    _record_tries(world, vm.owner, {vm.id: world.drains[vm.owner].tries_of(vm.id) + 1})
     drain_report.warn_of_anti_affinity(world, vm, request.to)
     leaving = (vm, *neighbours(cluster, vm))
     homes = {member.id: register.with_temporary_owner(member, request.to).fails_back_to for member in leaving}
@@ -323,7 +323,10 @@ def _is_only_kept_apart(world: World, vm: VirtualMachine) -> bool:
     return False
 
 
-def _save_for_anti_affinity(world: World, vm: VirtualMachine) -> None:
+def _save_if_kept_apart(world: World, vm: VirtualMachine, drain: Drain) -> None:
+    """Save a VM that only anti-affinity keeps on a node that is being paused."""
+    if drain.kind is not DrainKind.PAUSE or not _is_only_kept_apart(world, vm):
+        return
     text = f"{vm.name} is saved because all other nodes host a VM with the same anti-affinity class"
     world.log_event("anti-affinity-conflict", text, Level.WARNING, vm=vm.id, node=vm.owner)
     save_until_hosted(world, vm.id)
@@ -337,7 +340,7 @@ def _save_before_service_stops(world: World, node: NodeId, stuck: list[VirtualMa
     cluster, drain = world.cluster, world.drains[node]
     if not drain.stops_service or not (_migrates_live(cluster, drain) or node in world.shutdowns):
         return False
-    saving = [vm.id for vm in stuck if drain.tries_of(vm.id) < _SAVE_TRIED and _can_be_saved(cluster, vm.id)]
+    saving = [vm.id for vm in stuck if not _has_tried_saving(drain, vm.id) and _can_be_saved(cluster, vm.id)]
     if not saving:
         return False
     _record_tries(world, node, dict.fromkeys(saving, _SAVE_TRIED))
@@ -345,6 +348,10 @@ def _save_before_service_stops(world: World, node: NodeId, stuck: list[VirtualMa
     for vm in saving:
         save_until_hosted(world, vm)
     return True
+
+
+def _has_tried_saving(drain: Drain, vm: VmId) -> bool:
+    return drain.tries_of(vm) >= _SAVE_TRIED
 
 
 def _can_be_saved(cluster: Cluster, vm: VmId) -> bool:

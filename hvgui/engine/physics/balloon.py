@@ -25,7 +25,7 @@ AVERAGED_SHARE = 0.05
 
 
 def water_fill(need: Column, weight: Column, room: float) -> Column:
-    """Share `room` by weight: each one gets min(1, L x weight) of its need. A weight of 0 counts as 1."""
+    """Share `room` by weight: each one gets min(1, L x weight) of its need. A weight below 1 counts as 1."""
     if room <= 0.0 or not len(need):
         return np.zeros(len(need))
     if float(need.sum()) <= room:
@@ -64,7 +64,7 @@ def shared_out(want: Column, low: Column, weight: Column, room: float) -> Column
 
 
 def effective_demand(average: Column, demand: Column, before: Column, assigned: Column) -> Column:
-    """Return the demand that the node acts on: the current one if it's steady or unmet, else the moving average."""
+    """Return the demand that the node acts on: the current one if it's the first, steady or unmet, or the average."""
     mean = average + AVERAGED_SHARE * (demand - average)
     at_once = (demand == before) | (average <= 0.0) | (demand > assigned)
     return np.where(at_once, demand, mean)

@@ -102,7 +102,7 @@ class _Search:
         for node in rooms.in_order(self._group[0], rooms.takers):
             must_reclaim = self._wanted_bytes > rooms.free_bytes(node)
             if must_reclaim and (_ONLY_RECLAIMS in first_with or not rooms.fits(node, self._wanted_bytes)):
-                continue  # It is no better than an earlier node, or too full.
+                continue  # It's no better than an earlier node, or too full. Only `refusals` needs the reason.
             if why := self._refusal(node):
                 self._refused[node] = why
                 continue
@@ -129,7 +129,9 @@ class _Search:
             return why
         lacks_bytes = self._wanted_bytes - rooms.free_bytes(node)
         could_give_bytes = rooms.reclaimable_bytes(node) if lacks_bytes > 0 else 0
-        return refusal_given(self._cluster, self._group, node, could_give_bytes, lacks_bytes, self._ties)
+        return refusal_given(
+            self._cluster, self._group, node, self._ties, could_give_bytes=could_give_bytes, lacks_bytes=lacks_bytes
+        )
 
 
 def _is_last_choice(cluster: Cluster, group: Sequence[VirtualMachine], node: NodeId) -> bool:
@@ -176,8 +178,10 @@ def place_resting(
 
 
 def moving_group(cluster: Cluster, vm: VirtualMachine) -> tuple[VirtualMachine, ...]:
-    """Return the VM with all others that have to move with it because they share a LUN or have an affinity rule for
-    one node. A VM that isn't clustered stays alone."""
+    """Return the VM, and the other clustered VMs that wait for a node and have to get the same one.
+
+    They share a LUN with it, or an affinity rule for one node. A VM that isn't clustered stays alone.
+    """
     if not vm.highly_available:
         return (vm,)
     ruled_ids = cluster.affinity.of(vm.id, AffinityKind.SAME_NODE)

@@ -55,11 +55,19 @@ def refusal(cluster: Cluster, group: Sequence[VirtualMachine], node: NodeId, cou
     """Return in a few words why a node can't host VMs. Empty: it can. `could_give_bytes`: memory that its other VMs
     would release."""
     lacks_bytes = lacking_bytes(cluster, group, node)
-    return refusal_given(cluster, group, node, could_give_bytes, lacks_bytes, ties_of(cluster, group))
+    return refusal_given(
+        cluster, group, node, ties_of(cluster, group), could_give_bytes=could_give_bytes, lacks_bytes=lacks_bytes
+    )
 
 
 def refusal_given(
-    cluster: Cluster, group: Sequence[VirtualMachine], node: NodeId, could_give_bytes: int, lacks_bytes: int, ties: Ties
+    cluster: Cluster,
+    group: Sequence[VirtualMachine],
+    node: NodeId,
+    ties: Ties,
+    *,
+    could_give_bytes: int,
+    lacks_bytes: int,
 ) -> str:
     """Return the `refusal` for a caller that already knows `lacking_bytes` and `ties_of`."""
     why = why_not_taking(cluster.nodes[node], at_home=all(vm.owner == node for vm in group))
