@@ -14,6 +14,8 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).parents[1] / "harness"))
 
+from measuring import sized
+
 from workbook_writing import column_name, write_workbook
 
 _FIRST = ("VM", "Powerstate", "Template", "CPUs", "Memory", "Provisioned MiB", "In Use MiB", "Cluster", "VM UUID")
@@ -73,7 +75,7 @@ def measure(path: Path, *options: str) -> None:
 def main() -> None:
     """Measure each export as a whole, and with one of its clusters."""
     for rows in map(int, sys.argv[2:] or (9_000, 150_000, 1_000_000)):
-        for has_dimension in (True, False):
+        for has_dimension in sized((True, False), (False,)):
             path = Path(sys.argv[1]) / f"{rows}{'' if has_dimension else '-no-dimension'}.xlsx"
             if not path.exists():
                 write_export(path, rows, has_dimension=has_dimension)

@@ -7,7 +7,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from hypothesis import given
+from hypothesis import given, settings
 from hypothesis import strategies as st
 from msgspec.structs import replace
 
@@ -32,6 +32,7 @@ from hvgui.exchange.building.lab_plan import (
 )
 from hvgui.exchange.building.workloads import WORKLOADS
 from hvgui.lab.file.reading import read_lab, restore_world
+from long_form import short_or_long
 
 _GROUPS = st.lists(st.builds(VmGroup, st.sampled_from(list(WORKLOADS)), st.integers(1, 99)), max_size=4)
 _PLANS = st.builds(
@@ -68,6 +69,7 @@ _PLANS = st.builds(
 )
 
 
+@settings(max_examples=short_or_long(40, 100))
 @given(_PLANS)
 def test_generated_command_reproduces_its_plan(plan: LabPlan) -> None:
     words = shlex.split(new_lab_command(plan))

@@ -21,6 +21,7 @@ from hvgui.requests.network.adapters import AddAdapter, RemoveAdapter, SetAdapte
 from hvgui.requests.network.switches import AddSwitch, RemoveSwitch, SetSwitch
 from hvgui.requests.nodes.failures import CrashNode, PowerOnNode
 from hvgui.requests.vms.lifecycle import StartVm, TurnOffVm
+from long_form import short_or_long
 
 NAMES = st.sampled_from(("Clients", "Migration", "Lab", "VMs"))
 KINDS = st.sampled_from(SwitchKind)
@@ -44,7 +45,7 @@ REQUESTS: st.SearchStrategy[Request] = st.one_of(
 )
 
 
-@settings(max_examples=60)
+@settings(max_examples=short_or_long(30, 60))
 @given(st.lists(st.tuples(REQUESTS, st.sampled_from((0.0, 1.0, 90.0))), min_size=4, max_size=25), st.booleans())
 def test_vms_run_only_where_their_switches_are(steps: list[tuple[Request, float]], is_for_clients: bool) -> None:
     lab = Lab(lab_record(guest(), guest(1, 1), guest(2, 2, state=VmState.OFF), nodes=3))

@@ -42,6 +42,7 @@ def shares(spans: DirtySet) -> list[float]:
     return [share_at(spans, page + 0.5) for page in range(0, 1000)]
 
 
+@settings(max_examples=short_or_long(40, 100))
 @given(dirty_sets(), dirty_sets())
 def test_union_treats_shares_as_independent_and_stays_sorted(one: DirtySet, other: DirtySet) -> None:
     both = union(one, other)

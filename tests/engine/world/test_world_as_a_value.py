@@ -178,7 +178,7 @@ def test_slicing_the_time_changes_nothing(
     assert recorded_output(whole) == recorded_output(sliced)
 
 
-@settings(max_examples=40, deadline=None)
+@settings(max_examples=short_or_long(20, 40), deadline=None)
 @given(scripts, st.floats(0, HORIZON_SECONDS), st.booleans())
 def test_fork_is_independent_and_checkpoint_is_lossless(
     script: list[tuple[float, Request]], cut: float, through_bytes: bool

@@ -27,6 +27,7 @@ from hvgui.requests.migration.quick_migration import MoveVm, QuickMigrate
 from hvgui.requests.network.cluster_networks import CutLink, RestoreLink, SetLinkSpeed
 from hvgui.requests.nodes.failures import CrashNode, PowerOnNode
 from hvgui.requests.vms.lifecycle import PauseVm, ResumeVm, SaveVm, ShutDownVm, StartVm, TurnOffVm
+from long_form import short_or_long
 
 RECORD: ClusterRecord = first_lab()
 VMS = st.sampled_from([VmId(0), VmId(1), VmId(2)])
@@ -75,7 +76,7 @@ def turn(loop: EngineLoop, clock: Hand) -> bool:
     return rest is not None
 
 
-@settings(max_examples=30)
+@settings(max_examples=short_or_long(15, 30))
 @given(MOVES, st.sampled_from([2e-5, 7e-4, 3e-3]))
 def test_replaying_the_journal_gives_the_same_world(
     moves: list[tuple[float, float, bool, list[Request]]], reading: float

@@ -14,6 +14,7 @@ from hvgui.lab.scenarios.scenario import read_scenario
 from hvgui.lab.scenarios.toml_tables import LARGEST_SCENARIO_BYTES, ScenarioError
 from hvgui.requests.failover.fault_domains import SetPreferredSite
 from large_files import resize
+from long_form import short_or_long
 
 pytestmark = pytest.mark.usefixtures("first_sample")
 
@@ -257,7 +258,7 @@ WORDS = st.sampled_from(
 )
 
 
-@settings(max_examples=150, deadline=None)
+@settings(max_examples=short_or_long(70, 150), deadline=None)
 @given(data=st.data())
 def test_swapped_value_never_causes_a_traceback(tmp_path_factory: pytest.TempPathFactory, data: st.DataObject) -> None:
     lines = GOOD.splitlines()
@@ -268,7 +269,7 @@ def test_swapped_value_never_causes_a_traceback(tmp_path_factory: pytest.TempPat
     only_a_sentence(tmp_path_factory.mktemp("fuzz"), "\n".join(lines).encode())
 
 
-@settings(max_examples=150, deadline=None)
+@settings(max_examples=short_or_long(70, 150), deadline=None)
 @given(position=st.integers(0, len(GOOD)), length=st.integers(0, 12), garbage=st.binary(max_size=12))
 def test_corrupted_bytes_never_cause_a_traceback(
     tmp_path_factory: pytest.TempPathFactory, position: int, length: int, garbage: bytes

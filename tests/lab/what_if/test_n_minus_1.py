@@ -14,6 +14,7 @@ from hvgui.exchange.building.samples import sample
 from hvgui.lab.forecasts.balancing import plan_balance
 from hvgui.lab.what_if.analysis import crashes_of, run_study, up_nodes
 from hvgui.lab.what_if.trial import run_trial
+from long_form import short_or_long
 from random_clusters import SEEDS, random_cluster
 
 
@@ -25,7 +26,7 @@ def verdicts(record: ClusterRecord) -> tuple[dict[NodeId, bool], dict[NodeId, bo
     return said, {one.case.nodes[0]: one.is_survived for one in outcomes}
 
 
-@settings(max_examples=20, deadline=None)
+@settings(max_examples=short_or_long(10, 20), deadline=None)
 @given(SEEDS)
 def test_exactly_the_covered_failures_are_survived(seed: int) -> None:
     said, happened = verdicts(random_cluster(seed))

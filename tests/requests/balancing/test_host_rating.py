@@ -174,7 +174,7 @@ def test_more_free_memory_is_never_worse_to_spread_and_never_better_to_pack(
         assert less.stars <= 1.0
 
 
-@settings(max_examples=80, deadline=None)
+@settings(max_examples=short_or_long(35, 80), deadline=None)
 @given(SEEDS, st.sampled_from(list(Policy)))
 def test_stars_follow_the_scarcest_resource_and_deductions_are_explained(seed: int, policy: Policy) -> None:
     cluster = Cluster(random_cluster(seed))
