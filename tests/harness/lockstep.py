@@ -10,6 +10,7 @@ from __future__ import annotations
 import functools
 import itertools
 import math
+import threading
 import time
 import weakref
 from collections.abc import Callable, Iterator
@@ -39,7 +40,9 @@ _STEP_SECONDS = 0.25
 """The real time that a step stands for. The clock moves by this times its speed, and shorter timers fire."""
 _FULL_SPEED = 1_000.0
 """What "as fast as possible" stands for."""
-_ENGINE_SECONDS, _REST_MS = 0.004, 15
+_ENGINE_SECONDS, _MAX_REST_MS = 0.004, 15
+_STEPS_PER_PAINT = 8
+"""Painting costs more than a step. Views follow every step, and the last one of a wait is always painted."""
 _MAX_EXCHANGES = 5
 """A window that keeps asking the engine has caught up after this many answers."""
 _MAX_TURNS = 1_000
@@ -47,6 +50,7 @@ _MAX_TURNS = 1_000
 _timers: weakref.WeakValueDictionary[int, QTimer] = weakref.WeakValueDictionary()
 _threads: weakref.WeakValueDictionary[int, BackgroundWork] = weakref.WeakValueDictionary()
 _bridges: list[Bridge] = []
+_came_to_rest = threading.Event()
 
 
 def keep_in_step(monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
@@ -127,6 +131,8 @@ class SteppedLoop(EngineLoop):
         is_behind = self._pacer.playing and self.world.now_ns < self._pacer.until_ns
         has_work = self._inbox or self._stepping or self.is_amid or is_behind or self.autosave.has_moments_to_store
         self._is_resting = rest_seconds is None or not has_work
+        if self._is_resting:
+            _came_to_rest.set()
         return None if self._is_resting else rest_seconds
 
 
@@ -136,12 +142,21 @@ def _awaits_answer() -> bool:
     )
 
 
-def _take_step() -> None:
+def _take_step() -> bool:
+    """Return whether any clock plays."""
     playing = [bridge.session for bridge in _bridges if bridge.pace.playing]
     if playing:
         _fire([timer for timer in _active_timers() if not timer.isSingleShot()])
     for lab in playing:
         lab._post(lab._loop.take_step)
+    return bool(playing)
+
+
+def _hurry_finished_work() -> None:
+    """Let the window hear of it now, instead of at its next regular look."""
+    for work in list(_threads.values()):
+        if isValid(work) and work._channel is not None and work._channel.answer.done():
+            _fire([work._timer])
 
 
 # The window
@@ -227,30 +242,41 @@ class LockstepBot(QtBot):
         """Wait until the callback returns True, or None without a failed assertion."""
         __tracebackhide__ = True
         end = time.monotonic() + PATIENCE_SECONDS
+        steps, rest_ms, paints = 0, 1, True
         while True:
-            self._catch_up(end)
+            self._catch_up(end, paints=paints)
             failure = None
             try:
                 result = callback()
                 if result is None or result:
+                    if not paints:
+                        QCoreApplication.sendPostedEvents(None, QEvent.Type.UpdateRequest)
                     return
             except AssertionError as error:
                 failure = error
             if time.monotonic() > end:
                 raise WaitedInVainError(f"waited in vain for {PATIENCE_SECONDS} s") from failure
-            if self._are_engines_settled() and not _awaits_answer():
-                _take_step()
-            self.wait(_REST_MS)
+            if self._are_engines_settled() and not _awaits_answer() and _take_step():
+                steps += 1
+                rest_ms, paints = 1, steps % _STEPS_PER_PAINT == 0
+                QCoreApplication.sendPostedEvents(None, QEvent.Type.DeferredDelete)
+            else:
+                self.wait(rest_ms)
+                _hurry_finished_work()
+                rest_ms, paints = min(2 * rest_ms, _MAX_REST_MS), True
 
     def _are_engines_settled(self) -> bool:
         return all(bridge.session._loop.is_settled(while_replaying=self.watches_replays) for bridge in _bridges)
 
-    def _catch_up(self, end: float) -> None:
+    def _catch_up(self, end: float, *, paints: bool) -> None:
         for _ in range(_MAX_EXCHANGES):
             while not self._are_engines_settled() and time.monotonic() < end:
-                time.sleep(_ENGINE_SECONDS)  # Without events, so that the window gets one frame however long it takes.
+                # Without events, so that the window gets one frame however long it takes.
+                _came_to_rest.wait(_ENGINE_SECONDS)
+                _came_to_rest.clear()
             _show_news()
-            QCoreApplication.processEvents()  # New windows are activated and painted.
+            if paints:
+                QCoreApplication.processEvents()  # New windows are activated and painted.
             _show_news()
             if self._are_engines_settled():
                 return

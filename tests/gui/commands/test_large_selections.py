@@ -26,8 +26,10 @@ from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.rules.versions import on_release
 from hvgui.cluster.values.ids import VmId
 from hvgui.exchange.building.samples import sample
+from hvgui.gui.commands import availability
 from hvgui.gui.commands.availability import FEW
 from hvgui.gui.commands.command import verdict
+from hvgui.gui.features.migration import draft_page, live_migration_form
 from hvgui.gui.features.migration.live_migration_dialog import MigrateDialog
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.objects import Kind, Ref, vm_ref
@@ -78,6 +80,13 @@ class Turns(QObject):
             return check(request, cluster)
 
         return counted
+
+
+@pytest.fixture(autouse=True)
+def _with_short_rests(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Each slice still has its own turn of the event loop, but nobody needs time to click between two."""
+    for module in (availability, draft_page, live_migration_form):
+        monkeypatch.setattr(module, "_REST_MS", 1)
 
 
 @pytest.fixture

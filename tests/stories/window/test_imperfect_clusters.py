@@ -34,7 +34,10 @@ def empty_app(qtbot: QtBot, styled_application: QApplication) -> Iterator[Applic
 def test_every_tab_dialog_and_story_works(
     empty_app: Application, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, seed: int, share: int
 ) -> None:
-    """One cluster has a pool, the other a SAN. Each opens half of the dialogs, on a laptop's screen at 150 %."""
+    """One cluster has a pool, the other a SAN. Each opens half of the dialogs and tells half of the stories.
+
+    That is on a laptop's screen at 150 %.
+    """
     use_screen(monkeypatch, LAPTOP_AT_150)
     first, later = write_readings(seed, tmp_path)
     tour = Tour(empty_app, seed, tmp_path)
@@ -42,11 +45,11 @@ def test_every_tab_dialog_and_story_works(
     with tour.watching():
         assert tour.open(first), tour.faults
         tour.see_tabs()
-        tour.tell_stories()
+        tour.tell_stories(share, 2)
         tour.try_commands(share, 2)
         tour.read_again(later)
     assert "\n".join(tour.faults) == ""
     assert tour.counts["tabs"] > 40
     assert tour.counts["dialogs"] > 35
-    stories = ("migrate", "add disk", "import", "memory", "read again")
+    stories = (*("migrate", "add disk", "import", "memory")[share::2], "read again")
     assert [story for story in stories if not tour.counts[f"{story} done"]] == []
