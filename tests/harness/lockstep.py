@@ -41,8 +41,6 @@ _STEP_SECONDS = 0.25
 _FULL_SPEED = 1_000.0
 """What "as fast as possible" stands for."""
 _ENGINE_SECONDS, _MAX_REST_MS = 0.004, 15
-_STEPS_PER_PAINT = 8
-"""Painting costs more than a step. Views follow every step, and the last one of a wait is always painted."""
 _MAX_EXCHANGES = 5
 """A window that keeps asking the engine has caught up after this many answers."""
 _MAX_TURNS = 1_000
@@ -242,41 +240,37 @@ class LockstepBot(QtBot):
         """Wait until the callback returns True, or None without a failed assertion."""
         __tracebackhide__ = True
         end = time.monotonic() + PATIENCE_SECONDS
-        steps, rest_ms, paints = 0, 1, True
+        rest_ms = 1
         while True:
-            self._catch_up(end, paints=paints)
+            self._catch_up(end)
             failure = None
             try:
                 result = callback()
                 if result is None or result:
-                    if not paints:
-                        QCoreApplication.sendPostedEvents(None, QEvent.Type.UpdateRequest)
                     return
             except AssertionError as error:
                 failure = error
             if time.monotonic() > end:
                 raise WaitedInVainError(f"waited in vain for {PATIENCE_SECONDS} s") from failure
             if self._are_engines_settled() and not _awaits_answer() and _take_step():
-                steps += 1
-                rest_ms, paints = 1, steps % _STEPS_PER_PAINT == 0
+                rest_ms = 1
                 QCoreApplication.sendPostedEvents(None, QEvent.Type.DeferredDelete)
             else:
                 self.wait(rest_ms)
                 _hurry_finished_work()
-                rest_ms, paints = min(2 * rest_ms, _MAX_REST_MS), True
+                rest_ms = min(2 * rest_ms, _MAX_REST_MS)
 
     def _are_engines_settled(self) -> bool:
         return all(bridge.session._loop.is_settled(while_replaying=self.watches_replays) for bridge in _bridges)
 
-    def _catch_up(self, end: float, *, paints: bool) -> None:
+    def _catch_up(self, end: float) -> None:
         for _ in range(_MAX_EXCHANGES):
             while not self._are_engines_settled() and time.monotonic() < end:
                 # Without events, so that the window gets one frame however long it takes.
                 _came_to_rest.wait(_ENGINE_SECONDS)
                 _came_to_rest.clear()
             _show_news()
-            if paints:
-                QCoreApplication.processEvents()  # New windows are activated and painted.
+            QCoreApplication.processEvents()  # New windows are activated and painted.
             _show_news()
             if self._are_engines_settled():
                 return

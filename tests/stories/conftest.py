@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 from collections.abc import Callable, Iterator
 from pathlib import Path
 
@@ -14,6 +15,7 @@ from pytestqt.qtbot import QtBot
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.gui.shell.application import Application, prepare
 from hvgui.gui.shell.error_handling import GarbageCollector
+from hvgui.lab.file.connection import LabWriter
 from hvgui.lab.running.session import Session
 from lockstep import LockstepBot, keep_in_step
 from newcomer import Newcomer
@@ -37,6 +39,14 @@ def _without_settling(monkeypatch: pytest.MonkeyPatch) -> None:
     `strictness` does that occasionally.
     """
     monkeypatch.setattr(GarbageCollector, "settle", lambda _: None)
+
+
+@pytest.fixture(autouse=True)
+def _without_waiting_for_the_disk(monkeypatch: pytest.MonkeyPatch) -> None:
+    """No story cuts the power. The tests of the lab file and of atomic writes cover that."""
+    ask = LabWriter._ask
+    monkeypatch.setattr(LabWriter, "_ask", lambda writer, pragma: ask(writer, pragma.replace("= FULL", "= OFF")))
+    monkeypatch.setattr(os, "fsync", lambda _: None)
 
 
 @pytest.fixture(scope="session")

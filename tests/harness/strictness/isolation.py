@@ -16,6 +16,7 @@ from hvgui.cluster.releases.profiles import DEFAULT_PROFILE
 _XDG_FOLDERS = ("XDG_CONFIG_HOME", "XDG_DATA_HOME", "XDG_STATE_HOME", "XDG_CACHE_HOME", "XDG_RUNTIME_DIR")
 _WINDOWS_FOLDERS = ("APPDATA", "LOCALAPPDATA", "WIN_PD_OVERRIDE_ROAMING_APPDATA", "WIN_PD_OVERRIDE_LOCAL_APPDATA")
 _KEPT_BETWEEN_TESTS = ("XDG_CACHE_HOME", "XDG_RUNTIME_DIR")  # fontconfig's cache is slow to build, sockets may be open
+_MEMORY = Path("/dev/shm")  # noqa: S108  only for mkdtemp
 
 
 class PrivateHome:
@@ -23,10 +24,13 @@ class PrivateHome:
 
     def __init__(self) -> None:
         self.root = Path(tempfile.mkdtemp(prefix="hvgui-tests-"))
+        # Qt waits for the disk whenever it stores a setting, and each window stores dozens.
+        in_memory = _MEMORY if os.access(_MEMORY, os.W_OK) else self.root
+        self._settings_root = Path(tempfile.mkdtemp(prefix="hvgui-tests-", dir=in_memory))
         self._before = dict(os.environ)
         self._emptied: list[Path] = []
         for name in self._names():
-            folder = self.root / name.lower()
+            folder = (self._settings_root if name == "XDG_CONFIG_HOME" else self.root) / name.lower()
             folder.mkdir(mode=0o700)
             os.environ[name] = str(folder)
             if name not in _KEPT_BETWEEN_TESTS:
@@ -48,7 +52,8 @@ class PrivateHome:
         """Restore the environment and delete everything that the session wrote."""
         os.environ.clear()
         os.environ.update(self._before)
-        shutil.rmtree(self.root, ignore_errors=True)
+        for root in (self._settings_root, self.root):
+            shutil.rmtree(root, ignore_errors=True)
 
     @staticmethod
     def _names() -> tuple[str, ...]:

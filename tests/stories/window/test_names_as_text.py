@@ -96,7 +96,7 @@ def _wrong(widget: QWidget) -> set[str]:
             if tabs.isVisible():
                 tabs.setCurrentIndex(number)
                 _show()
-                texts += [drawn_text(widget), *hints(tabs)]
+                texts += [drawn_text(tabs), *hints(tabs)]
     return {
         harm for text in texts for harm in garbled_names(text) if not any(one in harm for one in _WRITTEN_OTHERWISE)
     }
@@ -181,6 +181,7 @@ def test_dialogs_show_names_whole_and_as_written_and_no_field_raises_on_half_typ
     opened, typed_into, cut = 0, _type_into(app.window, set()), []
     for ref in _objects(cluster_of(app)):
         select_object(app, ref)
+        has_seen_settings = False
         for command in tuple(left):
             if not verdict(command, app.window.context).enabled:
                 continue
@@ -191,10 +192,16 @@ def test_dialogs_show_names_whole_and_as_written_and_no_field_raises_on_half_typ
                 assert focus is None or focus is not acts, f"{command.id}: a stray Space would act"
                 if acts is not None and acts.isVisible() and acts.text():
                     assert acts.isDefault(), f"{command.id}: the verb isn't the main button"
-                for _ in _pages(window):
+                # Several commands open the settings of a VM, each at another page. Its other pages are seen once.
+                is_repeat = has_seen_settings and isinstance(window, SettingsWindow)
+                has_seen_settings |= isinstance(window, SettingsWindow)
+                for _ in [None] if is_repeat else _pages(window):
                     assert _wrong(window) == set(), command.id
                     cut += [(command.id, text) for text in cut_texts(window)]
-                typed_into += _type_and_close(window)
+                if is_repeat:
+                    window.close()
+                else:
+                    typed_into += _type_and_close(window)
             select_object(app, ref)
     typed_into += sum(map(_type_and_close, _opened(BY_ID["file.create-lab"], app)))
     assert opened > 50
