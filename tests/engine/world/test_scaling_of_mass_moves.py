@@ -132,7 +132,7 @@ def test_site_failure_compares_all_nodes_only_when_the_answer_is_new(nodes: int)
     run = site_failure(nodes)
     assert run.calls["best_coordinator"] == run.codes["volume-paused"] > 0
     # VMs that find no node share one order of the nodes.
-    assert 0 < run.calls["_by_site_and_crowd"] <= 0.6 * run.calls["_sites_for"]
+    assert 0 < run.calls["by_site_and_crowd"] <= 0.6 * run.calls["_sites_for"]
 
 
 @pytest.mark.parametrize("nodes", [6, 24])

@@ -261,7 +261,7 @@ def test_field_without_a_default_is_added_by_its_migration_step(monkeypatch: pyt
         weather: str
 
     today = read_lab(LABS / SMALLEST).world
-    monkeypatch.setattr(saved_world, "_DECODER", msgspec.msgpack.Decoder(Tomorrow))
+    monkeypatch.setattr(saved_world, "_WorldRecord", Tomorrow)
     with pytest.raises(ValueError, match="weather"):
         saved_world.restore(today)
     monkeypatch.setattr(loading, "FORMAT", loading.FORMAT + 2)
