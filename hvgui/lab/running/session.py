@@ -433,7 +433,14 @@ class Session(QuestionsOnCopies):
         answer: Future[_T] = Future()
         self._waiting.add(answer)
         answer.add_done_callback(self._waiting.discard)
-        packed.add_done_callback(lambda done: self._reader.submit(_unpack, done, read, answer))
+
+        def unpack_on_reader(done: Future[list[PackedMetrics]]) -> None:
+            try:
+                self._reader.submit(_unpack, done, read, answer)
+            except RuntimeError:  # The lab has been closed.
+                answer.cancel()
+
+        packed.add_done_callback(unpack_on_reader)
         return answer
 
     @staticmethod

@@ -62,7 +62,8 @@ class LogCollector(logging.Handler):
         test."""
         message = record.getMessage()
         where = f"{record.pathname}:{record.lineno}"
-        self.collector.record_message(message, f"{record.levelname} {record.name}: {message} (from {where})")
+        cause = f"\n{logging.Formatter().formatException(record.exc_info)}" if record.exc_info else ""
+        self.collector.record_message(message, f"{record.levelname} {record.name}: {message} (from {where}){cause}")
 
 
 log_messages = LogCollector()

@@ -101,6 +101,12 @@ def test_only_the_newest_look_back_is_shown(record: ClusterRecord, path: Path) -
         assert lab.now_ns == 3 * NANOSECONDS
 
 
+def test_closed_session_cancels_late_questions_about_figures(session: Session) -> None:
+    """A graph of the previous lab may still ask."""
+    session.close()
+    assert session.figures(0, 1).cancelled()
+
+
 def test_closed_session_cancels_late_requests(session: Session) -> None:
     session.submit(PauseVm(VmId(1))).result(PATIENCE_SECONDS)
     waiting: list[Future[Any]] = [session.undo(), session.look_at(0), session.figures(0, 1), session.compare(1, 1)]
