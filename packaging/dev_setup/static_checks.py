@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 import re
 import subprocess
+import sys
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
@@ -26,17 +27,18 @@ def failed_checks(virtual_env: Environment, at_once: int) -> list[str]:
     def mypy(system: str) -> list[str]:
         return [python, "-m", "mypy", "--platform", system, "--cache-dir", f".mypy_cache/{system}"]
 
-    # Each system has code of its own, and the release is only built if all of them pass. The other files mean the
-    # same everywhere, so they are checked once. That takes as long as all the rest, so it starts first.
-    only_dependent = ["--follow-imports", "silent", *system_dependent_files(ROOT)]
+    # mypy takes as long as all the rest, so it starts first.
     checks = {
-        "mypy for linux": mypy("linux"),
+        f"mypy for {sys.platform}": mypy(sys.platform),
         "ruff check": [python, "-m", "ruff", "check"],
         "ruff format --check": [python, "-m", "ruff", "format", "--check"],
         "lint-imports": [str(virtual_env.programs / "lint-imports"), "--no-logo"],
-        "mypy for win32": [*mypy("win32"), *only_dependent],
-        "mypy for darwin": [*mypy("darwin"), *only_dependent],
     }
+    if os.environ.get("CI"):
+        # Each system has code of its own, and a release needs all of them. The other files mean the same everywhere.
+        only_dependent = ["--follow-imports", "silent", *system_dependent_files(ROOT)]
+        others = (system for system in ("linux", "win32", "darwin") if system != sys.platform)
+        checks |= {f"mypy for {system}": [*mypy(system), *only_dependent] for system in others}
     print_status("Checking the code with mypy, ruff and the import contracts...")
     failed = []
     with ThreadPoolExecutor(at_once) as threads:

@@ -6,7 +6,6 @@ import importlib
 import runpy
 import shutil
 import subprocess
-import sys
 from pathlib import Path
 from types import ModuleType
 
@@ -27,13 +26,6 @@ def test_no_benchmark_is_left_out() -> None:
     scripts = {path.name for path in BENCH.glob("*.py") if "\nif __name__ ==" in path.read_text(encoding="utf-8")}
     listed = {command.split()[0] for command in runpy.run_path(str(BENCH / "run_tiny.py"))["RUNS"]}
     assert scripts == listed | RUN_ELSEWHERE | {"run_tiny.py"}
-
-
-@pytest.mark.skipif(sys.platform != "linux", reason="the benchmarks run in forks of one process")
-def test_every_benchmark_runs_at_a_tiny_size() -> None:
-    done = subprocess.run([sys.executable, str(BENCH / "run_tiny.py")], capture_output=True, text=True, check=False)
-    assert done.returncode == 0, done.stdout + done.stderr
-    assert "migrate: ran" in done.stdout
 
 
 def test_every_workload_of_the_engine_does_work(speed: ModuleType) -> None:

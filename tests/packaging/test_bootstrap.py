@@ -12,6 +12,7 @@ import tomllib
 from importlib import metadata
 from importlib.util import find_spec
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 from dev_setup import commands, environment, libraries, static_checks, system_packages
@@ -304,6 +305,8 @@ def test_every_check_runs_even_if_one_fails_and_pytest_comes_last(
 
     monkeypatch.setattr(subprocess, "run", finish)
     monkeypatch.setattr(os, "cpu_count", lambda: 2)
+    monkeypatch.setattr(static_checks, "sys", SimpleNamespace(platform="linux"))
+    monkeypatch.setenv("CI", "true")
     assert commands.main(["test", "-x"], "") == (1 if failing else 0)
     *before, last = checked
     mypy = [f"-m mypy --platform {one} --cache-dir .mypy_cache/{one}" for one in ("linux", "win32", "darwin")]
@@ -312,6 +315,10 @@ def test_every_check_runs_even_if_one_fails_and_pytest_comes_last(
     assert last == "-m pytest -n 3 --dist loadfile --no-loadscope-reorder -x"
     printed = capsys.readouterr().out
     assert all(f"{words} said this" in printed for words in before)
+    checked.clear()
+    monkeypatch.delenv("CI")
+    commands.main(["test"], "")
+    assert [words for words in checked if "mypy" in words] == mypy[:1]
 
 
 @pytest.mark.parametrize(("cores", "processes"), [(None, "0"), (1, "0"), (2, "3"), (64, "4")])
