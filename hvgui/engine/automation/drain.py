@@ -143,7 +143,10 @@ def _may_migrate(cluster: Cluster, vm: VirtualMachine, drain: Drain) -> bool:
 
 
 def _that_can_overtake(world: World, vms: list[VirtualMachine]) -> list[VirtualMachine]:
-    """Return the VMs that may leave before one that waits: those that fit into a node with a free slot."""
+    """Return the VMs that may leave before one that waits: those that fit into a node with a free slot.
+
+    The others wait unchecked, because checking every VM on 64 nodes takes a second, and would follow each migration.
+    """
     cluster = world.cluster
     free_bytes = (max(0, cluster.free_bytes_on(node)) for node in _targets(world) if not _is_full(cluster, node))
     most_bytes = max(free_bytes, default=0)
