@@ -6,6 +6,7 @@ and each benchmark runs in a fork of this process.
 
 from __future__ import annotations
 
+import faulthandler
 import gc
 import importlib
 import multiprocessing
@@ -58,6 +59,7 @@ def _run(command: str, output: Path) -> None:
     with output.open("w") as file:
         os.dup2(file.fileno(), sys.stdout.fileno())
         os.dup2(file.fileno(), sys.stderr.fileno())
+    faulthandler.enable()  # A crash says where it happened.
     script, *arguments = (word.format(source=BENCH.parents[1]) for word in command.split())
     sys.argv[:] = [str(BENCH / script), *arguments]
     # Results from worker processes name their classes by the second name, so runpy wouldn't do.

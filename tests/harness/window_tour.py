@@ -47,6 +47,7 @@ from hvgui.gui.widgets.forms.paged_form import PagedForm
 from hvgui.gui.widgets.live_dialog import LiveDialog
 from hvgui.gui.widgets.wizard import Wizard
 from hvgui.gui.widgets.worker_thread import BackgroundWork, LabQuestions
+from strictness.wrappers import wrapped_items
 from user_actions import cluster_of, label_text, main_button, select_object, visible_page, visible_widget
 
 W = TypeVar("W", bound=QWidget)
@@ -181,6 +182,7 @@ class Tour:
                     tabs.setCurrentIndex(number)
                     self._settle(tabs)
                     self.counts["tabs"] += 1
+                assert not wrapped_items(), "these can crash the program: see `layout_items`"
 
     def _settle(self, widget: QWidget) -> None:
         """Let deferred work run, such as the slices that fill a table, and paint the result."""
@@ -235,6 +237,7 @@ class Tour:
             self._settle(window)
             self._until_answered(window)
             self._look(window)
+            assert not wrapped_items(), "these can crash the program: see `layout_items`"
             # Several commands open the settings of a VM, each at another page.
             if not isinstance(window, SettingsWindow) or command is BY_ID["vm.settings"]:
                 for _ in self._other_pages(window):

@@ -16,6 +16,7 @@ from hvgui.gui.model.objects import Kind, Ref, exists
 from hvgui.gui.model.undo import reason_of
 from hvgui.gui.style.accessibility import keep_space, set_accessible_role
 from hvgui.gui.style.icons import icon, pixmap
+from hvgui.gui.style.layout_items import add_layout
 from hvgui.gui.style.plain_text import escape_mnemonic
 from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import tr
@@ -358,8 +359,8 @@ class StatusBand(QFrame):
         words = vbox(hbox((self._title, 1), self._aside, spacing=12), self._text, self.findings, spacing=3)
         self._beside.setSpacing(8)
         self._top.setSpacing(8)
-        self._top.addLayout(words, 1)
-        self._top.addLayout(self._beside)
+        add_layout(self._top, words, 1)
+        add_layout(self._top, self._beside)
         self._top.setAlignment(self._beside, Qt.AlignmentFlag.AlignLeft | Qt.AlignmentFlag.AlignVCenter)
         self._below.setSpacing(8)
         self.setLayout(

@@ -30,6 +30,7 @@ from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.model.scheduling import Pacing, Slices
 from hvgui.gui.style.icons import pixmap
+from hvgui.gui.style.layout_items import add_layout, add_layout_to_grid
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.controls import WrappedLabel, hbox, spring, vbox
 from hvgui.gui.widgets.source_tag import SourceTag
@@ -152,7 +153,7 @@ class SummaryTab(QScrollArea):
         for stack in stacks:
             stack.setSpacing(12)
             stack.addStretch()
-            row.addLayout(stack, 1)
+            add_layout(row, stack, 1)
         self._show_values()
         self._column.insertWidget(self._column.count() - 1, cards, 1)
         cards.show()
@@ -175,11 +176,12 @@ class SummaryTab(QScrollArea):
             shown, tags = self._value(caption, value, card), [self._tag(card) for _ in marks_of(value)]
             if isinstance(value, SourcedText) and value.is_only_marks:
                 shown.hide()
-                grid.addLayout(hbox(*tags, spring(), spacing=4), number, 1)
+                add_layout_to_grid(grid, hbox(*tags, spring(), spacing=4), number, 1)
             elif tags:
                 if marks_of(value)[0].what is Input.MIGRATION_SPEED:
                     shown.link_to(tags[0])
-                grid.addLayout(hbox((shown, 1), (tags[0], 0, Qt.AlignmentFlag.AlignTop), spacing=4), number, 1)
+                tagged = hbox((shown, 1), (tags[0], 0, Qt.AlignmentFlag.AlignTop), spacing=4)
+                add_layout_to_grid(grid, tagged, number, 1)
             else:
                 grid.addWidget(shown, number, 1)
         grid.setColumnStretch(1, 1)

@@ -9,6 +9,8 @@ from PySide6.QtCore import QEvent, QObject, QRect, QSize, Qt, QTimer
 from PySide6.QtGui import QGuiApplication
 from PySide6.QtWidgets import QFrame, QLayout, QMainWindow, QScrollArea, QVBoxLayout, QWidget
 
+from hvgui.gui.style.layout_items import last_widget
+
 STAYS_IN_VIEW = "stays in view"
 """The property of a window's last row, such as its buttons, that doesn't scroll with the rest."""
 
@@ -156,8 +158,7 @@ class ScreenFit(QObject):
         if contents is None:
             return
         self._scrolls = True
-        item = contents.itemAt(contents.count() - 1)
-        last = None if item is None else item.widget()
+        last = last_widget(contents)
         fits = last is not None and last.minimumSizeHint().width() <= _room(host).width()
         row = last if last is not None and fits and last.property(STAYS_IN_VIEW) else None
         if row is not None:

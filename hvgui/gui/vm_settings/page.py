@@ -14,6 +14,7 @@ from hvgui.gui.commands.command import Command, verdict
 from hvgui.gui.model.labels.vms import vm_status
 from hvgui.gui.model.objects import vm_ref
 from hvgui.gui.style.icons import icon, pixmap
+from hvgui.gui.style.layout_items import add_layout_to_grid
 from hvgui.gui.style.plain_text import escape_mnemonic
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.vm_settings.setting import SelectedVms, Setting
@@ -197,7 +198,7 @@ class Card(QFrame):
             grid.addWidget(label, number, 0, Qt.AlignmentFlag.AlignTop)
         first = int(bool(caption))
         if is_narrow:
-            grid.addLayout(vbox(field, setting.note, margins=0, spacing=2), number, first, 1, 3 - first)
+            add_layout_to_grid(grid, vbox(field, setting.note, margins=0, spacing=2), number, first, columns=3 - first)
             return
         if caption:
             grid.addWidget(field, number, 1, Qt.AlignmentFlag.AlignTop)

@@ -81,7 +81,7 @@ def _filled(box: B, parts: tuple[Part, ...], spacing: int | None, margins: Margi
         elif isinstance(one, Gap):
             box.addSpacing(one.pixels)
         elif isinstance(one, QLayout):
-            box.addLayout(one, factor)
+            box.addLayout(one, factor)  # Without a parent widget, it wraps no items: see `layout_items`.
         else:
             box.addWidget(one, factor)
     return box

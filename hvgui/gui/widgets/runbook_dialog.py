@@ -16,6 +16,7 @@ from hvgui.exchange.runbook.plan import Runbook, RunbookStep
 from hvgui.exchange.vhd.writing import Watch
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.model.labels.validation import view_report
+from hvgui.gui.style.layout_items import add_layout
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Explanation, hbox, push_button, spring
 from hvgui.gui.widgets.dialogs import PageDialog
@@ -48,7 +49,7 @@ class RunbookPage(WorkPage):
         self.min_width = 720
         self.view = push_button(tr("&View steps"), "view report", self._view_report, self)
         self.view.hide()
-        self.column.insertLayout(self.column.count() - 1, hbox(self.view, spring()))
+        add_layout(self.column, hbox(self.view, spring()), index=self.column.count() - 1)
         self.file.changed.connect(self._show_replaced_files)
 
     def entered(self) -> None:

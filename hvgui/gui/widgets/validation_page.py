@@ -14,6 +14,7 @@ from hvgui.cluster.labels import label
 from hvgui.cluster.results.validation import ValidationFinding, ValidationReport, ValidationResult, Verdict
 from hvgui.gui.model.labels.validation import ICONS, VERDICTS, counted_verdicts
 from hvgui.gui.style.icons import icon
+from hvgui.gui.style.layout_items import add_layout
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import hbox, push_button
 from hvgui.gui.widgets.dialogs import Page
@@ -56,7 +57,7 @@ class ValidationProgressPage(Page):
         header.setSectionResizeMode(len(titles) - 1, QHeaderView.ResizeMode.Stretch)
         row = hbox((self.bar, 1), self.stop)
         self.column.addWidget(self.doing)
-        self.column.addLayout(row)
+        add_layout(self.column, row)
         self.column.addWidget(self.tree, 1)
         self.work.begun.connect(self._begun)
         self.work.resulted.connect(self._resulted)

@@ -28,6 +28,7 @@ from hvgui.gui.model.labels.balancing import (
 from hvgui.gui.model.labels.vms import node_name, pass_per_mille, task_step, time_left
 from hvgui.gui.style.accessibility import set_accessible_role
 from hvgui.gui.style.icons import pixmap
+from hvgui.gui.style.layout_items import add_layout_to_grid
 from hvgui.gui.style.plain_text import escape_mnemonic
 from hvgui.gui.style.theme import Colors, colors, set_role, set_tone
 from hvgui.gui.style.translate import tr
@@ -143,10 +144,10 @@ class TipCard(QFrame):
         grid.setContentsMargins(14, 10, 14, 12)
         grid.setHorizontalSpacing(18)
         grid.setVerticalSpacing(6)
-        grid.addLayout(top, 0, 0, 1, 2)
+        add_layout_to_grid(grid, top, 0, 0, columns=2)
         grid.addWidget(self.reason, 1, 0, 1, 2)
         grid.addWidget(self.graph, 2, 0)
-        grid.addLayout(right, 2, 1)
+        add_layout_to_grid(grid, right, 2, 1)
         grid.setColumnStretch(0, 1)
         grid.setColumnStretch(1, 1)
 

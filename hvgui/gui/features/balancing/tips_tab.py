@@ -120,8 +120,7 @@ class TipsTab(QScrollArea):
         for place, tip in enumerate(tips):
             card = self.cards[tip.id]
             card.show_contents(card_contents(self._cluster_view, tip, self._asker.figures, past))
-            at_place = self._cards.itemAt(place)
-            if at_place is None or at_place.widget() is not card:
+            if self._cards.indexOf(card) != place:
                 self._cards.removeWidget(card)
                 self._cards.insertWidget(place, card)
                 card.show()

@@ -10,6 +10,7 @@ from PySide6.QtWidgets import QPushButton, QVBoxLayout, QWidget
 
 from hvgui.gui.cards.panels import TOP, Panel, ToneIcon
 from hvgui.gui.style.accessibility import keep_space
+from hvgui.gui.style.layout_items import add_layout
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Label, WrappedLabel, hbox, link_button, spring, vbox
 from hvgui.requests.health.report import HealthSince
@@ -73,7 +74,7 @@ class SincePanel(SidePanel):
         if since is None:
             about = tr("Read the cluster again later to see what has changed, and which findings are new.")
             lines.addWidget(WrappedLabel(about, role="muted"))
-            lines.addLayout(hbox(self._link(tr("Add earlier readings..."), "readings"), spring()))
+            add_layout(lines, hbox(self._link(tr("Add earlier readings..."), "readings"), spring()))
             return
         for line in since.lines:
             mark, words = ToneIcon(self._body, pixels=16), WrappedLabel(line.text)
@@ -81,10 +82,10 @@ class SincePanel(SidePanel):
             if line.topic == "findings":
                 titles = [tr("New: {title}", title=title) for title in since.new]
                 words.setToolTip("\n".join((*titles, *(tr("Gone: {title}", title=title) for title in since.gone))))
-            lines.addLayout(hbox((mark, 0, TOP), (words, 1), spacing=8))
+            add_layout(lines, hbox((mark, 0, TOP), (words, 1), spacing=8))
         if not since.lines:
             lines.addWidget(WrappedLabel(tr("Nothing has changed."), role="muted"))
-        lines.addLayout(hbox(self._link(tr("All changes"), "readings"), spring()))
+        add_layout(lines, hbox(self._link(tr("All changes"), "readings"), spring()))
 
 
 class BasisLine(NamedTuple):
@@ -120,9 +121,9 @@ class BasisPanel(SidePanel):
             link.setToolTip(line.explanation)
             link.setAccessibleName(f"{line.title}: {line.source}")
             link.setAccessibleDescription(line.explanation)
-            lines.addLayout(hbox(Label(line.title), spring(), link, spacing=4))
+            add_layout(lines, hbox(Label(line.title), spring(), link, spacing=4))
             if has_room and line.tone != "good":
                 phrases = WrappedLabel(
                     "\n".join(f"• {phrase}" for phrase in line.explanation.splitlines()), role="small"
                 )
-                lines.addLayout(hbox(phrases, margins=(0, 1, 0, 8)))
+                add_layout(lines, hbox(phrases, margins=(0, 1, 0, 8)))

@@ -49,7 +49,6 @@ _ICONS = {
     Level.ERROR: ("circle-x", "bad"),
 }
 
-_ROLES = (QFormLayout.ItemRole.LabelRole, QFormLayout.ItemRole.FieldRole)
 _LONGEST = 18
 
 EVENT_FIELDS: Fields = {
@@ -322,12 +321,10 @@ class EventDetails(QFrame):
     def text(self) -> str:
         """Return all text in the pane."""
         lines = [self._title.text(), self._message.text()]
-        for row in range(self._form.rowCount()):
-            caption, value = (self._form.itemAt(row, role) for role in _ROLES)
-            if caption is not None and value is not None and self._form.isRowVisible(row):
-                label, words = caption.widget(), value.widget()
-                if isinstance(label, QLabel) and isinstance(words, QLabel):
-                    lines.append(f"{label.text()}: {words.text()}")
+        for value in (self._cause, self._action, self._log):
+            caption = self._form.labelForField(value)
+            if isinstance(caption, QLabel) and self._form.isRowVisible(value):
+                lines.append(f"{caption.text()}: {value.text()}")
         return "\n".join(lines)
 
     def show_event(self, event: Event) -> None:

@@ -7,6 +7,7 @@ from collections.abc import Hashable, Iterable, Mapping
 from dataclasses import dataclass
 from typing import Generic, TypeVar
 
+import shiboken6
 from PySide6.QtCore import QEvent, QSignalBlocker, Qt, Signal
 from PySide6.QtGui import QHelpEvent, QPaintEvent, QStandardItemModel
 from PySide6.QtWidgets import (
@@ -89,7 +90,9 @@ class ChoiceBox(QComboBox, Generic[T]):
         model = self.model()
         for row, one in enumerate(choices):
             if one.reason and isinstance(model, QStandardItemModel):
-                model.item(row).setEnabled(False)
+                item = model.item(row)
+                item.setEnabled(False)
+                shiboken6.invalidate(item)  # `clear` deletes it without telling PySide: see `layout_items`.
                 self.setItemData(row, one.reason, Qt.ItemDataRole.ToolTipRole)
         row = next((row for row, one in enumerate(choices) if one.value == before), 0)
         self.setCurrentIndex(row if choices else -1)

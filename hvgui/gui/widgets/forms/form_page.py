@@ -20,6 +20,7 @@ from PySide6.QtWidgets import (
     QWidget,
 )
 
+from hvgui.gui.style.layout_items import add_layout
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Explanation, hbox, spring, vbox, with_name
 from hvgui.gui.widgets.dialogs import Page
@@ -48,7 +49,7 @@ class FormPage(Page):
         """The field that gets the focus, if it isn't the first."""
         self._words: tuple[Explanation, ...] = ()
         self.form = rows_layout()
-        self.column.addLayout(self.form)
+        add_layout(self.column, self.form)
         self.add_rows(rows)
 
     def add_rows(self, rows: Sequence[QWidget]) -> None:

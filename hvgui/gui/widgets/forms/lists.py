@@ -26,6 +26,7 @@ from hvgui.cluster.values.ids import NetworkId, NodeId
 from hvgui.gui.model.labels.nodes import node_look, node_state
 from hvgui.gui.model.tree import name_key
 from hvgui.gui.style.icons import icon
+from hvgui.gui.style.layout_items import add_layout
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import hbox, vbox, with_name
 from hvgui.gui.widgets.forms.fields import Field
@@ -250,7 +251,7 @@ class CheckList(QWidget):
         self.setLayout(row)
         self.up, self.down = QPushButton(tr("Up"), self), QPushButton(tr("Down"), self)
         if ordered:
-            row.addLayout(self._buttons(name))
+            add_layout(row, self._buttons(name))
         else:
             self.up.hide()
             self.down.hide()

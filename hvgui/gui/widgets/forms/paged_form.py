@@ -21,6 +21,7 @@ from PySide6.QtWidgets import (
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.style.application_style import fit_on_screen
 from hvgui.gui.style.icons import icon
+from hvgui.gui.style.layout_items import add_layout
 from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Label, WrappedLabel, hbox, vbox
@@ -78,7 +79,7 @@ class PagedForm(Page):
         band.setVisible(bool(heading()))
         self.column.setSpacing(0)
         self.column.addWidget(band)
-        self.column.addLayout(hbox(self.rows, (self._stack, 1), spacing=0), 1)
+        add_layout(self.column, hbox(self.rows, (self._stack, 1), spacing=0), 1)
         self.rows.chosen.connect(self._show)
         self.rows.choose(next(iter(self.forms)))
         if context.cluster_view is not None:

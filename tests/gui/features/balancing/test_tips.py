@@ -279,8 +279,8 @@ def test_tips_in_progress_come_first_and_dismissed_ones_last(
     tab.show()
 
     def shown() -> list[int]:
-        widgets = [tab._cards.itemAt(place).widget() for place in range(tab._cards.count())]
-        return [one.tip for one in widgets if isinstance(one, TipCard)]
+        cards = [card for card in tab.findChildren(TipCard) if tab._cards.indexOf(card) >= 0]
+        return [card.tip for card in sorted(cards, key=tab._cards.indexOf)]
 
     assert shown() == [3, 4, 2]
     _tell(session, cluster_view, tips[0], tips[1], replace(tips[2], state=TipState.UNDER_WAY, task=TaskId(1)))

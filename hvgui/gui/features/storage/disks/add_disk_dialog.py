@@ -28,6 +28,7 @@ from hvgui.gui.graphs.axes import Quantity
 from hvgui.gui.graphs.history import history_of
 from hvgui.gui.graphs.live_chart import Curve, LiveChart
 from hvgui.gui.graphs.plot import EMPTY_LINE
+from hvgui.gui.style.layout_items import add_layout
 from hvgui.gui.style.plain_text import without_mnemonic
 from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import counted, tr
@@ -112,9 +113,9 @@ class AddDiskDialog(LiveDialog):
         linux = tr("Linux guest, shown in Windows terms") if is_linux(self.form.vm.guest) else ""
         remark = Label(linux, role="muted", name="guest remark")
         self.pictures.setSpacing(10)
-        self.pictures.addLayout(vbox(hbox(controllers, spring(), self._count), self.grid, spacing=6))
-        self.pictures.addLayout(vbox(hbox(inside, spring(), remark), self.guest_disks, spacing=6))
-        self.pictures.addLayout(vbox((self.chart, 1), WrappedLabel(note, role="muted"), spacing=2), 1)
+        add_layout(self.pictures, vbox(hbox(controllers, spring(), self._count), self.grid, spacing=6))
+        add_layout(self.pictures, vbox(hbox(inside, spring(), remark), self.guest_disks, spacing=6))
+        add_layout(self.pictures, vbox((self.chart, 1), WrappedLabel(note, role="muted"), spacing=2), 1)
         self.stop = self.buttons.add(tr("Ca&ncel adding"), "cancel task", self._cancel, left=True)
         self.stop.hide()
         self.grid.chosen.connect(self.form.attach_at)

@@ -24,6 +24,7 @@ from hvgui.gui.graphs.history import history_of
 from hvgui.gui.graphs.live_chart import Curve, LiveChart
 from hvgui.gui.graphs.plot import EMPTY_LINE
 from hvgui.gui.model.objects import Kind, Ref
+from hvgui.gui.style.layout_items import add_layout
 from hvgui.gui.style.plain_text import escape_mnemonic
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Explanation, Label, WrappedLabel, push_button, vbox
@@ -199,9 +200,9 @@ class ExpandDiskDialog(LiveDialog):
         if not form.vm.load.disk_iops.usual:
             note = tr("This guest has no disk load in the lab. Only the expansion of a fixed disk shows here.")
         inside = Label(tr("Disk Management in {vm}", vm=form.vm.name), role="section")
-        self.pictures.addLayout(vbox(inside, self.guest_disks, spacing=6))
-        self.pictures.addLayout(vbox(self._space_title, self.space, spacing=6))
-        self.pictures.addLayout(vbox((self.chart, 1), WrappedLabel(note, role="muted"), spacing=2), 1)
+        add_layout(self.pictures, vbox(inside, self.guest_disks, spacing=6))
+        add_layout(self.pictures, vbox(self._space_title, self.space, spacing=6))
+        add_layout(self.pictures, vbox((self.chart, 1), WrappedLabel(note, role="muted"), spacing=2), 1)
         self.stop = self.buttons.add(tr("Ca&ncel expanding"), "cancel task", self._cancel, left=True)
         self.stop.hide()
         form.edited.connect(self._begin_again)

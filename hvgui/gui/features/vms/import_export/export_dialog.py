@@ -26,6 +26,7 @@ from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.model.cluster_view import Refresh
 from hvgui.gui.model.scheduling import Slices
 from hvgui.gui.style.icons import icon
+from hvgui.gui.style.layout_items import add_layout
 from hvgui.gui.style.settings import remember, remembered_list, remembered_text
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.controls import WrappedLabel, hbox, push_button, spring
@@ -85,7 +86,7 @@ class ExportPage(WorkPage):
         self._looking = Slices("plan exports", self, steps=_VMS_A_SLICE)
         self.import_button = push_button(tr("&Import with new ID..."), "import export", self._import, self)
         self.import_button.hide()
-        self.column.insertLayout(self.column.indexOf(self.bar), hbox(self.import_button, spring()))
+        add_layout(self.column, hbox(self.import_button, spring()), index=self.column.indexOf(self.bar))
         self.work.ended.connect(self._record)
         self.folder.changed.connect(self._go_elsewhere)
         self.work.progressed.connect(self._show_time_left)

@@ -49,6 +49,7 @@ from hvgui.gui.graphs.plot import EMPTY_LINE, Line
 from hvgui.gui.model.objects import Kind, vm_ref
 from hvgui.gui.model.tree import name_key
 from hvgui.gui.style.accessibility import set_accessible_role
+from hvgui.gui.style.layout_items import add_layout
 from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.answer_view import AnswerView
@@ -126,7 +127,7 @@ class ImportDialog(LiveDialog):
         self.chart = LiveChart(
             "", Quantity.RATE, seconds_before=_SECONDS_BEFORE, seconds_after=30.0, min_plot_height=_MIN_PLOT_HEIGHT
         )
-        self.pictures.addLayout(vbox(self.tabs, (self._pages, 1), spacing=4), 1)
+        add_layout(self.pictures, vbox(self.tabs, (self._pages, 1), spacing=4), 1)
         self.pictures.addWidget(self.steps)
         self.pictures.addWidget(self.chart, 1)
         self._show_tab(_IDENTITY)

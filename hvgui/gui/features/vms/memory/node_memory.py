@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 import numpy as np
 from PySide6.QtCore import QPoint, QPointF, QRect, QSize, Qt
 from PySide6.QtGui import QAccessible, QColor, QFontMetrics, QPainter, QPaintEvent, QPen, QPolygonF
-from PySide6.QtWidgets import QComboBox, QLabel, QSizePolicy, QWidget
+from PySide6.QtWidgets import QComboBox, QLabel, QSizePolicy, QVBoxLayout, QWidget
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.values.ids import NodeId, VmId
@@ -20,6 +20,7 @@ from hvgui.gui.graphs.metric_panels import MetricsPanel
 from hvgui.gui.graphs.plot import ChartStyle, Drawing, LineStyle
 from hvgui.gui.graphs.ring_buffers import Series
 from hvgui.gui.style.accessibility import set_accessible_role
+from hvgui.gui.style.layout_items import add_layout
 from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.controls import WrappedLabel, hbox, with_name
@@ -67,9 +68,9 @@ class HostMemoryPanel(MetricsPanel):
     def _place(self) -> None:
         row = hbox(QLabel(tr("More VMs like"), self), self.kind, (self.counter, 1), spacing=8)
         column = self.layout()
-        if column is not None:
+        if isinstance(column, QVBoxLayout):
             column.addWidget(self.figures)
-            column.addItem(row)
+            add_layout(column, row)
         charts = self.charts.layout()
         if charts is not None:
             charts.addWidget(self.stack)
