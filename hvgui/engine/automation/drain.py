@@ -12,6 +12,7 @@ runs                                    live migration to the best node that tak
                                         is impossible, before 2012 R2 when the cluster service stops, and from then
                                         on for low priority (`MoveTypeThreshold`) or by its move type
 is protected by the maintenance plan    live migration, or it stays; in a quarantine, it leaves like any other
+has a partition of a GPU                live migration, whatever its priority or move type, or a restart on another GPU
 is off or saved                         its group changes node at once
 shares an enforced anti-affinity class  if the node is being paused: is saved, and starts again as soon as a node can
 with a VM on each other node            host it
@@ -223,7 +224,7 @@ def _choose_migration(world: World, vm: VirtualMachine, drain: Drain) -> Migrati
 
 
 def _can_only_wait(cluster: Cluster, vm: VirtualMachine, nodes: list[NodeId]) -> bool:
-    """Return whether none of these nodes has a free slot, but one can host the VM later."""
+    """Return whether none of these nodes has a free slot, but one can host the VM later. That saves ranking them."""
     if not all(_is_full(cluster, node) for node in nodes):
         return False
     return any(are_temporary(blockers(LiveMigrate(vm.id, node).check(cluster))) for node in nodes)

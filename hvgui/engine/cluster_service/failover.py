@@ -143,7 +143,7 @@ class _PlacementRound:
             if vm.id != first and (why := self._start_order.waits_for(vm)):
                 mark_waiting(world, vm, why)
             elif placement.node is None:
-                self._wait_for_node(vm, reason_for(vm, placement, group), may_preempt=len(group) == 1)
+                self._wait_for_node(vm, reason_for(vm, placement), may_preempt=len(group) == 1)
             elif retries.has_reached_limit(world, vm, placement.node):
                 retries.leave_failed(world, vm)
             else:
@@ -166,7 +166,7 @@ class _PlacementRound:
             return group, of_all
         part, of_part = largest_part(world.cluster, group, of_all, world.silent_nodes, self.rooms)
         for vm in by_importance(group)[len(part) :]:
-            mark_waiting(world, vm, reason_for(vm, of_all, group))
+            mark_waiting(world, vm, reason_for(vm, of_all))
             world.without_host[vm.id] = None
         return part, of_part
 

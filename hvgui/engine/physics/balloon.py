@@ -36,6 +36,7 @@ def water_fill(need: Column, weight: Column, room: float) -> Column:
     done = np.concatenate(([0.0], np.cumsum(needs)[:-1]))
     # Sum from the end, so that the last sums are exact when all earlier guests are satisfied.
     rest = np.cumsum((needs * weights)[::-1])[::-1]
+    # `level` is the L that uses up the room if all before a guest are satisfied. It holds for the first that isn't.
     with np.errstate(divide="ignore", invalid="ignore", over="ignore"):
         level = np.where(rest > 0.0, (room - done) / rest, np.inf)
         first = int(np.argmax(level * weights < 1.0))

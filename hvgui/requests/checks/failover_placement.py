@@ -1,13 +1,13 @@
 """Failover placement: which node restarts a failed VM, and the VMs that have to move with it.
 
-The nodes are tried in `failover_order`, and `failover_refusals` says why one can't. The first node that can is taken,
-unless a later one is better: see `_Drawbacks`. The engine and the N-1 rule both decide with this.
+The nodes are tried in `failover_order`: first those with enough free memory, then those whose VMs would release it. The
+first one without a reason against it (`failover_refusals`) is taken, but one that the VMs avoid only if there is no
+other. The engine and the N-1 rule both decide with this.
 """
 
 from __future__ import annotations
 
-from collections.abc import Collection, Sequence
-from typing import NamedTuple
+from collections.abc import Collection, Iterator, Sequence
 
 import msgspec
 
@@ -20,7 +20,6 @@ from hvgui.cluster.values.names import list_names
 from hvgui.requests.checks.failover_order import hosts_anti_affined
 from hvgui.requests.checks.failover_refusals import (
     NO_HEARTBEATS,
-    Ties,
     lacking_bytes,
     refusal_at_home,
     refusal_given,
@@ -38,17 +37,8 @@ class Placement(msgspec.Struct, frozen=True):
     node: NodeId | None
     why: str = ""
     """If there is no node: a sentence on what prevents each node from hosting the VMs."""
-
-
-class _Drawbacks(NamedTuple):
-    """What speaks against a node that can host the VMs, the more serious first. The node with the least is taken."""
-
-    is_last_choice: bool = False
-    must_reclaim: bool = False
-    """Whether other VMs have to release memory first, as they do from 2012 on."""
-
-
-_ONLY_RECLAIMS = _Drawbacks(must_reclaim=True)
+    shared_reason: str = ""
+    """The end of that sentence, after "because", if it holds for every VM of the group."""
 
 
 def place(
@@ -59,66 +49,56 @@ def place(
 ) -> Placement:
     """Return the node for VMs that move together. `absent`: nodes that are just missing heartbeats. `rooms`: shared by
     all groups that are placed at the same moment."""
-    rooms = Rooms(cluster) if rooms is None else rooms
-    no_room = next((found for vm in group for found in start_room_problems(cluster, vm)), None)
-    if no_room is not None:
-        return Placement(None, no_room.message)
-    if not group[0].highly_available:
-        return _place_at_home(cluster, group[0], rooms)
-    return _place_in_cluster(cluster, group, absent, rooms)
-
-
-def _place_in_cluster(
-    cluster: Cluster, group: Sequence[VirtualMachine], absent: Collection[NodeId], rooms: Rooms
-) -> Placement:
-    first, ties = group[0], ties_of(cluster, group)
-    if not ties and (known := rooms.known_refusals(group)) is not None:
-        return _no_node(first, known)
+    rooms, first = Rooms(cluster) if rooms is None else rooms, group[0]
+    full_volume = next((problem for vm in group for problem in start_room_problems(cluster, vm)), None)
+    if full_volume is not None:
+        return Placement(None, full_volume.message)
+    if not first.highly_available:
+        return _place_at_home(cluster, first, rooms)
     if rooms.is_cut_off(group):
-        return Placement(None, f"{first.name} can't start because no node can access its disks.")
-    search = _Search(cluster, group, absent, rooms, ties)
-    if (node := search.best_node()) is not None:
-        return Placement(node)
-    refusals = search.refusals()
-    if not ties:
-        rooms.remember_refusals(group, refusals)
-    return _no_node(first, refusals)
+        return _cannot_start(first, "no node can access its disks")
+    found = rooms.search_unless_known(group, lambda: _Search(cluster, group, absent, rooms).node_or_refusals())
+    return _cannot_start(first, _refusals_text(found)) if isinstance(found, dict) else Placement(found)
 
 
 class _Search:
     """Looks for the node of one group."""
 
     def __init__(
-        self, cluster: Cluster, group: Sequence[VirtualMachine], absent: Collection[NodeId], rooms: Rooms, ties: Ties
+        self, cluster: Cluster, group: Sequence[VirtualMachine], absent: Collection[NodeId], rooms: Rooms
     ) -> None:
-        self._cluster, self._group, self._absent, self._rooms, self._ties = cluster, group, absent, rooms, ties
+        self._cluster, self._group, self._absent, self._rooms = cluster, group, absent, rooms
+        self._ties = ties_of(cluster, group)
         self._wanted_bytes = sum(vm.memory_bytes for vm in group)
-        self._refused: dict[NodeId, str] = {}
 
-    def best_node(self) -> NodeId | None:
-        """Return the first node with the least drawbacks, or None if no node can host the group."""
-        rooms = self._rooms
-        first_with: dict[_Drawbacks, NodeId] = {}
-        for node in rooms.in_order(self._group[0], rooms.takers):
-            must_reclaim = self._wanted_bytes > rooms.free_bytes(node)
-            if must_reclaim and (_ONLY_RECLAIMS in first_with or not rooms.fits(node, self._wanted_bytes)):
-                continue  # It's no better than an earlier node, or too full. Only `refusals` needs the reason.
-            if why := self._refusal(node):
-                self._refused[node] = why
+    def node_or_refusals(self) -> NodeId | Refusals:
+        """Return the node that hosts the group, or why none does."""
+        last_choices = []
+        for node in self._nodes_with_memory():
+            if self._refusal(node):
                 continue
-            drawbacks = _Drawbacks(_is_last_choice(self._cluster, self._group, node), must_reclaim)
-            if not any(drawbacks):
+            if not _is_last_choice(self._cluster, self._group, node):
                 return node
-            first_with.setdefault(drawbacks, node)
-        return first_with[min(first_with)] if first_with else None
+            last_choices.append(node)
+        return last_choices[0] if last_choices else self._all_refusals()
 
-    def refusals(self) -> Refusals:
+    def _nodes_with_memory(self) -> Iterator[NodeId]:
+        """Yield the nodes that have the memory free, and then those whose VMs would release it, from 2012 on."""
+        rooms, too_full = self._rooms, []
+        for node in rooms.in_order(self._group[0], rooms.takers):
+            if rooms.free_bytes(node) >= self._wanted_bytes:
+                yield node
+            else:
+                too_full.append(node)
+        yield from (node for node in too_full if rooms.fits(node, self._wanted_bytes))
+
+    def _all_refusals(self) -> Refusals:
         """Return why each node that might be expected to host the group can't."""
         first, refusals = self._group[0], Refusals()
         # Not in the order in which they were tried, because the text must not change unless a reason does.
         for node in sorted(self._cluster.nodes.values(), key=lambda node: (node.takes_vms, node.id)):
             if node.is_member or node.id == first.owner or node.id in first.preferred_owners:
-                refusals.setdefault(self._refused.get(node.id) or self._refusal(node.id), []).append(node.name)
+                refusals.setdefault(self._refusal(node.id), []).append(node.name)
         return refusals
 
     def _refusal(self, node: NodeId) -> str:
@@ -158,11 +138,15 @@ def _place_at_home(cluster: Cluster, vm: VirtualMachine, rooms: Rooms) -> Placem
     return Placement(node.id)
 
 
-def _no_node(vm: VirtualMachine, refusals: Refusals) -> Placement:
+def _refusals_text(refusals: Refusals) -> str:
     if not refusals:
-        return Placement(None, f"{vm.name} can't start because there is no node that could host it.")
+        return "there is no node that could host it"
     parts = (f"{list_names(names, commas_only=True)} ({why})" for why, names in refusals.items())
-    return Placement(None, f"{vm.name} can't start because no node can host it: {'; '.join(parts)}.")
+    return f"no node can host it: {'; '.join(parts)}"
+
+
+def _cannot_start(vm: VirtualMachine, reason: str) -> Placement:
+    return Placement(None, f"{vm.name} can't start because {reason}.", reason)
 
 
 def place_resting(
@@ -200,7 +184,7 @@ def largest_part(
     if sum(vm.memory_bytes for vm in group) <= largest_bytes:
         return group, none_fits  # A node may still get enough capacity for all of them.
     if place(cluster, group[:1], absent, rooms).node is None:
-        return group, none_fits
+        return group, none_fits  # Every part contains the VM whose turn it is.
     ranked = by_importance(group)
     for count in range(len(ranked) - 1, 0, -1):
         found = place(cluster, ranked[:count], absent, rooms)
@@ -214,6 +198,6 @@ def by_importance(group: Sequence[VirtualMachine]) -> list[VirtualMachine]:
     return [group[0], *sorted(group[1:], key=lambda vm: (-vm.priority, vm.id))]
 
 
-def reason_for(vm: VirtualMachine, placement: Placement, group: Sequence[VirtualMachine]) -> str:
-    """Return why a group finds no node, as a sentence about one of its VMs. `placement.why` is about the first."""
-    return placement.why.replace(group[0].name, vm.name, 1)
+def reason_for(vm: VirtualMachine, placement: Placement) -> str:
+    """Return why a group finds no node, as a sentence for one of its VMs. It may name another, which holds them up."""
+    return _cannot_start(vm, placement.shared_reason).why if placement.shared_reason else placement.why

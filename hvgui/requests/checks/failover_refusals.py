@@ -20,10 +20,18 @@ from hvgui.requests.checks.migration_checks import neighbours, own_luns, process
 from hvgui.requests.checks.start_checks import guests_on, more_vcpus_problems, reserve_problems
 from hvgui.requests.core.problems import blockers
 
-NO_HEARTBEATS = "no heartbeats"
-_NO_OWNER = "not a possible owner"
-_NO_VIRTUALISATION = "no hardware virtualization"
-_NO_SLAT = "no second level address translation"
+
+class GeneralRefusal(str):
+    """A refusal that also holds for every other VM with the same memory and owners. Plain ones may not."""
+
+    __slots__ = ()
+
+
+NO_HEARTBEATS = GeneralRefusal("no heartbeats")
+_NO_OWNER = GeneralRefusal("not a possible owner")
+_NO_VIRTUALISATION = GeneralRefusal("no hardware virtualization")
+_NO_SLAT = GeneralRefusal("no second level address translation")
+_MOST_VMS = GeneralRefusal("maximum number of VMs reached")
 
 _NO_PROCESSORS = "no virtual processors available"
 _NO_RESERVES = "processors reserved by other VMs"
@@ -33,12 +41,6 @@ _OLD_RELEASE = "its release can't run the configuration version"
 _ANTI_AFFINITY = "Anti-Affinity Conflict"
 _NO_DISKS = "no access to its disks"
 _NO_GPU = "no GPU available"
-_NO_SWITCH = "no virtual switch named "
-_RULE = "affinity rule "
-_OF_THE_VM = (
-    *(_NO_PROCESSORS, _NO_RESERVES, _TOO_SMALL, _OTHER_PROCESSOR, _OLD_RELEASE),
-    *(_ANTI_AFFINITY, _NO_DISKS, _NO_GPU, _NO_SWITCH, _RULE),
-)
 
 _BY_PROBLEM_CODE = {
     "anti-affinity-conflict": _ANTI_AFFINITY,
@@ -55,9 +57,8 @@ def refusal(cluster: Cluster, group: Sequence[VirtualMachine], node: NodeId, cou
     """Return in a few words why a node can't host VMs. Empty: it can. `could_give_bytes`: memory that its other VMs
     would release."""
     lacks_bytes = lacking_bytes(cluster, group, node)
-    return refusal_given(
-        cluster, group, node, ties_of(cluster, group), could_give_bytes=could_give_bytes, lacks_bytes=lacks_bytes
-    )
+    ties = ties_of(cluster, group)
+    return str(refusal_given(cluster, group, node, ties, could_give_bytes=could_give_bytes, lacks_bytes=lacks_bytes))
 
 
 def refusal_given(
@@ -76,11 +77,11 @@ def refusal_given(
     if any(vm.possible_owners is not None and node not in vm.possible_owners for vm in group):
         return _NO_OWNER
     return (
-        _bound_elsewhere(ties, node)
-        or _no_switch(cluster, group, node)
-        or _no_rule(cluster, group, node)
-        or _no_room(cluster, group, node, could_give_bytes, lacks_bytes)
-        or _no_way(cluster, group, node)
+        _shared_lun_refusal(ties, node)
+        or _switch_refusal(cluster, group, node)
+        or _rule_refusal(cluster, group, node)
+        or _capacity_refusal(cluster, group, node, could_give_bytes, lacks_bytes)
+        or _disk_or_state_refusal(cluster, group, node)
     )
 
 
@@ -89,16 +90,11 @@ def refusal_at_home(cluster: Cluster, vm: VirtualMachine, could_give_bytes: int)
     group, node = (vm,), vm.owner
     reaches_disks = all(disk_access(cluster, node, disk).is_there for disk in vm.disks)
     return (
-        _bound_elsewhere(ties_of(cluster, group), node)
-        or _no_rule(cluster, group, node)
-        or _no_room(cluster, group, node, could_give_bytes, lacking_bytes(cluster, group, node))
-        or (_no_switch(cluster, group, node) if reaches_disks else _NO_DISKS)
+        _shared_lun_refusal(ties_of(cluster, group), node)
+        or _rule_refusal(cluster, group, node)
+        or _capacity_refusal(cluster, group, node, could_give_bytes, lacking_bytes(cluster, group, node))
+        or (_switch_refusal(cluster, group, node) if reaches_disks else _NO_DISKS)
     )
-
-
-def depends_on_vm(why: str) -> bool:
-    """Return whether a refusal may not apply to another VM with the same memory and owners."""
-    return why.startswith(_OF_THE_VM)
 
 
 def why_not_taking(node: Node, *, at_home: bool) -> str:
@@ -110,7 +106,7 @@ def why_not_taking(node: Node, *, at_home: bool) -> str:
         (not node.is_up, node.state_text),
         (node.service is not ServiceState.RUNNING, "Cluster service not responding"),
     )
-    return next((why for applies, why in reasons if applies), "")
+    return next((GeneralRefusal(why) for applies, why in reasons if applies), "")
 
 
 def ties_of(cluster: Cluster, group: Sequence[VirtualMachine]) -> Ties:
@@ -131,7 +127,7 @@ def ties_of(cluster: Cluster, group: Sequence[VirtualMachine]) -> Ties:
     return tuple(ties)
 
 
-def _bound_elsewhere(ties: Ties, node: NodeId) -> str:
+def _shared_lun_refusal(ties: Ties, node: NodeId) -> str:
     """Return the refusal for a LUN that a VM on another node also uses."""
     return next((f"{name} uses the LUN on another node" for name, place in ties if place != node), "")
 
@@ -142,17 +138,16 @@ def lacking_bytes(cluster: Cluster, group: Sequence[VirtualMachine], node: NodeI
     return wanted - cluster.free_bytes_on(node) + promised_bytes(cluster, node, [vm.id for vm in group])
 
 
-def _no_room(
+def _capacity_refusal(
     cluster: Cluster, group: Sequence[VirtualMachine], node: NodeId, could_give_bytes: int, lacks_bytes: int
 ) -> str:
     if not cluster.nodes[node].hardware_virtualisation:
         return _NO_VIRTUALISATION
     if lacks_bytes > could_give_bytes:
-        even_so = ", even with memory from other VMs" if could_give_bytes else ""
-        return f"{_short_of(sum(vm.memory_bytes for vm in group))}{even_so}"
+        return _too_little_memory(sum(vm.memory_bytes for vm in group), has_reclaimed=could_give_bytes > 0)
     coming, most = _coming(cluster, node), cluster.profile.limits.running_vms_per_node - len(group)
     if cluster.vm_count_on(node) + len(coming) > most and len(guests_on(cluster, node)) + len(coming) > most:
-        return "maximum number of VMs reached"
+        return _MOST_VMS
     if any(more_vcpus_problems(cluster, cluster.nodes[node], group, coming)):
         return _NO_PROCESSORS
     reserving = (msgspec.structs.replace(vm, owner=node) for vm in group if vm.scheduling.reserve_percent)
@@ -161,13 +156,10 @@ def _no_room(
     return ""
 
 
-@lru_cache(maxsize=256)
-def _short_of(wanted_bytes: int) -> str:
-    """Return the message for insufficient memory.
-
-    It's cached, because a full cluster needs it for every VM and node.
-    """
-    return f"less than {format_bytes(wanted_bytes)} of memory available"
+@lru_cache(maxsize=256)  # A full cluster needs it for every VM and node.
+def _too_little_memory(wanted_bytes: int, *, has_reclaimed: bool) -> str:
+    even_so = ", even with memory from other VMs" if has_reclaimed else ""
+    return GeneralRefusal(f"less than {format_bytes(wanted_bytes)} of memory available{even_so}")
 
 
 def _coming(cluster: Cluster, node: NodeId) -> list[VirtualMachine]:
@@ -176,12 +168,12 @@ def _coming(cluster: Cluster, node: NodeId) -> list[VirtualMachine]:
     return [vms[task.vm] for task in tasks if task.target == node and task.reserved_bytes and task.vm in vms]
 
 
-def _no_switch(cluster: Cluster, group: Sequence[VirtualMachine], node: NodeId) -> str:
+def _switch_refusal(cluster: Cluster, group: Sequence[VirtualMachine], node: NodeId) -> str:
     lacking = next((names[0] for vm in group if (names := lacking_switches(cluster, vm, node))), "")
-    return f"{_NO_SWITCH}{lacking}" if lacking else ""
+    return f"no virtual switch named {lacking}" if lacking else ""
 
 
-def _no_rule(cluster: Cluster, group: Sequence[VirtualMachine], node: NodeId) -> str:
+def _rule_refusal(cluster: Cluster, group: Sequence[VirtualMachine], node: NodeId) -> str:
     """Return which rule of the platform or the cluster prevents a node from hosting one of the VMs."""
     for vm in group:
         for problem in rule_problems(cluster, vm, node):
@@ -189,7 +181,7 @@ def _no_rule(cluster: Cluster, group: Sequence[VirtualMachine], node: NodeId) ->
                 return _BY_PROBLEM_CODE[problem.code]
             conflict = affinity_conflict(cluster, vm, node)
             if conflict is not None and cluster.profile.failures.hard_affinity_rules:
-                return f"{_RULE}{conflict.rule.name}"
+                return f"affinity rule {conflict.rule.name}"
     if len(group) == 1:
         return ""
     # Each finds a GPU, but they must do so together.
@@ -197,7 +189,7 @@ def _no_rule(cluster: Cluster, group: Sequence[VirtualMachine], node: NodeId) ->
     return _NO_GPU if any(gpu_problems(cluster, together, node)) else ""
 
 
-def _no_way(cluster: Cluster, group: Sequence[VirtualMachine], node: NodeId) -> str:
+def _disk_or_state_refusal(cluster: Cluster, group: Sequence[VirtualMachine], node: NodeId) -> str:
     if any(blockers(storage_problems(cluster, vm, node)) for vm in group):
         return _NO_DISKS
     saved = (vm for vm in group if vm.state is VmState.SAVED)

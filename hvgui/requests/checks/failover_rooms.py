@@ -9,7 +9,7 @@ Compared with placing each VM from the records in: tests/requests/checks/test_ho
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from functools import cached_property
 
 import msgspec
@@ -22,7 +22,7 @@ from hvgui.cluster.rules.dynamic_memory import reclaimable_bytes
 from hvgui.cluster.rules.storage_access import is_working
 from hvgui.cluster.values.ids import LunId, NodeId, VolumeId
 from hvgui.requests.checks.failover_order import Sites, by_site_and_crowd, nodes_in_order
-from hvgui.requests.checks.failover_refusals import depends_on_vm, lacking_bytes, why_not_taking
+from hvgui.requests.checks.failover_refusals import GeneralRefusal, lacking_bytes, ties_of, why_not_taking
 from hvgui.requests.checks.migration_checks import storage_problems
 from hvgui.requests.core.problems import blockers
 
@@ -131,13 +131,26 @@ class Rooms:
 
     # VMs that no node can host
 
+    def search_unless_known(
+        self, group: Sequence[VirtualMachine], search: Callable[[], NodeId | Refusals]
+    ) -> NodeId | Refusals:
+        """Return what `search` finds for a group, or the refusals of a VM like it that has found no node."""
+        if ties_of(self._cluster, group):
+            return search()  # Its LUN ties it to a node, so no other VM is like it.
+        if (known := self.known_refusals(group)) is not None:
+            return known
+        found = search()
+        if isinstance(found, dict):
+            self.remember_refusals(group, found)
+        return found
+
     def known_refusals(self, group: Sequence[VirtualMachine]) -> Refusals | None:
         """Return why no node could host a single VM like this one earlier in the round, or None."""
         return self._refusals.get(self._likeness(group[0])) if len(group) == 1 else None
 
     def remember_refusals(self, group: Sequence[VirtualMachine], reasons: Refusals) -> None:
         """Note that no node can host a single VM, if the reasons also apply to VMs like it."""
-        if len(group) == 1 and not any(map(depends_on_vm, reasons)):
+        if len(group) == 1 and all(isinstance(why, GeneralRefusal) for why in reasons):
             self._refusals[self._likeness(group[0])] = reasons
 
     def _likeness(self, vm: VirtualMachine) -> object:

@@ -275,12 +275,12 @@ class _FailoverOnCopy:
             whole, of_whole = by_importance(going), found
             going, found = largest_part(cluster, going, found, (), rooms)
             for vm in whole[len(going) :]:
-                self._found.offline[vm.id] = reason_for(vm, of_whole, whole)
+                self._found.offline[vm.id] = reason_for(vm, of_whole)
         for vm in going:
             if vm.id != group[0].id and self._waits_for_sets(vm):
                 continue
             if found.node is None:
-                why = reason_for(vm, found, going)
+                why = reason_for(vm, found)
                 # The cluster only tries to make room when the reason is new.
                 if self._found.offline.get(vm.id) != why and len(going) == 1 and saving.make_room(vm):
                     why = f"{vm.name} waits until VMs of lower priority are saved."

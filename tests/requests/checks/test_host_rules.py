@@ -9,9 +9,10 @@ from msgspec.structs import replace
 
 from chaos_labs import chaos_record
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.storage import LunUse
 from hvgui.cluster.records.vms import VmState
-from hvgui.cluster.values.ids import NodeId, VmId
-from hvgui.requests.checks.failover_placement import moving_group, place
+from hvgui.cluster.values.ids import LunId, NodeId, VmId
+from hvgui.requests.checks.failover_placement import moving_group, place, reason_for
 from hvgui.requests.checks.failover_rooms import Rooms
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.quick_migration import MoveVm, QuickMigrate
@@ -79,3 +80,25 @@ def test_batch_placement_matches_single_placement() -> None:
                 cluster.put(replace(vm, owner=found.node, state=VmState.STARTING, assigned_bytes=needed))
                 rooms.reread(found.node)
                 rooms.reread(vm.owner)
+
+
+def test_a_vm_without_its_disks_is_not_told_the_reason_of_a_vm_like_it() -> None:
+    large, cut_off = (small_vm(number, state=VmState.CRITICAL, gigabytes=64) for number in range(2))
+    cut_off = replace(cut_off, disks=(replace(cut_off.disks[0], volume=None, lun=LunId(1)),))
+    record = small_record((large, cut_off))
+    failed = replace(record.luns[0], id=LunId(1), name="LUN2", use=LunUse.VM, up=False)
+    cluster = Cluster(replace(record, luns=(*record.luns, failed)))
+    rooms = Rooms(cluster)
+    assert "less than 64 GB of memory" in place(cluster, (large,), (), rooms).why
+    assert place(cluster, (cut_off,), (), rooms).why == "VM01 can't start because no node can access its disks."
+
+
+def test_each_vm_of_a_group_is_given_a_true_reason() -> None:
+    first = replace(small_vm(0, state=VmState.CRITICAL, gigabytes=20), name="VM1")
+    second = replace(small_vm(1, state=VmState.CRITICAL, gigabytes=20), name="VM10")
+    too_large = place(Cluster(small_record((first, second))), (first, second))
+    assert reason_for(second, too_large).startswith("VM10 can't start because no node can host it: NODE1, NODE2 (less")
+    off = replace(second, state=VmState.OFF)
+    record = small_record((first, off))
+    full = Cluster(replace(record, volumes=(replace(record.volumes[0], used_bytes=record.volumes[0].size_bytes),)))
+    assert reason_for(off, place(full, (first, off))).startswith("VM10 can't start because Volume1 has less than")
