@@ -78,6 +78,13 @@ class AvailabilityChecker(QObject):
             self._verdicts[command.id] = first_verdict(command, self._context) or self._ask(command)
         return self._verdicts[command.id]
 
+    def check_ahead(self, commands: Iterable[Command]) -> None:
+        """Begin the checks of a large selection, so that a menu that opens later finds their answers."""
+        if len(self._of[0]) > FEW:
+            for command in commands:
+                if command.choices is None:
+                    self.verdict(command)
+
     def _ask(self, command: Command) -> Availability:
         check = self._checks.get(command.id)
         are_few = len(self._of[0]) <= FEW

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import builtins
 import contextlib
 import gc
 import importlib
@@ -35,7 +36,7 @@ from hvgui.gui.shell.opening import (
 )
 from hvgui.gui.shell.start_page import SHOWN_AT_START, StartPage
 from hvgui.gui.style.application_style import ApplicationStyle
-from hvgui.gui.style.icons import forget_icons, program_icon
+from hvgui.gui.style.icons import forget_icons, icon, program_icon
 from hvgui.gui.style.settings import recent_files, remember_file, remembered_flag
 from hvgui.gui.style.theme import Theme
 from hvgui.gui.style.translate import tr
@@ -75,7 +76,7 @@ _PRELOADED_TABS = (
     "hvgui.gui.features.network.map_tab",
 )
 _AFTER_START_MS = 250
-_QT_NAMES_PER_STEP = 30
+_QT_NAMES_PER_STEP, _ICONS_PER_STEP = 30, 8
 _PRELOAD_REST_MS = 5
 
 
@@ -94,6 +95,7 @@ class QtApplication(QApplication):
 
 def run_window(argument: str | None) -> int:
     """Show the window with a lab, an inventory or a sample (None: the start page) until it is closed."""
+    skip_pyside_import_hook()
     application = QApplication.instance()
     if not isinstance(application, QApplication):
         application = QtApplication(sys.argv[:1])
@@ -117,6 +119,12 @@ def run_window(argument: str | None) -> int:
     for number, handler in before.items():
         signal.signal(number, handler)
     return code
+
+
+def skip_pyside_import_hook() -> None:
+    """Stop PySide from reading the source of every imported module. It only looks for `__feature__`, which hvgui and
+    pyqtgraph don't use."""
+    builtins.__import__ = getattr(builtins, "__orig_import__", builtins.__import__)
 
 
 @contextlib.contextmanager
@@ -417,9 +425,20 @@ class Preloader(QObject):
         finally:
             Pacing.is_preloading = False
         yield from importing(*_PRELOADED_DIALOGS, *_PRELOADED_TABS)
+        yield from _drawing_command_icons()
         # The modules stay, and the garbage collector would take 40 ms to go through them.
         if not gc.isenabled():
             gc.freeze()
+
+
+def _drawing_command_icons() -> Iterator[None]:
+    """Fill the cache of icons, so that the first menu doesn't have to draw them."""
+    from hvgui.gui.shell.menus.all_commands import COMMANDS  # noqa: PLC0415  not before the first paint
+
+    for number, name in enumerate({command.icon for command in COMMANDS if command.icon}, start=1):
+        icon(name)
+        if number % _ICONS_PER_STEP == 0:
+            yield
 
 
 def _import_pyqtgraph() -> None:

@@ -76,7 +76,6 @@ _COMMAND_MODULES = (
     "hvgui.gui.shell.tour.strip",
     "hvgui.gui.shell.lab_controls",
 )
-_COMMANDS_PER_STEP = 30
 _INPUT = (QEvent.Type.ShortcutOverride, QEvent.Type.MouseButtonPress)
 
 _FIND_WIDTH, _NARROW_FIND_WIDTH, _NARROW_WINDOW = 280, 120, 1000
@@ -179,13 +178,6 @@ class MainWindow(QMainWindow):
 
     def _load(self) -> Iterator[None]:
         yield from importing(*RECORD_MODULES, *_COMMAND_MODULES)
-        from hvgui.gui.shell.menus.all_commands import COMMANDS  # noqa: PLC0415  not before the first paint
-
-        for number, command in enumerate(COMMANDS):
-            if command.icon:
-                icon(command.icon)  # It stays in the cache.
-            if number % _COMMANDS_PER_STEP == 0:
-                yield
         self._equip()
 
     def _equip(self) -> LabControls:

@@ -1,8 +1,8 @@
-"""Creates one QAction per command and keeps it up to date."""
+"""Creates one QAction per command when it is first needed, and keeps it up to date."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator, Mapping
 
 from PySide6.QtCore import QObject, Qt
 from PySide6.QtGui import QAction, QKeySequence
@@ -94,6 +94,34 @@ class CommandAction(QAction):
         self._registry.give(self.command)
 
 
+class CommandActions(Mapping[str, CommandAction]):
+    """The actions by the ID of their command. Most are never shown, so each is created when it's first looked up."""
+
+    def __init__(self, create: Callable[[Command], CommandAction]) -> None:
+        self._create = create
+        self._commands = {command.id: command for command in COMMANDS if command.choices is None}
+        self._created: dict[str, CommandAction] = {}
+
+    def __getitem__(self, command_id: str) -> CommandAction:
+        if command_id not in self._created:
+            self._created[command_id] = self._create(self._commands[command_id])
+        return self._created[command_id]
+
+    def __iter__(self) -> Iterator[str]:
+        return iter(self._commands)
+
+    def __len__(self) -> int:
+        return len(self._commands)
+
+    def created(self) -> list[CommandAction]:
+        """Return the actions that have to be kept up to date."""
+        return list(self._created.values())
+
+    def with_shortcuts(self) -> list[CommandAction]:
+        """Return the actions that a key may trigger at any time."""
+        return [self[command.id] for command in self._commands.values() if command.shortcut]
+
+
 class CommandRegistry(QObject):
     """Owns the actions and runs the commands."""
 
@@ -103,23 +131,33 @@ class CommandRegistry(QObject):
         self.checker = AvailabilityChecker(context, self)
         self._planning = Slices("plan a command", self)
         self._refresh_soon = soon("refresh commands", self, self.refresh)
-        self.actions = {one.id: CommandAction(one, self) for one in COMMANDS if one.choices is None}
+        self._has_verdicts = False
+        """False until the first refresh, because commands ask the window, which is still being built."""
+        self.actions = CommandActions(self._new_action)
         self.checker.changed.connect(self.show_verdicts)
+
+    def _new_action(self, command: Command) -> CommandAction:
+        action = CommandAction(command, self)
+        action.dress()
+        if self._has_verdicts:
+            action.update_state()
+        return action
 
     def dress(self) -> None:
         """Draw all icons in the colors of the scheme."""
-        for action in self.actions.values():
+        for action in self.actions.created():
             action.dress()
 
     def rename(self) -> None:
         """Use the terms of the open lab's platform in all titles."""
-        for action in self.actions.values():
+        for action in self.actions.created():
             action.rename()
 
     def refresh(self) -> None:
         """Check the availability of all commands again."""
         self._refresh_soon.stop()
         self.checker.renew()
+        self.checker.check_ahead(COMMANDS)
         self.show_verdicts()
 
     def follow_selection(self) -> None:
@@ -128,9 +166,8 @@ class CommandRegistry(QObject):
             self.refresh()
             return
         self.checker.renew()
-        for action in self.actions.values():
-            if action.command.shortcut:
-                action.update_state()
+        for action in self.actions.with_shortcuts():
+            action.update_state()
         self._refresh_soon.start()
 
     def stop(self) -> None:
@@ -139,13 +176,14 @@ class CommandRegistry(QObject):
 
     def show_verdicts(self) -> None:
         """Apply the latest availability to all actions."""
-        for action in self.actions.values():
+        self._has_verdicts = True
+        for action in self.actions.created():
             action.update_state()
 
     def build_menu_bar(self, bar: QMenuBar) -> None:
         """Create the menus of the menu bar, which are filled when they open. Shortcuts belong to the window, so that
         they also work for commands that no menu shows."""
-        bar.window().addActions([action for action in self.actions.values() if action.command.shortcut])
+        bar.window().addActions(self.actions.with_shortcuts())
         for title, layout in MENU_BAR.items():
             menu = LaidOutMenu(tr(title), layout, self, bar)
             # macOS hides an empty menu.
@@ -166,7 +204,7 @@ class CommandRegistry(QObject):
 
     def explain_keys(self, keys: QKeySequence) -> bool:
         """Say why the command with this shortcut is unavailable, and return whether there is one."""
-        for action in self.actions.values():
+        for action in self.actions.with_shortcuts():
             if not action.isEnabled() and keys in action.shortcuts():
                 self.context.window.show_message(action.toolTip().replace("...:", ":", 1), "info")
                 return True
