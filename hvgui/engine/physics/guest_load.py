@@ -147,19 +147,20 @@ class _Calm:
         self._swing = np.array([curve.swing for curve in curves], dtype=np.float64)
         self._period = np.array([curve.period_seconds for curve in curves], dtype=np.float64)
         self._peak = np.array([curve.peak_seconds for curve in curves], dtype=np.float64)
-        self._of_kind = {
-            kind: np.array([row for row, curve in enumerate(curves) if curve.kind is kind], dtype=np.int64)
-            for kind in CurveKind
-        }
+
+        def rows_of(kind: CurveKind) -> NDArray[np.int64]:
+            return np.array([row for row, curve in enumerate(curves) if curve.kind is kind], dtype=np.int64)
+
+        self._daily, self._ramps = rows_of(CurveKind.DAILY), rows_of(CurveKind.RAMP)
         days: dict[tuple[float, float], int] = {}
-        daily = (curves[row] for row in self._of_kind[CurveKind.DAILY].tolist())
+        daily = (curves[row] for row in self._daily.tolist())
         self._day_of = np.array(
             [days.setdefault((curve.peak_seconds, curve.period_seconds), len(days)) for curve in daily]
         )
         self._day_peak, self._day_period = np.array(list(days), dtype=np.float64).reshape(-1, 2).T
         """Many daily curves differ only in their height."""
         alike: dict[tuple[float, int], list[int]] = {}
-        for row in self._of_kind[CurveKind.RECORDED].tolist():
+        for row in rows_of(CurveKind.RECORDED).tolist():
             alike.setdefault((curves[row].period_seconds, len(curves[row].recorded)), []).append(row)
         self._recorded = [
             (period, np.array(rows), np.array([curves[row].recorded or (curves[row].level,) for row in rows]).T.copy())
@@ -171,11 +172,11 @@ class _Calm:
     def values(self, seconds: NDArray[np.float64]) -> NDArray[np.float64]:
         """Return a row for each second, with a column for each curve."""
         values = self._level[np.newaxis].repeat(len(seconds), axis=0)
-        rows = self._of_kind[CurveKind.DAILY]
+        rows = self._daily
         if rows.size:
             waves = cos_of_turns((seconds - self._day_peak) / self._day_period)
             values[:, rows] += self._swing[rows] * waves.take(self._day_of, axis=1)
-        rows = self._of_kind[CurveKind.RAMP]
+        rows = self._ramps
         if rows.size:
             done = np.clip((seconds - self._peak[rows]) / self._period[rows], 0.0, 1.0)
             values[:, rows] += self._swing[rows] * done

@@ -8,7 +8,8 @@ Compared with `Guests.wanted_now` in: tests/engine/shortcuts/test_fast_world.py.
 from __future__ import annotations
 
 from copy import copy
-from typing import NamedTuple
+from dataclasses import dataclass
+from functools import cached_property
 
 import numpy as np
 
@@ -27,7 +28,8 @@ _LONGER = 4
 """A block that was used up is followed by one that is this many times as long."""
 
 
-class DemandBlock(NamedTuple):
+@dataclass(frozen=True)
+class DemandBlock:
     """Demands with a row for each second and a column for each VM."""
 
     seed: int
@@ -38,6 +40,12 @@ class DemandBlock(NamedTuple):
         """Return the demands of one of its seconds."""
         row: Column = self.values[self.ticks.index(tick)]
         return row
+
+    @cached_property
+    def highest(self) -> Column:
+        """Return the highest demand of each VM."""
+        highest: Column = self.values.max(axis=0)
+        return highest
 
 
 class DemandBlocks:

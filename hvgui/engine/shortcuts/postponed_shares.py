@@ -89,7 +89,7 @@ class FastGuests(Guests):
             self._room = _Room(terms, block, None)
             return False
         if room.is_enough is None:
-            highest = terms.wanted_processors(block.values.max(axis=0))
+            highest = terms.wanted_processors(block.highest)
             room = self._room = _Room(terms, block, have_room(highest, terms.owner, terms.left_for_guests))
         return bool(room.is_enough)
 

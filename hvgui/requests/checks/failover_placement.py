@@ -16,16 +16,16 @@ from hvgui.cluster.records.failover import AffinityKind
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.switches import lost_networks
 from hvgui.cluster.values.ids import NodeId
-from hvgui.cluster.values.names import list_names
 from hvgui.requests.checks.failover_order import hosts_anti_affined
 from hvgui.requests.checks.failover_refusals import (
     NO_HEARTBEATS,
+    Refusals,
     lacking_bytes,
     refusal_at_home,
     refusal_given,
     ties_of,
 )
-from hvgui.requests.checks.failover_rooms import Refusals, Rooms
+from hvgui.requests.checks.failover_rooms import Rooms
 from hvgui.requests.checks.host_rules import affinity_conflict
 from hvgui.requests.checks.migration_checks import neighbours
 from hvgui.requests.checks.storage_checks import start_room_problems
@@ -58,7 +58,7 @@ def place(
     if rooms.is_cut_off(group):
         return _cannot_start(first, "no node can access its disks")
     found = rooms.search_unless_known(group, lambda: _Search(cluster, group, absent, rooms).node_or_refusals())
-    return _cannot_start(first, _refusals_text(found)) if isinstance(found, dict) else Placement(found)
+    return _cannot_start(first, found.text) if isinstance(found, Refusals) else Placement(found)
 
 
 class _Search:
@@ -136,13 +136,6 @@ def _place_at_home(cluster: Cluster, vm: VirtualMachine, rooms: Rooms) -> Placem
     if why := refusal_at_home(cluster, vm, could_give_bytes):
         return Placement(None, f"{vm.name} can't start on {node.name} ({why}).")
     return Placement(node.id)
-
-
-def _refusals_text(refusals: Refusals) -> str:
-    if not refusals:
-        return "there is no node that could host it"
-    parts = (f"{list_names(names, commas_only=True)} ({why})" for why, names in refusals.items())
-    return f"no node can host it: {'; '.join(parts)}"
 
 
 def _cannot_start(vm: VirtualMachine, reason: str) -> Placement:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from functools import lru_cache
+from functools import cached_property, lru_cache
 
 import msgspec
 
@@ -14,6 +14,7 @@ from hvgui.cluster.rules.dynamic_memory import promised_bytes
 from hvgui.cluster.rules.storage_access import disk_access
 from hvgui.cluster.rules.switches import lacking_switches
 from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_bytes
 from hvgui.requests.checks.host_rules import affinity_conflict, gpu_problems, rule_problems
 from hvgui.requests.checks.migration_checks import neighbours, own_luns, processor_problems, storage_problems
@@ -25,6 +26,18 @@ class GeneralRefusal(str):
     """A refusal that also holds for every other VM with the same memory and owners. Plain ones may not."""
 
     __slots__ = ()
+
+
+class Refusals(dict[str, list[str]]):
+    """The names of nodes, by the reason why they can't host a VM. It isn't changed once its `text` has been read."""
+
+    @cached_property
+    def text(self) -> str:
+        """Return all reasons as a clause."""
+        if not self:
+            return "there is no node that could host it"
+        parts = (f"{list_names(names, commas_only=True)} ({why})" for why, names in self.items())
+        return f"no node can host it: {'; '.join(parts)}"
 
 
 NO_HEARTBEATS = GeneralRefusal("no heartbeats")

@@ -22,12 +22,9 @@ from hvgui.cluster.rules.dynamic_memory import reclaimable_bytes
 from hvgui.cluster.rules.storage_access import is_working
 from hvgui.cluster.values.ids import LunId, NodeId, VolumeId
 from hvgui.requests.checks.failover_order import Sites, by_site_and_crowd, nodes_in_order
-from hvgui.requests.checks.failover_refusals import GeneralRefusal, lacking_bytes, ties_of, why_not_taking
+from hvgui.requests.checks.failover_refusals import GeneralRefusal, Refusals, lacking_bytes, ties_of, why_not_taking
 from hvgui.requests.checks.migration_checks import storage_problems
 from hvgui.requests.core.problems import blockers
-
-Refusals = dict[str, list[str]]
-"""The names of nodes, by the reason why they can't host a VM."""
 
 
 class Rooms:
@@ -140,7 +137,7 @@ class Rooms:
         if (known := self.known_refusals(group)) is not None:
             return known
         found = search()
-        if isinstance(found, dict):
+        if isinstance(found, Refusals):
             self.remember_refusals(group, found)
         return found
 
