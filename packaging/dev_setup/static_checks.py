@@ -20,8 +20,11 @@ SYSTEM_MODULES = (
 _IMPORT = re.compile(r"^ *(?:from \S+ import \([^)]*|from \S+ import .*|import .*)", re.MULTILINE)
 
 
-def failed_checks(virtual_env: Environment, at_once: int) -> list[str]:
-    """Run the checks beside each other, print what each one says, and return the titles of those that failed."""
+def failed_checks(virtual_env: Environment, at_once: int, meanwhile: list[str] | None = None) -> list[str]:
+    """Run the checks beside each other, print what each one says, and return the titles of those that failed.
+
+    `meanwhile`: a command for the core that would wait for mypy. Its result doesn't count.
+    """
     python = str(virtual_env.python)
 
     def mypy(system: str) -> list[str]:
@@ -42,7 +45,10 @@ def failed_checks(virtual_env: Environment, at_once: int) -> list[str]:
     print_status("Checking the code with mypy, ruff and the import contracts...")
     failed = []
     with ThreadPoolExecutor(at_once) as threads:
-        for title, finished in zip(checks, threads.map(_run, checks.values()), strict=True):
+        results = threads.map(_run, checks.values())
+        if meanwhile and at_once > 1:
+            threads.submit(_run, meanwhile)
+        for title, finished in zip(checks, results, strict=True):
             print_heading(title)
             print_status(finished.stdout.rstrip())
             if finished.returncode != 0:

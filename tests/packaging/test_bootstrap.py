@@ -308,6 +308,7 @@ def test_every_check_runs_even_if_one_fails_and_pytest_comes_last(
     monkeypatch.setattr(static_checks, "sys", SimpleNamespace(platform="linux"))
     monkeypatch.setenv("CI", "true")
     assert commands.main(["test", "-x"], "") == (1 if failing else 0)
+    checked.remove("-m pytest --collect-only --quiet -x")
     *before, last = checked
     mypy = [f"-m mypy --platform {one} --cache-dir .mypy_cache/{one}" for one in ("linux", "win32", "darwin")]
     mypy[1:] = [f"{words} --follow-imports silent hvgui/cli/terminal.py" for words in mypy[1:]]
