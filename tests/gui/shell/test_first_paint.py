@@ -89,6 +89,16 @@ def test_window_looks_the_same_before_and_after_the_commands_are_loaded(early: M
     assert early.grab().toImage() == before
 
 
+def test_action_is_created_once_and_only_when_it_is_needed(early: MainWindow) -> None:
+    actions = early.registry.actions
+    early.registry.refresh()
+    waiting = set(actions) - {action.command.id for action in actions.created()}
+    assert len(waiting) > len(actions) / 2
+    first = actions[min(waiting)]
+    assert first in actions.created()
+    assert actions[min(waiting)] is first
+
+
 def test_shortcut_works_before_the_commands_are_loaded(qtbot: QtBot, early: MainWindow) -> None:
     qtbot.keyClick(early.focusWidget(), Qt.Key.Key_O, Qt.KeyboardModifier.ControlModifier)
     early.findChild(QFileDialog).reject()
