@@ -4,9 +4,12 @@ from __future__ import annotations
 
 from pathlib import Path
 
+from msgspec.structs import replace
+
 from hvgui import Lab
 from hvgui.cluster.results.assessment import Aspect
 from hvgui.cluster.results.what_if import WhatIfCase, WhatIfKind
+from hvgui.cluster.values.ids import NodeId
 from hvgui.gui.details.summary_tab import failure_forecast_of
 from hvgui.lab.validation.running import ALL_TESTS, ValidationPlan, validate
 from hvgui.lab.what_if.trial import remaining_capacity, run_trial
@@ -35,3 +38,18 @@ def test_every_place_says_that_exch02_gives_way_to_erpsql01_when_hv05_fails() ->
     room = remaining_capacity(cluster)
     assert room is not None
     assert room.covered == 0
+
+
+def test_a_vms_page_names_what_its_new_node_is_short_of_as_the_trial_does() -> None:
+    world = Lab.sample("small-business").world
+    cluster = world.cluster
+    trial = run_trial(world, WhatIfCase(WhatIfKind.CRASH, (NodeId(0),)))
+    (full,) = (one for one in trial.troubles if one.aspect in (Aspect.MEMORY, Aspect.PROCESSORS))
+    assert full.aspect is Aspect.MEMORY
+    pages = {fate: failure_forecast_of(cluster, cluster.vms[fate.vm], trial).why for fate in trial.fates}
+    assert {fate.node == full.node for fate in pages} == {True, False}
+    for fate, why in pages.items():
+        assert (full.forecast in why) == (fate.node == full.node)
+        assert "overloaded" not in why
+    arrived = cluster.vms[next(fate.vm for fate in pages if fate.node == full.node)]
+    assert "already above its load limit" in failure_forecast_of(cluster, arrived, replace(trial, troubles=())).why

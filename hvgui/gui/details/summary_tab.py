@@ -264,7 +264,7 @@ def failure_forecast_of(cluster: Cluster, vm: VirtualMachine, outcome: WhatIfOut
         span=format_seconds(max(1, round(fate.down_seconds))),
     )
     lost = counted(fate.connections_lost, "{count} connection is lost.", "{count} connections are lost.")
-    overloaded = tr("{node} is overloaded afterwards.", node=target) if fate.node in outcome.overloaded else ""
+    overloaded = _overload_of(fate.node, target, outcome)
     rules = (one.forecast for one in outcome.troubles if one.aspect is Aspect.RULES and vm.id in one.vms)
     cut_off = tr("It has no network there.") if fate.is_cut_off else ""
     offline = pool_sentences(outcome, cluster)
@@ -275,6 +275,14 @@ def failure_forecast_of(cluster: Cluster, vm: VirtualMachine, outcome: WhatIfOut
         filter(None, (troubles, lost if fate.connections_lost else "", tr("Simulated on a copy of the lab.")))
     )
     return FailureVerdict("warning" if troubles or fate.connections_lost else "good", verdict, why)
+
+
+def _overload_of(node: NodeId, name: str, outcome: WhatIfOutcome) -> str:
+    """Return what a node is short of after the failure, or nothing. Full memory isn't called an overload."""
+    if node not in outcome.overloaded:
+        return ""
+    worse = (one for one in outcome.troubles if one.node == node and one.aspect in (Aspect.MEMORY, Aspect.PROCESSORS))
+    return " ".join(one.forecast for one in worse) or tr("{node} is already above its load limit.", node=name)
 
 
 def _price(cluster: Cluster, vm: VirtualMachine, outcome: WhatIfOutcome) -> str:
