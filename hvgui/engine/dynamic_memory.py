@@ -170,7 +170,10 @@ def change_memory(world: World, vm_id: VmId, step_bytes: int) -> None:
 
 
 def start_waiting_vms(world: World) -> None:
-    """Take step 5: let the starts go on whose nodes have enough free memory now, oldest first."""
+    """Take step 5: let the starts go on whose nodes have enough free memory now.
+
+    The oldest is asked first, but a smaller one may pass it.
+    """
     for task in tuple(world.waiting_for_memory):
         start = world.procedures[task]
         if world.cluster.free_bytes_on(start.target) >= world.cluster.vms[start.vm].memory_bytes:

@@ -59,7 +59,8 @@ MAX_AT_ONCE = 250
 def place_failed_vms(world: World, freed: Iterable[NodeId] = (), *, anywhere: bool = False) -> None:
     """Begin to restart the failed VMs that a node can host. The others wait.
 
-    `freed`: the nodes that have gained capacity. `anywhere`: nodes or storage have changed as well.
+    `world.pending` says which are tried: all of them, or some. To these come the VMs that fit on the nodes in `freed`,
+    which have gained capacity. `anywhere`: nodes or storage have changed, so offline VMs may get another owner too.
     """
     if world.preempted:
         requeue_preempted(world)
@@ -138,12 +139,12 @@ class _PlacementRound:
     def _start_together(self, group: list[VirtualMachine], first: VmId) -> None:
         """Restart VMs on one node, or let them wait for one. `first` is the VM whose turn it is."""
         world = self._world
-        group, placement = self._choose_node(group)
-        for vm in group:
+        starting, placement = self._choose_node(group)
+        for vm in starting:
             if vm.id != first and (why := self._start_order.waits_for(vm)):
                 mark_waiting(world, vm, why)
             elif placement.node is None:
-                self._wait_for_node(vm, reason_for(vm, placement), may_preempt=len(group) == 1)
+                self._wait_for_node(vm, reason_for(vm, placement), may_preempt=len(starting) == 1)
             elif retries.has_reached_limit(world, vm, placement.node):
                 retries.leave_failed(world, vm)
             else:
@@ -155,7 +156,7 @@ class _PlacementRound:
                 self._preemption.update_reservations(vm.id)
 
     def _choose_node(self, group: list[VirtualMachine]) -> tuple[list[VirtualMachine], Placement]:
-        """Return the VMs of a group that start together, and where.
+        """Return the VMs of a group that start together, and where, and let the rest wait.
 
         That is all of them or none, unless the group is too large even for an empty node. Then its most important VMs
         go ahead, and the others wait for memory on their node.
@@ -166,20 +167,17 @@ class _PlacementRound:
             return group, of_all
         part, of_part = largest_part(world.cluster, group, of_all, world.silent_nodes, self.rooms)
         for vm in by_importance(group)[len(part) :]:
-            mark_waiting(world, vm, reason_for(vm, of_all))
-            world.without_host[vm.id] = None
+            mark_waiting(world, vm, reason_for(vm, of_all), is_without_host=True)
         return part, of_part
 
     def _wait_for_node(self, vm: VirtualMachine, why: str, *, may_preempt: bool) -> None:
         """Let a VM that no node can host wait, while others are saved for it if that helps."""
-        # Preemption is tried once for each situation. The reason names what every node lacks, so a VM whose record
-        # already has this reason is in the situation of its last try.
-        is_new_situation = vm.pending != why
-        if may_preempt and is_new_situation and self._preemption.make_room(vm):
+        # Preemption is tried once for each reason: again when a node comes or goes, but not when some memory becomes
+        # free. That errs on the side of a VM that stays offline, and the N-1 rule does the same.
+        is_new_reason = vm.pending != why
+        if may_preempt and is_new_reason and self._preemption.make_room(vm):
             why = f"{vm.name} waits until VMs of lower priority are saved."
-        mark_waiting(self._world, vm, why)
-        if not self._preemption.is_for(vm.id):
-            self._world.without_host[vm.id] = None
+        mark_waiting(self._world, vm, why, is_without_host=not self._preemption.is_for(vm.id))
 
 
 def _is_left_to_its_owner(world: World, vm: VirtualMachine) -> bool:
@@ -209,13 +207,17 @@ def _leave_off(world: World, vm: VirtualMachine) -> None:
         offline_vms.move_to_best_node(world, world.cluster.vms[vm.id])
 
 
-def mark_waiting(world: World, vm: VirtualMachine, why: str) -> None:
-    """Write into a VM's record what it waits for. Each new reason is logged as an event."""
+def mark_waiting(world: World, vm: VirtualMachine, why: str, *, is_without_host: bool = False) -> None:
+    """Write into a VM's record what it waits for. Each new reason is logged as an event.
+
+    `is_without_host`: it waits for capacity that nobody is making, so later group sets don't wait for it.
+    """
     world.without_host.pop(vm.id, None)
-    if vm.pending == why or _is_saved_for_service_stop(world, vm):
-        return
-    register.keep_vm(world, replace(vm, pending=why))
-    world.log_event("failover-pending", why, Level.WARNING, vm=vm.id, node=vm.owner)
+    if vm.pending != why and not _is_saved_for_service_stop(world, vm):
+        register.keep_vm(world, replace(vm, pending=why))
+        world.log_event("failover-pending", why, Level.WARNING, vm=vm.id, node=vm.owner)
+    if is_without_host:
+        world.without_host[vm.id] = None
 
 
 def _is_saved_for_service_stop(world: World, vm: VirtualMachine) -> bool:

@@ -78,7 +78,7 @@ class PlainState(msgspec.Struct, kw_only=True, eq=False):
     without_host: dict[VmId, None] = field(default_factory=dict, name="homeless")
     """Failed VMs for which the last check found no node."""
     preempted: dict[VmId, VmId] = {}
-    """VMs that are being saved to make room, each with the VM that needs it."""
+    """VMs that are being saved to make room, each with the VM that needs it, or itself if none does."""
     sets_since: dict[str, int] = {}
     """Sets of VMs that others wait for, with the time since which they are ready (-1: not ready); see `group_sets`."""
     sets_check_ns: int = field(default=-1, name="sets_looked_at_ns")

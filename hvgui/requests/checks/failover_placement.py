@@ -56,7 +56,7 @@ def place(
     if not first.highly_available:
         return _place_at_home(cluster, first, rooms)
     if rooms.is_cut_off(group):
-        return _cannot_start(first, "no node can access its disks")
+        return _without_disks(group, rooms)
     found = rooms.search_unless_known(group, lambda: _Search(cluster, group, absent, rooms).node_or_refusals())
     return _cannot_start(first, found.text) if isinstance(found, Refusals) else Placement(found)
 
@@ -106,7 +106,7 @@ class _Search:
         if node in self._absent:
             return NO_HEARTBEATS
         if (why := rooms.unwilling(node)) and all(vm.owner != node for vm in self._group):
-            return why
+            return why  # `refusal_given` would say the same, after the node's memory was added up.
         lacks_bytes = self._wanted_bytes - rooms.free_bytes(node)
         could_give_bytes = rooms.reclaimable_bytes(node) if lacks_bytes > 0 else 0
         return refusal_given(
@@ -136,6 +136,13 @@ def _place_at_home(cluster: Cluster, vm: VirtualMachine, rooms: Rooms) -> Placem
     if why := refusal_at_home(cluster, vm, could_give_bytes):
         return Placement(None, f"{vm.name} can't start on {node.name} ({why}).")
     return Placement(node.id)
+
+
+def _without_disks(group: Sequence[VirtualMachine], rooms: Rooms) -> Placement:
+    """Return the placement of a group in which some VMs, or all, have disks that no node can access."""
+    cut_off = [vm for vm in group if rooms.is_cut_off((vm,))]
+    placement = _cannot_start(cut_off[0], "no node can access its disks")
+    return placement if len(cut_off) == len(group) else Placement(None, placement.why)
 
 
 def _cannot_start(vm: VirtualMachine, reason: str) -> Placement:
@@ -169,21 +176,21 @@ def moving_group(cluster: Cluster, vm: VirtualMachine) -> tuple[VirtualMachine, 
 
 
 def largest_part(
-    cluster: Cluster, group: list[VirtualMachine], none_fits: Placement, absent: Collection[NodeId], rooms: Rooms
+    cluster: Cluster, group: list[VirtualMachine], of_whole: Placement, absent: Collection[NodeId], rooms: Rooms
 ) -> tuple[list[VirtualMachine], Placement]:
     """Return the most important VMs of a group that is too large for every node, and the node that can host them. For
-    other groups, return the whole group and `none_fits`."""
+    other groups, return the whole group and `of_whole`, its placement without a node."""
     largest_bytes = max(node.memory_for_vms_bytes for node in cluster.nodes.values())
     if sum(vm.memory_bytes for vm in group) <= largest_bytes:
-        return group, none_fits  # A node may still get enough capacity for all of them.
+        return group, of_whole  # A node may still get enough capacity for all of them.
     if place(cluster, group[:1], absent, rooms).node is None:
-        return group, none_fits  # Every part contains the VM whose turn it is.
+        return group, of_whole  # Every part contains the VM whose turn it is.
     ranked = by_importance(group)
     for count in range(len(ranked) - 1, 0, -1):
         found = place(cluster, ranked[:count], absent, rooms)
         if found.node is not None:
             return ranked[:count], found
-    return group, none_fits
+    return group, of_whole
 
 
 def by_importance(group: Sequence[VirtualMachine]) -> list[VirtualMachine]:

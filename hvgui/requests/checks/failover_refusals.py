@@ -18,12 +18,15 @@ from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_bytes
 from hvgui.requests.checks.host_rules import affinity_conflict, gpu_problems, rule_problems
 from hvgui.requests.checks.migration_checks import neighbours, own_luns, processor_problems, storage_problems
-from hvgui.requests.checks.start_checks import guests_on, more_vcpus_problems, reserve_problems
+from hvgui.requests.checks.start_checks import guests_on, more_vcpus_problems, reserves_fit
 from hvgui.requests.core.problems import blockers
 
 
 class GeneralRefusal(str):
-    """A refusal that also holds for every other VM with the same memory and owners. Plain ones may not."""
+    """A refusal that also holds for every other VM with the same memory and owners. Plain ones may not.
+
+    `Rooms.remember_refusals` only reuses these. A text that goes into a record has to be a plain `str` to be saved.
+    """
 
     __slots__ = ()
 
@@ -158,15 +161,14 @@ def _capacity_refusal(
         return _NO_VIRTUALISATION
     if lacks_bytes > could_give_bytes:
         return _too_little_memory(sum(vm.memory_bytes for vm in group), has_reclaimed=could_give_bytes > 0)
-    coming, most = _coming(cluster, node), cluster.profile.limits.running_vms_per_node - len(group)
-    if cluster.vm_count_on(node) + len(coming) > most and len(guests_on(cluster, node)) + len(coming) > most:
+    coming = _coming(cluster, node)
+    places = cluster.profile.limits.running_vms_per_node - len(coming) - len(group)
+    # Only running VMs count, but they needn't be picked out unless all VMs of the node are too many.
+    if cluster.vm_count_on(node) > places and len(guests_on(cluster, node)) > places:
         return _MOST_VMS
     if any(more_vcpus_problems(cluster, cluster.nodes[node], group, coming)):
         return _NO_PROCESSORS
-    reserving = (msgspec.structs.replace(vm, owner=node) for vm in group if vm.scheduling.reserve_percent)
-    if any(reserve_problems(cluster, vm, vm.vcpus, vm.scheduling) for vm in reserving):
-        return _NO_RESERVES
-    return ""
+    return "" if reserves_fit(cluster, node, group, coming) else _NO_RESERVES
 
 
 @lru_cache(maxsize=256)  # A full cluster needs it for every VM and node.

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 
 import msgspec
 
@@ -228,13 +228,27 @@ def ratio_problems(cluster: Cluster, node: Node, guests: list[VirtualMachine]) -
         yield Problem("too-many-vcpus", message, "Move or shut down a virtual machine on this node first.")
 
 
+def reserves_fit(
+    cluster: Cluster, node: NodeId, more: Sequence[VirtualMachine], coming: Sequence[VirtualMachine]
+) -> bool:
+    """Return whether a node can guarantee the reserves of more VMs, besides those of its own and those on their way."""
+    if not _reserved_percent(more):
+        return True
+    together = {vm.id: vm for vm in (*guests_on(cluster, node), *coming, *more)}
+    return _reserved_percent(together.values()) <= 100 * cluster.logical_processors_of(node)
+
+
+def _reserved_percent(vms: Iterable[VirtualMachine]) -> int:
+    """Return what VMs reserve together, in percent of one logical processor."""
+    return sum(vm.vcpus * vm.scheduling.reserve_percent for vm in vms)
+
+
 def reserve_problems(cluster: Cluster, vm: VirtualMachine, vcpus: int, scheduling: Scheduling) -> tuple[Problem, ...]:
     """Check that the node's processors can guarantee what its running VMs and this one have reserved."""
     if not scheduling.reserve_percent:
         return ()
     node = cluster.nodes[vm.owner]
-    others = (cluster.vms[one] for one in cluster.vms_on(node.id) if one != vm.id)
-    reserved = sum(one.vcpus * one.scheduling.reserve_percent for one in others if one.state.holds_memory)
+    reserved = _reserved_percent(other for other in guests_on(cluster, node.id) if other.id != vm.id)
     wanted = vcpus * scheduling.reserve_percent
     logical = cluster.logical_processors_of(node.id)
     if reserved + wanted <= 100 * logical:

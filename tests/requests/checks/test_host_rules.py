@@ -10,10 +10,12 @@ from msgspec.structs import replace
 from chaos_labs import chaos_record
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import LunUse
+from hvgui.cluster.records.vm_settings import Scheduling
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.values.ids import LunId, NodeId, VmId
 from hvgui.requests.checks.failover_placement import moving_group, place, reason_for
 from hvgui.requests.checks.failover_rooms import Rooms
+from hvgui.requests.checks.restarts import restarts_after
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.quick_migration import MoveVm, QuickMigrate
 from hvgui.requests.nodes.membership import AddNode
@@ -102,3 +104,32 @@ def test_each_vm_of_a_group_is_given_a_true_reason() -> None:
     record = small_record((first, off))
     full = Cluster(replace(record, volumes=(replace(record.volumes[0], used_bytes=record.volumes[0].size_bytes),)))
     assert reason_for(off, place(full, (first, off))).startswith("VM10 can't start because Volume1 has less than")
+
+
+def test_a_vm_is_not_told_that_its_disks_are_lost_if_they_are_those_of_its_partner() -> None:
+    partner, cut_off = (small_vm(number, state=VmState.CRITICAL) for number in range(2))
+    cut_off = replace(cut_off, disks=(replace(cut_off.disks[0], volume=None, lun=LunId(1)),))
+    record = small_record((partner, cut_off))
+    failed = replace(record.luns[0], id=LunId(1), name="LUN2", use=LunUse.VM, up=False)
+    cluster = Cluster(replace(record, luns=(*record.luns, failed)))
+    for group in ((partner, cut_off), (cut_off, partner)):
+        assert {reason_for(vm, place(cluster, group)) for vm in group} == {
+            "VM01 can't start because no node can access its disks."
+        }
+
+
+@pytest.mark.parametrize("is_group", [False, True])
+@pytest.mark.parametrize(("reserve_percent", "restarted"), [(50, 2), (51, 1)])
+def test_failed_vms_do_not_reserve_the_same_processors(reserve_percent: int, restarted: int, is_group: bool) -> None:
+    """Each has as many virtual processors as the other node has logical ones."""
+    logical = Cluster(small_record()).logical_processors_of(THERE)
+    reserve = Scheduling(reserve_percent=reserve_percent)
+    vms = tuple(replace(small_vm(number, number), vcpus=logical, scheduling=reserve) for number in range(2))
+    cluster = Cluster(small_record(vms, nodes=3))
+    if is_group:
+        group = [replace(vm, state=VmState.CRITICAL, assigned_bytes=0, possible_owners=(NodeId(2),)) for vm in vms]
+        assert (place(cluster, group).node is None) == (restarted == 1)
+    else:
+        after = restarts_after(cluster, (NodeId(0), NodeId(1)))
+        assert len(after.nodes) == restarted
+        assert all("processors reserved by other VMs" in why for why in after.offline.values())
