@@ -54,7 +54,7 @@ SUBJECTS = {
     "quorum": Subject(("cluster/rules/quorum.py",), ("tests/cluster/rules",)),
     "pool": Subject(("cluster/rules/pool_health.py",), ("tests/cluster/rules",)),
     "runbook": Subject(
-        ("exchange/runbook/checks.py", "exchange/runbook/plan.py"),
+        tuple(f"exchange/runbook/{name}.py" for name in ("checks", "request_checks", "vm_checks", "plan")),
         ("tests/exchange/runbook/test_check_lines.py", "tests/exchange/runbook/test_plan_as_data.py"),
     ),
 }

@@ -16,7 +16,7 @@ from hvgui.cluster.results.maintenance_plan import NightStep
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import list_names
 from hvgui.exchange.inventory.nodes import first_build
-from hvgui.exchange.runbook import checks
+from hvgui.exchange.runbook import checks, request_checks, vm_checks
 from hvgui.exchange.runbook.by_request import ByRequest
 from hvgui.exchange.runbook.plan import (
     IF_GIVEN,
@@ -192,12 +192,12 @@ def step_of(
     if vm is not None and not is_placed:
         text = wherever_it_is(cluster, vm.id, text)
     run = unattended_commands(text)
-    before = (*_before(request, cluster, is_placed=is_placed), *checks.preconditions(request, cluster))
+    before = (*_before(request, cluster, is_placed=is_placed), *request_checks.preconditions(request, cluster))
     step = RunbookStep(
         request.title(cluster),
         run,
         tuple(dict.fromkeys(before)),
-        (*_STATES_AFTER.of(request, cluster), *checks.cluster_property_checks(run)),
+        (*_STATES_AFTER.of(request, cluster), *request_checks.cluster_property_checks(run)),
         parameters=prompts_of(text),
     )
     if isinstance(request, StopClusterService | EvictNode | ShutDownNode):
@@ -225,12 +225,12 @@ def with_result_checks(
 
     `vm` is the VM that it affects or created.
     """
-    found, needs = list(checks.cluster_result_checks(request, before, after)), step.before
+    found, needs = list(request_checks.cluster_result_checks(request, before, after)), step.before
     if vm is not None:
         old = before.vms.get(vm)
-        found += checks.vm_result_checks(request, old, before, vm, after)
+        found += vm_checks.vm_result_checks(request, old, before, vm, after)
         if vm in after.vms and (old is None or old.name.casefold() != after.vms[vm].name.casefold()):
-            needs = (*needs, *checks.name_is_free(before, after.vms[vm].name))
+            needs = (*needs, *vm_checks.name_is_free(before, after.vms[vm].name))
     return replace(step, before=needs, after=(*step.after, *found))
 
 

@@ -52,7 +52,7 @@ from hvgui.cluster.records.vm_settings import (
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.releases.profiles import Transport
 from hvgui.cluster.values.units import GIB, MIB, TIB
-from hvgui.exchange.runbook import checks
+from hvgui.exchange.runbook import checks, request_checks, vm_checks
 from hvgui.requests.core.request import Request
 from hvgui.requests.failover.affinity import AddAffinityRule, RemoveAffinityRule
 from hvgui.requests.failover.failover_policy import RemoveGroupSet, SetGroupSet
@@ -131,8 +131,8 @@ def test_checks_of_roles_and_names() -> None:
     cluster = lab(VM, vm_on(NODE1, 1, state=VmState.SAVED))
     assert [checks.vm_is(cluster, vm) for vm in (0, 1)] == ["Assert-Role 'VM00' Online", "Assert-Role 'VM01' Offline"]
     assert checks.vm_is(cluster, 1, "Online", NODE1) == "Assert-Role 'VM01' Online -On 'NODE1'"
-    assert checks.name_is_free(cluster, "A") == ("Assert-Value 'The number of VMs named A' (Get-VMCount 'A') 0",)
-    assert checks.name_is_free(lab(release=OLD), "A") == ()
+    assert vm_checks.name_is_free(cluster, "A") == ("Assert-Value 'The number of VMs named A' (Get-VMCount 'A') 0",)
+    assert vm_checks.name_is_free(lab(release=OLD), "A") == ()
 
 
 @pytest.mark.parametrize(
@@ -187,7 +187,7 @@ def test_values_are_written_as_powershell(value: checks.Expected, written: str) 
 
 def test_properties_that_commands_set_are_read_back() -> None:
     commands = [f"(Get-Cluster).{change}" for change in ("Name = 'B'", "EnableSharedVolumes = 'Enabled'", "Delay = 5")]
-    assert list(checks.cluster_property_checks(commands)) == [
+    assert list(request_checks.cluster_property_checks(commands)) == [
         "Assert-Value 'EnableSharedVolumes' (Get-Cluster).EnableSharedVolumes @('Enabled', 'Enabled/NoticeRead')"
         " -OneOf",
         "Assert-Value 'Delay' (Get-Cluster).Delay 5",
@@ -202,14 +202,22 @@ def around(request: Request, before: Cluster, *changed: Any) -> list[str]:
     after = before.fork()
     for record in changed:
         after.put(record)
-    return [*checks.preconditions(request, before), "...", *checks.cluster_result_checks(request, before, after)]
+    return [
+        *request_checks.preconditions(request, before),
+        "...",
+        *request_checks.cluster_result_checks(request, before, after),
+    ]
 
 
 def on_vm(request: Request, old: VirtualMachine | None, new: VirtualMachine | None, release: str = "2025") -> list[str]:
     """Return the checks before and after a request that creates, changes or deletes the first VM."""
     other = vm_on(NODE2, 1, disks=(SHARED,), name="Other")
     before, after = (lab(*filter(None, (vm, other)), release=release) for vm in (old, new))
-    return [*checks.preconditions(request, before), "...", *checks.vm_result_checks(request, old, before, 0, after)]
+    return [
+        *request_checks.preconditions(request, before),
+        "...",
+        *vm_checks.vm_result_checks(request, old, before, 0, after),
+    ]
 
 
 def changing(release: str = "2025", old: VirtualMachine = VM, **changes: Any) -> list[str]:

@@ -18,9 +18,10 @@ from hvgui.cluster.records.vm_settings import start_order_of
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import GIB
-from hvgui.exchange.runbook.checks import preconditions, vm_result_checks
 from hvgui.exchange.runbook.plan import BY_HAND, RunbookStep
+from hvgui.exchange.runbook.request_checks import preconditions
 from hvgui.exchange.runbook.transcript import compare_transcript
+from hvgui.exchange.runbook.vm_checks import vm_result_checks
 from hvgui.requests.balancing.load_balancing import SetAutoBalancer
 from hvgui.requests.core.request import Request
 from hvgui.requests.failover.affinity import SetAntiAffinity

@@ -1,0 +1,377 @@
+"""The PowerShell checks before and after a runbook step: its preconditions, and proof that its change was made.
+
+They are functions that are registered for a type of request in the tables below. Those on VMs are in `vm_checks`.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.failover import AffinityKind, StartupSetting
+from hvgui.cluster.records.network import SwitchKind
+from hvgui.cluster.records.quorum import QuorumModel
+from hvgui.cluster.records.storage import LunUse
+from hvgui.cluster.records.storage_pool import DriveState, Resiliency, lun_name_of
+from hvgui.cluster.rules.switches import switch_named
+from hvgui.cluster.values.ids import NodeId
+from hvgui.cluster.values.units import GIB
+from hvgui.exchange.runbook.by_request import ByRequest
+from hvgui.exchange.runbook.checks import (
+    SUBSYSTEM,
+    VM_TYPE,
+    count_is,
+    each_of,
+    file_is_gone,
+    files_are_unused,
+    new_lines,
+    parameter_of,
+    value_is,
+    vm_is,
+)
+from hvgui.exchange.runbook.plan import constant_assignments
+from hvgui.exchange.runbook.vm_checks import vm_preconditions
+from hvgui.requests.core.powershell import (
+    get,
+    is_2012,
+    on_host,
+    quoted,
+    quoted_list,
+    where_name_is,
+)
+from hvgui.requests.core.problems import lun_name
+from hvgui.requests.core.request import Request, node_name
+from hvgui.requests.failover import affinity, failover_policy
+from hvgui.requests.failover.fault_domains import SetFaultDomain
+from hvgui.requests.failover.quorum import SetQuorum
+from hvgui.requests.migration import settings
+from hvgui.requests.network import switches
+from hvgui.requests.nodes.maintenance import UpdateFunctionalLevel
+from hvgui.requests.nodes.servicing import AddNodeMemory
+from hvgui.requests.storage import pool, shared_volumes
+from hvgui.requests.storage.disks import DeleteDetachedDisk
+from hvgui.requests.storage.extend_volume import ExtendLun, ExtendVolume
+from hvgui.requests.vms.gpus import SetGpus
+
+_RULE_NUMBERS = {
+    AffinityKind.SAME_FAULT_DOMAIN: "1",
+    AffinityKind.SAME_NODE: "2",
+    AffinityKind.DIFFERENT_FAULT_DOMAIN: "3",
+    AffinityKind.DIFFERENT_NODE: "4",
+}
+_TRIGGERS = {StartupSetting.DELAY: ["Delay", "1"], StartupSetting.ONLINE: ["Online", "2"]}
+_RESILIENCIES = {
+    Resiliency.TWO_WAY: ["Mirror with 2 copies"],
+    Resiliency.THREE_WAY: ["Mirror with 3 copies"],
+    Resiliency.DUAL_PARITY: ["Parity for 2 failures"],
+    Resiliency.MIRROR_PARITY: ["Mirror with 3 copies", "Parity for 2 failures"],
+    Resiliency.NESTED_MIRROR: ["Mirror with 4 copies"],
+    Resiliency.NESTED_PARITY: ["Mirror with 4 copies", "Nested parity"],
+    Resiliency.FOUR_COPIES: ["Mirror with 4 copies"],
+}
+"""As the script's `Get-Resiliency` describes them."""
+_NEEDS = ByRequest[[Cluster], str]()
+"""Checks before a step, from 2012 on."""
+_RESULTS = ByRequest[[Cluster, Cluster], str]()
+"""Checks after a step, from the cluster before and after it. Settings of VMs are compared without an entry."""
+
+
+def _pool_disks(name: str, count: int) -> str:
+    return count_is(f"virtual disks named {name}", f"Get-PoolDisk {quoted(name)}", count)
+
+
+def preconditions(request: Request, cluster: Cluster) -> Iterator[str]:
+    """Yield checks that the real cluster matches the lab wherever a difference could make the request harmful.
+
+    They also record the values that are compared afterwards.
+    """
+    if not is_2012(cluster):
+        return
+    yield from _NEEDS.of(request, cluster)
+    yield from vm_preconditions(request, cluster)
+
+
+@_NEEDS.register(switches.SetSwitch)
+def _note_adapters(request: switches.SetSwitch, cluster: Cluster) -> Iterator[str]:
+    if _is_rebound(request, cluster):
+        yield f"Save-Value {_bound_adapters(cluster, request.switch)}"
+
+
+@_NEEDS.register(pool.CreateVolume)
+def _volume_name_is_free(request: pool.CreateVolume, cluster: Cluster) -> Iterator[str]:
+    if cluster.pool.exists:
+        yield _pool_disks(request.name.strip(), 0)
+
+
+@_NEEDS.register(DeleteDetachedDisk)
+def _is_still_detached(request: DeleteDetachedDisk, cluster: Cluster) -> Iterator[str]:
+    if detached := cluster.detached_disks.get(request.key):
+        yield from files_are_unused(cluster, [detached.disk])
+
+
+@_NEEDS.register(shared_volumes.MoveLun)
+def _no_other_disk_moves(request: shared_volumes.MoveLun, cluster: Cluster) -> Iterator[str]:
+    lun = cluster.luns.get(request.lun)
+    if lun is not None and lun.use is not LunUse.WITNESS:
+        known = quoted_list(lun_name(cluster, other.id) for other in cluster.luns.values())
+        unknown = f"$_.OwnerGroup.GroupType -eq 'AvailableStorage' -and @({known}) -notcontains $_.Name"
+        disks = each_of(f"Get-ClusterResource | Where-Object {{ {unknown} }}", "$_.Name")
+        yield value_is("The list of disks that would move too but aren't in the lab", disks, "")
+
+
+def cluster_property_checks(commands: Iterable[str]) -> Iterator[str]:
+    """Yield a check for each property of the cluster that commands set."""
+    for lookup, name, value in constant_assignments(commands):
+        if name == "EnableSharedVolumes":
+            yield value_is(name, f"{lookup}.{name}", ["Enabled", "Enabled/NoticeRead"], "-OneOf")
+        elif name != "Name":  # the lookup has the old one
+            yield f"Assert-Value {quoted(name)} {lookup}.{name} {value}"
+
+
+def cluster_result_checks(request: Request, before: Cluster, after: Cluster) -> Iterator[str]:
+    """Yield the checks of what a request has changed besides VMs and the states of nodes."""
+    yield from _RESULTS.of(request, before, after)
+
+
+@_RESULTS.register(shared_volumes.AddSharedVolume)
+def _is_shared(request: shared_volumes.AddSharedVolume, _before: Cluster, after: Cluster) -> Iterator[str]:
+    name = lun_name(after, request.lun)
+    yield count_is(f"volumes named {name}", f"Get-ClusterSharedVolume | {where_name_is(name)}", 1)
+
+
+@_RESULTS.register(shared_volumes.MoveLun)
+def _luns_have_moved(request: shared_volumes.MoveLun, before: Cluster, after: Cluster) -> Iterator[str]:
+    for name in (lun_name(after, lun.id) for lun in request.moved(before)):
+        owner = f"({get('Get-ClusterResource', name)}).OwnerNode"
+        yield value_is(f"The owner of {name}", owner, node_name(after, request.to))
+
+
+@_RESULTS.register(DeleteDetachedDisk)
+def _detached_file_is_gone(request: DeleteDetachedDisk, before: Cluster, _after: Cluster) -> Iterator[str]:
+    if (detached := before.detached_disks.get(request.key)) and detached.disk.lun is None:
+        yield from file_is_gone(before, request.key[0], detached.disk.path)
+
+
+@_RESULTS.register(pool.CreateVolume)
+def _new_volume(request: pool.CreateVolume, before: Cluster, _after: Cluster) -> Iterator[str]:
+    if not before.pool.exists:
+        return
+    name = request.name.strip()
+    yield _pool_disks(name, 1)
+    parts = _RESILIENCIES[request.chosen(before)]
+    yield value_is(f"The resiliency of {name}", f"@(Get-Resiliency {quoted(name)})", parts, "-AnyOrder")
+    # Windows rounds the size up.
+    yield value_is(f"The full size of {name}", f"((Get-PoolDisk {quoted(name)}).Size -ge {request.size_bytes})", True)
+    shared = f"Get-ClusterSharedVolume | {where_name_is(lun_name_of(name))}"
+    yield count_is(f"Cluster Shared Volumes on {name}", shared, 1)
+
+
+@_RESULTS.register(ExtendVolume, ExtendLun)
+def _volume_is_larger(request: ExtendVolume | ExtendLun, before: Cluster, _after: Cluster) -> Iterator[str]:
+    extension = request.extension(before)
+    if extension.volume is not None and not extension.volume.share:
+        # The partition is a little smaller than its disk.
+        least_bytes = extension.new_bytes - GIB // 2
+        size = f"@(({get('Get-ClusterSharedVolume', extension.lun.name)}).SharedVolumeInfo)[0].Partition.Size"
+        yield value_is(f"The new size of {extension.name}", f"({size} -ge {least_bytes})", True)
+
+
+@_RESULTS.register(pool.AddDrives)
+def _has_new_drives(request: pool.AddDrives, before: Cluster, after: Cluster) -> Iterator[str]:
+    for node in request.chosen_nodes(before):
+        name = node_name(before, node)
+        count = sum(drive.state is not DriveState.RETIRED for drive in after.pool.drives_of(node))
+        yield value_is(f"The new drives of {name}", f"(@(Get-NodeDrive {quoted(name)}).Count -ge {count})", True)
+
+
+@_RESULTS.register(AddNodeMemory)
+def _has_more_memory(request: AddNodeMemory, before: Cluster, _after: Cluster) -> Iterator[str]:
+    node = before.nodes[request.node]
+    if is_2012(before) and node.has_power:
+        # Windows reports a little less than is installed.
+        least_kib = (request.memory_bytes - min(2 * GIB, (request.memory_bytes - node.memory_bytes) // 2)) // 1024
+        system = f"Get-CimInstance -ClassName Win32_OperatingSystem -ComputerName {quoted(node.name)}"
+        yield value_is(f"The new memory of {node.name}", f"(({system}).TotalVisibleMemorySize -ge {least_kib})", True)
+
+
+@_RESULTS.register(pool.SetRepairSpeed)
+def _repair_speed(request: pool.SetRepairSpeed, before: Cluster, _after: Cluster) -> Iterator[str]:
+    if before.pool.exists:
+        name = "VirtualDiskRepairQueueDepth"
+        yield value_is(name, f"({SUBSYSTEM}).{name}", request.speed.queue_depth)
+
+
+@_RESULTS.register(SetFaultDomain)
+def _fault_domains(request: SetFaultDomain, _before: Cluster, after: Cluster) -> Iterator[str]:
+    chain = [place for place in (request.site, request.rack, request.chassis) if place]
+    for name, parent in zip((*chain, node_name(after, request.node)), ("", *chain), strict=True):
+        yield value_is(f"The parent of {name}", f"({get('Get-ClusterFaultDomain', name)}).ParentName", parent)
+
+
+@_RESULTS.register(SetGpus)
+def _gpu_partitions(request: SetGpus, _before: Cluster, after: Cluster) -> Iterator[str]:
+    if request.partitions:
+        gpus = f"Get-VMHostPartitionableGpu -CimSession {quoted(node_name(after, request.node))}"
+        yield value_is("PartitionCount", each_of(gpus, "$_.PartitionCount"), [str(request.partitions)] * request.count)
+
+
+@_RESULTS.register(UpdateFunctionalLevel)
+def _functional_level(_request: Request, _before: Cluster, after: Cluster) -> Iterator[str]:
+    yield value_is("The functional level", "(Get-Cluster).ClusterFunctionalLevel", after.profile.functional_level)
+
+
+@_RESULTS.register(affinity.AddAffinityRule, affinity.SetAffinityRule, affinity.RemoveAffinityRule)
+def _rule(
+    request: affinity.AddAffinityRule | affinity.SetAffinityRule | affinity.RemoveAffinityRule,
+    _before: Cluster,
+    cluster: Cluster,
+) -> Iterator[str]:
+    name = request.name
+    lookup = f"Get-ClusterAffinityRule | {where_name_is(name)}"
+    rule = next((rule for rule in cluster.affinity.rules if rule.name.casefold() == name.casefold()), None)
+    yield count_is(f"rules named {name}", lookup, int(rule is not None))
+    if rule is not None:
+        kinds = [affinity.RULE_TYPES[rule.kind], _RULE_NUMBERS[rule.kind]]
+        yield value_is("RuleType", f"({lookup}).RuleType", kinds, "-OneOf")
+        yield value_is("Enabled", f"([int] ({lookup}).Enabled)", int(rule.enabled))
+        # The group of a volume has a name that the lab doesn't know.
+        yield count_is(f"members of {name}", f"({lookup}).Groups", len(rule.vms) + len(rule.volumes))
+        for role in (cluster.vms[vm].role_name for vm in rule.vms):
+            yield value_is(f"The membership of {role}", f"(({lookup}).Groups -contains {quoted(role)})", True)
+
+
+@_RESULTS.register(failover_policy.SetGroupSet, failover_policy.RemoveGroupSet)
+def _group_set(
+    request: failover_policy.SetGroupSet | failover_policy.RemoveGroupSet, _before: Cluster, cluster: Cluster
+) -> Iterator[str]:
+    name = request.name
+    lookup, wanted = f"Get-ClusterGroupSet | {where_name_is(name)}", cluster.group_sets.named(name)
+    yield count_is(f"sets named {name}", lookup, int(wanted is not None))
+    if wanted is not None:
+        roles = [cluster.vms[vm].role_name for vm in wanted.vms]
+        yield value_is("GroupNames", f"({lookup}).GroupNames", roles, "-AnyOrder")
+        yield value_is("ProviderNames", f"({lookup}).ProviderNames", list(wanted.after), "-AnyOrder")
+        yield value_is("StartupDelayTrigger", f"({lookup}).StartupDelayTrigger", _TRIGGERS[wanted.startup], "-OneOf")
+        yield value_is("StartupCount", f"({lookup}).StartupCount", wanted.startup_count or failover_policy.ALL_GROUPS)
+        yield value_is("StartupDelay", f"({lookup}).StartupDelay", round(wanted.startup_delay_seconds))
+        yield value_is("IsGlobal", f"([bool] ({lookup}).IsGlobal)", wanted.is_global)
+        for other in cluster.group_sets.sets:
+            names = f"(Get-ClusterGroupSet | {where_name_is(other.name)}).GroupNames"
+            shared = f"{names} | Where-Object {{ ({lookup}).GroupNames -contains $_ }}"
+            yield from (count_is(f"its roles in {other.name}", shared, 0),) * (other is not wanted)
+
+
+@_RESULTS.register(switches.AddSwitch, switches.SetSwitch, switches.RemoveSwitch)
+def _switch_results(
+    request: switches.AddSwitch | switches.SetSwitch | switches.RemoveSwitch, before: Cluster, after: Cluster
+) -> Iterator[str]:
+    if not is_2012(after):
+        return
+    names = [name for name in (getattr(request, "switch", None), getattr(request, "name", None)) if name]
+    for node in (member.id for member in after.nodes.values() if member.has_power):
+        for name in dict.fromkeys(names):
+            yield from new_lines(_switch(before, name, node), _switch(after, name, node))
+
+
+@_RESULTS.register(switches.SetSwitch)
+def _has_other_adapters(request: switches.SetSwitch, before: Cluster, after: Cluster) -> Iterator[str]:
+    if is_2012(after) and _is_rebound(request, before):
+        what = quoted(f"the adapters of {request.switch}")
+        yield f"Assert-Changed {what} {_bound_adapters(after, request.name or request.switch)}"
+
+
+def _switch(cluster: Cluster, name: str, node: NodeId) -> Iterator[str]:
+    switch, host = switch_named(cluster, name), node_name(cluster, node)
+    lookup = switches.get_switch(name, quoted(host))
+    yield count_is(f"switches {name} on {host}", lookup, int(switch is not None and switch.is_on(node)))
+    if switch is not None and switch.is_on(node):
+        yield value_is(f"The type of {name} on {host}", f"({lookup}).SwitchType", switch.kind.value.capitalize())
+        if switch.kind is SwitchKind.EXTERNAL:
+            yield value_is(f"AllowManagementOS on {host}", f"({lookup}).AllowManagementOS", switch.host_shares)
+        if switches.has_host_adapter(switch):
+            vlan = f"([int] ({switches.get_host_adapter(name, quoted(host))}).VlanSetting.AccessVlanId)"
+            yield value_is(f"The VLAN of {host}", vlan, switch.host_vlan)
+
+
+def _is_rebound(request: switches.SetSwitch, cluster: Cluster) -> bool:
+    old = switch_named(cluster, request.switch)
+    new = None if old is None else request.made(old)
+    if old is None or new is None or new.kind is not SwitchKind.EXTERNAL:
+        return False
+    return (old.network, old.team) != (new.network, new.team)
+
+
+def _bound_adapters(cluster: Cluster, name: str) -> str:
+    switch = switch_named(cluster, name)
+    hosts = ", ".join(quoted(member.name) for member in cluster.nodes.values() if switch and switch.is_on(member.id))
+    return each_of(
+        switches.get_switch(name, hosts), "$_.NetAdapterInterfaceDescription; $_.NetAdapterInterfaceDescriptions"
+    )
+
+
+@_RESULTS.register(shared_volumes.VolumeRequest)
+def _volume(request: shared_volumes.VolumeRequest, before: Cluster, after: Cluster) -> Iterator[str]:
+    if before.volumes[request.volume].share:
+        return
+    name = request.names(before)["resource"]
+    lookup = f"Get-ClusterSharedVolume | {where_name_is(name)}"
+
+    def flag(key: str, *, is_on: bool) -> str:
+        return value_is(f"{key} of {name}", f"@(({lookup}).SharedVolumeInfo)[0].{key}", is_on)
+
+    match request:
+        case shared_volumes.MoveCoordinator():
+            yield value_is(f"The coordinator of {name}", f"({lookup}).OwnerNode", node_name(after, request.to))
+        case shared_volumes.TurnOnRedirectedAccess() | shared_volumes.TurnOffRedirectedAccess():
+            yield flag("RedirectedAccess", is_on=isinstance(request, shared_volumes.TurnOnRedirectedAccess))
+        case shared_volumes.TurnOnMaintenance() | shared_volumes.TurnOffMaintenance():
+            yield flag("MaintenanceMode", is_on=isinstance(request, shared_volumes.TurnOnMaintenance))
+        case shared_volumes.TakeVolumeOffline() | shared_volumes.BringVolumeOnline():
+            state = "Online" if isinstance(request, shared_volumes.BringVolumeOnline) else "Offline"
+            yield value_is(f"The state of {name}", f"({lookup}).State", state)
+        case shared_volumes.RemoveSharedVolume():
+            yield count_is(f"volumes named {name}", lookup, 0)
+
+
+@_RESULTS.register(shared_volumes.LeaveRequest)
+def _users_are_saved(request: shared_volumes.LeaveRequest, before: Cluster, _after: Cluster) -> Iterator[str]:
+    saved = () if before.volumes[request.volume].share else shared_volumes.users_of(before, request.volume)
+    yield from (vm_is(before, vm, "Offline") for vm in saved if before.vms[vm].highly_available)
+
+
+@_RESULTS.register(SetQuorum)
+def _quorum(request: SetQuorum, _before: Cluster, after: Cluster) -> Iterator[str]:
+    model, witness = request.quorum_model, "(Get-ClusterQuorum).QuorumResource"
+    if model.needs_disk:
+        disks = [lun.name for lun in after.luns.values() if lun.use is LunUse.WITNESS]
+        yield value_is(
+            "The witness", witness, disks if request.lun is None else [lun_name(after, request.lun)], "-OneOf"
+        )
+        is_alone = "(\"$((Get-ClusterQuorum).QuorumType)\" -eq 'DiskOnly')"
+        yield value_is("Disk Only", is_alone, model is QuorumModel.DISK_ONLY)
+    elif model is QuorumModel.NODE_AND_SHARE:
+        yield value_is("The witness", parameter_of(witness, "SharePath"), request.witness_share)
+    elif model is QuorumModel.NODE_AND_CLOUD:
+        yield value_is("The witness", parameter_of(witness, "AccountName"), request.cloud_account)
+    else:
+        yield value_is("The witness", witness, "")
+    yield "Assert-Witness"
+
+
+@_RESULTS.register(settings.SetMigrationSettings)
+def _migration_settings(request: settings.SetMigrationSettings, _before: Cluster, cluster: Cluster) -> Iterator[str]:
+    by_hosts = settings.host_settings(cluster, request)
+    for node in (member for member in cluster.nodes.values() if member.is_member):
+        for name, value in by_hosts.items():
+            yield value_is(f"{name} of {node.name}", f"(Get-VMHost {on_host(cluster, node.id)}).{name}", value)
+        limit = settings.smb_limit_of(cluster, node.id, request.smb_limit_share)
+        if limit is not None:
+            limits = f"Get-SmbBandwidthLimit -CimSession {quoted(node.name)}"
+            own = each_of(f"{limits} | Where-Object {{ $_.Category -eq 'LiveMigration' }}", "$_.BytesPerSecond")
+            yield value_is(f"The SMB limit of {node.name}", own, limit or "")
+    if request.move_type_threshold is not None:
+        yield value_is("MoveTypeThreshold", parameter_of(VM_TYPE, "MoveTypeThreshold"), request.move_type_threshold)
+    if request.networks is not None:
+        ids = each_of(f"{parameter_of(VM_TYPE, 'MigrationNetworkOrder')} -split ';'", "$id = $_; {0}")
+        names = ids.replace("{0}", "Get-ClusterNetwork | Where-Object { $_.Id -eq $id }")
+        yield value_is("The list of networks", names, [cluster.networks[network].name for network in request.networks])

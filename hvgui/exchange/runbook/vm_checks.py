@@ -1,0 +1,363 @@
+"""The PowerShell checks on a VM before and after a runbook step.
+
+Settings are compared whatever the request is. Other checks are registered for a type of request in the tables below.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterable, Iterator
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.snapshots import by_id, shown, shown_parent
+from hvgui.cluster.records.storage import DiskKind
+from hvgui.cluster.records.vm_settings import DeviceKind, IntegrationService, MoveType, start_order_of
+from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.rules.storage_access import others_with
+from hvgui.cluster.rules.switches import switch_name
+from hvgui.cluster.values.ids import VmId
+from hvgui.exchange.runbook.by_request import ByRequest
+from hvgui.exchange.runbook.checks import (
+    Expected,
+    count_is,
+    each_of,
+    file_is_gone,
+    files_are_unused,
+    new_lines,
+    parameter_of,
+    value_is,
+)
+from hvgui.exchange.runbook.plan import ONE
+from hvgui.requests.core.powershell import (
+    get_drive,
+    get_role,
+    get_vm,
+    get_vm_resource,
+    is_2012,
+    is_2016,
+    quoted,
+    quoted_list,
+    vm_by_wmi,
+    where_name_is,
+    wherever_it_is,
+)
+from hvgui.requests.core.request import Request, node_name
+from hvgui.requests.failover.failover_policy import MOVE_TYPES
+from hvgui.requests.migration.live_migration import LiveMigrate
+from hvgui.requests.migration.quick_migration import MoveVm, QuickMigrate
+from hvgui.requests.storage.disks import RemoveDisk
+from hvgui.requests.storage.expand_disk import ExpandDisk
+from hvgui.requests.vms import lifecycle
+from hvgui.requests.vms.create_and_delete import DeleteVm, NewVm
+from hvgui.requests.vms.import_and_clone import home_folder
+from hvgui.requests.vms.settings import (
+    CHECKPOINTS_IN_POWERSHELL,
+    IN_BIOS,
+    START_IN_POWERSHELL,
+    STOP_IN_POWERSHELL,
+    RenameVm,
+    boot_devices,
+    checkpoint_type,
+    get_service,
+)
+from hvgui.requests.vms.snapshots import ApplySnapshot, OneSnapshot, RevertVm
+
+_STATES = {
+    VmState.RUNNING: ("Running", 2),
+    VmState.OFF: ("Off", 3),
+    VmState.PAUSED: ("Paused", 32768),
+    VmState.SAVED: ("Saved", 32769),
+}
+"""VM states as the Hyper-V module and as WMI on 2008 R2 report them."""
+_LEADS_TO: dict[type[Request], VmState] = {
+    **dict.fromkeys((lifecycle.StartVm, lifecycle.ResumeVm, lifecycle.ResetVm), VmState.RUNNING),
+    **dict.fromkeys((lifecycle.ShutDownVm, lifecycle.TurnOffVm, lifecycle.DeleteSavedState), VmState.OFF),
+    lifecycle.PauseVm: VmState.PAUSED,
+    lifecycle.SaveVm: VmState.SAVED,
+}
+_DISK_FILES = "@($vm | Get-VMHardDiskDrive | ForEach-Object { $_.Path })"
+_VM_NEEDS = ByRequest[[Cluster, VirtualMachine], str]()
+"""Checks before a step on a VM, which is in `$vm`, from 2012 on."""
+_VM_RESULTS = ByRequest[[Cluster, VirtualMachine], str]()
+"""Checks after a step on a VM that is still there, in `$vm`. They get the cluster before it and the VM afterward."""
+
+
+def vm_preconditions(request: Request, cluster: Cluster) -> list[str]:
+    """Return the `preconditions` that concern the VM of a request, if it has one."""
+    vm = cluster.vms.get(getattr(request, "vm", VmId(-1)))
+    if vm is not None and (found := list(_VM_NEEDS.of(request, cluster, vm))):
+        return [_found(cluster, vm), *found]
+    return []
+
+
+@_VM_NEEDS.register(DeleteVm)
+def _is_not_running(_request: DeleteVm, _cluster: Cluster, vm: VirtualMachine) -> Iterator[str]:
+    yield value_is(f"The state of {vm.name}", "$vm.State", ["Off", "Saved", "OffCritical"], "-OneOf")
+
+
+@_VM_NEEDS.register(DeleteVm, RemoveDisk)
+def _has_as_many_disks(_request: Request, _cluster: Cluster, vm: VirtualMachine) -> Iterator[str]:
+    if vm.disks:
+        yield count_is(f"disks of {vm.name}", "$vm | Get-VMHardDiskDrive", len(vm.disks))
+
+
+@_VM_NEEDS.register(DeleteVm)
+def _files_are_its_own(request: DeleteVm, cluster: Cluster, vm: VirtualMachine) -> Iterator[str]:
+    if not request.delete_files:
+        return
+    if paths := quoted_list(disk.path for disk in vm.disks if disk.path):
+        yield f"Assert-Files $vm {paths}"
+    yield from files_are_unused(cluster, [disk for disk in vm.disks if not others_with(cluster, disk, vm.id)], "$vm")
+
+
+@_VM_NEEDS.register(RemoveDisk)
+def _file_is_its_own(request: RemoveDisk, cluster: Cluster, _vm: VirtualMachine) -> Iterator[str]:
+    if request.delete_file and (disk := request.disk(cluster)) is not None:
+        yield from files_are_unused(cluster, [disk], "$vm")
+
+
+@_VM_NEEDS.register(OneSnapshot)
+def _has_checkpoint(request: OneSnapshot, cluster: Cluster, vm: VirtualMachine) -> Iterator[str]:
+    if (checkpoint := request.found(cluster)) is not None:
+        yield from _checkpoints(vm, [checkpoint.name])
+
+
+@_VM_NEEDS.register(RevertVm)
+def _has_same_base(_request: RevertVm, _cluster: Cluster, vm: VirtualMachine) -> Iterator[str]:
+    yield _base(vm)
+
+
+@_VM_NEEDS.register(ApplySnapshot, RevertVm)
+def _note_disk_files(_request: Request, _cluster: Cluster, _vm: VirtualMachine) -> Iterator[str]:
+    yield f"Save-Value {_DISK_FILES}"
+
+
+def name_is_free(cluster: Cluster, name: str) -> tuple[str, ...]:
+    """Return the checks that no VM has a name yet. Later steps find a new VM by it."""
+    return (value_is(f"The number of VMs named {name}", f"(Get-VMCount {quoted(name)})", 0),) * is_2012(cluster)
+
+
+def vm_result_checks(
+    request: Request, old: VirtualMachine | None, before: Cluster, vm: VmId, after: Cluster
+) -> list[str]:
+    """Return the checks of a VM that a request has changed, created or deleted. `old` is its earlier state."""
+    new = after.vms.get(vm)
+    if new is None:
+        return [] if old is None else list(_is_gone(request, before, old))
+    role = new_lines(_role(before, old) if old else (), _role(after, new) if old or is_2012(after) else ())
+    found = list(_state(request, after, old, new))
+    if is_2012(after) and old is None:
+        found += _as_created(request, after, new)
+    elif is_2012(after) and old is not None:
+        names = list(dict.fromkeys(checkpoint.name for checkpoint in (*shown(old.snapshots), *shown(new.snapshots))))
+        if isinstance(request, ApplySnapshot | RevertVm):
+            # The lab doesn't know the settings in a checkpoint from an inventory.
+            found += new_lines(_checkpoints(old, names), _checkpoints(new, names))
+        else:
+            found += new_lines(_settings(before, old, names), _settings(after, new, names))
+    found += _VM_RESULTS.of(request, before, new)
+    return [*([_found(after, new), *found] if found else []), *role]
+
+
+@_VM_RESULTS.register(ApplySnapshot, RevertVm)
+def _has_new_disk_files(_request: Request, before: Cluster, vm: VirtualMachine) -> Iterator[str]:
+    if is_2012(before):
+        yield from (_base(vm), f"Assert-Changed {quoted(f'the disk files of {vm.name}')} {_DISK_FILES}")
+
+
+@_VM_RESULTS.register(RemoveDisk)
+def _disk_file_is_gone(request: RemoveDisk, before: Cluster, _vm: VirtualMachine) -> Iterator[str]:
+    if is_2012(before) and request.delete_file and (disk := request.disk(before)) is not None:
+        yield from file_is_gone(before, disk.local_node, disk.path)
+
+
+@_VM_RESULTS.register(ExpandDisk)
+def _disk_is_larger(request: ExpandDisk, before: Cluster, _vm: VirtualMachine) -> Iterator[str]:
+    if is_2012(before) and (disk := request.disk(before)) is not None:
+        file = f"Get-VHD -Path ({get_drive('$vm', disk.slot)}).Path -ComputerName $vm.ComputerName"
+        yield value_is(f"The new size of {disk.name}", f"(({file}).Size -ge {request.new_bytes})", True)
+
+
+@_VM_RESULTS.register(lifecycle.ResetVm)
+def _has_restarted(_request: Request, before: Cluster, vm: VirtualMachine) -> Iterator[str]:
+    seconds = "$vm.Uptime.TotalSeconds" if is_2012(before) else "($vm.OnTimeInMilliseconds / 1000)"
+    yield f"Assert-Started {quoted(vm.name)} {seconds}"
+
+
+@_VM_RESULTS.register(RenameVm)
+def _has_new_name(_request: Request, before: Cluster, vm: VirtualMachine) -> Iterator[str]:
+    if not is_2012(before):  # later releases compare all settings
+        yield value_is("The name of the VM", "$vm.ElementName", vm.name, "-Exact")
+
+
+def _found(cluster: Cluster, vm: VirtualMachine) -> str:
+    """Return the command that puts a VM into `$vm`. A clustered one is searched on all nodes."""
+    lookup = get_vm(cluster, vm.id) if is_2012(cluster) else vm_by_wmi(cluster, vm.id, "Msvm_ComputerSystem", "Name")
+    return f"$vm = {wherever_it_is(cluster, vm.id, lookup) if vm.highly_available else lookup}{ONE}"
+
+
+def _state(request: Request, cluster: Cluster, old: VirtualMachine | None, new: VirtualMachine) -> Iterator[str]:
+    if isinstance(request, LiveMigrate | QuickMigrate | MoveVm) and new.highly_available:
+        return  # its role tells
+    state = _LEADS_TO.get(type(request), new.state if old is None or old.state is not new.state else None)
+    state = VmState.RUNNING if old is None and getattr(request, "then_start", False) else state
+    if state in _STATES and state is not None:
+        name, number = _STATES[state]
+        what = f"The state of {new.name}"
+        yield value_is(what, "$vm.State", name) if is_2012(cluster) else value_is(what, "$vm.EnabledState", number)
+
+
+def _is_gone(request: Request, cluster: Cluster, vm: VirtualMachine) -> Iterator[str]:
+    if vm.highly_available:
+        yield count_is(f"roles named {vm.role_name}", f"Get-ClusterGroup | {where_name_is(vm.role_name)}", 0)
+    if is_2012(cluster):
+        others = sum(other.name.casefold() == vm.name.casefold() for other in cluster.vms.values()) - 1
+        yield value_is(f"The number of VMs named {vm.name}", f"(Get-VMCount {quoted(vm.name)})", others)
+    if isinstance(request, DeleteVm) and request.delete_files:
+        first = vm.snapshots[0].disks if vm.snapshots else vm.disks
+        for disk in (disk for disk in first if not disk.shared and disk.lun is None):
+            yield from file_is_gone(cluster, disk.local_node, disk.path)
+
+
+def _as_created(request: Request, cluster: Cluster, vm: VirtualMachine) -> Iterator[str]:
+    """Yield the checks of a new VM. Settings that came from an export aren't checked."""
+    yield value_is(f"The node of {vm.name}", "$vm.ComputerName", node_name(cluster, vm.owner))
+    if isinstance(request, NewVm):
+        yield from (*_processors(vm)[:1], *_memory(vm)[:1], *_disc(vm))
+    yield value_is(f"The switches of {vm.name}", _adapters("$_.SwitchName"), _switches(cluster, vm), "-AnyOrder")
+    if getattr(request, "copies", True) and not any(disk.lun is not None for disk in vm.disks):
+        yield from _disks(vm)
+        if vm.disks and vm.highly_available:
+            root = home_folder(cluster, vm).rpartition("\\")[0]
+            yield f"Assert-Below {quoted(f'The configuration of {vm.name}')} $vm.ConfigurationLocation {quoted(root)}"
+
+
+def _adapters(value: str) -> str:
+    return each_of("$vm | Get-VMNetworkAdapter | Where-Object { $_.SwitchName }", value)
+
+
+def _switches(cluster: Cluster, vm: VirtualMachine) -> list[str]:
+    return [name for adapter in vm.adapters if (name := switch_name(cluster, adapter))]
+
+
+def _settings(cluster: Cluster, vm: VirtualMachine, checkpoints: list[str]) -> Iterator[str]:
+    """Yield a check for every VM setting that Hyper-V reports."""
+
+    def own(name: str, expected: Expected, how: str = "") -> str:
+        return value_is(name, f"$vm.{name}", expected, how)
+
+    yield own("Name", vm.name, "-Exact")
+    yield own("Notes", vm.notes, "-Exact")
+    if not vm.highly_available:
+        yield own("ComputerName", node_name(cluster, vm.owner))
+    yield from (*_processors(vm), *_memory(vm), *_disks(vm), *_disc(vm), *_checkpoints(vm, checkpoints))
+    if cluster.profile.features.rescales_dynamic_processors and vm.processor_compatibility:
+        mode = "MinimumFeatureSet" if vm.minimum_features else "CommonClusterFeatureSet"
+        yield value_is("CompatibilityForMigrationMode", "($vm | Get-VMProcessor).CompatibilityForMigrationMode", mode)
+    yield count_is("SCSI controllers", "$vm | Get-VMScsiController", vm.scsi_controller_count)
+    yield count_is("network adapters", "$vm | Get-VMNetworkAdapter", len(vm.adapters))
+    yield value_is("The list of switches", _adapters("$_.SwitchName"), _switches(cluster, vm), "-AnyOrder")
+    vlans = each_of("$vm | Get-VMNetworkAdapter", "$_.VlanSetting.AccessVlanId | Where-Object { $_ }")
+    yield value_is(
+        "The list of VLANs", vlans, [str(adapter.vlan) for adapter in vm.adapters if adapter.vlan], "-AnyOrder"
+    )
+    for what, name, count in (
+        ("unprotected adapters", "-not $_.ClusterMonitored", sum(not adapter.protected for adapter in vm.adapters)),
+        (
+            "static MAC addresses",
+            "-not $_.DynamicMacAddressEnabled",
+            sum(adapter.static_mac for adapter in vm.adapters),
+        ),
+    ):
+        yield count_is(what, f"$vm | Get-VMNetworkAdapter | Where-Object {{ {name} }}", count)
+    for service in IntegrationService:
+        yield value_is(f"{service.value} enabled", f"({get_service(service)}).Enabled", service not in vm.services_off)
+    yield own("AutomaticStartAction", START_IN_POWERSHELL[vm.automatic.start])
+    yield own("AutomaticStartDelay", round(vm.automatic.delay_seconds))
+    yield own("AutomaticStopAction", STOP_IN_POWERSHELL[vm.automatic.stop])
+    order = start_order_of(vm.generation, vm.start_order)
+    if vm.generation == 1:
+        yield value_is("The startup order", "($vm | Get-VMBios).StartupOrder", [IN_BIOS[device] for device in order])
+    else:
+        devices = each_of("($vm | Get-VMFirmware).BootOrder", "$_.Device.Id")
+        yield f"Assert-Value 'The boot order' {devices} {each_of(boot_devices(order), '$_.Id')}"
+    if not is_2016(cluster):
+        return
+    yield own("CheckpointType", CHECKPOINTS_IN_POWERSHELL[checkpoint_type(cluster, vm)])
+    yield own("Version", f"{vm.version or cluster.profile.vm_version:.1f}")
+    if vm.storage_pause_seconds is not None:
+        minutes = round(vm.storage_pause_seconds / 60.0)
+        yield own("AutomaticCriticalErrorAction", "Pause" if minutes else "None")
+        yield from (own("AutomaticCriticalErrorActionTimeout", minutes),) * bool(minutes)
+    kinds = Counter(device.kind for device in vm.devices)
+    yield count_is("assigned devices", "Get-VMAssignableDevice -VM $vm", kinds[DeviceKind.ASSIGNED])
+    yield count_is("GPU partitions", "Get-VMGpuPartitionAdapter -VM $vm", kinds[DeviceKind.PARTITION])
+
+
+def _processors(vm: VirtualMachine) -> list[str]:
+    values: dict[str, Expected] = {
+        "Count": vm.vcpus,
+        "RelativeWeight": vm.scheduling.weight,
+        "Reserve": vm.scheduling.reserve_percent,
+        "Maximum": vm.scheduling.limit_percent,
+        "CompatibilityForMigrationEnabled": vm.processor_compatibility,
+    }
+    return [value_is(f"Processor: {name}", f"($vm | Get-VMProcessor).{name}", value) for name, value in values.items()]
+
+
+def _memory(vm: VirtualMachine) -> list[str]:
+    memory = vm.memory.settings
+    values: dict[str, Expected] = {"Startup": memory.startup_bytes, "DynamicMemoryEnabled": memory.dynamic}
+    if memory.dynamic:
+        values |= {"Minimum": memory.least_bytes, "Maximum": memory.most_bytes, "Buffer": memory.buffer_percent}
+        values["Priority"] = memory.weight // 100
+    return [value_is(f"Memory: {name}", f"($vm | Get-VMMemory).{name}", value) for name, value in values.items()]
+
+
+def _disks(vm: VirtualMachine) -> Iterator[str]:
+    """Check only the parent folder, because Hyper-V names checkpoint files itself and may add a subfolder."""
+    yield count_is(f"disks of {vm.name}", "$vm | Get-VMHardDiskDrive", len(vm.disks))
+    for disk in vm.disks:
+        folder = disk.path.rpartition("\\")[0]
+        if folder and disk.kind is not DiskKind.PHYSICAL and disk.lun is None:
+            what = f"The disk at {disk.controller.value} {disk.controller_number}:{disk.controller_location}"
+            yield f"Assert-Below {quoted(what)} ({get_drive('$vm', disk.slot)}).Path {quoted(folder)}"
+
+
+def _disc(vm: VirtualMachine) -> list[str]:
+    discs = each_of("$vm | Get-VMDvdDrive | Where-Object { $_.Path }", "$_.Path")
+    return [value_is("The disc in the DVD drive", discs, "" if vm.dvd is None else vm.dvd.path)]
+
+
+def _checkpoints(vm: VirtualMachine, names: Iterable[str]) -> list[str]:
+    count = Counter(checkpoint.name.casefold() for checkpoint in shown(vm.snapshots))
+    return [
+        count_is(f"checkpoints '{name}'", f"Get-VMSnapshot -VM $vm | {where_name_is(name)}", count[name.casefold()])
+        for name in names
+    ]
+
+
+def _base(vm: VirtualMachine) -> str:
+    base = by_id(vm.snapshots).get(shown_parent(vm.snapshots, vm.current_snapshot))
+    return value_is(f"The checkpoint that {vm.name} is based on", "$vm.ParentSnapshotName", base.name if base else "")
+
+
+def _role(cluster: Cluster, vm: VirtualMachine) -> Iterator[str]:
+    """Yield the checks of a VM's role that `cluster_property_checks` can't make."""
+    if not vm.highly_available:
+        return
+    role = get_role(cluster, vm.id)
+    yield value_is("The name of the role", f"({role}).Name", vm.role_name)
+    yield value_is("AntiAffinityClassNames", f"({role}).AntiAffinityClassNames", list(vm.anti_affinity), "-AnyOrder")
+    if any(device.kind is DeviceKind.ASSIGNED for device in vm.devices):
+        yield value_is("OfflineAction", parameter_of(get_vm_resource(cluster, vm.id), "OfflineAction"), 3)
+    if is_2012(cluster):
+        is_quick = (
+            f"({parameter_of(get_vm_resource(cluster, vm.id), 'DefaultMoveType')} -eq {MOVE_TYPES[MoveType.QUICK]})"
+        )
+        yield value_is("The move type is quick migration", is_quick, vm.move_type is MoveType.QUICK)
+    names = [node_name(cluster, node) for node in vm.preferred_owners]
+    yield value_is("The list of preferred owners", f"({role} | Get-ClusterOwnerNode).OwnerNodes", names)
+    possible = vm.possible_owners or [node.id for node in cluster.nodes.values() if node.is_member]
+    owners = f"({get_vm_resource(cluster, vm.id)} | Get-ClusterOwnerNode).OwnerNodes"
+    yield value_is("The list of possible owners", owners, [node_name(cluster, node) for node in possible], "-AnyOrder")
