@@ -14,6 +14,8 @@ from PySide6.QtWidgets import QApplication, QFileDialog
 from pytestqt.qtbot import QtBot
 
 from hvgui.exchange.building.sample_catalog import sample_infos
+from hvgui.gui.features.capacity.tab import CapacityTab
+from hvgui.gui.features.health.tab import HealthTab
 from hvgui.gui.model.scheduling import Slices
 from hvgui.gui.shell.main_window import MainWindow
 from hvgui.gui.style.theme import Theme
@@ -22,7 +24,7 @@ _HEAVY = {"jinja2", "logging.handlers", "msgspec", "numpy", "platformdirs", "pyq
 _MAX_OWN_MODULES = 45
 _MAX_IN_A_TURN = 45
 _START = """
-import sys
+import builtins, sys
 from PySide6.QtCore import QTimer
 from PySide6.QtWidgets import QApplication, QMainWindow
 from hvgui.cli import main
@@ -49,7 +51,7 @@ steps = []
 application._AFTER_START_MS = 60_000
 StartCard.paintEvent, Slices._go_on = paint, step
 main([])
-print(max(steps), "numpy" in sys.modules)
+print(max(steps), "numpy" in sys.modules, builtins.__import__.__name__)
 """
 
 
@@ -58,12 +60,13 @@ def test_few_modules_are_imported_before_the_first_paint_and_in_each_step_after_
     child = subprocess.run(
         [sys.executable, "-c", _START], env=os.environ | home, capture_output=True, text=True, check=True, timeout=120
     )
-    painted, (in_a_turn, has_numpy) = (line.split() for line in child.stdout.splitlines())
+    painted, (in_a_turn, has_numpy, import_hook) = (line.split() for line in child.stdout.splitlines())
     own = [name for name in painted if name.startswith("hvgui")]
     assert not _HEAVY.intersection(painted)
     assert len(own) <= _MAX_OWN_MODULES, own
     assert 0 < int(in_a_turn) <= _MAX_IN_A_TURN
     assert has_numpy == "False"
+    assert import_hook != "__feature_import__", "PySide's hook reads the source of every imported module"
 
 
 @pytest.fixture
@@ -120,6 +123,10 @@ def test_start_page_has_every_sample_with_its_title(early: MainWindow) -> None:
     page = early.opening_page.first
     titles = {card.objectName(): card.text() for card in (*page.cards, page.inherited)}
     assert titles == {f"welcome {one.name}": one.title for one in sample_infos()}
+
+
+def test_pages_of_health_and_capacity_are_not_built_with_the_lab(window: MainWindow) -> None:
+    assert [window.findChild(kind)._page for kind in (HealthTab, CapacityTab)] == [None, None]
 
 
 def test_the_overview_does_not_wait_for_pyqtgraph() -> None:
