@@ -53,10 +53,16 @@ def _begin_save(world: World, vm: VmId) -> None:
 
 
 def requeue_preempted(world: World) -> None:
-    """Add the preempted VMs whose save has ended to those that wait for a node."""
+    """Add the preempted VMs whose save has ended to those that wait for a node.
+
+    A VM for which the last save has ended gets its turn, even if the room is no longer there. It then learns why.
+    """
+    waited = dict.fromkeys(world.preempted.values())
     for vm_id in list(world.preempted):
         vm = world.cluster.vms.get(vm_id)
         if vm is None or vm.task is None:
             del world.preempted[vm_id]
             if vm is not None and vm.state is VmState.SAVED:
                 register.start_again(world, vm_id)
+    still_waiting = set(world.preempted.values())
+    world.pending.host_needed(*(vm_id for vm_id in waited if vm_id not in still_waiting))

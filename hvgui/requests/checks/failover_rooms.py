@@ -37,8 +37,9 @@ class Rooms:
         self._free_bytes: dict[NodeId, int] = {}
         self._crowd: dict[NodeId, int] = {}
         self._rankings: dict[tuple[frozenset[NodeId], Sites], list[NodeId]] = {}
-        # These last for the round.
+        # This changes when VMs begin to be saved.
         self._reclaimable_bytes: dict[NodeId, int] = {}
+        # These last for the round.
         self._unwilling: dict[NodeId, str] = {}
         self._out_of_reach: dict[tuple[VolumeId | None, LunId | None], bool] = {}
         self._refusals: dict[object, Refusals] = {}
@@ -48,6 +49,10 @@ class Rooms:
         self._free_bytes.pop(node, None)
         self._crowd.pop(node, None)
         self._rankings.clear()
+
+    def reread_reclaimable(self, node: NodeId) -> None:
+        """Read again what a node's VMs would release. The memory of those that are being saved is taken."""
+        self._reclaimable_bytes.pop(node, None)
 
     # Memory
 

@@ -76,6 +76,7 @@ class RoomMaking(ABC):
             self._able[node].remove(one)
         if giving:
             self.save(giving, vm, node)
+            self._rooms.reread_reclaimable(node)
         self.hold_room()
         return True
 

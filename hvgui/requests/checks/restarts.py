@@ -403,6 +403,8 @@ class _FailoverOnCopy:
     def _end_save(self, vm: VirtualMachine) -> None:
         saved = replace(vm, state=VmState.SAVED, assigned_bytes=0, saved_bytes=vm.assigned_bytes, starts_again=True)
         self._end_task(saved)
-        del self._preempted[vm.id]
+        waiting = self._preempted.pop(vm.id)
+        if waiting not in self._preempted.values():
+            self._unexamined[waiting] = None
         self._found.nodes.pop(vm.id, None)
         self._await(saved)

@@ -6,12 +6,15 @@ import pytest
 from msgspec.structs import replace
 
 from chaos_labs import violations
-from engine_world import NODE1, VM, Lab, guest, lab_record
+from engine_world import NODE1, NODE2, VM, Lab, guest, lab_record
 from failover_labs import PATIENT, vm_locations
+from hvgui.cluster.records.vm_settings import GuestMemory, LoadCurve, MemorySettings
 from hvgui.cluster.records.vms import Priority, VmState
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.values.ids import VmId
+from hvgui.cluster.values.units import GIB
 from hvgui.engine.saving.saved_world import restore, snapshot
+from hvgui.requests.checks.restarts import restarts_after
 from hvgui.requests.failover.failover_policy import SetGroupSet
 from hvgui.requests.nodes.failures import CrashNode, PowerOnNode
 from hvgui.requests.vms.create_and_delete import DeleteVm
@@ -118,3 +121,30 @@ def test_preempted_vm_restarts_where_there_is_room() -> None:
     lab.until(1_200.0)
     assert {state for _, state in vm_locations(lab)} == {RUNNING}
     assert not lab.world.preempted
+
+
+def _with_a_swollen_vm() -> Lab:
+    """The other node is full: 14 GB of a VM that stays, and 16 GB of one with Dynamic Memory and a low priority."""
+    swollen = replace(guest(3, 1, 16), priority=Priority.LOW)
+    settings = MemorySettings(16 * GIB, minimum_bytes=8 * GIB, maximum_bytes=16 * GIB, dynamic=True)
+    swollen = replace(swollen, memory=GuestMemory(settings), load=replace(swollen.load, memory=LoadCurve(level=1.0)))
+    sizes = ((0, 16, Priority.HIGH), (0, 4, Priority.MEDIUM), (1, 14, Priority.HIGH))
+    vms = (replace(guest(row, owner, size), priority=one) for row, (owner, size, one) in enumerate(sizes))
+    return Lab(lab_record(*vms, swollen, profile=PROFILES["2012 R2"]))
+
+
+def test_memory_of_a_vm_that_is_being_saved_is_not_promised_twice() -> None:
+    lab = _with_a_swollen_vm()
+    assert set(restarts_after(lab.world.cluster, (NODE1,)).offline) == {1, 3}
+    lab.ask(CrashNode(NODE1))
+    lab.until(600.0)
+    assert [state for _, state in vm_locations(lab)] == [RUNNING, CRITICAL, RUNNING, SAVED]
+
+
+def test_a_vm_gets_a_new_reason_if_the_saves_for_it_were_in_vain() -> None:
+    lab = full("2012 R2", Priority.HIGH, Priority.HIGH, Priority.LOW)
+    lab.until_event("preempted", 30.0)
+    cluster = lab.world.cluster
+    cluster.put(replace(cluster.nodes[NODE2], memory_bytes=cluster.nodes[NODE2].memory_bytes - 6 * GIB))
+    lab.until(600.0)
+    assert "NODE2 (less than 16 GB of memory available)" in lab.vm.pending
