@@ -245,7 +245,9 @@ def _memory(vm: VirtualMachine) -> Iterator[str]:
     if vm.state is VmState.RUNNING and not vm.assigned_bytes:
         yield f"{vm.name} is running without memory."
     regions = vm.memory.regions
-    if sum(region.size_bytes for region in regions) > max(settings.startup_bytes, vm.assigned_bytes):
+    # With Dynamic Memory, they are those of the grown guest, and are cut off while it has less.
+    most_bytes = max(settings.startup_bytes, settings.most_bytes, vm.assigned_bytes)
+    if sum(region.size_bytes for region in regions) > most_bytes:
         yield f"The memory regions of {vm.name} are larger than its memory."
     for region in regions:
         if region.size_bytes < 0 or region.write_bytes_per_second < 0 or not 0 <= region.zero_share <= 1:

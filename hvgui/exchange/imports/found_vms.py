@@ -245,7 +245,7 @@ def _memory(memory: GuestMemory) -> Iterator[str]:
         yield "has an invalid memory buffer or memory weight"
     if not 0 <= memory.cold_zero_share <= 1:
         yield "has an invalid percentage of zero pages"
-    if sum(max(0, region.size_bytes) for region in memory.regions) > settings.startup_bytes:
+    if sum(max(0, region.size_bytes) for region in memory.regions) > max(settings.startup_bytes, settings.most_bytes):
         yield "has memory regions that are larger than its memory"
     for region in memory.regions:
         if not is_valid_region(region):
