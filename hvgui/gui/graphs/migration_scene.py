@@ -109,7 +109,7 @@ def _explanations(bridge: Bridge, scene: MigrationScene, whole: MigrationSeries 
     switch = tr("Pauses {vm} and sends the rest", **values)
     if whole is not None and whole.passes and whole.blackout is not None:
         rest = format_bytes(whole.passes[-1].rest_bytes or 0.0)
-        switch = tr("Pauses {vm} and sends the last {rest}", rest=rest, **values)
+        switch = tr("Pauses {vm} and sends {rest}", rest=rest, **values)
     return (
         tr("Reserves {memory} on {node}", **values),
         tr("All of it, while {vm} keeps running", **values),

@@ -102,7 +102,10 @@ def _large_vms(
     roomiest = sorted(others, key=lambda host: -cluster.free_bytes_on(host))
     free = format_bytes(max(0, cluster.free_bytes_on(roomiest[0])))
     needs = f"{largest.name} needs {format_bytes(largest.memory.settings.startup_bytes)}"
-    fits = f"{plural(len(large), 'fits', 'fit')} on no other node"
+    if any(vm.id in result.offline for vm in large):
+        fits = f"{plural(len(large), 'fits', 'fit')} on no other node"
+    else:
+        fits = f"only {plural(len(large), 'fails', 'fail')} over at the cost of other VMs"
     return HealthFinding(
         key_of("vm-too-large", largest.name),
         CRITICAL if result.offline else WARNING,

@@ -41,10 +41,13 @@ def quorum_findings(evidence: HealthEvidence) -> Iterator[HealthFinding]:
         consequence = "If a node fails, the volumes of the pool go offline." if is_pool_lost else _price(count)
         if not is_pool_lost and _pool_needs_witness(cluster):
             consequence = "If a node fails while another is down, as in a patch night, the pool goes offline."
+        is_assumed = cluster.quorum.model is None and model.has_witness
+        if is_assumed:
+            consequence = f"The lab counts on a file share. Without one, {consequence[0].lower()}{consequence[1:]}"
         yield HealthFinding(
             "no-witness",
             CRITICAL if stopping or is_pool_lost else WARNING,
-            "The cluster has no witness",
+            "The witness is only assumed" if is_assumed else "The cluster has no witness",
             stops if stopping else consequence,
             objects,
             _add_witness(cluster),

@@ -57,6 +57,7 @@ def test_november_has_one_finding_for_each_of_its_nine_problems_worst_first() ->
     assert _serious(report) == NINE
     assert report.verdict == "HVCL01 has 4 critical findings and 5 warnings."
     assert _found(report, "vm-too-large:erpsql01").consequence.endswith("to make room, and EXCH02 stays offline.")
+    assert _found(report, "vm-too-large:erpsql01").title == "ERPSQL01 only fails over at the cost of other VMs"
     assert "guess" in _found(report, "together:domain controllers").details[0]
     assert _found(report, "volume-full:csv3").days_left is None
     assert [card.rating for card in report.cards] == [Rating.BAD, Rating.GOOD, Rating.WARNING, Rating.UNKNOWN]

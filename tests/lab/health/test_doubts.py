@@ -106,3 +106,26 @@ def test_stopped_vms_are_counted_once_and_memory_is_not_blamed_for_a_switch() ->
     sentence = validate(cluster, plan, ValidationProgress()).results[0].findings[0].sentence
     assert "enough memory for" in sentence
     assert "PROXY" not in sentence
+
+
+def test_a_witness_that_the_inventory_does_not_mention_is_called_assumed(read: Read, tmp_path: Path) -> None:
+    def forget_quorum(content: Json) -> None:
+        witness = content.pop("quorum")["QuorumResource"]
+        content["resources"] = [one for one in content["resources"] if one.get("Name") != witness]
+
+    (finding,) = (one for one in first_look(read(forget_quorum)).findings if one.key == "no-witness")
+    assert finding.title == "The witness is only assumed"
+    assert finding.consequence.startswith("The lab counts on a file share. Without one, it can stop")
+    assert "The quorum model isn't specified" in str(import_inventory(tmp_path / "spoiled.json").findings)
+
+
+def test_a_vm_that_stays_offline_itself_fits_on_no_other_node(read: Read) -> None:
+    def enlarge(content: Json) -> None:
+        vm = content["vms"][SQL1]
+        for host in content["hosts"]:
+            if host["ComputerName"] == vm["ComputerName"]:
+                host["ComputerSystem"]["TotalPhysicalMemory"] = host["VMHost"]["MemoryCapacity"] = 2**41
+        vm.update(MemoryStartup=2**40, MemoryAssigned=2**40, DynamicMemoryEnabled=False)
+
+    titles = [one.title for one in first_look(read(enlarge)).findings if one.kind == "vm-too-large"]
+    assert titles == ["SQL1 fits on no other node"]
