@@ -321,7 +321,9 @@ def failback_result(view: ClusterView, ref: Ref) -> Status | None:
         return None
     title, _, text = failback.first.message.partition(". ")
     troubles = remaining_troubles(view, view.cluster.nodes)
-    is_good = failback.first.level is Level.INFORMATION and not troubles
+    lost = _lost(view.incidents.log.noticed_failbacks())
+    text = joined(text, lost_connections(lost) if lost else "")
+    is_good = failback.first.level is Level.INFORMATION and not troubles and not lost
     tone, icon = ("good", "circle-check") if is_good else ("warning", ALERT)
     return Status(sentence(title), text, tone, icon, result_of=failback, findings=troubles)
 

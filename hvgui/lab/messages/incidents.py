@@ -252,6 +252,9 @@ class IncidentLog:
         self.revision = 0
         """Increases whenever an incident changes."""
         self._of_task: dict[TaskId, Incident] = {}
+        self._resumed_ns: dict[NodeId, int] = {}
+        self._noticed_arrivals: dict[NodeId, list[Task]] = {}
+        """By resumed node: the migrations to it that have lost connections."""
 
     @classmethod
     def at(cls, cluster: Cluster, now_ns: int, events: Iterable[Event], ended: Iterable[Task]) -> IncidentLog:
@@ -286,6 +289,9 @@ class IncidentLog:
                 self.revision += 1
         plan = self.maintenance
         for task in moves:
+            if task.target in self._noticed_arrivals and task.result is not None and task.result.connections_lost:
+                self._noticed_arrivals[task.target].append(task)
+                self.revision += 1
             if plan is not None and plan.includes(task) and task.state is TaskState.SUCCEEDED:
                 plan.moves[task.id] = task
                 self.revision += 1
@@ -299,11 +305,21 @@ class IncidentLog:
             self.of_event = dict(islice(self.of_event.items(), _MAX_EVENTS // 2, None))
             self._of_task.clear()
 
+    def noticed_failbacks(self) -> list[Task]:
+        """Return the migrations of `failback` that have lost connections."""
+        end = None if self.failback is None else self.failback.first
+        if end is None or end.node is None or end.node not in self._resumed_ns:
+            return []
+        began_ns = self._resumed_ns[end.node]
+        return [task for task in self._noticed_arrivals[end.node] if began_ns <= task.asked_ns < end.time_ns]
+
     def _take(self, event: Event, sources: Mapping[TaskId, NodeId]) -> Incident | None:
         if event.vm is not None:
             return self._take_of_vm(event, event.vm) or self._take_of_task(event, sources)
         if event.code in ("cluster-stopped", "node-up"):
             self.shut_down_ns = event.time_ns if event.code == "cluster-stopped" else None
+        if event.code == "node-resumed" and event.node is not None:
+            self._resumed_ns[event.node], self._noticed_arrivals[event.node] = event.time_ns, []
         if event.code == "failed-back" and (self.maintenance is None or self.maintenance.ending):
             self.failback = Incident(event)
         elif event.code in ("drain-began", "maintenance-began", "cluster-stopped", *_ON_NODE):

@@ -14,7 +14,7 @@ from cut_text import cut_texts
 from engine_world import guest, lab_record
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.events import Event
-from hvgui.cluster.records.vm_settings import Clients
+from hvgui.cluster.records.vm_settings import Clients, MoveType
 from hvgui.cluster.records.vms import Priority
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, SanId, VmId
@@ -29,6 +29,7 @@ from hvgui.gui.model.tree_text import state_text
 from hvgui.gui.shell.application import Application
 from hvgui.gui.shell.panes.lab_panes import LabPanes
 from hvgui.requests.core.request import Request
+from hvgui.requests.failover.failover_policy import SetMoveType
 from hvgui.requests.failover.fault_domains import FailPlace
 from hvgui.requests.failover.quorum import FailWitnessShare
 from hvgui.requests.migration.live_migration import LiveMigrate
@@ -253,6 +254,20 @@ def test_failing_roles_back_has_a_band_until_they_are_back(story: Story) -> None
     assert len(cluster_of(story.app).vms_on(NodeId(0))) == 6
     story.press("close band")
     story.until(story.band.isHidden)
+
+
+def test_failing_roles_back_tells_of_the_connections_that_it_has_lost(story: Story) -> None:
+    cluster = cluster_of(story.app)
+    vm = max(map(cluster.vms.__getitem__, cluster.vms_on(NodeId(0))), key=lambda vm: vm.clients.connections)
+    story.ask(SetMoveType(vm.id, MoveType.QUICK))
+    story.ask(DrainNode(NodeId(0)))
+    story.until(lambda: label_text(story.band, "band aside"))
+    story.press("band time.skip")
+    story.offers("node.fail-back")
+    story.press("band node.fail-back")
+    story.until(lambda: label_text(story.band, "band aside"))
+    story.press("band time.skip")
+    story.says(f"failed back to it. {vm.clients.connections} connections were lost.")
 
 
 def test_every_kind_of_failure_is_named_and_has_a_remedy(story: Story) -> None:
