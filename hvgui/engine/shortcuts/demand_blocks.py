@@ -69,8 +69,7 @@ class DemandBlocks:
 
     def curves(self, use: Use, cluster: Cluster) -> Curves:
         """Return the load curves of all VMs."""
-        if self._load_changes != cluster.load_changes:
-            self._start_anew(cluster)
+        self.drop_if_stale(cluster)
         curves = self._curves.get(use)
         if curves is None:
             curves = self._curves[use] = load_curves(use, cluster)
@@ -79,16 +78,17 @@ class DemandBlocks:
 
     def memory_curves(self, vms: Rows, cluster: Cluster) -> Curves:
         """Return the curves of the memory demand of some VMs."""
-        if self._load_changes != cluster.load_changes:
-            self._start_anew(cluster)
+        self.drop_if_stale(cluster)
         curves = self._memory_curves
         if curves is None or not (curves.vms is vms or np.array_equal(curves.vms, vms)):
             self._blocks = {known: block for known, block in self._blocks.items() if known is not curves}
             curves = self._memory_curves = load_curves(Use.MEMORY, cluster, vms)
         return curves
 
-    def _start_anew(self, cluster: Cluster) -> None:
-        self._load_changes, self._curves, self._memory_curves, self._blocks = cluster.load_changes, {}, None, {}
+    def drop_if_stale(self, cluster: Cluster) -> None:
+        """Start anew if a load has changed."""
+        if self._load_changes != cluster.load_changes:
+            self._load_changes, self._curves, self._memory_curves, self._blocks = cluster.load_changes, {}, None, {}
 
     def block(self, curves: Curves, tick: int, seed: int, *, for_task: bool = False) -> DemandBlock:
         """Return a block that has this second. A new one guesses from the last one at which interval it's asked."""

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from typing import Self
+
 from msgspec.structs import asdict
 
 from hvgui.engine.shortcuts.disk_growth import QuietGrowth
@@ -20,6 +22,11 @@ class FastWorld(World, kw_only=True, eq=False):
     layouts: FastLayoutReader
     samples_ahead: SamplesAhead | None = None
     growth_ahead: QuietGrowth | None = None
+
+    def fork(self, seed: int | None = None) -> Self:
+        # Otherwise each copy would drop the curves by itself, and they would share none.
+        self.guests.demands.drop_if_stale(self.cluster)
+        return super().fork(seed)
 
     def drop_caches(self) -> None:
         self.guests.drop_caches()

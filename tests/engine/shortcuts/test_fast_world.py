@@ -97,3 +97,11 @@ def test_cached_arrays_are_read_only() -> None:
     for cached in (demand, world.guests.usual_of(Use.DISK, world.cluster), layout_of(world).bytes_per_io):
         with pytest.raises(ValueError, match="read-only"):
             cached[0] = 1.0
+
+
+def test_copies_of_a_restored_world_read_the_load_curves_only_once(monkeypatch: pytest.MonkeyPatch) -> None:
+    world = restore(snapshot(new_world(small_record((small_vm(),)), 1)))
+    first, second = world.fork(), world.fork()
+    curves = first.guests.demands.curves(Use.DISK, first.cluster)
+    monkeypatch.delattr("hvgui.engine.shortcuts.demand_blocks.load_curves")
+    assert second.guests.demands.curves(Use.DISK, second.cluster) is curves
