@@ -234,7 +234,7 @@ def quorum_of(root: PsObject, luns: list[Lun], profile: Profile, findings: Findi
     witness = about.text("QuorumResource")
     model = _model(about, witness, profile, findings)
     if model is None:
-        findings.note("quorum", "The quorum model isn't specified. The recommended one was assumed, with any witness.")
+        findings.note("quorum", "The quorum model isn't specified. The recommended model and witness were assumed.")
         return QuorumSettings()
     disk = next((lun.id for lun in luns if lun.use is LunUse.WITNESS), None)
     share = about.text("SharePath", longest=1_000)

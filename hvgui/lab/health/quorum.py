@@ -43,7 +43,7 @@ def quorum_findings(evidence: HealthEvidence) -> Iterator[HealthFinding]:
             consequence = "If a node fails while another is down, as in a patch night, the pool goes offline."
         is_assumed = cluster.quorum.model is None and model.has_witness
         if is_assumed:
-            consequence = f"The lab counts on a file share. Without one, {consequence[0].lower()}{consequence[1:]}"
+            consequence = "Every answer here assumes a file share witness. The real cluster may have none."
         yield HealthFinding(
             "no-witness",
             CRITICAL if stopping or is_pool_lost else WARNING,
@@ -98,7 +98,8 @@ def _price(count: int) -> str:
     """Return the failures that only a cluster with a witness sustains."""
     without = survivable_losses(QuorumModel.NODE_MAJORITY, count, witness_up=False) or 0
     if (survivable_losses(QuorumModel.NODE_AND_SHARE, count, witness_up=True) or 0) > without:
-        return f"It can stop if {count_of(without + 1, 'node')} fail at once. With a witness, it keeps running."
+        failure = f"{count_of(without + 1, 'node')} fail at once" if without else "a node fails"
+        return f"It can stop if {failure}. With a witness, it keeps running."
     return f"It can stop when {losses_in_turn(count, has_witness=False) + 1} nodes fail one after the other."
 
 
