@@ -208,7 +208,7 @@ def _trials_table(report: Any, cluster: Any) -> Any:
 
 
 def _attention_items(cluster: Any, cpu_shares: Any = None) -> tuple[str, ...]:
-    statements = now("requests.checks.assessment:assess")(cluster, cpu_shares).statements
+    statements = now("requests.verdicts.assessment:assess")(cluster, cpu_shares).statements
     return tuple(one.sentence for one in statements if one.rating.value != "good")
 
 
@@ -522,14 +522,14 @@ OLD_MEMBERS: dict[str, dict[str, str]] = {
     "lab.validation.running:PacedProgress": {"breathe": "yield_control"},
     "lab.validation.running:ValidationProgress": {"breathe": "yield_control"},
     "lab.workers.progress:SharedProgress": {"tell": "report"},
-    "requests.checks.failover_rooms:Rooms": {
+    "requests.failover_rules.rooms:Rooms": {
         "free": "free_bytes",
         "given_up": "reclaimable_bytes",
         "is_homeless": "remember_refusals",
         "placed": "reread",
         "why_homeless": "known_refusals",
     },
-    "requests.checks.preemption:RoomMaking": {"follow": "update_reservations"},
+    "requests.failover_rules.preemption:RoomMaking": {"follow": "update_reservations"},
     "requests.storage.guest_disks:PartitionRequest": {"called": "partition_text"},
     "requests.vms.snapshots:OneSnapshot": {"called": "snapshot_text"},
 }

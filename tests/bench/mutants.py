@@ -48,9 +48,12 @@ class Subject(NamedTuple):
 
 SUBJECTS = {
     "verdicts": Subject(
-        ("requests/checks/assessment.py", "requests/checks/migration_checks.py"), ("tests/requests/checks",)
+        ("requests/verdicts/assessment.py", "requests/checks/migration_checks.py"),
+        ("tests/requests/checks", "tests/requests/verdicts"),
     ),
-    "n-1": Subject(("requests/checks/restarts.py", "requests/checks/n_minus_1.py"), ("tests/requests/checks",)),
+    "n-1": Subject(
+        ("requests/failover_rules/restarts.py", "requests/failover_rules/n_minus_1.py"), ("tests/requests/checks",)
+    ),
     "quorum": Subject(("cluster/rules/quorum.py",), ("tests/cluster/rules",)),
     "pool": Subject(("cluster/rules/pool_health.py",), ("tests/cluster/rules",)),
     "runbook": Subject(

@@ -16,7 +16,7 @@ from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.rules.quorum import quorum_status
 from hvgui.cluster.values.ids import LunId
 from hvgui.cluster.values.units import GIB
-from hvgui.requests.checks.assessment import assess
+from hvgui.requests.verdicts.assessment import assess
 from hvgui.simulation import LabOperation
 
 SHARE = {"model": "node and file share majority", "share": r"\\FILER\witness"}

@@ -26,11 +26,11 @@ from hvgui.exchange.building.new_lab import plan_problems
 from hvgui.lab.validation.definitions import ValidatedCluster
 from hvgui.lab.validation.system_configuration import TESTS
 from hvgui.requests.balancing.host_rating import rate_targets
-from hvgui.requests.checks.failover_placement import place
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.core.request import Request
 from hvgui.requests.failover.affinity import AddAffinityRule, SetAntiAffinity
 from hvgui.requests.failover.fault_domains import SetFaultDomain
+from hvgui.requests.failover_rules.placement import place
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.settings import SetMigrationSettings
 from hvgui.requests.nodes.failures import CrashNode

@@ -38,13 +38,13 @@ from hvgui.engine.run import advance_to, apply
 from hvgui.engine.state.world import Recorder, World
 from hvgui.exchange.building.cluster_builder import with_pool
 from hvgui.requests.balancing.load_balancing import SetLoadWatch
-from hvgui.requests.checks.failover_placement import moving_group, place
-from hvgui.requests.checks.failover_refusals import refusal
 from hvgui.requests.checks.storage_checks import CRITICAL_FREE_BYTES
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.core.request import Request
 from hvgui.requests.failover.quorum import RestoreWitnessShare
 from hvgui.requests.failover.resiliency import ClearQuarantine
+from hvgui.requests.failover_rules.placement import moving_group, place
+from hvgui.requests.failover_rules.refusals import refusal
 from hvgui.requests.network.cluster_networks import HealNetwork, RestoreLink, SetHeartbeatLoss, SetNetworkRole
 from hvgui.requests.nodes.failures import PowerOnNode, SetNodeRight
 from hvgui.requests.nodes.maintenance import CancelMaintenance

@@ -7,8 +7,8 @@ from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import format_clock
 from hvgui.engine.state.world import Recorder, World
-from hvgui.requests.checks.failover_placement import moving_group, place
 from hvgui.requests.core.request import Request
+from hvgui.requests.failover_rules.placement import moving_group, place
 from hvgui.requests.vms.lifecycle import DeleteSavedState, SaveVm, ShutDownVm, TurnOffVm
 
 _STOPPING = (SaveVm, ShutDownVm, TurnOffVm, DeleteSavedState)

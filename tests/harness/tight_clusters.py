@@ -20,18 +20,18 @@ from hvgui.cluster.results.assessment import Aspect, Rating
 from hvgui.cluster.results.what_if import WhatIfCase, WhatIfKind
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import GIB
-from hvgui.engine.balancing.n_minus_1 import NMinus1Capacity, more_like
 from hvgui.engine.balancing.planner import Wish, plan
 from hvgui.engine.balancing.population import population
 from hvgui.engine.balancing.score import usual_loads
 from hvgui.engine.balancing.search import ChangingOwners
+from hvgui.engine.balancing.spare_guard import NMinus1Capacity, more_like
 from hvgui.engine.new_world import new_world
 from hvgui.lab.validation.running import ALL_TESTS, ValidationPlan, validate
 from hvgui.lab.what_if.analysis import stopped_to_make_room
 from hvgui.lab.what_if.trial import run_trial
-from hvgui.requests.checks.assessment import assess
-from hvgui.requests.checks.failover_refusals import refusal
-from hvgui.requests.checks.n_minus_1 import NMinus1Check, SpareCapacity
+from hvgui.requests.failover_rules.n_minus_1 import NMinus1Check, SpareCapacity
+from hvgui.requests.failover_rules.refusals import refusal
+from hvgui.requests.verdicts.assessment import assess
 from small_cluster import small_record, small_vm
 
 WITH_WITNESS = QuorumSettings(QuorumModel.NODE_AND_SHARE, witness_share=r"\\files\witness")

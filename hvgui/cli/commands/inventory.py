@@ -50,7 +50,7 @@ from hvgui.exchange.inventory.collector import (
 from hvgui.exchange.inventory.powershell_json import InventoryError
 from hvgui.exchange.recognition import INSTEAD, FileKind, UnknownFileError, is_json_list_of_vms, recognize_file
 from hvgui.lab.importing.inventory import import_inventory
-from hvgui.requests.checks.assessment import assess
+from hvgui.requests.verdicts.assessment import assess
 
 _SEVERITY_LABELS = {Level.ERROR: "left out", Level.WARNING: "to check", Level.INFORMATION: "assumed"}
 _SEVERITY_IN_JSON = {Level.ERROR: "left out", Level.WARNING: "doubtful", Level.INFORMATION: "assumed"}

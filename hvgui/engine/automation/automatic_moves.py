@@ -34,9 +34,9 @@ from hvgui.engine.procedures.failover import affinity
 from hvgui.engine.procedures.migration.live_migration import make_optional
 from hvgui.engine.state import register
 from hvgui.engine.state.agenda import handles
-from hvgui.requests.checks.failover_order import candidates, hosts_anti_affined
 from hvgui.requests.checks.migration_checks import free_places
 from hvgui.requests.core.problems import are_temporary, blockers, vm_names
+from hvgui.requests.failover_rules.order import candidates, hosts_anti_affined
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.quick_migration import QuickMigrate
 

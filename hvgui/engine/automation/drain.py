@@ -52,11 +52,11 @@ from hvgui.engine.state import register
 from hvgui.engine.state.in_progress import Drain, DrainKind
 from hvgui.engine.storage import coordinators
 from hvgui.requests.checks.drain_checks import is_saved_by_drains, still_there
-from hvgui.requests.checks.failover_order import hosts_anti_affined, in_order_of_preference
 from hvgui.requests.checks.host_rules import affinity_conflict, belongs_with_vms_of, restarts_to_move
 from hvgui.requests.checks.maintenance_checks import is_protected
 from hvgui.requests.checks.migration_checks import free_places, neighbours
 from hvgui.requests.core.problems import TEMPORARY_CODES, are_temporary, blockers
+from hvgui.requests.failover_rules.order import hosts_anti_affined, in_order_of_preference
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.quick_migration import MoveVm, QuickMigrate
 from hvgui.requests.vms.lifecycle import SaveVm

@@ -10,10 +10,10 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.metrics import Column
-from hvgui.engine.balancing.n_minus_1 import NMinus1Capacity
 from hvgui.engine.balancing.population import Mask, Rows
 from hvgui.engine.balancing.score import MEASURES, BalancedColumns, spread_score
 from hvgui.engine.balancing.search import BalancingMove, ChangingOwners
+from hvgui.engine.balancing.spare_guard import NMinus1Capacity
 from hvgui.requests.checks.migration_checks import neighbours
 
 MAX_PROCESSOR_SHARE = 0.8

@@ -29,14 +29,14 @@ from hvgui.cluster.rules.live_migration import cores_to_compress, migration_timi
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import list_names
 from hvgui.engine.balancing.drain_and_fill import MIN_NODES, drain, pack, why_it_stays
-from hvgui.engine.balancing.n_minus_1 import NMinus1Capacity
 from hvgui.engine.balancing.population import Mask, Population, Rows, population
 from hvgui.engine.balancing.score import N1_WEIGHT, BalancedColumns, Loads
 from hvgui.engine.balancing.search import BalancingMove, ChangingOwners, Descent, Guard, cheaper
+from hvgui.engine.balancing.spare_guard import NMinus1Capacity
 from hvgui.engine.physics.migration_time import guests_of, predicted
-from hvgui.requests.checks.assessment import assess, with_statements
-from hvgui.requests.checks.n_minus_1 import SpareCapacity, memory_doubt
 from hvgui.requests.core.problems import vm_names
+from hvgui.requests.failover_rules.n_minus_1 import SpareCapacity, memory_doubt
+from hvgui.requests.verdicts.assessment import assess, with_statements
 
 ProgressCallback = Callable[[float], None]
 """Called often with the progress of a plan (0..1, and 0 while unknown). It may raise an exception to cancel."""

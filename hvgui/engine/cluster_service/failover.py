@@ -10,7 +10,7 @@ The whole story, with the file that has each step:
 4. `isolation`: from 2016 on, the cluster first waits a few minutes for the node to return, and leaves its VMs alone. A
    node that is lost too often goes into `quarantine`.
 5. This file: the failed VMs are placed in the order of their `group_sets`, then by priority, then by ID.
-   `requests.checks.failover_placement` chooses the node. A VM that finds none waits, with the reason in its record, and
+   `requests.failover_rules.placement` chooses the node. A VM that finds none waits, with the reason in its record, and
    is tried again when memory becomes free or nodes, storage or rules change.
 6. `preemption`: from 2012 on, VMs of a lower priority are saved to make room for a VM that no node can host.
 7. `restart`: the VM moves to its new node, waits for its turn there, and boots. If that fails, it's back at step 5.
@@ -39,7 +39,7 @@ from hvgui.engine.cluster_service import offline_vms, restart, retries
 from hvgui.engine.cluster_service.group_sets import StartOrder
 from hvgui.engine.cluster_service.preemption import Preemption, requeue_preempted
 from hvgui.engine.state import register
-from hvgui.requests.checks.failover_placement import (
+from hvgui.requests.failover_rules.placement import (
     Placement,
     by_importance,
     largest_part,
@@ -47,7 +47,7 @@ from hvgui.requests.checks.failover_placement import (
     place,
     reason_for,
 )
-from hvgui.requests.checks.failover_rooms import Rooms
+from hvgui.requests.failover_rules.rooms import Rooms
 
 if TYPE_CHECKING:
     from hvgui.engine.state.world import World

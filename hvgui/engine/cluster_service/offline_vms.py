@@ -12,8 +12,8 @@ from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.values.ids import NodeId
 from hvgui.engine.state import register
-from hvgui.requests.checks.failover_placement import place_resting
-from hvgui.requests.checks.failover_rooms import Rooms
+from hvgui.requests.failover_rules.placement import place_resting
+from hvgui.requests.failover_rules.rooms import Rooms
 
 if TYPE_CHECKING:
     from hvgui.engine.state.world import World

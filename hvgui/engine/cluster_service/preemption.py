@@ -1,6 +1,6 @@
 """Preemption: from 2012 on, VMs of a lower priority are saved to make room for a failed VM that no node can host.
 
-`requests.checks.preemption` chooses them. The failed VM waits until they are saved, and is then placed like any other.
+`RoomMaking` chooses them. The failed VM waits until they are saved, and is then placed like any other.
 They in turn join `world.failed_vms`, and start again as soon as a node can host them. No VM is saved for one of its own
 priority.
 """
@@ -16,9 +16,9 @@ from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import plural
 from hvgui.engine.state import register
 from hvgui.engine.state.agenda import HANDLERS
-from hvgui.requests.checks.failover_rooms import Rooms
-from hvgui.requests.checks.preemption import RoomMaking
 from hvgui.requests.core.problems import vm_names
+from hvgui.requests.failover_rules.preemption import RoomMaking
+from hvgui.requests.failover_rules.rooms import Rooms
 from hvgui.requests.vms.lifecycle import SaveVm
 
 if TYPE_CHECKING:

@@ -32,10 +32,10 @@ from hvgui.engine.cluster_service.storage_site_timer import check_storage_site
 from hvgui.engine.state import register
 from hvgui.engine.state.procedure import Procedure, keep, keep_until, procedure_fields
 from hvgui.engine.storage import transfers
-from hvgui.requests.checks.failover_refusals import lacking_bytes, refusal
-from hvgui.requests.checks.failover_rooms import Rooms
 from hvgui.requests.checks.migration_checks import storage_problems
 from hvgui.requests.core.problems import blockers
+from hvgui.requests.failover_rules.refusals import lacking_bytes, refusal
+from hvgui.requests.failover_rules.rooms import Rooms
 
 if TYPE_CHECKING:
     from hvgui.engine.state.world import World

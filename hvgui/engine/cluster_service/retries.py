@@ -17,7 +17,7 @@ from hvgui.cluster.values.names import plural
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.engine.state import register
 from hvgui.engine.state.agenda import AgendaEntry, Class, handles
-from hvgui.requests.checks.failover_limits import allowed_failovers, has_no_failover_left
+from hvgui.requests.failover_rules.limits import allowed_failovers, has_no_failover_left
 
 if TYPE_CHECKING:
     from hvgui.engine.state.world import World

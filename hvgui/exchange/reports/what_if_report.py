@@ -14,10 +14,10 @@ from hvgui.cluster.rules.pool_health import drive_name
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_bytes, format_seconds
 from hvgui.exchange.reports.rendering import render
-from hvgui.requests.checks.n_minus_1 import volumes_go_offline
 from hvgui.requests.checks.pool_checks import rounded
 from hvgui.requests.core.problems import capitalized, vm_names
 from hvgui.requests.core.request import node_name, vm_name
+from hvgui.requests.failover_rules.n_minus_1 import volumes_go_offline
 
 _MAX_DRAINS_TOLD = 4
 MAX_FATES = 200

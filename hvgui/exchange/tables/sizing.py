@@ -40,7 +40,7 @@ from hvgui.exchange.tables.sizing_plan import (
 )
 from hvgui.exchange.tables.sizing_result import NodeLoss, ProcessorLoad, Proposal, Sizing
 from hvgui.exchange.tables.table import ListedInventory, ListedVm, MeasuredLoad
-from hvgui.requests.checks.n_minus_1 import SpareCapacity
+from hvgui.requests.failover_rules.n_minus_1 import SpareCapacity
 
 _MEMORY_STEP = 2 * MIB
 """Hyper-V assigns memory in multiples of this."""

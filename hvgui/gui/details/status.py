@@ -16,8 +16,8 @@ from hvgui.gui.model.migration import ProgressStep
 from hvgui.gui.model.objects import Ref
 from hvgui.gui.style.translate import counted, tr
 from hvgui.lab.messages.incidents import DrainIncident, Incident, Maintenance, Outage
-from hvgui.requests.checks.assessment import cpu_shares_of, placement_troubles
 from hvgui.requests.core.request import Request
+from hvgui.requests.verdicts.assessment import cpu_shares_of, placement_troubles
 
 SKIP = "time.skip"
 """The command of the button that skips to `Status.next_ns`."""

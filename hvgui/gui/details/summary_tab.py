@@ -36,8 +36,8 @@ from hvgui.gui.widgets.controls import WrappedLabel, hbox, spring, vbox
 from hvgui.gui.widgets.source_tag import SourceTag
 from hvgui.gui.widgets.worker_thread import LabQuestions
 from hvgui.lab.what_if.analysis import stopped_to_make_room
-from hvgui.requests.checks.n_minus_1 import memory_doubt
 from hvgui.requests.core.problems import vm_names
+from hvgui.requests.failover_rules.n_minus_1 import memory_doubt
 
 _TWO_COLUMNS = 780
 """Minimum width for showing cards side by side."""

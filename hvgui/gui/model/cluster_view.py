@@ -41,7 +41,7 @@ from hvgui.gui.style.settings import remember, remembered_list
 from hvgui.gui.style.translate import use_terms_of
 from hvgui.lab.messages.frames import Frame, Milestones, Opening
 from hvgui.lab.messages.incidents import Incident, IncidentLog, Outage, is_restarting
-from hvgui.requests.checks.assessment import assess
+from hvgui.requests.verdicts.assessment import assess
 
 _T = TypeVar("_T")
 REFRESH_MS = 200

@@ -16,9 +16,9 @@ from hvgui.gui.widgets.controls import Explanation
 from hvgui.gui.widgets.forms.choices import Choice
 from hvgui.gui.widgets.forms.fields import check_box, choice, decimal, number, options, text
 from hvgui.gui.widgets.forms.lists import node_check_list
-from hvgui.requests.checks.failover_limits import default_failures
 from hvgui.requests.core.request import Request
 from hvgui.requests.failover.failover_policy import SetFailoverPolicy, SetMoveType, SetOwners
+from hvgui.requests.failover_rules.limits import default_failures
 
 _PRIORITIES = {Priority.HIGH: "High", Priority.MEDIUM: "Medium", Priority.LOW: "Low"}
 _OWNERS_HEIGHT = 120

@@ -13,8 +13,8 @@ from hvgui.cluster.rules import pool_capacity
 from hvgui.lab.capacity import history
 from hvgui.lab.capacity.held_memory import HeldMemory
 from hvgui.lab.capacity.history import PastUse
-from hvgui.requests.checks.n_minus_1 import memory_doubt
-from hvgui.requests.checks.vm_room import RoomCounter, is_size_known, load_doubt, storage_doubt
+from hvgui.requests.failover_rules.n_minus_1 import memory_doubt
+from hvgui.requests.verdicts.vm_room import RoomCounter, is_size_known, load_doubt, storage_doubt
 
 _CPU, _MEMORY = 0, 1
 _NOTABLE_VCPU_SHARE = 0.25

@@ -14,10 +14,10 @@ from hvgui.cluster.values.units import format_seconds
 from hvgui.engine.metrics import node_cpu_shares
 from hvgui.engine.state.world import World
 from hvgui.lab.messages.frames import Aftermath, NodeAfterward, RestartSummary
-from hvgui.requests.checks.assessment import assess
-from hvgui.requests.checks.n_minus_1 import memory_doubt
-from hvgui.requests.checks.usual_peak import UsualPeak
 from hvgui.requests.core.problems import vm_names
+from hvgui.requests.failover_rules.n_minus_1 import memory_doubt
+from hvgui.requests.failover_rules.usual_peak import UsualPeak
+from hvgui.requests.verdicts.assessment import assess
 
 _MAX_REASONS = 8
 

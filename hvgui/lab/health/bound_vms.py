@@ -31,12 +31,12 @@ from hvgui.lab.health.parts import (
 )
 from hvgui.lab.health.space import roomiest_volume
 from hvgui.requests.checks.drain_checks import is_saved_by_drains
-from hvgui.requests.checks.failover_limits import has_no_failover_left
 from hvgui.requests.checks.migration_checks import processor_problems
 from hvgui.requests.core.problems import Problem, capitalized
 from hvgui.requests.core.request import Request
 from hvgui.requests.failover.failover_policy import SetFailoverPolicy, SetMoveType, SetOwners
 from hvgui.requests.failover.high_availability import MakeHighlyAvailable
+from hvgui.requests.failover_rules.limits import has_no_failover_left
 from hvgui.requests.health.report import HealthFinding, HealthFix, Urgency
 from hvgui.requests.migration.settings import SetMigrationSettings
 from hvgui.requests.migration.storage_migration import MoveStorage

@@ -14,7 +14,7 @@ from hvgui.cluster.values.names import list_names, plural
 from hvgui.cluster.values.units import GIB, format_bytes
 from hvgui.lab.health.evidence import COST_OF_HOMELESS, HealthEvidence
 from hvgui.lab.health.parts import CRITICAL, INFO, WARNING, key_of, of_node, of_vm, of_vms, offered, some_vms
-from hvgui.requests.checks.n_minus_1 import LossResult, SpareCapacity, offline_then
+from hvgui.requests.failover_rules.n_minus_1 import LossResult, SpareCapacity, offline_then
 from hvgui.requests.health.report import HealthFinding, HealthFix, Urgency
 from hvgui.requests.nodes.servicing import AddNodeMemory
 

@@ -20,8 +20,8 @@ from hvgui.lab.health.growth import growth_card
 from hvgui.lab.health.parts import CRITICAL, INFO, WARNING, about, count_of, of_cluster, of_vms, some_vms
 from hvgui.lab.what_if.analysis import fault_domain_cases
 from hvgui.requests.checks.drain_checks import not_clustered
-from hvgui.requests.checks.n_minus_1 import memory_doubt, offline_then
 from hvgui.requests.checks.storage_checks import vms_on_san
+from hvgui.requests.failover_rules.n_minus_1 import memory_doubt, offline_then
 from hvgui.requests.health.report import HealthCard, HealthFinding, HealthFix, Urgency
 
 _NODE, _NIGHT = "If a node fails", "In a patch night"

@@ -38,8 +38,8 @@ from hvgui.lab.health.validated import validated_findings
 from hvgui.lab.maintenance.patch_night import MAX_VMS_OF_NIGHT, patch_night
 from hvgui.lab.what_if.analysis import drive_cases
 from hvgui.lab.what_if.trial import run_trial
-from hvgui.requests.checks.assessment import FURTHER_LOW_MEMORY, FURTHER_OVERLOAD
 from hvgui.requests.health.report import PATCH_NIGHT, HealthFinding, HealthReport, HealthSeverity
+from hvgui.requests.verdicts.assessment import FURTHER_LOW_MEMORY, FURTHER_OVERLOAD
 
 Progress = Callable[[float], None]
 """Gets the share that is done. It may raise an exception to cancel."""

@@ -18,10 +18,10 @@ from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.exchange.findings import NO_CLUSTER_DISK
 from hvgui.lab.capacity.report import capacity_report
 from hvgui.lab.maintenance.night import Tried
-from hvgui.requests.checks.assessment import assess
 from hvgui.requests.checks.drain_checks import Stay, bound_vms
-from hvgui.requests.checks.n_minus_1 import MAX_PLACED, LossResult, SpareCapacity
-from hvgui.requests.checks.usual_peak import Overload, Shortage, UsualPeak
+from hvgui.requests.failover_rules.n_minus_1 import MAX_PLACED, LossResult, SpareCapacity
+from hvgui.requests.failover_rules.usual_peak import Overload, Shortage, UsualPeak
+from hvgui.requests.verdicts.assessment import assess
 
 _MAX_VMS_AT_FIRST_LOOK = 100
 COST_OF_HOMELESS = 10

@@ -11,8 +11,8 @@ from hvgui.cluster.values.names import list_names
 from hvgui.exchange.findings import Finding
 from hvgui.lab.health.evidence import HealthEvidence
 from hvgui.lab.health.parts import CRITICAL, WARNING, count_of, key_of, of_cluster, of_node, of_vm
-from hvgui.requests.checks.n_minus_1 import memory_doubt
 from hvgui.requests.core.problems import capitalized
+from hvgui.requests.failover_rules.n_minus_1 import memory_doubt
 from hvgui.requests.health.report import HealthFinding, HealthFix, Urgency
 
 _NO_GAP = re.compile(

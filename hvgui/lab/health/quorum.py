@@ -13,8 +13,8 @@ from hvgui.cluster.rules.quorum import members, model_of, quorum_status, witness
 from hvgui.cluster.values.names import list_names
 from hvgui.lab.health.evidence import HealthEvidence
 from hvgui.lab.health.parts import CRITICAL, WARNING, count_of, of_cluster, of_node, of_vm, offered
-from hvgui.requests.checks.n_minus_1 import offline_then
 from hvgui.requests.failover.quorum import SetQuorum
+from hvgui.requests.failover_rules.n_minus_1 import offline_then
 from hvgui.requests.health.report import HealthFinding, HealthFix, Urgency
 
 _ELSEWHERE = "or choose your own under Configure Cluster Quorum Settings"

@@ -17,10 +17,10 @@ from hvgui.lab.health.check import Progress, findings_of
 from hvgui.lab.health.evidence import HealthEvidence
 from hvgui.lab.health.parts import INFO, about
 from hvgui.lab.health.space import days_until_full
-from hvgui.requests.checks.assessment import fullness
 from hvgui.requests.core.request import Request
 from hvgui.requests.health.report import FixFigure, FixTrial, HealthFinding, HealthObject
 from hvgui.requests.nodes.random_failures import StopChaos
+from hvgui.requests.verdicts.assessment import fullness
 
 _LONGEST_NS = 3 * DAY_NS
 _NOW, _AFTER = "Now", "After the fix"

@@ -24,10 +24,10 @@ from hvgui.cluster.values.calendar import format_time_of_day
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import nanoseconds
 from hvgui.engine.state.world import Silent, World
-from hvgui.requests.checks.n_minus_1 import MAX_PLACED, SpareCapacity, memory_doubt, offline_then, under_load
 from hvgui.requests.checks.pool_checks import offline_cause
-from hvgui.requests.checks.usual_peak import UsualPeak
 from hvgui.requests.core.problems import vm_names
+from hvgui.requests.failover_rules.n_minus_1 import MAX_PLACED, SpareCapacity, memory_doubt, offline_then, under_load
+from hvgui.requests.failover_rules.usual_peak import UsualPeak
 
 MAX_PAIRS = 150
 """Pairs of nodes that are evaluated one by one for a moment. If more are in doubt, only one node is promised."""

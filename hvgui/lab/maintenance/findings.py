@@ -51,12 +51,12 @@ from hvgui.lab.maintenance.watching import (
     Trouble,
 )
 from hvgui.lab.messages.incidents import is_noticed
-from hvgui.requests.checks.assessment import worsened
 from hvgui.requests.checks.drain_checks import bound_vms
 from hvgui.requests.checks.maintenance_checks import interruption_text, interruptions
-from hvgui.requests.checks.n_minus_1 import memory_doubt
 from hvgui.requests.core.problems import capitalized, vm_names
 from hvgui.requests.core.request import node_name, node_names
+from hvgui.requests.failover_rules.n_minus_1 import memory_doubt
+from hvgui.requests.verdicts.assessment import worsened
 
 SIMULATED_FAILURE = "simulated failure"
 """The subject of the finding that says so."""

@@ -40,8 +40,8 @@ from hvgui.lab.maintenance.ways_out import is_uncertain, with_ways_out, with_way
 from hvgui.lab.messages.errors import LabError
 from hvgui.lab.what_if.trial import Pause
 from hvgui.lab.workers.process_pool import ProgressCallback, between_steps, share_news
-from hvgui.requests.checks.assessment import assess
 from hvgui.requests.nodes.maintenance import USUAL_SPREAD
+from hvgui.requests.verdicts.assessment import assess
 
 _T = TypeVar("_T")
 Results = Generator[tuple[int, Any], None, None]

@@ -43,11 +43,11 @@ from hvgui.lab.maintenance.choices import MAX_DAYS, window_of
 from hvgui.lab.maintenance.findings import new_troubles
 from hvgui.lab.maintenance.night import AFTERMATH_NS, Rounds, Tried, begin_night, try_choices
 from hvgui.lab.what_if.trial import Pause, run_trial
-from hvgui.requests.checks.n_minus_1 import SpareCapacity, memory_doubt, offline_then
 from hvgui.requests.checks.pool_checks import offline_cause, volume_names
-from hvgui.requests.checks.usual_peak import UsualPeak
 from hvgui.requests.core.problems import vm_names
 from hvgui.requests.core.request import node_name
+from hvgui.requests.failover_rules.n_minus_1 import SpareCapacity, memory_doubt, offline_then
+from hvgui.requests.failover_rules.usual_peak import UsualPeak
 
 MAX_TRIALS = 3
 """How many other nodes are crashed for one restart, if their capacity alone doesn't give the answer."""

@@ -17,7 +17,7 @@ from hvgui.lab.validation.definitions import (
     needs_vms_and_nodes,
     warning_finding,
 )
-from hvgui.requests.checks.n_minus_1 import LossResult, SpareCapacity
+from hvgui.requests.failover_rules.n_minus_1 import LossResult, SpareCapacity
 
 _MORE_MEMORY = "Add memory or a node, or shut down less important virtual machines."
 

@@ -33,7 +33,10 @@ from hvgui.engine.state.world import World
 from hvgui.exchange.reports.what_if_report import failed_names, repair_text, trial_warnings
 from hvgui.lab.forecasts.consequences import assess_world
 from hvgui.lab.what_if.trial import remaining_capacity, run_trials
-from hvgui.requests.checks.assessment import (
+from hvgui.requests.core.problems import vm_names
+from hvgui.requests.failover_rules.n_minus_1 import LossResult, memory_doubt, under_load, volumes_go_offline
+from hvgui.requests.failover_rules.usual_peak import UsualPeak
+from hvgui.requests.verdicts.assessment import (
     FURTHER_LOW_MEMORY,
     FURTHER_OVERLOAD,
     assess,
@@ -41,9 +44,6 @@ from hvgui.requests.checks.assessment import (
     place_statements,
     with_statements,
 )
-from hvgui.requests.checks.n_minus_1 import LossResult, memory_doubt, under_load, volumes_go_offline
-from hvgui.requests.checks.usual_peak import UsualPeak
-from hvgui.requests.core.problems import vm_names
 
 MORE_LOAD = 1.1
 _PLACES = (

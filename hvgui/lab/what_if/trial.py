@@ -30,19 +30,19 @@ from hvgui.engine.balancing.score import present_loads
 from hvgui.engine.metrics import node_cpu_shares
 from hvgui.engine.saving import saved_world
 from hvgui.engine.state.world import Silent, World
-from hvgui.requests.checks.assessment import assess, worsened
-from hvgui.requests.checks.n_minus_1 import offline_then
 from hvgui.requests.checks.pool_checks import volume_names
 from hvgui.requests.checks.storage_checks import vms_above
-from hvgui.requests.checks.vm_room import MAX_COUNTED, RoomCounter, most_common_vm
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.core.request import Request
 from hvgui.requests.failover.quorum import FailWitnessShare
+from hvgui.requests.failover_rules.n_minus_1 import offline_then
 from hvgui.requests.nodes.failures import CrashNode
 from hvgui.requests.nodes.pause_and_drain import DrainNode
 from hvgui.requests.nodes.random_failures import StopChaos
 from hvgui.requests.storage.pool import FailDrive
 from hvgui.requests.storage.sans import FailSan
+from hvgui.requests.verdicts.assessment import assess, worsened
+from hvgui.requests.verdicts.vm_room import MAX_COUNTED, RoomCounter, most_common_vm
 from hvgui.requests.vms.memory_and_processors import SetLoad
 
 MAX_SECONDS = 4 * 3600.0

@@ -26,12 +26,12 @@ from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.switches import NetworkOutages, macs_left
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import format_bytes, format_rate
-from hvgui.requests.checks.failover_order import hosts_anti_affined
-from hvgui.requests.checks.n_minus_1 import NMinus1Check, SpareCapacity
 from hvgui.requests.checks.new_vm_checks import no_mac, owner_problems, reach_problems
 from hvgui.requests.checks.start_checks import max_vcpus
 from hvgui.requests.core.problems import Problem, blockers, warning
 from hvgui.requests.core.request import Request, node_name
+from hvgui.requests.failover_rules.n_minus_1 import NMinus1Check, SpareCapacity
+from hvgui.requests.failover_rules.order import hosts_anti_affined
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.quick_migration import MoveVm, QuickMigrate, start_request
 

@@ -21,8 +21,8 @@ from hvgui.engine.new_world import new_world
 from hvgui.engine.run import advance_to
 from hvgui.engine.saving.saved_world import restore, snapshot
 from hvgui.engine.state.world import Recorder, World
-from hvgui.requests.checks import failover_placement
-from hvgui.requests.checks.failover_placement import Placement
+from hvgui.requests.failover_rules import placement as failover_placement
+from hvgui.requests.failover_rules.placement import Placement
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.nodes.failures import CrashNode, PowerOnNode
 from hvgui.requests.nodes.pause_and_drain import PauseNode, ResumeNode

@@ -12,7 +12,6 @@ from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.rules.quorum import FaultDomain, fault_domains, places, storage_site
 from hvgui.cluster.values.ids import NodeId, SanId, VmId, VolumeId
 from hvgui.engine.balancing.population import Reach
-from hvgui.requests.checks.failover_order import candidates
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.failover.affinity import AddAffinityRule
 from hvgui.requests.failover.fault_domains import (
@@ -22,6 +21,7 @@ from hvgui.requests.failover.fault_domains import (
     SetPreferredSite,
     SetSanFaultDomain,
 )
+from hvgui.requests.failover_rules.order import candidates
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.nodes.failures import PowerOnNode
 from site_labs import MIRRORED, NORTH, SOUTH, stored, two_sites

@@ -14,8 +14,8 @@ from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import GIB
 from hvgui.engine.saving.saved_world import restore, snapshot
-from hvgui.requests.checks.restarts import restarts_after
 from hvgui.requests.failover.failover_policy import SetGroupSet
+from hvgui.requests.failover_rules.restarts import restarts_after
 from hvgui.requests.nodes.failures import CrashNode, PowerOnNode
 from hvgui.requests.vms.create_and_delete import DeleteVm
 

@@ -19,10 +19,10 @@ from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import GIB
 from hvgui.engine.balancing.population import Reach
-from hvgui.requests.checks.failover_placement import place
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.core.request import Request
 from hvgui.requests.failover.affinity import AddAffinityRule
+from hvgui.requests.failover_rules.placement import place
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.quick_migration import MoveVm, QuickMigrate
 from hvgui.requests.nodes.failures import CrashNode, PowerOnNode

@@ -24,7 +24,7 @@ from hvgui.exchange.inventory.changes import changes_between
 from hvgui.exchange.inventory.imported import ImportedInventory
 from hvgui.exchange.inventory.reading import read_inventory
 from hvgui.exchange.inventory.writing import inventory_of
-from hvgui.requests.checks.assessment import assess
+from hvgui.requests.verdicts.assessment import assess
 from pool_labs import pool_record
 
 Change = Callable[[Any], object]

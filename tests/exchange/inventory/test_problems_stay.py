@@ -15,7 +15,7 @@ from hvgui.cluster.results.assessment import Aspect
 from hvgui.cluster.rules.quorum import model_of
 from hvgui.cluster.values.units import GIB
 from hvgui.exchange.inventory.writing import write_inventory
-from hvgui.requests.checks.assessment import assess
+from hvgui.requests.verdicts.assessment import assess
 from hvgui.simulation.errors import RefusedError
 
 INVENTORIES = Path(__file__).parents[2] / "data" / "inventories"

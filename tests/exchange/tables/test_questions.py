@@ -19,7 +19,7 @@ from hvgui.exchange.tables.sizing import calculate_sizing
 from hvgui.exchange.tables.sizing_plan import NewNodes, SizingPlan
 from hvgui.exchange.tables.sizing_result import Sizing
 from hvgui.exchange.tables.table import ListedInventory, TableError
-from hvgui.requests.checks.assessment import assess
+from hvgui.requests.verdicts.assessment import assess
 from rvtools_export import rvtools_sheets
 from workbook_writing import Cell, write_workbook
 

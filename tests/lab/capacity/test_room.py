@@ -21,7 +21,7 @@ from hvgui.cluster.rules.pool_capacity import capacity
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import GIB, TIB
 from hvgui.lab.capacity.report import capacity_report
-from hvgui.requests.checks.vm_room import RoomCounter
+from hvgui.requests.verdicts.vm_room import RoomCounter
 from small_cluster import small_record, small_vm
 from tight_clusters import WITH_WITNESS
 

@@ -24,11 +24,11 @@ from hvgui.cluster.results.assessment import Aspect, Assessment, Rating
 from hvgui.cluster.results.balance_plan import BalancePlan
 from hvgui.cluster.values.ids import NetworkId, NodeId, VmId
 from hvgui.cluster.values.units import GIB
-from hvgui.engine.balancing.n_minus_1 import NMinus1Capacity
 from hvgui.engine.balancing.planner import Wish
 from hvgui.engine.balancing.population import population
 from hvgui.engine.balancing.score import usual_loads
 from hvgui.engine.balancing.search import ChangingOwners
+from hvgui.engine.balancing.spare_guard import NMinus1Capacity
 from hvgui.engine.metrics import metrics_sample
 from hvgui.engine.new_world import new_world
 from hvgui.engine.saving import saved_world
@@ -51,14 +51,14 @@ from hvgui.lab.messages.frames import Forecast
 from hvgui.lab.what_if.analysis import crashes_of, fault_domain_cases, report_of, up_nodes
 from hvgui.lab.what_if.trial import remaining_capacity, run_trial
 from hvgui.requests.balancing.host_rating import HostRatings, rate_targets
-from hvgui.requests.checks import n_minus_1
-from hvgui.requests.checks.assessment import assess, worsened
-from hvgui.requests.checks.n_minus_1 import SpareCapacity
 from hvgui.requests.core.request import Request
+from hvgui.requests.failover_rules import n_minus_1
+from hvgui.requests.failover_rules.n_minus_1 import SpareCapacity
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.quick_migration import QuickMigrate
 from hvgui.requests.network.cluster_networks import CutLink, PartitionNetwork
 from hvgui.requests.nodes.pause_and_drain import DrainNode
+from hvgui.requests.verdicts.assessment import assess, worsened
 from hvgui.requests.vms.settings import SetNotes
 from random_clusters import random_cluster
 from small_cluster import small_record, small_vm

@@ -26,8 +26,8 @@ from hvgui.lab.maintenance.night import begin_night, run_night
 from hvgui.lab.maintenance.risks import can_lose_of
 from hvgui.lab.what_if.analysis import crashes_of, up_nodes
 from hvgui.lab.what_if.trial import run_trial
-from hvgui.requests.checks.assessment import assess
-from hvgui.requests.checks.n_minus_1 import LossResult, SpareCapacity, surely_fit
+from hvgui.requests.failover_rules.n_minus_1 import LossResult, SpareCapacity, surely_fit
+from hvgui.requests.verdicts.assessment import assess
 from pool_labs import pool_record
 from random_clusters import random_cluster
 from small_cluster import small_record, small_vm

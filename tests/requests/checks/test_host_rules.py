@@ -13,9 +13,9 @@ from hvgui.cluster.records.storage import LunUse
 from hvgui.cluster.records.vm_settings import Scheduling
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.values.ids import LunId, NodeId, VmId
-from hvgui.requests.checks.failover_placement import moving_group, place, reason_for
-from hvgui.requests.checks.failover_rooms import Rooms
-from hvgui.requests.checks.restarts import restarts_after
+from hvgui.requests.failover_rules.placement import moving_group, place, reason_for
+from hvgui.requests.failover_rules.restarts import restarts_after
+from hvgui.requests.failover_rules.rooms import Rooms
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.quick_migration import MoveVm, QuickMigrate
 from hvgui.requests.nodes.membership import AddNode

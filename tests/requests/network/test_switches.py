@@ -11,9 +11,9 @@ from hvgui.cluster.records.network import SwitchKind, VirtualSwitch
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.requests.balancing.host_rating import Purpose, rate_places
-from hvgui.requests.checks.failover_placement import place
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.core.request import Request
+from hvgui.requests.failover_rules.placement import place
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.quick_migration import MoveVm, QuickMigrate
 from hvgui.requests.network.switches import AddSwitch, RemoveSwitch, SetSwitch

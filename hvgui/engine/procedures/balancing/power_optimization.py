@@ -43,19 +43,19 @@ from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import plural
 from hvgui.cluster.values.units import NANOSECONDS, hour_of, in_seconds
 from hvgui.engine.balancing.drain_and_fill import FILLED_TO, emptiest, fill
-from hvgui.engine.balancing.n_minus_1 import NMinus1Capacity
 from hvgui.engine.balancing.planner import MEASURES_WATCHED
 from hvgui.engine.balancing.population import population
 from hvgui.engine.balancing.score import Loads, present_loads
 from hvgui.engine.balancing.search import ChangingOwners
+from hvgui.engine.balancing.spare_guard import NMinus1Capacity
 from hvgui.engine.cluster_service import offline_vms
 from hvgui.engine.procedures import dispatch
 from hvgui.engine.procedures.migration.live_migration import make_optional
 from hvgui.engine.procedures.nodes import failures, membership, pause_and_drain
 from hvgui.engine.state.in_progress import DrainKind
-from hvgui.requests.checks.failover_placement import moving_group
-from hvgui.requests.checks.failover_refusals import refusal
 from hvgui.requests.core.problems import blockers, vm_names
+from hvgui.requests.failover_rules.placement import moving_group
+from hvgui.requests.failover_rules.refusals import refusal
 from hvgui.requests.migration.live_migration import LiveMigrate
 
 if TYPE_CHECKING:

@@ -41,8 +41,8 @@ from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.controls import hbox
 from hvgui.gui.widgets.worker_thread import BackgroundWork, Channel
-from hvgui.requests.checks import assessment
 from hvgui.requests.health.report import HealthFinding, HealthReport
+from hvgui.requests.verdicts import assessment
 
 _ICONS = {"good": "circle-check", "warning": "alert-triangle", "bad": "circle-x", "accent": "tool", "muted": "help"}
 _MAX_SHOWN, _MAX_LISTED = 5, 14

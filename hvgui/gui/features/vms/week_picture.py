@@ -14,7 +14,7 @@ from hvgui.gui.graphs.colors import ColorRole, line_color
 from hvgui.gui.style.accessibility import set_accessible_role
 from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import tr
-from hvgui.requests.checks.usual_peak import hourly
+from hvgui.requests.failover_rules.usual_peak import hourly
 
 _DAYS, _DAY_WIDTH, _HEIGHT = 7, 30, 44
 _AIR = 1.1

@@ -27,8 +27,8 @@ from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.labels.affinity_rules import rule_text, set_text
 from hvgui.gui.model.labels.vms import is_pending, node_name
 from hvgui.gui.style.translate import counted, tr
-from hvgui.requests.checks.failover_limits import allowed_failovers
 from hvgui.requests.checks.storage_checks import pauses_without_storage, storage_pause_seconds
+from hvgui.requests.failover_rules.limits import allowed_failovers
 
 FAILBACKS = {
     Failback.PREVENT: "Prevent failback",

@@ -165,7 +165,7 @@ def _of_vms(cluster: Cluster, requests: Sequence[Request], after: QuorumStatus) 
         return
     if sum(map(cluster.vm_count_on, crashed)) > _MAX_PLACED:
         return
-    from hvgui.requests.checks.n_minus_1 import SpareCapacity  # noqa: PLC0415  brings numpy along
+    from hvgui.requests.failover_rules.n_minus_1 import SpareCapacity  # noqa: PLC0415  brings numpy along
 
     sans = [request.san for request in requests if isinstance(request, FailSan)]
     found = SpareCapacity(cluster).in_detail(crashed, sans)

@@ -22,10 +22,10 @@ from hvgui.cluster.values.units import GIB, format_link_speed
 from hvgui.gui.style.translate import tr
 from hvgui.requests.balancing.load_balancing import SetLoadWatch
 from hvgui.requests.checks.disk_plan import ExistingDisk
-from hvgui.requests.checks.failover_limits import has_no_failover_left
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.core.request import Request
 from hvgui.requests.failover.failover_policy import SetFailoverPolicy
+from hvgui.requests.failover_rules.limits import has_no_failover_left
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.quick_migration import MoveVm
 from hvgui.requests.network.cluster_networks import RestoreLink, SetLinkSpeed

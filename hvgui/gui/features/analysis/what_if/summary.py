@@ -14,8 +14,8 @@ from hvgui.gui.features.analysis.what_if.outcomes import case_text
 from hvgui.gui.features.analysis.what_if.results import verdict_of
 from hvgui.gui.model.labels.sources import with_guesses
 from hvgui.gui.style.translate import counted, tr
-from hvgui.requests.checks.n_minus_1 import volumes_go_offline
 from hvgui.requests.core.problems import vm_names
+from hvgui.requests.failover_rules.n_minus_1 import volumes_go_offline
 
 _MAX_ALONE = 3
 """Failures of one node or drive that get a finding each. Of every other kind, the worst stands for all."""

@@ -27,9 +27,9 @@ from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.worker_thread import LabQuestions
 from hvgui.lab.forecasts.balancing import LoadBasis, Wish, request_for_move
 from hvgui.lab.messages.frames import Opening
-from hvgui.requests.checks.failover_order import hosts_anti_affined
 from hvgui.requests.core.problems import blockers, vm_names
 from hvgui.requests.core.request import node_name, vm_name
+from hvgui.requests.failover_rules.order import hosts_anti_affined
 from hvgui.requests.migration.live_migration import CancelMigration
 
 _BALANCING_EVENTS = ("vm-balanced", "tip-carried-out")

@@ -56,11 +56,11 @@ from hvgui.cluster.rules.thin_volumes import allocated_share, is_above_alert, is
 from hvgui.cluster.values.ids import LunId, NodeId, VmId
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_bytes, format_seconds
-from hvgui.requests.checks.n_minus_1 import LossResult, SpareCapacity, memory_doubt, under_load
 from hvgui.requests.checks.pool_checks import offline_cause, rounded, volume_names
-from hvgui.requests.checks.usual_peak import Overload, UsualPeak, has_real_loads, without_week
 from hvgui.requests.core.problems import capitalized, member_names, vm_names
 from hvgui.requests.core.request import node_name
+from hvgui.requests.failover_rules.n_minus_1 import LossResult, SpareCapacity, memory_doubt, under_load
+from hvgui.requests.failover_rules.usual_peak import Overload, UsualPeak, has_real_loads, without_week
 
 CpuShares = Mapping[NodeId, float]
 """How busy the processors of each node are, 0 to 1."""

@@ -13,11 +13,11 @@ from itertools import takewhile
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.values.ids import NodeId, VmId
-from hvgui.requests.checks.failover_refusals import refusal
-from hvgui.requests.checks.failover_rooms import Rooms
 from hvgui.requests.checks.host_rules import device_problems
 from hvgui.requests.checks.storage_checks import save_room_problems
 from hvgui.requests.core.problems import blockers, held_by
+from hvgui.requests.failover_rules.refusals import refusal
+from hvgui.requests.failover_rules.rooms import Rooms
 
 
 class RoomMaking(ABC):

@@ -14,8 +14,8 @@ from hvgui.cluster.values.units import GIB, NANOSECONDS
 from hvgui.engine.physics.guest_load import Curves, Use
 from hvgui.lab.maintenance.can_lose import tolerance
 from hvgui.lab.what_if.trial import remaining_capacity
-from hvgui.requests.checks.assessment import assess
-from hvgui.requests.checks.usual_peak import hourly
+from hvgui.requests.failover_rules.usual_peak import hourly
+from hvgui.requests.verdicts.assessment import assess
 from measured_inventories import SATURDAY_22, imported, inventory, on_saturday_night, vm, week
 
 DATA = Path(__file__).parents[2] / "data" / "inventories"

@@ -13,10 +13,10 @@ from hvgui.cluster.values.ids import NodeId
 from hvgui.gui.details.summary_tab import failure_forecast_of
 from hvgui.lab.validation.running import ALL_TESTS, ValidationPlan, validate
 from hvgui.lab.what_if.trial import remaining_capacity, run_trial
-from hvgui.requests.checks.assessment import assess
-from hvgui.requests.checks.n_minus_1 import SpareCapacity
+from hvgui.requests.failover_rules.n_minus_1 import SpareCapacity
+from hvgui.requests.verdicts.assessment import assess
 
-NOVEMBER = Path(__file__).parents[1] / "data" / "inventories" / "november.json"
+NOVEMBER = Path(__file__).parents[2] / "data" / "inventories" / "november.json"
 
 
 def test_every_place_says_that_exch02_gives_way_to_erpsql01_when_hv05_fails() -> None:

@@ -21,10 +21,10 @@ from hvgui.cluster.records.vms import Priority, VirtualMachine, VmState
 from hvgui.cluster.rules.dynamic_memory import reclaimable_bytes
 from hvgui.cluster.rules.storage_access import is_working
 from hvgui.cluster.values.ids import LunId, NodeId, VolumeId
-from hvgui.requests.checks.failover_order import Sites, by_site_and_crowd, nodes_in_order
-from hvgui.requests.checks.failover_refusals import GeneralRefusal, Refusals, lacking_bytes, ties_of, why_not_taking
 from hvgui.requests.checks.migration_checks import storage_problems
 from hvgui.requests.core.problems import blockers
+from hvgui.requests.failover_rules.order import Sites, by_site_and_crowd, nodes_in_order
+from hvgui.requests.failover_rules.refusals import GeneralRefusal, Refusals, lacking_bytes, ties_of, why_not_taking
 
 
 class Rooms:

@@ -17,9 +17,9 @@ from hvgui.engine import run
 from hvgui.engine.cluster_service.retries import FailoverExpires
 from hvgui.engine.saving import saved_world
 from hvgui.engine.state.world import Recorder
-from hvgui.requests.checks.assessment import assess, n_minus_1_of, worsened
-from hvgui.requests.checks.n_minus_1 import LossResult
+from hvgui.requests.failover_rules.n_minus_1 import LossResult
 from hvgui.requests.nodes.failures import CrashNode, PowerOnNode
+from hvgui.requests.verdicts.assessment import assess, n_minus_1_of, worsened
 from small_cluster import small_record, small_vm
 
 

@@ -1,6 +1,6 @@
 """Tracks N-1 capacity during planning.
 
-The answers are those of the N-1 rule (`requests.checks.n_minus_1`) for the cluster with the planned owners. A search
+The answers are those of the N-1 rule (`SpareCapacity`) for the cluster with the planned owners. A search
 asks thousands of times, so a filter stands in front of it: a node is certainly covered if the others have places for as
 many VMs of its largest size as it has VMs.
 """
@@ -23,8 +23,8 @@ from hvgui.engine.balancing import score
 from hvgui.engine.balancing.population import Mask, Population, Rows
 from hvgui.engine.balancing.restart_needs import RestartTables
 from hvgui.engine.balancing.search import BalancingMove, ChangingOwners
-from hvgui.requests.checks.n_minus_1 import SpareCapacity, surely_fit
-from hvgui.requests.checks.vm_room import MAX_COUNTED, RoomCounter
+from hvgui.requests.failover_rules.n_minus_1 import SpareCapacity, surely_fit
+from hvgui.requests.verdicts.vm_room import MAX_COUNTED, RoomCounter
 
 MEDIUM, MEASURES = int(Priority.MEDIUM), score.MEASURES
 """Only kept for programs that were written for 0.3."""

@@ -32,8 +32,9 @@ from hvgui.cluster.rules.dynamic_memory import (
 from hvgui.cluster.rules.quorum import sans_of
 from hvgui.cluster.rules.storage_access import reaches_lun
 from hvgui.cluster.values.ids import NodeId, TaskId, VmId
-from hvgui.requests.checks.failover_limits import has_no_failover_left
-from hvgui.requests.checks.failover_placement import (
+from hvgui.requests.checks.migration_checks import own_luns
+from hvgui.requests.failover_rules.limits import has_no_failover_left
+from hvgui.requests.failover_rules.placement import (
     by_importance,
     largest_part,
     moving_group,
@@ -41,10 +42,9 @@ from hvgui.requests.checks.failover_placement import (
     place_resting,
     reason_for,
 )
-from hvgui.requests.checks.failover_refusals import lacking_bytes
-from hvgui.requests.checks.failover_rooms import Rooms
-from hvgui.requests.checks.migration_checks import own_luns
-from hvgui.requests.checks.preemption import RoomMaking
+from hvgui.requests.failover_rules.preemption import RoomMaking
+from hvgui.requests.failover_rules.refusals import lacking_bytes
+from hvgui.requests.failover_rules.rooms import Rooms
 
 _OTHER_PACES = (0.5, 3.0)
 """How many times as long as estimated a save may take. The estimate leaves out the traffic of the guests."""

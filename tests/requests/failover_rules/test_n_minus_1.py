@@ -19,7 +19,7 @@ from hvgui.cluster.values.ids import NodeId, SanId, VmId
 from hvgui.cluster.values.units import GIB
 from hvgui.engine.new_world import new_world
 from hvgui.lab.what_if.trial import run_trial
-from hvgui.requests.checks.n_minus_1 import MAX_PLACED, LossResult, SpareCapacity
+from hvgui.requests.failover_rules.n_minus_1 import MAX_PLACED, LossResult, SpareCapacity
 from small_cluster import small_record, small_vm
 from tight_clusters import WITH_WITNESS, disagreements, tight_cluster
 

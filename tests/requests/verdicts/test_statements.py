@@ -48,9 +48,9 @@ from hvgui.cluster.results.assessment import UNKNOWN_MEMORY_NOTE, Aspect, Assess
 from hvgui.cluster.rules.pool_capacity import capacity
 from hvgui.cluster.rules.pool_health import follow_pool
 from hvgui.cluster.values.units import GIB
-from hvgui.requests.checks import assessment
-from hvgui.requests.checks.assessment import assess, n_minus_1_of, place_statements, worsened
-from hvgui.requests.checks.n_minus_1 import LossResult
+from hvgui.requests.failover_rules.n_minus_1 import LossResult
+from hvgui.requests.verdicts import assessment
+from hvgui.requests.verdicts.assessment import assess, n_minus_1_of, place_statements, worsened
 from pool_labs import pool_record
 from small_cluster import CLIENTS, MIGRATION
 

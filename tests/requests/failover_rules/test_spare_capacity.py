@@ -31,10 +31,10 @@ from hvgui.cluster.records.vms import FailoverPolicy, Priority, VirtualMachine, 
 from hvgui.cluster.results.assessment import OPEN_QUESTION_NOTE, UNKNOWN_MEMORY_NOTE, UNREPORTED_MEMORY_NOTE
 from hvgui.cluster.rules.pool_health import follow_pool
 from hvgui.cluster.values.units import GIB, TIB
-from hvgui.requests.checks import n_minus_1
-from hvgui.requests.checks.n_minus_1 import MAX_PLACED, LossResult, NMinus1Check, SpareCapacity
-from hvgui.requests.checks.restarts import Restarts
-from hvgui.requests.checks.usual_peak import UsualPeak
+from hvgui.requests.failover_rules import n_minus_1
+from hvgui.requests.failover_rules.n_minus_1 import MAX_PLACED, LossResult, NMinus1Check, SpareCapacity
+from hvgui.requests.failover_rules.restarts import Restarts
+from hvgui.requests.failover_rules.usual_peak import UsualPeak
 from pool_labs import pool_record
 from small_cluster import CLIENTS
 

@@ -23,7 +23,7 @@ from hvgui.cluster.records.storage import Lun, LunUse, StoragePath, VirtualDisk
 from hvgui.cluster.records.vm_settings import CurveKind, GuestMemory, Load, LoadCurve, MemorySettings
 from hvgui.cluster.records.vms import FailoverPolicy, Priority, VirtualMachine, VmState
 from hvgui.cluster.values.units import GIB, MIB, TIB
-from hvgui.requests.checks.restarts import Restarts, _FailoverOnCopy, restarts_after
+from hvgui.requests.failover_rules.restarts import Restarts, _FailoverOnCopy, restarts_after
 
 OLD = "2008 R2 SP1"
 """It notices a failure after 5 s, and makes no room for VMs."""

@@ -1,7 +1,7 @@
 """Failover placement: which node restarts a failed VM, and the VMs that have to move with it.
 
-The nodes are tried in `failover_order`: first those with enough free memory, then those whose VMs would release it. The
-first one without a reason against it (`failover_refusals`) is taken, but one that the VMs avoid only if there is no
+The nodes are tried as `order.py` ranks them: first those with enough free memory, then those whose VMs would release
+it. The first one without a reason against it (`refusals.py`) is taken, but one that the VMs avoid only if there is no
 other. The engine and the N-1 rule both decide with this.
 """
 
@@ -16,8 +16,11 @@ from hvgui.cluster.records.failover import AffinityKind
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.switches import lost_networks
 from hvgui.cluster.values.ids import NodeId
-from hvgui.requests.checks.failover_order import hosts_anti_affined
-from hvgui.requests.checks.failover_refusals import (
+from hvgui.requests.checks.host_rules import affinity_conflict
+from hvgui.requests.checks.migration_checks import neighbours
+from hvgui.requests.checks.storage_checks import start_room_problems
+from hvgui.requests.failover_rules.order import hosts_anti_affined
+from hvgui.requests.failover_rules.refusals import (
     NO_HEARTBEATS,
     Refusals,
     lacking_bytes,
@@ -25,10 +28,7 @@ from hvgui.requests.checks.failover_refusals import (
     refusal_given,
     ties_of,
 )
-from hvgui.requests.checks.failover_rooms import Rooms
-from hvgui.requests.checks.host_rules import affinity_conflict
-from hvgui.requests.checks.migration_checks import neighbours
-from hvgui.requests.checks.storage_checks import start_room_problems
+from hvgui.requests.failover_rules.rooms import Rooms
 
 
 class Placement(msgspec.Struct, frozen=True):

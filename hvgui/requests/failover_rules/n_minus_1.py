@@ -31,14 +31,14 @@ from hvgui.cluster.rules.quorum import quorum_status_among, witness_host
 from hvgui.cluster.rules.storage_access import reaches_lun
 from hvgui.cluster.rules.switches import NetworkOutages
 from hvgui.cluster.values.ids import LunId, NodeId, SanId, VmId, VolumeId
-from hvgui.requests.checks.failover_limits import has_no_failover_left
-from hvgui.requests.checks.failover_refusals import refusal
-from hvgui.requests.checks.failover_rooms import Rooms
 from hvgui.requests.checks.pool_checks import volume_names
-from hvgui.requests.checks.restarts import Restarts, restarts_after
 from hvgui.requests.checks.start_checks import min_vcpus
-from hvgui.requests.checks.usual_peak import UsualPeak
 from hvgui.requests.core.problems import vm_names
+from hvgui.requests.failover_rules.limits import has_no_failover_left
+from hvgui.requests.failover_rules.refusals import refusal
+from hvgui.requests.failover_rules.restarts import Restarts, restarts_after
+from hvgui.requests.failover_rules.rooms import Rooms
+from hvgui.requests.failover_rules.usual_peak import UsualPeak
 
 MAX_PLACED = 2_000
 """Attempts to place a VM for one cluster. Losses that need more are unknown, which keeps it quick."""
