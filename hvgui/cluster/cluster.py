@@ -16,6 +16,7 @@ from hvgui.cluster.records.accepted_risks import AcceptedRisks
 from hvgui.cluster.records.balancing import AutoBalancer, LoadWatch, PowerCourse, Tips
 from hvgui.cluster.records.changes import Changes, ClusterRecord, Record
 from hvgui.cluster.records.failover import AffinityRules, GroupSets, ResiliencySettings
+from hvgui.cluster.records.gaps import FactGaps
 from hvgui.cluster.records.network import LabSurroundings, Link, Network, VirtualSwitch
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.past_migrations import PastMigrations
@@ -79,6 +80,7 @@ _SETTINGS: dict[type, str] = {
     StoragePool: "pool",
     Readings: "readings",
     AcceptedRisks: "accepted_risks",
+    FactGaps: "gaps",
 }
 """The records of which a cluster has exactly one each."""
 
@@ -165,6 +167,7 @@ class Cluster:
     past_migrations: PastMigrations
     readings: Readings
     accepted_risks: AcceptedRisks
+    gaps: FactGaps
 
     def __init__(self, record: ClusterRecord) -> None:
         given = {name: getattr(record, name) for name in record.__struct_fields__}

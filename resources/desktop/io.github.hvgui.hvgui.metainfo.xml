@@ -35,6 +35,11 @@
   <url type="homepage">https://github.com/hvgui/hvgui</url>
   <content_rating type="oars-1.1"/>
   <releases>
+    <release version="0.5.0" date="2026-12-27">
+      <description>
+        <p>Every answer says what it doesn't know. Labs are saved in file version 6.</p>
+      </description>
+    </release>
     <release version="0.4.0" date="2026-12-26">
       <description>
         <p>Simulate Storage Spaces Direct, plan maintenance, and go back to any command of a lab.</p>

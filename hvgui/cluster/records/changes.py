@@ -7,6 +7,7 @@ import msgspec
 from hvgui.cluster.records.accepted_risks import AcceptedRisks
 from hvgui.cluster.records.balancing import AutoBalancer, LoadWatch, PowerCourse, Tips
 from hvgui.cluster.records.failover import AffinityRules, GroupSets, ResiliencySettings
+from hvgui.cluster.records.gaps import FactGaps
 from hvgui.cluster.records.network import LabSurroundings, Link, Network, VirtualSwitch
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.past_migrations import PastMigrations
@@ -40,6 +41,7 @@ Settings = (
     | StoragePool
     | Readings
     | AcceptedRisks
+    | FactGaps
 )
 """Records of which a cluster has one each."""
 _Hardware = Node | San | Lun | Network | Link | StoragePath
@@ -97,6 +99,7 @@ class ClusterRecord(msgspec.Struct, frozen=True):
     past_migrations: PastMigrations = PastMigrations()
     readings: Readings = Readings()
     accepted_risks: AcceptedRisks = AcceptedRisks()
+    gaps: FactGaps = FactGaps()
 
     def __post_init__(self) -> None:
         """Use the heartbeat settings of the release if the cluster has none."""

@@ -1,6 +1,6 @@
 """The assessment of a cluster's state: what needs attention, what was assumed, and what wasn't checked.
 
-`hvgui.requests.checks.assessment` makes it. The overview, forecasts, What if, plans, the report, sizing and JSON all
+`hvgui.requests.verdicts.assessment` makes it. The overview, forecasts, What if, plans, the report, sizing and JSON all
 show these records, and have no limits or sentences of their own.
 """
 

@@ -37,7 +37,7 @@ from hvgui.lab.messages.errors import DamagedLabError, ForeignFileError, LabErro
 
 APPLICATION_ID = 0x4856_4C42
 """`HVLB`, the ID that `file` and SQLite read from the header."""
-VERSION = 5
+VERSION = 6
 """`user_version` of the files written by this hvgui.
 
 It's raised at most once per release, when the tables or the kinds of records in them change. An older hvgui then
@@ -78,7 +78,7 @@ TABLES = (
     " is_before INTEGER NOT NULL, size_bytes INTEGER NOT NULL, patch BLOB NOT NULL, checksum INTEGER NOT NULL)",
     "CREATE INDEX moment_of_command ON moment (command)",
 )
-"""The tables of version 5."""
+"""The tables of versions 5 and 6."""
 
 TABLES_OF_1 = (
     "CREATE TABLE lab (key TEXT PRIMARY KEY, value TEXT NOT NULL) WITHOUT ROWID",
@@ -100,7 +100,14 @@ TABLES_OF_1 = (
     " PRIMARY KEY (branch, step_seconds, start_ns)) WITHOUT ROWID",
 )
 
-LAYOUTS: dict[int, tuple[str, ...]] = {1: TABLES_OF_1, 2: TABLES_OF_2, 3: TABLES_OF_3, 4: TABLES_OF_4, VERSION: TABLES}
+LAYOUTS: dict[int, tuple[str, ...]] = {
+    1: TABLES_OF_1,
+    2: TABLES_OF_2,
+    3: TABLES_OF_3,
+    4: TABLES_OF_4,
+    5: TABLES,
+    VERSION: TABLES,
+}
 """The tables of every version that can be read."""
 
 _HEADER_BYTES = 100

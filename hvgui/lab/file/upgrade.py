@@ -191,6 +191,11 @@ def _from_4_to_5(old: sqlite3.Connection, new: sqlite3.Connection) -> None:
     _copy_tables(old, new, 4)
 
 
+def _from_5_to_6(old: sqlite3.Connection, new: sqlite3.Connection) -> None:
+    """Version 6 has the same tables, with kinds of records that hvgui 0.4 can't read."""
+    _copy_tables(old, new, 5)
+
+
 def _copy_tables(old: sqlite3.Connection, new: sqlite3.Connection, version: int) -> None:
     for table in table_names(version):
         rows = old.execute(f"SELECT * FROM {table}")  # noqa: S608 - our own names
@@ -203,6 +208,7 @@ STEPS: dict[int, Callable[[sqlite3.Connection, sqlite3.Connection], None]] = {
     2: _from_2_to_3,
     3: _from_3_to_4,
     4: _from_4_to_5,
+    5: _from_5_to_6,
 }
 """The migration from each older version to the next."""
 
