@@ -18,7 +18,7 @@ from hvgui.cluster.records.storage import PartitionStyle
 from hvgui.compatibility.moved import old_modules, old_names
 from hvgui.compatibility.old_calls import CALLS, OLD_FIELDS, OLD_MEMBERS, SAME_NAMES, VALUES
 from hvgui.exchange.findings import Findings
-from hvgui.exchange.inventory.powershell_json import PsObject
+from hvgui.exchange.inventory.format.powershell_json import PsObject
 from hvgui.exchange.vhd.vhd_format import VhdType
 from hvgui.exchange.vhd.writing import create_disk
 from hvgui.lab.scenarios.toml_tables import ScenarioText, Table

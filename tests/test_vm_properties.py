@@ -15,7 +15,7 @@ from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.engine.saving import loading
 from hvgui.exchange.export.configuration import without_cluster_references
 from hvgui.exchange.imports import found_vms
-from hvgui.exchange.inventory import changes, facts
+from hvgui.exchange.inventory.comparing import changes, facts
 from hvgui.requests.vms.import_and_clone import cloned
 
 

@@ -179,9 +179,9 @@ def _machines(nodes: Any, profile: Any, random: Any, volumes: int, load_factor: 
 
 
 def _sans(self: Any) -> Any:
-    return self.placed(now("exchange.inventory.powershell_json:PsObject")({}, "", now("exchange.findings:Findings")()))[
-        0
-    ]
+    return self.placed(
+        now("exchange.inventory.format.powershell_json:PsObject")({}, "", now("exchange.findings:Findings")())
+    )[0]
 
 
 def _sample_definition(*values: Any, heartbeats_missed: Any = None, **named: Any) -> Any:
@@ -397,18 +397,20 @@ SAME_NAMES: dict[str, SameName] = {
     "exchange.generated:Machines": SameName(_machines, lambda values, named: len(values) + len(named) == 5),
     "exchange.inventory_machines:InventoryMachines.__init__": SameName(_inventory_machines, _has(5, "system", str)),
     "exchange.inventory_quorum:quorum_of": SameName(
-        lambda root, luns, findings: now("exchange.inventory.failover:quorum_of")(
+        lambda root, luns, findings: now("exchange.inventory.sections.failover:quorum_of")(
             root, luns, now("cluster.releases.profiles:DEFAULT_PROFILE"), findings
         ),
         lambda values, named: len(values) + len(named) == 3,
     ),
     "exchange.inventory_quorum:with_votes": SameName(
-        lambda nodes, root, profile, findings: now("exchange.inventory.failover:with_votes")(nodes, root, profile),
+        lambda nodes, root, profile, findings: now("exchange.inventory.sections.failover:with_votes")(
+            nodes, root, profile
+        ),
         _has(3, "findings"),
     ),
     "exchange.inventory_roles:Role": SameName(
         _reordered(
-            "exchange.inventory.failover:Role",
+            "exchange.inventory.sections.failover:Role",
             "name where vm_guid owner online priority preferred_owners possible_owners anti_affinity failover certain "
             "matched",
         ),
@@ -578,7 +580,7 @@ OLD_KEYWORDS: dict[str, dict[str, str]] = {
     "engine.balancing.planner:plan": {"tell": "on_progress"},
     "engine.balancing.search:Descent.__init__": {"tell": "on_progress"},
     "exchange.files.atomic_write:write_text_atomically": {"breathe": "yield_control"},
-    "exchange.inventory.vms:with_checkpoints": {"one": "entry"},
+    "exchange.inventory.sections.vms:with_checkpoints": {"one": "entry"},
     "lab.file.lab_file:superfluous_states": {"checkpoints": "states", "most_work_seconds": "max_work_seconds"},
     "lab.file.opening:continue_with_this_version": {"keeper": "autosave"},
     "lab.file.reading:replay": {"tell": "on_progress"},

@@ -26,7 +26,7 @@ from hvgui.cluster.rules.quorum import members
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import format_bytes, format_clock, format_seconds, one_line
 from hvgui.engine.balancing.planner import Wish
-from hvgui.exchange.inventory.powershell_json import InventoryError
+from hvgui.exchange.inventory.format.powershell_json import InventoryError
 from hvgui.lab.batch.cluster_source import LAB_SUFFIX, load_cluster
 from hvgui.lab.batch.unattended import MoveOutcome, apply_balance_plan, open_unattended
 from hvgui.lab.forecasts.balancing import LoadBasis, plan_balance, plan_balance_for_cluster

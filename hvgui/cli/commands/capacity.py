@@ -9,7 +9,7 @@ from pathlib import Path
 from hvgui.cli.files import check_outputs, write_outputs
 from hvgui.cli.terminal import EXIT_CODES, SUCCESS, BadInputError, print_json, print_lines, progress
 from hvgui.cluster.results.capacity import SpareFor
-from hvgui.exchange.inventory.powershell_json import InventoryError
+from hvgui.exchange.inventory.format.powershell_json import InventoryError
 from hvgui.lab.messages.errors import LabError
 from hvgui.simulation.lab import Lab
 

@@ -11,7 +11,7 @@ from hvgui.cli.files import check_outputs, write_outputs
 from hvgui.cli.terminal import EXIT_CODES, FAILURE, SUCCESS, BadInputError, print_json, print_lines, progress
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.rules.source_table import source_counts
-from hvgui.exchange.inventory.powershell_json import InventoryError
+from hvgui.exchange.inventory.format.powershell_json import InventoryError
 from hvgui.lab.batch.cluster_source import LAB_SUFFIX
 from hvgui.lab.messages.errors import LabError
 from hvgui.simulation.health import LabHealth, LabHealthFinding

@@ -39,7 +39,6 @@ from hvgui.exchange.building.sample_catalog import save_inherited_inventories
 from hvgui.exchange.files.atomic_write import atomic_write
 from hvgui.exchange.findings import Finding
 from hvgui.exchange.inventory.anonymizing import anonymize_inventory, default_key_path, key_bytes, read_key
-from hvgui.exchange.inventory.changes import ReadingComparison, compare_with_lab, with_lab_settings
 from hvgui.exchange.inventory.collector import (
     LONGEST_SAMPLE_SECONDS,
     USUAL_SAMPLE_SECONDS,
@@ -47,7 +46,8 @@ from hvgui.exchange.inventory.collector import (
     CollectorStep,
     collect,
 )
-from hvgui.exchange.inventory.powershell_json import InventoryError
+from hvgui.exchange.inventory.comparing.changes import ReadingComparison, compare_with_lab, with_lab_settings
+from hvgui.exchange.inventory.format.powershell_json import InventoryError
 from hvgui.exchange.recognition import INSTEAD, FileKind, UnknownFileError, is_json_list_of_vms, recognize_file
 from hvgui.lab.importing.inventory import import_inventory
 from hvgui.requests.verdicts.assessment import assess

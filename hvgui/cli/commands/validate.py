@@ -28,7 +28,7 @@ from hvgui.cluster.labels import label
 from hvgui.cluster.results.validation import ValidationReport, Verdict
 from hvgui.cluster.values.ids import LunId
 from hvgui.exchange.files.atomic_write import atomic_write
-from hvgui.exchange.inventory.powershell_json import InventoryError
+from hvgui.exchange.inventory.format.powershell_json import InventoryError
 from hvgui.exchange.reports.validation_report import validation_html_pieces
 from hvgui.lab.batch.cluster_source import load_cluster
 from hvgui.lab.messages.errors import LabError

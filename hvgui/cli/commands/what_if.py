@@ -28,7 +28,7 @@ from hvgui.cluster.rules.pool_health import pool_volume_name
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import format_bytes
 from hvgui.exchange.files.atomic_write import atomic_write
-from hvgui.exchange.inventory.powershell_json import InventoryError
+from hvgui.exchange.inventory.format.powershell_json import InventoryError
 from hvgui.exchange.reports.what_if_report import case_title, fate_sentences, pool_sentences, what_if_html
 from hvgui.lab.messages.errors import LabError
 from hvgui.lab.what_if.analysis import failure_matrix

@@ -41,7 +41,7 @@ from hvgui.exchange.imports.source_files import (
     local_name,
     read_limited_bytes,
 )
-from hvgui.exchange.inventory.powershell_json import Value, as_list, as_number, as_scalar, clean_text
+from hvgui.exchange.inventory.format.powershell_json import Value, as_list, as_number, as_scalar, clean_text
 
 _HEADER, _HEADERS_AT, _HEADER_SIGNATURE, _VERSION = struct.Struct("<IIHIQIQQI"), (0, 0x1000), 0x01282014, 0x400
 _LOG, _LOG_SIGNATURE = struct.Struct("<III"), 0x01110003

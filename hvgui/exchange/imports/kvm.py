@@ -36,7 +36,7 @@ from hvgui.exchange.imports.source_files import (
     local_name,
     short_file_name,
 )
-from hvgui.exchange.inventory.powershell_json import Value, as_number, clean_text
+from hvgui.exchange.inventory.format.powershell_json import Value, as_number, clean_text
 from hvgui.exchange.vhd.errors import VhdError
 from hvgui.requests.core.problems import Problem, Severity
 

@@ -37,7 +37,7 @@ from hvgui.exchange.imports.source_files import (
     parse_xml,
     read_xml,
 )
-from hvgui.exchange.inventory.powershell_json import InventoryError, read_json_file
+from hvgui.exchange.inventory.format.powershell_json import InventoryError, read_json_file
 from hvgui.exchange.recognition import (
     HEAD_BYTES,
     FileKind,

@@ -19,11 +19,8 @@ import msgspec
 
 from hvgui.cluster.records.vm_settings import IntegrationService
 from hvgui.exchange.findings import Findings
-from hvgui.exchange.inventory import enumerations
-from hvgui.exchange.inventory.loads import OLD_MEANING
-from hvgui.exchange.inventory.night_logs import MEANINGS, MIGRATION_LOG, SYSTEM_LOG
-from hvgui.exchange.inventory.pool_sections import REPAIR_JOB
-from hvgui.exchange.inventory.powershell_json import (
+from hvgui.exchange.inventory.format import enumerations
+from hvgui.exchange.inventory.format.powershell_json import (
     InventoryError,
     PsObject,
     Value,
@@ -32,7 +29,10 @@ from hvgui.exchange.inventory.powershell_json import (
     clean_text,
     read_json_file,
 )
+from hvgui.exchange.inventory.history.loads import OLD_MEANING
+from hvgui.exchange.inventory.history.night_logs import MEANINGS, MIGRATION_LOG, SYSTEM_LOG
 from hvgui.exchange.inventory.reading import inventory_sections
+from hvgui.exchange.inventory.sections.pool import REPAIR_JOB
 
 _LONGEST = 4_096
 

@@ -15,7 +15,7 @@ from pathlib import Path
 
 import msgspec
 
-from hvgui.exchange.inventory.powershell_json import InventoryError
+from hvgui.exchange.inventory.format.powershell_json import InventoryError
 from hvgui.shipped import shipped_file
 
 SCRIPT_NAME = "Collect-HvguiInventory.ps1"

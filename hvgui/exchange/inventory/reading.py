@@ -24,8 +24,23 @@ from hvgui.cluster.rules.sources import ASSUMED_MIGRATION_SPEED, READ, Subject, 
 from hvgui.cluster.values.ids import NetworkId, NodeId
 from hvgui.cluster.values.units import format_link_speed
 from hvgui.exchange.findings import Findings
-from hvgui.exchange.inventory.facts import gaps_of
-from hvgui.exchange.inventory.failover import (
+from hvgui.exchange.inventory.comparing.facts import gaps_of
+from hvgui.exchange.inventory.comparing.summary import readings_of
+from hvgui.exchange.inventory.format.powershell_json import (
+    InventoryError,
+    PsObject,
+    Value,
+    as_list,
+    clean_text,
+    objects_in,
+    read_json_file,
+)
+from hvgui.exchange.inventory.history.loads import with_loads
+from hvgui.exchange.inventory.history.measurements import Measurements
+from hvgui.exchange.inventory.history.past_migrations import past_migrations_of
+from hvgui.exchange.inventory.history.past_nights import past_nights_of
+from hvgui.exchange.inventory.imported import ImportedInventory
+from hvgui.exchange.inventory.sections.failover import (
     InventoryRoles,
     affinity_of,
     balancer_of,
@@ -39,11 +54,8 @@ from hvgui.exchange.inventory.failover import (
     with_smb_limit,
     with_votes,
 )
-from hvgui.exchange.inventory.imported import ImportedInventory
-from hvgui.exchange.inventory.loads import with_loads
-from hvgui.exchange.inventory.measurements import Measurements
-from hvgui.exchange.inventory.network import InventoryNetworks, InventorySwitches, with_host_networks
-from hvgui.exchange.inventory.nodes import (
+from hvgui.exchange.inventory.sections.network import InventoryNetworks, InventorySwitches, with_host_networks
+from hvgui.exchange.inventory.sections.nodes import (
     InventoryNodes,
     fit_node_memory,
     profile_of,
@@ -52,21 +64,9 @@ from hvgui.exchange.inventory.nodes import (
     with_gpus,
     with_host_reserve,
 )
-from hvgui.exchange.inventory.past_migrations import past_migrations_of
-from hvgui.exchange.inventory.past_nights import past_nights_of
-from hvgui.exchange.inventory.pool_sections import with_inventory_pool
-from hvgui.exchange.inventory.powershell_json import (
-    InventoryError,
-    PsObject,
-    Value,
-    as_list,
-    clean_text,
-    objects_in,
-    read_json_file,
-)
-from hvgui.exchange.inventory.storage import InventoryStorage, with_storage_speed
-from hvgui.exchange.inventory.summary import readings_of
-from hvgui.exchange.inventory.vms import InventoryDevices, InventoryVms
+from hvgui.exchange.inventory.sections.pool import with_inventory_pool
+from hvgui.exchange.inventory.sections.storage import InventoryStorage, with_storage_speed
+from hvgui.exchange.inventory.sections.vms import InventoryDevices, InventoryVms
 from hvgui.requests.checks.migration_checks import usual_networks
 
 FORMAT_NAME = "hvgui-inventory"

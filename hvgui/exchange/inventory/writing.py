@@ -26,25 +26,25 @@ from hvgui.cluster.rules.sources import has_assumed_reserve
 from hvgui.cluster.rules.switches import every_switch, switch_name
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.exchange.files.atomic_write import write_files_atomically
-from hvgui.exchange.inventory.failover import (
+from hvgui.exchange.inventory.format.powershell_json import Value
+from hvgui.exchange.inventory.reading import FORMAT_NAME, FORMAT_VERSION
+from hvgui.exchange.inventory.sections.failover import (
     id_of_network,
     rules_table,
     sets_table,
     settings_of_cluster,
     settings_of_host,
 )
-from hvgui.exchange.inventory.network import host_networks_table
-from hvgui.exchange.inventory.nodes import (
+from hvgui.exchange.inventory.sections.network import host_networks_table
+from hvgui.exchange.inventory.sections.nodes import (
     devices_table,
     fault_domains_table,
     gpus_table,
     isolation_table,
     storage_systems_table,
 )
-from hvgui.exchange.inventory.pool_sections import pool_sections
-from hvgui.exchange.inventory.powershell_json import Value
-from hvgui.exchange.inventory.reading import FORMAT_NAME, FORMAT_VERSION
-from hvgui.exchange.inventory.vms import storage_pause_table, vm_settings_table
+from hvgui.exchange.inventory.sections.pool import pool_sections
+from hvgui.exchange.inventory.sections.vms import storage_pause_table, vm_settings_table
 from hvgui.requests.failover.failover_policy import MOVE_TYPES
 
 _LEVELS = {"2012 R2": 8, "2016": 9, "2019": 10, "2022": 11, "2025": 12}

@@ -14,7 +14,7 @@ from hvgui.cluster.releases.profiles import PROFILES, Profile, capabilities
 from hvgui.cluster.rules.live_migration import live_migration_default, move_type_threshold
 from hvgui.cluster.rules.versions import release_of
 from hvgui.cluster.values.units import MIB
-from hvgui.exchange.inventory.nodes import first_build
+from hvgui.exchange.inventory.sections.nodes import first_build
 from hvgui.exchange.runbook import checks
 from hvgui.requests.balancing.load_balancing import BALANCER_MODES
 from hvgui.requests.checks.pool_checks import unhealthy_problems

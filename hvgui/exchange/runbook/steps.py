@@ -15,7 +15,7 @@ from hvgui.cluster.releases.profiles import capabilities
 from hvgui.cluster.results.maintenance_plan import NightStep
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import list_names
-from hvgui.exchange.inventory.nodes import first_build
+from hvgui.exchange.inventory.sections.nodes import first_build
 from hvgui.exchange.runbook import checks, request_checks, vm_checks
 from hvgui.exchange.runbook.by_request import ByRequest
 from hvgui.exchange.runbook.plan import (

@@ -30,7 +30,7 @@ from hvgui.cluster.values.units import MIB, format_bytes
 from hvgui.exchange.files.csv_files import AmbiguousNumberError, NotCsvError, find_heading_row, first_full_row, read_csv
 from hvgui.exchange.files.text_encoding import DamagedTextError, as_utf8, detect_encoding
 from hvgui.exchange.findings import Findings
-from hvgui.exchange.inventory.powershell_json import InventoryError, read_json_file
+from hvgui.exchange.inventory.format.powershell_json import InventoryError, read_json_file
 from hvgui.exchange.recognition import FileKind
 from hvgui.exchange.tables.any_table import best_of, load_rows
 from hvgui.exchange.tables.custom_columns import with_custom_columns

@@ -157,7 +157,7 @@ def open_lab(wanted: WhatToOpen, on_part: Callable[[str], None]) -> Opened | Tab
 
 def _open_file(path: Path, wanted: WhatToOpen, on_part: Callable[[str], None]) -> Opened | TableFound:
     """Detect the file type from its content, not its name. A lab may be too damaged for that."""
-    from hvgui.exchange.inventory.changes import with_lab_settings  # noqa: PLC0415
+    from hvgui.exchange.inventory.comparing.changes import with_lab_settings  # noqa: PLC0415
     from hvgui.exchange.recognition import (  # noqa: PLC0415
         INSTEAD,
         FileKind,

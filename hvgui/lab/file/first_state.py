@@ -6,7 +6,7 @@ from pathlib import Path
 
 from hvgui.cluster.records.readings import Readings
 from hvgui.engine.saving import saved_world
-from hvgui.exchange.inventory.summary import readings_of_first_state
+from hvgui.exchange.inventory.comparing.summary import readings_of_first_state
 from hvgui.lab.file.reading import open_for_reading
 from hvgui.lab.file.schema import decompress_state
 from hvgui.lab.messages.errors import LabError

@@ -11,9 +11,9 @@ from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.events import Level
 from hvgui.cluster.records.past_migrations import PastMigrations
 from hvgui.exchange.findings import Finding
+from hvgui.exchange.inventory.comparing.summary import with_findings
 from hvgui.exchange.inventory.imported import ImportedInventory
 from hvgui.exchange.inventory.reading import read_inventory
-from hvgui.exchange.inventory.summary import with_findings
 from hvgui.lab.health.check import with_health
 from hvgui.lab.importing.calibration import calibrated
 from hvgui.lab.importing.resync_fit import with_resync_fit

@@ -11,8 +11,8 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.readings import Readings
-from hvgui.exchange.inventory.changes import why_no_reading
-from hvgui.exchange.inventory.powershell_json import InventoryError
+from hvgui.exchange.inventory.comparing.changes import why_no_reading
+from hvgui.exchange.inventory.format.powershell_json import InventoryError
 from hvgui.lab.importing.inventory import import_inventory
 from hvgui.requests.readings import AddReadings
 

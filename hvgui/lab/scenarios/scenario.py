@@ -15,7 +15,7 @@ from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.releases.profiles import Profile
 from hvgui.cluster.values.units import nanoseconds
 from hvgui.exchange.building.sample_catalog import names_with_editions
-from hvgui.exchange.inventory.powershell_json import InventoryError
+from hvgui.exchange.inventory.format.powershell_json import InventoryError
 from hvgui.lab.importing.inventory import import_inventory
 from hvgui.lab.importing.samples import load_sample
 from hvgui.lab.scenarios.cluster import read_cluster

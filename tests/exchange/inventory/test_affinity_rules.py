@@ -20,7 +20,7 @@ from hvgui.cluster.records.failover import (
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.values.ids import VmId, VolumeId
 from hvgui.exchange.inventory.anonymizing import anonymize_inventory
-from hvgui.exchange.inventory.changes import with_lab_settings
+from hvgui.exchange.inventory.comparing.changes import with_lab_settings
 from hvgui.exchange.inventory.imported import ImportedInventory
 from hvgui.exchange.inventory.reading import read_inventory
 from hvgui.exchange.inventory.writing import inventory_of

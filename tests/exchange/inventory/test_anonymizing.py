@@ -16,7 +16,7 @@ from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.vm_settings import DeviceKind, HostDevice
 from hvgui.exchange.building.samples import sample
 from hvgui.exchange.inventory.anonymizing import anonymize_inventory, read_key
-from hvgui.exchange.inventory.powershell_json import InventoryError
+from hvgui.exchange.inventory.format.powershell_json import InventoryError
 from hvgui.exchange.inventory.reading import read_inventory
 from hvgui.exchange.inventory.writing import inventory_of
 

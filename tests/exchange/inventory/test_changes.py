@@ -14,7 +14,7 @@ from hvgui.cluster.rules.consistency import inconsistencies
 from hvgui.cluster.values.ids import LunId, NodeId, VmId
 from hvgui.cluster.values.units import GIB
 from hvgui.exchange.building.samples import sample
-from hvgui.exchange.inventory.changes import changes_between, with_lab_settings
+from hvgui.exchange.inventory.comparing.changes import changes_between, with_lab_settings
 from site_labs import SOUTH, stored, two_sites
 from small_cluster import small_record, small_vm
 

@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from hvgui.exchange.inventory.collector import CollectorOptions, CollectorStep, collect, collector_command_line
-from hvgui.exchange.inventory.powershell_json import InventoryError
+from hvgui.exchange.inventory.format.powershell_json import InventoryError
 
 pytestmark = pytest.mark.skipif(sys.platform == "win32", reason="the stand-in is a script of a Unix shell")
 AS_WRITTEN = '{"format": "hvgui-inventory", "version": 1, "nodes": [{"Name": "HV1"}]}'

@@ -13,8 +13,8 @@ from hypothesis import strategies as st
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.rules.consistency import inconsistencies
+from hvgui.exchange.inventory.format.powershell_json import InventoryError
 from hvgui.exchange.inventory.imported import ImportedInventory
-from hvgui.exchange.inventory.powershell_json import InventoryError
 from hvgui.exchange.inventory.reading import read_inventory
 from long_form import short_or_long
 

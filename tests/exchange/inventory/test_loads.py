@@ -17,7 +17,7 @@ from hvgui.engine.metrics import node_cpu_shares
 from hvgui.engine.new_world import new_world
 from hvgui.engine.state.world import Silent
 from hvgui.exchange.building.samples import sample
-from hvgui.exchange.inventory.loads import OLD_MEANING
+from hvgui.exchange.inventory.history.loads import OLD_MEANING
 from hvgui.exchange.inventory.reading import read_inventory
 from hvgui.exchange.inventory.writing import inventory_of
 from hvgui.requests.verdicts.assessment import usual_cpu_shares

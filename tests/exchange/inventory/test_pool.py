@@ -20,7 +20,7 @@ from hvgui.cluster.rules.pool_health import health, offline_without
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import GIB
 from hvgui.exchange.inventory.anonymizing import anonymize_inventory
-from hvgui.exchange.inventory.changes import changes_between
+from hvgui.exchange.inventory.comparing.changes import changes_between
 from hvgui.exchange.inventory.imported import ImportedInventory
 from hvgui.exchange.inventory.reading import read_inventory
 from hvgui.exchange.inventory.writing import inventory_of

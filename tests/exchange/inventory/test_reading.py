@@ -15,9 +15,9 @@ from hvgui.cluster.records.storage import Controller, DiskKind, LunUse, VolumeSt
 from hvgui.cluster.records.vms import Priority, VirtualMachine, VmState
 from hvgui.cluster.rules.consistency import inconsistencies
 from hvgui.cluster.values.units import GIB, MIB
-from hvgui.exchange.inventory import powershell_json
+from hvgui.exchange.inventory.format import powershell_json
+from hvgui.exchange.inventory.format.powershell_json import InventoryError
 from hvgui.exchange.inventory.imported import ImportedInventory
-from hvgui.exchange.inventory.powershell_json import InventoryError
 from hvgui.exchange.inventory.reading import read_inventory
 from large_files import resize
 

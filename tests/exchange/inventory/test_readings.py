@@ -16,8 +16,8 @@ from msgspec.structs import replace
 from hvgui import Lab, cli
 from hvgui.cluster.records.readings import Readings
 from hvgui.cluster.values.units import GIB
-from hvgui.exchange.inventory.changes import changes_since, compare_with_lab
-from hvgui.exchange.inventory.powershell_json import InventoryError
+from hvgui.exchange.inventory.comparing.changes import changes_since, compare_with_lab
+from hvgui.exchange.inventory.format.powershell_json import InventoryError
 from hvgui.exchange.inventory.reading import read_inventory
 from hvgui.lab.batch.runbook import NoStepsError, runbook_of
 from hvgui.lab.file.opening import write_new_lab

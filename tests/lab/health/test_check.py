@@ -17,7 +17,7 @@ from hvgui.engine.new_world import new_world
 from hvgui.engine.saving import saved_world
 from hvgui.engine.state.world import Silent, World
 from hvgui.exchange.building.samples import sample
-from hvgui.exchange.inventory.changes import with_lab_settings
+from hvgui.exchange.inventory.comparing.changes import with_lab_settings
 from hvgui.lab.health.check import check_health, first_look
 from hvgui.lab.health.trial import carry_out, try_fix
 from hvgui.lab.importing.inventory import import_inventory

@@ -8,7 +8,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from hvgui.cluster.records.events import Level
 from hvgui.cluster.records.readings import Reading
 from hvgui.cluster.records.sources import Input, Source
-from hvgui.exchange.inventory.summary import findings_of
+from hvgui.exchange.inventory.comparing.summary import findings_of
 from hvgui.gui.features.health.side_panels import BasisLine
 from hvgui.gui.model.labels.sources import SourceMark
 from hvgui.gui.style.translate import counted, tr

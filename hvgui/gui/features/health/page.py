@@ -11,7 +11,7 @@ from PySide6.QtGui import QHideEvent, QResizeEvent, QShowEvent
 from PySide6.QtWidgets import QFrame, QScrollArea, QWidget
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.exchange.inventory.summary import findings_of
+from hvgui.exchange.inventory.comparing.summary import findings_of
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.opens import import_named
 from hvgui.gui.features.health.basis import check_lines, import_lines, input_lines

@@ -19,7 +19,6 @@ from hvgui.cluster.values.names import unique_name
 from hvgui.exchange.building.sample_catalog import save_inherited_inventories
 from hvgui.exchange.files.atomic_write import write_files_atomically
 from hvgui.exchange.inventory.anonymizing import anonymize_inventory, default_key_path, key_bytes, read_key
-from hvgui.exchange.inventory.changes import ReadingComparison, compare_with_lab
 from hvgui.exchange.inventory.collector import (
     LONGEST_SAMPLE_SECONDS,
     SCRIPT_NAME,
@@ -31,7 +30,8 @@ from hvgui.exchange.inventory.collector import (
     collector_command_line,
     find_powershell,
 )
-from hvgui.exchange.inventory.powershell_json import InventoryError
+from hvgui.exchange.inventory.comparing.changes import ReadingComparison, compare_with_lab
+from hvgui.exchange.inventory.format.powershell_json import InventoryError
 from hvgui.exchange.vhd.writing import Watch
 from hvgui.gui.features.new_lab.readings import ChangesList, changes_text
 from hvgui.gui.style.settings import remembered_text

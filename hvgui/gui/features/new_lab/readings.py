@@ -12,8 +12,8 @@ from PySide6.QtWidgets import QHeaderView, QProgressBar, QTreeWidget, QTreeWidge
 
 from hvgui.cluster.records.readings import Reading, Readings
 from hvgui.exchange.findings import Finding
-from hvgui.exchange.inventory.changes import ChangeKind, InventoryChange, changes_since
-from hvgui.exchange.inventory.summary import TOTALS_COLUMNS, findings_of
+from hvgui.exchange.inventory.comparing.changes import ChangeKind, InventoryChange, changes_since
+from hvgui.exchange.inventory.comparing.summary import TOTALS_COLUMNS, findings_of
 from hvgui.gui.model.bridge import why_refused
 from hvgui.gui.style.application_style import fit_on_screen
 from hvgui.gui.style.icons import icon

@@ -10,10 +10,10 @@ from datetime import UTC, datetime, timedelta, timezone
 from math import inf
 from typing import NamedTuple
 
-from hvgui.exchange.inventory.failover import guid_in
-from hvgui.exchange.inventory.nodes import InventoryNodes
-from hvgui.exchange.inventory.past_migrations import MIGRATION_BEGINS, MIGRATION_ENDS
-from hvgui.exchange.inventory.powershell_json import PsObject, as_list, clean_text
+from hvgui.exchange.inventory.format.powershell_json import PsObject, as_list, clean_text
+from hvgui.exchange.inventory.history.past_migrations import MIGRATION_BEGINS, MIGRATION_ENDS
+from hvgui.exchange.inventory.sections.failover import guid_in
+from hvgui.exchange.inventory.sections.nodes import InventoryNodes
 
 SYSTEM_LOG, MIGRATION_LOG = "System", "Microsoft-Windows-Hyper-V-VMMS-Admin"
 _MAX_MIGRATION_EVENTS = 1000

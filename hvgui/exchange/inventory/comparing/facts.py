@@ -22,10 +22,7 @@ from hvgui.cluster.rules.quorum import model_of
 from hvgui.cluster.rules.sources import Subject, inputs_of, origin_of
 from hvgui.cluster.rules.switches import switch_name, switch_named
 from hvgui.cluster.values.ids import NodeId
-from hvgui.exchange.inventory.failover import guid_in
-from hvgui.exchange.inventory.nodes import short_name
-from hvgui.exchange.inventory.powershell_json import PsObject
-from hvgui.exchange.inventory.setting_facts import (
+from hvgui.exchange.inventory.comparing.setting_facts import (
     CLUSTER_SETTINGS,
     HOST_SETTINGS,
     ROLE_SETTINGS,
@@ -33,6 +30,9 @@ from hvgui.exchange.inventory.setting_facts import (
     cluster_settings,
     vm_settings,
 )
+from hvgui.exchange.inventory.format.powershell_json import PsObject
+from hvgui.exchange.inventory.sections.failover import guid_in
+from hvgui.exchange.inventory.sections.nodes import short_name
 
 _POLICIES = frozenset(("priority", "preferred owners", "possible owners", "anti-affinity", *ROLE_SETTINGS))
 _OF_THE_ROLE = frozenset(("node", "clustered", *_POLICIES))

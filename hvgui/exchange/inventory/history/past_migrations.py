@@ -18,10 +18,10 @@ from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import MIB
 from hvgui.exchange.findings import Findings
-from hvgui.exchange.inventory.failover import guid_in
-from hvgui.exchange.inventory.measurements import Measurements
-from hvgui.exchange.inventory.nodes import InventoryNodes
-from hvgui.exchange.inventory.powershell_json import PsObject, as_list, as_number, clean_text
+from hvgui.exchange.inventory.format.powershell_json import PsObject, as_list, as_number, clean_text
+from hvgui.exchange.inventory.history.measurements import Measurements
+from hvgui.exchange.inventory.sections.failover import guid_in
+from hvgui.exchange.inventory.sections.nodes import InventoryNodes
 
 MAX_MIGRATIONS = 1_000
 """Only the latest ones are kept."""

@@ -10,9 +10,9 @@ from numpy.typing import NDArray
 
 from hvgui.cluster.records.vm_settings import HOUR_SECONDS, WEEK_HOURS
 from hvgui.exchange.findings import Findings
-from hvgui.exchange.inventory.failover import guid_in
-from hvgui.exchange.inventory.nodes import short_name
-from hvgui.exchange.inventory.powershell_json import PsObject, as_list, as_number
+from hvgui.exchange.inventory.format.powershell_json import PsObject, as_list, as_number
+from hvgui.exchange.inventory.sections.failover import guid_in
+from hvgui.exchange.inventory.sections.nodes import short_name
 
 Values = NDArray[np.float64]
 

@@ -10,10 +10,10 @@ from hvgui.cluster.records.storage import Lun, LunUse, San, Volume, VolumeState
 from hvgui.cluster.values.ids import LunId, NodeId, SanId, VolumeId
 from hvgui.cluster.values.units import GIB, TIB
 from hvgui.exchange.findings import Findings
-from hvgui.exchange.inventory.enumerations import RESOURCE_ONLINE
-from hvgui.exchange.inventory.failover import core_groups
-from hvgui.exchange.inventory.nodes import InventoryNodes, with_storage_systems
-from hvgui.exchange.inventory.powershell_json import InventoryError, PsObject
+from hvgui.exchange.inventory.format.enumerations import RESOURCE_ONLINE
+from hvgui.exchange.inventory.format.powershell_json import InventoryError, PsObject
+from hvgui.exchange.inventory.sections.failover import core_groups
+from hvgui.exchange.inventory.sections.nodes import InventoryNodes, with_storage_systems
 
 MAX_VOLUMES = 10_000
 _SHARED_FOLDER = "clusterstorage"

@@ -36,7 +36,7 @@ from hvgui.cluster.values.units import GIB
 from hvgui.exchange.building.cluster_builder import Platform
 from hvgui.exchange.building.workloads import KnownGuest, assumed_clients
 from hvgui.exchange.findings import GUEST_SILENT, NO_CLUSTER_DISK, Findings
-from hvgui.exchange.inventory.enumerations import (
+from hvgui.exchange.inventory.format.enumerations import (
     CONTROLLERS,
     DISK_KINDS,
     IS_REPLICA,
@@ -48,11 +48,18 @@ from hvgui.exchange.inventory.enumerations import (
     STOP_ACTIONS,
     VM_STATES,
 )
-from hvgui.exchange.inventory.failover import InventoryRoles, Role, checkpoints_of, guid_in, version_of
-from hvgui.exchange.inventory.network import HIGHEST_VLAN, InventoryNetworks, InventorySwitches
-from hvgui.exchange.inventory.nodes import InventoryNodes, devices_of
-from hvgui.exchange.inventory.powershell_json import LONGEST_NOTE, InventoryError, PsObject, Value, as_number, as_scalar
-from hvgui.exchange.inventory.storage import FileLocation, InventoryStorage
+from hvgui.exchange.inventory.format.powershell_json import (
+    LONGEST_NOTE,
+    InventoryError,
+    PsObject,
+    Value,
+    as_number,
+    as_scalar,
+)
+from hvgui.exchange.inventory.sections.failover import InventoryRoles, Role, checkpoints_of, guid_in, version_of
+from hvgui.exchange.inventory.sections.network import HIGHEST_VLAN, InventoryNetworks, InventorySwitches
+from hvgui.exchange.inventory.sections.nodes import InventoryNodes, devices_of
+from hvgui.exchange.inventory.sections.storage import FileLocation, InventoryStorage
 from hvgui.requests.failover.resiliency import LONGEST_PAUSE_SECONDS
 from hvgui.requests.vms import settings as vm_settings
 from hvgui.requests.vms.settings import LONGEST_DELAY_SECONDS, START_IN_POWERSHELL, STOP_IN_POWERSHELL

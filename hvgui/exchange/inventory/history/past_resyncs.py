@@ -13,8 +13,8 @@ from itertools import product
 import numpy as np
 
 from hvgui.cluster.records.past_nights import PastResync
-from hvgui.exchange.inventory.measurements import Series, Values
-from hvgui.exchange.inventory.nodes import short_name
+from hvgui.exchange.inventory.history.measurements import Series, Values
+from hvgui.exchange.inventory.sections.nodes import short_name
 
 RESYNC_SERIES = _DEGRADED, _WRITES = "clusternode.storage.degraded", "volume.throughput.write"
 _COARSEST_STEP_SECONDS = 900.0

@@ -14,11 +14,11 @@ from hvgui.cluster.values.calendar import format_day
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_seconds
 from hvgui.exchange.findings import Findings
-from hvgui.exchange.inventory.measurements import Measurements
-from hvgui.exchange.inventory.night_logs import Happening, NightLogs
-from hvgui.exchange.inventory.night_turns import LoggedTurn, crashes_of, turns_of
-from hvgui.exchange.inventory.nodes import InventoryNodes
-from hvgui.exchange.inventory.powershell_json import PsObject
+from hvgui.exchange.inventory.format.powershell_json import PsObject
+from hvgui.exchange.inventory.history.measurements import Measurements
+from hvgui.exchange.inventory.history.night_logs import Happening, NightLogs
+from hvgui.exchange.inventory.history.night_turns import LoggedTurn, crashes_of, turns_of
+from hvgui.exchange.inventory.sections.nodes import InventoryNodes
 
 _BREAK_SECONDS = 3 * 3600.0
 """After a longer pause, it is another evening."""

@@ -31,7 +31,7 @@ from hvgui.cluster.records.vms import Failback, FailoverPolicy, Priority
 from hvgui.cluster.releases.profiles import Profile, capabilities
 from hvgui.cluster.values.ids import NetworkId, VmId, VolumeId
 from hvgui.exchange.findings import Findings
-from hvgui.exchange.inventory.enumerations import (
+from hvgui.exchange.inventory.format.enumerations import (
     AFFINITY_KINDS,
     BALANCER_LEVELS,
     BALANCER_MODES,
@@ -47,7 +47,7 @@ from hvgui.exchange.inventory.enumerations import (
     TRANSPORTS,
     VM_GROUP,
 )
-from hvgui.exchange.inventory.powershell_json import PsObject, Value, as_number
+from hvgui.exchange.inventory.format.powershell_json import PsObject, Value, as_number
 from hvgui.requests.failover.failover_policy import LONGEST_SECONDS, MOVE_TYPES
 
 _USUAL_THRESHOLD = _USUAL_PERIOD = 4_294_967_295

@@ -21,10 +21,10 @@ from hvgui.cluster.results.assessment import UNREPORTED_MEMORY_NOTE
 from hvgui.cluster.values.ids import NetworkId, NodeId, SanId
 from hvgui.cluster.values.units import GIB
 from hvgui.exchange.findings import Findings
-from hvgui.exchange.inventory.change_words import change_words
-from hvgui.exchange.inventory.entered_values import with_entered_values
-from hvgui.exchange.inventory.facts import Gaps, facts_of
-from hvgui.exchange.inventory.failover import without_dependency_cycles
+from hvgui.exchange.inventory.comparing.change_words import change_words
+from hvgui.exchange.inventory.comparing.entered_values import with_entered_values
+from hvgui.exchange.inventory.comparing.facts import Gaps, facts_of
+from hvgui.exchange.inventory.sections.failover import without_dependency_cycles
 from hvgui.requests.vms.settings import LONGEST_NOTES
 
 _TELLING_BYTES = 100 * GIB

@@ -24,8 +24,8 @@ from hvgui.cluster.values.ids import NodeId, SanId
 from hvgui.cluster.values.units import format_bytes
 from hvgui.exchange.building.hardware import MEMORY_STEPS, assumed_features, assumed_slat, processor_vendor
 from hvgui.exchange.findings import Findings
-from hvgui.exchange.inventory.enumerations import FAULT_DOMAINS, NODE_STATES
-from hvgui.exchange.inventory.powershell_json import InventoryError, PsObject, Value, as_number, clean_text
+from hvgui.exchange.inventory.format.enumerations import FAULT_DOMAINS, NODE_STATES
+from hvgui.exchange.inventory.format.powershell_json import InventoryError, PsObject, Value, as_number, clean_text
 from hvgui.requests.vms.gpus import MAX_GPUS, MAX_PARTITIONS
 
 MAX_NODES = 4_096

@@ -42,9 +42,9 @@ from hvgui.cluster.rules.pool_health import health, pool_volume_name, present_ou
 from hvgui.cluster.values.ids import LunId, NodeId, SanId
 from hvgui.cluster.values.units import GIB, format_bytes
 from hvgui.exchange.findings import Findings
-from hvgui.exchange.inventory import enumerations
-from hvgui.exchange.inventory.nodes import InventoryNodes
-from hvgui.exchange.inventory.powershell_json import InventoryError, PsObject, Value
+from hvgui.exchange.inventory.format import enumerations
+from hvgui.exchange.inventory.format.powershell_json import InventoryError, PsObject, Value
+from hvgui.exchange.inventory.sections.nodes import InventoryNodes
 
 MAX_POOL_OBJECTS = 2_000
 """Of drives, virtual disks and jobs, each."""

@@ -29,8 +29,8 @@ from hvgui.exchange.building.workloads import (
     assumed_regions,
 )
 from hvgui.exchange.findings import Findings
-from hvgui.exchange.inventory.measurements import Measurements, Values, Week, amount
-from hvgui.exchange.inventory.powershell_json import PsObject
+from hvgui.exchange.inventory.format.powershell_json import PsObject
+from hvgui.exchange.inventory.history.measurements import Measurements, Values, Week, amount
 
 OLD_MEANING = "written by hvgui from a simulated cluster"
 """The `collector` of inventories in which CPUUsage is a share of the VM's own processors: those of hvgui up to 0.3."""

@@ -22,9 +22,9 @@ from itertools import pairwise
 from math import inf
 
 from hvgui.cluster.records.past_nights import NightStep, PastResync
-from hvgui.exchange.inventory.measurements import Series
-from hvgui.exchange.inventory.night_logs import MIGRATION_LOG, Happening, LoggedMove, NightLogs
-from hvgui.exchange.inventory.past_resyncs import RESYNC_SERIES, resync_of
+from hvgui.exchange.inventory.history.measurements import Series
+from hvgui.exchange.inventory.history.night_logs import MIGRATION_LOG, Happening, LoggedMove, NightLogs
+from hvgui.exchange.inventory.history.past_resyncs import RESYNC_SERIES, resync_of
 
 _MINUTE, _HOUR = 60.0, 3600.0
 LONGEST_STEP_SECONDS = 4 * _HOUR

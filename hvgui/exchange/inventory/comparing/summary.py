@@ -27,8 +27,8 @@ from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.pool_capacity import capacity
 from hvgui.cluster.values.units import format_bytes
 from hvgui.exchange.findings import Finding
-from hvgui.exchange.inventory.facts import FIRST_STATE, Gaps, facts_of, has_real_drives, is_use_known
-from hvgui.exchange.inventory.measurements import Series
+from hvgui.exchange.inventory.comparing.facts import FIRST_STATE, Gaps, facts_of, has_real_drives, is_use_known
+from hvgui.exchange.inventory.history.measurements import Series
 from hvgui.requests.verdicts.assessment import usual_cpu_shares
 
 YEAR_SERIES = (

@@ -1,0 +1,1 @@
+"""How an inventory is written: PowerShell's JSON, the enums of its modules, and the collector's properties."""

@@ -1,0 +1,1 @@
+"""What an inventory tells of the past: measured loads, live migrations and patch nights."""

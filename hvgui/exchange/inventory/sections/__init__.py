@@ -1,0 +1,1 @@
+"""Reads and writes the sections of an inventory: nodes, networks, storage, pool, failover settings and VMs."""
