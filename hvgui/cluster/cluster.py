@@ -6,9 +6,9 @@ the same checks, so what the window disables is what the engine would refuse.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Hashable, Iterable
+from collections.abc import Callable, Hashable, Iterable, Iterator
 from functools import wraps
-from itertools import count
+from itertools import count, filterfalse
 from operator import attrgetter
 from typing import Any, TypeVar, TypeVarTuple
 
@@ -480,6 +480,10 @@ class Cluster:
     def uses_mac(self, mac: str) -> bool:
         """Return whether a VM has this MAC address, given in uppercase."""
         return mac in self._macs
+
+    def unused_macs(self, macs: Iterable[str]) -> Iterator[str]:
+        """Return those of some MAC addresses, given in uppercase, that no VM has."""
+        return filterfalse(self._macs.__contains__, macs)
 
     def vms_on(self, node: NodeId) -> tuple[VmId, ...]:
         """Return the VMs that a node owns, in order of arrival."""

@@ -220,10 +220,10 @@ def _all_reach(cluster: Cluster, volume: Volume) -> bool:
     """Return whether all nodes access a volume directly. This is the usual case, and quicker to check."""
     if volume.share or volume.moving_to is not None or volume.state is not VolumeState.DIRECT:
         return False
-    lun = cluster.luns[volume.lun]
-    return is_working(cluster, volume.coordinator) and all(
-        reaches_lun(cluster, node.id, lun) for node in cluster.nodes.values() if node.is_up
-    )
+    if not is_working(cluster, volume.coordinator):
+        return False
+    lun, up = cluster.luns[volume.lun], (node.id for node in cluster.nodes.values() if node.is_up)
+    return is_open_to_all(cluster, volume) or all(reaches_lun(cluster, node, lun) for node in up)
 
 
 def is_open_to_all(cluster: Cluster, volume: Volume) -> bool:

@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 from collections import Counter
+from contextlib import suppress
 from functools import lru_cache
-from itertools import filterfalse, islice
+from itertools import islice
 
 import msgspec
 from msgspec.structs import replace
@@ -248,15 +249,17 @@ def first_of_pool(host_address: str) -> int:
 
 def pool_of(cluster: Cluster, node: NodeId) -> range:
     """Return the MAC addresses of a node. Without an IP address, the node's number replaces its last two parts."""
-    first = _HYPER_V | ((node >> 8 & 0xFF) << 16) | ((node & 0xFF) << 8)
+    first = _first_mac(cluster, node)
+    return range(first, first + cluster.profile.limits.macs_per_node)
+
+
+@remembered
+def _first_mac(cluster: Cluster, node: NodeId) -> int:
     for link in (cluster.links.get((node, network)) for network in sorted(cluster.networks)):
         if link is not None and link.address:
-            try:
-                first = first_of_pool(link.address)
-            except ValueError:
-                continue
-            break
-    return range(first, first + cluster.profile.limits.macs_per_node)
+            with suppress(ValueError):
+                return first_of_pool(link.address)
+    return _HYPER_V | ((node >> 8 & 0xFF) << 16) | ((node & 0xFF) << 8)
 
 
 def macs_left(cluster: Cluster) -> dict[NodeId, int]:
@@ -277,7 +280,7 @@ def free_macs(cluster: Cluster, node: NodeId, wanted: int) -> tuple[str, ...]:
     """Return the next free MAC addresses of a node, fewer than requested if it doesn't have enough."""
     if not wanted:
         return ()
-    return tuple(islice(filterfalse(cluster.uses_mac, _texts(pool_of(cluster, node))), wanted))
+    return tuple(islice(cluster.unused_macs(_texts(pool_of(cluster, node))), wanted))
 
 
 @lru_cache(maxsize=128)

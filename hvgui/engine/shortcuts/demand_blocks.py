@@ -55,6 +55,8 @@ class DemandBlocks:
         self._load_changes = -1
         self._curves: dict[Use, Curves] = {}
         self._memory_curves: Curves | None = None
+        self._last_read: dict[Use, Curves] = {}
+        """The curves of some VMs that this world or a copy of it has read last."""
         self._blocks: dict[Curves, DemandBlock] = {}
 
     def fork(self) -> DemandBlocks:
@@ -80,15 +82,19 @@ class DemandBlocks:
         """Return the curves of the memory demand of some VMs."""
         self.drop_if_stale(cluster)
         curves = self._memory_curves
-        if curves is None or not (curves.vms is vms or np.array_equal(curves.vms, vms)):
+        if curves is None or not _are_of(curves, vms):
             self._blocks = {known: block for known, block in self._blocks.items() if known is not curves}
-            curves = self._memory_curves = load_curves(Use.MEMORY, cluster, vms)
+            curves = self._last_read.get(Use.MEMORY)
+            if curves is None or not _are_of(curves, vms):
+                curves = self._last_read[Use.MEMORY] = load_curves(Use.MEMORY, cluster, vms)
+            self._memory_curves = curves
         return curves
 
     def drop_if_stale(self, cluster: Cluster) -> None:
         """Start anew if a load has changed."""
         if self._load_changes != cluster.load_changes:
-            self._load_changes, self._curves, self._memory_curves, self._blocks = cluster.load_changes, {}, None, {}
+            self._load_changes, self._memory_curves = cluster.load_changes, None
+            self._curves, self._last_read, self._blocks = {}, {}, {}
 
     def block(self, curves: Curves, tick: int, seed: int, *, for_task: bool = False) -> DemandBlock:
         """Return a block that has this second. A new one guesses from the last one at which interval it's asked."""
@@ -121,6 +127,10 @@ class DemandBlocks:
     def _calculate(self, curves: Curves, ticks: range, seed: int) -> DemandBlock:
         block = self._blocks[curves] = DemandBlock(seed, ticks, read_only(demand_in(curves, ticks, seed)))
         return block
+
+
+def _are_of(curves: Curves, vms: Rows) -> bool:
+    return curves.vms is vms or np.array_equal(curves.vms, vms)
 
 
 def longest_block(vms: int) -> int:

@@ -148,11 +148,16 @@ class _Losses(Silent):
         self._awaits_memory = False
         self._preempted: set[VmId] = set()
         self._assigned_bytes, self._released_ns = 0, world.now_ns
-        self._began_ns, self._sans = world.now_ns, frozenset(case.sans)
+        self._world, self._began_ns, self._sans = world, world.now_ns, frozenset(case.sans)
         for node in case.nodes if case.kind.is_loss else ():
             for vm in world.cluster.vms_on(node):
                 if world.cluster.vms[vm].state.holds_memory:
                     self.since[vm] = world.now_ns
+
+    @property
+    def every_seconds(self) -> int:
+        """Let the engine skip the minutes in which the cluster only waits for an isolated node. See `Sink`."""
+        return 0 if _has_isolated_node(self._world.cluster) and not self._has_new_losses(self._world) else 1
 
     def task_ended(self, task: Task) -> None:
         if task.kind is TaskKind.FAILOVER and task.state is TaskState.SUCCEEDED and task.ended_ns is not None:
@@ -162,26 +167,26 @@ class _Losses(Silent):
             self.since.setdefault(task.vm, task.asked_ns)
 
     def tick(self, world: World) -> None:
-        self._preempted.update(world.preempted)
+        if self._has_new_losses(world):
+            self._preempted.update(world.preempted)
+            for vm in world.failed_vms:
+                self.since.setdefault(vm, world.now_ns)
+                self.back.pop(vm, None)
         is_releasing = self._is_releasing(world)
-        for vm in world.failed_vms:
-            self.since.setdefault(vm, world.now_ns)
-            self.back.pop(vm, None)
         if world.now_ns - self._began_ns < MIN_SECONDS * NANOSECONDS or world.silent_nodes:
             return
-        # VMs of lower priority are saved to make room for others.
-        works = any(task.kind in (TaskKind.FAILOVER, TaskKind.SAVE) for task in world.cluster.tasks.values())
-        works = works or run.starts_in_order(world)
-        waits = all(world.cluster.vms[vm].pending for vm in world.failed_vms if vm in world.cluster.vms)
-        waits = waits and all(node.isolated_since_ns is None for node in world.cluster.nodes.values())
-        # A VM may be waiting for a node that has just been turned on for it, or for the memory of a VM that is paused
-        # without its disks and will fail.
-        waits = waits and not (world.booting_nodes and world.failed_vms)
-        self.is_over = not works and waits and not is_releasing
+        self.is_over = not is_releasing and not _is_failing_over(world)
+        # A VM may be waiting for the memory of a VM that is paused without its disks and will fail.
         if self.is_over and world.waiting_for_disk and (self._sans or _offline(world.cluster)):
             # Checked only once, because thousands of VMs may wait for half an hour.
             self._awaits_memory = self._awaits_memory or self._may_start(world.cluster)
             self.is_over = not self._awaits_memory
+
+    def _has_new_losses(self, world: World) -> bool:
+        """Return whether a VM has failed or has to make room, and `tick` hasn't noted that yet."""
+        failed = world.failed_vms.keys()
+        are_noted = failed <= self.since.keys() and failed.isdisjoint(self.back.keys())
+        return not (are_noted and self._preempted.issuperset(world.preempted))
 
     def _is_releasing(self, world: World) -> bool:
         """Return whether waiting VMs may yet get memory that guests release. From 2012 on, it's reclaimed at once."""
@@ -207,6 +212,22 @@ class _Losses(Silent):
     def lost_san(self, cluster: Cluster, vm: VmId) -> San | None:
         """Return the SAN with disks of the VM that has failed in this trial, if any."""
         return next((san for san in sans_of(cluster, cluster.vms[vm]) if san.id in self._sans), None)
+
+
+def _has_isolated_node(cluster: Cluster) -> bool:
+    return any(node.isolated_since_ns is not None for node in cluster.nodes.values())
+
+
+def _is_failing_over(world: World) -> bool:
+    """Return whether the cluster is restarting VMs, or has yet to try."""
+    cluster = world.cluster
+    # VMs of lower priority are saved to make room for others.
+    if any(task.kind in (TaskKind.FAILOVER, TaskKind.SAVE) for task in cluster.tasks.values()):
+        return True
+    # A VM may be waiting for a node that has just been turned on for it.
+    if _has_isolated_node(cluster) or run.starts_in_order(world) or (world.booting_nodes and world.failed_vms):
+        return True
+    return not all(cluster.vms[vm].pending for vm in world.failed_vms if vm in cluster.vms)
 
 
 def _offline(cluster: Cluster) -> list[LunId]:

@@ -173,12 +173,13 @@ def worsened(
     needs_failures = any(
         statement.aspect in (Aspect.N_MINUS_1, Aspect.SITES, Aspect.POOL_FAILURES) for statement in found
     )
-    usual = usual_cpu_shares(before)
+    # Adding up the loads of all VMs takes longer than all the rest, and only an overloaded node needs it.
+    is_overloaded = any(statement.aspect is Aspect.PROCESSORS for statement in found)
+    usual, usual_after = (usual_cpu_shares(before), usual_cpu_shares(after)) if is_overloaded else ({}, {})
     known = {
         (statement.aspect, statement.subject): statement
         for statement in assess(before, usual, failures=needs_failures).troubles
     }
-    usual_after = usual_cpu_shares(after)
 
     def is_worse(statement: Statement) -> bool:
         if statement.aspect is Aspect.PROCESSORS and statement.node is not None:
@@ -329,8 +330,10 @@ def _quorum(cluster: Cluster) -> Statement:
 
 
 def _unavailable(cluster: Cluster) -> Iterator[Statement]:
-    states = (VmState.CRITICAL, VmState.PAUSED_CRITICAL)
-    vms = [vm for vm in cluster.vms.values() if vm.state in states or vm.is_failed or vm.starts_again]
+    failed, paused = VmState.CRITICAL, VmState.PAUSED_CRITICAL
+    vms = [
+        vm for vm in cluster.vms.values() if vm.state is failed or vm.state is paused or vm.is_failed or vm.starts_again
+    ]
     if vms:
         verb = "is" if len(vms) == 1 else "are"
         title = f"{len(vms):,} {'VM' if len(vms) == 1 else 'VMs'} {verb} unavailable"

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from random import Random
 
+import numpy as np
 import pytest
 from msgspec.structs import replace
 
@@ -103,5 +104,7 @@ def test_copies_of_a_restored_world_read_the_load_curves_only_once(monkeypatch: 
     world = restore(snapshot(new_world(small_record((small_vm(),)), 1)))
     first, second = world.fork(), world.fork()
     curves = first.guests.demands.curves(Use.DISK, first.cluster)
+    of_memory = first.guests.demands.memory_curves(np.array([0]), first.cluster)
     monkeypatch.delattr("hvgui.engine.shortcuts.demand_blocks.load_curves")
     assert second.guests.demands.curves(Use.DISK, second.cluster) is curves
+    assert second.guests.demands.memory_curves(np.array([0]), second.cluster) is of_memory

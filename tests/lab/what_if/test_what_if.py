@@ -78,6 +78,17 @@ def test_a_crash_is_followed_until_every_set_has_started() -> None:
     assert second - first == pytest.approx(90.0, abs=2.0)
 
 
+@pytest.mark.parametrize("gigabytes", [4, 20], ids=["restarts", "finds no node"])
+def test_trial_skips_the_isolation_and_ends_as_without_shortcuts(gigabytes: int) -> None:
+    vms = tuple(small_vm(number, number, gigabytes=gigabytes) for number in range(3))
+    record = small_record(vms, 3, PROFILES["2016"])
+    steps: list[None] = []
+    plain_steps: list[None] = []
+    outcome = run_trial(new_world(record, seed=2), crash(N1), lambda: steps.append(None))
+    assert outcome == run_trial(new_world(record, seed=2, shortcuts=False), crash(N1), lambda: plain_steps.append(None))
+    assert len(plain_steps) - len(steps) > 200
+
+
 def test_vm_without_room_stays_down_with_a_reason() -> None:
     world = world_of((0, 20), (0, 4), (1, 20), (2, 20))
     outcome = run_trial(world, crash(N1))
