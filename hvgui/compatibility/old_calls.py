@@ -31,6 +31,10 @@ def _preemption(world: World, rooms: Any) -> Any:
     return now("engine.cluster_service.preemption:Preemption")(world, rooms)
 
 
+def _placement(node: Any, why: str = "") -> Any:
+    return now("requests.failover_rules.placement:Placement")(node, why or None)
+
+
 def _reordered(kind: str, fields: str) -> Callable[..., Any]:
     """Return a function that creates a record from values in the old order."""
     return lambda *values, **named: now(kind)(**dict(zip(fields.split(), values, strict=False)), **named)
@@ -394,6 +398,9 @@ SAME_NAMES: dict[str, SameName] = {
     "engine.state.memory_columns:MemoryColumns.follow": _gone(
         lambda self, cluster, vm, *, stands_still=False, **_: self.update_vm(cluster, vm, stands_still=stands_still)
     ),
+    "requests.checks.failover_placement:Placement": SameName(_placement, _has(1, "why", str)),
+    "requests.failover_rules.rooms:Rooms.unwilling": _gone(lambda self, node: str(self.why_unwilling(node) or "")),
+    "requests.placement:Placement": SameName(_placement, _has(1, "why", str)),
     "exchange.generated:Machines": SameName(_machines, lambda values, named: len(values) + len(named) == 5),
     "exchange.inventory_machines:InventoryMachines.__init__": SameName(_inventory_machines, _has(5, "system", str)),
     "exchange.inventory_quorum:quorum_of": SameName(

@@ -47,6 +47,7 @@ from hvgui.requests.failover_rules.placement import (
     place,
     reason_for,
 )
+from hvgui.requests.failover_rules.reasons import OfflineCode, WhyOffline
 from hvgui.requests.failover_rules.rooms import Rooms
 
 if TYPE_CHECKING:
@@ -108,7 +109,7 @@ class _PlacementRound:
             elif vm_id in handled or vm.task is not None or _is_left_to_its_owner(world, vm):
                 continue
             elif vm.highly_available and not has_quorum:
-                mark_waiting(world, vm, f"{vm.name} can't start because the cluster has no quorum.")
+                mark_waiting(world, vm, str(WhyOffline(OfflineCode.NO_QUORUM, vm.name)))
             elif vm.highly_available and (why := self._start_order.waits_for(vm)):
                 mark_waiting(world, vm, why)
             else:
@@ -167,17 +168,14 @@ class _PlacementRound:
             return group, of_all
         part, of_part = largest_part(world.cluster, group, of_all, world.silent_nodes, self.rooms)
         for vm in by_importance(group)[len(part) :]:
-            mark_waiting(world, vm, reason_for(vm, of_all), is_without_host=True)
+            mark_waiting(world, vm, str(reason_for(vm, of_all)), is_without_host=True)
         return part, of_part
 
-    def _wait_for_node(self, vm: VirtualMachine, why: str, *, may_preempt: bool) -> None:
+    def _wait_for_node(self, vm: VirtualMachine, why: WhyOffline, *, may_preempt: bool) -> None:
         """Let a VM that no node can host wait, while others are saved for it if that helps."""
-        # Preemption is tried once for each reason: again when a node comes or goes, but not when some memory becomes
-        # free. That errs on the side of a VM that stays offline, and the N-1 rule does the same.
-        is_new_reason = vm.pending != why
-        if may_preempt and is_new_reason and self._preemption.make_room(vm):
-            why = f"{vm.name} waits until VMs of lower priority are saved."
-        mark_waiting(self._world, vm, why, is_without_host=not self._preemption.is_for(vm.id))
+        if may_preempt and self._preemption.make_room(vm):
+            why = WhyOffline(OfflineCode.WAITS_FOR_SAVES, vm.name)
+        mark_waiting(self._world, vm, str(why), is_without_host=not self._preemption.is_for(vm.id))
 
 
 def _is_left_to_its_owner(world: World, vm: VirtualMachine) -> bool:

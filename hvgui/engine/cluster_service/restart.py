@@ -34,7 +34,7 @@ from hvgui.engine.state.procedure import Procedure, keep, keep_until, procedure_
 from hvgui.engine.storage import transfers
 from hvgui.requests.checks.migration_checks import storage_problems
 from hvgui.requests.core.problems import blockers
-from hvgui.requests.failover_rules.refusals import lacking_bytes, refusal
+from hvgui.requests.failover_rules.refusals import lacking_bytes, refusal_of
 from hvgui.requests.failover_rules.rooms import Rooms
 
 if TYPE_CHECKING:
@@ -82,7 +82,7 @@ class Failover(Procedure, frozen=True, kw_only=True, tag="failover"):
     def room_made(self, world: World) -> None:
         """Reserve the memory that is free now, unless something else has come to prevent the start."""
         cluster, vm = world.cluster, world.cluster.vms[self.vm]
-        why = refusal(cluster, (vm,), self.target, could_give_bytes=lacking_bytes(cluster, (vm,), self.target))
+        why = refusal_of(cluster, (vm,), self.target, could_give_bytes=lacking_bytes(cluster, (vm,), self.target))
         if why:
             _fail(world, self, f"{cluster.nodes[self.target].name} can no longer host it ({why})")
             return

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Hashable, Iterator, Sequence
 
 from msgspec.structs import replace
 
@@ -31,12 +31,15 @@ from hvgui.lab.health.parts import (
 )
 from hvgui.lab.health.space import roomiest_volume
 from hvgui.requests.checks.drain_checks import is_saved_by_drains
+from hvgui.requests.checks.host_rules import affinity_conflict
 from hvgui.requests.checks.migration_checks import processor_problems
+from hvgui.requests.checks.stays import Stay
 from hvgui.requests.core.problems import Problem, capitalized
 from hvgui.requests.core.request import Request
 from hvgui.requests.failover.failover_policy import SetFailoverPolicy, SetMoveType, SetOwners
 from hvgui.requests.failover.high_availability import MakeHighlyAvailable
 from hvgui.requests.failover_rules.limits import has_no_failover_left
+from hvgui.requests.failover_rules.reasons import RefusalCode
 from hvgui.requests.health.report import HealthFinding, HealthFix, Urgency
 from hvgui.requests.migration.settings import SetMigrationSettings
 from hvgui.requests.migration.storage_migration import MoveStorage
@@ -256,41 +259,76 @@ def _missing_switch(
 
 def _lacks_switch_after_failure(evidence: HealthEvidence, vm: VirtualMachine) -> bool:
     result = evidence.losses.get(vm.owner)
-    why = result.offline.get(vm.id, "") if result else ""
+    why = result.reasons.get(vm.id) if result else None
+    if why is not None and RefusalCode.NO_SWITCH in why.refusals.codes:
+        return True
     stay = evidence.bound.get(vm.id)
-    return "virtual switch" in why or bool(stay and "virtual switch" in stay.reason and evidence.stays_offline(vm))
+    return stay is not None and "no-switch" in stay.problem_codes and evidence.stays_offline(vm)
 
 
 def _held_otherwise(evidence: HealthEvidence, vms: Sequence[VmId], nodes: Sequence[NodeId]) -> Iterator[HealthFinding]:
     """Return the findings on processors, rules, devices and releases, with the VMs of a node together."""
     cluster = evidence.cluster
-    groups: dict[tuple[NodeId, str], list[VmId]] = {}
+    with_processors: dict[NodeId, list[VmId]] = {}
+    by_cause: dict[tuple[NodeId, Hashable], list[VmId]] = {}
     for vm in map(cluster.vms.__getitem__, vms):
-        is_processor = all(processor_problems(cluster, vm, node) for node in nodes if node != vm.owner)
-        groups.setdefault((vm.owner, "" if is_processor else evidence.bound[vm.id].reason), []).append(vm.id)
-    for (owner, reason), held in groups.items():
-        node, stay, who = cluster.nodes[owner], evidence.bound[held[0]], some_vms(cluster, held)
-        # Other processors don't keep a VM from restarting, and a lack of memory has a finding of its own.
-        why = evidence.losses[owner].offline
-        offline = [vm for vm in held if reason and evidence.stays_offline(cluster.vms[vm])]
-        offline = [vm for vm in offline if "of memory available" not in why.get(vm, "")]
-        consequence = f"{who} can't leave it without downtime in a patch night."
-        if offline:
-            stay_offline = f"{plural(len(offline), 'stays', 'stay')} offline"
-            consequence = f"{some_vms(cluster, offline)} {stay_offline} if {node.name} fails."
-        elif reason:
-            consequence = f"{plural(len(held), 'It is', 'They are')} interrupted in a patch night."
-        yield HealthFinding(
-            key_of("cannot-move", cluster.vms[held[0]].name) if reason else key_of("processors", node.name),
-            CRITICAL if offline else WARNING,
-            f"{who} can't leave {node.name}" if reason else f"{node.name} has different processors",
-            consequence,
-            (*of_vms(cluster, held), of_node(node)) if reason else (of_node(node), *of_vms(cluster, held)),
-            HealthFix(stay.remedy if reason else _match_processors(cluster, owner, nodes)),
-            Urgency.ON_FAILURE if offline else Urgency.IN_MAINTENANCE,
-            len(held),
-            details=(f"{cluster.vms[held[0]].name}: {capitalized(stay.reason)}.",),
-        )
+        if all(processor_problems(cluster, vm, node) for node in nodes if node != vm.owner):
+            with_processors.setdefault(vm.owner, []).append(vm.id)
+        else:
+            by_cause.setdefault((vm.owner, _cause(cluster, vm, evidence.bound[vm.id])), []).append(vm.id)
+    yield from (_other_processors(evidence, owner, held, nodes) for owner, held in with_processors.items())
+    yield from (_cannot_move(evidence, owner, held) for (owner, _), held in by_cause.items())
+
+
+def _cause(cluster: Cluster, vm: VirtualMachine, stay: Stay) -> Hashable:
+    """Return what the VMs of one finding have in common. Each affinity rule is a cause of its own."""
+    conflicts = (affinity_conflict(cluster, vm, nodes[0]) for code, nodes in stay.obstacles if code == "affinity")
+    return stay.code, stay.obstacles, *(conflict.rule.name for conflict in conflicts if conflict is not None)
+
+
+def _other_processors(
+    evidence: HealthEvidence, owner: NodeId, held: Sequence[VmId], nodes: Sequence[NodeId]
+) -> HealthFinding:
+    """Return the finding on VMs that only move by restarting. Other processors don't keep them from failing over."""
+    cluster, node = evidence.cluster, evidence.cluster.nodes[owner]
+    return HealthFinding(
+        key_of("processors", node.name),
+        WARNING,
+        f"{node.name} has different processors",
+        f"{some_vms(cluster, held)} can't leave it without downtime in a patch night.",
+        (of_node(node), *of_vms(cluster, held)),
+        HealthFix(_match_processors(cluster, owner, nodes)),
+        Urgency.IN_MAINTENANCE,
+        len(held),
+        details=(_stay_detail(evidence, held[0]),),
+    )
+
+
+def _cannot_move(evidence: HealthEvidence, owner: NodeId, held: Sequence[VmId]) -> HealthFinding:
+    cluster, node = evidence.cluster, evidence.cluster.nodes[owner]
+    # A lack of memory has a finding of its own.
+    lacking_memory = {vm for vm, why in evidence.losses[owner].reasons.items() if why.lacks_memory}
+    offline = [vm for vm in held if evidence.stays_offline(cluster.vms[vm]) and vm not in lacking_memory]
+    if offline:
+        stay = plural(len(offline), "stays", "stay")
+        consequence = f"{some_vms(cluster, offline)} {stay} offline if {node.name} fails."
+    else:
+        consequence = f"{plural(len(held), 'It is', 'They are')} interrupted in a patch night."
+    return HealthFinding(
+        key_of("cannot-move", cluster.vms[held[0]].name),
+        CRITICAL if offline else WARNING,
+        f"{some_vms(cluster, held)} can't leave {node.name}",
+        consequence,
+        (*of_vms(cluster, held), of_node(node)),
+        HealthFix(evidence.bound[held[0]].remedy),
+        Urgency.ON_FAILURE if offline else Urgency.IN_MAINTENANCE,
+        len(held),
+        details=(_stay_detail(evidence, held[0]),),
+    )
+
+
+def _stay_detail(evidence: HealthEvidence, vm: VmId) -> str:
+    return f"{evidence.cluster.vms[vm].name}: {capitalized(evidence.bound[vm].reason)}."
 
 
 def _match_processors(cluster: Cluster, owner: NodeId, nodes: Sequence[NodeId]) -> str:

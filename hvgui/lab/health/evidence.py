@@ -18,7 +18,8 @@ from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.exchange.findings import NO_CLUSTER_DISK
 from hvgui.lab.capacity.report import capacity_report
 from hvgui.lab.maintenance.night import Tried
-from hvgui.requests.checks.drain_checks import Stay, bound_vms
+from hvgui.requests.checks.drain_checks import bound_vms
+from hvgui.requests.checks.stays import Stay
 from hvgui.requests.failover_rules.n_minus_1 import MAX_PLACED, LossResult, SpareCapacity
 from hvgui.requests.failover_rules.usual_peak import Overload, Shortage, UsualPeak
 from hvgui.requests.verdicts.assessment import assess

@@ -6,7 +6,6 @@ findings have here are only `candidates`: `ways_out` tries each one, and offers 
 
 from __future__ import annotations
 
-import re
 from collections import defaultdict
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from math import inf
@@ -288,7 +287,8 @@ class _FindingMaker(Candidates):
             ways += self._leaving_out({cluster.vms[vm].owner for vm in vms})
         rating = Rating.BAD if end_ns is None else Rating.WARNING
         advice = _ADVICE.get(cause, "").format(_them(vms)) if stay is None else stay.remedy
-        advice = re.sub(r", or shut .* down\.$", ".", advice)  # That is what the plan does.
+        if stay is not None and stay.remedy_without_shutdown:
+            advice = stay.remedy_without_shutdown  # The plan shuts it down anyway.
         return NightFinding(
             FindingKind.DOWNTIME, rating, text, tuple(ways), nodes, tuple(vms), start_ns, end_ns, subject, advice
         )

@@ -4,20 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 
-import msgspec
-
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.labels import label
 from hvgui.cluster.records.vm_settings import MoveType
 from hvgui.cluster.records.vms import Priority, VirtualMachine, VmState
 from hvgui.cluster.rules.live_migration import move_type_threshold
 from hvgui.cluster.rules.quorum import members
-from hvgui.cluster.rules.switches import lacking_switches
-from hvgui.cluster.rules.versions import version_of
 from hvgui.cluster.values.ids import NodeId, VmId
-from hvgui.cluster.values.units import format_bytes
 from hvgui.requests.checks.host_rules import (
-    affinity_conflict,
     affinity_problems,
     gpu_problems,
     release_problems,
@@ -32,59 +25,9 @@ from hvgui.requests.checks.migration_checks import (
     target_problems,
 )
 from hvgui.requests.checks.start_checks import dvd_problems, switch_problems
+from hvgui.requests.checks.stays import MAX_NAMED, Stay, StayCode, refused_stay, stay_for
 from hvgui.requests.core.problems import Problem, blockers, vm_names, warning
-from hvgui.requests.core.request import node_name, node_names
-
-MAX_NAMED = 3
-"""Maximum VMs whose reasons are listed individually."""
-
-_CLAUSES = {
-    "paused": ("{nodes} is paused", "{nodes} are paused"),
-    "node-down": ("{nodes} isn't available", "{nodes} aren't available"),
-    "service-hangs": ("{nodes} isn't available", "{nodes} aren't available"),
-    "memory": (
-        "{nodes} has {free} of memory available and it needs {needed}",
-        "{nodes} have up to {free} of memory available and it needs {needed}",
-    ),
-    "processor-features": (
-        "the processor of {nodes} lacks features that it uses",
-        "the processors of {nodes} lack features that it uses",
-    ),
-    "processor-vendor": (
-        "{nodes} has a processor from another manufacturer",
-        "{nodes} have processors from another manufacturer",
-    ),
-    "no-path": ("{nodes} can't access its disks", "{nodes} can't access its disks"),
-    "local-disk": ("{nodes} can't access its disks", "{nodes} can't access its disks"),
-    "local-dvd": (
-        "{nodes} can't access the disc in its DVD drive",
-        "{nodes} can't access the disc in its DVD drive",
-    ),
-    "affinity": ("the affinity rule {rule} keeps it from {nodes}", "the affinity rule {rule} keeps it from {nodes}"),
-    "anti-affinity-conflict": (
-        "{nodes} hosts a VM of the same anti-affinity class",
-        "{nodes} host VMs of the same anti-affinity class",
-    ),
-    "vm-version": ("{nodes} can't run its configuration version", "{nodes} can't run its configuration version"),
-    "too-few-processors": (
-        "{nodes} has fewer logical processors than it has virtual ones",
-        "{nodes} have fewer logical processors than it has virtual ones",
-    ),
-    "no-gpu": ("{nodes} doesn't have a free GPU", "{nodes} don't have a free GPU"),
-    "no-switch": ("{nodes} doesn't have its virtual switch", "{nodes} don't have its virtual switch"),
-    "too-many-vms": ("{nodes} can't run more virtual machines", "{nodes} can't run more virtual machines"),
-    "too-many-vcpus": ("{nodes} can't run more virtual machines", "{nodes} can't run more virtual machines"),
-}
-"""Clauses by problem code, for one node and for several."""
-_OTHERWISE = ("{nodes} can't host it", "{nodes} can't host it")
-
-
-class Stay(msgspec.Struct, frozen=True):
-    """Why a VM can't leave its node, and what to do about it."""
-
-    reason: str
-    """A clause to follow "because", without a period."""
-    remedy: str = ""
+from hvgui.requests.core.request import node_name
 
 
 def why_it_stays(cluster: Cluster, vm: VirtualMachine, absent: Collection[NodeId] = ()) -> Stay:
@@ -93,23 +36,21 @@ def why_it_stays(cluster: Cluster, vm: VirtualMachine, absent: Collection[NodeId
     if bound is not None:
         return bound
     if vm.lacks_room:
-        return Stay("its disks have no room to grow", "Free some space, then resume it.")
+        return stay_for(cluster, vm, StayCode.DISKS_FULL)
     if vm.state is VmState.PAUSED_CRITICAL:
-        return Stay("it can't access its storage", "Restore its storage.")
+        return stay_for(cluster, vm, StayCode.NO_STORAGE)
     if vm.state is not VmState.RUNNING:
-        remedy = "Resume it." if vm.state is VmState.PAUSED else ""
-        return Stay(f"it is {label(vm.state)}, and only running virtual machines can be moved", remedy)
-    found: dict[str, list[NodeId]] = {}
+        return stay_for(cluster, vm, StayCode.NOT_RUNNING)
+    obstacles: dict[str, list[NodeId]] = {}
     for node in _others(cluster, vm):
         problem = _in_the_way(cluster, vm, node)
         if node in absent:
-            found.setdefault("node-down", []).append(node)
+            obstacles.setdefault("node-down", []).append(node)
         elif problem is None:
-            return Stay("all attempts to move it have failed", "See its events.")
+            return stay_for(cluster, vm, StayCode.MOVES_FAILED)
         else:
-            found.setdefault(problem.code, []).append(node)
-    clauses = [_clause(cluster, vm, code, nodes) for code, nodes in found.items()]
-    return Stay(", and ".join(clauses), _remedy(cluster, vm, found))
+            obstacles.setdefault(problem.code, []).append(node)
+    return refused_stay(cluster, vm, obstacles)
 
 
 def stay_text(cluster: Cluster, vm: VirtualMachine, stay: Stay) -> str:
@@ -196,20 +137,17 @@ def _others(cluster: Cluster, vm: VirtualMachine) -> list[NodeId]:
 
 
 def _bound(cluster: Cluster, vm: VirtualMachine) -> Stay | None:
-    owner = node_name(cluster, vm.owner)
     if not vm.highly_available:
-        return Stay("it isn't clustered", "Make it highly available.")
+        return stay_for(cluster, vm, StayCode.NOT_CLUSTERED)
     if _others(cluster, vm):
         return None
-    if len(members(cluster)) < 2:
-        return Stay(f"{owner} is the only node of the cluster", "Add another node.")
-    return Stay(f"{owner} is its only possible owner", "Select other possible owners for it.")
+    return stay_for(cluster, vm, StayCode.ONLY_NODE if len(members(cluster)) < 2 else StayCode.ONLY_OWNER)
 
 
 def _bound_by_others(cluster: Cluster, vm: VirtualMachine) -> Stay | None:
     """Return what the other nodes lack, if every one of them lacks something."""
     others = _others(cluster, vm)
-    found: dict[str, list[NodeId]] = {}
+    obstacles: dict[str, list[NodeId]] = {}
     for node in others:
         lacking = (
             *switch_problems(cluster, vm, node),
@@ -223,9 +161,8 @@ def _bound_by_others(cluster: Cluster, vm: VirtualMachine) -> Stay | None:
         problems = blockers((*processors, *lacking))
         if not problems:
             return None
-        found.setdefault(problems[0].code, []).append(node)
-    clauses = [_clause(cluster, vm, code, nodes) for code, nodes in found.items()]
-    return Stay(", and ".join(clauses), _remedy(cluster, vm, found))
+        obstacles.setdefault(problems[0].code, []).append(node)
+    return refused_stay(cluster, vm, obstacles)
 
 
 def _rule_problems(cluster: Cluster, vm: VirtualMachine, node: NodeId) -> tuple[Problem, ...]:
@@ -247,55 +184,6 @@ def _in_the_way(cluster: Cluster, vm: VirtualMachine, node: NodeId) -> Problem |
     if restarts_to_move(vm):
         checks = tuple(check for check in checks if check is not processor_problems)
     return next((found[0] for check in checks if (found := blockers(tuple(check(cluster, vm, node))))), None)
-
-
-def _clause(cluster: Cluster, vm: VirtualMachine, code: str, nodes: list[NodeId]) -> str:
-    names = node_names(cluster, nodes, MAX_NAMED)
-    if len(nodes) == 2:
-        names = " and ".join(node_name(cluster, node) for node in nodes)
-    free = max(0, *(cluster.free_bytes_on(node) for node in nodes))
-    text = _CLAUSES.get(code, _OTHERWISE)[len(nodes) > 1]
-    conflict = affinity_conflict(cluster, vm, nodes[0]) if code == "affinity" else None
-    rule = "" if conflict is None else conflict.rule.name
-    if not free:
-        text = text.replace("up to ", "").replace("{free} of", "no")
-    return text.format(nodes=names, free=format_bytes(free), needed=format_bytes(vm.memory_bytes), rule=rule)
-
-
-def _remedy(cluster: Cluster, vm: VirtualMachine, found: dict[str, list[NodeId]]) -> str:
-    """Return the single action that resolves the problem fastest."""
-    if "processor-features" in found or "processor-vendor" in found:
-        return _move_instead(cluster, vm, found)
-    if "local-dvd" in found:
-        return f"Eject the disc of {vm.name}."
-    if "vm-version" in found and version_of(cluster, vm) < cluster.profile.vm_version:
-        return f"Shut {vm.name} down, and update its configuration version."
-    if found.keys() == {"too-few-processors"}:
-        return f"Shut {vm.name} down, and give it fewer virtual processors."
-    if found.keys() == {"affinity"}:
-        return f"Migrate {vm.name} and ignore affinity rules, or shut it down."
-    return f"{_help_for(cluster, vm, found)}, or shut {vm.name} down."
-
-
-def _help_for(cluster: Cluster, vm: VirtualMachine, found: dict[str, list[NodeId]]) -> str:
-    """Return what to do on another node so that it can host the VM."""
-    if "no-switch" in found:
-        node = found["no-switch"][0]
-        switch = lacking_switches(cluster, vm, node)[0]
-        return f"Add the virtual switch {switch} to {node_name(cluster, node)}"
-    if "paused" in found:
-        return f"Resume {node_name(cluster, found['paused'][0])}"
-    if "memory" in found:
-        return f"Free memory on {node_name(cluster, found['memory'][0])}"
-    return "Make another node available"
-
-
-def _move_instead(cluster: Cluster, vm: VirtualMachine, found: dict[str, list[NodeId]]) -> str:
-    node = next(found[code][0] for code in ("processor-features", "processor-vendor") if code in found)
-    text = f"Move it to {node_name(cluster, node)}, which restarts it"
-    if "processor-features" in found and not vm.processor_compatibility:
-        return f"{text}, or shut it down and turn on processor compatibility."
-    return f"{text}."
 
 
 def pool_problems(cluster: Cluster) -> tuple[Problem, ...]:

@@ -13,10 +13,11 @@ from hvgui.cluster.rules.pool_health import offline_without
 from hvgui.cluster.rules.quorum import quorum_status, tally_of
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import list_names
-from hvgui.requests.checks.drain_checks import MAX_NAMED, Stay, bound_vms, is_saved_by_drains
+from hvgui.requests.checks.drain_checks import bound_vms, is_saved_by_drains
 from hvgui.requests.checks.host_rules import restarts_to_move
 from hvgui.requests.checks.migration_checks import neighbours
 from hvgui.requests.checks.pool_checks import volume_names
+from hvgui.requests.checks.stays import MAX_NAMED, Stay, StayCode, stay_for
 from hvgui.requests.core.problems import Problem
 from hvgui.requests.core.request import node_name
 
@@ -95,14 +96,13 @@ def interruptions(
 
 def _interruption(cluster: Cluster, vm: VirtualMachine, *, restarts: bool) -> Stay | None:
     if not vm.highly_available:
-        return Stay("it isn't clustered", "Make it highly available.") if restarts else None
+        return stay_for(cluster, vm, StayCode.NOT_CLUSTERED) if restarts else None
     if restarts_to_move(vm):
-        return Stay("it uses a GPU of the node, and only moves by being shut down", "Allow it to be interrupted.")
+        return stay_for(cluster, vm, StayCode.USES_GPU)
     if vm.move_type is MoveType.QUICK:
-        return Stay("its move type is quick migration, which saves it", "Change its move type.")
+        return stay_for(cluster, vm, StayCode.QUICK_MOVE_TYPE)
     if is_saved_by_drains(cluster, vm):
-        remedy = "Raise its priority, or change which VMs a drain quick-migrates."
-        return Stay("its priority is so low that a drain quick-migrates it", remedy)
+        return stay_for(cluster, vm, StayCode.LOW_PRIORITY)
     return None
 
 

@@ -35,7 +35,8 @@ from hvgui.requests.checks.pool_checks import volume_names
 from hvgui.requests.checks.start_checks import min_vcpus
 from hvgui.requests.core.problems import vm_names
 from hvgui.requests.failover_rules.limits import has_no_failover_left
-from hvgui.requests.failover_rules.refusals import refusal
+from hvgui.requests.failover_rules.reasons import OfflineCode, WhyOffline
+from hvgui.requests.failover_rules.refusals import refusal_of
 from hvgui.requests.failover_rules.restarts import Restarts, restarts_after
 from hvgui.requests.failover_rules.rooms import Rooms
 from hvgui.requests.failover_rules.usual_peak import UsualPeak
@@ -70,6 +71,8 @@ class LossResult(msgspec.Struct, frozen=True):
     `offline`. Always filled if the answer is yes."""
     unclustered: tuple[VmId, ...] = ()
     """The running VMs that aren't clustered and stay offline with their node. They don't change the answer."""
+    reasons: dict[VmId, WhyOffline] = {}
+    """What `offline` says, as codes."""
 
     @property
     def is_harmless(self) -> bool:
@@ -224,8 +227,8 @@ class SpareCapacity:
         cluster, left = self.cluster, self._left(nodes, sans, witness=witness)
         if not self._has_quorum(left, nodes):
             stopping = _running(cluster, cluster.vms) if in_detail else ()
-            offline = {vm.id: f"{vm.name} can't start because the cluster has no quorum." for vm in stopping}
-            return LossResult("no", "the cluster loses quorum", offline=offline)
+            reasons = {vm.id: WhyOffline(OfflineCode.NO_QUORUM, vm.name) for vm in stopping}
+            return _with_offline(LossResult("no", "the cluster loses quorum"), reasons)
         if luns := offline_then(cluster, nodes):
             found = LossResult("no", volumes_go_offline(cluster, luns))
             return _without_storage(left, nodes, luns, found) if in_detail else found
@@ -414,7 +417,7 @@ class SpareCapacity:
         mask = self._masks.get(key)
         if mask is None:
             bare = replace(vm, disks=(), assigned_bytes=0, state=VmState.CRITICAL)
-            mask = self._mask(key, lambda node: not refusal(cluster, (bare,), node, _PLENTY_BYTES))
+            mask = self._mask(key, lambda node: not refusal_of(cluster, (bare,), node, _PLENTY_BYTES))
         for disk in vm.disks:
             mask &= self._hosts_with(disk) if disk.volume is None else self._hosts_by_volume[disk.volume]
         return mask
@@ -473,7 +476,11 @@ def _stored_on(cluster: Cluster, luns: Collection[LunId]) -> list[VmId]:
 
 
 def _with_fates(result: LossResult, after: Restarts) -> LossResult:
-    return replace(result, offline=after.offline, restarts=after.nodes, stopped=after.stopped)
+    return _with_offline(replace(result, restarts=after.nodes, stopped=after.stopped), after.offline)
+
+
+def _with_offline(result: LossResult, reasons: dict[VmId, WhyOffline]) -> LossResult:
+    return replace(result, offline={vm: str(why) for vm, why in reasons.items()}, reasons=reasons)
 
 
 def _without_storage(
@@ -486,8 +493,8 @@ def _without_storage(
     for vm in stored:
         left.put(replace(left.vms[vm], state=VmState.CRITICAL, assigned_bytes=0, is_failed=True))
     found = _with_fates(result, restarts_after(left, nodes))
-    cut_off = {vm: f"{cluster.vms[vm].name} can't run because its storage is offline." for vm in stored}
-    return replace(found, offline=cut_off | found.offline)
+    cut_off = {vm: WhyOffline(OfflineCode.STORAGE_OFFLINE, cluster.vms[vm].name) for vm in stored}
+    return _with_offline(found, cut_off | found.reasons)
 
 
 def _without_stopping(result: LossResult) -> Answer:

@@ -20,14 +20,8 @@ from hvgui.requests.checks.host_rules import affinity_conflict
 from hvgui.requests.checks.migration_checks import neighbours
 from hvgui.requests.checks.storage_checks import start_room_problems
 from hvgui.requests.failover_rules.order import hosts_anti_affined
-from hvgui.requests.failover_rules.refusals import (
-    NO_HEARTBEATS,
-    Refusals,
-    lacking_bytes,
-    refusal_at_home,
-    refusal_given,
-    ties_of,
-)
+from hvgui.requests.failover_rules.reasons import NodeRefusal, OfflineCode, RefusalCode, Refusals, WhyOffline
+from hvgui.requests.failover_rules.refusals import lacking_bytes, refusal_at_home, refusal_given, ties_of
 from hvgui.requests.failover_rules.rooms import Rooms
 
 
@@ -35,10 +29,15 @@ class Placement(msgspec.Struct, frozen=True):
     """The node that VMs move to, or the reasons why no node can host them."""
 
     node: NodeId | None
-    why: str = ""
-    """If there is no node: a sentence on what prevents each node from hosting the VMs."""
-    shared_reason: str = ""
-    """The end of that sentence, after "because", if it holds for every VM of the group."""
+    reason: WhyOffline | None = None
+    """Why there is no node."""
+    holds_for_all: bool = False
+    """Whether the reason holds for every VM of the group, and not only for the one that it names."""
+
+    @property
+    def why(self) -> str:
+        """Return the reason as a sentence. Empty: there is a node."""
+        return str(self.reason or "")
 
 
 def place(
@@ -50,15 +49,17 @@ def place(
     """Return the node for VMs that move together. `absent`: nodes that are just missing heartbeats. `rooms`: shared by
     all groups that are placed at the same moment."""
     rooms, first = Rooms(cluster) if rooms is None else rooms, group[0]
-    full_volume = next((problem for vm in group for problem in start_room_problems(cluster, vm)), None)
-    if full_volume is not None:
-        return Placement(None, full_volume.message)
+    for vm in group:
+        if problems := start_room_problems(cluster, vm):
+            return Placement(None, WhyOffline(OfflineCode.VOLUME_FULL, vm.name, problem=problems[0]))
     if not first.highly_available:
         return _place_at_home(cluster, first, rooms)
     if rooms.is_cut_off(group):
         return _without_disks(group, rooms)
     found = rooms.search_unless_known(group, lambda: _Search(cluster, group, absent, rooms).node_or_refusals())
-    return _cannot_start(first, found.text) if isinstance(found, Refusals) else Placement(found)
+    if isinstance(found, Refusals):
+        return Placement(None, WhyOffline(OfflineCode.NO_NODE, first.name, found), holds_for_all=True)
+    return Placement(found)
 
 
 class _Search:
@@ -94,18 +95,19 @@ class _Search:
 
     def _all_refusals(self) -> Refusals:
         """Return why each node that might be expected to host the group can't."""
-        first, refusals = self._group[0], Refusals()
+        first, names = self._group[0], dict[NodeRefusal, list[str]]()
         # Not in the order in which they were tried, because the text must not change unless a reason does.
         for node in sorted(self._cluster.nodes.values(), key=lambda node: (node.takes_vms, node.id)):
-            if node.is_member or node.id == first.owner or node.id in first.preferred_owners:
-                refusals.setdefault(self._refusal(node.id), []).append(node.name)
-        return refusals
+            is_expected = node.is_member or node.id == first.owner or node.id in first.preferred_owners
+            if is_expected and (refusal := self._refusal(node.id)):
+                names.setdefault(refusal, []).append(node.name)
+        return Refusals(tuple((refusal, tuple(nodes)) for refusal, nodes in names.items()))
 
-    def _refusal(self, node: NodeId) -> str:
+    def _refusal(self, node: NodeId) -> NodeRefusal | None:
         rooms = self._rooms
         if node in self._absent:
-            return NO_HEARTBEATS
-        if (why := rooms.unwilling(node)) and all(vm.owner != node for vm in self._group):
+            return NodeRefusal(RefusalCode.NO_HEARTBEATS)
+        if (why := rooms.why_unwilling(node)) and all(vm.owner != node for vm in self._group):
             return why  # `refusal_given` would say the same, after the node's memory was added up.
         lacks_bytes = self._wanted_bytes - rooms.free_bytes(node)
         could_give_bytes = rooms.reclaimable_bytes(node) if lacks_bytes > 0 else 0
@@ -131,22 +133,18 @@ def _place_at_home(cluster: Cluster, vm: VirtualMachine, rooms: Rooms) -> Placem
     """Return the placement of a VM that isn't clustered: it waits for its own node."""
     node = cluster.nodes[vm.owner]
     if not node.has_power:
-        return Placement(None, f"{vm.name} is waiting for {node.name}, because it isn't clustered.")
+        return Placement(None, WhyOffline(OfflineCode.OWN_NODE_IS_OFF, vm.name, node=node.name))
     could_give_bytes = rooms.reclaimable_bytes(node.id) if lacking_bytes(cluster, (vm,), node.id) > 0 else 0
-    if why := refusal_at_home(cluster, vm, could_give_bytes):
-        return Placement(None, f"{vm.name} can't start on {node.name} ({why}).")
+    if refusal := refusal_at_home(cluster, vm, could_give_bytes):
+        refusals = Refusals(((refusal, (node.name,)),))
+        return Placement(None, WhyOffline(OfflineCode.OWN_NODE_REFUSES, vm.name, refusals, node.name))
     return Placement(node.id)
 
 
 def _without_disks(group: Sequence[VirtualMachine], rooms: Rooms) -> Placement:
     """Return the placement of a group in which some VMs, or all, have disks that no node can access."""
     cut_off = [vm for vm in group if rooms.is_cut_off((vm,))]
-    placement = _cannot_start(cut_off[0], "no node can access its disks")
-    return placement if len(cut_off) == len(group) else Placement(None, placement.why)
-
-
-def _cannot_start(vm: VirtualMachine, reason: str) -> Placement:
-    return Placement(None, f"{vm.name} can't start because {reason}.", reason)
+    return Placement(None, WhyOffline(OfflineCode.NO_DISKS, cut_off[0].name), holds_for_all=len(cut_off) == len(group))
 
 
 def place_resting(
@@ -198,6 +196,9 @@ def by_importance(group: Sequence[VirtualMachine]) -> list[VirtualMachine]:
     return [group[0], *sorted(group[1:], key=lambda vm: (-vm.priority, vm.id))]
 
 
-def reason_for(vm: VirtualMachine, placement: Placement) -> str:
-    """Return why a group finds no node, as a sentence for one of its VMs. It may name another, which holds them up."""
-    return _cannot_start(vm, placement.shared_reason).why if placement.shared_reason else placement.why
+def reason_for(vm: VirtualMachine, placement: Placement) -> WhyOffline:
+    """Return why a group finds no node, for one of its VMs. It may name another, which holds them up."""
+    reason = placement.reason
+    if reason is None:
+        raise ValueError(f"{vm.name} has a node.")
+    return msgspec.structs.replace(reason, vm=vm.name) if placement.holds_for_all and reason.vm != vm.name else reason

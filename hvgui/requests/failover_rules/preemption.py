@@ -16,7 +16,7 @@ from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.requests.checks.host_rules import device_problems
 from hvgui.requests.checks.storage_checks import save_room_problems
 from hvgui.requests.core.problems import blockers, held_by
-from hvgui.requests.failover_rules.refusals import refusal
+from hvgui.requests.failover_rules.refusals import refusal_of
 from hvgui.requests.failover_rules.rooms import Rooms
 
 
@@ -106,13 +106,13 @@ class RoomMaking(ABC):
             able = self._able_on(node)
             if not to_spare and (not able or able[0].priority >= best_priority):
                 continue
-            if node in self._absent or (node != vm.owner and rooms.unwilling(node)):
+            if node in self._absent or (node != vm.owner and rooms.why_unwilling(node)):
                 continue
             # Saving other VMs may free more than the VM that they are saved for needs. This VM can use the rest.
             lacks = vm.memory_bytes - rooms.free_bytes(node) + min(0, promised)
             giving = _who_gives_way(cluster, vm, takewhile(partial(_is_below, best_priority), able), lacks)
             is_coming = lacks <= 0 and bool(to_spare)
-            if (giving or is_coming) and not refusal(cluster, (vm,), node, max(lacks, vm.memory_bytes)):
+            if (giving or is_coming) and not refusal_of(cluster, (vm,), node, max(lacks, vm.memory_bytes)):
                 best, best_priority = (node, giving), giving[-1].priority if giving else 0
                 if not best_priority:
                     break

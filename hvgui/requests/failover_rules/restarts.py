@@ -43,6 +43,7 @@ from hvgui.requests.failover_rules.placement import (
     reason_for,
 )
 from hvgui.requests.failover_rules.preemption import RoomMaking
+from hvgui.requests.failover_rules.reasons import OfflineCode, WhyOffline
 from hvgui.requests.failover_rules.refusals import lacking_bytes
 from hvgui.requests.failover_rules.rooms import Rooms
 
@@ -61,8 +62,8 @@ class Restarts(NamedTuple):
 
     nodes: dict[VmId, NodeId]
     """Where each VM that failed or was stopped runs again."""
-    offline: dict[VmId, str]
-    """The VMs that don't, each with a sentence on why."""
+    offline: dict[VmId, WhyOffline]
+    """The VMs that don't, and why."""
     stopped: dict[VmId, VmId]
     """The VMs that were saved to make room, and for which VM."""
     depends_on_timing: bool = False
@@ -84,10 +85,10 @@ def restarts_after(cluster: Cluster, failed: Collection[NodeId], max_effort: flo
     return found
 
 
-def _why_no_failover(vm: VirtualMachine) -> str:
+def _why_no_failover(vm: VirtualMachine) -> WhyOffline:
     if vm.failover.most_failures == 0:
-        return "its maximum number of failures is 0"
-    return f"it has used up its failovers for {vm.failover.period_hours:g} hours"
+        return WhyOffline(OfflineCode.NO_FAILOVER_ALLOWED, vm.name)
+    return WhyOffline(OfflineCode.FAILOVERS_USED_UP, vm.name, period_hours=vm.failover.period_hours)
 
 
 def _lacks_bytes(vm: VirtualMachine) -> float:
@@ -264,7 +265,9 @@ class _FailoverOnCopy:
         cluster = self._cluster
         for vm in group:
             if vm.priority is Priority.NO_AUTO_START and not vm.starts_again:
-                self._give_up(replace(vm, state=VmState.OFF), "stays off because it isn't started automatically")
+                self._give_up(
+                    replace(vm, state=VmState.OFF), WhyOffline(OfflineCode.NOT_STARTED_AUTOMATICALLY, vm.name)
+                )
                 self._give_away(cluster.vms[vm.id])
                 rooms.reread(vm.owner)
         going = [cluster.vms[vm.id] for vm in group if cluster.vms[vm.id].is_awaited]
@@ -281,24 +284,23 @@ class _FailoverOnCopy:
                 continue
             if found.node is None:
                 why = reason_for(vm, found)
-                # The cluster only tries to make room when the reason is new.
-                if self._found.offline.get(vm.id) != why and len(going) == 1 and saving.make_room(vm):
-                    why = f"{vm.name} waits until VMs of lower priority are saved."
+                if len(going) == 1 and saving.make_room(vm):
+                    why = WhyOffline(OfflineCode.WAITS_FOR_SAVES, vm.name)
                 self._found.offline[vm.id] = why
                 continue
             if found.node == vm.owner:
                 self._set_out(vm, found.node)
             elif has_no_failover_left(cluster, vm):
-                self._give_up(replace(vm, is_failed=True), f"is left failed because {_why_no_failover(vm)}")
+                self._give_up(replace(vm, is_failed=True), _why_no_failover(vm))
             else:
                 self._set_out(replace(vm, failed_over_ns=(*vm.failed_over_ns, 0)), found.node)
             rooms.reread(found.node)
             saving.update_reservations(vm.id)
 
-    def _give_up(self, vm: VirtualMachine, why: str) -> None:
+    def _give_up(self, vm: VirtualMachine, why: WhyOffline) -> None:
         self._cluster.put(vm)
         self._waiting.pop(vm.id, None)
-        self._found.offline[vm.id] = f"{vm.name} {why}."
+        self._found.offline[vm.id] = why
 
     # Group sets
 

@@ -24,7 +24,25 @@ from hvgui.cluster.values.ids import LunId, NodeId, VolumeId
 from hvgui.requests.checks.migration_checks import storage_problems
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.failover_rules.order import Sites, by_site_and_crowd, nodes_in_order
-from hvgui.requests.failover_rules.refusals import GeneralRefusal, Refusals, lacking_bytes, ties_of, why_not_taking
+from hvgui.requests.failover_rules.reasons import NodeRefusal, RefusalCode, Refusals
+from hvgui.requests.failover_rules.refusals import lacking_bytes, ties_of, why_not_taking
+
+_GENERAL_CODES = frozenset(
+    {
+        RefusalCode.NO_HEARTBEATS,
+        RefusalCode.NOT_A_MEMBER,
+        RefusalCode.DRAINING,
+        RefusalCode.NODE_STATE,
+        RefusalCode.SAVES_POWER,
+        RefusalCode.SERVICE_HANGS,
+        RefusalCode.NOT_POSSIBLE_OWNER,
+        RefusalCode.NO_VIRTUALIZATION,
+        RefusalCode.NO_SLAT,
+        RefusalCode.MEMORY,
+        RefusalCode.TOO_MANY_VMS,
+    }
+)
+"""The refusals that also hold for every other VM with the same memory and owners."""
 
 
 class Rooms:
@@ -40,7 +58,7 @@ class Rooms:
         # This changes when VMs begin to be saved.
         self._reclaimable_bytes: dict[NodeId, int] = {}
         # These last for the round.
-        self._unwilling: dict[NodeId, str] = {}
+        self._unwilling: dict[NodeId, NodeRefusal | None] = {}
         self._out_of_reach: dict[tuple[VolumeId | None, LunId | None], bool] = {}
         self._refusals: dict[object, Refusals] = {}
 
@@ -87,8 +105,8 @@ class Rooms:
 
     # The nodes, and their order
 
-    def unwilling(self, node: NodeId) -> str:
-        """Return why a node doesn't accept additional VMs. Empty: it does."""
+    def why_unwilling(self, node: NodeId) -> NodeRefusal | None:
+        """Return why a node doesn't accept additional VMs. None: it does."""
         if node not in self._unwilling:
             self._unwilling[node] = why_not_taking(self._cluster.nodes[node], at_home=False)
         return self._unwilling[node]
@@ -96,7 +114,7 @@ class Rooms:
     @cached_property
     def takers(self) -> list[NodeId]:
         """Return the nodes that accept additional VMs."""
-        return [node for node in self._cluster.nodes if not self.unwilling(node)]
+        return [node for node in self._cluster.nodes if not self.why_unwilling(node)]
 
     def crowd(self, node: NodeId) -> int:
         """Return the number of VMs that are on a node or on their way there."""
@@ -152,7 +170,7 @@ class Rooms:
 
     def remember_refusals(self, group: Sequence[VirtualMachine], reasons: Refusals) -> None:
         """Note that no node can host a single VM, if the reasons also apply to VMs like it."""
-        if len(group) == 1 and all(isinstance(why, GeneralRefusal) for why in reasons):
+        if len(group) == 1 and reasons.codes <= _GENERAL_CODES:
             self._refusals[self._likeness(group[0])] = reasons
 
     def _likeness(self, vm: VirtualMachine) -> object:

@@ -14,6 +14,7 @@ from hvgui.cluster.records.vm_settings import Scheduling
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.values.ids import LunId, NodeId, VmId
 from hvgui.requests.failover_rules.placement import moving_group, place, reason_for
+from hvgui.requests.failover_rules.reasons import OfflineCode, RefusalCode
 from hvgui.requests.failover_rules.restarts import restarts_after
 from hvgui.requests.failover_rules.rooms import Rooms
 from hvgui.requests.migration.live_migration import LiveMigrate
@@ -99,11 +100,13 @@ def test_each_vm_of_a_group_is_given_a_true_reason() -> None:
     first = replace(small_vm(0, state=VmState.CRITICAL, gigabytes=20), name="VM1")
     second = replace(small_vm(1, state=VmState.CRITICAL, gigabytes=20), name="VM10")
     too_large = place(Cluster(small_record((first, second))), (first, second))
-    assert reason_for(second, too_large).startswith("VM10 can't start because no node can host it: NODE1, NODE2 (less")
+    why = reason_for(second, too_large)
+    assert (why.code, why.refusals.codes, why.lacks_memory) == (OfflineCode.NO_NODE, {RefusalCode.MEMORY}, True)
+    assert str(why).startswith("VM10 can't start because no node can host it: NODE1, NODE2 (less")
     off = replace(second, state=VmState.OFF)
     record = small_record((first, off))
     full = Cluster(replace(record, volumes=(replace(record.volumes[0], used_bytes=record.volumes[0].size_bytes),)))
-    assert reason_for(off, place(full, (first, off))).startswith("VM10 can't start because Volume1 has less than")
+    assert str(reason_for(off, place(full, (first, off)))).startswith("VM10 can't start because Volume1 has less than")
 
 
 def test_a_vm_is_not_told_that_its_disks_are_lost_if_they_are_those_of_its_partner() -> None:
@@ -113,7 +116,7 @@ def test_a_vm_is_not_told_that_its_disks_are_lost_if_they_are_those_of_its_partn
     failed = replace(record.luns[0], id=LunId(1), name="LUN2", use=LunUse.VM, up=False)
     cluster = Cluster(replace(record, luns=(*record.luns, failed)))
     for group in ((partner, cut_off), (cut_off, partner)):
-        assert {reason_for(vm, place(cluster, group)) for vm in group} == {
+        assert {str(reason_for(vm, place(cluster, group))) for vm in group} == {
             "VM01 can't start because no node can access its disks."
         }
 
@@ -132,4 +135,4 @@ def test_failed_vms_do_not_reserve_the_same_processors(reserve_percent: int, res
     else:
         after = restarts_after(cluster, (NodeId(0), NodeId(1)))
         assert len(after.nodes) == restarted
-        assert all("processors reserved by other VMs" in why for why in after.offline.values())
+        assert all("processors reserved by other VMs" in str(why) for why in after.offline.values())

@@ -57,6 +57,10 @@ def after(cluster: Cluster) -> Restarts:
     return restarts_after(cluster, (NODE1,))
 
 
+def sentences(restarts: Restarts) -> dict[int, str]:
+    return {vm: str(why) for vm, why in restarts.offline.items()}
+
+
 def dynamic(node: int, number: int, gigabytes: float, wants: float, least: int = 2, **curve: Any) -> VirtualMachine:
     """Return a VM with Dynamic Memory and no buffer that has so many gigabytes, and whose guest wants so many."""
     memory = GuestMemory(MemorySettings(8 * GIB, least * GIB, 64 * GIB, dynamic=True, buffer_percent=0))
@@ -120,7 +124,8 @@ def test_vms_that_are_off_only_move_with_the_last_running_one() -> None:
 )
 def test_vm_that_may_not_restart_is_given_up(changes: dict[str, Any], why: str) -> None:
     cluster = cluster_of(vm_on(NODE1, **changes))
-    assert after(cluster) == Restarts({}, {0: f"VM00 {why}."}, {}, effort=1)
+    found = after(cluster)
+    assert (found.nodes, sentences(found), found.stopped, found.effort) == ({}, {0: f"VM00 {why}."}, {}, 1)
     left = course(cluster).cluster.vms[0]
     is_manual = "priority" in changes
     assert (left.is_awaited, left.is_failed, left.assigned_bytes) == (False, not is_manual, 0)
@@ -143,7 +148,7 @@ def test_vms_on_one_lun_restart_together_and_take_it_along() -> None:
     assert course(cluster).cluster.luns[1].owner == NODE3
     found = after(change(cluster, vm_on(NODE3, 3, 24)))
     why = "can't start because no node can host it: NODE1 (down); NODE2, NODE3 (less than 8 GB of memory available)."
-    assert (found.nodes, found.offline) == ({}, {0: f"VM00 {why}", 1: f"VM01 {why}"})
+    assert (found.nodes, sentences(found)) == ({}, {0: f"VM00 {why}", 1: f"VM01 {why}"})
 
 
 def test_group_that_is_larger_than_any_node_leaves_its_least_important_vms_offline() -> None:
@@ -152,7 +157,7 @@ def test_group_that_is_larger_than_any_node_leaves_its_least_important_vms_offli
         cluster_of(vm_on(NODE1, 0, 12, **HIGH), vm_on(NODE1, 1, 12, **LOW), vm_on(NODE1, 2, 12), affinity=together)
     )
     assert (found.nodes, list(found.offline)) == ({0: NODE2, 2: NODE2}, [1])
-    assert found.offline[1].startswith("VM01 can't start because no node can host it")
+    assert sentences(found)[1].startswith("VM01 can't start because no node can host it")
 
 
 # Group sets
@@ -334,7 +339,7 @@ def test_work_is_abandoned_above_the_maximum_effort() -> None:
     """Each of the three paces places VM00 twice and VM01 once."""
     assert after(making_room()).effort == restarts_after(making_room(), (NODE1,), 9).effort == 9
     assert [restarts_after(making_room(), (NODE1,), most).effort for most in (0, 1, 3, 4, 6)] == [1, 3, 4, 6, 7]
-    assert restarts_after(making_room(), (NODE1,), 0).offline == {
+    assert sentences(restarts_after(making_room(), (NODE1,), 0)) == {
         0: "VM00 waits until VMs of lower priority are saved."
     }
 

@@ -33,6 +33,7 @@ from hvgui.cluster.rules.pool_health import follow_pool
 from hvgui.cluster.values.units import GIB, TIB
 from hvgui.requests.failover_rules import n_minus_1
 from hvgui.requests.failover_rules.n_minus_1 import MAX_PLACED, LossResult, NMinus1Check, SpareCapacity
+from hvgui.requests.failover_rules.reasons import OfflineCode, WhyOffline
 from hvgui.requests.failover_rules.restarts import Restarts
 from hvgui.requests.failover_rules.usual_peak import UsualPeak
 from pool_labs import pool_record
@@ -284,7 +285,8 @@ def test_loss_of_quorum_stops_all_clustered_vms() -> None:
     lost = LossResult("no", "the cluster loses quorum")
     assert spare.without((NODE1, NODE2)) == lost
     offline = {0: "VM00 can't start because the cluster has no quorum."}
-    assert spare.in_detail((NODE1, NODE2)) == replace(lost, offline=offline)
+    reasons = {0: WhyOffline(OfflineCode.NO_QUORUM, "VM00")}
+    assert spare.in_detail((NODE1, NODE2)) == replace(lost, offline=offline, reasons=reasons)
 
 
 def test_witness_is_lost_with_its_share_or_its_san() -> None:
@@ -316,7 +318,9 @@ def test_volumes_of_a_pool_go_or_stay_offline() -> None:
     assert n_minus_1.offline_then(cluster, (NODE1, NODE2), [(NODE3, 1)]) == [0, 1]
     spare, lost = SpareCapacity(cluster), LossResult("no", "Volume1 and Volume2 go offline")
     assert spare.without((0, 1, 2)) == lost
-    assert spare.in_detail((0, 1, 2)) == replace(lost, offline={0: "VM00 can't run because its storage is offline."})
+    offline = {0: "VM00 can't run because its storage is offline."}
+    reasons = {0: WhyOffline(OfflineCode.STORAGE_OFFLINE, "VM00")}
+    assert spare.in_detail((0, 1, 2)) == replace(lost, offline=offline, reasons=reasons)
     assert n_minus_1.volumes_go_offline(cluster, [0]) == "Volume1 goes offline"
     follow_pool(change_nodes(cluster, 0, 1, 2, state=DOWN))
     assert n_minus_1.volumes_go_offline(cluster, [0]) == "Volume1 stays offline"

@@ -55,7 +55,7 @@ from hvgui.engine.procedures.nodes import failures, membership, pause_and_drain
 from hvgui.engine.state.in_progress import DrainKind
 from hvgui.requests.core.problems import blockers, vm_names
 from hvgui.requests.failover_rules.placement import moving_group
-from hvgui.requests.failover_rules.refusals import refusal
+from hvgui.requests.failover_rules.refusals import refusal_of
 from hvgui.requests.migration.live_migration import LiveMigrate
 
 if TYPE_CHECKING:
@@ -451,7 +451,7 @@ def pending_need(world: World, off: tuple[NodeId, ...]) -> Need:
         if vm is None or not vm.pending or vm.task is not None or vm.is_failed or not vm.highly_available:
             continue
         group = moving_group(cluster, vm)
-        to = next((node for node in free if vm.memory_bytes <= free[node] and not refusal(fork, group, node)), None)
+        to = next((node for node in free if vm.memory_bytes <= free[node] and not refusal_of(fork, group, node)), None)
         if to is not None:
             free[to] -= vm.memory_bytes
             wanted[to] = None

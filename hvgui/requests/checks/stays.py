@@ -1,0 +1,185 @@
+"""Why a VM can't leave its node while it runs: the codes, and the words for each. `drain_checks` finds them."""
+
+from __future__ import annotations
+
+import enum
+from collections.abc import Mapping, Sequence
+
+import msgspec
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.labels import label
+from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.rules.switches import lacking_switches
+from hvgui.cluster.rules.versions import version_of
+from hvgui.cluster.values.ids import NodeId
+from hvgui.cluster.values.units import format_bytes
+from hvgui.requests.checks.host_rules import affinity_conflict
+from hvgui.requests.core.request import node_name, node_names
+
+MAX_NAMED = 3
+"""Maximum VMs whose reasons are listed individually."""
+
+
+class StayCode(enum.Enum):
+    """What keeps a VM on its node, or from moving without an interruption."""
+
+    REFUSED = "refused"
+    NOT_CLUSTERED = "not-clustered"
+    ONLY_NODE = "only-node"
+    ONLY_OWNER = "only-owner"
+    DISKS_FULL = "disks-full"
+    NO_STORAGE = "no-storage"
+    NOT_RUNNING = "not-running"
+    MOVES_FAILED = "moves-failed"
+    USES_GPU = "uses-gpu"
+    QUICK_MOVE_TYPE = "quick-move-type"
+    LOW_PRIORITY = "low-priority"
+
+
+Obstacles = Mapping[str, Sequence[NodeId]]
+"""The nodes that refuse a VM, by the code of the problem that a migration there would have."""
+
+
+class Stay(msgspec.Struct, frozen=True):
+    """Why a VM can't leave its node, and what to do about it. Decisions rest on `code` and `obstacles`."""
+
+    reason: str
+    """A clause to follow "because", without a period."""
+    remedy: str = ""
+    code: StayCode = StayCode.REFUSED
+    obstacles: tuple[tuple[str, tuple[NodeId, ...]], ...] = ()
+    """If the other nodes refuse it: the items of its `Obstacles`."""
+    remedy_without_shutdown: str = ""
+    """If the remedy offers to shut the VM down instead: the rest of it."""
+
+    @property
+    def problem_codes(self) -> frozenset[str]:
+        """Return the codes of the problems for which the other nodes refuse the VM."""
+        return frozenset(code for code, _ in self.obstacles)
+
+
+_WORDS = {
+    StayCode.NOT_CLUSTERED: ("it isn't clustered", "Make it highly available."),
+    StayCode.ONLY_NODE: ("{owner} is the only node of the cluster", "Add another node."),
+    StayCode.ONLY_OWNER: ("{owner} is its only possible owner", "Select other possible owners for it."),
+    StayCode.DISKS_FULL: ("its disks have no room to grow", "Free some space, then resume it."),
+    StayCode.NO_STORAGE: ("it can't access its storage", "Restore its storage."),
+    StayCode.NOT_RUNNING: ("it is {state}, and only running virtual machines can be moved", ""),
+    StayCode.MOVES_FAILED: ("all attempts to move it have failed", "See its events."),
+    StayCode.USES_GPU: ("it uses a GPU of the node, and only moves by being shut down", "Allow it to be interrupted."),
+    StayCode.QUICK_MOVE_TYPE: ("its move type is quick migration, which saves it", "Change its move type."),
+    StayCode.LOW_PRIORITY: (
+        "its priority is so low that a drain quick-migrates it",
+        "Raise its priority, or change which VMs a drain quick-migrates.",
+    ),
+}
+"""The reason and the remedy of each code that doesn't depend on the other nodes."""
+
+_CLAUSES = {
+    "paused": ("{nodes} is paused", "{nodes} are paused"),
+    "node-down": ("{nodes} isn't available", "{nodes} aren't available"),
+    "service-hangs": ("{nodes} isn't available", "{nodes} aren't available"),
+    "memory": (
+        "{nodes} has {free} of memory available and it needs {needed}",
+        "{nodes} have up to {free} of memory available and it needs {needed}",
+    ),
+    "processor-features": (
+        "the processor of {nodes} lacks features that it uses",
+        "the processors of {nodes} lack features that it uses",
+    ),
+    "processor-vendor": (
+        "{nodes} has a processor from another manufacturer",
+        "{nodes} have processors from another manufacturer",
+    ),
+    "no-path": ("{nodes} can't access its disks", "{nodes} can't access its disks"),
+    "local-disk": ("{nodes} can't access its disks", "{nodes} can't access its disks"),
+    "local-dvd": (
+        "{nodes} can't access the disc in its DVD drive",
+        "{nodes} can't access the disc in its DVD drive",
+    ),
+    "affinity": ("the affinity rule {rule} keeps it from {nodes}", "the affinity rule {rule} keeps it from {nodes}"),
+    "anti-affinity-conflict": (
+        "{nodes} hosts a VM of the same anti-affinity class",
+        "{nodes} host VMs of the same anti-affinity class",
+    ),
+    "vm-version": ("{nodes} can't run its configuration version", "{nodes} can't run its configuration version"),
+    "too-few-processors": (
+        "{nodes} has fewer logical processors than it has virtual ones",
+        "{nodes} have fewer logical processors than it has virtual ones",
+    ),
+    "no-gpu": ("{nodes} doesn't have a free GPU", "{nodes} don't have a free GPU"),
+    "no-switch": ("{nodes} doesn't have its virtual switch", "{nodes} don't have its virtual switch"),
+    "too-many-vms": ("{nodes} can't run more virtual machines", "{nodes} can't run more virtual machines"),
+    "too-many-vcpus": ("{nodes} can't run more virtual machines", "{nodes} can't run more virtual machines"),
+}
+"""Clauses by problem code, for one node and for several."""
+_OTHERWISE = ("{nodes} can't host it", "{nodes} can't host it")
+
+
+def stay_for(cluster: Cluster, vm: VirtualMachine, code: StayCode) -> Stay:
+    """Return that a VM stays for a reason of its own."""
+    reason, remedy = _WORDS[code]
+    if code is StayCode.NOT_RUNNING and vm.state is VmState.PAUSED:
+        remedy = "Resume it."
+    return Stay(reason.format(owner=node_name(cluster, vm.owner), state=label(vm.state)), remedy, code)
+
+
+def refused_stay(cluster: Cluster, vm: VirtualMachine, obstacles: Obstacles) -> Stay:
+    """Return that a VM stays because every other node refuses it."""
+    reason = ", and ".join(_clause(cluster, vm, code, nodes) for code, nodes in obstacles.items())
+    items = tuple((code, tuple(nodes)) for code, nodes in obstacles.items())
+    if remedy := _change_of_vm(cluster, vm, obstacles):
+        return Stay(reason, remedy, StayCode.REFUSED, items)
+    if obstacles.keys() == {"affinity"}:
+        action, instead = f"Migrate {vm.name} and ignore affinity rules", "shut it down"
+    else:
+        action, instead = _help_for(cluster, vm, obstacles), f"shut {vm.name} down"
+    return Stay(reason, f"{action}, or {instead}.", StayCode.REFUSED, items, f"{action}.")
+
+
+def _clause(cluster: Cluster, vm: VirtualMachine, code: str, nodes: Sequence[NodeId]) -> str:
+    names = node_names(cluster, nodes, MAX_NAMED)
+    if len(nodes) == 2:
+        names = " and ".join(node_name(cluster, node) for node in nodes)
+    free = max(0, *(cluster.free_bytes_on(node) for node in nodes))
+    text = _CLAUSES.get(code, _OTHERWISE)[len(nodes) > 1]
+    conflict = affinity_conflict(cluster, vm, nodes[0]) if code == "affinity" else None
+    rule = "" if conflict is None else conflict.rule.name
+    if not free:
+        text = text.replace("up to ", "").replace("{free} of", "no")
+    return text.format(nodes=names, free=format_bytes(free), needed=format_bytes(vm.memory_bytes), rule=rule)
+
+
+def _change_of_vm(cluster: Cluster, vm: VirtualMachine, obstacles: Obstacles) -> str:
+    """Return what to do to the VM itself, if that resolves the problem fastest."""
+    if "processor-features" in obstacles or "processor-vendor" in obstacles:
+        return _move_instead(cluster, vm, obstacles)
+    if "local-dvd" in obstacles:
+        return f"Eject the disc of {vm.name}."
+    if "vm-version" in obstacles and version_of(cluster, vm) < cluster.profile.vm_version:
+        return f"Shut {vm.name} down, and update its configuration version."
+    if obstacles.keys() == {"too-few-processors"}:
+        return f"Shut {vm.name} down, and give it fewer virtual processors."
+    return ""
+
+
+def _help_for(cluster: Cluster, vm: VirtualMachine, obstacles: Obstacles) -> str:
+    """Return what to do on another node so that it can host the VM."""
+    if "no-switch" in obstacles:
+        node = obstacles["no-switch"][0]
+        switch = lacking_switches(cluster, vm, node)[0]
+        return f"Add the virtual switch {switch} to {node_name(cluster, node)}"
+    if "paused" in obstacles:
+        return f"Resume {node_name(cluster, obstacles['paused'][0])}"
+    if "memory" in obstacles:
+        return f"Free memory on {node_name(cluster, obstacles['memory'][0])}"
+    return "Make another node available"
+
+
+def _move_instead(cluster: Cluster, vm: VirtualMachine, obstacles: Obstacles) -> str:
+    node = next(obstacles[code][0] for code in ("processor-features", "processor-vendor") if code in obstacles)
+    text = f"Move it to {node_name(cluster, node)}, which restarts it"
+    if "processor-features" in obstacles and not vm.processor_compatibility:
+        return f"{text}, or shut it down and turn on processor compatibility."
+    return f"{text}."
