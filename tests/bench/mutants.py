@@ -46,13 +46,15 @@ class Subject(NamedTuple):
     tests: tuple[str, ...]
 
 
+_VERDICTS = ("assessment", *(f"{subject}_statements" for subject in ("node", "vm", "network", "storage", "pool")))
 SUBJECTS = {
     "verdicts": Subject(
-        ("requests/verdicts/assessment.py", "requests/checks/migration_checks.py"),
+        (*(f"requests/verdicts/{name}.py" for name in _VERDICTS), "requests/checks/migration_checks.py"),
         ("tests/requests/checks", "tests/requests/verdicts"),
     ),
     "n-1": Subject(
-        ("requests/failover_rules/restarts.py", "requests/failover_rules/n_minus_1.py"), ("tests/requests/checks",)
+        ("requests/failover_rules/restarts.py", "requests/failover_rules/n_minus_1.py"),
+        ("tests/requests/failover_rules",),
     ),
     "quorum": Subject(("cluster/rules/quorum.py",), ("tests/cluster/rules",)),
     "pool": Subject(("cluster/rules/pool_health.py",), ("tests/cluster/rules",)),

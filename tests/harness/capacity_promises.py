@@ -23,7 +23,7 @@ from hvgui.lab.capacity.changes import new_vms
 from hvgui.lab.capacity.options import apply_stages
 from hvgui.lab.what_if.trial import run_trial
 from hvgui.requests.failover_rules.usual_peak import UsualPeak
-from hvgui.requests.verdicts.assessment import FULL
+from hvgui.requests.verdicts.storage_statements import FULL
 from hvgui.requests.verdicts.vm_room import RoomCounter, most_common_vm
 from tight_clusters import tight_cluster
 

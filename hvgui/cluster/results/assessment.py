@@ -12,7 +12,7 @@ from typing import Literal
 
 import msgspec
 
-from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
+from hvgui.cluster.values.ids import NetworkId, NodeId, VmId, VolumeId
 
 Answer = Literal["yes", "no", "unknown"]
 UNKNOWN_MEMORY_NOTE = "The imported table doesn't specify this VM's memory."
@@ -89,6 +89,8 @@ class Statement(msgspec.Struct, frozen=True, gc=False):
     volume: VolumeId | None = None
     vms: tuple[VmId, ...] = ()
     """The VMs that break a rule, or have no network."""
+    network: NetworkId | None = None
+    """The network of a link that is down."""
 
     @property
     def badness(self) -> tuple[int, float]:

@@ -125,6 +125,11 @@ def format_link_speed(bytes_per_second: float) -> str:
     return f"{_three_figures(bits)} bit/s"
 
 
+def format_percent(share: float) -> str:
+    """Return `93 %` for 0.93."""
+    return f"{100 * share:.0f} %"
+
+
 def format_seconds(duration_seconds: float) -> str:
     """Format a duration: `0.3 ms`, `85 ms`, `4.2 s`, `37 s`, `2 min 05 s`, `3 h 12 min`, `2 d 04 h`."""
     value = abs(float(duration_seconds))

@@ -14,7 +14,8 @@ from hvgui.cluster.rules.host_reserve import HOST_RESERVE_FORMULA
 from hvgui.cluster.values.units import format_bytes
 from hvgui.exchange.tables.sizing_plan import PlannedNode, PlannedPool
 from hvgui.exchange.tables.table import ListedVm, TableQuestion, Verdict
-from hvgui.requests.verdicts.assessment import memory_overload, with_statements
+from hvgui.requests.verdicts.assessment import with_statements
+from hvgui.requests.verdicts.node_statements import memory_overload
 
 
 class NodeLoss(msgspec.Struct, frozen=True):

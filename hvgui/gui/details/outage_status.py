@@ -34,7 +34,7 @@ from hvgui.gui.model.objects import Kind, Ref, node_ref, place_at
 from hvgui.gui.style.translate import counted, tr
 from hvgui.lab.messages.incidents import Outage, is_restarting
 from hvgui.requests.checks.storage_checks import storage_pause_seconds
-from hvgui.requests.verdicts.assessment import without_network
+from hvgui.requests.verdicts.network_statements import without_network
 
 _MAX_REPAIRS = 2
 _GROUPS = {Kind.NODES: Kind.NODE, Kind.STORAGE: Kind.SAN, Kind.VOLUMES: Kind.VOLUME, Kind.NETWORKS: Kind.NETWORK}

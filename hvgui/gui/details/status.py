@@ -17,7 +17,8 @@ from hvgui.gui.model.objects import Ref
 from hvgui.gui.style.translate import counted, tr
 from hvgui.lab.messages.incidents import DrainIncident, Incident, Maintenance, Outage
 from hvgui.requests.core.request import Request
-from hvgui.requests.verdicts.assessment import cpu_shares_of, placement_troubles
+from hvgui.requests.verdicts.assessment import placement_troubles
+from hvgui.requests.verdicts.node_statements import cpu_shares_of
 
 SKIP = "time.skip"
 """The command of the button that skips to `Status.next_ns`."""

@@ -30,7 +30,7 @@ from hvgui.gui.model.labels.vms import (
 )
 from hvgui.gui.model.objects import OF_PEOPLE, Kind, Ref, place_at
 from hvgui.gui.style.translate import counted, tr
-from hvgui.requests.verdicts.assessment import fullness
+from hvgui.requests.verdicts.storage_statements import fullness
 
 _EVERY_VM = Ref(Kind.SERVICES)
 _LOST = (VmState.CRITICAL, VmState.PAUSED_CRITICAL)

@@ -32,7 +32,7 @@ from hvgui.lab.capacity.resources import ResourceFinder, first_to_run_out, today
 from hvgui.lab.capacity.right_sizing import right_sizing
 from hvgui.lab.messages.errors import LabError
 from hvgui.requests.failover_rules.usual_peak import has_real_loads
-from hvgui.requests.verdicts.assessment import NEARLY_FULL
+from hvgui.requests.verdicts.storage_statements import NEARLY_FULL
 from hvgui.requests.verdicts.vm_room import RoomCounter, most_common_vm
 from hvgui.requests.vms.memory_and_processors import MIN_BYTES
 

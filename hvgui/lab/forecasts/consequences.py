@@ -20,7 +20,8 @@ from hvgui.cluster.values.units import in_seconds
 from hvgui.engine.metrics import node_cpu_shares
 from hvgui.engine.state.world import World
 from hvgui.requests.checks.maintenance_checks import batch_names
-from hvgui.requests.verdicts.assessment import assess, lost_clients, with_statements, worsened
+from hvgui.requests.verdicts.assessment import assess, with_statements, worsened
+from hvgui.requests.verdicts.vm_statements import lost_clients
 
 _NOTHING_ELSE = "nothing else changes meanwhile"
 

@@ -41,7 +41,7 @@ from hvgui.requests.core.request import Request
 from hvgui.requests.health.report import HealthFinding, HealthFix, HealthObject, Urgency
 from hvgui.requests.migration.storage_migration import MoveStorage
 from hvgui.requests.storage.extend_volume import ExtendVolume
-from hvgui.requests.verdicts.assessment import NEARLY_FULL, fullness
+from hvgui.requests.verdicts.storage_statements import NEARLY_FULL, fullness
 from hvgui.requests.vms.snapshots import DeleteSnapshot, MergeSnapshots, merging_of, why_pending
 
 OLD_DAYS, LARGE_BYTES = 7, 100 * GIB

@@ -20,7 +20,7 @@ from hvgui.lab.health.space import days_until_full
 from hvgui.requests.core.request import Request
 from hvgui.requests.health.report import FixFigure, FixTrial, HealthFinding, HealthObject
 from hvgui.requests.nodes.random_failures import StopChaos
-from hvgui.requests.verdicts.assessment import fullness
+from hvgui.requests.verdicts.storage_statements import fullness
 
 _LONGEST_NS = 3 * DAY_NS
 _NOW, _AFTER = "Now", "After the fix"

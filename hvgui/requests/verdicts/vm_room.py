@@ -32,7 +32,7 @@ from hvgui.cluster.values.units import GIB, MIB, format_bytes
 from hvgui.requests.checks.start_checks import min_vcpus, sizes_of
 from hvgui.requests.failover_rules.n_minus_1 import SpareCapacity, memory_doubt
 from hvgui.requests.failover_rules.usual_peak import UsualPeak, without_week
-from hvgui.requests.verdicts.assessment import FULL
+from hvgui.requests.verdicts.storage_statements import FULL
 
 MAX_COUNTED = 100_000
 _PLENTY_BYTES, _PLENTY_SOCKETS = 2**50, 2**12

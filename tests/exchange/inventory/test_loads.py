@@ -20,7 +20,7 @@ from hvgui.exchange.building.samples import sample
 from hvgui.exchange.inventory.history.loads import OLD_MEANING
 from hvgui.exchange.inventory.reading import read_inventory
 from hvgui.exchange.inventory.writing import inventory_of
-from hvgui.requests.verdicts.assessment import usual_cpu_shares
+from hvgui.requests.verdicts.node_statements import usual_cpu_shares
 from measured_inventories import SATURDAY_22, findings_with, guid, imported, inventory, on_saturday_night, vm, week
 
 DATA = Path(__file__).parents[2] / "data" / "inventories"

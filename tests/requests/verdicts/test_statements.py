@@ -51,6 +51,9 @@ from hvgui.cluster.values.units import GIB
 from hvgui.requests.failover_rules.n_minus_1 import LossResult
 from hvgui.requests.verdicts import assessment
 from hvgui.requests.verdicts.assessment import assess, n_minus_1_of, place_statements, worsened
+from hvgui.requests.verdicts.network_statements import without_network
+from hvgui.requests.verdicts.node_statements import cpu_shares_of, memory_overload, usual_cpu_shares
+from hvgui.requests.verdicts.vm_statements import lost_clients
 from pool_labs import pool_record
 from small_cluster import CLIENTS, MIGRATION
 
@@ -133,16 +136,16 @@ def test_memory_is_low_above_the_limit() -> None:
     assert about(cluster_of(vm_on(NODE2, 0, 29)), Aspect.MEMORY) == [
         Statement(Aspect.MEMORY, WARNING, "NODE2 is low on memory", present, future, "NODE2", 29 / 30, NODE2)
     ]
-    assert assessment.memory_overload("A", 3, 4, 0.75) is None
-    assert assessment.memory_overload("A", 3, 0, 0.75).amount == 3
+    assert memory_overload("A", 3, 4, 0.75) is None
+    assert memory_overload("A", 3, 0, 0.75).amount == 3
 
 
 def test_processor_use_comes_from_a_sample_or_from_the_running_vms() -> None:
     cluster = cluster_of(busy(NODE1, 0, 4, 0.5), busy(NODE1, 1, 2, 3.0), busy(NODE2, 2, 8, state=VmState.OFF))
-    assert assessment.usual_cpu_shares(cluster) == {NODE1: 0.25, NODE2: 0.0, NODE3: 0.0}
+    assert usual_cpu_shares(cluster) == {NODE1: 0.25, NODE2: 0.0, NODE3: 0.0}
     sample = SimpleNamespace(node_cpu_share=np.array([0.5, 0.25]))
-    assert assessment.cpu_shares_of(cluster, sample) == {NODE1: 0.5, NODE2: 0.25}
-    assert assessment.cpu_shares_of(cluster, None) is None
+    assert cpu_shares_of(cluster, sample) == {NODE1: 0.5, NODE2: 0.25}
+    assert cpu_shares_of(cluster, None) is None
 
 
 @pytest.mark.parametrize(
@@ -190,13 +193,13 @@ def test_clients_are_lost_by_a_restart_or_when_a_migration_says_so() -> None:
     cluster = cluster_of(*(vm_on(NODE1, number, clients=has) for number, has in enumerate(clients)))
     failovers = [task_of(vm, TaskKind.FAILOVER, NODE1, NODE2) for vm in (9, 0, 1, 2, 2)]
     words = ("Clients of VM01 and VM02 were interrupted.", "Clients of VM01 and VM02 will be interrupted.")
-    assert assessment.lost_clients(cluster, failovers) == (
+    assert lost_clients(cluster, failovers) == (
         Statement(Aspect.CLIENTS, WARNING, "Clients are affected", *words, amount=2),
     )
     smooth = MigrationResult(1.0, 1, 0.1, 1, True)
     results = (None, smooth, replace(smooth, connections_lost=1), replace(smooth, streams_stalled=1))
     migrations = (task_of(1, TaskKind.LIVE_MIGRATION, NODE1, NODE2, result=result) for result in results)
-    assert [len(assessment.lost_clients(cluster, [task])) for task in migrations] == [0, 0, 1, 1]
+    assert [len(lost_clients(cluster, [task])) for task in migrations] == [0, 0, 1, 1]
 
 
 def test_anti_affinity_class_is_broken_by_two_running_vms_on_a_node() -> None:
@@ -252,10 +255,19 @@ def test_link_that_is_down_cuts_off_the_running_vms_that_use_it() -> None:
     tenses = words.format("has"), words.format("will have")
     assert about(cluster, Aspect.NETWORK) == [
         Statement(Aspect.NETWORK, BAD, "1 VM on NODE2 has no network", *tenses, "VMs on NODE2", 1, NODE2, vms=(0,)),
-        Statement(Aspect.NETWORK, WARNING, link, "NODE2 has lost communication over Clients.", "", link, node=NODE2),
+        Statement(
+            Aspect.NETWORK,
+            WARNING,
+            link,
+            "NODE2 has lost communication over Clients.",
+            "",
+            link,
+            node=NODE2,
+            network=CLIENTS,
+        ),
     ]
     change(change(cluster, cluster.links[NODE2, MIGRATION], up=False), vm_on(NODE2, 2, adapters=ON_BOTH[1:]))
-    (found,) = assessment.without_network(cluster)
+    (found,) = without_network(cluster)
     assert found.title == "2 VMs on NODE2 have no network"
     assert found.sentence.startswith("VM00 and VM02 have no connection to Clients or Migration, because Clients")
     assert about(change_nodes(cluster, NODE2, is_member=False), Aspect.NETWORK) == [found]
@@ -701,7 +713,7 @@ def test_forecast_leaves_out_what_follows_from_another_statement() -> None:
 
 def test_node_with_one_logical_processor_is_full_with_one_busy_guest() -> None:
     single = Processor(sockets=1, cores_per_socket=1, threads_per_core=1)
-    assert assessment.usual_cpu_shares(change_nodes(cluster_of(busy(NODE1, 0, 1)), NODE1, processor=single))[NODE1] == 1
+    assert usual_cpu_shares(change_nodes(cluster_of(busy(NODE1, 0, 1)), NODE1, processor=single))[NODE1] == 1
 
 
 def test_other_troubles_of_a_node_count_without_more_load() -> None:

@@ -29,7 +29,7 @@ from hvgui.cluster.values.units import format_bytes
 from hvgui.exchange.findings import Finding
 from hvgui.exchange.inventory.comparing.facts import FIRST_STATE, Gaps, facts_of, has_real_drives, is_use_known
 from hvgui.exchange.inventory.history.measurements import Series
-from hvgui.requests.verdicts.assessment import usual_cpu_shares
+from hvgui.requests.verdicts.node_statements import usual_cpu_shares
 
 YEAR_SERIES = (
     *("ClusterNode.Cpu.Usage", "ClusterNode.Memory.Usage.Guest", "Volume.Size.Total", "Volume.Size.Available"),

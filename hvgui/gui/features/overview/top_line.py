@@ -43,6 +43,8 @@ from hvgui.gui.widgets.controls import hbox
 from hvgui.gui.widgets.worker_thread import BackgroundWork, Channel
 from hvgui.requests.health.report import HealthFinding, HealthReport
 from hvgui.requests.verdicts import assessment
+from hvgui.requests.verdicts.node_statements import cpu_shares_of
+from hvgui.requests.verdicts.storage_statements import fullness
 
 _ICONS = {"good": "circle-check", "warning": "alert-triangle", "bad": "circle-x", "accent": "tool", "muted": "help"}
 _MAX_SHOWN, _MAX_LISTED = 5, 14
@@ -393,13 +395,13 @@ def _stands_for(verdict: ClusterVerdict, finding: HealthFinding) -> bool:
 
 def assess(cluster: Cluster, sample: MetricsSample | None) -> tuple[ClusterVerdict, ...]:
     """Return the verdicts, the most serious first. Any thread may call it with a copy."""
-    found = assessment.assess(cluster, assessment.cpu_shares_of(cluster, sample))
+    found = assessment.assess(cluster, cpu_shares_of(cluster, sample))
     return tuple(_verdict(cluster, one, found) for one in sorted(found.statements, key=_place))
 
 
 def fullness_tone(volume: Volume) -> str:
     """Return `warning` for a volume that is nearly full, `bad` for a full one, or an empty string."""
-    rating = assessment.fullness(volume)
+    rating = fullness(volume)
     return rating.value if rating.is_trouble else ""
 
 

@@ -1,0 +1,179 @@
+"""Statements on Storage Spaces Direct: health, drives, space, reserve, and the failures that volumes survive."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from math import inf
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.storage_pool import DriveState, Health
+from hvgui.cluster.results.assessment import (
+    Aspect,
+    Rating,
+    Statement,
+)
+from hvgui.cluster.rules.pool_capacity import has_room_for_repair, unallocated_bytes
+from hvgui.cluster.rules.pool_health import (
+    Loss,
+    PoolOutage,
+    drive_name,
+    drive_warning,
+    health,
+    outlook,
+    repair_progress,
+    why_offline,
+    why_unhealthy,
+)
+from hvgui.cluster.rules.thin_volumes import allocated_share, is_above_alert, is_full
+from hvgui.cluster.values.ids import LunId
+from hvgui.cluster.values.names import list_names, plural
+from hvgui.cluster.values.units import format_bytes, format_percent, format_seconds
+from hvgui.requests.checks.pool_checks import offline_cause, rounded, volume_names
+from hvgui.requests.core.problems import capitalized
+from hvgui.requests.core.request import node_name
+
+
+def pool_statements(cluster: Cluster) -> Iterator[Statement]:
+    """Return what is wrong with the pool now."""
+    yield from _pool_health(cluster)
+    yield from _pool_drives(cluster)
+    yield from _pool_space(cluster)
+    yield from _pool_reserve(cluster)
+
+
+def _pool_health(cluster: Cluster) -> Iterator[Statement]:
+    """Return a statement on the volumes that are offline, and one on the others that aren't healthy."""
+    states = health(cluster)
+    offline = [lun for lun, state in states.items() if state is Health.OFFLINE]
+    if offline:
+        names, why = volume_names(cluster, offline), why_offline(cluster, offline[0])
+        yield Statement(
+            Aspect.POOL_HEALTH,
+            Rating.BAD,
+            f"{_volumes_are(cluster, offline)} offline",
+            f"{names} {_are(offline)} offline because {why}.",
+            f"{names} will be offline because {why}.",
+            subject="offline",
+            amount=len(offline),
+        )
+    degraded = [lun for lun, state in states.items() if state in (Health.DEGRADED, Health.REPAIRING)]
+    if not degraded:
+        return
+    title, progress = f"{_volumes_are(cluster, degraded)} degraded", repair_progress(cluster.pool)
+    worst = max(degraded, key=lambda lun: len(why_unhealthy(cluster, lun)))
+    sentence = f"{volume_names(cluster, degraded)} {_are(degraded)} degraded because {why_unhealthy(cluster, worst)}."
+    if cluster.pool.is_repairing and progress.seconds_left < inf:
+        title = f"{_volumes_are(cluster, degraded)} being repaired"
+        left, time = progress.total_bytes - progress.done_bytes, format_seconds(rounded(progress.seconds_left))
+        sentence += f" The repair has {format_bytes(left)} left, which takes an estimated {time}."
+    # Forecasts don't mention it, because it follows from any node or drive that is taken out.
+    yield Statement(Aspect.POOL_HEALTH, Rating.WARNING, title, sentence, subject="degraded", amount=len(degraded))
+
+
+def _pool_drives(cluster: Cluster) -> Iterator[Statement]:
+    """Return a statement on each drive with a warning, and on retired ones that no degraded volume points to."""
+    for drive in cluster.pool.weak_drives:
+        title = capitalized(drive_warning(cluster, drive))
+        sentence = f"{title}. Replace it before it fails."
+        subject = drive_name(cluster, drive.key)
+        yield Statement(Aspect.POOL_DRIVES, Rating.WARNING, title, sentence, subject=subject, node=drive.node)
+    retired = [drive_name(cluster, drive.key) for drive in cluster.pool.drives if drive.state is DriveState.RETIRED]
+    if retired and all(state is Health.HEALTHY for state in health(cluster).values()):
+        names, has = capitalized(list_names(retired)), plural(len(retired), "has", "have")
+        title = f"{names} has failed" if len(retired) == 1 else f"{len(retired):,} drives have failed"
+        sentence = f"{names} {has} failed. All volumes are healthy, but the pool has less room."
+        yield Statement(Aspect.POOL_DRIVES, Rating.WARNING, title, sentence, subject="retired", amount=len(retired))
+
+
+def _are(luns: Sequence[LunId]) -> str:
+    return plural(len(luns), "is", "are")
+
+
+def _volumes_are(cluster: Cluster, luns: Sequence[LunId]) -> str:
+    return f"{volume_names(cluster, luns)} is" if len(luns) == 1 else f"{len(luns):,} volumes are"
+
+
+def _pool_space(cluster: Cluster) -> Iterator[Statement]:
+    """Return the statement that the pool is running out of space for its thin volumes."""
+    pool = cluster.pool
+    if not pool.thin_volumes:
+        return
+    share, luns = allocated_share(pool), [volume.lun for volume in pool.thin_volumes]
+    if is_full(pool):
+        rating, title = Rating.BAD, "The pool is full"
+        full = f"full, so nothing more can be written to {volume_names(cluster, luns)}, whatever is free there"
+    elif is_above_alert(pool):
+        rating, title = Rating.WARNING, f"The pool is {format_percent(share)} full"
+        free = format_bytes(unallocated_bytes(pool))
+        full = f"{format_percent(share)} full, with {free} left for its thin volumes and their copies"
+    else:
+        return
+    yield Statement(Aspect.POOL_SPACE, rating, title, f"The pool is {full}.", f"The pool will be {full}.", amount=share)
+
+
+def _pool_reserve(cluster: Cluster) -> Iterator[Statement]:
+    """Return the statement that there is no room to rebuild the drives that are lost, or the next one."""
+    pool = cluster.pool
+    if not pool.volumes or has_room_for_repair(pool, one_more=True):
+        return
+    lost = [
+        drive_name(cluster, drive.key)
+        for drive in pool.drives
+        if drive.state is not DriveState.OK and not drive.is_cache
+    ]
+    if lost and not has_room_for_repair(pool):
+        rating, title = Rating.BAD, "No room for the repair"
+        lack = f"no room to rebuild the data of {list_names(lost)} without a replacement"
+    else:
+        rating, title = Rating.WARNING, "Too little reserve"
+        lack = f"too little reserve: if {'another' if lost else 'a'} drive fails, there is no room to rebuild it"
+    yield Statement(Aspect.POOL_RESERVE, rating, title, f"The pool has {lack}.", f"The pool will have {lack}.")
+
+
+def pool_failures(cluster: Cluster) -> Iterator[Statement]:
+    """Return a statement on which additional failures the pool's volumes can survive."""
+    states = health(cluster)
+    online = [lun for lun, state in states.items() if state is not Health.OFFLINE]
+    if not online:
+        return
+
+    def at_risk(loss: Loss) -> dict[LunId, PoolOutage]:
+        found = outlook(cluster, loss)
+        return {lun: outage for lun in online if (outage := found[lun]) is not None}
+
+    for loss in (Loss.DRIVE, Loss.NODE):
+        if risks := at_risk(loss):
+            first = next(iter(risks.values()))
+            failed = [
+                *(node_name(cluster, node) for node in first.nodes),
+                *(drive_name(cluster, k) for k in first.drives),
+            ]
+            if not failed:
+                return  # The cluster has lost quorum, which has its own statement.
+            luns = [lun for lun, outage in risks.items() if outage == first]
+            cause = offline_cause(cluster, luns[0], first.nodes, first.drives)
+            # What a degraded volume lacks has its own statement.
+            is_news = not cause.is_by_design and states[luns[0]] is Health.HEALTHY
+            names = volume_names(cluster, luns)
+            if_it_fails = f"if {failed[0]} fails, because {cause.clause}" if is_news else f"if {failed[0]} fails"
+            # The failure of a node has its verdict, which says the same in a forecast.
+            yield Statement(
+                Aspect.POOL_FAILURES,
+                Rating.WARNING,
+                f"Losing {loss.value} takes volumes offline",
+                f"{names} {plural(len(luns), 'goes', 'go')} offline {if_it_fails}.",
+                f"{names} will go offline {if_it_fails}." if loss is Loss.DRIVE else "",
+                amount=len(risks),
+            )
+            return
+    if len(online) < len(states) or cluster.pool_doubt:
+        return
+    if not at_risk(Loss.TWO_NODES):
+        most, limit = "two nodes", "any two nodes fail"
+    elif not at_risk(Loss.NODE_AND_DRIVE):
+        most, limit = "a node and a drive", "a node and a drive fail, but not if two nodes fail"
+    else:
+        most, limit = "a node or a drive", "one node or one drive fails, but not if a node and a drive fail"
+    room = " The pool has room to rebuild a drive." if has_room_for_repair(cluster.pool, one_more=True) else ""
+    sentence = f"All volumes of the pool stay online if {limit}.{room}"
+    yield Statement(Aspect.POOL_FAILURES, Rating.GOOD, f"Volumes can lose {most}", sentence)

@@ -1,0 +1,124 @@
+"""Statements on the VMs: those that are unavailable, lost clients, and broken placement rules."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Mapping
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.failover import AffinityRule
+from hvgui.cluster.records.tasks import Task, TaskKind
+from hvgui.cluster.records.vms import VmState
+from hvgui.cluster.results.assessment import (
+    Aspect,
+    Rating,
+    Statement,
+)
+from hvgui.cluster.rules.quorum import (
+    fault_domains,
+)
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.values.names import plural
+from hvgui.requests.core.problems import member_names, vm_names
+from hvgui.requests.core.request import node_name
+
+
+def unavailable_vms(cluster: Cluster) -> Iterator[Statement]:
+    """Return a statement if VMs should run, and don't."""
+    failed, paused = VmState.CRITICAL, VmState.PAUSED_CRITICAL
+    vms = [
+        vm for vm in cluster.vms.values() if vm.state is failed or vm.state is paused or vm.is_failed or vm.starts_again
+    ]
+    if vms:
+        names, are = vm_names(cluster, [vm.id for vm in vms]), plural(len(vms), "is", "are")
+        yield Statement(
+            Aspect.UNAVAILABLE,
+            Rating.BAD,
+            f"{len(vms):,} {plural(len(vms), 'VM', 'VMs')} {are} unavailable",
+            f"{names} {are} unavailable. {vms[0].pending}".strip(),
+            f"{names} will be unavailable.",
+            amount=len(vms),
+        )
+
+
+def lost_clients(cluster: Cluster, ended: Iterable[Task]) -> tuple[Statement, ...]:
+    """Return a statement if these tasks have dropped connections or stalled video streams."""
+    vms: dict[VmId, None] = {}
+    for task in ended:
+        vm, result = cluster.vms.get(task.vm), task.result
+        if vm is None:
+            continue
+        # A guest that has restarted has lost all its connections.
+        has_restarted = task.kind is TaskKind.FAILOVER and (vm.clients.connections or vm.clients.video is not None)
+        if has_restarted or (result is not None and (result.connections_lost or result.streams_stalled)):
+            vms[vm.id] = None
+    if not vms:
+        return ()
+    names = vm_names(cluster, list(vms))
+    sentence, forecast = f"Clients of {names} were interrupted.", f"Clients of {names} will be interrupted."
+    return (Statement(Aspect.CLIENTS, Rating.WARNING, "Clients are affected", sentence, forecast, amount=len(vms)),)
+
+
+def broken_rules(cluster: Cluster) -> Iterator[Statement]:
+    """Return a statement for each anti-affinity class and each affinity rule that is broken."""
+    yield from _broken_classes(cluster)
+    for rule in cluster.affinity.in_force:
+        yield from _broken_rule(cluster, rule)
+
+
+def _broken_classes(cluster: Cluster) -> Iterator[Statement]:
+    together: dict[tuple[str, NodeId], list[VmId]] = {}
+    for vm in cluster.vms.values():
+        if vm.anti_affinity and vm.state.holds_memory:
+            for name in dict.fromkeys(vm.anti_affinity):
+                together.setdefault((name, vm.owner), []).append(vm.id)
+    crowded: dict[str, list[tuple[NodeId, list[VmId]]]] = {}
+    for (name, node), vms in together.items():
+        if len(vms) > 1:
+            crowded.setdefault(name, []).append((node, vms))
+    for name, groups in crowded.items():
+        node, vms = max(groups, key=lambda group: len(group[1]))
+        names = vm_names(cluster, vms)
+        where = f"together on {node_name(cluster, node)}, against their anti-affinity class '{name}'"
+        sharing = tuple(vm for _, group in groups for vm in group)
+        yield Statement(
+            Aspect.RULES,
+            Rating.WARNING,
+            f"{names} share a node",
+            f"{names} run {where}.",
+            f"{names} will run {where}.",
+            subject=f"class {name}",
+            amount=len(sharing) - len(groups),
+            node=node,
+            vms=sharing,
+        )
+
+
+def _broken_rule(cluster: Cluster, rule: AffinityRule) -> Iterator[Statement]:
+    domains: Mapping[NodeId, object] = fault_domains(cluster) if rule.kind.is_by_domain else {}
+    vms = [cluster.vms[vm] for vm in rule.vms if vm in cluster.vms and cluster.vms[vm].state.holds_memory]
+    volumes = [cluster.volumes[volume] for volume in rule.volumes if volume in cluster.volumes]
+    of_vms = [domains.get(vm.owner, vm.owner) for vm in vms]
+    of_volumes = [domains.get(volume.coordinator, volume.coordinator) for volume in volumes]
+    if rule.kind.keeps_apart:
+        vms = [vm for vm, at in zip(vms, of_vms, strict=True) if of_vms.count(at) > 1 or at in of_volumes]
+        volumes = [volume for volume, at in zip(volumes, of_volumes, strict=True) if at in of_vms]
+    elif len({*of_vms, *of_volumes}) < 2:
+        return
+    if not vms:
+        return
+    if domains:
+        where = "in the same fault domain" if rule.kind.keeps_apart else "in different fault domains"
+    else:
+        where = "on the same node" if rule.kind.keeps_apart else "on different nodes"
+    members = member_names(cluster, [vm.id for vm in vms], [volume.id for volume in volumes])
+    yield Statement(
+        Aspect.RULES,
+        Rating.WARNING,
+        f"The rule {rule.name} is broken",
+        f"{members} are {where}, against the affinity rule {rule.name}.",
+        f"{members} will be {where}, against the affinity rule {rule.name}.",
+        subject=f"rule {rule.name}",
+        amount=len(vms),
+        node=vms[0].owner,
+        vms=tuple(vm.id for vm in vms),
+    )
