@@ -36,6 +36,7 @@ from hvgui.engine.shortcuts.fast_world import FastWorld
 from hvgui.engine.shortcuts.quiet_seconds import DueOrder, PeriodicWork, QuietSeconds
 from hvgui.engine.state import operations, streams
 from hvgui.engine.state.agenda import HANDLERS, Class
+from hvgui.engine.state.event_details import about_request
 from hvgui.engine.state.flows import NEVER, task_of
 from hvgui.engine.state.procedure import ProcedureDue
 from hvgui.engine.state.world import Sink, World
@@ -110,7 +111,7 @@ def apply(world: World, request: Request, sink: Sink, should_stop: Callable[[], 
     stopped_by = blockers(problems)
     if stopped_by:
         text = f"Refused: {request.title(world.cluster)}. {stopped_by[0]}"
-        world.log_event("request-refused", text, Level.WARNING)
+        world.log_event("request-refused", text, Level.WARNING, details=about_request(request))
         _deliver(world, sink)
         return Outcome(False, stopped_by)
     task = dispatch.begin(world, request)

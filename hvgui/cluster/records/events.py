@@ -8,7 +8,7 @@ import tomllib
 
 import msgspec
 
-from hvgui.cluster.values.ids import NodeId, TaskId, VmId
+from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, SanId, TaskId, VmId, VolumeId
 from hvgui.shipped import shipped_file
 
 EVENT_NUMBERS = {
@@ -68,6 +68,37 @@ class Level(enum.IntEnum):
     ERROR = 2
 
 
+class EventReason(enum.Enum):
+    """Tells apart events with the same code."""
+
+    POWER_OPTIMIZATION = "power optimization"
+    """`drain-began`: the node will be turned off to save power."""
+    NO_QUORUM_ANYWHERE = "no quorum anywhere"
+    """`quorum-lost`: the whole cluster has lost quorum, not only the part that this node is in."""
+
+
+class EventDetails(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
+    """What an event is about besides its VM, node and task. Programs read this, and only people read the message."""
+
+    volumes: tuple[VolumeId, ...] = ()
+    luns: tuple[LunId, ...] = ()
+    sans: tuple[SanId, ...] = ()
+    """SANs, or the pool."""
+    networks: tuple[NetworkId, ...] = ()
+    """With the event's node, these are its links."""
+    switches: tuple[str, ...] = ()
+    disks: tuple[str, ...] = ()
+    """The file names of virtual disks."""
+    drives: tuple[tuple[NodeId, int], ...] = ()
+    """Drives of the pool."""
+    places: tuple[tuple[str, str, str], ...] = ()
+    """Fault domains, each as site, rack and chassis."""
+    reason: EventReason | None = None
+
+
+NO_DETAILS = EventDetails()
+
+
 class Event(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     """One event. `serial` orders the events of a lab, and `code` says what kind it is."""
 
@@ -79,6 +110,8 @@ class Event(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     vm: VmId | None = None
     node: NodeId | None = None
     task: TaskId | None = None
+    details: EventDetails | None = None
+    """None: the event was stored by hvgui 0.4 or earlier. See `lab/messages/old_events.py`."""
 
     @property
     def number(self) -> int:

@@ -18,7 +18,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.events import Level
 from hvgui.cluster.records.vm_settings import MoveType
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.rules.quorum import storage_site
+from hvgui.cluster.rules.quorum import FaultDomain, storage_site
 from hvgui.cluster.rules.switches import is_any_link_down, lost_networks
 from hvgui.cluster.rules.versions import protects_networks
 from hvgui.cluster.values.ids import NodeId, VmId
@@ -34,6 +34,7 @@ from hvgui.engine.procedures.failover import affinity
 from hvgui.engine.procedures.migration.live_migration import make_optional
 from hvgui.engine.state import register
 from hvgui.engine.state.agenda import handles
+from hvgui.engine.state.event_details import about_networks, about_places
 from hvgui.requests.checks.migration_checks import free_places
 from hvgui.requests.core.problems import are_temporary, blockers, vm_names
 from hvgui.requests.failover_rules.order import candidates, hosts_anti_affined
@@ -87,7 +88,7 @@ def _log_lost_network(world: World, node: NodeId, vms: list[VirtualMachine], sta
     text = f"The protected network {network.name} of {names} is down on {cluster.nodes[node].name}."
     if staying:
         text += f" No other node with that network can host {vm_names(cluster, staying)}."
-    world.log_event("protected-network-lost", text, Level.ERROR, node=node)
+    world.log_event("protected-network-lost", text, Level.ERROR, node=node, details=about_networks(network.id))
 
 
 def _is_disconnected(world: World, vm: VirtualMachine) -> bool:
@@ -167,7 +168,9 @@ def move_to_storage_site(world: World, entry: FollowDue) -> None:
         return
     if choice is not NoMigration.WAIT:
         text = f"{vm.name} is being moved to {world.cluster.nodes[choice.to].name} because its storage is in {site}"
-        world.log_event("follows-storage", text, vm=vm.id, node=choice.to)
+        world.log_event(
+            "follows-storage", text, vm=vm.id, node=choice.to, details=about_places(world.cluster, FaultDomain(site))
+        )
         make_optional(world, dispatch.begin(world, choice))
     # Always check again, because the migration may fail.
     check_storage_site_later(world, vm.id)

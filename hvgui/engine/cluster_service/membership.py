@@ -23,7 +23,7 @@ from typing import TYPE_CHECKING
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.events import Level
+from hvgui.cluster.records.events import EventDetails, EventReason, Level
 from hvgui.cluster.records.nodes import DrainState, NodeState, ServiceState
 from hvgui.cluster.records.storage import Lun
 from hvgui.cluster.rules import connectivity
@@ -33,6 +33,7 @@ from hvgui.cluster.values.ids import NodeId
 from hvgui.engine.cluster_service import heartbeats, isolation, joining, lost_vms, offline_vms, quarantine, votes
 from hvgui.engine.cluster_service.heartbeats import HeartbeatsLost, SilenceDue, alive_nodes
 from hvgui.engine.state.agenda import handles
+from hvgui.engine.state.event_details import about_luns
 
 if TYPE_CHECKING:
     from hvgui.engine.state.world import World
@@ -152,11 +153,12 @@ def _finish_removal(world: World) -> None:
 def _stop_without_quorum(world: World, node: NodeId) -> None:
     cluster = world.cluster
     if quorum_status(cluster).active:
-        why = "it has lost communication with the other nodes, which have quorum"
+        reason, why = None, "it has lost communication with the other nodes, which have quorum"
     else:
+        reason = EventReason.NO_QUORUM_ANYWHERE
         why = f"quorum was lost ({quorum_status_among(cluster, alive_nodes(cluster)).tally})"
     text = f"The Cluster service on {cluster.nodes[node].name} is shutting down because {why}"
-    world.log_event("quorum-lost", text, Level.ERROR, node=node)
+    world.log_event("quorum-lost", text, Level.ERROR, node=node, details=EventDetails(reason=reason))
     stop_service(world, node, NodeState.ISOLATED)
 
 
@@ -198,4 +200,9 @@ def _move_unused_lun(world: World, lun: Lun, active: Collection[NodeId]) -> None
         owners = [other.owner for other in cluster.luns.values()]
         owner = min(able, key=lambda node: (owners.count(node), node))
         cluster.put(replace(lun, owner=owner, moving_to=None))
-        world.log_event("lun-moved", f"{cluster.nodes[owner].name} is the new owner of {lun.name}", node=owner)
+        world.log_event(
+            "lun-moved",
+            f"{cluster.nodes[owner].name} is the new owner of {lun.name}",
+            node=owner,
+            details=about_luns(cluster, lun.id),
+        )

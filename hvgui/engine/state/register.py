@@ -35,6 +35,7 @@ from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, SanId, TaskId, Vm
 from hvgui.cluster.values.units import format_bytes
 from hvgui.engine.physics.guest_load import processor_capacity
 from hvgui.engine.state import streams
+from hvgui.engine.state.event_details import about_ended_task, about_luns, about_paused_vm
 from hvgui.engine.state.volume_space import book
 from hvgui.requests.checks.migration_checks import own_luns
 from hvgui.requests.checks.new_vm_checks import duplicate_guests
@@ -208,7 +209,12 @@ def stop_critical(world: World, vm: VmId, cause: str, *, lacks_room: bool = Fals
     record = replace(world.cluster.vms[vm], state=VmState.PAUSED_CRITICAL, lacks_room=lacks_room)
     keep_vm(world, record)
     world.log_event(
-        "paused-critical", f"{record.name} is paused because {cause}", Level.ERROR, vm=vm, node=record.owner
+        "paused-critical",
+        f"{record.name} is paused because {cause}",
+        Level.ERROR,
+        vm=vm,
+        node=record.owner,
+        details=about_paused_vm(world.cluster, record, CRITICAL_FREE_BYTES),
     )
 
 
@@ -362,7 +368,8 @@ def end_task(
         f"{task.kind._value_}-{state._value_}",
         Level.ERROR if state is TaskState.FAILED else Level.INFORMATION,
     )
-    world.log_event(code, message, level, vm=task.vm, node=task.target, task=task_id)
+    details = about_ended_task(world.cluster, task)
+    world.log_event(code, message, level, vm=task.vm, node=task.target, task=task_id, details=details)
     streams.task_ended(world, task, procedure.stalls_before)
     world.pending.capacity_freed(task.source, task.target)
     if vm is not None:
@@ -508,7 +515,7 @@ def _count(world: World, volume_id: VolumeId | None, more_bytes: int, *, may_hel
     is_awaited = may_help and more_bytes < 0 and bool(world.without_host)
     if is_awaited or (before < CRITICAL_FREE_BYTES) != (after < CRITICAL_FREE_BYTES):
         world.pending.storage_changed(volume.lun)
-    warn_if_low(world, volume.name, volume.size_bytes, before, after)
+    warn_if_low(world, volume.lun, volume.name, volume.size_bytes, before, after)
     return min(more_bytes, before - after)
 
 
@@ -522,10 +529,10 @@ def _watch_lun(world: World, lun_id: LunId | None, more_bytes: int, *, may_help:
     if is_awaited or min(after, after + more_bytes) < CRITICAL_FREE_BYTES:
         world.pending.storage_changed(lun.id)
     if after > 0:  # On a full LUN the file hasn't grown by that much.
-        warn_if_low(world, lun.name, lun.size_bytes, after + more_bytes, after)
+        warn_if_low(world, lun.id, lun.name, lun.size_bytes, after + more_bytes, after)
 
 
-def warn_if_low(world: World, name: str, size_bytes: int, before_bytes: int, after_bytes: int) -> None:
+def warn_if_low(world: World, lun: LunId, name: str, size_bytes: int, before_bytes: int, after_bytes: int) -> None:
     """Report once that a volume or LUN is almost full."""
     low = LOW_SHARE * size_bytes
     if before_bytes >= low > after_bytes:
@@ -536,4 +543,6 @@ def warn_if_low(world: World, name: str, size_bytes: int, before_bytes: int, aft
                 f"Virtual machines whose disks grow there are paused when less than "
                 f"{format_bytes(CRITICAL_FREE_BYTES)} is free."
             )
-        world.log_event("storage-low", f"{text} {then} Free some space.", Level.WARNING)
+        world.log_event(
+            "storage-low", f"{text} {then} Free some space.", Level.WARNING, details=about_luns(world.cluster, lun)
+        )

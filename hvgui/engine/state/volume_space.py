@@ -9,6 +9,7 @@ from msgspec.structs import replace
 from hvgui.cluster.records.events import Level
 from hvgui.cluster.records.storage import Volume
 from hvgui.cluster.rules.thin_volumes import ALERT_SHARE, is_above_alert, is_full, room_bytes
+from hvgui.engine.state.event_details import about_pool
 
 if TYPE_CHECKING:
     from hvgui.engine.state.world import World
@@ -27,8 +28,8 @@ def book(world: World, volume: Volume, more_bytes: int) -> int:
         world.pending.storage_changed(*(thin.lun for thin in pool.thin_volumes))
     if is_above_alert(pool) and not is_above_alert(before):
         text = f"{cluster.sans[pool.san].name} is more than {100 * ALERT_SHARE:.0f} % full, and its thin volumes grow"
-        world.log_event("pool-filling", text, Level.WARNING)
+        world.log_event("pool-filling", text, Level.WARNING, details=about_pool(cluster))
     if is_full(pool) and not is_full(before):
         text = f"{cluster.sans[pool.san].name} is full. Its thin volumes can't take more, although they show free space"
-        world.log_event("pool-full", text, Level.ERROR)
+        world.log_event("pool-full", text, Level.ERROR, details=about_pool(cluster))
     return used_bytes

@@ -10,7 +10,7 @@ from msgspec import field
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
-from hvgui.cluster.records.events import Event, Level
+from hvgui.cluster.records.events import NO_DETAILS, Event, EventDetails, Level
 from hvgui.cluster.records.tasks import EndedTask, Task
 from hvgui.cluster.values.ids import LunId, NodeId, SanId, TaskId, VmId, VolumeId
 from hvgui.cluster.values.units import NANOSECONDS
@@ -243,10 +243,12 @@ class World(PlainState, kw_only=True, eq=False):
         vm: VmId | None = None,
         node: NodeId | None = None,
         task: TaskId | None = None,
+        details: EventDetails = NO_DETAILS,
     ) -> None:
-        """Report an event at the present moment."""
+        """Report an event at the present moment. `details` has the other objects that the message names."""
         self.last_event += 1
-        self.undelivered_events.append(Event(self.last_event, self.now_ns, level, code, message, vm, node, task))
+        event = Event(self.last_event, self.now_ns, level, code, message, vm, node, task, details)
+        self.undelivered_events.append(event)
 
 
 _DICTS = [known.name for known in msgspec.structs.fields(World) if get_origin(known.type) is dict]

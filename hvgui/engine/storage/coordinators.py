@@ -30,6 +30,7 @@ from hvgui.cluster.values.ids import LunId, NodeId, SanId, VolumeId
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import nanoseconds
 from hvgui.engine.state.agenda import AgendaEntry, Class, handles
+from hvgui.engine.state.event_details import about_luns, about_volumes
 from hvgui.requests.checks.host_rules import coordinator_conflict
 from hvgui.requests.storage.shared_volumes import users_of
 
@@ -88,7 +89,9 @@ def volume_due(world: World, entry: VolumeDue) -> None:
     if not reaches_lun(world.cluster, volume.coordinator, world.cluster.luns[volume.lun]):
         log_redirected_volumes(world, volume.coordinator, (world.cluster.volumes[volume.id],))
     name = world.cluster.nodes[to].name
-    world.log_event("coordinator-changed", f"{name} is the new coordinator of {volume.name}", node=to)
+    world.log_event(
+        "coordinator-changed", f"{name} is the new coordinator of {volume.name}", node=to, details=about_volumes(volume)
+    )
 
 
 def replace_lost_coordinator(world: World, lun: LunId) -> None:
@@ -118,9 +121,9 @@ def replace_lost_coordinator(world: World, lun: LunId) -> None:
     text = f"{was.name}, the coordinator of {volume.name}, {what}. {cluster.nodes[to].name} takes over as coordinator"
     if cluster.profile.failures.isolates:
         text = f"Cluster Shared Volume {volume.name} has entered a paused state. {text}"
-        world.log_event("volume-paused", text, Level.WARNING, node=was.id)
+        world.log_event("volume-paused", text, Level.WARNING, node=was.id, details=about_volumes(volume))
     else:
-        world.log_event("coordinator-lost", text, Level.WARNING, node=was.id)
+        world.log_event("coordinator-lost", text, Level.WARNING, node=was.id, details=about_volumes(volume))
     change_coordinator(world, volume, to, COORDINATOR_MOVE_SECONDS)
 
 
@@ -137,7 +140,7 @@ def _keep_rules(world: World, volume: Volume) -> None:
         text = (
             f"The coordinator of {volume.name} is being moved to {cluster.nodes[to].name} because of the affinity rule"
         )
-        world.log_event("coordinator-moves", f"{text} {conflict.rule.name}", node=to)
+        world.log_event("coordinator-moves", f"{text} {conflict.rule.name}", node=to, details=about_volumes(volume))
         change_coordinator(world, volume, to, COORDINATOR_MOVE_SECONDS)
 
 
@@ -179,7 +182,7 @@ def spread(world: World, _entry: SpreadDue) -> None:
             count[volume.coordinator] -= 1
             count[to] += 1
             text = f"The coordinator of {volume.name} is being moved to {cluster.nodes[to].name} to spread the volumes"
-            world.log_event("coordinator-moves", f"{text} evenly", node=to)
+            world.log_event("coordinator-moves", f"{text} evenly", node=to, details=about_volumes(volume))
             change_coordinator(world, volume, to, COORDINATOR_MOVE_SECONDS)
 
 
@@ -202,7 +205,10 @@ def move_lun(world: World, lun: Lun, to: NodeId) -> None:
     seconds = world.cluster.profile.timings.lun_move_seconds
     world.agenda.add(world.now_ns + nanoseconds(seconds), Class.NODE, LunDue(lun.id, world.now_ns))
     world.log_event(
-        "lun-moves", f"The ownership of {lun.name} is being moved to {world.cluster.nodes[to].name}", node=to
+        "lun-moves",
+        f"The ownership of {lun.name} is being moved to {world.cluster.nodes[to].name}",
+        node=to,
+        details=about_luns(world.cluster, lun.id),
     )
 
 
@@ -220,10 +226,16 @@ def lun_due(world: World, entry: LunDue) -> None:
             f"The ownership of {lun.name} wasn't moved because the new owner can't access it",
             Level.ERROR,
             node=to,
+            details=about_luns(world.cluster, lun.id),
         )
         return
     world.cluster.put(replace(lun, moving_to=None, owner=to))
-    world.log_event("lun-moved", f"{world.cluster.nodes[to].name} is the new owner of {lun.name}", node=to)
+    world.log_event(
+        "lun-moved",
+        f"{world.cluster.nodes[to].name} is the new owner of {lun.name}",
+        node=to,
+        details=about_luns(world.cluster, lun.id),
+    )
 
 
 def finish_leaving(world: World) -> None:
@@ -237,11 +249,11 @@ def finish_leaving(world: World) -> None:
         if users or volume.going is None:
             world.cluster.put(replace(volume, going=None))
             text = f"{volume.name} wasn't changed because {users[0].name} couldn't be saved"
-            world.log_event("volume-stays", text, Level.ERROR, vm=users[0].id)
+            world.log_event("volume-stays", text, Level.ERROR, vm=users[0].id, details=about_volumes(volume))
             continue
         world.cluster.put(replace(volume, state=volume.going, going=None))
         now = "in maintenance mode" if volume.going is VolumeState.MAINTENANCE else "offline"
-        world.log_event("volume-state", f"{volume.name} is {now}")
+        world.log_event("volume-state", f"{volume.name} is {now}", details=about_volumes(volume))
 
 
 def log_paused_volumes(world: World, volumes: Sequence[Volume], why: str) -> None:
@@ -253,10 +265,12 @@ def log_paused_volumes(world: World, volumes: Sequence[Volume], why: str) -> Non
     ]
     if not shared or not world.cluster.profile.failures.isolates:
         return
+    sans = dict.fromkeys(world.cluster.luns[volume.lun].san for volume in shared)
+    failed_sans = tuple(san for san in sans if not world.cluster.sans[san].up)
     text = f"Cluster Shared Volume {_names(shared)} has entered a paused state because {why}"
     if len(shared) > 1:
         text = f"Cluster Shared Volumes {_names(shared)} have entered a paused state because {why}"
-    world.log_event("volume-paused", text, Level.ERROR)
+    world.log_event("volume-paused", text, Level.ERROR, details=about_volumes(*shared, sans=failed_sans))
 
 
 def volumes_on(cluster: Cluster, san: SanId) -> list[Volume]:
@@ -276,7 +290,11 @@ def log_redirected_volumes(world: World, node: NodeId, volumes: Sequence[Volume]
     if len(longer) > 1:
         text = f"Cluster Shared Volumes {_names(longer)} are no longer directly accessible from {name}"
     world.log_event(
-        "volume-redirected", f"{text}. It uses redirected access through the coordinator", Level.WARNING, node=node
+        "volume-redirected",
+        f"{text}. It uses redirected access through the coordinator",
+        Level.WARNING,
+        node=node,
+        details=about_volumes(*longer),
     )
 
 

@@ -37,6 +37,7 @@ from hvgui.cluster.values.ids import LunId, NodeId, VmId, VolumeId
 from hvgui.cluster.values.units import format_seconds, in_seconds, nanoseconds
 from hvgui.engine.state import register
 from hvgui.engine.state.agenda import AgendaEntry, Class, handles
+from hvgui.engine.state.event_details import about_disks, about_lost_disks, about_luns
 from hvgui.engine.storage import coordinators
 from hvgui.requests.checks.storage_checks import (
     CRITICAL_FREE_BYTES,
@@ -102,7 +103,10 @@ def _time_outages(world: World, luns: Iterable[LunId]) -> None:
     if vms := sorted({vm for volume in volumes for vm in cluster.vms_on_volume(volume) if vm in world.failed_vms}):
         text = f"On a real cluster, you may have to start {vm_names(cluster, vms)} by hand, because the storage was"
         world.log_event(
-            "manual-start", f"{text} offline for {format_seconds(MANUAL_START_SECONDS)} or more", Level.WARNING
+            "manual-start",
+            f"{text} offline for {format_seconds(MANUAL_START_SECONDS)} or more",
+            Level.WARNING,
+            details=about_luns(cluster, *sorted(late)),
         )
 
 
@@ -210,7 +214,14 @@ def _check_access(world: World, vm_id: VmId, known: dict[_Home, str]) -> None:
         plan_end(world, vm)
         if runs_without:
             text = f"{vm.name} isn't paused, although {lost}"
-            world.log_event("runs-without-disks", text, Level.ERROR, vm=vm_id, node=vm.owner)
+            world.log_event(
+                "runs-without-disks",
+                text,
+                Level.ERROR,
+                vm=vm_id,
+                node=vm.owner,
+                details=about_lost_disks(world.cluster, vm, vm.owner),
+            )
     if not cause and vm.state is VmState.PAUSED_CRITICAL and _runs_vms(world.cluster.nodes[vm.owner]):
         register.keep_vm(world, replace(vm, state=VmState.RUNNING))
         world.log_event(
@@ -263,7 +274,14 @@ def detach_lost(world: World, vm: VirtualMachine) -> None:
     for disk in vm.disks:
         if disk.slot in causes:
             text = f"The shared disk {disk.name} was detached from {vm.name} because {causes[disk.slot]}"
-            world.log_event("shared-disk-lost", text, Level.ERROR, vm=vm.id, node=vm.owner)
+            world.log_event(
+                "shared-disk-lost",
+                text,
+                Level.ERROR,
+                vm=vm.id,
+                node=vm.owner,
+                details=about_disks(world.cluster, (disk,), with_sans=True),
+            )
 
 
 @handles(SharedDisksDue)
@@ -279,7 +297,7 @@ def reattach_shared_disks(world: World, entry: SharedDisksDue) -> None:
     _put(world, vm, frozenset(disk.slot for disk in back), away=False)
     for disk in back:
         text = f"The shared disk {disk.name} was attached to {vm.name} again because it is available"
-        world.log_event("shared-disk-back", text, vm=vm.id, node=vm.owner)
+        world.log_event("shared-disk-back", text, vm=vm.id, node=vm.owner, details=about_disks(world.cluster, (disk,)))
 
 
 def _put(world: World, vm: VirtualMachine, slots: frozenset[object], *, away: bool) -> None:

@@ -44,6 +44,7 @@ from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.names import plural
 from hvgui.cluster.values.units import nanoseconds
 from hvgui.engine.state.agenda import handles
+from hvgui.engine.state.event_details import about_drives, about_pool
 from hvgui.engine.storage import pool_repair, rebalance
 from hvgui.engine.storage.pool_repair import WRITES_SAMPLED_SECONDS, PoolDue, RepairSpeedDue
 from hvgui.requests.checks.pool_checks import drain_takes_drives
@@ -92,14 +93,18 @@ def _update_volumes(world: World) -> None:
         return
     world.pending.storage_changed(*changed)
     if back := [lun for lun in changed if cluster.luns[lun].up]:
-        world.log_event("pool-volume-online", f"{pool_repair.volumes_are(cluster, back)} online again")
+        world.log_event(
+            "pool-volume-online",
+            f"{pool_repair.volumes_are(cluster, back)} online again",
+            details=about_pool(cluster, *back),
+        )
     gone = [lun for lun in changed if not cluster.luns[lun].up]
     if gone and any(node.is_up for node in cluster.nodes.values()):
         text = f"{pool_repair.volumes_are(cluster, gone)} offline because {why_offline(cluster, gone[0])}"
         if pool_quorum(cluster).has_quorum:
-            world.log_event("pool-volume-offline", text, Level.ERROR)
+            world.log_event("pool-volume-offline", text, Level.ERROR, details=about_pool(cluster, *gone))
         else:
-            world.log_event("pool-quorum-lost", text, Level.ERROR)
+            world.log_event("pool-quorum-lost", text, Level.ERROR, details=about_pool(cluster, *gone))
 
 
 def _update_speeds(world: World, outage: PoolOutage) -> None:
@@ -128,7 +133,7 @@ def begin_storage_maintenance(world: World, node: NodeId) -> None:
     text = f"The drives of {cluster.nodes[node].name} are in storage maintenance mode until it's resumed"
     if cluster.profile.drained_drives is DrainedDrives.ASSUMED_OUT:
         text += f". That is assumed for Windows Server {cluster.profile.title}"
-    world.log_event("storage-maintenance", text, node=node)
+    world.log_event("storage-maintenance", text, node=node, details=about_pool(world.cluster))
     world.pending.connectivity_changed()
 
 
@@ -138,7 +143,10 @@ def end_storage_maintenance(world: World) -> None:
     for node in [node for node in cluster.pool.drained if cluster.nodes[node].state is NodeState.UP]:
         cluster.put(cluster.pool.without_maintenance(node))
         world.log_event(
-            "storage-maintenance", f"Storage maintenance mode ended for {cluster.nodes[node].name}", node=node
+            "storage-maintenance",
+            f"Storage maintenance mode ended for {cluster.nodes[node].name}",
+            node=node,
+            details=about_pool(world.cluster),
         )
         world.pending.connectivity_changed()
 
@@ -160,10 +168,16 @@ def _retire_drives(world: World, outage: PoolOutage) -> int:
         pool_repair.lose_data(world, drive)
         cluster.put(cluster.pool.with_drive(replace(drive, state=DriveState.RETIRED)))
         name = drive_name(cluster, drive.key)
-        world.log_event("drive-retired", f"{capitalized(name)} was retired", Level.WARNING, node=drive.node)
+        world.log_event(
+            "drive-retired",
+            f"{capitalized(name)} was retired",
+            Level.WARNING,
+            node=drive.node,
+            details=about_drives(cluster, drive),
+        )
         if not drive.is_cache and not has_room_for_repair(cluster.pool):
             text = f"The pool has no room to rebuild the data of {name}. Its volumes stay degraded until it's replaced"
-            world.log_event("repair-no-room", text, Level.ERROR, node=drive.node)
+            world.log_event("repair-no-room", text, Level.ERROR, node=drive.node, details=about_drives(cluster, drive))
     return min(later, default=-1)
 
 
@@ -197,7 +211,7 @@ def add_drives(world: World, drives: Sequence[Drive]) -> None:
     cluster.put(replace(with_new_drives(cluster.pool, drives, world.now_ns), counted_ns=world.now_ns))
     name = cluster.nodes[node].name
     subject = plural(len(drives), f"A drive of {name} was", f"{len(drives)} drives of {name} were")
-    world.log_event("drives-added", f"{subject} added to the pool", node=node)
+    world.log_event("drives-added", f"{subject} added to the pool", node=node, details=about_drives(cluster, *drives))
     world.pending.storage_changed(*(volume.lun for volume in cluster.pool.thin_volumes))
     world.pending.connectivity_changed()
 

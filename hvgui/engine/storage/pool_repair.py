@@ -47,6 +47,7 @@ from hvgui.engine.physics.bandwidth import FlowLinks
 from hvgui.engine.physics.guest_load import Use
 from hvgui.engine.state import operations
 from hvgui.engine.state.agenda import AgendaEntry, Class
+from hvgui.engine.state.event_details import about_pool
 from hvgui.engine.state.flows import repair_owner
 from hvgui.engine.storage import io as storage_io
 from hvgui.engine.storage import rebalance
@@ -381,7 +382,7 @@ def _report(world: World, before: StoragePool, outage: PoolOutage) -> None:
     ]
     if degraded:
         text = f"{volumes_are(cluster, degraded)} degraded because {why_unhealthy(cluster, degraded[0])}"
-        world.log_event("pool-volume-degraded", text, Level.WARNING)
+        world.log_event("pool-volume-degraded", text, Level.WARNING, details=about_pool(cluster, *degraded))
     going = {operation.lun: operation for operation in cluster.operations.running if operation.request == REPAIR}
     began, healed = list[LunId](), list[LunId]()
     repairing = {key[0] for key in copying(pool)}
@@ -399,9 +400,15 @@ def _report(world: World, before: StoragePool, outage: PoolOutage) -> None:
         left = format_bytes(sum(part.total_bytes - part.done_bytes for part in parts))
         seconds = max(part.seconds_left for part in parts)
         takes = f", which takes about {format_seconds(rounded(seconds))}" if math.isfinite(seconds) else ""
-        world.log_event("repair-began", f"The repair of {volume_names(cluster, began)} began: {left} to copy{takes}")
+        world.log_event(
+            "repair-began",
+            f"The repair of {volume_names(cluster, began)} began: {left} to copy{takes}",
+            details=about_pool(cluster, *began),
+        )
     if healed:
-        world.log_event("repair-ended", f"{volumes_are(cluster, healed)} healthy again")
+        world.log_event(
+            "repair-ended", f"{volumes_are(cluster, healed)} healthy again", details=about_pool(cluster, *healed)
+        )
     # Rolling maintenance may be waiting for this.
     if going and not repairing:
         world.pending.placement_changed()

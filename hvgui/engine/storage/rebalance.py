@@ -16,6 +16,7 @@ from hvgui.cluster.rules.pool_health import present_outage
 from hvgui.cluster.values.ids import NodeId, TaskId
 from hvgui.cluster.values.units import format_bytes, format_seconds, in_seconds
 from hvgui.engine.state import operations
+from hvgui.engine.state.event_details import about_pool
 from hvgui.requests.checks.pool_checks import rounded
 
 if TYPE_CHECKING:
@@ -78,11 +79,11 @@ def report(world: World) -> None:
     name = cluster.sans[cluster.pool.san].name
     if moving is None and operation is not None:
         text = f"{name} was rebalanced in {format_seconds(in_seconds(world.now_ns - operation.asked_ns))}"
-        world.log_event("rebalance-ended", text)
+        world.log_event("rebalance-ended", text, details=about_pool(cluster))
         operations.end(world, operation, TaskState.SUCCEEDED, f"{text}.")
     elif moving is not None and moving.bytes_per_second and operation is None:
         world.last_task += 1
         cluster.put(cluster.operations.begun(Operation(TaskId(world.last_task), REBALANCE, name, world.now_ns)))
         takes = format_seconds(rounded(moving.left_bytes / moving.bytes_per_second))
         text = f"The rebalance of {name} began: {format_bytes(moving.left_bytes)} to move, which takes about {takes}"
-        world.log_event("rebalance-began", text)
+        world.log_event("rebalance-began", text, details=about_pool(cluster))

@@ -2,23 +2,27 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, replace
+from typing import TypeVar
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.events import Event
 from hvgui.cluster.records.failover import ends_by_itself
 from hvgui.cluster.records.nodes import Node, NodeState, ServiceState
 from hvgui.cluster.records.storage import Lun
-from hvgui.cluster.rules.quorum import nodes_in, places, sans_in
+from hvgui.cluster.rules.quorum import FaultDomain, nodes_in, places, sans_in
 from hvgui.cluster.values.ids import NodeId
 from hvgui.gui.details.status import StatusAction, clock, joined, listed, sentence
 from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.model.objects import Kind, Ref, link_ref, node_ref, place_ref, san_ref
 from hvgui.gui.style.translate import counted, tr
 from hvgui.lab.messages.incidents import Outage
+from hvgui.lab.messages.old_events import failed_objects
 from hvgui.requests.storage.sans import RestorePath
 
+_Id = TypeVar("_Id")
+_Record = TypeVar("_Record")
 _MAX_READ = 200
 """Only the latest causes are examined. With random failures, one outage can have thousands."""
 _OF_NODE = {
@@ -143,7 +147,7 @@ def _refs(nodes: list[Node]) -> tuple[Ref, ...]:
 
 
 def _cause(cluster: Cluster, event: Event) -> Cause:
-    """Events only have the IDs of nodes and VMs, so other objects are found by their names in the message."""
+    """Return the failure that an event reports. If its object is gone, the event's own words describe it."""
     read = _READERS.get(event.code)
     found = read(cluster, event) if read is not None else None
     if found is not None:
@@ -174,8 +178,16 @@ def _of_san(cluster: Cluster, san: int) -> Iterator[Ref]:
     yield from _stored_on(cluster, [lun for lun in cluster.luns.values() if lun.san == san])
 
 
+def _existing(records: Mapping[_Id, _Record], ids: Iterable[_Id]) -> list[_Record]:
+    return [records[key] for key in ids if key in records]
+
+
+def _first(records: Mapping[_Id, _Record], ids: Iterable[_Id]) -> _Record | None:
+    return next(iter(_existing(records, ids)), None)
+
+
 def _san(cluster: Cluster, event: Event) -> Cause | None:
-    san = next((one for one in cluster.sans.values() if event.message.startswith(f"{one.name} has failed")), None)
+    san = _first(cluster.sans, failed_objects(cluster, event).sans)
     if san is None:
         return None
     way = None if san.up else _restore(san.name, "san.restore", Ref(Kind.SAN, san.id))
@@ -183,7 +195,7 @@ def _san(cluster: Cluster, event: Event) -> Cause | None:
 
 
 def _lun(cluster: Cluster, event: Event) -> Cause | None:
-    lun = next((one for one in cluster.luns.values() if event.message.startswith(f"{one.name} has failed")), None)
+    lun = _first(cluster.luns, failed_objects(cluster, event).luns)
     if lun is None:
         return None
     way = None if lun.up else _restore(lun.name, "lun.restore", Ref(Kind.LUN, lun.id))
@@ -191,7 +203,7 @@ def _lun(cluster: Cluster, event: Event) -> Cause | None:
 
 
 def _path(cluster: Cluster, event: Event) -> Cause | None:
-    san = next((one for one in cluster.sans.values() if event.message.endswith(f" path to {one.name}")), None)
+    san = _first(cluster.sans, failed_objects(cluster, event).sans)
     if san is None or event.node is None or (event.node, san.id) not in cluster.paths:
         return None
     name = tr("The path from {node} to {san}", node=node_name(cluster, event.node), san=san.name)
@@ -201,9 +213,7 @@ def _path(cluster: Cluster, event: Event) -> Cause | None:
 
 
 def _link(cluster: Cluster, event: Event) -> Cause | None:
-    network = next(
-        (one for one in cluster.networks.values() if event.message.endswith(f" to {one.name} is down")), None
-    )
+    network = _first(cluster.networks, failed_objects(cluster, event).networks)
     if network is None or event.node is None or (event.node, network.id) not in cluster.links:
         return None
     ref = link_ref(event.node, network.id)
@@ -213,11 +223,12 @@ def _link(cluster: Cluster, event: Event) -> Cause | None:
 
 
 def _partition(cluster: Cluster, event: Event) -> Cause:
-    where = event.message.partition(" partitioned: ")[0]
-    named = [one for one in cluster.networks.values() if where.endswith(" is") and one.name.lower() in where.lower()]
-    networks = sorted(named, key=lambda one: len(one.name))[-1:] or list(cluster.networks.values())
-    text = "The network {name} was partitioned at {moment}." if named else "All networks were partitioned at {moment}."
-    words = tr(text, name=networks[0].name if named else "", moment=clock(event.time_ns))
+    networks = _existing(cluster.networks, failed_objects(cluster, event).networks)
+    words = tr("All networks were partitioned at {moment}.", moment=clock(event.time_ns))
+    if len(networks) == 1:
+        words = tr(
+            "The network {name} was partitioned at {moment}.", name=networks[0].name, moment=clock(event.time_ns)
+        )
     refs = frozenset(Ref(Kind.NETWORK, one.id) for one in networks)
     if not any(one.partition for one in networks):
         return Cause(words, refs)
@@ -236,16 +247,17 @@ def _witness(cluster: Cluster, event: Event) -> Cause:
 
 
 def _place(cluster: Cluster, event: Event) -> Cause | None:
-    for place in places(cluster):
-        within = f" in {place.site}" if place.site and place.name != place.site else ""
-        name = f"The {place.kind} {place.name}{within}"
-        if event.message == f"{name} has failed":
-            nodes, sans = nodes_in(cluster, place), sans_in(cluster, place)
-            refs = (place_ref(place), *map(node_ref, nodes), *(ref for san in sans for ref in _of_san(cluster, san)))
-            is_off = any(cluster.nodes[one].state is NodeState.DOWN for one in nodes)
-            is_off = is_off or any(not cluster.sans[one].up for one in sans)
-            return _failed(name, event, refs, _restore(place.name, "place.restore", refs[0]) if is_off else None)
-    return None
+    failed = [FaultDomain(*names) for names in failed_objects(cluster, event).places]
+    place = next((known for known in places(cluster) if known in failed), None)
+    if place is None:
+        return None
+    within = f" in {place.site}" if place.site and place.name != place.site else ""
+    nodes, sans = nodes_in(cluster, place), sans_in(cluster, place)
+    refs = (place_ref(place), *map(node_ref, nodes), *(ref for san in sans for ref in _of_san(cluster, san)))
+    is_off = any(cluster.nodes[node].state is NodeState.DOWN for node in nodes)
+    is_off = is_off or any(not cluster.sans[san].up for san in sans)
+    way = _restore(place.name, "place.restore", refs[0]) if is_off else None
+    return _failed(f"The {place.kind} {place.name}{within}", event, refs, way)
 
 
 _READERS = {

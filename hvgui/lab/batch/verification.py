@@ -26,12 +26,12 @@ from hvgui.engine import run
 from hvgui.engine.saving import saved_world
 from hvgui.engine.state.world import Recorder, World
 from hvgui.lab.file import branches
+from hvgui.lab.file.event_rows import SELECT_EVENTS, event_of
 from hvgui.lab.file.moments import MomentChain, StoredMoment, moments_of
 from hvgui.lab.file.reading import (
     LoggedRequest,
     as_lab_errors,
     commands_of,
-    event_of,
     open_for_reading,
     restore_point_on_path,
     restore_world,
@@ -287,8 +287,7 @@ class _Replay:
     def _events(self, first: int, end: int) -> Iterator[Event]:
         """Return saved events by their numbers. Raises LabError for damaged ones."""
         rows = self._connection.execute(
-            "SELECT branch, serial, time_ns, level, code, message, vm, node, task, checksum FROM event"
-            " WHERE branch = ? AND serial >= ? AND serial < ? ORDER BY serial",
+            f"{SELECT_EVENTS} WHERE branch = ? AND serial >= ? AND serial < ? ORDER BY serial",
             (self._own.branch, first, end),
         )
         return (event_of(row) for row in rows)
@@ -309,6 +308,8 @@ def _event_difference(kept: Event | None, replayed: Event | None) -> str:
 
 def same_event(one: Event | None, other: Event | None, *, to_the_bit: bool) -> bool:
     """Return whether a saved event and a replayed one are the same."""
+    if one is not None and other is not None and one.details is None:
+        other = msgspec.structs.replace(other, details=None)  # Older file versions didn't store them.
     if one == other or to_the_bit or one is None or other is None:
         return one == other
     moved = msgspec.structs.replace(other, time_ns=one.time_ns)

@@ -15,6 +15,7 @@ import msgspec
 
 from hvgui.cluster.values.names import unique_name
 from hvgui.lab.file import metric_chunks
+from hvgui.lab.file.event_rows import INSERT_EVENT, SELECT_EVENTS, sealed
 from hvgui.lab.file.schema import checksum
 from hvgui.lab.messages.errors import LabError
 from hvgui.lab.workers.pacing import wall_time
@@ -262,15 +263,9 @@ def _move_commands(connection: sqlite3.Connection, branch: int, moved: int, behi
 
 
 def _move_events(connection: sqlite3.Connection, branch: int, moved: int, last_event: int) -> None:
-    rows = connection.execute(
-        "SELECT serial, time_ns, level, code, message, vm, node, task FROM event WHERE branch = ? AND serial > ?",
-        (branch, last_event),
-    ).fetchall()
+    rows = connection.execute(f"{SELECT_EVENTS} WHERE branch = ? AND serial > ?", (branch, last_event)).fetchall()
     connection.execute("DELETE FROM event WHERE branch = ? AND serial > ?", (branch, last_event))
-    connection.executemany(
-        "INSERT INTO event VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
-        ((moved, *row, checksum((moved, *row))) for row in rows),
-    )
+    connection.executemany(INSERT_EVENT, (sealed((moved, *row[1:-1])) for row in rows))
 
 
 def _move_samples(connection: sqlite3.Connection, branch: int, moved: int, time_ns: int) -> None:

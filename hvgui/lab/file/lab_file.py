@@ -23,6 +23,7 @@ from hvgui.engine.state.world import World
 from hvgui.lab.file import branches
 from hvgui.lab.file.connection import LabWriter, write_log_mark
 from hvgui.lab.file.drafts import finish_draft, locked_draft, put_in_place, write_failure_reason
+from hvgui.lab.file.event_rows import INSERT_EVENT, row_of
 from hvgui.lab.file.metric_chunks import NodeChunk, VmChunk
 from hvgui.lab.file.metric_history import thin_metrics
 from hvgui.lab.file.moments import MomentChain, delete_unused_moments
@@ -156,24 +157,7 @@ class LabFile:
     def add_events(self, events: Iterable[Event]) -> None:
         """Save events. Events that a replay repeats are replaced."""
         self._begin()
-        rows = (
-            (
-                self.branch,
-                event.serial,
-                event.time_ns,
-                int(event.level),
-                event.code,
-                event.message,
-                event.vm,
-                event.node,
-                event.task,
-            )
-            for event in events
-        )
-        self.connection.executemany(
-            "INSERT OR REPLACE INTO event VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
-            ((*row, checksum(row)) for row in rows),
-        )
+        self.connection.executemany(INSERT_EVENT, (row_of(self.branch, event) for event in events))
 
     def add_saved_state(
         self, time_ns: int, world: bytes, *, command: int | None = None, work_seconds: float = 0.0

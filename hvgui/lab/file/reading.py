@@ -28,6 +28,7 @@ from hvgui.engine.state.world import Silent, World
 from hvgui.lab.file import branches, moments
 from hvgui.lab.file.branches import Line, PathMoment
 from hvgui.lab.file.connection import connect_read_only, is_busy, is_write_failure
+from hvgui.lab.file.event_rows import SELECT_EVENTS, event_of
 from hvgui.lab.file.schema import (
     VERSION,
     check_header,
@@ -319,8 +320,8 @@ def last_events(
     events: list[Event] = []
     for stretch in line:
         rows = connection.execute(
-            "SELECT branch, serial, time_ns, level, code, message, vm, node, task, checksum FROM event"
-            " WHERE branch = ? AND time_ns BETWEEN ? AND ? AND serial <= ? ORDER BY serial DESC LIMIT ?",
+            f"{SELECT_EVENTS} WHERE branch = ? AND time_ns BETWEEN ? AND ? AND serial <= ?"
+            " ORDER BY serial DESC LIMIT ?",
             (stretch.branch, from_ns, stretch.until_ns, last_serial, most - len(events)),
         )
         events += [event_of(row) for row in rows]
@@ -344,8 +345,7 @@ def earlier_events(connection: sqlite3.Connection, line: Line, last: tuple[Event
     for stretch in line:
         before = (events[-1] if events else last[0]).serial
         rows = connection.execute(
-            "SELECT branch, serial, time_ns, level, code, message, vm, node, task, checksum FROM event"
-            " WHERE branch = ? AND time_ns <= ? AND serial < ? AND serial >= ?"
+            f"{SELECT_EVENTS} WHERE branch = ? AND time_ns <= ? AND serial < ? AND serial >= ?"
             " AND instr(?, '\"' || code || '\"') ORDER BY serial DESC",
             (stretch.branch, stretch.until_ns, before, last[0].serial - _SEARCHED_EVENTS, codes),
         )
@@ -356,13 +356,6 @@ def earlier_events(connection: sqlite3.Connection, line: Line, last: tuple[Event
                 if causes >= _MAX_CAUSES:
                     return tuple(reversed(events))
     return tuple(reversed(events))
-
-
-def event_of(row: tuple[Any, ...]) -> Event:
-    """Return an event from its row. Raises LabError, msgspec.MsgspecError."""
-    if not has_valid_checksum(row):
-        raise LabError(f"event {row[1]} doesn't match its checksum.")
-    return msgspec.convert(dict(zip(Event.__struct_fields__, row[1:-1], strict=True)), Event)
 
 
 def restore_world(

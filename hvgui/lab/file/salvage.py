@@ -26,6 +26,7 @@ from hvgui.engine.saving import saved_world
 from hvgui.lab.file import branches
 from hvgui.lab.file.connection import has_foreign_log
 from hvgui.lab.file.drafts import locked_draft, put_in_place, write_failure_reason
+from hvgui.lab.file.event_rows import FIRST_VERSION_WITH_DETAILS, event_of, row_from_version_5
 from hvgui.lab.file.metric_chunks import check_vm_chunk as check_vm_samples
 from hvgui.lab.file.metric_chunks import unpack_node_chunk as unpacked_samples
 from hvgui.lab.file.moments import delete_unused_moments
@@ -33,7 +34,6 @@ from hvgui.lab.file.reading import (
     LoggedRequest,
     as_lab_errors,
     command_of,
-    event_of,
     read_lab,
     restore_point_at,
 )
@@ -195,6 +195,8 @@ class _Found:
 
     def _all(self, ours: set[str], table: str, version: int, cluster: Cluster | None) -> list[Row]:
         upgrade = upgrades_of_1(cluster)[table] if version == 1 else None
+        if table == "event" and 1 < version < FIRST_VERSION_WITH_DETAILS:
+            upgrade = row_from_version_5
         check = _CHECKS[table]
         return list(self._rows(ours, table, "*", check if upgrade is None else lambda row: check(upgrade(row))))
 

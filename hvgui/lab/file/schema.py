@@ -4,7 +4,7 @@
 - `branch`: a line of history. The first has no parent; another leaves its parent's line behind a command. `undone` is
   the first command of its line that is undone at present; 0: none is.
 - `command`: the journal. Every accepted request, with its words, the branch and the simulated moment it was applied at.
-- `event`: what happened, for lists and the timeline. Replay gives the same events again.
+- `event`: what happened, for lists and the timeline (see `event_rows`). Replay gives the same events again.
 - `checkpoint`: the world as of a moment, behind the last command that it contains; `work_seconds` is what the engine
   had worked since the one before.
 - `sample`: the graphs' history, in chunks: of the nodes, and of all VMs together.
@@ -72,13 +72,19 @@ _VM_SAMPLE = (
 )
 TABLES_OF_3 = (*TABLES_OF_2, _VM_SAMPLE)
 TABLES_OF_4 = (*TABLES_OF_3, "CREATE TABLE undo_step (command INTEGER PRIMARY KEY, first_command INTEGER NOT NULL)")
-TABLES = (
+TABLES_OF_5 = (
     *TABLES_OF_4,
     "CREATE TABLE moment (number INTEGER PRIMARY KEY, first INTEGER NOT NULL, command INTEGER NOT NULL,"
     " is_before INTEGER NOT NULL, size_bytes INTEGER NOT NULL, patch BLOB NOT NULL, checksum INTEGER NOT NULL)",
     "CREATE INDEX moment_of_command ON moment (command)",
 )
-"""The tables of versions 5 and 6."""
+_EVENT_WITH_DETAILS = (
+    "CREATE TABLE event (branch INTEGER NOT NULL REFERENCES branch (number), serial INTEGER NOT NULL,"
+    " time_ns INTEGER NOT NULL, level INTEGER NOT NULL, code TEXT NOT NULL, message TEXT NOT NULL,"
+    " vm INTEGER, node INTEGER, task INTEGER, details TEXT, checksum INTEGER NOT NULL,"
+    " PRIMARY KEY (branch, serial)) WITHOUT ROWID"
+)
+TABLES = tuple(_EVENT_WITH_DETAILS if table.startswith("CREATE TABLE event ") else table for table in TABLES_OF_5)
 
 TABLES_OF_1 = (
     "CREATE TABLE lab (key TEXT PRIMARY KEY, value TEXT NOT NULL) WITHOUT ROWID",
@@ -105,7 +111,7 @@ LAYOUTS: dict[int, tuple[str, ...]] = {
     2: TABLES_OF_2,
     3: TABLES_OF_3,
     4: TABLES_OF_4,
-    5: TABLES,
+    5: TABLES_OF_5,
     VERSION: TABLES,
 }
 """The tables of every version that can be read."""

@@ -22,6 +22,7 @@ from hvgui.engine.state.world import World
 from hvgui.exchange.files.atomic_write import atomic_write, sync_file, sync_folder
 from hvgui.lab.file import metric_chunks
 from hvgui.lab.file.connection import connect_read_only, is_write_failure
+from hvgui.lab.file.event_rows import INSERT_EVENT, row_from_version_5
 from hvgui.lab.file.schema import (
     LAYOUTS,
     VERSION,
@@ -192,15 +193,23 @@ def _from_4_to_5(old: sqlite3.Connection, new: sqlite3.Connection) -> None:
 
 
 def _from_5_to_6(old: sqlite3.Connection, new: sqlite3.Connection) -> None:
-    """Version 6 has the same tables, with kinds of records that hvgui 0.4 can't read."""
-    _copy_tables(old, new, 5)
+    """Version 6 stores the details of new events, and has kinds of records that hvgui 0.4 can't read."""
+    for table in table_names(5):
+        if table == "event":
+            new.executemany(INSERT_EVENT, map(row_from_version_5, old.execute("SELECT * FROM event")))
+        else:
+            _copy_table(old, new, table)
 
 
 def _copy_tables(old: sqlite3.Connection, new: sqlite3.Connection, version: int) -> None:
     for table in table_names(version):
-        rows = old.execute(f"SELECT * FROM {table}")  # noqa: S608 - our own names
-        places = ", ".join("?" * len(rows.description))
-        new.executemany(f"INSERT INTO {table} VALUES ({places})", rows)  # noqa: S608
+        _copy_table(old, new, table)
+
+
+def _copy_table(old: sqlite3.Connection, new: sqlite3.Connection, table: str) -> None:
+    rows = old.execute(f"SELECT * FROM {table}")  # noqa: S608 - our own names
+    places = ", ".join("?" * len(rows.description))
+    new.executemany(f"INSERT INTO {table} VALUES ({places})", rows)  # noqa: S608
 
 
 STEPS: dict[int, Callable[[sqlite3.Connection, sqlite3.Connection], None]] = {
@@ -232,7 +241,7 @@ def upgrades_of_1(cluster: Cluster | None) -> dict[str, Callable[[Row], Row]]:
     return {
         "branch": lambda row: (*row[:5], 0, *row[5:]),
         "command": lambda row: _sealed((*row[:4], title_of(row[4], cluster), row[4])),
-        "event": _sealed,
+        "event": lambda row: row_from_version_5(_sealed(row)),
         "checkpoint": lambda row: (*row[:5], 0.0, *row[5:]),
         "sample": _sample,
     }

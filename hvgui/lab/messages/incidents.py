@@ -14,12 +14,13 @@ from itertools import islice
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.events import Event, Level
+from hvgui.cluster.records.events import NO_DETAILS, Event, EventReason, Level
 from hvgui.cluster.records.nodes import DrainState
 from hvgui.cluster.records.tasks import Task, TaskKind, TaskState
 from hvgui.cluster.values.ids import NodeId, TaskId, VmId
 from hvgui.cluster.values.units import in_seconds, nanoseconds
 from hvgui.engine.physics.clients import connections_lost
+from hvgui.lab.messages.old_events import reason_of
 
 CAUSES = frozenset(
     {
@@ -216,7 +217,7 @@ class DrainIncident(Incident):
     @property
     def saves_power(self) -> bool:
         """Whether power optimization began it."""
-        return self.first.message.endswith("power optimization")
+        return reason_of(self.first) is EventReason.POWER_OPTIMIZATION
 
 
 @dataclass(eq=False)
@@ -361,7 +362,7 @@ class IncidentLog:
         if outage is None or (event.node not in outage.absent and event.time_ns - outage.stirred_ns > _DETECTION_NS):
             outage = self._add_cause(event, joins=joins)
         outage.stirred_ns = max(outage.stirred_ns, event.time_ns)
-        outage.lost_quorum |= event.code == "quorum-lost" and "quorum was lost" in event.message
+        outage.lost_quorum |= reason_of(event) is EventReason.NO_QUORUM_ANYWHERE
         if event.node is not None:
             outage.nodes.add(event.node)
             outage.absent.add(event.node)
@@ -457,7 +458,7 @@ def _recover(outage: Outage, event: Event, vm: VmId) -> None:
 
 
 def _assumed(code: str, time_ns: int, node: NodeId | None = None) -> Event:
-    return Event(0, time_ns, Level.WARNING, code, "", node=node)
+    return Event(0, time_ns, Level.WARNING, code, "", node=node, details=NO_DETAILS)
 
 
 def is_restarting(cluster: Cluster, task: TaskId | None) -> bool:

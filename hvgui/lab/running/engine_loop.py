@@ -20,7 +20,7 @@ import numpy as np
 from msgspec.structs import replace
 
 from hvgui import __version__
-from hvgui.cluster.records.events import Event, Level
+from hvgui.cluster.records.events import NO_DETAILS, Event, Level
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.engine import metrics, run
 from hvgui.engine.state.world import Silent, World
@@ -497,7 +497,7 @@ class EngineLoop:
     def _own_event(self, code: str, message: str, level: Level = Level.ERROR) -> None:
         """Create an event of the session itself. Its serial is negative, so it never collides with the world's."""
         self._own_events += 1
-        self._outbox.event(Event(-self._own_events, self.world.now_ns, level, code, message))
+        self._outbox.event(Event(-self._own_events, self.world.now_ns, level, code, message, details=NO_DETAILS))
 
 
 def write_crash_report(error: BaseException, folder: Path | None, *, time_ns: int, seed: int) -> Path | None:

@@ -15,6 +15,7 @@ import msgspec
 from msgspec import inspect
 
 import hvgui
+from hvgui.cluster.records.events import EventDetails
 from hvgui.engine.saving import saved_world
 from hvgui.lab.file.schema import VERSION, check_header
 from hvgui.requests.catalogue import AnyRequest
@@ -70,7 +71,7 @@ def _inside(kind: inspect.Type) -> Iterator[inspect.Type]:
 
 
 def kinds_of_today() -> set[str]:
-    return kinds_of(saved_world._WorldRecord, AnyRequest)
+    return kinds_of(saved_world._WorldRecord, AnyRequest, EventDetails)
 
 
 def test_record_kinds_match_the_file_version() -> None:

@@ -97,7 +97,10 @@ def test_released_lab_opens_completely_and_leaves_a_backup(name: str, tmp_path: 
 
 def rows_of(path: Path) -> dict[str, list[Any]]:
     with connect_read_only(path) as connection:
-        return {table: connection.execute(f"SELECT * FROM {table}").fetchall() for table in table_names(3)}  # noqa: S608
+        columns = dict.fromkeys(table_names(3), "*")
+        columns["event"] = "branch, serial, time_ns, level, code, message, vm, node, task, checksum"
+        queries = {table: f"SELECT {names} FROM {table}" for table, names in columns.items()}  # noqa: S608
+        return {table: connection.execute(query).fetchall() for table, query in queries.items()}
 
 
 @pytest.mark.parametrize("name", sorted(one.name for one in (LABS / "0.2").glob("*.hvlab")))

@@ -79,7 +79,9 @@ def path(tmp_path: Path, record: ClusterRecord) -> Path:
             row = (number, 1, moment, "", msgspec.msgpack.encode(request))
             connection.execute("INSERT INTO command VALUES (?, ?, ?, ?, ?)", row)
         for event in told.events:
-            connection.execute("INSERT INTO event VALUES (1, ?, ?, ?, ?, ?, ?, ?, ?)", msgspec.structs.astuple(event))
+            connection.execute(
+                "INSERT INTO event VALUES (1, ?, ?, ?, ?, ?, ?, ?, ?)", msgspec.structs.astuple(event)[:-1]
+            )
         row = (30 * 10**9, 3, zlib.compress(figures.tobytes()))
         connection.execute("INSERT INTO sample VALUES (1, 30, ?, ?, ?)", row)
         connection.execute("PRAGMA journal_mode = WAL")

@@ -71,7 +71,7 @@ def seal(connection: sqlite3.Connection) -> None:
     ],
 )
 def test_changed_character_is_detected(path: Path, statement: str, row: str) -> None:
-    change(path, "INSERT INTO event VALUES (1, 1, 0, 0, 'x', 'y', NULL, NULL, NULL, 0)")
+    change(path, "INSERT INTO event VALUES (1, 1, 0, 0, 'x', 'y', NULL, NULL, NULL, '', 0)")
     change(path, statement, sealed=False)
     sentence = refusal(path)
     assert row in sentence
@@ -191,12 +191,12 @@ def test_damaged_name_leaves_no_file_open(path: Path, name: bytes, damaged: byte
         ("UPDATE command SET time_ns = -1", "is earlier than the one before it"),
         ("UPDATE command SET time_ns = 'soon'", "damaged"),
         ("UPDATE branch SET reached_ns = 'late'", "damaged"),
-        ("INSERT INTO event VALUES (1, 1, 0, 99, 'x', 'y', NULL, NULL, NULL, 0)", "damaged"),
+        ("INSERT INTO event VALUES (1, 1, 0, 99, 'x', 'y', NULL, NULL, NULL, '', 0)", "damaged"),
         (
-            "INSERT INTO event SELECT 1, value, 0, 99, 'x', 'y', NULL, NULL, NULL, 0 FROM json_each('[1, 2, 3]')",
+            "INSERT INTO event SELECT 1, value, 0, 99, 'x', 'y', NULL, NULL, NULL, '', 0 FROM json_each('[1, 2, 3]')",
             "damaged",
         ),
-        ("INSERT INTO event VALUES (1, 1, 0, 0, x'00', 'y', NULL, NULL, NULL, 0)", "damaged"),
+        ("INSERT INTO event VALUES (1, 1, 0, 0, x'00', 'y', NULL, NULL, NULL, '', 0)", "damaged"),
     ],
 )
 def test_invalid_contents(path: Path, statement: str, reason: str) -> None:

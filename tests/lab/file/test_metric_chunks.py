@@ -156,6 +156,7 @@ def test_version_2_lab_gets_storage_for_vm_metrics(bench: Callable[..., Any], tm
         connection.execute("DROP TABLE vm_sample")
         connection.execute("DROP TABLE undo_step")
         connection.execute("DROP TABLE moment")
+        connection.execute("ALTER TABLE event DROP COLUMN details")
         connection.execute("PRAGMA user_version = 2")
     session = Session.open(path)
     session.start()

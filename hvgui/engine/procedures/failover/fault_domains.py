@@ -7,9 +7,11 @@ from typing import TYPE_CHECKING
 from msgspec.structs import replace
 
 from hvgui.cluster.records.events import Level
+from hvgui.cluster.rules.quorum import FaultDomain, places
 from hvgui.engine.cluster_service.votes import reassign_votes
 from hvgui.engine.state import register
 from hvgui.engine.state.agenda import HANDLERS, handles
+from hvgui.engine.state.event_details import about_places
 from hvgui.requests.core.problems import capitalized
 from hvgui.requests.failover.fault_domains import (
     FailPlace,
@@ -30,7 +32,12 @@ def _set_fault_domain(world: World, request: SetFaultDomain) -> None:
     world.cluster.put(node)
     where = ", ".join(filter(None, (request.site, request.rack, request.chassis)))
     text = f"{node.name} is in {where}" if where else f"{node.name} was removed from its site"
-    world.log_event("fault-domain-set", text, node=node.id)
+    world.log_event(
+        "fault-domain-set",
+        text,
+        node=node.id,
+        details=about_places(world.cluster, *(place for place in places(world.cluster) if place.holds(node))),
+    )
     reassign_votes(world)
     if world.cluster.pool.exists:
         world.pending.connectivity_changed()
@@ -42,7 +49,13 @@ def _set_san_fault_domain(world: World, request: SetSanFaultDomain) -> None:
     world.cluster.put(san)
     where = ", ".join(filter(None, (request.site, request.rack)))
     text = f"{san.name} is in {where}" if where else f"{san.name} was removed from its site"
-    world.log_event("fault-domain-set", text)
+    world.log_event(
+        "fault-domain-set",
+        text,
+        details=replace(
+            about_places(world.cluster, *(place for place in places(world.cluster) if place.holds(san))), sans=(san.id,)
+        ),
+    )
 
 
 @handles(SetPreferredSite)
@@ -57,7 +70,7 @@ def _set_preferred_site(world: World, request: SetPreferredSite) -> None:
         register.keep_vm(world, vm)
         whose = vm.name
     text = f"The preferred site of {whose} is {request.site}" if request.site else f"{whose} has no preferred site"
-    world.log_event("preferred-site-set", text, vm=request.vm)
+    world.log_event("preferred-site-set", text, vm=request.vm, details=about_places(cluster, FaultDomain(request.site)))
 
 
 def _all_parts(world: World, request: PlaceRequest) -> None:
@@ -68,13 +81,22 @@ def _all_parts(world: World, request: PlaceRequest) -> None:
 
 @handles(FailPlace)
 def _fail(world: World, request: FailPlace) -> None:
-    world.log_event("place-failed", f"{_place(world, request)} has failed", Level.ERROR)
+    world.log_event(
+        "place-failed",
+        f"{_place(world, request)} has failed",
+        Level.ERROR,
+        details=about_places(world.cluster, request.place),
+    )
     _all_parts(world, request)
 
 
 @handles(RestorePlace)
 def _restore(world: World, request: RestorePlace) -> None:
-    world.log_event("place-restored", f"{_place(world, request)} has power again")
+    world.log_event(
+        "place-restored",
+        f"{_place(world, request)} has power again",
+        details=about_places(world.cluster, request.place),
+    )
     _all_parts(world, request)
 
 

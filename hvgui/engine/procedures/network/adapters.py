@@ -10,6 +10,7 @@ from hvgui.cluster.records.vm_settings import NetworkAdapter
 from hvgui.cluster.rules.switches import connected, free_macs, switch_name
 from hvgui.engine.state import register
 from hvgui.engine.state.agenda import handles
+from hvgui.engine.state.event_details import about_switches
 from hvgui.requests.network.adapters import AddAdapter, RemoveAdapter, SetAdapter
 
 if TYPE_CHECKING:
@@ -36,7 +37,13 @@ def set_adapter(world: World, request: SetAdapter) -> None:
         where += ", with a protected network" if adapter.protected else ", without a protected network"
     if request.static_mac is not None:
         where += f", with a {'static' if adapter.static_mac else 'dynamic'} MAC address"
-    world.log_event("adapter-changed", f"{adapter.name} of {vm.name} is {where}", vm=vm.id, node=vm.owner)
+    world.log_event(
+        "adapter-changed",
+        f"{adapter.name} of {vm.name} is {where}",
+        vm=vm.id,
+        node=vm.owner,
+        details=about_switches(adapter.network, name),
+    )
 
 
 @handles(AddAdapter)
@@ -48,7 +55,13 @@ def add_adapter(world: World, request: AddAdapter) -> None:
     adapter = connected(world.cluster, made, request.switch)
     register.keep_vm(world, replace(vm, adapters=(*vm.adapters, adapter), without_adapters=False))
     where = f"connected to {request.switch}{_in_vlan(adapter)}" if request.switch else "not connected"
-    world.log_event("adapter-added", f"A network adapter was added to {vm.name}, {where}", vm=vm.id, node=vm.owner)
+    world.log_event(
+        "adapter-added",
+        f"A network adapter was added to {vm.name}, {where}",
+        vm=vm.id,
+        node=vm.owner,
+        details=about_switches(adapter.network, request.switch),
+    )
 
 
 @handles(RemoveAdapter)

@@ -7,12 +7,13 @@ from typing import TYPE_CHECKING
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import LinkKey
-from hvgui.cluster.records.events import Level
+from hvgui.cluster.records.events import EventDetails, Level
 from hvgui.cluster.records.network import Link, Network
 from hvgui.cluster.rules.switches import lost_networks
 from hvgui.cluster.values.ids import NetworkId, NodeId
 from hvgui.cluster.values.units import format_link_speed, format_seconds
 from hvgui.engine.state.agenda import handles
+from hvgui.engine.state.event_details import about_networks
 from hvgui.engine.storage import coordinators
 from hvgui.engine.storage import io as storage_io
 from hvgui.requests.network.cluster_networks import (
@@ -41,7 +42,9 @@ def set_role(world: World, request: SetNetworkRole) -> None:
     """Change which traffic a network allows. Transfers in progress continue."""
     network = replace(world.cluster.networks[request.network], role=request.role)
     world.cluster.put(network)
-    world.log_event("network-role", f"{network.name} is now used for {ROLES[request.role]}")
+    world.log_event(
+        "network-role", f"{network.name} is now used for {ROLES[request.role]}", details=about_networks(network.id)
+    )
     world.pending.connectivity_changed()
     world.pending.storage_changed(*(volume.lun for volume in world.cluster.volumes.values()))
 
@@ -57,7 +60,7 @@ def set_address(world: World, request: SetAddress) -> None:
         if request.address
         else f"The address of {where} was removed"
     )
-    world.log_event("address", text, node=request.node)
+    world.log_event("address", text, node=request.node, details=about_networks(request.network))
     world.pending.connectivity_changed()
 
 
@@ -71,6 +74,7 @@ def set_link_latency(world: World, request: SetLinkLatency) -> None:
         "link-latency",
         f"The latency of the link from {where} was set to {format_seconds(request.latency_seconds)}",
         node=request.node,
+        details=about_networks(request.network),
     )
     storage_io.share(world)
 
@@ -78,7 +82,13 @@ def set_link_latency(world: World, request: SetLinkLatency) -> None:
 def cut_link(world: World, key: LinkKey) -> None:
     """Fail a link, and notify the procedures that use it, oldest first."""
     _set_link(world, replace(world.cluster.links[key], up=False))
-    world.log_event("link-cut", f"The link from {_place(world, key)} is down", Level.ERROR, node=key[0])
+    world.log_event(
+        "link-cut",
+        f"The link from {_place(world, key)} is down",
+        Level.ERROR,
+        node=key[0],
+        details=about_networks(key[1]),
+    )
     if any(lost_networks(world.cluster, world.cluster.vms[vm], key[0]) for vm in world.cluster.vms_on(key[0])):
         world.unplugged_nodes[key[0]] = None
     for san in world.cluster.sans.values():
@@ -93,7 +103,9 @@ def cut_link(world: World, key: LinkKey) -> None:
 def restore_link(world: World, key: LinkKey) -> None:
     """Restore a link."""
     _set_link(world, replace(world.cluster.links[key], up=True))
-    world.log_event("link-restored", f"The link from {_place(world, key)} is up", node=key[0])
+    world.log_event(
+        "link-restored", f"The link from {_place(world, key)} is up", node=key[0], details=about_networks(key[1])
+    )
     world.pending.capacity_freed(key[0])
 
 
@@ -101,7 +113,7 @@ def set_link_speed(world: World, key: LinkKey, bytes_per_second: float) -> None:
     """Change the speed of a link."""
     _set_link(world, replace(world.cluster.links[key], bytes_per_second=bytes_per_second))
     text = f"The speed of the link from {_place(world, key)} was set to {format_link_speed(bytes_per_second)}"
-    world.log_event("link-speed", text, node=key[0])
+    world.log_event("link-speed", text, node=key[0], details=about_networks(key[1]))
 
 
 def _set_link(world: World, link: Link) -> None:
@@ -143,7 +155,7 @@ def partition(world: World, network: NetworkId | None, groups: Groups) -> None:
     where = network_name(world.cluster, network)
     verb = "are" if network is None else "is"
     text = f"{where[0].upper()}{where[1:]} {verb} partitioned: {' | '.join(names)}"
-    world.log_event("network-partitioned", text, Level.ERROR)
+    world.log_event("network-partitioned", text, Level.ERROR, details=_about_meant(world, network))
     for task in sorted(world.procedures):
         procedure = world.procedures.get(task)
         way: NetworkId | None = getattr(procedure, "network", None)
@@ -153,11 +165,19 @@ def partition(world: World, network: NetworkId | None, groups: Groups) -> None:
             procedure.link_lost(world, (procedure.target, way))
 
 
+def _about_meant(world: World, network: NetworkId | None) -> EventDetails:
+    return about_networks(*(record.id for record in networks_meant(world.cluster, network)))
+
+
 def heal(world: World, network: NetworkId | None) -> None:
     """End the partition of a network."""
     for record in networks_meant(world.cluster, network):
         _set_network(world, replace(record, partition=(), is_reported_partitioned=False))
-    world.log_event("network-healed", f"The partition of {network_name(world.cluster, network)} has ended")
+    world.log_event(
+        "network-healed",
+        f"The partition of {network_name(world.cluster, network)} has ended",
+        details=_about_meant(world, network),
+    )
     world.pending.capacity_freed(*world.cluster.nodes)
 
 
@@ -179,7 +199,13 @@ def set_heartbeat_loss(world: World, network: NetworkId, node: NodeId | None, sh
         where = f"the link from {cluster.nodes[node].name} to {where}"
     world.pending.connectivity_changed()
     level = Level.WARNING if share else Level.INFORMATION
-    world.log_event("heartbeat-loss", f"{share:.0%} of heartbeats on {where} are lost", level, node=node)
+    world.log_event(
+        "heartbeat-loss",
+        f"{share:.0%} of heartbeats on {where} are lost",
+        level,
+        node=node,
+        details=about_networks(network),
+    )
 
 
 handles(PartitionNetwork)(lambda world, request: partition(world, request.network, request.groups))

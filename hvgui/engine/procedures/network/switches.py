@@ -13,6 +13,7 @@ from hvgui.cluster.rules.switches import connected, every_switch, switch_name, s
 from hvgui.cluster.values.names import plural
 from hvgui.engine.state import register
 from hvgui.engine.state.agenda import handles
+from hvgui.engine.state.event_details import about_switches
 from hvgui.requests.core.request import node_names
 from hvgui.requests.network.switches import AddSwitch, RemoveSwitch, SetSwitch
 
@@ -27,7 +28,11 @@ def add_switch(world: World, request: AddSwitch) -> None:
     _put(world, made, made.name)
     where = node_names(world.cluster, request.nodes) if request.nodes else "All nodes"
     verb = plural(len(request.nodes), "has", "have")
-    world.log_event("switch-added", f"{where} {verb} the virtual switch {made.name}")
+    world.log_event(
+        "switch-added",
+        f"{where} {verb} the virtual switch {made.name}",
+        details=about_switches(made.network, made.name),
+    )
 
 
 @handles(SetSwitch)
@@ -41,7 +46,11 @@ def set_switch(world: World, request: SetSwitch) -> None:
         world.cluster.put(replace(before, nodes=()))
     _put(world, made, before.name)
     renamed = f" and renamed to {made.name}" if made.name != before.name else ""
-    world.log_event("switch-changed", f"The virtual switch {before.name} was changed{renamed}")
+    world.log_event(
+        "switch-changed",
+        f"The virtual switch {before.name} was changed{renamed}",
+        details=about_switches(before.network, before.name, made.name),
+    )
 
 
 @handles(RemoveSwitch)
@@ -53,7 +62,11 @@ def remove_switch(world: World, request: RemoveSwitch) -> None:
     left = tuple(node for node in world.cluster.nodes if before.is_on(node) and node not in request.nodes)
     _put(world, replace(before, nodes=left if request.nodes else ()), before.name)
     where = f" from {node_names(world.cluster, request.nodes)}" if request.nodes else ""
-    world.log_event("switch-removed", f"The virtual switch {before.name} was deleted{where}")
+    world.log_event(
+        "switch-removed",
+        f"The virtual switch {before.name} was deleted{where}",
+        details=about_switches(before.network, before.name),
+    )
 
 
 def _put(world: World, switch: VirtualSwitch, name: str) -> None:

@@ -60,6 +60,7 @@ from hvgui.engine.procedures.nodes import failures, membership, pause_and_drain,
 from hvgui.engine.procedures.vms import lifecycle
 from hvgui.engine.state import register
 from hvgui.engine.state.agenda import AgendaEntry, Class, handles
+from hvgui.engine.state.event_details import about_unhealthy_volumes
 from hvgui.engine.state.in_progress import DrainKind
 from hvgui.requests.checks.drain_checks import bound_vms, not_clustered, stay_texts, still_there, why_it_stays
 from hvgui.requests.checks.maintenance_checks import (
@@ -200,7 +201,7 @@ def _begin_batch(world: World) -> None:
         if plan.step is not PlanStep.WAITING:
             _begin_step(world, PlanStep.WAITING)
             text = f"{plan.title()} waits before it drains {batch_names(cluster, plan.batch)}. {unhealthy[0].message}"
-            world.log_event("maintenance-waits", text, node=plan.present)
+            world.log_event("maintenance-waits", text, node=plan.present, details=about_unhealthy_volumes(cluster))
         return
     _begin_step(world, PlanStep.DRAINING)
     if reasons := _why_not_drained(world):
@@ -561,7 +562,12 @@ def _repair(world: World) -> None:
     plan, unhealthy = world.cluster.maintenance, unhealthy_problems(world.cluster)
     _begin_step(world, PlanStep.REPAIRING)
     text = f"{plan.title()} waits for the repair after {batch_names(world.cluster, plan.batch)}."
-    world.log_event("maintenance-waits", f"{text} {unhealthy[0].message}", node=plan.present)
+    world.log_event(
+        "maintenance-waits",
+        f"{text} {unhealthy[0].message}",
+        node=plan.present,
+        details=about_unhealthy_volumes(world.cluster),
+    )
     _after_repair(world)
 
 

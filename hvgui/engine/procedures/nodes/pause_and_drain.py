@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
+from hvgui.cluster.records.events import EventDetails, EventReason
 from hvgui.cluster.records.nodes import DrainState, NodeState
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.engine.cluster_service import storage_site_timer
@@ -62,7 +63,13 @@ def drain(world: World, node: NodeId, kind: DrainKind, targets: tuple[tuple[VmId
         DrainKind.STOP_SERVICE: " before its Cluster service stops",
         DrainKind.SAVE_POWER: " before it is turned off by power optimization",
     }
-    world.log_event("drain-began", f"{record.name} is being drained{then.get(kind, '')}", node=node)
+    reason = EventReason.POWER_OPTIMIZATION if kind is DrainKind.SAVE_POWER else None
+    world.log_event(
+        "drain-began",
+        f"{record.name} is being drained{then.get(kind, '')}",
+        node=node,
+        details=EventDetails(reason=reason),
+    )
     if kind is DrainKind.PAUSE:
         pool.begin_storage_maintenance(world, node)
     world.pending.placement_changed()

@@ -17,6 +17,7 @@ from hvgui.cluster.values.units import nanoseconds
 from hvgui.engine.physics.randomness import RandomStream, key_of_seed, uniform
 from hvgui.engine.procedures import dispatch
 from hvgui.engine.state.agenda import AgendaEntry, Class, handles
+from hvgui.engine.state.event_details import about_request
 from hvgui.requests.catalogue import AnyRequest
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.failover.quorum import FailWitnessShare, RestoreWitnessShare
@@ -118,7 +119,7 @@ def due(world: World, _entry: ChaosDue) -> None:
     fault = _FAULTS[kinds[draw(len(kinds))]](world.cluster, draw)
     luck = uniform(_random_key(world), RandomStream.CHAOS_MENDING, chaos.last_fault, 0)
     if fault is not None and not blockers(fault[0].check(world.cluster)):
-        world.log_event("chaos", f"Random failure: {fault[0].title(world.cluster)}")
+        world.log_event("chaos", f"Random failure: {fault[0].title(world.cluster)}", details=about_request(fault[0]))
         dispatch.begin(world, fault[0])
         if fault[1] is not None:
             seconds = -log1p(-luck) * chaos.mended_after_seconds

@@ -9,6 +9,7 @@ from msgspec.structs import replace
 from hvgui.cluster.rules.storage_access import path_bytes_per_second
 from hvgui.cluster.values.units import format_bytes, format_rate
 from hvgui.engine.state.agenda import handles
+from hvgui.engine.state.event_details import about_san, about_volumes
 from hvgui.engine.storage import io as storage_io
 from hvgui.requests.storage.corrections import CorrectSanSpeed, CorrectVolumeSize
 
@@ -30,7 +31,7 @@ def _correct_speed(world: World, request: CorrectSanSpeed) -> None:
             cluster.put(replace(path, bytes_per_second=san.bytes_per_second))
         sharing.set_capacity(world.rows.path(node, san.id), path_bytes_per_second(cluster, node, san.id))
     speed = f"{format_rate(san.bytes_per_second)} and {san.iops:,.0f} IOPS"
-    world.log_event("input-corrected", f"The speed of {san.name} was corrected to {speed}")
+    world.log_event("input-corrected", f"The speed of {san.name} was corrected to {speed}", details=about_san(san.id))
     for task in sorted(world.procedures):
         world.procedures[task].storage_changed(world)
     storage_io.share(world)
@@ -44,5 +45,7 @@ def _correct_size(world: World, request: CorrectVolumeSize) -> None:
     cluster.put(replace(cluster.luns[volume.lun], size_bytes=volume.size_bytes))
     world.pending.placement_changed()
     world.log_event(
-        "input-corrected", f"The capacity of {volume.name} was corrected to {format_bytes(volume.size_bytes)}"
+        "input-corrected",
+        f"The capacity of {volume.name} was corrected to {format_bytes(volume.size_bytes)}",
+        details=about_volumes(volume),
     )

@@ -37,6 +37,7 @@ from hvgui.engine.procedures.storage.expand_disk import ExpandDiskProcedure
 from hvgui.engine.procedures.storage.guest_disks import initialise_and_format
 from hvgui.engine.state import register
 from hvgui.engine.state.agenda import handles
+from hvgui.engine.state.event_details import about_disks
 from hvgui.engine.state.procedure import procedure_fields
 from hvgui.engine.storage import growth as storage_growth
 from hvgui.engine.storage.transfers import FileWriting, write
@@ -175,7 +176,13 @@ def attach(world: World, vm_id: VmId, plan: DiskPlan) -> None:
     names = list_names([disk.name for disk in plan.disks], commas_only=True)
     _put(world, vm)
     back = ". The guest recognized it, so it isn't foreign" if recognized else ""
-    world.log_event("disks-added", f"Added to {vm.name}: {names}{back}", vm=vm_id, node=vm.owner)
+    world.log_event(
+        "disks-added",
+        f"Added to {vm.name}: {names}{back}",
+        vm=vm_id,
+        node=vm.owner,
+        details=about_disks(cluster, plan.disks),
+    )
 
 
 def _has_data(detached: DetachedDisk | None) -> bool:
@@ -199,14 +206,22 @@ def detach(world: World, vm_id: VmId, slot: Slot, *, delete_file: bool) -> None:
         loose = replace(with_path(world, vm, disk), shared=False, away=False)
         cluster.put(DetachedDisk(loose, vm.name))
     gone = " and its file deleted" if delete_file else ""
-    world.log_event("disk-removed", f"{disk.name} was removed from {vm.name}{gone}", vm=vm_id, node=vm.owner)
+    world.log_event(
+        "disk-removed",
+        f"{disk.name} was removed from {vm.name}{gone}",
+        vm=vm_id,
+        node=vm.owner,
+        details=about_disks(cluster, (disk,)),
+    )
 
 
 def delete_detached(world: World, detached: DetachedDisk) -> None:
     """Delete a file that isn't attached to any VM."""
     world.cluster.remove_detached_disk(detached.key)
     _deleted(world, detached.disk)
-    world.log_event("disk-deleted", f"{detached.disk.name} was deleted")
+    world.log_event(
+        "disk-deleted", f"{detached.disk.name} was deleted", details=about_disks(world.cluster, (detached.disk,))
+    )
 
 
 def _deleted(world: World, disk: VirtualDisk) -> None:

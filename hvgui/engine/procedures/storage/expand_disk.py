@@ -17,6 +17,7 @@ from hvgui.cluster.values.ids import NodeId, TaskId
 from hvgui.cluster.values.units import format_bytes
 from hvgui.engine.state import register
 from hvgui.engine.state.agenda import handles
+from hvgui.engine.state.event_details import about_disks
 from hvgui.engine.state.procedure import procedure_fields
 from hvgui.engine.storage import growth as storage_growth
 from hvgui.engine.storage.transfers import FileWriting, write
@@ -88,4 +89,10 @@ def _expand(world: World, request: ExpandDisk) -> None:
         storage_growth.occupy(world, disk.volume, request.writing_bytes(disk))
     world.pending.vm_changed(vm.id)
     sizes = f"from {format_bytes(disk.size_bytes)} to {format_bytes(request.new_bytes)}"
-    world.log_event("disk-expanded", f"{disk.name} of {vm.name} was expanded {sizes}", vm=vm.id, node=vm.owner)
+    world.log_event(
+        "disk-expanded",
+        f"{disk.name} of {vm.name} was expanded {sizes}",
+        vm=vm.id,
+        node=vm.owner,
+        details=about_disks(world.cluster, (disk,)),
+    )

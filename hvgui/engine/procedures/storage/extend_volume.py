@@ -11,6 +11,7 @@ from hvgui.cluster.rules.guests import with_known_disks
 from hvgui.cluster.values.units import format_bytes
 from hvgui.engine.state import register
 from hvgui.engine.state.agenda import handles
+from hvgui.engine.state.event_details import about_luns
 from hvgui.engine.storage.pool_repair import count_bytes
 from hvgui.requests.storage.extend_volume import ExtendLun, ExtendVolume, LunExtension
 
@@ -25,7 +26,9 @@ def _extend(world: World, request: ExtendVolume | ExtendLun) -> None:
         world.cluster.put(record)
     _extend_pass_through_disks(world, extension)
     sizes = f"from {format_bytes(extension.old_bytes)} to {format_bytes(extension.new_bytes)}"
-    world.log_event("volume-extended", f"{extension.name} was extended {sizes}")
+    world.log_event(
+        "volume-extended", f"{extension.name} was extended {sizes}", details=about_luns(world.cluster, extension.lun.id)
+    )
     # VMs may be waiting for the space.
     world.pending.storage_changed(extension.lun.id)
     world.pending.placement_changed()

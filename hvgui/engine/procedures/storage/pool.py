@@ -11,6 +11,7 @@ from hvgui.cluster.records.storage_pool import Drive, DriveState
 from hvgui.cluster.rules.pool_health import drive_name
 from hvgui.cluster.values.units import format_bytes
 from hvgui.engine.state.agenda import handles
+from hvgui.engine.state.event_details import about_drives, about_pool
 from hvgui.engine.storage.pool import add_drives
 from hvgui.engine.storage.pool_repair import lose_data
 from hvgui.requests.core.problems import capitalized
@@ -39,7 +40,7 @@ def create_volume(world: World, request: CreateVolume) -> None:
     text = f"{volume.name} was created with {format_bytes(volume.size_bytes)} as {made.resiliency.value}"
     taken = "space of the pool as it fills" if made.is_thin else f"{format_bytes(made.footprint_bytes)} of the pool"
     text += f", and takes {taken}"
-    world.log_event("pool-volume-created", text, node=volume.coordinator)
+    world.log_event("pool-volume-created", text, node=volume.coordinator, details=about_pool(world.cluster, lun.id))
     world.pending.storage_changed(lun.id)
     world.pending.connectivity_changed()
 
@@ -56,7 +57,13 @@ def _drive(world: World, request: DriveRequest) -> Drive:
 
 def _put_and_log(world: World, drive: Drive, code: str, what: str, level: Level = Level.INFORMATION) -> None:
     world.cluster.put(world.cluster.pool.with_drive(drive))
-    world.log_event(code, f"{capitalized(drive_name(world.cluster, drive.key))} {what}", level, node=drive.node)
+    world.log_event(
+        code,
+        f"{capitalized(drive_name(world.cluster, drive.key))} {what}",
+        level,
+        node=drive.node,
+        details=about_drives(world.cluster, drive),
+    )
     world.pending.connectivity_changed()
 
 
@@ -89,7 +96,9 @@ def replace_drive(world: World, request: ReplaceDrive) -> None:
 def set_repair_speed(world: World, request: SetRepairSpeed) -> None:
     """Change the speed of repairs, also of those in progress."""
     world.cluster.put(replace(world.cluster.pool, repair_speed=request.speed))
-    world.log_event("repair-speed", f"The storage repair speed was set to {request.speed.value}")
+    world.log_event(
+        "repair-speed", f"The storage repair speed was set to {request.speed.value}", details=about_pool(world.cluster)
+    )
     world.pending.connectivity_changed()
 
 
@@ -102,5 +111,5 @@ def set_maintenance_mode(world: World, request: StorageMaintenanceRequest) -> No
     world.cluster.put(replace(pool, in_maintenance=tuple(sorted({*pool.in_maintenance} ^ {node}))))
     now = "off" if node in pool.in_maintenance else "on"
     text = f"Storage maintenance mode was turned {now} for {world.cluster.nodes[node].name}"
-    world.log_event("storage-maintenance", text, node=node)
+    world.log_event("storage-maintenance", text, node=node, details=about_pool(world.cluster))
     world.pending.connectivity_changed()

@@ -13,6 +13,7 @@ from hvgui.cluster.rules.storage_access import USUAL_LATENCY_SECONDS, path_bytes
 from hvgui.cluster.values.ids import LunId, NodeId, SanId
 from hvgui.cluster.values.units import format_link_speed, format_seconds
 from hvgui.engine.state.agenda import handles
+from hvgui.engine.state.event_details import about_luns, about_networks, about_san
 from hvgui.engine.storage import coordinators
 from hvgui.engine.storage import io as storage_io
 from hvgui.requests.core.request import node_names
@@ -41,9 +42,14 @@ def set_san(world: World, san_id: SanId, *, up: bool) -> None:
     sharing = world.flows.sharing
     sharing.set_capacity(world.rows.san(san_id), san.bytes_per_second if up else 0.0)
     if up:
-        world.log_event("san-restored", f"{san.name} is available")
+        world.log_event("san-restored", f"{san.name} is available", details=about_san(san_id))
     else:
-        world.log_event("san-failed", f"{san.name} has failed. None of its LUNs can be accessed", Level.ERROR)
+        world.log_event(
+            "san-failed",
+            f"{san.name} has failed. None of its LUNs can be accessed",
+            Level.ERROR,
+            details=about_san(san_id),
+        )
         coordinators.log_paused_volumes(world, coordinators.volumes_on(world.cluster, san_id), f"{san.name} has failed")
     _changed(world, _luns_of(world, san_id))
 
@@ -53,9 +59,14 @@ def set_lun(world: World, lun_id: LunId, *, up: bool) -> None:
     lun = replace(world.cluster.luns[lun_id], up=up)
     world.cluster.put(lun)
     if up:
-        world.log_event("lun-restored", f"{lun.name} is available")
+        world.log_event("lun-restored", f"{lun.name} is available", details=about_luns(world.cluster, lun_id))
     else:
-        world.log_event("lun-failed", f"{lun.name} has failed and can't be accessed", Level.ERROR)
+        world.log_event(
+            "lun-failed",
+            f"{lun.name} has failed and can't be accessed",
+            Level.ERROR,
+            details=about_luns(world.cluster, lun_id),
+        )
         volumes = [volume for volume in world.cluster.volumes.values() if volume.lun == lun_id]
         coordinators.log_paused_volumes(world, volumes, f"{lun.name} has failed")
     _changed(world, (lun_id,))
@@ -66,9 +77,11 @@ def set_path(world: World, node: NodeId, san: SanId, *, up: bool) -> None:
     _put_path(world, replace(_path(world, node, san), up=up))
     where, target = world.cluster.nodes[node].name, world.cluster.sans[san].name
     if up:
-        world.log_event("path-restored", f"The path from {where} to {target} is up", node=node)
+        world.log_event("path-restored", f"The path from {where} to {target} is up", node=node, details=about_san(san))
     else:
-        world.log_event("path-failed", f"{where} has lost its path to {target}", Level.ERROR, node=node)
+        world.log_event(
+            "path-failed", f"{where} has lost its path to {target}", Level.ERROR, node=node, details=about_san(san)
+        )
         coordinators.log_redirected_volumes(world, node, coordinators.volumes_on(world.cluster, san))
     _changed(world, _luns_of(world, san))
 
@@ -77,7 +90,9 @@ def set_path_speed(world: World, node: NodeId, san: SanId, bytes_per_second: flo
     """Change the speed of a path."""
     _put_path(world, replace(_path(world, node, san), bytes_per_second=bytes_per_second))
     text = f"The path from {world.cluster.nodes[node].name} to {world.cluster.sans[san].name}"
-    world.log_event("path-speed", f"{text} has a speed of {format_link_speed(bytes_per_second)}", node=node)
+    world.log_event(
+        "path-speed", f"{text} has a speed of {format_link_speed(bytes_per_second)}", node=node, details=about_san(san)
+    )
     _changed(world, ())
 
 
@@ -117,7 +132,12 @@ def set_san_latency(world: World, request: SetSanLatency) -> None:
     san = replace(world.cluster.sans[request.san], latency_seconds=request.latency_seconds)
     world.cluster.put(san)
     level = Level.WARNING if san.latency_seconds > USUAL_LATENCY_SECONDS else Level.INFORMATION
-    world.log_event("san-latency", f"The latency of {san.name} was set to {format_seconds(san.latency_seconds)}", level)
+    world.log_event(
+        "san-latency",
+        f"The latency of {san.name} was set to {format_seconds(san.latency_seconds)}",
+        level,
+        details=about_san(san.id),
+    )
     for task in sorted(world.procedures):
         world.procedures[task].storage_changed(world)
     storage_io.share(world)
@@ -135,7 +155,11 @@ def set_san_network(world: World, request: SetSanNetwork) -> None:
                 if row is not None:
                     world.flows.sharing.set_capacity(row, link.goodput_bytes_per_second)
     where = "a dedicated network" if request.network is None else world.cluster.networks[request.network].name
-    world.log_event("san-network", f"{san.name} is connected over {where}")
+    world.log_event(
+        "san-network",
+        f"{san.name} is connected over {where}",
+        details=replace(about_networks(request.network), sans=(san.id,)),
+    )
     for node in world.cluster.nodes:
         row = world.rows.path(node, san.id)
         world.flows.sharing.set_capacity(row, path_bytes_per_second(world.cluster, node, san.id))
@@ -151,7 +175,7 @@ def set_reservations(world: World, request: SetReservations) -> None:
     world.cluster.put(san)
     knows = "supports" if request.supported else "doesn't support"
     level = Level.INFORMATION if request.supported else Level.WARNING
-    world.log_event("san-reservations", f"{san.name} {knows} persistent reservations", level)
+    world.log_event("san-reservations", f"{san.name} {knows} persistent reservations", level, details=about_san(san.id))
 
 
 @handles(PresentLun)
@@ -162,7 +186,9 @@ def present(world: World, request: PresentLun) -> None:
     world.cluster.put(lun)
     whom = "all nodes" if nodes is None else node_names(world.cluster, nodes) or "no node"
     level = Level.INFORMATION if nodes is None else Level.WARNING
-    world.log_event("lun-presented", f"{lun.name} is presented to {whom}", level)
+    world.log_event(
+        "lun-presented", f"{lun.name} is presented to {whom}", level, details=about_luns(world.cluster, lun.id)
+    )
     world.pending.connectivity_changed()
     world.pending.storage_changed(lun.id)
     storage_io.share(world)

@@ -14,6 +14,7 @@ from hvgui.cluster.values.ids import LunId, SanId, VolumeId
 from hvgui.cluster.values.names import unique_name
 from hvgui.engine.procedures.vms import lifecycle
 from hvgui.engine.state.agenda import handles
+from hvgui.engine.state.event_details import about_luns, about_volumes
 from hvgui.engine.storage.coordinators import COORDINATOR_MOVE_SECONDS, change_coordinator, move_lun
 from hvgui.engine.storage.transfers import stop_writing
 from hvgui.requests.checks.disk_plan import lun_root
@@ -62,13 +63,14 @@ def add(world: World, lun_id: LunId, share: str = "") -> None:
         _relocate(world, cluster.detached_disks[key], lun_root(lun_id), volume.path, volume=volume.id)
     world.pending.storage_changed(lun_id)
     if share:
-        world.log_event("share-added", f"VMs can be stored on {share}")
+        world.log_event("share-added", f"VMs can be stored on {share}", details=about_volumes(volume))
         return
     name = cluster.nodes[coordinator].name
     world.log_event(
         "csv-added",
         f"{lun.name} was added to Cluster Shared Volumes as {volume.path}, coordinated by {name}",
         node=coordinator,
+        details=about_volumes(volume),
     )
 
 
@@ -86,7 +88,9 @@ def remove(world: World, volume_id: VolumeId) -> None:
     cluster.put(replace(cluster.luns[volume.lun], use=LunUse.AVAILABLE, owner=volume.coordinator))
     world.pending.storage_changed(volume.lun)
     what = f"{volume.share} is no longer shared" if volume.share else ""
-    world.log_event("csv-removed", what or f"{volume.name} was removed from Cluster Shared Volumes")
+    world.log_event(
+        "csv-removed", what or f"{volume.name} was removed from Cluster Shared Volumes", details=about_volumes(volume)
+    )
 
 
 def _relocate(
@@ -121,7 +125,9 @@ def set_redirected(world: World, volume_id: VolumeId, *, on: bool) -> None:
     world.cluster.put(replace(volume, state=VolumeState.REDIRECTED if on else VolumeState.DIRECT))
     world.pending.storage_changed(volume.lun)
     text = f"Redirected access was turned {'on' if on else 'off'} for {volume.name}"
-    world.log_event("redirected-access", text, Level.WARNING if on else Level.INFORMATION)
+    world.log_event(
+        "redirected-access", text, Level.WARNING if on else Level.INFORMATION, details=about_volumes(volume)
+    )
 
 
 def bring_online(world: World, volume_id: VolumeId) -> None:
@@ -129,7 +135,7 @@ def bring_online(world: World, volume_id: VolumeId) -> None:
     volume = world.cluster.volumes[volume_id]
     world.cluster.put(replace(volume, state=VolumeState.DIRECT))
     world.pending.storage_changed(volume.lun)
-    world.log_event("volume-state", f"{volume.name} is online")
+    world.log_event("volume-state", f"{volume.name} is online", details=about_volumes(volume))
 
 
 def create_lun(world: World, san: SanId, name: str, size_bytes: int) -> None:
@@ -138,7 +144,11 @@ def create_lun(world: World, san: SanId, name: str, size_bytes: int) -> None:
     lun = Lun(LunId(max(cluster.luns, default=-1) + 1), name.strip(), san, size_bytes)
     able = (node for node in cluster.nodes if is_working(cluster, node) and reaches_lun(cluster, node, lun))
     cluster.put(replace(lun, owner=next(able, None)))
-    world.log_event("lun-created", f"{lun.name} was created on {cluster.sans[san].name}")
+    world.log_event(
+        "lun-created",
+        f"{lun.name} was created on {cluster.sans[san].name}",
+        details=about_luns(cluster, lun.id, sans=(san,)),
+    )
 
 
 handles(EnableSharedVolumes)(lambda world, _one: enable(world))
@@ -160,7 +170,7 @@ def _leave(world: World, request: LeaveRequest, state: VolumeState) -> None:
     world.cluster.put(replace(volume, going=state))
     world.pending.storage_changed(volume.lun)
     what = "is changing to maintenance mode" if state is VolumeState.MAINTENANCE else "is being taken offline"
-    world.log_event("volume-leaves", f"{volume.name} {what}")
+    world.log_event("volume-leaves", f"{volume.name} {what}", details=about_volumes(volume))
     for vm in users_of(world.cluster, volume.id):
         if world.cluster.vms[vm].state in (VmState.RUNNING, VmState.PAUSED):
             lifecycle.save(world, vm)
@@ -170,7 +180,12 @@ def _leave(world: World, request: LeaveRequest, state: VolumeState) -> None:
 def _move_coordinator(world: World, request: MoveCoordinator) -> None:
     volume = world.cluster.volumes[request.volume]
     name = world.cluster.nodes[request.to].name
-    world.log_event("coordinator-moves", f"The coordinator of {volume.name} is being moved to {name}", node=request.to)
+    world.log_event(
+        "coordinator-moves",
+        f"The coordinator of {volume.name} is being moved to {name}",
+        node=request.to,
+        details=about_volumes(volume),
+    )
     change_coordinator(world, volume, request.to, COORDINATOR_MOVE_SECONDS)
 
 

@@ -68,15 +68,15 @@ class EventArea(QWidget):
     """Opens the explanation when an event is selected."""
 
     time_wanted = Signal(object)
-    """See EventDetails.time_wanted."""
+    """See EventDetailsPanel.time_wanted."""
     task_wanted = Signal(object)
-    """See EventDetails.task_wanted."""
+    """See EventDetailsPanel.task_wanted."""
 
     def __init__(self, bridge: Bridge, parent: QWidget | None = None) -> None:
         super().__init__(parent)
         self.setObjectName("events")
         self.pane = EventPane(bridge, self)
-        self.details = EventDetails(bridge, self)
+        self.details = EventDetailsPanel(bridge, self)
         self.details.hide()
         self.setFocusProxy(self.pane.view)
         self.setLayout(hbox((self.pane, 1), self.details, margins=0, spacing=0))
@@ -262,7 +262,7 @@ class EventPane(QWidget):
             self.opened.emit(ref)
 
 
-class EventDetails(QFrame):
+class EventDetailsPanel(QFrame):
     """Appears beside the log, or replaces it if there isn't enough room."""
 
     closed = Signal()

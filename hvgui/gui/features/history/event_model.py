@@ -4,22 +4,25 @@ from __future__ import annotations
 
 from collections.abc import Hashable, Iterable, Iterator
 from itertools import islice
+from operator import attrgetter
 
 from msgspec.structs import replace
 from PySide6.QtCore import QObject
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.events import Event, Level, event_help, help_for
+from hvgui.cluster.records.events import NO_DETAILS, Event, EventDetails, Level, event_help, help_for
+from hvgui.cluster.rules.quorum import FaultDomain
 from hvgui.cluster.values.units import format_clock
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.labels.vms import ref_name
-from hvgui.gui.model.objects import Kind, Ref, exists, is_branch, node_ref, vm_ref
+from hvgui.gui.model.objects import Kind, Ref, exists, is_branch, node_ref, place_ref, vm_ref
 from hvgui.gui.style.icons import icon
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.tables.cells import Cell
 from hvgui.gui.tables.table_model import Column, Index, Number, TableKind
 from hvgui.gui.tables.table_view import NewestFirst
 from hvgui.lab.messages.frames import Opening
+from hvgui.lab.messages.old_events import longer_names, mentions
 
 KEPT = 50_000
 """Number of events kept in the window. The lab file has all of them."""
@@ -32,6 +35,15 @@ _ICONS = {
     Level.WARNING: ("alert-triangle", "warning"),
     Level.ERROR: ("circle-x", "bad"),
 }
+_IDS_IN_DETAILS = {
+    Kind.VOLUME: attrgetter("volumes"),
+    Kind.LUN: attrgetter("luns"),
+    Kind.SAN: attrgetter("sans"),
+    Kind.POOL: attrgetter("sans"),
+    Kind.NETWORK: attrgetter("networks"),
+}
+_WITHOUT_CAUSE = {"paused-critical": "{name} is paused", "vm-lost": "{name} has failed"}
+"""What these events say in a group, whose row names the cause."""
 
 
 def number_of(event: Event) -> str:
@@ -89,9 +101,11 @@ EVENT_TABLE = TableKind(
 )
 
 
-def is_about(event: Event, ref: Ref, name: str) -> bool:
-    """Return whether an event is about an object. VMs, nodes and tasks are compared by ID, other objects by name.
-    Every event is about the cluster and the groups in the tree."""
+def is_about(event: Event, ref: Ref, name: str, longer: tuple[str, ...] = ()) -> bool:
+    """Return whether an event is about an object. Every event is about the cluster and the groups in the tree.
+
+    `longer`: other names that contain the object's name. Only the events of older labs need them.
+    """
     match ref.kind:
         case Kind.VM:
             return event.vm == ref.number
@@ -99,8 +113,27 @@ def is_about(event: Event, ref: Ref, name: str) -> bool:
             return event.node == ref.number
         case Kind.TASK:
             return event.task == ref.number
-        case _:
-            return is_branch(ref.kind) or (bool(name) and name in event.message)
+    if is_branch(ref.kind):
+        return True
+    if event.details is None:
+        return mentions(event, name, longer)
+    return event.details is not NO_DETAILS and _is_in_details(event, event.details, ref, name)
+
+
+def _is_in_details(event: Event, details: EventDetails, ref: Ref, name: str) -> bool:
+    match ref.kind:
+        case Kind.LINK:
+            return ref.network in details.networks and event.node in (None, ref.node)
+        case Kind.DISK | Kind.FILE:
+            return name in details.disks and (ref.kind is Kind.FILE or event.vm == ref.disk[0])
+        case Kind.SWITCH:
+            return name in details.switches
+        case Kind.DRIVE:
+            return ref.drive in details.drives
+        case Kind.PLACE:
+            return any(place_ref(FaultDomain(*names)) == ref for names in details.places)
+    ids_of = _IDS_IN_DETAILS.get(ref.kind)
+    return ids_of is not None and ref.number in ids_of(details)
 
 
 def _explained_with(text: str) -> frozenset[str]:
@@ -163,8 +196,8 @@ class EventModel(NewestFirst):
         self._level = Level.INFORMATION
         self._codes: frozenset[str] = frozenset()
         """Kinds of events whose explanation contains the filter's text."""
-        self._about: tuple[tuple[Ref, str], ...] | None = None
-        """Selected objects with their names, or None for events about anything."""
+        self._about: tuple[tuple[Ref, str, tuple[str, ...]], ...] | None = None
+        """Selected objects as `is_about` takes them, or None for events about anything."""
         self._groups: dict[Hashable, EventGroup] = {}
         self._group_of: dict[Hashable, EventGroup] = {}
         """By the key of an event."""
@@ -207,13 +240,10 @@ class EventModel(NewestFirst):
         group = self._group_of.get(id(row))
         if group is None or not group.is_open:
             return cell
-        # The group's row names the cause.
-        text = (
-            cell.text.partition(" because ")[0]
-            if group.cause and row.code in ("paused-critical", "vm-lost")
-            else cell.text
-        )
-        return cell._replace(text=text, is_indented=True)
+        vm = None if row.vm is None else self._bridge.cluster.vms.get(row.vm)
+        if group.cause and vm is not None and row.code in _WITHOUT_CAUSE:
+            return cell._replace(text=tr(_WITHOUT_CAUSE[row.code], name=vm.name), is_indented=True)
+        return cell._replace(is_indented=True)
 
     def set_open(self, group: EventGroup, is_open: bool) -> None:
         """Show or hide the events of a group. The rows above them stay where they are."""
@@ -280,8 +310,13 @@ class EventModel(NewestFirst):
         number. `about` limits them to these objects."""
         self._level, self._filter = level, text.strip().casefold()
         self._codes = _explained_with(self._filter)
-        self._about = None if about is None else tuple((ref, ref_name(self._bridge.cluster, ref)) for ref in about)
+        self._about = None if about is None else tuple(map(self._with_names, about))
         self.reset()
+
+    def _with_names(self, ref: Ref) -> tuple[Ref, str, tuple[str, ...]]:
+        name = ref_name(self._bridge.cluster, ref)
+        has_own_id = ref.kind in (Kind.VM, Kind.NODE, Kind.TASK)
+        return ref, name, () if has_own_id else longer_names(self._bridge.cluster, name)
 
     @property
     def is_filtered(self) -> bool:
@@ -290,7 +325,7 @@ class EventModel(NewestFirst):
     def passes(self, row: Event) -> bool:
         if row.level < self._level:
             return False
-        if self._about is not None and not any(is_about(row, ref, name) for ref, name in self._about):
+        if self._about is not None and not any(is_about(row, *selected) for selected in self._about):
             return False
         return self._filter in row.message.casefold() or self._filter == number_of(row) or row.code in self._codes
 

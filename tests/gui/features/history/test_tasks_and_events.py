@@ -12,20 +12,20 @@ from PySide6.QtTest import QAbstractItemModelTester
 from PySide6.QtWidgets import QApplication, QLineEdit, QToolButton
 from pytestqt.qtbot import QtBot
 
-from hvgui.cluster.records.events import Event, Level, help_for
+from hvgui.cluster.records.events import Event, EventDetails, Level, help_for
 from hvgui.cluster.records.tasks import MigrationResult, Operation, Operations, Phase, Task, TaskKind, TaskState
 from hvgui.cluster.releases.profiles import DEFAULT_PROFILE, PROFILES
 from hvgui.cluster.results.metrics import MigrationProgress
-from hvgui.cluster.values.ids import NodeId, TaskId, VmId
+from hvgui.cluster.values.ids import NetworkId, NodeId, TaskId, VmId, VolumeId
 from hvgui.cluster.values.units import GIB, nanoseconds
 from hvgui.engine.state.operations import AT_ONCE, ENDINGS
 from hvgui.gui.features.history.event_log import EventPane
-from hvgui.gui.features.history.event_model import EventModel, _explained_with
+from hvgui.gui.features.history.event_model import EventModel, _explained_with, is_about
 from hvgui.gui.features.history.task_list import KINDS, TaskModel, TaskView, ref_of_operation
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.labels.vms import vm_activity
-from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
+from hvgui.gui.model.objects import Kind, Ref, link_ref, node_ref, vm_ref
 from hvgui.gui.style.translate import use_terms_of
 from hvgui.requests.catalogue import REQUEST_TYPES
 from stand_in import StandInSession
@@ -235,11 +235,18 @@ def test_events_are_filtered_by_id_and_by_selection(
     pane.show_chosen((vm_ref(3),))
     assert [event.serial for event in pane.model.rows] == [1]
     pane.show_chosen((Ref(Kind.NETWORK, 0),))
-    assert [event.serial for event in pane.model.rows] == [3], "a thing is found by its name"
+    assert [event.serial for event in pane.model.rows] == [3], "an event of an older lab is found by the name"
     pane.show_chosen((Ref(Kind.CLUSTER),))
     assert len(pane.model.rows) == 4
     pane.show_chosen((vm_ref(9),))
     assert pane.model.nothing == "No events match the filter."
+
+
+def test_event_is_about_the_objects_in_its_details_whatever_its_message_names() -> None:
+    details = EventDetails(volumes=(VolumeId(9),), networks=(NetworkId(2),))
+    event = Event(1, 0, Level.ERROR, "test", "Volume1 was renamed", node=NodeId(1), details=details)
+    refs = (Ref(Kind.VOLUME, 0), Ref(Kind.VOLUME, 9), Ref(Kind.LUN, 9), link_ref(1, 2), link_ref(0, 2))
+    assert [is_about(event, ref, "Volume1") for ref in refs] == [False, True, False, True, False]
 
 
 def test_exported_events_contain_no_formulas(

@@ -1,0 +1,133 @@
+"""Collects the objects that an event is about. A volume and its LUN always go together."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from functools import cache
+from typing import Any
+
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.events import NO_DETAILS, EventDetails
+from hvgui.cluster.records.storage import VirtualDisk, Volume
+from hvgui.cluster.records.storage_pool import Drive, Health
+from hvgui.cluster.records.tasks import Task, TaskState
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.rules.pool_health import health
+from hvgui.cluster.rules.quorum import FaultDomain, places
+from hvgui.cluster.rules.storage_access import disk_access
+from hvgui.cluster.rules.thin_volumes import room_bytes
+from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, SanId
+from hvgui.requests.core.request import Request
+
+
+def about_volumes(*volumes: Volume, sans: tuple[SanId, ...] = ()) -> EventDetails:
+    """Return the details of an event about volumes."""
+    return EventDetails(tuple(volume.id for volume in volumes), tuple(volume.lun for volume in volumes), sans)
+
+
+def about_luns(cluster: Cluster, *luns: LunId, sans: tuple[SanId, ...] = ()) -> EventDetails:
+    """Return the details of an event about LUNs."""
+    return EventDetails(tuple(volume.id for volume in cluster.volumes.values() if volume.lun in luns), luns, sans)
+
+
+def about_pool(cluster: Cluster, *luns: LunId) -> EventDetails:
+    """Return the details of an event about the pool, or about some of its volumes."""
+    return about_luns(cluster, *luns, sans=(cluster.pool.san,))
+
+
+def about_unhealthy_volumes(cluster: Cluster) -> EventDetails:
+    """Return the details of an event about the volumes of the pool that aren't healthy."""
+    return about_pool(cluster, *(lun for lun, state in health(cluster).items() if state is not Health.HEALTHY))
+
+
+def about_drives(cluster: Cluster, *drives: Drive) -> EventDetails:
+    """Return the details of an event about drives of the pool."""
+    return EventDetails(sans=(cluster.pool.san,), drives=tuple(drive.key for drive in drives))
+
+
+def about_san(san: SanId) -> EventDetails:
+    """Return the details of an event about a storage system."""
+    return EventDetails(sans=(san,))
+
+
+@cache
+def about_networks(*networks: NetworkId | None) -> EventDetails:
+    """Return the details of an event about networks, or about a node's links to them."""
+    return EventDetails(networks=tuple(network for network in networks if network is not None))
+
+
+def about_switches(network: NetworkId | None, *names: str) -> EventDetails:
+    """Return the details of an event about virtual switches, and the network that they are connected to."""
+    return replace(about_networks(network), switches=tuple(dict.fromkeys(filter(None, names))))
+
+
+def about_places(cluster: Cluster, *named: FaultDomain) -> EventDetails:
+    """Return the details of an event about fault domains. A rack or chassis may be given without its site."""
+    meant = (place for place in places(cluster) if any(_is_meant(place, wanted) for wanted in named))
+    return EventDetails(places=tuple((place.site, place.rack, place.chassis) for place in meant))
+
+
+def _is_meant(place: FaultDomain, wanted: FaultDomain) -> bool:
+    is_named = (place.kind, place.name) == (wanted.kind, wanted.name)
+    return is_named and wanted.site in ("", place.site) and wanted.rack in ("", place.rack)
+
+
+def about_disks(cluster: Cluster, disks: Sequence[VirtualDisk], *, with_sans: bool = False) -> EventDetails:
+    """Return the details of an event about virtual disks, with the volumes and LUNs that they are stored on."""
+    volumes = tuple({disk.volume: None for disk in disks if disk.volume in cluster.volumes and disk.volume is not None})
+    luns = {cluster.volumes[volume].lun: None for volume in volumes}
+    luns.update({disk.lun: None for disk in disks if disk.lun is not None})
+    sans = tuple({cluster.luns[lun].san: None for lun in luns}) if with_sans else ()
+    return EventDetails(volumes, tuple(luns), sans, disks=tuple(disk.name for disk in disks))
+
+
+def about_lost_disks(cluster: Cluster, vm: VirtualMachine, node: NodeId) -> EventDetails:
+    """Return the details of an event about the disks of a VM that a node can't access."""
+    lost = [disk for disk in vm.disks if not disk_access(cluster, node, disk).is_there]
+    return about_disks(cluster, lost, with_sans=True) if lost else NO_DETAILS
+
+
+def about_paused_vm(cluster: Cluster, vm: VirtualMachine, least_free_bytes: int) -> EventDetails:
+    """Return the details of an event about a VM whose disks are lost, or have too little room."""
+    if len(vm.disks) == 1:  # The usual case in a storm needs no search.
+        return about_disks(cluster, vm.disks, with_sans=True)
+    lost = about_lost_disks(cluster, vm, vm.owner)
+    if lost is not NO_DETAILS:
+        return lost
+    return about_disks(cluster, [disk for disk in vm.disks if _has_less_room(cluster, disk, least_free_bytes)])
+
+
+def _has_less_room(cluster: Cluster, disk: VirtualDisk, least_bytes: int) -> bool:
+    if disk.volume is not None:
+        return room_bytes(cluster, cluster.volumes[disk.volume]) < least_bytes
+    return disk.lun is not None and cluster.luns[disk.lun].size_bytes - cluster.lun_used_bytes(disk.lun) < least_bytes
+
+
+def about_ended_task(cluster: Cluster, task: Task) -> EventDetails:
+    """Return the details of the event with which a task ends: its network, and the storage that made it fail."""
+    details = NO_DETAILS if task.network is None else about_networks(task.network)
+    if task.state is not TaskState.FAILED or task.vm not in cluster.vms or task.target not in cluster.nodes:
+        return details
+    vm = cluster.vms[task.vm]
+    lost = about_lost_disks(cluster, vm, task.target)
+    if lost is NO_DETAILS:
+        lost = about_lost_disks(cluster, vm, vm.owner)
+    return details if lost is NO_DETAILS else replace(lost, networks=details.networks)
+
+
+def about_request(request: Request) -> EventDetails:
+    """Return the details of an event about a request, from its fields. The objects need not exist."""
+    return EventDetails(
+        volumes=_field(request, "volume"),
+        luns=_field(request, "lun"),
+        sans=_field(request, "san"),
+        networks=_field(request, "network"),
+        switches=_field(request, "switch"),
+    )
+
+
+def _field(request: Request, name: str) -> tuple[Any, ...]:
+    value = getattr(request, name, None) if name in request.__struct_fields__ else None
+    return () if value in (None, "") else (value,)

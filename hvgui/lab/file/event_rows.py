@@ -1,0 +1,56 @@
+"""Converts between events and the rows of the table `event`.
+
+The column `details` holds JSON. It's empty for an event without details, and NULL for one that an earlier file version
+stored. The checksum only includes details if there are any, so older rows keep the one that they were written with.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import Any
+
+import msgspec
+
+from hvgui.cluster.records.events import NO_DETAILS, Event, EventDetails
+from hvgui.lab.file.schema import Cell, checksum
+from hvgui.lab.messages.errors import LabError
+
+FIRST_VERSION_WITH_DETAILS = 6
+SELECT_EVENTS = "SELECT branch, serial, time_ns, level, code, message, vm, node, task, details, checksum FROM event"
+INSERT_EVENT = "INSERT OR REPLACE INTO event VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)"
+_PLAIN_FIELDS = Event.__struct_fields__[:-1]
+_DETAILS = msgspec.json.Decoder(EventDetails)
+
+
+def row_of(branch: int, event: Event) -> tuple[Cell, ...]:
+    """Return the row of an event."""
+    details = event.details
+    text = "" if details is NO_DETAILS else _as_text(details)
+    level = int(event.level)
+    return sealed(
+        (branch, event.serial, event.time_ns, level, event.code, event.message, event.vm, event.node, event.task, text)
+    )
+
+
+def _as_text(details: EventDetails | None) -> str | None:
+    return None if details is None else msgspec.json.encode(details).decode()
+
+
+def sealed(cells: Sequence[Cell]) -> tuple[Cell, ...]:
+    """Return the cells of an event with their checksum."""
+    return (*cells, checksum(cells if cells[-1] else cells[:-1]))
+
+
+def event_of(row: tuple[Any, ...]) -> Event:
+    """Return an event from its row. Raises LabError, msgspec.MsgspecError."""
+    if sealed(row[:-1])[-1] != row[-1]:
+        raise LabError(f"event {row[1]} doesn't match its checksum.")
+    event = msgspec.convert(dict(zip(_PLAIN_FIELDS, row[1:-2], strict=True)), Event)
+    if row[-2] is None:
+        return event
+    return msgspec.structs.replace(event, details=_DETAILS.decode(str(row[-2])) if row[-2] else NO_DETAILS)
+
+
+def row_from_version_5(row: tuple[Any, ...]) -> tuple[Any, ...]:
+    """Return a row of the file versions 2 to 5, which have no details, in today's layout."""
+    return (*row[:-1], None, row[-1])
