@@ -118,6 +118,7 @@ class Cluster:
         "_reserved_on",
         "_tasks_on",
         "_vcpus_on",
+        "_vms_by_host_name",
         "_vms_on",
         "_waiting_for_memory",
         "access_changes",
@@ -177,6 +178,8 @@ class Cluster:
         self._macs: dict[str, int] = {}
         self._macs_are_shared = False
         """Copies share the addresses until one of them changes any, which few ever do."""
+        self._vms_by_host_name: dict[str, tuple[VmId, ...]] = {}
+        """Only has the names that were asked for."""
         self._vms_on: dict[NodeId, dict[VmId, None]] = {}
         self._assigned_on: dict[NodeId, int] = {}
         self._reserved_on: dict[NodeId, int] = {}
@@ -294,6 +297,7 @@ class Cluster:
     def remove_vm(self, vm: VmId) -> None:
         """Remove a VM. Its ID isn't reused."""
         record = self.vms.pop(vm)
+        self._vms_by_host_name = {}
         self.load_changes += 1
         self._count_vm(record, -1)
         self._on_storage.count_vm(record, None)
@@ -390,6 +394,8 @@ class Cluster:
         if before is None or before.disks is not vm.disks or before.snapshots is not vm.snapshots:
             self._on_storage.count_vm(before, vm)
             self.disk_changes += 1
+        if self._vms_by_host_name and (before is None or before.name != vm.name):
+            self._vms_by_host_name = {}
         if before is None or before.load is not vm.load:
             self.load_changes += 1
         if before is None or before.guest is not vm.guest or before.guid != vm.guid:
@@ -488,6 +494,13 @@ class Cluster:
     def vms_on(self, node: NodeId) -> tuple[VmId, ...]:
         """Return the VMs that a node owns, in order of arrival."""
         return tuple(self._vms_on.get(node, ()))
+
+    def vms_with_host_name(self, name: str) -> tuple[VmId, ...]:
+        """Return the VMs whose name, without a domain, is this one in `casefold` form."""
+        if name not in self._vms_by_host_name:
+            named = (vm.id for vm in self.vms.values() if vm.name.partition(".")[0].casefold() == name)
+            self._vms_by_host_name[name] = tuple(named)
+        return self._vms_by_host_name[name]
 
     def tasks_on(self, node: NodeId) -> tuple[Task, ...]:
         """Return the tasks from or to a node, waiting or running, oldest first."""

@@ -46,7 +46,7 @@ from hvgui.cluster.records.storage_pool import (
     StoragePool,
 )
 from hvgui.cluster.rules.pool_capacity import has_room_for_repair
-from hvgui.cluster.rules.quorum import model_of, quorum_status_among
+from hvgui.cluster.rules.quorum import model_of, quorum_status_among, with_assigned_votes, witness_node
 from hvgui.cluster.values.ids import LunId, NodeId
 from hvgui.cluster.values.units import in_seconds
 
@@ -221,13 +221,14 @@ def outlook(cluster: Cluster, loss: Loss) -> dict[LunId, PoolOutage | None]:
         alike.setdefault((volume.resiliency, volume.is_unprotected, *lacking), []).append(volume)
     found: dict[LunId, PoolOutage | None] = dict.fromkeys(volume.lun for volume in cluster.pool.volumes)
     up = [node.id for node in cluster.nodes.values() if node.is_member and node.is_up]
+    voting = cluster if witness_node(cluster) is None else with_assigned_votes(cluster)
     runs: dict[frozenset[NodeId], bool] = {}
     for further in (PoolOutage(), *_cases(cluster, loss, outage)):
         if not alike:
             break
         if further.nodes not in runs:
             left = [node for node in up if node not in further.nodes]
-            runs[further.nodes] = bool(quorum_status_among(cluster, left).active)
+            runs[further.nodes] = bool(quorum_status_among(voting, left).active)
         then = outage.plus(further.nodes, further.drives)
         has_quorum = runs[further.nodes] and pool_quorum(cluster, then).has_quorum
         for key in [key for key, same in alike.items() if not (has_quorum and has_data(cluster, same[0], then))]:

@@ -84,8 +84,20 @@ def reaches_witness(cluster: Cluster, node: NodeId) -> bool:
     if model.needs_disk:
         lun = witness_lun(cluster)
         return lun is not None and reaches_lun(cluster, node, cluster.luns[lun])
-    host = witness_host(cluster)
-    return cluster.quorum.share_up and (host is None or host.has_power) and _reaches_share(cluster, node)
+    return is_share_served(cluster) and _reaches_share(cluster, node)
+
+
+def is_share_served(cluster: Cluster) -> bool:
+    """Return whether the server of the file share witness runs, be it outside, a node, or one of the cluster's VMs."""
+    if not cluster.quorum.share_up:
+        return False
+    vm = witness_vm(cluster)
+    if vm is None:
+        host = witness_host(cluster)
+        return host is None or host.has_power
+    owner = cluster.nodes[vm.owner]
+    # A clustered VM stops when its node leaves the cluster, or is paused without its volumes.
+    return vm.is_running and (owner.is_up if vm.highly_available else owner.has_power)
 
 
 def witness_host(cluster: Cluster) -> Node | None:
@@ -97,8 +109,22 @@ def witness_host(cluster: Cluster) -> Node | None:
 def witness_vm(cluster: Cluster) -> VirtualMachine | None:
     """Return the cluster's own VM that has the name of the server with the file share witness, if there is one."""
     server = _witness_server(cluster)
-    vms = cluster.vms.values() if server else ()
-    return next((vm for vm in vms if vm.name.partition(".")[0].casefold() == server), None)
+    named = cluster.vms_with_host_name(server) if server else ()
+    if not named or witness_host(cluster) is not None:
+        return None
+    able = [vm for vm in map(cluster.vms.__getitem__, named) if vm.can_run]
+    return max(able, key=lambda vm: vm.is_running, default=None)
+
+
+def witness_node(cluster: Cluster) -> Node | None:
+    """Return the node that the file share witness fails with, because it hosts the share or the VM that has it."""
+    vm = witness_vm(cluster)
+    return witness_host(cluster) if vm is None else cluster.nodes[vm.owner]
+
+
+def is_witness_name(cluster: Cluster, name: str) -> bool:
+    """Return whether a name is that of the server with the file share witness."""
+    return name.partition(".")[0].casefold() == _witness_server(cluster)
 
 
 def _witness_server(cluster: Cluster) -> str:
@@ -118,7 +144,7 @@ def witness_site(cluster: Cluster) -> str:
 def has_witness_without_site(cluster: Cluster) -> bool:
     """Return whether there is a file share witness whose site is unknown."""
     is_share = model_of(cluster) is QuorumModel.NODE_AND_SHARE
-    return is_share and not witness_site(cluster) and witness_host(cluster) is None
+    return is_share and not witness_site(cluster) and witness_node(cluster) is None
 
 
 def _reaches_share(cluster: Cluster, node: NodeId) -> bool:
@@ -129,18 +155,25 @@ def _reaches_share(cluster: Cluster, node: NodeId) -> bool:
     is_in_cloud = model_of(cluster) is QuorumModel.NODE_AND_CLOUD
     if not cluster.networks:
         return True
+    server = witness_node(cluster)
     for network in cluster.networks.values():
         open_to_it = network.id == wanted if wanted is not None else network.role is NetworkRole.CLUSTER_AND_CLIENT
-        link = cluster.links.get((node, network.id))
-        if not open_to_it or link is None or link.goodput_bytes_per_second <= 0.0:
+        if not open_to_it or not _is_linked(cluster, node, network):
+            continue
+        if server is not None and not _is_linked(cluster, server.id, network):
             continue
         if is_in_cloud or not network.partition or network.group_of(node) == _group_of_share(cluster, network):
             return True
     return False
 
 
+def _is_linked(cluster: Cluster, node: NodeId, network: Network) -> bool:
+    link = cluster.links.get((node, network.id))
+    return link is not None and link.goodput_bytes_per_second > 0.0
+
+
 def _group_of_share(cluster: Cluster, network: Network) -> int:
-    site, host = witness_site(cluster), witness_host(cluster)
+    site, host = witness_site(cluster), witness_node(cluster)
     beside = host or next((node for node in cluster.nodes.values() if site and node.site == site), None)
     if beside is not None:
         return network.group_of(beside.id)
@@ -195,11 +228,26 @@ def tally_of(cluster: Cluster, side: Iterable[NodeId], *, with_witness: bool) ->
     return Tally(len(voting.intersection(side)) + witness * int(with_witness), len(voting) + witness)
 
 
+def with_assigned_votes(cluster: Cluster) -> Cluster:
+    """Return the cluster with the votes that dynamic quorum gives its nodes and its witness. A simulation keeps them up
+    to date, but the records of an import or a sample don't have them yet."""
+    if any(node.is_unnoticed or node.silent_since_ns is not None for node in cluster.nodes.values()):
+        return cluster  # No vote changes while heartbeats are being missed.
+    records = assigned_votes(cluster, quorum_status(cluster).active)
+    assigned = cluster.fork() if records else cluster
+    for record in records:
+        assigned.put(record)
+    return assigned
+
+
 def quorum_status_among(cluster: Cluster, nodes: Iterable[NodeId], *, is_running: bool = True) -> QuorumStatus:
     """Return which of these nodes continue as the cluster: the group with quorum, or the nodes that were forced to
-    start. `is_running` False: they are about to form it, which takes a real majority."""
+    start. `is_running` False: they are about to form it, which takes a real majority.
+
+    A node that is up but not among them is taken to have failed, with a witness share on it or on its VMs.
+    """
     found = sides(cluster, nodes)
-    holder = witness_side(cluster, found)
+    holder = () if _lacks_witness_node(cluster, found) else witness_side(cluster, found)
     best: tuple[Side, Tally] = ((), tally_of(cluster, (), with_witness=False))
     for side in found:
         votes = tally_of(cluster, side, with_witness=side == holder)
@@ -207,6 +255,8 @@ def quorum_status_among(cluster: Cluster, nodes: Iterable[NodeId], *, is_running
             return QuorumStatus(model_of(cluster), side, votes, side == holder)
         if votes.present > best[1].present:
             best = (side, votes)
+    if _is_whole_cluster(cluster, found) and best[1].present:
+        return QuorumStatus(model_of(cluster), found[0], Tally(best[1].present, best[1].present), has_witness=False)
     half = _continues_in_split(cluster, found, holder) if is_running else ()
     if half:
         voting = sum(cluster.nodes[node].has_vote for node in half)
@@ -216,6 +266,20 @@ def quorum_status_among(cluster: Cluster, nodes: Iterable[NodeId], *, is_running
             votes = tally_of(cluster, side, with_witness=side == holder)
             return QuorumStatus(model_of(cluster), side, votes, side == holder, forced=True)
     return QuorumStatus(model_of(cluster), (), best[1], bool(holder) and best[0] == holder)
+
+
+def _lacks_witness_node(cluster: Cluster, found: Sequence[Side]) -> bool:
+    node = witness_node(cluster)
+    return node is not None and is_alive(cluster, node.id) and not any(node.id in side for side in found)
+
+
+def _is_whole_cluster(cluster: Cluster, found: Sequence[Side]) -> bool:
+    """Return whether all members are together, and so can do without a dynamic witness whatever their last votes were.
+
+    Otherwise a witness on a clustered VM could keep the cluster from ever starting that VM.
+    """
+    is_dynamic = cluster.profile.failures.dynamic_witness and model_of(cluster) is not QuorumModel.DISK_ONLY
+    return is_dynamic and len(found) == 1 and set(found[0]) == set(members(cluster))
 
 
 def assigned_votes(cluster: Cluster, among: Collection[NodeId]) -> tuple[Node | QuorumSettings, ...]:

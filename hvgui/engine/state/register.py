@@ -28,6 +28,7 @@ from hvgui.cluster.records.vms import (
 )
 from hvgui.cluster.releases.profiles import MigrationTimings
 from hvgui.cluster.rules.live_migration import migration_timings
+from hvgui.cluster.rules.quorum import is_witness_name
 from hvgui.cluster.rules.storage_access import attached_again, guest_slowdown, handover_delay_seconds
 from hvgui.cluster.rules.switches import free_macs, is_in_pool
 from hvgui.cluster.rules.versions import compatible_features
@@ -55,6 +56,8 @@ def keep_vm(world: World, vm: VirtualMachine) -> None:
     if vm.lacks_room and vm.state is not VmState.PAUSED_CRITICAL:
         vm = replace(vm, lacks_room=False)
     world.cluster.put(vm)
+    if world.cluster.quorum.witness_share:
+        _recheck_witness(world, before, vm)
     if before is None or not _has_same_memory_file(before, vm):
         update_memory_file(world, before, vm)
     if before is not None and before.owner != vm.owner and vm.adapters:
@@ -82,6 +85,14 @@ def _keep_with_task(world: World, vm: VirtualMachine) -> None:
     _update_stream(world, vm)
 
 
+def _recheck_witness(world: World, before: VirtualMachine | None, after: VirtualMachine | None) -> None:
+    """Count the votes again if the VM with the file share witness has come, gone, stopped, started or moved."""
+    if before and after and before.state is after.state and before.owner == after.owner and before.name == after.name:
+        return
+    if any(vm is not None and is_witness_name(world.cluster, vm.name) for vm in (before, after)):
+        world.pending.connectivity_changed()
+
+
 def _recheck_affined_volumes(world: World, vm: VirtualMachine) -> None:
     """Recheck the volumes that share an affinity rule with a VM that has moved, unless it was meant to move alone."""
     procedure = world.procedures.get(vm.task) if vm.task is not None else None
@@ -107,6 +118,7 @@ def _warn_of_identity_conflict(world: World, vm: VirtualMachine) -> None:
 def add_vm(world: World, vm: VirtualMachine) -> None:
     """Add a VM that isn't running."""
     world.cluster.put(vm)
+    _recheck_witness(world, None, vm)
     update_memory_file(world, None, vm)
     world.guests.grow(world.cluster.vm_rows)
     world.memory.grow(world.cluster.vm_rows)
@@ -125,6 +137,7 @@ def remove_vm(world: World, vm: VmId) -> None:
     update_memory_file(world, world.cluster.vms[vm], None)
     world.uncounted_bytes.pop(vm, None)
     world.macs_from.pop(vm, None)
+    _recheck_witness(world, world.cluster.vms[vm], None)
     world.cluster.remove_vm(vm)
     rules, sets = world.cluster.affinity, world.cluster.group_sets
     if any(vm in rule.vms for rule in rules.rules) or any(vm in group_set.vms for group_set in sets.sets):

@@ -18,6 +18,7 @@ from hvgui.requests.checks.host_rules import restarts_to_move
 from hvgui.requests.checks.migration_checks import neighbours
 from hvgui.requests.checks.pool_checks import volume_names
 from hvgui.requests.checks.stays import MAX_NAMED, Stay, StayCode, stay_for
+from hvgui.requests.checks.witness_checks import MOVE_WITNESS, votes_lost_with_witness
 from hvgui.requests.core.problems import Problem
 from hvgui.requests.core.request import node_name
 
@@ -55,6 +56,10 @@ def restart_problems(cluster: Cluster, batch: Sequence[NodeId]) -> Iterator[Prob
     left = [one for one in now.active if one not in batch]
     votes = tally_of(cluster, left, with_witness=now.has_witness)
     refusal = f"Can't restart {batch_names(cluster, batch)}"
+    if (too_few := votes_lost_with_witness(cluster, batch, powers_off=True)) is not None:
+        text = f"{refusal} because the cluster would lose its witness share, and with it quorum ({too_few})."
+        yield Problem("stops-cluster", text, MOVE_WITNESS)
+        return
     if len(batch) == 1:
         if not (left if is_dynamic else votes.has_quorum):
             text = f"{refusal} because the cluster would lose quorum ({votes})."

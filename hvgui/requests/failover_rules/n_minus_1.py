@@ -27,12 +27,13 @@ from hvgui.cluster.records.vms import Priority, VirtualMachine, VmState
 from hvgui.cluster.results.assessment import OPEN_QUESTION_NOTE, UNKNOWN_MEMORY_NOTE, UNREPORTED_MEMORY_NOTE, Answer
 from hvgui.cluster.rules.connectivity import is_alive
 from hvgui.cluster.rules.pool_health import online_volumes, present_outage
-from hvgui.cluster.rules.quorum import quorum_status_among, witness_host
+from hvgui.cluster.rules.quorum import quorum_status_among, with_assigned_votes, witness_node
 from hvgui.cluster.rules.storage_access import reaches_lun
 from hvgui.cluster.rules.switches import NetworkOutages
 from hvgui.cluster.values.ids import LunId, NodeId, SanId, VmId, VolumeId
 from hvgui.requests.checks.pool_checks import volume_names
 from hvgui.requests.checks.start_checks import min_vcpus
+from hvgui.requests.checks.witness_checks import witness_fails_with
 from hvgui.requests.core.problems import vm_names
 from hvgui.requests.failover_rules.limits import has_no_failover_left
 from hvgui.requests.failover_rules.reasons import OfflineCode, WhyOffline
@@ -212,8 +213,8 @@ class SpareCapacity:
     def _left(self, nodes: Collection[NodeId], sans: Collection[SanId], *, witness: bool) -> Cluster:
         """Return the cluster without the SANs and the witness that fail with these nodes."""
         cluster = self.cluster
-        host = witness_host(cluster)
-        witness = witness or (host is not None and host.id in nodes)
+        if witness_node(cluster) is not None:
+            cluster, witness = with_assigned_votes(cluster), witness or witness_fails_with(cluster, nodes, sans)
         left = cluster.fork() if sans or witness else cluster
         if witness:
             left.put(replace(cluster.quorum, share_up=False))

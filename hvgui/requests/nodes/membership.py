@@ -24,6 +24,7 @@ from hvgui.requests.checks.drain_checks import (
 )
 from hvgui.requests.checks.host_rules import restarts_to_move
 from hvgui.requests.checks.pool_checks import addition_problems, eviction_warnings, leaving_warnings
+from hvgui.requests.checks.witness_checks import leaving_witness_problems
 from hvgui.requests.core.powershell import is_2012, quoted
 from hvgui.requests.core.problems import Problem, vm_names, warning
 from hvgui.requests.core.request import NodeRequest, node_name, node_names
@@ -42,6 +43,10 @@ class StopClusterService(NodeRequest, frozen=True, tag="stop-cluster-service"):
     cmdlet = "Stop-ClusterNode"
 
     def node_problems(self, cluster: Cluster, state: NodeState) -> tuple[Problem, ...]:
+        return self.stop_problems(cluster, state, powers_off=False)
+
+    def stop_problems(self, cluster: Cluster, state: NodeState, *, powers_off: bool) -> tuple[Problem, ...]:
+        """Return the problems of the request. `powers_off`: it's a step in the shutdown of the server."""
         node = cluster.nodes[self.node]
         if node.service is ServiceState.CRASHED:
             text = f"The Cluster service of {node.name} has crashed and restarts automatically."
@@ -68,10 +73,10 @@ class StopClusterService(NodeRequest, frozen=True, tag="stop-cluster-service"):
                     "Wait until the drain has finished, or resume the node.",
                 ),
             )
-        return tuple(_leaving_problems(cluster, self))
+        return tuple(_leaving_problems(cluster, self, powers_off=powers_off))
 
 
-def _leaving_problems(cluster: Cluster, request: NodeRequest) -> Iterator[Problem]:
+def _leaving_problems(cluster: Cluster, request: NodeRequest, *, powers_off: bool) -> Iterator[Problem]:
     """Warn of what stops when the node leaves."""
     yield from leaving_warnings(cluster, (request.node,))
     now = quorum_status(cluster)
@@ -80,6 +85,8 @@ def _leaving_problems(cluster: Cluster, request: NodeRequest) -> Iterator[Proble
     if now.active and not votes.has_quorum and not cluster.profile.features.dynamic_quorum:
         text = f"The cluster will stop because it loses quorum without {node_name(cluster, request.node)} ({votes})."
         yield warning("stops-cluster", text, "Bring other nodes up first.")
+    else:
+        yield from leaving_witness_problems(cluster, request.node, powers_off=powers_off)
     stays = bound_vms(cluster, request.node)
     leaving = [vm for vm in still_there(cluster, request.node) if vm.id not in stays]
     vms = [vm.id for vm in leaving if not restarts_to_move(vm)]

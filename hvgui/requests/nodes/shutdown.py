@@ -39,7 +39,7 @@ class ShutDownNode(NodeRequest, frozen=True, tag="shut-down-node"):
         busy = shutdown_problems(cluster, self.node)
         if busy:
             return busy
-        found = StopClusterService(self.node).check(cluster) if node.is_up else ()
+        found = StopClusterService(self.node).stop_problems(cluster, state, powers_off=True) if node.is_up else ()
         apart = not_clustered(cluster, self.node)
         if not apart or blockers(found):
             return found

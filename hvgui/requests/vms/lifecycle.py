@@ -20,6 +20,7 @@ from hvgui.cluster.values.units import format_bytes
 from hvgui.requests.checks.host_rules import device_problems, shrinking_problems
 from hvgui.requests.checks.start_checks import is_started_for_others, start_problems, starts_first
 from hvgui.requests.checks.storage_checks import full_storage, save_room_problems, slow_storage_problems, without_room
+from hvgui.requests.checks.witness_checks import witness_vm_problems
 from hvgui.requests.core.powershell import get_vm, is_2012, on_role, vm_by_wmi
 from hvgui.requests.core.problems import Problem, busy_problem, held_by, vm_names, warning
 from hvgui.requests.core.request import Request, node_name, vm_name
@@ -84,7 +85,7 @@ class VmRequest(Request, frozen=True):
         if vm.state.holds_memory and not node.is_up:
             text = f"{node.name}, the owner of {vm.name}, is {label(node.state)}."
             return (Problem("node-down", text, "Bring the node up first."),)
-        return ()
+        return witness_vm_problems(cluster, vm)
 
     def powershell(self, cluster: Cluster) -> str:
         """See Request.powershell. WMI of 2008 R2 asks for a state by its number."""

@@ -18,6 +18,7 @@ from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import format_seconds
 from hvgui.gui.style.translate import counted, tr
 from hvgui.requests.checks.drain_checks import still_there
+from hvgui.requests.checks.witness_checks import after_leaving
 from hvgui.requests.core.problems import vm_names
 from hvgui.requests.core.request import Request, node_names
 from hvgui.requests.failover.fault_domains import FailPlace
@@ -77,7 +78,9 @@ def _records(cluster: Cluster, request: Request) -> Iterator[Record]:
         case CrashClusterService():
             yield replace(cluster.nodes[request.node], state=NodeState.ISOLATED)
         case StopClusterService() | ShutDownNode():
-            yield from _goodbye(cluster, replace(cluster.nodes[request.node], state=NodeState.DOWN))
+            yield from after_leaving(
+                cluster, (request.node,), powers_off=isinstance(request, ShutDownNode)
+            ).drain_records()
         case MisconfigureNode():
             yield request.changed(cluster)
         case EvictNode():

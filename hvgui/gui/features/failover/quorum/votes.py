@@ -11,6 +11,7 @@ from hvgui.cluster.records.storage import LunUse
 from hvgui.cluster.rules.connectivity import is_alive
 from hvgui.cluster.rules.quorum import (
     QuorumStatus,
+    is_share_served,
     knows_configuration,
     members,
     model_of,
@@ -128,7 +129,7 @@ def _disk_state(cluster: Cluster, now: QuorumStatus) -> str:
 
 
 def _share_state(cluster: Cluster, now: QuorumStatus) -> str:
-    return _held(cluster, now) if cluster.quorum.share_up else tr("Server unavailable")
+    return _held(cluster, now) if is_share_served(cluster) else tr("Server unavailable")
 
 
 def _held(cluster: Cluster, now: QuorumStatus) -> str:
