@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import enum
 from collections import Counter
+from typing import Literal
 
 import msgspec
 
@@ -39,6 +40,17 @@ COUNTED_VERDICTS = {
 GRAVEST_FIRST = (Verdict.FAILED, Verdict.WARNING, Verdict.CANCELLED, Verdict.NOT_APPLICABLE, Verdict.SUCCESS)
 
 
+ValidatedKind = Literal["node", "vm", "volume", "lun", "san", "network"]
+
+
+class ValidatedObject(msgspec.Struct, frozen=True, gc=False):
+    """Something that a finding is about."""
+
+    kind: ValidatedKind
+    name: str
+    id: int
+
+
 class ValidationFinding(msgspec.Struct, frozen=True, omit_defaults=True):
     """A problem that a test found, with the object, the cause and the remedy."""
 
@@ -47,6 +59,10 @@ class ValidationFinding(msgspec.Struct, frozen=True, omit_defaults=True):
     about: str
     sentence: str
     remedy: str = ""
+    code: str = ""
+    """The cause, for programs: `firewall-closed`. Tests that find the same cause give the same code."""
+    objects: tuple[ValidatedObject, ...] = ()
+    """Empty: the whole cluster, or something without an ID."""
 
     def __str__(self) -> str:
         return f"{self.sentence} {self.remedy}".rstrip()

@@ -301,6 +301,7 @@ def _other_processors(
         Urgency.IN_MAINTENANCE,
         len(held),
         details=(_stay_detail(evidence, held[0]),),
+        explains=("uneven-vendors", "uneven-features", "uneven-processors", "uneven-memory"),
     )
 
 

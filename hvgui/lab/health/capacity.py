@@ -116,6 +116,7 @@ def _large_vms(
         Urgency.ON_FAILURE,
         len({*result.offline, *result.stopped}),
         details=(f"{needs}, and {cluster.nodes[roomiest[0]].name} has the most free: {free}.",),
+        explains=("uneven-memory", "uneven-processors"),
     )
 
 
@@ -141,6 +142,7 @@ def _too_full(
         Urgency.ON_FAILURE,
         len({*result.offline, *result.stopped}),
         details=(*reasons, *others),
+        explains=("uneven-memory", "uneven-processors"),
     )
 
 

@@ -62,7 +62,15 @@ def pool_findings(evidence: HealthEvidence) -> Iterator[HealthFinding]:
             fix = more_drives_fix(cluster, _has_reserve) or HealthFix(_MORE_DRIVES)
             objects, details = (of_pool(cluster),), (found.sentence,)
             yield HealthFinding(
-                "pool-reserve", WARNING, title, consequence, objects, fix, Urgency.ON_FAILURE, details=details
+                "pool-reserve",
+                WARNING,
+                title,
+                consequence,
+                objects,
+                fix,
+                Urgency.ON_FAILURE,
+                details=details,
+                explains=("pool-reserve",),
             )
     is_told = is_explained or assessment.about(Aspect.POOL_HEALTH) or evidence.without_quorum
     if not is_told and (risk := _at_risk(evidence)):
@@ -124,6 +132,7 @@ def _space_findings(evidence: HealthEvidence) -> Iterator[HealthFinding]:
             or HealthFix("Delete checkpoints and unused disks on the thin volumes, or add drives or a node."),
             Urgency.NOW if is_full else Urgency.SOON,
             details=(found.sentence,),
+            explains=("pool-reserve",),
         )
 
 
@@ -209,4 +218,5 @@ def _of_drive(
         offered(cluster, "Replace", f"Replace {name}.", [ReplaceDrive(drive.node, drive.number)], question),
         urgency,
         details=(f"The drive is {known}.",) if known else (),
+        explains=() if drive.state is DriveState.OK else ("pool-reserve",),
     )

@@ -157,8 +157,16 @@ def _node_state(evidence: HealthEvidence, node: Node, found: Statement, explaine
     elif not node.has_power:
         fix = offered(cluster, "Power on", f"Repair {node.name}, and power it on.", [PowerOnNode(node.id)])
     severity = CRITICAL if fatal or found.rating is Rating.BAD else WARNING
+    explains = ("heartbeat-loss", "firewall-closed") if node.blocks_cluster_traffic else ("heartbeat-loss",)
     return HealthFinding(
-        key_of("node", node.name), severity, found.title, consequence, (of_node(node),), fix, Urgency.NOW
+        key_of("node", node.name),
+        severity,
+        found.title,
+        consequence,
+        (of_node(node),),
+        fix,
+        Urgency.NOW,
+        explains=explains,
     )
 
 
@@ -255,4 +263,5 @@ def _missing_updates(cluster: Cluster) -> Iterator[HealthFinding]:
                     f"Other nodes have {plural(len(lacking), 'it', 'them')}, so VMs run without the fixes here.",
                     (of_node(node),),
                     offered(cluster, "Install", f"Install {list_names(lacking)} in the next patch night.", [request]),
+                    explains=("uneven-updates",),
                 )

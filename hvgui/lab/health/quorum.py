@@ -53,11 +53,22 @@ def quorum_findings(evidence: HealthEvidence) -> Iterator[HealthFinding]:
             _add_witness(cluster),
             Urgency.ON_FAILURE if stopping or is_pool_lost else Urgency.SOMEDAY,
             running,
+            explains=("witness-missing", "pool-disk-witness"),
         )
     elif stopping:
         fix = HealthFix("Restore the witness, keep it outside the nodes, and give every node a vote.")
         title = "The cluster has no vote to spare"
-        yield HealthFinding("no-spare-vote", CRITICAL, title, stops, objects, fix, Urgency.ON_FAILURE, running)
+        yield HealthFinding(
+            "no-spare-vote",
+            CRITICAL,
+            title,
+            stops,
+            objects,
+            fix,
+            Urgency.ON_FAILURE,
+            running,
+            explains=("witness-down", "witness-inaccessible", "witness-disk-inaccessible", "disk-only-quorum"),
+        )
     else:
         yield from _witness_inside(evidence, running)
 

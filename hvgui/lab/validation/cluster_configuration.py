@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from hvgui.cluster.labels import label
 from hvgui.cluster.records.nodes import NodeState, ServiceState
 from hvgui.cluster.records.quorum import QuorumModel
-from hvgui.cluster.records.vms import VmState
+from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.results.validation import Category, Listing, ValidationFinding
 from hvgui.cluster.rules.quorum import quorum_status, witness_lun
 from hvgui.cluster.rules.storage_access import lun_is_online, volume_state
@@ -62,20 +62,30 @@ def _members(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     for node in subject.members:
         if node.service is ServiceState.HUNG:
             text = f"The Cluster service of {node.name} isn't responding."
-            yield failure_finding(node.name, text, "Restart the Cluster service or the node.")
+            yield failure_finding(
+                node.name, text, "Restart the Cluster service or the node.", code="node-not-up", of=(node,)
+            )
         if node.state is NodeState.PAUSED:
             yield warning_finding(
                 node.name,
                 f"{node.name} is paused, so it can't host additional virtual machines.",
                 "Resume it after its maintenance.",
+                code="node-paused",
+                of=(node,),
             )
         elif node.saves_power:
             text = f"{node.name} is {node.state_text}."
             yield warning_finding(
-                node.name, text, "It is powered on when it is needed. You can also power it on yourself."
+                node.name,
+                text,
+                "It is powered on when it is needed. You can also power it on yourself.",
+                code="node-not-up",
+                of=(node,),
             )
         elif node.state is not NodeState.UP:
-            yield failure_finding(node.name, f"{node.name} is {label(node.state)}.", "Bring the node up.")
+            yield failure_finding(
+                node.name, f"{node.name} is {label(node.state)}.", "Bring the node up.", code="node-not-up", of=(node,)
+            )
 
 
 def _silent_links(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
@@ -84,7 +94,11 @@ def _silent_links(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
             network = subject.cluster.networks[link.network].name
             where = f"{subject.name(link.node)} on {network}"
             yield warning_finding(
-                where, f"The link from {subject.name(link.node)} to {network} is down.", "Restore the link."
+                where,
+                f"The link from {subject.name(link.node)} to {network} is down.",
+                "Restore the link.",
+                code="link-down",
+                of=subject.ends_of(link),
             )
 
 
@@ -95,6 +109,8 @@ def _offline(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
                 lun.name,
                 f"{lun.name} ({label(lun.use)}) is offline.",
                 "Restore the path, the LUN or the storage system.",
+                code="lun-offline",
+                of=(lun,),
             )
 
 
@@ -104,14 +120,18 @@ def _owners_up(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     for vm in subject.each(subject.clustered_vms):
         if vm.owner in silent:
             text = f"{vm.name} is owned by {subject.name(vm.owner)}, which isn't responding."
-            yield failure_finding(vm.name, text, "Move the virtual machine to another node.")
+            yield failure_finding(
+                vm.name, text, "Move the virtual machine to another node.", code="node-not-up", of=(vm,)
+            )
 
 
 def _lost(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     for vm in subject.each(subject.clustered_vms):
         if vm.state in _LOST:
             text = f"{vm.name} is {label(vm.state)}."
-            yield failure_finding(vm.name, text, "Restore its storage or its node, and start it.")
+            yield failure_finding(
+                vm.name, text, "Restore its storage or its node, and start it.", code="vm-failed", of=(vm,)
+            )
 
 
 def _quorum(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
@@ -119,12 +139,16 @@ def _quorum(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     cluster = subject.cluster
     now = quorum_status(cluster)
     if not now.active:
-        yield failure_finding(cluster.name, f"{label(now.model)}: {now.tally}.", "Restore nodes or the witness.")
+        yield failure_finding(
+            cluster.name, f"{label(now.model)}: {now.tally}.", "Restore nodes or the witness.", code="no-quorum"
+        )
     elif now.forced:
         text = f"The cluster was forced to start without quorum: {now.tally}."
-        yield warning_finding(cluster.name, text, "Bring the other nodes up.")
+        yield warning_finding(cluster.name, text, "Bring the other nodes up.", code="quorum-forced")
     elif now.tally.spare == 0 and len(subject.members) > 1:
-        yield warning_finding(cluster.name, f"{label(now.model)}: {now.tally}.", "Restore nodes or the witness.")
+        yield warning_finding(
+            cluster.name, f"{label(now.model)}: {now.tally}.", "Restore nodes or the witness.", code="no-spare-vote"
+        )
     yield from _advice(subject, now.model)
     if now.active:
         yield info_finding(cluster.name, f"{label(now.model)}: {now.tally}.")
@@ -134,18 +158,20 @@ def _advice(subject: ValidatedCluster, model: QuorumModel) -> Iterator[Validatio
     cluster, nodes = subject.cluster, len(subject.members)
     if nodes == 1:
         text = "The cluster has only one node. If this node fails, the whole cluster fails."
-        yield warning_finding(cluster.name, text, "Add a second node and a witness.")
+        yield warning_finding(cluster.name, text, "Add a second node and a witness.", code="single-node")
     elif model is QuorumModel.DISK_ONLY:
         text = "Only the disk witness has a vote. If it fails, the cluster stops, regardless of the number of nodes."
-        yield warning_finding(cluster.name, text, "Use a node majority model with a witness.")
+        yield warning_finding(cluster.name, text, "Use a node majority model with a witness.", code="disk-only-quorum")
     elif nodes % 2 == 0 and (model is QuorumModel.NODE_MAJORITY or _witness_is_missing(subject, model)):
-        yield warning_finding(cluster.name, _without_witness(subject, nodes), "Configure a witness.")
+        yield warning_finding(cluster.name, _without_witness(subject, nodes), "Configure a witness.", code="no-witness")
     elif model is QuorumModel.NODE_MAJORITY and cluster.profile.failures.dynamic_witness:
         text = _without_witness(subject, nodes)
-        yield warning_finding(cluster.name, text, "Configure a witness: it votes only when it is needed.")
+        yield warning_finding(
+            cluster.name, text, "Configure a witness: it votes only when it is needed.", code="no-witness"
+        )
     elif nodes % 2 == 1 and model.has_witness and not cluster.profile.features.dynamic_quorum:
         text = f"With {nodes} nodes, the witness makes the number of votes even, which doesn't improve availability."
-        yield warning_finding(cluster.name, text, "Use Node Majority.")
+        yield warning_finding(cluster.name, text, "Use Node Majority.", code="needless-witness")
 
 
 def _without_witness(subject: ValidatedCluster, nodes: int) -> str:
@@ -172,18 +198,29 @@ def _volumes(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
             continue
         text = f"{volume.name} is {label(state)} for at least one node, although this wasn't configured."
         say = failure_finding if state.value == "offline" else warning_finding
-        yield say(volume.name, text, "Restore the path, the LUN, the storage system or the coordinator.")
+        yield say(
+            volume.name,
+            text,
+            "Restore the path, the LUN, the storage system or the coordinator.",
+            code="volume-not-direct",
+            of=(volume,),
+        )
 
 
 def _names(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     """Check for VMs with the same name, which only the cluster can tell apart."""
-    names: dict[str, list[str]] = {}
+    names: dict[str, list[VirtualMachine]] = {}
     for vm in subject.each(subject.cluster.vms.values()):
-        names.setdefault(vm.name.casefold(), []).append(vm.name)
-    for found in names.values():
-        if len(found) > 1:
+        names.setdefault(vm.name.casefold(), []).append(vm)
+    for same in names.values():
+        if len(same) > 1:
+            name = same[0].name
             yield warning_finding(
-                found[0], f"{len(found)} virtual machines have the name {found[0]}.", "Rename all but one of them."
+                name,
+                f"{len(same)} virtual machines have the name {name}.",
+                "Rename all but one of them.",
+                code="duplicate-name",
+                of=same,
             )
 
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Collection, Iterable, Iterator
 from functools import cached_property
 from typing import TypeVar
 
@@ -11,9 +11,16 @@ import msgspec
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.network import Link, Network, NetworkRole
 from hvgui.cluster.records.nodes import Node
-from hvgui.cluster.records.storage import Lun, LunUse
+from hvgui.cluster.records.storage import Lun, LunUse, San, Volume
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.results.validation import Category, Listing, ValidationFinding, Verdict
+from hvgui.cluster.results.validation import (
+    Category,
+    Listing,
+    ValidatedKind,
+    ValidatedObject,
+    ValidationFinding,
+    Verdict,
+)
 from hvgui.cluster.rules.quorum import model_of
 from hvgui.cluster.rules.storage_access import is_working, lun_is_online
 from hvgui.cluster.values.ids import LunId, NetworkId, NodeId
@@ -21,6 +28,15 @@ from hvgui.cluster.values.names import list_names
 from hvgui.exchange.building.cluster_builder import Platform
 
 T = TypeVar("T")
+Examined = Node | VirtualMachine | Volume | Lun | San | Network
+_KINDS: dict[type, ValidatedKind] = {
+    Node: "node",
+    VirtualMachine: "vm",
+    Volume: "volume",
+    Lun: "lun",
+    San: "san",
+    Network: "network",
+}
 _BETWEEN_BREATHS = 64
 """How many items a test processes before it pauses."""
 
@@ -101,6 +117,14 @@ class ValidatedCluster:
         """Return the clustered VMs."""
         return tuple(vm for vm in self.each(self.cluster.vms.values()) if vm.highly_available and not vm.is_template)
 
+    def ends_of(self, link: Link) -> tuple[Node, Network]:
+        """Return the node and the network of a link."""
+        return self.cluster.nodes[link.node], self.cluster.networks[link.network]
+
+    def named(self, names: Collection[str]) -> list[Node]:
+        """Return the nodes with these names."""
+        return [node for node in self.members if node.name in names]
+
     def system_of(self, node: Node) -> str:
         """Return the name of the node's operating system."""
         return node.installation.system or Platform.of(self.cluster.profile).server
@@ -139,6 +163,8 @@ def unreachable_node_findings(subject: ValidatedCluster) -> Iterator[ValidationF
             node.name,
             f"{node.name} is {node.state_text} and couldn't be tested.",
             "Bring the node up and validate again.",
+            code="node-not-up",
+            of=(node,),
         )
 
 
@@ -192,14 +218,22 @@ def needs_vms_and_nodes(subject: ValidatedCluster) -> str:
     return needs_vms(subject) or needs_several_nodes(subject)
 
 
-def failure_finding(about: str, sentence: str, remedy: str = "") -> ValidationFinding:
+def failure_finding(
+    about: str, sentence: str, remedy: str = "", *, code: str = "", of: Iterable[Examined] = ()
+) -> ValidationFinding:
     """Return a finding that makes the test fail."""
-    return ValidationFinding(Verdict.FAILED, about, sentence, remedy)
+    return ValidationFinding(Verdict.FAILED, about, sentence, remedy, code, _objects(of))
 
 
-def warning_finding(about: str, sentence: str, remedy: str = "") -> ValidationFinding:
+def warning_finding(
+    about: str, sentence: str, remedy: str = "", *, code: str = "", of: Iterable[Examined] = ()
+) -> ValidationFinding:
     """Return a finding that is a warning."""
-    return ValidationFinding(Verdict.WARNING, about, sentence, remedy)
+    return ValidationFinding(Verdict.WARNING, about, sentence, remedy, code, _objects(of))
+
+
+def _objects(records: Iterable[Examined]) -> tuple[ValidatedObject, ...]:
+    return tuple(ValidatedObject(_KINDS[type(record)], record.name, record.id) for record in records)
 
 
 def info_finding(about: str, sentence: str) -> ValidationFinding:

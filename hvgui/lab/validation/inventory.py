@@ -116,7 +116,13 @@ def _answers_and_unsigned(subject: ValidatedCluster) -> Iterator[ValidationFindi
     for node in subject.nodes:
         if node.installation.unsigned_drivers:
             files = names_text(node.installation.unsigned_drivers)
-            yield warning_finding(node.name, f"{node.name} has unsigned drivers: {files}.", "Install signed drivers.")
+            yield warning_finding(
+                node.name,
+                f"{node.name} has unsigned drivers: {files}.",
+                "Install signed drivers.",
+                code="unsigned-drivers",
+                of=(node,),
+            )
 
 
 def _answers_and_adapters(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
@@ -124,7 +130,11 @@ def _answers_and_adapters(subject: ValidatedCluster) -> Iterator[ValidationFindi
     lonely = (node for node in subject.nodes if node.id not in tied)
     without = (
         failure_finding(
-            node.name, f"{node.name} has no network adapters.", "Connect the node to the cluster's networks."
+            node.name,
+            f"{node.name} has no network adapters.",
+            "Connect the node to the cluster's networks.",
+            code="missing-adapter",
+            of=(node,),
         )
         for node in lonely
     )

@@ -66,7 +66,10 @@ def _configuration(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     usable = subject.networks
     if not usable:
         yield failure_finding(
-            name, "No network allows cluster communication.", "Allow cluster communication on at least one network."
+            name,
+            "No network allows cluster communication.",
+            "Allow cluster communication on at least one network.",
+            code="no-cluster-network",
         )
         return
     if len(usable) == 1:
@@ -75,9 +78,13 @@ def _configuration(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
             f"{usable[0].name} is the only network that allows cluster communication. If it fails, the nodes "
             "can't communicate.",
             "Add a second network with separate switches.",
+            code="single-network",
+            of=usable,
         )
     if all(network.role is NetworkRole.CLUSTER_ONLY for network in usable):
-        yield warning_finding(name, "No network allows client access.", "Allow client access on one network.")
+        yield warning_finding(
+            name, "No network allows client access.", "Allow client access on one network.", code="no-client-network"
+        )
     for network in subject.cluster.networks.values():
         if network.id not in direct_networks(subject.cluster):
             yield from _network(subject, network)
@@ -90,6 +97,8 @@ def _configuration(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
                 node.name,
                 f"{text} management network.",
                 "Select the same networks for live migration in the cluster and on its nodes.",
+                code="migration-network",
+                of=(node,),
             )
 
 
@@ -100,7 +109,13 @@ def _cables(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     for pair in lacking:
         ends = " and ".join(map(subject.name, pair))
         text = f"{ends} aren't cabled to each other, although other nodes are."
-        yield failure_finding(ends, text, "Without a switch, connect every pair of nodes directly.")
+        yield failure_finding(
+            ends,
+            text,
+            "Without a switch, connect every pair of nodes directly.",
+            code="missing-cable",
+            of=(cluster.nodes[node] for node in pair),
+        )
     if direct_networks(cluster) and not lacking:
         text = "The nodes are cabled directly to each other. Live migrations between some of them take longer to begin."
         yield info_finding(cluster.name, text)
@@ -116,6 +131,8 @@ def _storage_traffic(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
                 f"{name} is used for cluster communication and for iSCSI traffic to {san.name}, so migrations and "
                 "disk access slow each other down.",
                 f"Use a dedicated network for {san.name}. This is recommended, but not required.",
+                code="shared-iscsi",
+                of=(subject.cluster.networks[san.network],),
             )
 
 
@@ -123,7 +140,11 @@ def _network(subject: ValidatedCluster, network: Network) -> Iterator[Validation
     tied = {link.node for link in _tied(subject, network)}
     if not tied:
         yield failure_finding(
-            network.name, f"No nodes are connected to {network.name}.", "Connect the nodes to it, or remove it."
+            network.name,
+            f"No nodes are connected to {network.name}.",
+            "Connect the nodes to it, or remove it.",
+            code="unused-network",
+            of=(network,),
         )
         return
     missing = [node.name for node in subject.nodes if node.id not in tied]
@@ -132,6 +153,8 @@ def _network(subject: ValidatedCluster, network: Network) -> Iterator[Validation
             network.name,
             f"{names_text(missing)} {'has' if len(missing) == 1 else 'have'} no adapter on {network.name}.",
             "Connect all nodes to all networks.",
+            code="missing-adapter",
+            of=(network,),
         )
 
 
@@ -150,13 +173,18 @@ def _addresses(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
                 where,
                 f"{where} has the address '{link.address[:60]}', which isn't a valid IP address.",
                 "Enter a valid address.",
+                code="invalid-address",
+                of=subject.ends_of(link),
             )
         else:
             holders[str(address)].append(where)
     for text, places in holders.items():
         if len(places) > 1:
             yield failure_finding(
-                text, f"{names_text(places)} have the same address {text}.", "Assign a unique address to each adapter."
+                text,
+                f"{names_text(places)} have the same address {text}.",
+                "Assign a unique address to each adapter.",
+                code="duplicate-address",
             )
     if not holders:
         yield info_finding(subject.cluster.name, "No addresses are known, so they couldn't be compared.")
@@ -171,6 +199,8 @@ def _subnets(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
                 f"{one.name} ({first}) and {other.name} ({second}) are in the same subnet, so the cluster treats "
                 "them as one network.",
                 "Use a separate subnet for each network.",
+                code="same-subnet",
+                of=(one, other),
             )
     for network, subnet in known:
         for link in subject.each(_tied(subject, network)):
@@ -182,6 +212,8 @@ def _subnets(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
                     f"{subject.name(link.node)} has the address {address} on {network.name}, which is outside the "
                     f"subnet {subnet}.",
                     "Assign an address in that subnet.",
+                    code="outside-subnet",
+                    of=subject.ends_of(link),
                 )
 
 
@@ -212,12 +244,16 @@ def _communication(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     for one, other in subject.each(combinations(subject.nodes, 2)):
         ways = [network.name for network in subject.networks if are_joined(cluster, network.id, one.id, other.id)]
         ends = f"{one.name} and {other.name}"
+        cabled = [net for net in subject.networks if all((node.id, net.id) in cluster.links for node in (one, other))]
+        code = "link-down" if len(ways) < len(cabled) else ""
         if not ways:
             yield failure_finding(
                 ends,
                 f"{ends} can't communicate over any network.",
                 "Restore their links, end the partition, or connect both nodes to a network that allows cluster "
                 "communication.",
+                code=code or "no-common-network",
+                of=(one, other),
             )
             continue
         if len(ways) == 1 and len(subject.networks) > 1:
@@ -225,6 +261,8 @@ def _communication(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
                 ends,
                 f"{ends} can only communicate over {ways[0]}.",
                 "Restore the other networks. Otherwise, one more failure interrupts communication.",
+                code=code or "single-path",
+                of=(one, other),
             )
         lost = miss_share(cluster, one.id, other.id)
         if lost > MAX_LOST_SHARE:
@@ -232,6 +270,8 @@ def _communication(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
                 ends,
                 f"{lost:.0%} of heartbeats between {ends} are lost on all networks.",
                 "Check cables, ports and adapters for damage, or increase the heartbeat threshold.",
+                code="heartbeat-loss",
+                of=(one, other),
             )
 
 
@@ -250,12 +290,16 @@ def _latency(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
                 network.name,
                 f"{text}. A cluster requires less than {format_seconds(MAX_ROUND_TRIP_SECONDS)}.",
                 "Use another network, or reduce the distance between the nodes.",
+                code="round-trip-too-long",
+                of=(network,),
             )
         elif seconds > ADVISED_ROUND_TRIP_SECONDS:
             yield warning_finding(
                 network.name,
                 f"{text}, which slows down live migration and redirected access.",
                 "Find out what delays the packets.",
+                code="round-trip-long",
+                of=(network,),
             )
 
 
@@ -268,7 +312,13 @@ def _speed(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
             text = f"{node} is connected to {network.name} at {speed}"
             least = "at least 1 Gbit/s is recommended for live migration and Cluster Shared Volumes"
             cable = " Check the cable and the switch port." if link.bytes_per_second <= _FEW else ""
-            yield warning_finding(f"{node} on {network.name}", f"{text}; {least}.", f"Use a faster adapter.{cable}")
+            yield warning_finding(
+                f"{node} on {network.name}",
+                f"{text}; {least}.",
+                f"Use a faster adapter.{cable}",
+                code="slow-link",
+                of=subject.ends_of(link),
+            )
         speeds = Counter(link.bytes_per_second for link in links)
         if len(speeds) > 1 and not slow:
             shown = ", ".join(f"{count} at {format_link_speed(speed)}" for speed, count in sorted(speeds.items()))
@@ -276,6 +326,8 @@ def _speed(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
                 network.name,
                 f"The links to {network.name} have different speeds: {shown}.",
                 "Use the same speed for all links.",
+                code="uneven-links",
+                of=(network,),
             )
 
 
@@ -286,6 +338,8 @@ def _firewall(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
                 node.name,
                 f"The firewall of {node.name} blocks cluster traffic (UDP 3343).",
                 "Enable the firewall rules of the group 'Failover Clusters'.",
+                code="firewall-closed",
+                of=(node,),
             )
 
 

@@ -97,12 +97,22 @@ def _all_listed(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
         if not san.up:
             yield _silent(san)
         if san.is_pool and subject.cluster.pool_doubt:
-            yield warning_finding(san.name, subject.cluster.pool_doubt, "Run Test-Cluster on the real cluster.")
+            yield warning_finding(
+                san.name,
+                subject.cluster.pool_doubt,
+                "Run Test-Cluster on the real cluster.",
+                code="pool-not-read",
+                of=(san,),
+            )
 
 
 def _silent(san: San) -> ValidationFinding:
     return failure_finding(
-        san.name, f"{san.name} isn't responding, so its disks can't be accessed.", "Restore the storage system."
+        san.name,
+        f"{san.name} isn't responding, so its disks can't be accessed.",
+        "Restore the storage system.",
+        code="san-down",
+        of=(san,),
     )
 
 
@@ -114,10 +124,15 @@ def _seen_by_all(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
                 lun.name,
                 f"{lun.name} isn't presented to {names_text(without)}, so it can't be used as a cluster disk there.",
                 "Present the LUN to all nodes.",
+                code="lun-not-presented",
+                of=(lun,),
             )
     if not subject.cluster.luns:
         yield warning_finding(
-            subject.cluster.name, "There are no disks that could be used as cluster disks.", "Create LUNs."
+            subject.cluster.name,
+            "There are no disks that could be used as cluster disks.",
+            "Create LUNs.",
+            code="no-disks",
         )
 
 
@@ -130,11 +145,19 @@ def _paths(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
         for node in subject.nodes:
             if not path_is_up(cluster, node.id, san.id):
                 text = f"The path from {node.name} to {san.name} is down. The node uses redirected access, or none."
-                yield failure_finding(f"{node.name} – {san.name}", text, "Restore the path.")
+                yield failure_finding(
+                    f"{node.name} – {san.name}", text, "Restore the path.", code="path-down", of=(node, san)
+                )
         yield from _uneven(subject, san)
     for lun in subject.each(cluster.luns.values()):
         if not lun.up and not cluster.pool.is_san(lun.san):
-            yield failure_finding(lun.name, f"{lun.name} has failed and can't be accessed.", "Restore the LUN.")
+            yield failure_finding(
+                lun.name,
+                f"{lun.name} has failed and can't be accessed.",
+                "Restore the LUN.",
+                code="lun-offline",
+                of=(lun,),
+            )
 
 
 def _uneven(subject: ValidatedCluster, san: San) -> Iterator[ValidationFinding]:
@@ -144,7 +167,11 @@ def _uneven(subject: ValidatedCluster, san: San) -> Iterator[ValidationFinding]:
         slowest = min(paths, key=lambda path: path.bytes_per_second)
         text = f"The paths to {san.name} have different speeds, and {subject.name(slowest.node)} has the slowest"
         yield warning_finding(
-            san.name, f"{text} ({format_rate(slowest.bytes_per_second)}).", "Use the same speed for all nodes."
+            san.name,
+            f"{text} ({format_rate(slowest.bytes_per_second)}).",
+            "Use the same speed for all nodes.",
+            code="uneven-paths",
+            of=(san,),
         )
 
 
@@ -165,11 +192,19 @@ def _latency(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
         text = f"A disk operation on {san.name} takes {format_seconds(san.latency_seconds)}"
         if san.latency_seconds > MAX_LATENCY_SECONDS:
             yield failure_finding(
-                san.name, f"{text}, so the cluster treats the disks as failed.", "Repair the storage system."
+                san.name,
+                f"{text}, so the cluster treats the disks as failed.",
+                "Repair the storage system.",
+                code="storage-too-slow",
+                of=(san,),
             )
         elif san.latency_seconds > ADVISED_LATENCY_SECONDS:
             yield warning_finding(
-                san.name, f"{text}, which slows down the guests.", "Use faster storage, or reduce the load."
+                san.name,
+                f"{text}, which slows down the guests.",
+                "Use faster storage, or reduce the load.",
+                code="storage-slow",
+                of=(san,),
             )
 
 
@@ -185,6 +220,8 @@ def _arbitration(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
                 if len(without) == 1
                 else f"{names_text(without)} can't take ownership of {lun.name} because they can't access the LUN.",
                 "Restore the path, the LUN or the storage system, and present the LUN to all nodes.",
+                code="lun-inaccessible",
+                of=(lun,),
             )
 
 
@@ -200,6 +237,8 @@ def _failover(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
                 lun.name,
                 f"{lun.name} can't fail over because no other node can access it.",
                 "Present the LUN to a second node, and make sure that its path is up.",
+                code="lun-inaccessible",
+                of=(lun,),
             )
 
 
@@ -220,6 +259,8 @@ def _simultaneous(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
             name,
             f"No other node can take ownership of {disks} from {name} at the same time.",
             "Present the same disks to all nodes.",
+            code="lun-inaccessible",
+            of=luns,
         )
 
 
@@ -232,6 +273,8 @@ def _reservation(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
                 san.name,
                 f"{san.name} doesn't support SCSI-3 persistent reservations, which {names_text(disks)} need.",
                 "Turn them on in the storage system, or use one that supports them.",
+                code="no-reservations",
+                of=(san,),
             )
 
 
@@ -240,7 +283,11 @@ def _sizes(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     for lun in subject.each(cluster.luns.values()):
         if lun.size_bytes < MIN_DISK_BYTES:
             yield failure_finding(
-                lun.name, f"{lun.name} is too small to use ({format_bytes(lun.size_bytes)}).", "Extend the LUN."
+                lun.name,
+                f"{lun.name} is too small to use ({format_bytes(lun.size_bytes)}).",
+                "Extend the LUN.",
+                code="lun-too-small",
+                of=(lun,),
             )
     for volume in subject.each(cluster.volumes.values()):
         lun = cluster.luns[volume.lun]
@@ -250,6 +297,8 @@ def _sizes(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
                 volume.name,
                 f"The size of {volume.name} is invalid: {sizes}.",
                 "Extend the LUN, or create the volume again.",
+                code="volume-too-large",
+                of=(volume,),
             )
 
 
@@ -260,16 +309,24 @@ def _witness(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
         return
     chosen = witness_lun(cluster)
     if chosen is None:
-        yield failure_finding(cluster.name, "The disk witness is missing.", "Configure the quorum again.")
+        yield failure_finding(
+            cluster.name, "The disk witness is missing.", "Configure the quorum again.", code="witness-missing"
+        )
         return
     lun = cluster.luns[chosen]
     without = [node.name for node in subject.nodes if not reaches_witness(cluster, node.id)]
     if without:
         text = f"{names_text(without)} can't access the disk witness {lun.name}."
-        yield failure_finding(lun.name, text, "Present the LUN to all nodes, and restore its path and storage system.")
+        yield failure_finding(
+            lun.name,
+            text,
+            "Present the LUN to all nodes, and restore its path and storage system.",
+            code="witness-disk-inaccessible" if lun.up and cluster.sans[lun.san].up else "lun-offline",
+            of=(lun,),
+        )
     if lun.size_bytes < MIN_WITNESS_BYTES:
         text = f"The disk witness {lun.name} has {format_bytes(lun.size_bytes)}. At least 512 MB is recommended."
-        yield warning_finding(lun.name, text, "Use a larger disk.")
+        yield warning_finding(lun.name, text, "Use a larger disk.", code="witness-small", of=(lun,))
 
 
 def _outside(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
@@ -283,12 +340,19 @@ def _outside(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
             name,
             f"The server of {name} is down, so its vote is missing.",
             "Restore the server, or select another share.",
+            code="witness-down",
         )
         return
     without = [node.name for node in subject.nodes if not reaches_witness(subject.cluster, node.id)]
     if without:
         text = f"{names_text(without)} can't access {name}."
-        yield failure_finding(name, text, "Restore their links to the client network.")
+        yield failure_finding(
+            name,
+            text,
+            "Restore their links to the client network.",
+            code="witness-inaccessible",
+            of=subject.named(without),
+        )
 
 
 def _of_disks(name: str, title: str, about: str, check: Check) -> ValidationTest:
@@ -392,6 +456,7 @@ def _settings(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
             f"The nodes have different system drives ({', '.join(sorted(drives))}), so the path of ClusterStorage "
             "isn't the same.",
             "Use the same system drive letter on all nodes.",
+            code="uneven-system-drives",
         )
     for volume in subject.each(_shared(subject.cluster)):
         yield from _volume_settings(subject, volume)
@@ -406,16 +471,28 @@ def _volume_settings(subject: ValidatedCluster, volume: Volume) -> Iterator[Vali
             f"{volume.name} is on {lun.name}, which isn't presented to {names_text(blind)}. These nodes use redirected "
             "access."
         )
-        yield failure_finding(volume.name, text, "Present the LUN to all nodes.")
+        yield failure_finding(
+            volume.name, text, "Present the LUN to all nodes.", code="lun-not-presented", of=(volume,)
+        )
     if not is_working(cluster, volume.coordinator):
         text = f"The coordinator of {volume.name}, {subject.name(volume.coordinator)}, is down."
-        yield failure_finding(volume.name, text, "Move the volume to another node, or bring the coordinator up.")
+        yield failure_finding(
+            volume.name,
+            text,
+            "Move the volume to another node, or bring the coordinator up.",
+            code="node-not-up",
+            of=(volume,),
+        )
     if volume.state is VolumeState.REDIRECTED:
         text = f"Redirected access is turned on for {volume.name}, so all nodes use its coordinator."
-        yield warning_finding(volume.name, text, "Turn it off when it is no longer needed.")
+        yield warning_finding(
+            volume.name, text, "Turn it off when it is no longer needed.", code="volume-not-direct", of=(volume,)
+        )
     elif volume.state in (VolumeState.MAINTENANCE, VolumeState.OFFLINE):
         text = f"{volume.name} is {'in maintenance mode' if volume.state is VolumeState.MAINTENANCE else 'offline'}."
-        yield warning_finding(volume.name, text, "Bring it online when this is no longer needed.")
+        yield warning_finding(
+            volume.name, text, "Bring it online when this is no longer needed.", code="volume-not-direct", of=(volume,)
+        )
     raw = [
         cluster.vms[vm].name
         for vm in cluster.vms_on_lun(lun.id)
@@ -423,7 +500,9 @@ def _volume_settings(subject: ValidatedCluster, volume: Volume) -> Iterator[Vali
     ]
     if raw:
         text = f"{lun.name}, which contains {volume.name}, is also a pass-through disk of {names_text(raw)}."
-        yield failure_finding(volume.name, text, "Use another LUN for the pass-through disk.")
+        yield failure_finding(
+            volume.name, text, "Use another LUN for the pass-through disk.", code="volume-passed-through", of=(volume,)
+        )
 
 
 def _networks(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
@@ -431,7 +510,12 @@ def _networks(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     name = subject.cluster.name
     if not redirection_networks(subject.cluster):
         text = "No network that allows cluster communication can be used for redirected access."
-        yield failure_finding(name, text, "Allow cluster communication on a network.")
+        yield failure_finding(
+            name,
+            text,
+            "Allow cluster communication on a network.",
+            code="no-redirection-network" if subject.networks else "no-cluster-network",
+        )
         return
     coordinators = dict.fromkeys(volume.coordinator for volume in _shared(subject.cluster))
     for coordinator in subject.each(coordinators):
@@ -444,7 +528,9 @@ def _networks(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
             there = subject.name(coordinator)
             names = names_text(apart)
             text = f"{names} can't communicate with {there}, which coordinates volumes, over any cluster network."
-            yield failure_finding(there, text, "Restore their links.")
+            yield failure_finding(
+                there, text, "Restore their links.", code="coordinator-inaccessible", of=subject.named(apart)
+            )
 
 
 def _space(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
@@ -453,10 +539,22 @@ def _space(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
         text = f"{volume.name} has {format_bytes(free)} of {format_bytes(volume.size_bytes)} free"
         remedy = "Move virtual disks to another volume, or delete files that you no longer need."
         if free < FULL_BYTES:
-            yield failure_finding(volume.name, f"{text}. Its virtual machines are about to be paused.", remedy)
+            yield failure_finding(
+                volume.name,
+                f"{text}. Its virtual machines are about to be paused.",
+                remedy,
+                code="volume-full",
+                of=(volume,),
+            )
         elif free < min(LOW_SHARE * volume.size_bytes, ENOUGH_BYTES):
             grows = "Dynamically expanding disks and snapshots will use up this space."
-            yield warning_finding(volume.name, f"{text}. {in_terms_of(subject.cluster.profile, grows)}", remedy)
+            yield warning_finding(
+                volume.name,
+                f"{text}. {in_terms_of(subject.cluster.profile, grows)}",
+                remedy,
+                code="volume-full",
+                of=(volume,),
+            )
 
 
 SHARED_VOLUME_TESTS = (

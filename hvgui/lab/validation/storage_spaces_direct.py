@@ -9,7 +9,7 @@ from collections import Counter
 from collections.abc import Callable, Iterator
 
 from hvgui.cluster.labels import label
-from hvgui.cluster.records.network import GIGABIT
+from hvgui.cluster.records.network import GIGABIT, Network
 from hvgui.cluster.records.storage_pool import Drive, DriveState, Health
 from hvgui.cluster.results.validation import Category, Listing, ValidationFinding
 from hvgui.cluster.rules.pool_capacity import capacity, has_room_for_repair
@@ -84,17 +84,21 @@ def _drives(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
             if drives != usual:
                 text = f"{name} has {drives}, but {names_text(like)} {'has' if len(like) == 1 else 'have'} {usual}."
                 remedy = "Use the same number, type and size of drives in all nodes, so that no capacity is wasted."
-                yield warning_finding(name, text, remedy)
+                yield warning_finding(name, text, remedy, code="uneven-drives", of=subject.named((name,)))
     for drive in pool.drives:
         if drive.state is not DriveState.OK:
             name = capitalized(drive_name(subject.cluster, drive.key))
             if drive.state is DriveState.FAILED:
-                yield failure_finding(name, f"{name} has failed.", "Replace the drive.")
+                yield failure_finding(name, f"{name} has failed.", "Replace the drive.", code="drive-failed")
             else:
-                yield warning_finding(name, f"{name} has failed and was retired.", "Replace the drive.")
+                yield warning_finding(
+                    name, f"{name} has failed and was retired.", "Replace the drive.", code="drive-failed"
+                )
     for drive in pool.weak_drives:
         name, text = drive_name(subject.cluster, drive.key), drive_warning(subject.cluster, drive)
-        yield warning_finding(capitalized(name), f"{capitalized(text)}.", "Replace the drive before it fails.")
+        yield warning_finding(
+            capitalized(name), f"{capitalized(text)}.", "Replace the drive before it fails.", code="drive-failing"
+        )
 
 
 def _volumes(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
@@ -102,9 +106,13 @@ def _volumes(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     for lun, state in subject.each(health(cluster).items()):
         name, remedy = pool_volume_name(cluster, lun), "Restore the missing nodes and drives, and wait for the repair."
         if state is Health.OFFLINE:
-            yield failure_finding(name, f"{name} is offline because {why_offline(cluster, lun)}.", remedy)
+            yield failure_finding(
+                name, f"{name} is offline because {why_offline(cluster, lun)}.", remedy, code="pool-volume-offline"
+            )
         elif state is not Health.HEALTHY:
-            yield warning_finding(name, f"{name} is degraded because {why_unhealthy(cluster, lun)}.", remedy)
+            yield warning_finding(
+                name, f"{name} is degraded because {why_unhealthy(cluster, lun)}.", remedy, code="pool-volume-degraded"
+            )
 
 
 def _reserve(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
@@ -114,7 +122,7 @@ def _reserve(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
             f"The pool is {100 * allocated_share(pool):.0f} % full. Writes to thin volumes fail when nothing is left."
         )
         finding = failure_finding if is_full(pool) else warning_finding
-        yield finding(_pool_name(subject), text, "Delete files on the thin volumes, or add drives.")
+        yield finding(_pool_name(subject), text, "Delete files on the thin volumes, or add drives.", code="pool-full")
     has_room = has_room_for_repair(pool, one_more=True)
     if has_room and found.reserve_left_bytes >= found.reserve_bytes:
         return
@@ -125,7 +133,7 @@ def _reserve(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     if not has_room:
         sentences.append("If a drive fails, there is no room to rebuild its data until it's replaced.")
     remedy = "Leave one capacity drive per node unallocated, up to four. Add drives, or use smaller volumes."
-    yield warning_finding(_pool_name(subject), " ".join(sentences), remedy)
+    yield warning_finding(_pool_name(subject), " ".join(sentences), remedy, code="pool-reserve")
 
 
 def _networks(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
@@ -136,7 +144,13 @@ def _networks(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     for node in subject.nodes:
         networks = [cluster.networks[network] for network in storage_networks(cluster, node.id)]
         if not networks:
-            yield failure_finding(node.name, f"{node.name} has no network for storage traffic.", "Restore its links.")
+            yield failure_finding(
+                node.name,
+                f"{node.name} has no network for storage traffic.",
+                "Restore its links.",
+                code="no-storage-network",
+                of=(node,),
+            )
         elif len(networks) == 1:
             single.setdefault(networks[0].name, []).append(node.name)
         for network in networks:
@@ -144,24 +158,42 @@ def _networks(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
                 slow.setdefault((network.name, speed), []).append(node.name)
     for name, nodes in single.items():
         text = f"{name} is the only storage network of {names_text(nodes)}."
-        yield warning_finding(name, text, "Connect every node to two networks that only allow cluster communication.")
+        yield warning_finding(
+            name,
+            text,
+            "Connect every node to two networks that only allow cluster communication.",
+            code="single-storage-network",
+            of=_named_networks(subject, name),
+        )
     for (name, speed), nodes in slow.items():
         text = f"{name} has {format_link_speed(speed)} on {names_text(nodes)}, which slows down writes and repairs."
         rdma = " with RDMA" if count > SMALL_POOL_NODES else ""
-        yield warning_finding(name, text, f"Use at least {format_link_speed(least)}{rdma} for {count} nodes.")
+        yield warning_finding(
+            name,
+            text,
+            f"Use at least {format_link_speed(least)}{rdma} for {count} nodes.",
+            code="slow-storage-network",
+            of=_named_networks(subject, name),
+        )
+
+
+def _named_networks(subject: ValidatedCluster, name: str) -> list[Network]:
+    return [network for network in subject.cluster.networks.values() if network.name == name]
 
 
 def _witness(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     cluster, model = subject.cluster, model_of(subject.cluster)
     count, remedy = len(cluster.pool.nodes), "Configure a file share witness or a cloud witness."
     if model.needs_disk:
-        yield failure_finding(cluster.name, "Storage Spaces Direct doesn't support a disk witness.", remedy)
+        yield failure_finding(
+            cluster.name, "Storage Spaces Direct doesn't support a disk witness.", remedy, code="pool-disk-witness"
+        )
     elif not model.has_witness and count == 2:
         text = "Two nodes have no witness. If either one fails, the pool loses quorum and all volumes go offline."
-        yield failure_finding(cluster.name, text, remedy)
+        yield failure_finding(cluster.name, text, remedy, code="no-witness")
     elif not model.has_witness and count == 4:
         text = "Four nodes have no witness. If two of them fail, the pool loses quorum and all volumes go offline."
-        yield warning_finding(cluster.name, text, remedy)
+        yield warning_finding(cluster.name, text, remedy, code="no-witness")
 
 
 def _of_pool(

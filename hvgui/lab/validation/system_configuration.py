@@ -27,13 +27,14 @@ from hvgui.lab.validation.definitions import (
 
 _WORKGROUPS_FROM, _LIVE_WORKGROUPS_FROM = 9, 12
 """The functional levels from which a cluster needs no domain (2016), and can live migrate VMs without one (2025)."""
-_Say = Callable[[str, str, str], ValidationFinding]
 
 
 def _alike(
-    what: str, value: Callable[[ValidatedCluster, Node], str], remedy: str, say: _Say = failure_finding
+    code: str, what: str, value: Callable[[ValidatedCluster, Node], str], remedy: str, *, fails: bool = True
 ) -> Callable[[ValidatedCluster], Iterator[ValidationFinding]]:
     """Return a check that all nodes have the same value. The smallest group is named first."""
+
+    say = failure_finding if fails else warning_finding
 
     def check(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
         groups: defaultdict[str, list[str]] = defaultdict(list)
@@ -43,7 +44,13 @@ def _alike(
             return
         fewest_first = sorted(groups.items(), key=lambda group: (len(group[1]), group[0]))
         shown = "; ".join(f"{names_text(nodes)}: {value or 'none'}" for value, nodes in fewest_first)
-        yield say(names_text(fewest_first[0][1]), f"The nodes have different values for {what}. {shown}.", remedy)
+        yield say(
+            names_text(fewest_first[0][1]),
+            f"The nodes have different values for {what}. {shown}.",
+            remedy,
+            code=code,
+            of=subject.named(fewest_first[0][1]),
+        )
 
     return check
 
@@ -59,15 +66,23 @@ def _versions(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
             f"{done} already {verb} the next release. Until all nodes do and the functional level is updated, new VMs"
         )
         text = f"{text} get the old configuration version, and volumes must not be created or resized."
-        yield warning_finding(done, text, "Upgrade the other nodes within four weeks.")
+        yield warning_finding(
+            done, text, "Upgrade the other nodes within four weeks.", code="mixed-releases", of=subject.named(upgraded)
+        )
         vms = [vm.name for vm in subject.cluster.vms.values() if _is_too_old(subject.cluster, vm)]
         if vms:
             text = f"{done} can't run {names_text(vms)} because the configuration version is too old."
-            yield warning_finding(done, text, "Shut them down, and update their configuration version.")
+            yield warning_finding(
+                done,
+                text,
+                "Shut them down, and update their configuration version.",
+                code="vm-version-too-old",
+                of=subject.named(upgraded),
+            )
         return
-    yield from _alike("the operating system", ValidatedCluster.system_of, "Install the same release on all nodes.")(
-        subject
-    )
+    yield from _alike(
+        "uneven-releases", "the operating system", ValidatedCluster.system_of, "Install the same release on all nodes."
+    )(subject)
 
 
 def _is_too_old(cluster: Cluster, vm: VirtualMachine) -> bool:
@@ -82,25 +97,32 @@ def _domain(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     if level >= _WORKGROUPS_FROM and not any(node.domain for node in subject.nodes):
         if level < _LIVE_WORKGROUPS_FROM:
             text = "No node is joined to a domain. Virtual machines can't live migrate in such a cluster before Windows"
-            yield warning_finding(subject.cluster.name, f"{text} Server 2025.", "Join all nodes to the same domain.")
+            yield warning_finding(
+                subject.cluster.name, f"{text} Server 2025.", "Join all nodes to the same domain.", code="workgroup"
+            )
         return
     domains = {node.domain.lower() for node in subject.nodes if node.domain}
     for node in subject.nodes:
         if not node.domain:
             text = f"{node.name} isn't joined to a domain, which failover clusters require."
-            yield failure_finding(node.name, text, "Join the node to the domain of the other nodes.")
+            yield failure_finding(
+                node.name, text, "Join the node to the domain of the other nodes.", code="no-domain", of=(node,)
+            )
         elif wanted and node.domain.lower() != wanted:
             text = (
                 f"{node.name} is joined to the domain {node.domain}, but the cluster belongs to "
                 f"{subject.cluster.domain}."
             )
-            yield failure_finding(node.name, text, f"Join it to {subject.cluster.domain}.")
+            yield failure_finding(
+                node.name, text, f"Join it to {subject.cluster.domain}.", code="other-domain", of=(node,)
+            )
     if not wanted and len(domains) > 1:
         shown = ", ".join(sorted(domains))
         yield failure_finding(
             subject.cluster.name,
             f"The nodes are joined to different domains: {shown}.",
             "Join all nodes to the same domain.",
+            code="uneven-domains",
         )
 
 
@@ -108,7 +130,9 @@ def _drivers(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     for node in subject.nodes:
         if node.installation.unsigned_drivers:
             text = f"{node.name} has unsigned drivers: {names_text(node.installation.unsigned_drivers)}."
-            yield warning_finding(node.name, text, "Install signed drivers from their manufacturers.")
+            yield warning_finding(
+                node.name, text, "Install signed drivers from their manufacturers.", code="unsigned-drivers", of=(node,)
+            )
 
 
 def _cluster_service(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
@@ -118,7 +142,9 @@ def _cluster_service(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
                 f"The Cluster service of {node.name} doesn't start automatically, so the node stays out of the "
                 "cluster after a restart."
             )
-            yield failure_finding(node.name, text, "Set its start type to Automatic.")
+            yield failure_finding(
+                node.name, text, "Set its start type to Automatic.", code="service-not-automatic", of=(node,)
+            )
 
 
 def _services(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
@@ -128,7 +154,13 @@ def _services(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
                 f"Services that the cluster requires aren't running on {node.name}: "
                 f"{names_text(node.installation.stopped_services)}."
             )
-            yield failure_finding(node.name, text, "Start them, and set their start type to Automatic.")
+            yield failure_finding(
+                node.name,
+                text,
+                "Start them, and set their start type to Automatic.",
+                code="services-stopped",
+                of=(node,),
+            )
 
 
 def _dump(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
@@ -138,7 +170,13 @@ def _dump(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
                 f"{node.name} doesn't save a memory dump when Windows stops unexpectedly, so the cause can't be "
                 "analyzed."
             )
-            yield warning_finding(node.name, text, "Select a kernel memory dump under Startup and Recovery.")
+            yield warning_finding(
+                node.name,
+                text,
+                "Select a kernel memory dump under Startup and Recovery.",
+                code="no-memory-dump",
+                of=(node,),
+            )
 
 
 def _virtualisation(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
@@ -148,7 +186,13 @@ def _virtualisation(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
                 f"{node.name} has no hardware virtualization, or it is disabled in the firmware. Virtual machines "
                 "can't start there."
             )
-            yield failure_finding(node.name, text, "Enable Intel VT or AMD-V, or use another processor.")
+            yield failure_finding(
+                node.name,
+                text,
+                "Enable Intel VT or AMD-V, or use another processor.",
+                code="no-virtualization",
+                of=(node,),
+            )
 
 
 def _features(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
@@ -165,6 +209,8 @@ def _features(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
                     "machines that use them can't live migrate to it.",
                     "Turn on processor compatibility for these virtual machines, or use the same processors in "
                     "all nodes.",
+                    code="uneven-features",
+                    of=(node,),
                 )
     if needs_slat(subject.cluster.profile):
         for node in subject.nodes:
@@ -173,21 +219,31 @@ def _features(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
                 text = (
                     f"The processors of {node.name} lack Second Level Address Translation, which Hyper-V of {release}"
                 )
-                yield failure_finding(node.name, f"{text} requires.", "Replace the processors.")
+                yield failure_finding(
+                    node.name, f"{text} requires.", "Replace the processors.", code="no-slat", of=(node,)
+                )
     elif len({node.processor.slat for node in subject.nodes}) > 1:
         without = names_text(node.name for node in subject.nodes if not node.processor.slat)
         text = (
             f"{without} has no Second Level Address Translation, so virtual machines need more memory and processor "
             "time there."
         )
-        yield warning_finding(without, text, "Use processors with SLAT in all nodes.")
+        yield warning_finding(
+            without,
+            text,
+            "Use processors with SLAT in all nodes.",
+            code="uneven-slat",
+            of=(node for node in subject.nodes if not node.processor.slat),
+        )
 
 
 def _hardware(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
-    yield from _alike("memory", lambda _, node: format_bytes(node.memory_bytes), _SAME_HARDWARE, warning_finding)(
+    yield from _alike(
+        "uneven-memory", "memory", lambda _, node: format_bytes(node.memory_bytes), _SAME_HARDWARE, fails=False
+    )(subject)
+    yield from _alike("uneven-processors", "processors", lambda _, node: _processor(node), _SAME_HARDWARE, fails=False)(
         subject
     )
-    yield from _alike("processors", lambda _, node: _processor(node), _SAME_HARDWARE, warning_finding)(subject)
 
 
 _SAME_HARDWARE = "Plan for the smallest node, which must be able to replace the largest one."
@@ -201,7 +257,10 @@ def _limits(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     for sentence in subject.each(beyond_limits(subject.cluster.record())):
         about = sentence.partition(":")[0]
         yield failure_finding(
-            about, sentence, f"Stay within the limits of Windows Server {subject.cluster.profile.title}."
+            about,
+            sentence,
+            f"Stay within the limits of Windows Server {subject.cluster.profile.title}.",
+            code="beyond-limits",
         )
 
 
@@ -234,6 +293,7 @@ TESTS = (
         "Validate Operating System Installation Option",
         "Checks that all nodes use the full installation, or all use Server Core.",
         _alike(
+            "uneven-options",
             "the installation option",
             lambda _, node: node.installation.option.value,
             "Use the same installation option on all nodes.",
@@ -250,7 +310,12 @@ TESTS = (
         "architecture",
         "Validate Same Processor Architecture",
         "Checks that all nodes have the same processor architecture.",
-        _alike("architecture", lambda _, node: node.installation.architecture, "Use x64 servers for all nodes."),
+        _alike(
+            "uneven-architectures",
+            "architecture",
+            lambda _, node: node.installation.architecture,
+            "Use x64 servers for all nodes.",
+        ),
         needs_several_nodes,
     ),
     _test(
@@ -265,6 +330,7 @@ TESTS = (
         "Validate Service Pack Levels",
         "Checks that all nodes have the same service pack.",
         _alike(
+            "uneven-service-packs",
             "the service pack",
             lambda _, node: node.installation.service_pack,
             "Install the same service pack on all nodes.",
@@ -276,10 +342,11 @@ TESTS = (
         "Validate Software Update Levels",
         "Checks that all nodes have the same software updates.",
         _alike(
+            "uneven-updates",
             "the software updates",
             lambda _, node: ", ".join(sorted(node.installation.updates)),
             "Install the same updates on all nodes.",
-            warning_finding,
+            fails=False,
         ),
         needs_several_nodes,
     ),
@@ -288,6 +355,7 @@ TESTS = (
         "Validate System Drive Variable",
         "Checks that all nodes have the same system drive letter.",
         _alike(
+            "uneven-system-drives",
             "the system drive letter",
             lambda _, node: node.system_drive.upper(),
             "Use the same system drive letter on all nodes.",
@@ -300,6 +368,7 @@ TESTS = (
         "Checks that all processors are from the same vendor. Virtual machines can't live migrate between Intel "
         "and AMD.",
         _alike(
+            "uneven-vendors",
             "the processor vendor",
             lambda _, node: node.processor.vendor,
             "Use processors from the same vendor in all nodes.",

@@ -34,19 +34,29 @@ def _owners(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
                 vm.name,
                 f"{vm.name} has no possible owners, so it can't run on any node.",
                 "Select its possible owners.",
+                code="no-owner",
+                of=(vm,),
             )
         elif not up.intersection(possible):
             yield failure_finding(
-                vm.name, f"None of the possible owners of {vm.name} is up.", "Bring one of them up, or select others."
+                vm.name,
+                f"None of the possible owners of {vm.name} is up.",
+                "Bring one of them up, or select others.",
+                code="node-not-up",
+                of=(vm,),
             )
         elif len(possible) == 1 and several:
             text = f"{vm.name} can't fail over because {subject.name(possible[0])} is its only possible owner."
-            yield warning_finding(vm.name, text, "Select a second possible owner.")
+            yield warning_finding(vm.name, text, "Select a second possible owner.", code="one-owner", of=(vm,))
         strange = [subject.name(node) for node in vm.preferred_owners if node not in possible]
         if strange and possible:
             text = f"{names_text(strange)} is a preferred owner of {vm.name}, but not a possible owner."
             yield warning_finding(
-                vm.name, text, "Add it to the possible owners, or remove it from the preferred owners."
+                vm.name,
+                text,
+                "Add it to the possible owners, or remove it from the preferred owners.",
+                code="one-owner" if len(possible) == 1 else "preferred-not-possible",
+                of=(vm,),
             )
 
 
@@ -61,14 +71,22 @@ def _storage(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
                 "machine."
             )
             yield failure_finding(
-                vm.name, text, "Move it to a Cluster Shared Volume, or remove the virtual machine from the cluster."
+                vm.name,
+                text,
+                "Move it to a Cluster Shared Volume, or remove the virtual machine from the cluster.",
+                code="local-disk",
+                of=(vm,),
             )
         if vm.dvd is not None and vm.dvd.node is not None:
             text = (
                 f"{vm.dvd.file_name} in the DVD drive of {vm.name} is on a local disk of {subject.name(vm.dvd.node)}."
             )
             yield warning_finding(
-                vm.name, f"{text} No other node can run the virtual machine.", "Eject it, or use a file on a share."
+                vm.name,
+                f"{text} No other node can run the virtual machine.",
+                "Eject it, or use a file on a share.",
+                code="local-iso",
+                of=(vm,),
             )
 
 
@@ -89,7 +107,11 @@ def _networks(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
                     f"{names_text(subject.name(node) for node in lacking)}."
                 )
                 yield failure_finding(
-                    vm.name, text, "Connect these nodes to the network, or remove them from the possible owners."
+                    vm.name,
+                    text,
+                    "Connect these nodes to the network, or remove them from the possible owners.",
+                    code="vm-network-missing",
+                    of=(vm,),
                 )
 
 
@@ -106,9 +128,15 @@ def _switches(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
             )
             remedy = f"Add {switch.name} to these nodes with exactly the same name."
             if bound:
-                yield failure_finding(switch.name, f"{text}, so {names_text(bound)} can't run there.", remedy)
+                yield failure_finding(
+                    switch.name,
+                    f"{text}, so {names_text(bound)} can't run there.",
+                    remedy,
+                    code="missing-switch",
+                    of=subject.named(lacking),
+                )
             else:
-                yield warning_finding(switch.name, f"{text}.", remedy)
+                yield warning_finding(switch.name, f"{text}.", remedy, code="missing-switch", of=subject.named(lacking))
 
 
 def _all_networks(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
@@ -125,7 +153,9 @@ def _components(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
             text += (
                 ", can't be shut down, and uses slow emulated devices." if is_emulated else " and can't be shut down."
             )
-            yield warning_finding(vm.name, text, "Install the integration services.")
+            yield warning_finding(
+                vm.name, text, "Install the integration services.", code="no-integration-services", of=(vm,)
+            )
 
 
 def _spare_memory(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
@@ -164,7 +194,13 @@ def _hosts(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     for vm in subject.each(subject.clustered_vms):
         if vm.possible_owners is not None and vm.owner not in vm.possible_owners and vm.possible_owners:
             text = f"{vm.name} is on {subject.name(vm.owner)}, which isn't one of its possible owners."
-            yield warning_finding(vm.name, text, "Migrate it, or add the node to its possible owners.")
+            yield warning_finding(
+                vm.name,
+                text,
+                "Migrate it, or add the node to its possible owners.",
+                code="on-impossible-owner",
+                of=(vm,),
+            )
 
 
 def _all_owners(subject: ValidatedCluster) -> Iterator[ValidationFinding]:

@@ -91,6 +91,8 @@ class HealthFinding(msgspec.Struct, frozen=True):
     """The note with which the risk was accepted, which can be empty. None: it wasn't accepted."""
     is_new: bool = False
     """Whether the reading before didn't have it."""
+    explains: tuple[str, ...] = ()
+    """Codes of Validate's findings that can have this cause. They then get no finding of their own."""
 
     @property
     def kind(self) -> str:

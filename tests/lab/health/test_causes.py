@@ -137,5 +137,5 @@ def test_result_of_validate_becomes_a_cause_and_its_consequence() -> None:
     cluster.put(replace(node, installation=replace(node.installation, cluster_service_automatic=False)))
     (finding,) = _new(cluster)
     assert finding.title == f"The Cluster service of {node.name} doesn't start automatically"
-    assert finding.consequence == "So the node stays out of the cluster after a restart."
+    assert finding.consequence == "The node stays out of the cluster after a restart."
     assert [thing.name for thing in finding.objects] == [node.name]

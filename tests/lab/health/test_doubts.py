@@ -88,7 +88,7 @@ def test_pass_through_disk_is_only_doubted_without_a_cluster_disk(read: Read) ->
 
 def test_generation_2_has_no_emulated_devices(read: Read) -> None:
     (finding,) = first_look(read(lambda content: content["vms"][SQL1].update(Heartbeat="NoContact"))).findings
-    assert finding.consequence == "It has no heartbeat and can't be shut down."
+    assert finding.details[0].endswith("It has no heartbeat and can't be shut down.")
 
 
 def test_verdict_tells_that_the_patch_night_was_not_checked() -> None:
