@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from hvgui.compatibility.moved import keep_old_paths
+from hvgui.compatibility.hook import keep_old_paths
 
 if TYPE_CHECKING:
     from hvgui.simulation import Lab as Lab

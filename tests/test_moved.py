@@ -5,6 +5,7 @@ from __future__ import annotations
 import importlib
 import inspect
 import pickle
+import re
 import subprocess
 import sys
 from pathlib import Path
@@ -15,8 +16,10 @@ import pytest
 from hvgui import Lab
 from hvgui.cluster.records.balancing import LoadWatch, WatchMode
 from hvgui.cluster.records.storage import PartitionStyle
+from hvgui.compatibility.hook import OldMember
 from hvgui.compatibility.moved import old_modules, old_names
-from hvgui.compatibility.old_calls import CALLS, OLD_FIELDS, OLD_MEMBERS, SAME_NAMES, VALUES
+from hvgui.compatibility.old_calls import CALLS, SAME_NAMES, VALUES
+from hvgui.compatibility.renamed import OLD_FIELDS, OLD_MEMBERS, STILL_IN_PLACE
 from hvgui.exchange.findings import Findings
 from hvgui.exchange.inventory.format.powershell_json import PsObject
 from hvgui.exchange.vhd.vhd_format import VhdType
@@ -24,6 +27,8 @@ from hvgui.exchange.vhd.writing import create_disk
 from hvgui.lab.scenarios.toml_tables import ScenarioText, Table
 from hvgui.lab.validation.running import ValidationPlan, validate
 from hvgui.requests.nodes.pause_and_drain import PauseNode
+
+pytestmark = pytest.mark.filterwarnings("ignore:.* is internal to hvgui:DeprecationWarning")
 
 
 @pytest.mark.parametrize("path", old_modules())
@@ -43,16 +48,61 @@ def test_every_name_of_0_1_to_0_3_still_exists() -> None:
     assert gone == []
 
 
-def test_table_is_not_read_by_a_program_that_uses_nothing_old() -> None:
-    code = (
-        "import hvgui, hvgui.compatibility.moved\n"
-        "hvgui.Lab.new(nodes=2, vms=2).run(seconds=5)\n"
-        "print(hvgui.compatibility.moved.old_modules.cache_info().currsize)\n"
-        "import hvgui.engine.world\n"
-        "print(hvgui.compatibility.moved.old_modules.cache_info().currsize)"
-    )
-    printed = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, check=True).stdout
-    assert printed.split() == ["0", "1"]
+def run_program(code: str, *options: str) -> subprocess.CompletedProcess[str]:
+    """In a process of its own, because this one has used old names."""
+    done = subprocess.run([sys.executable, *options, "-c", code], capture_output=True, text=True, check=False)
+    assert done.returncode == 0, done.stderr
+    return done
+
+
+NEW_PROGRAM = """
+import pickle, sys, msgspec, hvgui
+lab = hvgui.Lab.new(nodes=2, vms=2)
+lab.what_if(), lab.balance_plan(), lab.validate(), lab.nodes[0].state_words
+pickle.dumps(lab)
+from hvgui.engine.state.world import World
+assert {type(kind) for kind in (World, *type(lab.world).__mro__[:3])} == {type(msgspec.Struct)}
+print(*sorted(name for name in sys.modules if name.startswith("hvgui.compatibility.")))
+"""
+
+
+def test_program_that_uses_nothing_old_meets_no_adapter_and_no_warning() -> None:
+    loaded = run_program(NEW_PROGRAM, "-W", "error").stdout
+    assert loaded.split() == ["hvgui.compatibility.hook", "hvgui.compatibility.renamed"]
+
+
+OLD_PROGRAM = """\
+import pathlib, pickle, tempfile, hvgui
+from hvgui.engine.state.world import World
+from hvgui.exchange.files.atomic_write import write_text_atomically as write
+from hvgui.lab.validation.running import ValidationProgress
+world, folder = hvgui.Lab.new(nodes=2, vms=2).world, tempfile.TemporaryDirectory()
+write(["text"], pathlib.Path(folder.name, "a"), yield_control=print)
+write(["text"], pathlib.Path(folder.name, "a"), breathe=print)  # warns
+assert pickle.loads(pickle.dumps(World(lost={3: None}))).failed_vms == {3: None}  # warns
+assert isinstance(world, World) and pickle.loads(pickle.dumps(write)) is write
+world.tell("note", "A note")  # warns
+world.guests.assignment()  # warns
+type("Counting", (ValidationProgress,), {"breathe": print})  # warns
+from hvgui.lab.what_if.trial import MOST_SECONDS  # warns
+from hvgui.engine.checkpoint import restore, snapshot  # warns
+from hvgui.lab import session  # warns
+session.Session  # warns
+folder.cleanup()
+"""
+
+
+def test_old_program_is_warned_once_at_each_line_that_uses_something_old() -> None:
+    """Up to its last lines, it only has today's module paths and names, with old arguments and members."""
+    warned = re.findall(r"^(.+):(\d+): DeprecationWarning: (.+)", run_program(OLD_PROGRAM).stderr, re.MULTILINE)
+    lines = [str(number) for number, line in enumerate(OLD_PROGRAM.splitlines(), 1) if line.endswith("# warns")]
+    assert [(file, line) for file, line, _ in warned] == [("<string>", line) for line in lines]
+    assert all("hvgui.Lab and hvgui.simulation" in text for _, _, text in warned)
+
+
+def test_hook_knows_the_adapters_of_modules_that_still_exist() -> None:
+    modules = {key: importlib.import_module(f"hvgui.{key.partition(':')[0]}") for key in SAME_NAMES}
+    assert {key for key, module in modules.items() if "__file__" in vars(module)} == set(STILL_IN_PLACE)
 
 
 def test_names_can_be_imported_from_old_paths() -> None:
@@ -62,7 +112,7 @@ def test_names_can_be_imported_from_old_paths() -> None:
         "import hvgui.engine.checkpoint as checkpoint\n"
         "print(World.__module__, session.Session.__module__, checkpoint.restore.__module__)"
     )
-    told = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, check=True).stdout
+    told = run_program(code).stdout
     assert told.split() == ["hvgui.engine.state.world", "hvgui.lab.running.session", "hvgui.engine.saving.saved_world"]
 
 
@@ -159,7 +209,7 @@ def test_old_readers_of_scenarios_read_the_same_keys() -> None:
 def test_renamed_member_has_its_old_name(key: str) -> None:
     for before, today in OLD_MEMBERS[key].items():
         alias = getattr(old(key), before)
-        assert alias is getattr(old(key), today, None) or isinstance(alias, property)
+        assert alias is getattr(old(key), today, None) or isinstance(alias, OldMember)
 
 
 def test_world_has_its_old_fields_and_takes_them() -> None:
@@ -211,6 +261,11 @@ def test_function_with_a_renamed_keyword_shows_its_parameters() -> None:
 
 def test_method_can_be_overridden_by_its_old_name() -> None:
     calls: list[int] = []
-    watcher = type("Counting", (old("lab.validation.running:Watcher"),), {"breathe": lambda _: calls.append(1)})()
-    validate(Lab.new(nodes=2, vms=2).world.cluster, ValidationPlan(), watcher)
+
+    class Counting(old("lab.validation.running:Watcher")):  # type: ignore[misc]
+        def breathe(self) -> None:
+            calls.append(1)
+            super().breathe()
+
+    validate(Lab.new(nodes=2, vms=2).world.cluster, ValidationPlan(), Counting())
     assert calls

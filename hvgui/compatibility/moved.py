@@ -1,39 +1,34 @@
-"""The import hook that keeps the module paths and names of earlier releases working.
+"""Finds the modules and names of earlier releases, and adapts what took other arguments. `hook` loads it when needed.
 
-`resources/old_names.json` says where everything went, and is read only when a program asks for something old. Under
-each old module it lists today's modules, each with the names that it took over (`Old=New` for one that was renamed).
-Names that aren't listed are in the first of these modules. `old_calls` adapts the functions whose arguments
-have changed, and lists the renamed methods and keyword arguments. Nothing else in hvgui uses the old names.
+`resources/old_names.json` says where everything went. Under each old module it lists today's modules, each with the
+names that it took over (`Old=New` for one that was renamed). Names that aren't listed are in the first of these
+modules. `old_calls` has the adapters, and `renamed` the renamed members and keyword arguments.
 """
 
 from __future__ import annotations
 
+import copyreg
 import importlib
-import sys
-from collections.abc import Callable, Sequence
+import inspect
+import json
+from collections.abc import Callable
 from functools import cache, partial
-from importlib.machinery import ModuleSpec
-from operator import attrgetter
-from types import ModuleType
-from typing import TYPE_CHECKING, Any, cast
+from types import FunctionType, ModuleType
+from typing import Any, cast
 
-from hvgui.compatibility.old_calls import CALLS, OLD_FIELDS, OLD_KEYWORDS, OLD_MEMBERS, SAME_NAMES, VALUES, SameName
+from hvgui.compatibility.hook import OldPaths, RemovedMethod, has_other_arguments, paths_in, warn_of
+from hvgui.compatibility.old_calls import CALLS, SAME_NAMES, VALUES, SameName, now
+from hvgui.compatibility.renamed import OLD_FIELDS, OLD_KEYWORDS
+from hvgui.shipped import shipped_file
 
-if TYPE_CHECKING:
-    from importlib.abc import Loader
-    from inspect import Signature
-
-_RELEASED = ("hvgui.cluster", "hvgui.requests", "hvgui.engine", "hvgui.exchange", "hvgui.lab", "hvgui.simulation")
-"""The packages whose modules programs could import."""
+_NOT_FOUND = object()
+_Create = Callable[[Callable[..., Any], tuple[Any, ...], dict[str, Any]], Any]
+"""Creates an object, given the usual way to do so and the arguments by position and by name."""
 
 
 @cache
 def old_modules() -> dict[str, dict[str, str]]:
     """Return the table of old names."""
-    import json  # noqa: PLC0415  most programs never get here
-
-    from hvgui.shipped import shipped_file  # noqa: PLC0415
-
     return cast("dict[str, dict[str, str]]", json.loads(shipped_file("old_names.json").read_text(encoding="utf-8")))
 
 
@@ -47,33 +42,54 @@ def old_names(module: str) -> dict[str, tuple[str, str]]:
     }
 
 
-def _adapted(module: str, table: dict[str, Any]) -> dict[str, Any]:
-    """Return the entries of a table of `old_calls` that belong to a module, by name."""
-    prefix = f"{module.removeprefix('hvgui.')}:"
-    return {key.removeprefix(prefix): value for key, value in table.items() if key.startswith(prefix)}
+def fill_old_module(module: ModuleType) -> None:
+    """Prepare the stand-in for a module that is gone. It finds most of its names only when they're asked for."""
+    _note_old_name(module.__name__)
+    for path, key in paths_in(module, SAME_NAMES).items():
+        owner, _, name = path.rpartition(".")
+        if owner:
+            kind = _lost_name(module, owner)
+            setattr(kind, name, _either_function(getattr(kind, name, None), SAME_NAMES[key]))
+        else:
+            present = _lost_name(module, name)
+            either = _either_class if isinstance(present, type) else _either_function
+            setattr(module, name, either(present, SAME_NAMES[key]))
 
 
-def _old_attribute(module: ModuleType, name: str) -> Any:
-    """Find a name that a module doesn't have. This is the `__getattr__` of every released module."""
+def old_attribute(module: ModuleType, name: str) -> Any:
+    """Return a name that a module doesn't have anymore, with a warning."""
     old = module.__name__
-    # The import system asks a package for a submodule before it loads it. That must not cost reading the table.
-    if not name.startswith("_") and not _find_file(f"{old}.{name}", vars(module).get("__path__")):
-        key = f"{old.removeprefix('hvgui.')}:{name}"
-        if key in CALLS:
-            return CALLS[key]
-        if key in VALUES:
-            return VALUES[key]()
-        if name in old_names(old):
-            today, present = old_names(old)[name]
-            return getattr(importlib.import_module(today), present)
-        if f"{old}.{name}" in old_modules():
-            return importlib.import_module(f"{old}.{name}")
-        if name in vars(successor := _successor(old)):
-            return vars(successor)[name]
     if name == "__all__" and old in old_modules():  # for `import *`
-        public = (one for one in vars(_successor(old)) if not one.startswith("_"))
-        return [*public, *old_names(old), *_adapted(old, CALLS), *_adapted(old, VALUES)]
-    raise AttributeError(f"module '{old}' has no attribute '{name}'")
+        public = (name for name in vars(_successor(old)) if not name.startswith("_"))
+        return [*public, *old_names(old), *paths_in(module, CALLS), *paths_in(module, VALUES)]
+    if name not in old_names(old) and f"{old}.{name}" in old_modules():
+        return importlib.import_module(f"{old}.{name}")
+    value = _lost_name(module, name)
+    if value is _NOT_FOUND:
+        raise AttributeError(f"module '{old}' has no attribute '{name}'")
+    # With the same text as at the import of a module that is gone, Python shows one warning for a line.
+    _note_old_name(f"{old}.{name}" if "__file__" in vars(module) else old)
+    return value
+
+
+def _note_old_name(name: str) -> None:
+    OldPaths.has_found_old_name = True
+    warn_of(name)
+
+
+def _lost_name(module: ModuleType, name: str) -> Any:
+    old = module.__name__
+    key = f"{old.removeprefix('hvgui.')}:{name}"
+    if key in CALLS:
+        return CALLS[key]
+    if key in VALUES:
+        return VALUES[key]()
+    if name in old_names(old):
+        path, name = old_names(old)[name]
+        today = importlib.import_module(path)
+    elif name not in vars(today := _successor(old)):
+        return _NOT_FOUND
+    return with_old_arguments(today, name) if has_other_arguments(today, name) else getattr(today, name)
 
 
 def _successor(old: str) -> ModuleType:
@@ -81,167 +97,157 @@ def _successor(old: str) -> ModuleType:
     return importlib.import_module(next(iter(old_modules().get(old, [old]))))
 
 
-def _find_file(name: str, path: Sequence[str] | None) -> ModuleSpec | None:
-    """Find one of today's modules in the package whose `__path__` is given."""
-    finders = (one for one in sys.meta_path if not isinstance(one, OldPaths) and hasattr(one, "find_spec"))
-    return next(filter(None, (one.find_spec(name, path) for one in finders)), None) if path else None
+# Other arguments
+
+
+def with_old_arguments(module: ModuleType, name: str) -> Any:
+    """Return a function or class of one of today's modules, which now also takes its old arguments."""
+    present = vars(module)[name]
+    is_own = getattr(present, "__module__", None) == module.__name__  # A program may have replaced it.
+    return _adapted(module, name, present) if is_own else present
+
+
+@cache
+def _adapted(module: ModuleType, name: str, present: Any) -> Any:
+    """Functions and methods are changed in place, so they stay the objects that others have imported, and can pickle.
+
+    That can't be done to the call of a record or an abstract class. The program gets a stand-in for these.
+    """
+    for path, key in paths_in(module, OLD_KEYWORDS).items():
+        owner, _, method = path.partition(".")
+        if owner == name and method:
+            _accept_in_method(present, method, partial(_taking_old_keywords, OLD_KEYWORDS[key]))
+        elif owner == name:
+            _accept_in_function(present, partial(_taking_old_keywords, OLD_KEYWORDS[key]))
+    same_names = paths_in(module, SAME_NAMES)
+    for path, key in same_names.items():
+        owner, _, method = path.partition(".")
+        if owner == name and method and not isinstance(vars(present).get(method), RemovedMethod):
+            _accept_in_method(present, method, partial(_either_function, same=SAME_NAMES[key]))
+    if name in same_names and isinstance(present, type):
+        return _either_class(present, SAME_NAMES[same_names[name]])
+    if name in same_names:
+        _accept_in_function(present, partial(_either_function, same=SAME_NAMES[same_names[name]]))
+    fields = paths_in(module, OLD_FIELDS)
+    return _with_old_fields(present, fields[name]) if name in fields else present
+
+
+@cache
+def removed_method(key: str) -> Callable[..., Any]:
+    """Return the function that stands for a method that its class doesn't have anymore."""
+    method = _either_function(None, SAME_NAMES[key])
+    method.__qualname__ = key.partition(":")[2]
+    return method
+
+
+def _accept_in_method(kind: type, name: str, wrap: Callable[[Any], Callable[..., Any]]) -> None:
+    wrapper = wrap(getattr(kind, name))
+    setattr(kind, name, staticmethod(wrapper) if isinstance(vars(kind).get(name), staticmethod) else wrapper)
+
+
+def _accept_in_function(function: FunctionType, wrap: Callable[[Any], Callable[..., Any]]) -> None:
+    """Move the body of a function to a copy, and let the function call the wrapped copy."""
+    body = FunctionType(function.__code__, function.__globals__, function.__name__, function.__defaults__)
+    body.__kwdefaults__, body.__annotations__ = function.__kwdefaults__, function.__annotations__
+    wrapper = wrap(body)
+    vars(function)["__signature__"] = inspect.signature(wrapper)
+    function.__code__, function.__kwdefaults__ = _call_wrapper.__code__, {"_wrapper": wrapper}
+    function.__defaults__ = None
+
+
+def _call_wrapper(*values: Any, _wrapper: Callable[..., Any], **named: Any) -> Any:
+    return _wrapper(*values, **named)
+
+
+def _named_like(function: Any, wrapper: Callable[..., Any]) -> Callable[..., Any]:
+    for name in ("__module__", "__name__", "__qualname__", "__doc__"):
+        setattr(wrapper, name, getattr(function, name))
+    return wrapper
 
 
 def _either_function(present: Any, same: SameName) -> Callable[..., Any]:
     """Return a function that takes both the old arguments and today's."""
+    is_gone = present is None or present is _NOT_FOUND
 
     def either(*values: Any, **named: Any) -> Any:
-        return (same.adapter if same.is_old(values, named) else present)(*values, **named)
+        if not same.is_old(values, named):
+            return present(*values, **named)
+        warn_of(f"This call of {either.__qualname__}")
+        return same.adapter(*values, **named)
 
-    for name in ("__module__", "__name__", "__qualname__", "__doc__"):
-        setattr(either, name, getattr(present or same.adapter, name))
-    return either
+    return _named_like(same.adapter if is_gone else present, either)
 
 
 def _either_class(present: Any, same: SameName) -> Any:
     """Return a stand-in for a class that takes both the old arguments and today's."""
     either = _either_function(present, same)
-    inspect = importlib.import_module("inspect")
-    standing_for = {
-        "__call__": lambda _, *values, **named: either(*values, **named),
-        "__signature__": inspect.signature(either),
-        "__instancecheck__": lambda _, one: isinstance(one, present),
-        "__subclasscheck__": lambda _, one: issubclass(one, present),
-    }
-    try:
-        kind = type("StandingFor", (type(present),), standing_for)
-    except TypeError:  # older versions of msgspec don't allow it; they get today's arguments only
-        return present
-    return kind(present.__name__, (present,), {"__module__": present.__module__, "__doc__": present.__doc__})
+
+    def create(usual: Callable[..., Any], values: tuple[Any, ...], named: dict[str, Any]) -> Any:
+        return (either if same.is_old(values, named) else usual)(*values, **named)
+
+    return _stand_in(present, create, inspect.signature(either))
 
 
-def _accept_old_arguments(module: ModuleType) -> None:
-    for path, same in _adapted(module.__name__, SAME_NAMES).items():
-        owner, _, name = path.rpartition(".")
-        holder = getattr(module, owner) if owner else module
-        present = getattr(holder, name, None)
-        setattr(holder, name, (_either_class if isinstance(present, type) else _either_function)(present, same))
-
-
-def _accept_old_keywords(module: ModuleType) -> None:
-    for path, keywords in _adapted(module.__name__, OLD_KEYWORDS).items():
-        owner, _, name = path.rpartition(".")
-        holder = getattr(module, owner) if owner else module
-        present = getattr(holder, name)
-        renaming = SameName(partial(_call_renamed, present, keywords), lambda _, named: bool(named))
-        either = _either_function(present, renaming)
-        vars(either)["__signature__"] = _signature_with_old_keywords(present, keywords)
-        setattr(holder, name, staticmethod(either) if isinstance(vars(holder)[name], staticmethod) else either)
-
-
-def _signature_with_old_keywords(function: Callable[..., Any], keywords: dict[str, str]) -> Signature:
-    """Return what `help` shows: the parameters with their released names, followed by today's names as keywords."""
-    signature: Signature = importlib.import_module("inspect").signature(function)
-    today, old_names = signature.parameters, {new: old for old, new in keywords.items()}
-    released = [one.replace(name=old_names.get(name, name)) for name, one in today.items()]
-    renamed = [today[name].replace(kind=today[name].KEYWORD_ONLY, default=...) for name in old_names]
-    return signature.replace(parameters=sorted((*released, *renamed), key=lambda one: one.kind))
-
-
-def _call_renamed(function: Callable[..., Any], keywords: dict[str, str], /, *values: Any, **named: Any) -> Any:
-    return function(*values, **{keywords.get(name, name): value for name, value in named.items()})
-
-
-def _alias(path: str) -> property:
-    """Return a property that reads and writes another attribute, which may be one of an attribute."""
-    holder, _, name = path.rpartition(".")
-    return property(
-        attrgetter(path), lambda self, value: setattr(attrgetter(holder)(self) if holder else self, name, value)
-    )
-
-
-def _add_old_members(kind: Any, members: dict[str, str]) -> None:
-    """Let programs use methods and attributes by their old names, and override them by these names."""
-
-    def init_subclass(subclass: Any, /, **named: Any) -> None:
-        super(kind, subclass).__init_subclass__(**named)
-        for old, new in members.items():
-            for written, other in ((old, new), (new, old)):
-                if written in vars(subclass) and other not in vars(subclass):
-                    setattr(subclass, other, vars(subclass)[written])
-
-    for old, new in members.items():
-        setattr(kind, old, vars(kind).get(new) or _alias(new))
-    kind.__init_subclass__ = classmethod(init_subclass)
-
-
-def _with_old_fields(present: Any, fields: dict[str, str | property]) -> Any:
-    """Return a record type whose fields also have their old names. Only a subclass can take other arguments."""
-    for old, new in fields.items():
-        setattr(present, old, _alias(new) if isinstance(new, str) else new)
+def _stand_in(present: Any, create: _Create, signature: inspect.Signature) -> Any:
+    """Return a subclass that counts as the class itself, except that calling it calls `create`."""
     usual: Any = type(present)
 
-    def create(kind: Any, **named: Any) -> Any:
-        record = usual.__call__(kind, **{name: value for name, value in named.items() if name not in fields})
+    def itself(kind: Any) -> Any:
+        """The subclasses that a program derives from the stand-in only stand for themselves."""
+        return present if kind.__base__ is present else kind
+
+    members = {
+        "__call__": lambda kind, /, *values, **named: create(partial(usual.__call__, itself(kind)), values, named),
+        "__signature__": property(lambda _kind: signature),
+        "__instancecheck__": lambda kind, value: usual.__instancecheck__(itself(kind), value),
+        "__subclasscheck__": lambda kind, other: usual.__subclasscheck__(itself(kind), other),
+    }
+    try:
+        standing_for = type("StandingFor", (usual,), members)
+    except TypeError:  # older versions of msgspec don't allow it; they get today's arguments only
+        return present
+    return standing_for(present.__name__, (present,), {"__module__": present.__module__, "__doc__": present.__doc__})
+
+
+def _taking_old_keywords(keywords: dict[str, str], function: Callable[..., Any]) -> Callable[..., Any]:
+    def renaming(*values: Any, **named: Any) -> Any:
+        for old in named.keys() & keywords.keys():
+            warn_of(f"The keyword '{old}' of {function.__qualname__}")
+        return function(*values, **{keywords.get(name, name): value for name, value in named.items()})
+
+    vars(renaming)["__signature__"] = _signature_with_old_keywords(function, keywords)
+    return _named_like(function, renaming)
+
+
+def _signature_with_old_keywords(function: Callable[..., Any], keywords: dict[str, str]) -> inspect.Signature:
+    """Return what `help` shows: the parameters with their released names, followed by today's names as keywords."""
+    signature = inspect.signature(function)
+    today, old_names = signature.parameters, {new: old for old, new in keywords.items()}
+    released = [parameter.replace(name=old_names.get(name, name)) for name, parameter in today.items()]
+    renamed = [today[name].replace(kind=today[name].KEYWORD_ONLY, default=...) for name in old_names]
+    return signature.replace(parameters=sorted((*released, *renamed), key=lambda parameter: parameter.kind))
+
+
+def _with_old_fields(present: Any, key: str) -> Any:
+    """Return a stand-in for a record that also takes its fields by their old names."""
+    fields = OLD_FIELDS[key]
+
+    def create(usual: Callable[..., Any], values: tuple[Any, ...], named: dict[str, Any]) -> Any:
+        record = usual(*values, **{name: value for name, value in named.items() if name not in fields})
         for old in named.keys() & fields.keys():
             setattr(record, old, named[old])
         return record
 
-    def signature(_kind: Any) -> Signature:
-        inspect = importlib.import_module("inspect")
-        today: Signature = inspect.signature(present)
-        old = [inspect.Parameter(name, inspect.Parameter.KEYWORD_ONLY, default=...) for name in fields]
-        return today.replace(parameters=[*today.parameters.values(), *old])
-
-    def is_instance(kind: Any, value: object) -> bool:
-        return bool(usual.__instancecheck__(present if kind.__base__ is present else kind, value))
-
-    members = {"__call__": create, "__signature__": property(signature), "__instancecheck__": is_instance}
-    try:
-        taking_old_fields = type("TakingOldFields", (usual,), members)
-    except TypeError:  # older versions of msgspec don't allow it; they get today's arguments only
-        return present
-    return taking_old_fields(
-        present.__name__, (present,), {"__module__": present.__module__, "__doc__": present.__doc__}
-    )
+    # By its name, `pickle` would find the stand-in, and refuse a record of the class itself.
+    copyreg.pickle(present, lambda record: (_unpickled, (key, _values_of(record))))
+    today = inspect.signature(present)
+    old = [inspect.Parameter(name, inspect.Parameter.KEYWORD_ONLY, default=...) for name in fields]
+    return _stand_in(present, create, today.replace(parameters=[*today.parameters.values(), *old]))
 
 
-class OldPaths:
-    """Creates a stand-in for each old module that is gone, and lets today's modules find the names that they lost.
-
-    It has the methods of a finder and of a loader. Their base classes in `importlib.abc` would take longer to import
-    than all the rest of `import hvgui`.
-    """
-
-    def find_spec(
-        self, fullname: str, path: Sequence[str] | None, target: ModuleType | None = None
-    ) -> ModuleSpec | None:
-        """Take over loading a module of the released packages."""
-        if ".".join(fullname.split(".")[:2]) not in _RELEASED:
-            return None
-        if spec := _find_file(fullname, path):
-            spec.loader_state, spec.loader = spec.loader, cast("Loader", self)
-            return spec
-        if fullname not in old_modules():
-            return None
-        is_package = any(one.startswith(f"{fullname}.") for one in old_modules())
-        return ModuleSpec(fullname, cast("Loader", self), is_package=is_package)
-
-    def create_module(self, spec: ModuleSpec) -> None:
-        """Leave it to Python to create the module."""
-
-    def exec_module(self, module: ModuleType) -> None:
-        """Run the module's file, if there is one, and add the old names."""
-        spec = module.__spec__
-        if spec is not None and spec.loader_state is not None:
-            loader = module.__loader__ = spec.loader = spec.loader_state
-            spec.loader_state = None
-            loader.exec_module(module)
-        vars(module).setdefault("__getattr__", partial(_old_attribute, module))
-        _accept_old_arguments(module)
-        _accept_old_keywords(module)
-        for owner, members in _adapted(module.__name__, OLD_MEMBERS).items():
-            _add_old_members(getattr(module, owner), members)
-        for owner, fields in _adapted(module.__name__, OLD_FIELDS).items():
-            setattr(module, owner, _with_old_fields(getattr(module, owner), fields))
+def _values_of(record: Any) -> dict[str, Any]:
+    return {name: getattr(record, name) for name in record.__struct_fields__}
 
 
-def keep_old_paths() -> None:
-    """Install the hook, once."""
-    if not any(isinstance(finder, OldPaths) for finder in sys.meta_path):
-        sys.meta_path.insert(0, OldPaths())
+def _unpickled(key: str, values: dict[str, Any]) -> Any:
+    return now(key)(**values)

@@ -79,7 +79,8 @@ class Waits(NamedTuple):
 
 
 def _plain(**values: Any) -> Any:
-    return now("engine.state.world:PlainState")(**values)
+    adapted = now("compatibility.moved:with_old_arguments")
+    return adapted(importlib.import_module("hvgui.engine.state.world"), "PlainState")(**values)
 
 
 class Postponed:
@@ -450,7 +451,7 @@ SAME_NAMES: dict[str, SameName] = {
         lambda values, _named: len(values) == 11,
     ),
 }
-"""By `module:name` or `module:class.method`."""
+"""By `module:name` or `module:class.method`. Those of today's modules are also listed in `renamed.STILL_IN_PLACE`."""
 
 VALUES: dict[str, Callable[[], Any]] = {
     "engine.cluster_beginnings:CLUSTER_BEGINNINGS": lambda: _beginnings(
@@ -499,113 +500,3 @@ VALUES: dict[str, Callable[[], Any]] = {
     ),
 }
 """The function that builds each removed table and constant."""
-
-OLD_MEMBERS: dict[str, dict[str, str]] = {
-    "cluster.records.nodes:Node": {"state_words": "state_text"},
-    "cluster.records.settings:MaintenancePlan": {"called": "title"},
-    "engine.shortcuts.memory_forecast:FastMemory": {"outlook": "forecast"},
-    "engine.shortcuts.memory_forecast:MemoryAhead": {"follow": "continue_from"},
-    "engine.shortcuts.memory_forecast:MemoryRest": {"follow": "update_vm"},
-    "engine.state.guests:Guests": {
-        "burden": "own_processors",
-        "follow": "update_vm",
-        "follow_motion": "update_state",
-        "follow_nodes": "update_nodes",
-        "reach": "advance_to_second",
-        "set_burden": "set_own_processors",
-        "wanted_at": "curve_values_at",
-    },
-    "engine.state.load_columns:LoadColumns": {"take_all": "add_samples"},
-    "engine.state.memory_columns:MemoryColumns": {
-        "before": "last_demand",
-        "hear": "record_demand",
-        "is_dynamic": "any_can_change",
-        "low": "minimum",
-        "parts": "can_change",
-    },
-    "engine.state.world:World": {"tell": "log_event"},
-    "engine.storage.transfers:FileWriting": {"way": "limiting_links"},
-    "lab.file.autosave:Autosave": {"checkpoint": "save_state"},
-    "lab.file.lab_file:LabFile": {"add_checkpoint": "add_saved_state"},
-    "lab.file.reading:RestorePoint": {"at_checkpoint": "at_saved_state"},
-    "lab.validation.running:PacedProgress": {"breathe": "yield_control"},
-    "lab.validation.running:ValidationProgress": {"breathe": "yield_control"},
-    "lab.workers.progress:SharedProgress": {"tell": "report"},
-    "requests.failover_rules.rooms:Rooms": {
-        "free": "free_bytes",
-        "given_up": "reclaimable_bytes",
-        "is_homeless": "remember_refusals",
-        "placed": "reread",
-        "why_homeless": "known_refusals",
-    },
-    "requests.failover_rules.preemption:RoomMaking": {"follow": "update_reservations"},
-    "requests.storage.guest_disks:PartitionRequest": {"called": "partition_text"},
-    "requests.vms.snapshots:OneSnapshot": {"called": "snapshot_text"},
-}
-"""The new name of each renamed method or attribute, by today's `module:class`."""
-
-_LAYOUT = property(lambda world: world.layouts.layout(world.cluster), lambda _world, _ignored: None)
-_OF_PLAIN_STATE: dict[str, str | property] = {
-    "balanced": "balanced_nodes",
-    "cut_off": "disconnected_vms",
-    "homeless": "without_host",
-    "hung": "hung_nodes",
-    "joining": "booting_nodes",
-    "lossy": "lossy_nodes",
-    "missing": "silent_nodes",
-    "sets_looked_at_ns": "sets_check_ns",
-    "stopped": "waiting_for_disk",
-    "storage_changed": "pending.changed_luns",
-    "suspects": "pending.changed_vms",
-    "unplugged": "unplugged_nodes",
-}
-OLD_FIELDS: dict[str, dict[str, str | property]] = {
-    "engine.state.world:PlainState": _OF_PLAIN_STATE,
-    "engine.state.world:World": {
-        **_OF_PLAIN_STATE,
-        "drawn": "ended_with_passes",
-        "ended": "ended_tasks",
-        "finishing": "pending.is_half_done",
-        "freed": "pending.freed_nodes",
-        "hopeful": "pending.retry_placement",
-        "last_layout": _LAYOUT,
-        "layout": _LAYOUT,
-        "lost": "failed_vms",
-        "news": "undelivered_events",
-        "regroup": "pending.check_membership",
-        "short": "waiting_for_memory",
-        "transfers_began": "pending.share_storage",
-        "unplaced": "pending.retry_all_placements",
-        "waiting": "queued_migrations",
-    },
-}
-"""Where the renamed fields of a mutable record are now. Its constructor takes them by their old names as well."""
-
-OLD_KEYWORDS: dict[str, dict[str, str]] = {
-    "engine.balancing.drain_and_fill:pack": {"tell": "on_progress"},
-    "engine.balancing.planner:arranged": {"tell": "on_progress"},
-    "engine.balancing.planner:plan": {"tell": "on_progress"},
-    "engine.balancing.search:Descent.__init__": {"tell": "on_progress"},
-    "exchange.files.atomic_write:write_text_atomically": {"breathe": "yield_control"},
-    "exchange.inventory.sections.vms:with_checkpoints": {"one": "entry"},
-    "lab.file.lab_file:superfluous_states": {"checkpoints": "states", "most_work_seconds": "max_work_seconds"},
-    "lab.file.opening:continue_with_this_version": {"keeper": "autosave"},
-    "lab.file.reading:replay": {"tell": "on_progress"},
-    "lab.file.reading:restore_world": {"most_seconds": "max_seconds", "tell": "on_progress"},
-    "lab.file.salvage:salvage": {"tell": "on_progress"},
-    "lab.forecasts.balancing:plan_balance": {"tell": "on_progress"},
-    "lab.forecasts.balancing:plan_balance_from_state": {"tell": "on_progress"},
-    "lab.forecasts.comparisons:releases_from": {"tell": "on_progress"},
-    "lab.forecasts.comparisons:side_by_side_from": {"tell": "on_progress"},
-    "lab.running.engine_loop:EngineLoop.__init__": {"keeper": "autosave"},
-    "lab.running.outbox:OutboxSink.__init__": {"keeper": "autosave"},
-    "lab.running.questions:LongQuestions.__init__": {"forecasters": "pool"},
-    "lab.running.questions:QuestionsOnCopies.__init__": {"forecasters": "pool"},
-    "lab.running.session:Session.__init__": {"keeper": "autosave"},
-    "lab.running.session:Session.salvage": {"tell": "on_progress"},
-    "lab.validation.definitions:ValidatedCluster.__init__": {"breathe": "yield_control"},
-    "lab.validation.running:save_report": {"breathe": "yield_control"},
-    "lab.validation.running:write_report": {"breathe": "yield_control"},
-    "lab.what_if.trial:remaining_capacity_from_state": {"tell": "on_progress"},
-}
-"""The renamed keyword arguments, by today's `module:function` or `module:class.method`."""

@@ -13,6 +13,7 @@ import cProfile
 import json
 import sys
 import time
+import warnings
 from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
@@ -316,6 +317,7 @@ def main(folder: str, *words: str) -> None:
     """Measure one workload, and print its figures."""
     source = Path(folder).resolve()
     sys.path.insert(0, str(source))
+    warnings.filterwarnings("ignore", ".* is internal to hvgui", DeprecationWarning)
     import hvgui
 
     if Path(hvgui.__file__).parents[1] != source:

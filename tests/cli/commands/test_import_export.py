@@ -196,13 +196,10 @@ def test_interrupt_cancels_the_command(
 STOPS = """
 import sys
 from hvgui.cli import main
-from hvgui.lab import unattended
 from hvgui.lab.batch.unattended import UnattendedLab as Unattended
 from hvgui.lab.file import drafts
 
 moment, words = sys.argv[1], sys.argv[2:]
-if moment == "under way":
-    unattended.AS_FAST_AS_POSSIBLE = 2.0
 ask, wait_for = Unattended.ask, Unattended.wait_for
 
 def stop():

@@ -11,8 +11,8 @@ from msgspec.structs import replace
 from changed_clusters import change, change_drives, change_nodes, change_pool_volume, cluster_of, spread, with_repairs
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import NodeState
-from hvgui.cluster.records.pool import DriveState, Health, Rebalance, Repair, Resiliency, StoragePool
 from hvgui.cluster.records.quorum import QuorumModel, QuorumSettings, Tally
+from hvgui.cluster.records.storage_pool import DriveState, Health, Rebalance, Repair, Resiliency, StoragePool
 from hvgui.cluster.rules import pool_health as rules
 from hvgui.cluster.rules.pool_capacity import capacity
 from hvgui.cluster.rules.pool_health import Loss, PoolOutage, RepairProgress

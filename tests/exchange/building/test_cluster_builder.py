@@ -5,6 +5,7 @@ from __future__ import annotations
 import importlib
 from random import Random
 
+import pytest
 from msgspec.structs import replace
 
 from hvgui.cluster.records.storage import LunUse
@@ -39,6 +40,7 @@ def test_only_a_running_vm_gets_memory_and_its_owners_features() -> None:
     assert cluster.disk_bytes()[0] == {0: 2 * sum(disk.size_bytes for disk in started.disks)}
 
 
+@pytest.mark.filterwarnings("ignore:.* is internal to hvgui:DeprecationWarning")
 def test_released_machines_class_still_builds_vms() -> None:
     machines = importlib.import_module("hvgui.exchange.generated").Machines(BASE.nodes, BASE.profile, Random(1), 2, 1.0)
     vm = machines.build(VmId(1), WORKLOADS["web server"], GIB, 2, NodeId(1), running=True)

@@ -86,6 +86,7 @@ def test_jinja2_is_not_imported_until_a_report_is_written() -> None:
     assert child.stdout.strip() == "False"
 
 
+@pytest.mark.filterwarnings("ignore:.* is internal to hvgui:DeprecationWarning")
 def test_released_style_and_trials_table_still_work(study: Study) -> None:
     from hvgui.exchange.report_style import STYLE  # noqa: PLC0415
     from hvgui.exchange.what_if_report import trials_table  # noqa: PLC0415

@@ -29,10 +29,10 @@ from hvgui.cluster.records.failover import (
 )
 from hvgui.cluster.records.network import SwitchKind, VirtualSwitch
 from hvgui.cluster.records.nodes import NodeState
-from hvgui.cluster.records.pool import DriveState, RepairSpeed, Resiliency
 from hvgui.cluster.records.quorum import QuorumModel, QuorumSettings
 from hvgui.cluster.records.snapshots import Snapshot
 from hvgui.cluster.records.storage import Controller, DetachedDisk, DiskKind, Lun, LunUse, VirtualDisk, VolumeState
+from hvgui.cluster.records.storage_pool import DriveState, RepairSpeed, Resiliency
 from hvgui.cluster.records.vm_settings import (
     AutomaticActions,
     CheckpointType,

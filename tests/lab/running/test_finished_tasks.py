@@ -120,7 +120,7 @@ def test_only_recent_tasks_are_kept(monkeypatch: pytest.MonkeyPatch) -> None:
     again = saved_world.restore(saved_world.snapshot(world))
     assert (again.ended_tasks, again.ended_with_passes) == (world.ended_tasks, world.ended_with_passes)
     assert world.ended_with_passes == {WEB: tuple(one.id for one in told.tasks[-3:])}
-    assert world.fork().ended == world.ended_tasks
+    assert world.fork().ended_tasks == world.ended_tasks
 
 
 def test_only_recent_migrations_of_each_vm_keep_their_passes() -> None:
@@ -135,7 +135,7 @@ def test_only_recent_migrations_of_each_vm_keep_their_passes() -> None:
         assert before.result is not None
         assert task == replace(before, result=replace(before.result, memory_passes=()))
     assert world.ended_with_passes == {WEB: tuple(one.id for one in told.tasks[2:])}
-    assert saved_world.restore(saved_world.snapshot(world)).drawn == world.ended_with_passes
+    assert saved_world.restore(saved_world.snapshot(world)).ended_with_passes == world.ended_with_passes
 
 
 def bent(change: Callable[[dict[str, Any]], object]) -> bytes:
@@ -158,6 +158,6 @@ def bent(change: Callable[[dict[str, Any]], object]) -> bytes:
     ],
 )
 def test_checkpoint_with_invalid_ended_tasks_is_damaged(change: Callable[[Any], object]) -> None:
-    assert len(saved_world.restore(bent(lambda _: None)).ended) == 1
+    assert len(saved_world.restore(bent(lambda _: None)).ended_tasks) == 1
     with pytest.raises(ValueError, match="a finished task isn't valid"):
         saved_world.restore(bent(change))

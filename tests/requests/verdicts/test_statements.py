@@ -26,10 +26,10 @@ from changed_clusters import (
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.failover import AffinityKind, AffinityRule, AffinityRules
 from hvgui.cluster.records.nodes import DrainState, NodeState, ServiceState
-from hvgui.cluster.records.pool import DriveState, Repair, Resiliency
 from hvgui.cluster.records.quorum import QuorumModel, QuorumSettings
 from hvgui.cluster.records.sources import InputSources
 from hvgui.cluster.records.storage import StoragePath, VolumeState
+from hvgui.cluster.records.storage_pool import DriveState, Repair, Resiliency
 from hvgui.cluster.records.tasks import MigrationResult, TaskKind
 from hvgui.cluster.records.vm_settings import (
     Clients,
