@@ -4,25 +4,20 @@ because messages are translated."""
 from __future__ import annotations
 
 import enum
-from collections import Counter, defaultdict
+from collections import defaultdict
 from collections.abc import Iterator
 from datetime import UTC, datetime, timedelta, timezone
 from math import inf
 from typing import NamedTuple
 
 from hvgui.exchange.inventory.format.powershell_json import PsObject, as_list, clean_text
-from hvgui.exchange.inventory.history.past_migrations import MIGRATION_BEGINS, MIGRATION_ENDS
-from hvgui.exchange.inventory.sections.failover import guid_in
+from hvgui.exchange.inventory.history.migration_events import logged_migrations, logged_time
 from hvgui.exchange.inventory.sections.nodes import InventoryNodes
 
 SYSTEM_LOG, MIGRATION_LOG = "System", "Microsoft-Windows-Hyper-V-VMMS-Admin"
 _MAX_MIGRATION_EVENTS = 1000
 """The collector reads no more of a node, so what came before those is unknown."""
 _MAX_OFFSET_MINUTES = 16 * 60
-_LONGEST_MOVE_SECONDS = 6 * 3600.0
-_YEARS = range(2000, 3000)
-_CLOCK_AHEAD_SECONDS = 86_400.0
-"""An event that lies further in the future of the reading had a wrong clock."""
 
 
 class Happening(enum.Enum):
@@ -84,6 +79,7 @@ class NightLogs:
 
     def __init__(self, root: PsObject, nodes: InventoryNodes, collected: datetime | None) -> None:
         self._nodes, self._zone = nodes, UTC if collected is None else collected.tzinfo
+        self._collected = collected
         self._names = {node.id: node.name for node in nodes.records}
         self.nodes = [node.name for node in nodes.records if node.is_member]
         self.read = inf if collected is None else collected.timestamp()
@@ -96,8 +92,9 @@ class NightLogs:
             self._take(event)
         self.role_moves.sort()
         for log in root.objects("eventLogs"):
-            if (oldest := _seconds(log, "Oldest")) is not None:
+            if (oldest := self._seconds(log, "Oldest")) is not None:
                 self._oldest[self._name(log.text("MachineName")), log.text("LogName").lower()] = oldest
+        self._note_cut_migration_logs(root)
         self.migrations = sorted(self._migrations(root))
         """Also those of VMs that no longer exist."""
 
@@ -127,9 +124,9 @@ class NightLogs:
         return "" if node is None else self._names[node]
 
     def _take(self, event: PsObject) -> None:
-        provider, time = event.text("ProviderName").lower(), _seconds(event, "TimeCreated")
+        provider, time = event.text("ProviderName").lower(), self._seconds(event, "TimeCreated")
         kind = _BY_LOWER_NAME.get(provider, {}).get(event.count("Id") or 0)
-        if kind is None or time is None or time > self.read + _CLOCK_AHEAD_SECONDS:
+        if kind is None or time is None:
             return
         offset, node = event.number("UtcOffsetMinutes"), self._name(event.text("MachineName"))
         if offset is not None and abs(offset) <= _MAX_OFFSET_MINUTES:
@@ -147,32 +144,25 @@ class NightLogs:
         elif node := self._name("".join(about[:1])) if provider == _CAU_RUNS.lower() else node:
             self._times[node, kind].add(time)
 
+    def _note_cut_migration_logs(self, root: PsObject) -> None:
+        times: defaultdict[str, list[float]] = defaultdict(list)
+        for event in root.objects("migrationEvents"):
+            if (time := self._seconds(event, "TimeCreated")) is not None:
+                times[self._name(event.text("MachineName"))].append(time)
+        for node, logged in times.items():
+            if len(logged) >= _MAX_MIGRATION_EVENTS:
+                self._oldest[node, MIGRATION_LOG.lower()] = min(logged)
+
     def _migrations(self, root: PsObject) -> Iterator[LoggedMove]:
-        events = [
-            (time, event.count("Id") or 0, self._name(event.text("MachineName")), _properties(event))
-            for event in root.objects("migrationEvents")
-            if (time := _seconds(event, "TimeCreated")) is not None
-        ]
-        for node, count in Counter(event[2] for event in events).items():
-            if count >= _MAX_MIGRATION_EVENTS:
-                self._oldest[node, MIGRATION_LOG.lower()] = min(event[0] for event in events if event[2] == node)
-        begun: dict[str, LoggedMove] = {}
-        for time, number, node, about in sorted(events):
-            vm = next(filter(None, map(guid_in, about[1:])), "")
-            if number == MIGRATION_BEGINS and vm and node:
-                target = next((name for name in map(self._name, about[1:]) if name and name != node), "")
-                begun[vm] = LoggedMove(time, time, vm, node, target)
-            elif (
-                number in MIGRATION_ENDS
-                and (move := begun.pop(vm, None))
-                and time - move.start <= _LONGEST_MOVE_SECONDS
-            ):
-                yield move._replace(end=time, target=move.target or (node if node != move.source else ""))
+        for past in logged_migrations(root, self._nodes, self._collected):
+            if past.source is not None:
+                target = "" if past.target is None else self._names[past.target]
+                start, end = past.start.timestamp(), past.end.timestamp()
+                yield LoggedMove(start, end, past.vm_guid, self._names[past.source], target)
 
-
-def _seconds(entry: PsObject, name: str) -> float | None:
-    moment = entry.moment(name)
-    return moment.timestamp() if moment is not None and moment.year in _YEARS else None
+    def _seconds(self, entry: PsObject, name: str) -> float | None:
+        time = logged_time(entry, name, self._collected)
+        return None if time is None else time.timestamp()
 
 
 def _properties(event: PsObject) -> list[str]:

@@ -1,0 +1,97 @@
+"""Pairs the events with which live migrations begin and end, for calibration and for past patch nights.
+
+Event 20413 is logged on the source when a migration begins. One of 20415, 20417 (a long blackout) and 20418 is logged
+when it has ended. A migration that failed has no such end.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+from datetime import datetime, timedelta
+from typing import NamedTuple
+
+from hvgui.cluster.values.ids import NodeId
+from hvgui.exchange.inventory.format.powershell_json import PsObject, as_list, as_number, clean_text
+from hvgui.exchange.inventory.sections.failover import guid_in
+from hvgui.exchange.inventory.sections.nodes import InventoryNodes
+
+MIGRATION_BEGINS, MIGRATION_ENDS, _WITH_BLACKOUT = 20413, (20415, 20417, 20418), (20415, 20417)
+_SHORTEST_SECONDS, _LONGEST_SECONDS = 0.5, 6 * 3600.0
+"""Outside of these, the two events don't belong together, or the clocks of two nodes differ."""
+_YEARS = range(2000, 3000)
+_CLOCK_AHEAD = timedelta(days=1)
+
+
+class LoggedMigration(NamedTuple):
+    """A live migration that began and ended."""
+
+    start: datetime
+    end: datetime
+    vm_guid: str
+    source: NodeId | None
+    """None: the events don't name a node of this cluster. The same goes for the target."""
+    target: NodeId | None
+    blackout_seconds: float | None
+
+    @property
+    def seconds(self) -> float:
+        """Return how long it took."""
+        return (self.end - self.start).total_seconds()
+
+
+class _Event(NamedTuple):
+    time: datetime
+    number: int
+    vm_guid: str
+    node: NodeId | None
+    properties: list[str]
+    """Without the first one, which is the VM's name and could look like a node's name or an ID."""
+
+
+def logged_time(entry: PsObject, name: str, collected: datetime | None) -> datetime | None:
+    """Return a time in an event log. None: it's missing, or a wrong clock has put it long before or after today."""
+    time = entry.moment(name)
+    if time is None or time.year not in _YEARS:
+        return None
+    return time if collected is None or time - collected <= _CLOCK_AHEAD else None
+
+
+def logged_migrations(root: PsObject, nodes: InventoryNodes, collected: datetime | None) -> list[LoggedMigration]:
+    """Return the complete migrations in the order of their starts, also those of VMs that no longer exist."""
+    events = sorted(_events(root, nodes, collected), key=lambda event: (event.time, event.number))
+    return sorted(_paired(events, nodes), key=lambda migration: migration.start)
+
+
+def _events(root: PsObject, nodes: InventoryNodes, collected: datetime | None) -> Iterator[_Event]:
+    for event in root.objects("migrationEvents"):
+        number, time = event.count("Id") or 0, logged_time(event, "TimeCreated", collected)
+        texts = [clean_text(value) for value in as_list(event.raw("Properties"))]
+        name, properties = texts[:1], texts[1:]
+        vm_guid = next(filter(None, map(guid_in, properties + name)), "")
+        if number in (MIGRATION_BEGINS, *MIGRATION_ENDS) and time is not None and vm_guid:
+            yield _Event(time, number, vm_guid, nodes.find(event.text("MachineName")), properties)
+
+
+def _paired(events: Iterable[_Event], nodes: InventoryNodes) -> Iterator[LoggedMigration]:
+    begun: dict[str, _Event] = {}
+    for event in events:
+        if event.number == MIGRATION_BEGINS:
+            begun[event.vm_guid] = event
+            continue
+        start = begun.pop(event.vm_guid, None)
+        if start is None:
+            continue
+        seconds = (event.time - start.time).total_seconds()
+        if _SHORTEST_SECONDS <= seconds <= _LONGEST_SECONDS:
+            named = (*map(nodes.find, start.properties), event.node)
+            target = next((node for node in named if node is not None and node != start.node), None)
+            blackout_seconds = _blackout_seconds(event, seconds)
+            yield LoggedMigration(start.time, event.time, event.vm_guid, start.node, target, blackout_seconds)
+
+
+def _blackout_seconds(end: _Event, at_most: float) -> float | None:
+    """Return the blackout that an event reports. Its text has the decimal separator of the node."""
+    if end.number not in _WITH_BLACKOUT or len(end.properties) < 2:
+        return None
+    seconds = as_number(end.properties[1].replace(",", "."))
+    return seconds if seconds is not None and 0 <= seconds <= at_most else None
