@@ -15,7 +15,7 @@ from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.engine.saving import loading
 from hvgui.exchange.export.configuration import without_cluster_references
 from hvgui.exchange.imports import found_vms
-from hvgui.exchange.inventory.comparing import changes, facts
+from hvgui.exchange.inventory.comparing import carried_over, facts
 from hvgui.requests.vms.import_and_clone import cloned
 
 
@@ -34,12 +34,14 @@ class Place(NamedTuple):
         nodes = list(ast.walk(ast.parse(textwrap.dedent(inspect.getsource(self.code)))))
         read = {node.attr for node in nodes if isinstance(node, ast.Attribute) and ast.unparse(node.value) == "vm"}
         written = {node.arg for node in nodes if isinstance(node, ast.keyword) and node.arg}
+        if self.code is carried_over:
+            return {*written, *carried_over.ROLE_FIELDS, *carried_over.VM_FIELDS}
         return read if isinstance(self.code, ModuleType) else written
 
 
 PLACES = {
     "compare": Place(facts, "Is a change between two readings of a cluster worth telling?"),
-    "keep": Place(changes._Kept.vm, "Does the lab's value stay when the cluster is read again?"),
+    "keep": Place(carried_over, "Does the lab's value stay when a new reading doesn't have one?"),
     "import": Place(found_vms, "Can an imported file give it an invalid value?"),
     "load": Place(loading, "Does it refer to another object, or can a damaged value break the simulation?"),
     "export": Place(without_cluster_references, "Does it only make sense in the VM's own cluster?"),
@@ -55,11 +57,11 @@ HANDLED_IN = {
     "vcpus": "compare import clone",
     "memory": "compare import clone",
     "assigned_bytes": "import",
-    "load": "import clone",
+    "load": "keep import clone",
     "disks": "compare import load export clone",
     "adapters": "compare import export clone",
     "guest": "keep clone",
-    "clients": "import clone",
+    "clients": "keep import clone",
     "processor_compatibility": "compare clone",
     "seen_features": "",
     "booted_vendor": "",
@@ -78,7 +80,7 @@ HANDLED_IN = {
     "snapshots": "compare import load export",
     "current_snapshot": "import load",
     "last_snapshot": "import load",
-    "is_template": "",
+    "is_template": "keep",
     "failover": "keep import load clone",
     "anti_affinity": "compare keep import clone",
     "start_delay_seconds": "keep import load clone",
@@ -88,14 +90,14 @@ HANDLED_IN = {
     "failed_ns": "export",
     "starts_again": "export",
     "fails_back_to": "load export",
-    "without_adapters": "",
+    "without_adapters": "clone",
     "dvd": "compare",
     "services_off": "clone",
     "automatic": "clone",
-    "start_order": "clone",
-    "resiliency_seconds": "",
-    "storage_pause_seconds": "",
-    "preferred_site": "",
+    "start_order": "keep clone",
+    "resiliency_seconds": "keep clone",
+    "storage_pause_seconds": "keep clone",
+    "preferred_site": "keep clone",
     "follows_storage_ns": "",
     "version": "compare clone",
     "devices": "compare",
@@ -103,7 +105,7 @@ HANDLED_IN = {
     "role": "",
     "lacks_room": "",
     "minimum_features": "clone",
-    "move_type": "",
+    "move_type": "keep clone",
     "is_replica": "",
 }
 """For each property, the places that handle it. Only a person can decide that, so it isn't derived from the record."""

@@ -15,7 +15,7 @@ from hvgui.lab.batch.earlier_reading import add_earlier
 from hvgui.lab.health.check import check_health
 from hvgui.lab.messages.errors import LabError
 from hvgui.lab.scenarios.toml_tables import suggestion_text
-from hvgui.requests.health.report import HealthFinding, HealthReport, HealthSeverity, HealthSince
+from hvgui.requests.health.report import HealthFinding, HealthReport, HealthSince
 from hvgui.simulation.arguments import as_path, as_string
 from hvgui.simulation.errors import NotInLabError, WrongRequestError
 from hvgui.simulation.records import MAX_ROWS, as_html, as_text
@@ -54,6 +54,21 @@ class LabHealthFinding(msgspec.Struct, frozen=True):
     details: tuple[str, ...]
 
 
+class LabRealFinding(msgspec.Struct, frozen=True):
+    """A finding of the real cluster that the lab doesn't have. These are also keys in the JSON of `hvgui health`."""
+
+    severity: str
+    """In the real cluster."""
+    title: str
+    consequence: str
+    """Empty if only the title was kept with the reading."""
+    key: str
+    is_milder: bool
+    """Whether the lab still has it, with a lower severity."""
+    is_later: bool
+    """Whether it only came with a reading after the lab's own."""
+
+
 class LabCard(msgspec.Struct, frozen=True):
     """The answer to a standing question, such as what happens if a node fails."""
 
@@ -71,9 +86,16 @@ class LabHealth:
     def __init__(self, record: HealthReport, cluster: Cluster) -> None:
         self._record, self._cluster = record, cluster
         self.verdict: str = record.verdict
-        """The answer in one sentence."""
+        """The answer in one sentence, and another one on findings that are gone only in the lab."""
         self.rating: str = record.rating.name.lower()
-        """`good`, `warning` or `bad`. Accepted risks don't count."""
+        """`good`, `warning` or `bad`. Accepted risks don't count, but findings that are gone only in the lab do."""
+        self.rating_in_lab: str = record.rating_in_lab.name.lower()
+        """The same for the lab's own findings: what the real cluster would get with the lab's fixes."""
+        self.only_in_lab: tuple[LabRealFinding, ...] = tuple(
+            LabRealFinding(real.severity.value, real.title, real.consequence, real.key, real.is_milder, real.is_later)
+            for real in record.only_in_lab
+        )
+        """The real cluster's findings that are gone only in the lab, the worst first, without accepted ones."""
         self.findings: tuple[LabHealthFinding, ...] = tuple(map(for_programs, record.findings))
         """The worst first, and the accepted ones last."""
         self.cards: tuple[LabCard, ...] = tuple(
@@ -88,8 +110,8 @@ class LabHealth:
 
     @property
     def is_critical(self) -> bool:
-        """Whether a critical finding isn't accepted."""
-        return self._record.count(HealthSeverity.CRITICAL) > 0
+        """Whether a critical finding isn't accepted, also one that is gone only in the lab."""
+        return self._record.is_critical
 
     def report(self, *, is_as_read: bool = False) -> str:
         """Return the report as HTML. It warns that a lab may differ from the real cluster, unless `is_as_read`."""
@@ -100,14 +122,17 @@ class LabHealth:
         write_files_atomically({as_path("path", path): self.report().encode()})
 
     def _rows(self) -> list[tuple[str, ...]]:
-        shown = self.findings[:MAX_ROWS]
-        return [("accepted" if one.accepted else one.severity, one.title, one.consequence) for one in shown]
+        own = [("accepted" if one.accepted else one.severity, one.title, one.consequence) for one in self.findings]
+        real = [(f"{real.severity} in the real cluster", real.title, real.consequence) for real in self.only_in_lab]
+        return [*own, *real]
 
     def __repr__(self) -> str:
-        return f"{as_text(_HEADS, self._rows(), len(self.findings))}\n{self.verdict}" if self.findings else self.verdict
+        rows = self._rows()
+        return f"{as_text(_HEADS, rows[:MAX_ROWS], len(rows))}\n{self.verdict}" if rows else self.verdict
 
     def _repr_html_(self) -> str:
-        return as_html(_HEADS if self.findings else (), self._rows(), len(self.findings), self.verdict)
+        rows = self._rows()
+        return as_html(_HEADS if rows else (), rows[:MAX_ROWS], len(rows), self.verdict)
 
 
 def health_of(world: World, since: Path | None, watch: HealthWatcher | None) -> LabHealth:

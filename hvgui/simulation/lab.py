@@ -30,7 +30,7 @@ from hvgui.engine.state.world import Recorder
 from hvgui.exchange.building.lab_plan import HYPERCONVERGED, LARGER, typical_vm_mix
 from hvgui.exchange.building.new_lab import build_lab_cluster
 from hvgui.lab.batch.cluster_source import LAB_SUFFIX, load_cluster
-from hvgui.lab.file.first_state import readings_of_lab
+from hvgui.lab.file.first_state import add_cluster_as_read, readings_of_lab
 from hvgui.lab.file.opening import last_saved_world, write_lab_of
 from hvgui.lab.importing.inventory import import_inventory
 from hvgui.lab.importing.samples import load_sample
@@ -175,9 +175,10 @@ class Lab(Verbs, Questions):
     def open(cls, path: str | Path) -> Lab:
         """Return the cluster of a lab file at its last moment. The file is only read. Raises LabError."""
         world = last_saved_world(as_path("path", path))
-        if world.cluster.collected and world.cluster.readings.own is None:  # imported by an earlier version
-            with suppress(LabError):
+        with suppress(LabError):  # An earlier version kept less of its import.
+            if world.cluster.collected and world.cluster.readings.own is None:
                 world.cluster.put(readings_of_lab(world.cluster.readings, Path(path)))
+            add_cluster_as_read(world.cluster, Path(path))
         return cls._of(world, _Recorder())
 
     @classmethod

@@ -24,8 +24,8 @@ from hvgui.cluster.values.units import GIB, TIB
 from hvgui.engine import run
 from hvgui.engine.saving import saved_world
 from hvgui.engine.state.world import Silent
-from hvgui.exchange.inventory.comparing.changes import with_lab_settings
 from hvgui.lab.importing.inventory import import_inventory
+from hvgui.lab.importing.read_again import with_lab_settings
 from hvgui.requests.nodes.corrections import CorrectNodeMemory
 from hvgui.requests.nodes.pause_and_drain import PauseNode
 from hvgui.requests.vms.memory_and_processors import SetLoad

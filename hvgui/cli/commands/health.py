@@ -32,6 +32,8 @@ def add_health_arguments(parser: argparse.ArgumentParser) -> None:
               cluster, collected, verdict, rating (good, warning, bad), checked, not_checked, assumed, sources
               findings: list of severity (critical, warning, info), title, consequence, objects (names), fix, key,
                 can_fix, accepted, note, is_new, vms_affected, days_left, details; worst first, accepted ones last
+              only_in_lab: the real cluster's findings that are gone only in the lab: list of severity, title,
+                consequence, key, is_milder, is_later. They count for rating, but not for rating_in_lab
               cards: list of key, question, rating (also unknown), answer, detail
               since: collected, summary, new and gone (titles of findings), changes; null without an earlier reading
             Nothing is changed in a lab.
@@ -54,7 +56,11 @@ def add_health_arguments(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("--html", type=Path, metavar="OUT.html", help="save the report as this file")
     parser.add_argument("--json", action="store_true", help="print JSON instead of text")
     parser.add_argument("--force", action="store_true", help="replace OUT.html if it exists")
-    parser.add_argument("--strict", action="store_true", help="exit with 1 if a critical finding isn't accepted")
+    parser.add_argument(
+        "--strict",
+        action="store_true",
+        help="exit with 1 if a critical finding isn't accepted, even if it's fixed in the lab",
+    )
     parser.set_defaults(run=run_health)
 
 
@@ -94,7 +100,9 @@ def _for_programs(health: LabHealth, cluster: Cluster) -> dict[str, object]:
         "collected": cluster.collected or None,
         "verdict": health.verdict,
         "rating": health.rating,
+        "rating_in_lab": health.rating_in_lab,
         "findings": health.findings,
+        "only_in_lab": health.only_in_lab,
         "cards": health.cards,
         "since": since,
         "checked": health.checked,
@@ -112,6 +120,10 @@ def _text_lines(health: LabHealth) -> Iterator[str]:
     for finding in health.findings:
         yield ""
         yield from _finding_lines(finding)
+    if health.only_in_lab:
+        yield from ("", "In the real cluster, but not in the lab:")
+        yield from (f"  {real.severity.capitalize()}: {real.title}" for real in health.only_in_lab)
+        yield "  To make the lab's fixes in the real cluster, save them with hvgui runbook."
     if health.since is not None:
         yield from ("", f"{health.since.title}:")
         yield from (f"  {line.text}" for line in health.since.lines)

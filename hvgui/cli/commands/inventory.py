@@ -46,10 +46,11 @@ from hvgui.exchange.inventory.collector import (
     CollectorStep,
     collect,
 )
-from hvgui.exchange.inventory.comparing.changes import ReadingComparison, compare_with_lab, with_lab_settings
+from hvgui.exchange.inventory.comparing.changes import ReadingComparison, compare_with_lab
 from hvgui.exchange.inventory.format.powershell_json import InventoryError
 from hvgui.exchange.recognition import INSTEAD, FileKind, UnknownFileError, is_json_list_of_vms, recognize_file
 from hvgui.lab.importing.inventory import import_inventory
+from hvgui.lab.importing.read_again import with_lab_settings
 from hvgui.requests.verdicts.assessment import assess
 
 _SEVERITY_LABELS = {Level.ERROR: "left out", Level.WARNING: "to check", Level.INFORMATION: "assumed"}
@@ -73,7 +74,7 @@ def add_inventory_arguments(parser: argparse.ArgumentParser) -> None:
         "--since",
         type=Path,
         metavar="LAB.hvlab",
-        help="list what has changed since this lab's cluster was read, and keep its readings, policies and notes",
+        help="list what has changed since this lab's cluster was read, and keep its readings and notes, but no fixes",
     )
     add_table_arguments(parser)
     parser.set_defaults(run=run_inventory)

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import msgspec
 
+_WORST_FIRST = ("critical", "warning", "info")
+
 
 class AcceptedRisk(msgspec.Struct, frozen=True, gc=False):
     """One accepted finding."""
@@ -23,3 +25,8 @@ class AcceptedRisks(msgspec.Struct, frozen=True, omit_defaults=True):
     def of(self, key: str) -> AcceptedRisk | None:
         """Return the accepted risk with this key, if there is one."""
         return next((risk for risk in self.risks if risk.key == key), None)
+
+    def covers(self, key: str, severity: str) -> bool:
+        """Return whether a finding was accepted, and hasn't become more serious since."""
+        risk = self.of(key)
+        return risk is not None and risk.severity in _WORST_FIRST[: _WORST_FIRST.index(severity) + 1]

@@ -198,6 +198,15 @@ def daily_series(name: str, subject: str, values: Mapping[date, float]) -> Daily
     return DailySeries(name, subject, first, struct.pack(f"<{len(days)}f", *days))
 
 
+class ClusterAsRead(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
+    """The simulation as the import made it, so that the real cluster can be checked in the same way as the lab."""
+
+    packed: bytes = b""
+    """A compressed saved state. Empty: the lab is no real cluster's, or an earlier version made it."""
+    is_first_state: bool = False
+    """Whether the lab's first state stands in for it. That may already have fixes of the lab before it."""
+
+
 class Readings(msgspec.Struct, frozen=True, omit_defaults=True):
     """All that a lab knows of its real cluster's past. Empty for samples, and for labs of earlier versions."""
 
@@ -212,6 +221,8 @@ class Readings(msgspec.Struct, frozen=True, omit_defaults=True):
     """The patch nights in the event logs of all readings, the oldest first."""
     about_nights: str = ""
     """Sentences of the newest reading: why it has no patch night, or which restarts since the last one were none."""
+    as_read: ClusterAsRead = ClusterAsRead()
+    """Only of the reading that the lab was created from."""
 
     @property
     def own(self) -> Reading | None:

@@ -84,21 +84,31 @@ def subject_of(subject: Subject) -> int:
 
 def origin_of(cluster: Cluster | ClusterRecord, what: Input, subject: Subject) -> Origin | None:
     """Return where an object's input comes from. None: the cluster wasn't imported, so its values are simply given."""
-    number = subject_of(subject)
-    for shared in cluster.sources.origins:
-        if shared.input is not what:
-            continue
-        row = bisect_left(shared.subjects, number)
-        if row < len(shared.subjects) and shared.subjects[row] == number:
-            value, imported = _FIGURES[what].value(subject), shared.values[row]
-            if abs(value - imported) <= _ROUNDING * abs(imported):
-                return _on_this_release(cluster, shared.origin) if what is Input.MIGRATION_SPEED else shared.origin
+    origin, imported = _as_imported(cluster, what, subject)
+    if origin is not None and abs(_FIGURES[what].value(subject) - imported) <= _ROUNDING * abs(imported):
+        return _on_this_release(cluster, origin) if what is Input.MIGRATION_SPEED else origin
     if what is Input.HOST_RESERVE and isinstance(subject, Node) and has_assumed_reserve(subject):
         return ASSUMED_HOST_RESERVE
     if not cluster.sources.origins:
         return None
     is_usual = what is Input.MIGRATION_SPEED and PROFILES.get(cluster.profile.name) == cluster.profile
     return ASSUMED_MIGRATION_SPEED if is_usual else ENTERED
+
+
+def imported_origin(cluster: Cluster | ClusterRecord, what: Input, subject: Subject) -> Origin | None:
+    """Return where an input came from when the lab began, whatever its value is now. None: its object is newer."""
+    return _as_imported(cluster, what, subject)[0]
+
+
+def _as_imported(cluster: Cluster | ClusterRecord, what: Input, subject: Subject) -> tuple[Origin | None, float]:
+    number = subject_of(subject)
+    for shared in cluster.sources.origins:
+        if shared.input is not what:
+            continue
+        row = bisect_left(shared.subjects, number)
+        if row < len(shared.subjects) and shared.subjects[row] == number:
+            return shared.origin, shared.values[row]
+    return None, 0.0
 
 
 def _on_this_release(cluster: Cluster | ClusterRecord, origin: Origin) -> Origin:

@@ -19,7 +19,7 @@ from hvgui.cluster.values.units import format_bytes, format_clock
 from hvgui.exchange.reports.rendering import render
 from hvgui.requests.core.problems import capitalized
 from hvgui.requests.core.request import node_name
-from hvgui.requests.health.report import HealthReport, HealthSeverity
+from hvgui.requests.health.report import HealthReport
 
 Cells = Sequence[str]
 Table = tuple[str, Cells, Sequence[Cells]]
@@ -41,15 +41,12 @@ def health_html(
     `is_as_read`: the cluster comes straight from an inventory, so no fix was merely tried in a lab. `created`: by
     default, today. `tables` are added at the end.
     """
-    is_lab = bool(report.collected) and not is_as_read
-    only_in_lab = _fixed_only_in_lab(report, cluster) if is_lab else []
-    ratings = (report.rating, *(severity.rating for severity, _ in only_in_lab if severity.rating.is_trouble))
     return render(
         "health.html",
         report=report,
-        answer=_lab_answer(report, only_in_lab) if is_lab else report.verdict,
-        rating=max(ratings, key=lambda rating: rating.rank),
-        only_in_lab=only_in_lab,
+        answer=_answer(report, is_as_read=is_as_read),
+        rating=report.rating,
+        only_in_lab=report.only_in_lab,
         created=_day(created or datetime.now().astimezone().date()),
         origin=_origin(report, is_as_read=is_as_read),
         accepted=[finding for finding in report.findings if finding.is_accepted],
@@ -62,29 +59,11 @@ def health_html(
     )
 
 
-def _fixed_only_in_lab(report: HealthReport, cluster: Cluster) -> list[tuple[HealthSeverity, str]]:
-    """Return the severity and title of each finding of the lab's own reading that is gone or milder in the lab."""
-    try:
-        read = cluster.readings.own.details().health if cluster.readings.own else None
-    except ValueError:
-        return []  # The window of the readings says that one is damaged.
-    worst_first = [severity.value for severity in HealthSeverity]
-    in_lab = {finding.key: finding.severity.value for finding in report.findings}
-    return [
-        (HealthSeverity(severity), title)
-        for key, severity, title in read or ()
-        if severity in worst_first and in_lab.get(key) not in worst_first[: worst_first.index(severity) + 1]
-    ]
-
-
-def _lab_answer(report: HealthReport, only_in_lab: Sequence[tuple[HealthSeverity, str]]) -> str:
-    """Return the verdict so that nobody takes it for that of the real cluster."""
-    if not only_in_lab:
-        return f"In the lab, {report.verdict}"
-    count, critical = len(only_in_lab), sum(severity is HealthSeverity.CRITICAL for severity, _ in only_in_lab)
-    findings = f"{count:,} {'finding' if count == 1 else 'findings'}" + f" ({critical:,} critical)" * bool(critical)
-    real = f"The real cluster had {findings} that {'is' if count == 1 else 'are'} gone or milder only in the lab."
-    return f"This is a lab with changes, not the real cluster. In the lab, {report.verdict} {real}"
+def _answer(report: HealthReport, *, is_as_read: bool) -> str:
+    """Return the verdict so that a lab's can't be taken for that of the real cluster."""
+    if report.only_in_lab:
+        return report.verdict
+    return f"In the lab, {report.verdict}" if report.collected and not is_as_read else report.verdict
 
 
 def _day(day: date) -> str:

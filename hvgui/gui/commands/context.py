@@ -36,7 +36,7 @@ class Window(Protocol):
         """Open a lab or an inventory file."""
 
     def open_newer(self, path: str, lab: ClusterRecord) -> None:
-        """Create a lab from an inventory, with the policies and notes of the given lab."""
+        """Create a lab from an inventory, with the given lab's notes, and its settings for what wasn't read."""
 
     def open_sample(self, name: str) -> None:
         """Create a lab from a sample."""

@@ -20,7 +20,7 @@ from hvgui.gui.details.summary_tab import SummaryTab
 from hvgui.gui.features.balancing.tips_tab import TipsTab
 from hvgui.gui.features.capacity.tab import CapacityTab
 from hvgui.gui.features.failover.quorum.tab import QuorumTab
-from hvgui.gui.features.health.tab import HealthBadge, HealthTab, badge_of
+from hvgui.gui.features.health.tab import BadgeLook, HealthBadge, HealthTab, badge_of
 from hvgui.gui.features.history.event_log import EventArea
 from hvgui.gui.features.storage.disks.tab import DisksTab
 from hvgui.gui.features.vms.checkpoints.tab import SnapshotsTab
@@ -278,12 +278,12 @@ class DetailsPane(QWidget):
             return
         # The tab bar deletes the badge with its tab, and only measures it when it gets a new one.
         shown, wanted = bar.tabButton(place, side), badge_of(report)
-        if wanted != ((shown.count, shown.tone) if isinstance(shown, HealthBadge) else (0, "")):
-            bar.setTabButton(place, side, HealthBadge(*wanted, bar) if wanted[0] else None)
+        if wanted != (shown.look if isinstance(shown, HealthBadge) else BadgeLook()):
+            bar.setTabButton(place, side, HealthBadge(wanted, bar) if wanted.number else None)
             if shown is not None:
                 shown.deleteLater()
-        bar.setTabToolTip(place, report.verdict if wanted[0] else "")
-        bar.setAccessibleTabName(place, f"{tr('Health')}. {bar.tabToolTip(place)}" if wanted[0] else tr("Health"))
+        bar.setTabToolTip(place, report.verdict if wanted.number or report.only_in_lab else "")
+        bar.setAccessibleTabName(place, f"{tr('Health')}. {bar.tabToolTip(place)}" if wanted.number else tr("Health"))
 
     def _count_on_tabs(self) -> None:
         """Show the number of checkpoints and recommendations in the titles of their tabs.

@@ -237,4 +237,9 @@ def renewed(shown: HealthReport, before: HealthReport, now: HealthReport, risks:
         for card in now.cards
     )
     since = shown.since if now.since == before.since else now.since
-    return replace(shown, time_ns=now.time_ns, findings=tuple(findings), cards=cards, since=since)
+    # What no first look knows of was told by the complete check.
+    looked_at = {*new, *(real.key for real in (*before.only_in_lab, *now.only_in_lab))}
+    only_in_lab = (*now.only_in_lab, *(real for real in shown.only_in_lab if real.key not in looked_at))
+    return replace(
+        shown, time_ns=now.time_ns, findings=tuple(findings), cards=cards, since=since, only_in_lab=only_in_lab
+    )

@@ -49,7 +49,7 @@ class WhatToOpen:
     sample: str = ""
     plan: LabPlan | None = None
     like: ClusterRecord | None = None
-    """A lab whose policies and notes are applied to the inventory."""
+    """A lab whose notes are kept, and its settings for what the inventory lacks."""
     arrangement: str = ""
     """That lab's folders and saved searches."""
     sizing: tuple[ListedInventory, SizingPlan] | None = None
@@ -157,7 +157,6 @@ def open_lab(wanted: WhatToOpen, on_part: Callable[[str], None]) -> Opened | Tab
 
 def _open_file(path: Path, wanted: WhatToOpen, on_part: Callable[[str], None]) -> Opened | TableFound:
     """Detect the file type from its content, not its name. A lab may be too damaged for that."""
-    from hvgui.exchange.inventory.comparing.changes import with_lab_settings  # noqa: PLC0415
     from hvgui.exchange.recognition import (  # noqa: PLC0415
         INSTEAD,
         FileKind,
@@ -167,6 +166,7 @@ def _open_file(path: Path, wanted: WhatToOpen, on_part: Callable[[str], None]) -
     )
     from hvgui.exchange.tables.opening import TABLES, open_table  # noqa: PLC0415
     from hvgui.lab.importing.inventory import import_inventory  # noqa: PLC0415
+    from hvgui.lab.importing.read_again import with_lab_settings  # noqa: PLC0415
     from hvgui.lab.running.session import Session  # noqa: PLC0415
 
     kind = FileKind.LAB if path.suffix.lower() == LAB_SUFFIX else recognize_file(path)

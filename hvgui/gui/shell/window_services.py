@@ -83,7 +83,7 @@ class WindowServices(QObject):
             self.open_path(path)
 
     def open_newer(self, path: str, lab: ClusterRecord) -> None:
-        """Create a lab from an inventory, with the given lab's policies and notes and the open lab's folders."""
+        """Create a lab from an inventory, with the given lab's own settings and the open lab's folders."""
         bridge = self._window.context.bridge
         arrangement = "" if bridge is None else bridge.session.arrangement
         self.open_requested.emit(WhatToOpen(path=Path(path), like=lab, arrangement=arrangement))

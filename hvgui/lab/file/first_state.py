@@ -1,14 +1,18 @@
-"""Finds the readings of a lab. One that has none, such as a lab of an earlier version, uses its first state."""
+"""Takes from a lab's first state what an earlier version didn't keep: its reading, and the cluster as it was read."""
 
 from __future__ import annotations
 
 from pathlib import Path
 
-from hvgui.cluster.records.readings import Readings
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.readings import ClusterAsRead, Readings
 from hvgui.engine.saving import saved_world
+from hvgui.engine.state.world import World
 from hvgui.exchange.inventory.comparing.summary import readings_of_first_state
 from hvgui.lab.file.reading import open_for_reading
-from hvgui.lab.file.schema import decompress_state
+from hvgui.lab.file.schema import compress_state, decompress_state
 from hvgui.lab.messages.errors import LabError
 
 
@@ -16,9 +20,26 @@ def readings_of_lab(stored: Readings, path: Path) -> Readings:
     """Return the readings of the lab in a file, given those that its cluster has. Raises LabError."""
     if stored.own is not None:
         return stored
+    return readings_of_first_state(_first_state(path).cluster.record()).plus(stored)
+
+
+def add_cluster_as_read(cluster: Cluster, path: Path) -> None:
+    """Let the first state of a lab stand in for the cluster as it was read, if it lacks that. Raises LabError."""
+    readings = cluster.readings
+    is_imported = cluster.collected or (readings.own and cluster.sources.origins)
+    if not is_imported or readings.as_read.packed:
+        return
+    first = _first_state(path)
+    # A program can save a lab at any moment, which is then its first state.
+    if first.now_ns == 0:
+        cluster.put(
+            replace(readings, as_read=ClusterAsRead(compress_state(saved_world.snapshot(first)), is_first_state=True))
+        )
+
+
+def _first_state(path: Path) -> World:
     with open_for_reading(path) as connection:
         row = connection.execute("SELECT size_bytes, world FROM checkpoint ORDER BY number LIMIT 1").fetchone()
         if row is None:
             raise LabError("it doesn't contain a saved cluster state.")
-        first = saved_world.restore(decompress_state(row[1], int(row[0]))).cluster.record()
-        return readings_of_first_state(first).plus(stored)
+        return saved_world.restore(decompress_state(row[1], int(row[0])))

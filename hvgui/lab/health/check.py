@@ -7,9 +7,11 @@ causes in it. They have no rule of their own on what a failure does.
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from contextlib import suppress
 from functools import partial
 from math import inf
+from pathlib import Path
 
 from msgspec.structs import replace
 
@@ -18,9 +20,11 @@ from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.readings import Reading
 from hvgui.cluster.results.what_if import WhatIfCase, WhatIfKind
 from hvgui.cluster.values.ids import VmId
+from hvgui.engine.new_world import new_world
 from hvgui.engine.saving import saved_world
 from hvgui.engine.state.world import World
 from hvgui.lab.capacity.history import volume_trend
+from hvgui.lab.file.first_state import add_cluster_as_read
 from hvgui.lab.health.apart import apart_findings
 from hvgui.lab.health.bound_vms import bound_vm_findings
 from hvgui.lab.health.capacity import capacity_findings
@@ -28,6 +32,7 @@ from hvgui.lab.health.cards import cards_of, night_findings
 from hvgui.lab.health.evidence import HealthEvidence
 from hvgui.lab.health.growth import growth_findings
 from hvgui.lab.health.not_read import not_read_findings
+from hvgui.lab.health.only_in_lab import RealFindings, may_lack_findings, only_in_lab, packed_as_read, real_cluster
 from hvgui.lab.health.parts import CRITICAL
 from hvgui.lab.health.pool_findings import pool_findings
 from hvgui.lab.health.present import present_findings, without_volume
@@ -36,6 +41,7 @@ from hvgui.lab.health.since import compared
 from hvgui.lab.health.space import space_findings
 from hvgui.lab.health.validated import validated_findings
 from hvgui.lab.maintenance.patch_night import MAX_VMS_OF_NIGHT, patch_night
+from hvgui.lab.messages.errors import LabError
 from hvgui.lab.what_if.analysis import drive_cases
 from hvgui.lab.what_if.trial import run_trial
 from hvgui.requests.health.report import PATCH_NIGHT, HealthFinding, HealthReport, HealthSeverity
@@ -45,6 +51,7 @@ Progress = Callable[[float], None]
 """Gets the share that is done. It may raise an exception to cancel."""
 
 _MAX_DRIVE_TRIALS = 4
+_REAL_LOOK, _REAL_CHECK = RealFindings(), RealFindings()
 _SEVERITIES = [severity.value for severity in HealthSeverity]
 _PART_OF = {"full-nodes:memory": "no-reserve", "full-nodes:processors": "overload:processors"}
 """Findings that have the same cause as another one, if that is there."""
@@ -60,11 +67,26 @@ _ALWAYS_CHECKED = (
 
 def first_look(cluster: Cluster, time_ns: int = 0, since: Reading | None = None) -> HealthReport:
     """Return the findings that need no simulated failure. `since`: by default, the reading before the last one."""
-    return _report(HealthEvidence(cluster, time_ns), since)
+    return _first_report(HealthEvidence(cluster, time_ns), since)
 
 
 def check_health(world: World, on_progress: Progress = lambda _: None, since: Reading | None = None) -> HealthReport:
     """Return the complete health check, without changing the simulation."""
+    real = real_cluster(world.cluster)
+    if real is None or replace(real, accepted_risks=world.cluster.accepted_risks) == world.cluster.record():
+        evidence = _simulated(world, on_progress)
+        return _report(evidence, findings_of(evidence), since, None if real is None else ())
+    share_of_lab = 0.5 if _REAL_CHECK.known(real, world.seed) is None else 1.0
+    evidence = _simulated(world, lambda share: on_progress(share_of_lab * share))
+    findings = findings_of(evidence)
+
+    def check_real() -> list[HealthFinding]:
+        return findings_of(_simulated(new_world(real, world.seed), lambda share: on_progress(0.5 + 0.5 * share)))
+
+    return _report(evidence, findings, since, _REAL_CHECK.of(real, check_real, world.seed))
+
+
+def _simulated(world: World, on_progress: Progress) -> HealthEvidence:
     cluster = world.cluster
     evidence = HealthEvidence(cluster, world.now_ns, is_complete=True)
     crashes = [WhatIfCase(WhatIfKind.CRASH, (node.id,)) for node in evidence.up]
@@ -83,7 +105,7 @@ def check_health(world: World, on_progress: Progress = lambda _: None, since: Re
     if has_night:
         evidence.night = patch_night(world, lambda nodes_done: on_progress((len(cases) + nodes_done) / steps))
     evidence.pause = lambda: on_progress(1 - (max(1, len(crashes)) - 0.9 * evidence.nodes_judged) / steps)
-    return _report(evidence, since)
+    return evidence
 
 
 def first_look_from_state(data: bytes, on_progress: Progress) -> HealthReport:
@@ -91,21 +113,30 @@ def first_look_from_state(data: bytes, on_progress: Progress) -> HealthReport:
     world = saved_world.restore(data)
     evidence = HealthEvidence(world.cluster, world.now_ns)
     evidence.pause = partial(on_progress, 0.0)
-    return _report(evidence, None)
+    return _first_report(evidence, None)
 
 
-def check_health_from_state(data: bytes, on_progress: Progress) -> HealthReport:
+def check_health_from_state(data: bytes, on_progress: Progress, lab_file: Path | None = None) -> HealthReport:
     """Return `check_health` for a saved state. This runs in a separate process."""
-    return check_health(saved_world.restore(data), on_progress)
+    return check_health(world_to_check(data, lab_file), on_progress)
+
+
+def world_to_check(data: bytes, lab_file: Path | None) -> World:
+    """Return a saved state, with the cluster as it was read even if an earlier version made its lab."""
+    world = saved_world.restore(data)
+    if lab_file is not None:
+        with suppress(LabError):  # The findings that were stored with the reading still count.
+            add_cluster_as_read(world.cluster, lab_file)
+    return world
 
 
 def with_health(record: ClusterRecord) -> ClusterRecord:
-    """Return a cluster that has just been imported with its findings in its reading, to compare later ones with."""
+    """Return a cluster that has just been imported with its findings and a copy of itself in its readings."""
     (reading,) = record.readings.by_date
     findings = findings_of(HealthEvidence(Cluster(record)))
     health = tuple((finding.key, finding.severity.value, finding.title) for finding in findings)
     reading = replace(reading, packed=replace(reading.details(), health=health).packed())
-    return replace(record, readings=replace(record.readings, by_date=(reading,)))
+    return replace(record, readings=replace(record.readings, by_date=(reading,), as_read=packed_as_read(record)))
 
 
 def findings_of(evidence: HealthEvidence) -> list[HealthFinding]:
@@ -152,13 +183,28 @@ def _drive_cases(cluster: Cluster) -> list[WhatIfCase]:
     return [*weak[:_MAX_DRIVE_TRIALS], *drive_cases(cluster, with_nodes=False)[:_MAX_DRIVE_TRIALS]]
 
 
-def _report(evidence: HealthEvidence, since: Reading | None) -> HealthReport:
+def _first_report(evidence: HealthEvidence, since: Reading | None) -> HealthReport:
     cluster, findings = evidence.cluster, findings_of(evidence)
-    summary, new_keys = compared(cluster.readings, since, findings)
-    risks = {risk.key: risk for risk in cluster.accepted_risks.risks}
+    if cluster.readings.as_read.packed and not may_lack_findings(cluster, findings):
+        return _report(evidence, findings, since, ())
+    real = real_cluster(cluster)
+    if real is None:
+        return _report(evidence, findings, since, None)
+    of_real = HealthEvidence(Cluster(real))
+    of_real.pause = evidence.pause
+    return _report(evidence, findings, since, _REAL_LOOK.of(real, partial(findings_of, of_real)))
+
+
+def _report(
+    evidence: HealthEvidence, findings: list[HealthFinding], since: Reading | None, real: Sequence[HealthFinding] | None
+) -> HealthReport:
+    """`real`: see `only_in_lab`."""
+    cluster = evidence.cluster
+    lacking = only_in_lab(cluster, findings, real)
+    summary, new_keys = compared(cluster.readings, since, real or findings)
     for row, finding in enumerate(findings):
-        risk = risks.get(finding.key)
-        holds = risk is not None and risk.severity in _SEVERITIES[: _SEVERITIES.index(finding.severity.value) + 1]
+        risk = cluster.accepted_risks.of(finding.key)
+        holds = cluster.accepted_risks.covers(finding.key, finding.severity.value)
         findings[row] = replace(finding, accepted=risk.note if risk and holds else None, is_new=finding.key in new_keys)
     checked, not_checked = _coverage(evidence)
     return HealthReport(
@@ -172,6 +218,7 @@ def _report(evidence: HealthEvidence, since: Reading | None) -> HealthReport:
         evidence.assessment.assumed,
         summary,
         cluster.collected,
+        lacking,
     )
 
 

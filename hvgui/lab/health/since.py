@@ -26,8 +26,10 @@ class Compared(NamedTuple):
 
 
 def compared(readings: Readings, earlier: Reading | None, findings: Sequence[HealthFinding]) -> Compared:
-    """Compare the lab's own reading with an earlier one, or by default the last two readings. `findings` are those of
-    the lab, which stand in for those of its own reading if that has none stored."""
+    """Compare the lab's own reading with an earlier one, or by default the last two readings.
+
+    `findings` stand in for those of the lab's own reading if that has none stored.
+    """
     if earlier is not None:
         later = readings.own
     else:
@@ -83,14 +85,14 @@ def _change_lines(changes: Sequence[InventoryChange]) -> Iterator[SinceLine]:
 
 
 def _is_of_updates(change: InventoryChange) -> bool:
-    return change.what == "node" and (change.now or change.before).startswith("update")
+    return change.fact == "updates"
 
 
 def _single_line(change: InventoryChange) -> SinceLine:
     text = str(change).removesuffix(".")
     if change.what in ("VM", "node", "volume"):
         text = text.replace(change.subject, change.name, 1)
-    if change.before.endswith(" of memory") and change.now.endswith(" of memory"):
+    if change.fact == "memory":
         sizes = (size.removesuffix(" of memory") for size in (change.before, change.now))
         return SinceLine("memory", f"{change.name}: {' to '.join(sizes)}")
     topic: _Topic = "other"

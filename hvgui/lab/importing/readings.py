@@ -33,7 +33,7 @@ def read_more(
     lab: Readings, paths: Iterable[Path], on_file: Callable[[Path], object] = lambda _: None
 ) -> FoundReadings:
     """Read the files. `on_file` is called before each one, and may raise an error to cancel."""
-    found, repeated, refused = replace(lab, by_date=(), history=(), nights=()), [], []
+    found, repeated, refused = _without_readings(lab), [], []
     for path in paths:
         on_file(path)
         try:
@@ -59,4 +59,8 @@ def readings_to_extend(cluster: Cluster | ClusterRecord) -> Readings:
 
 def request_to_add(lab: Readings, new: Readings) -> AddReadings:
     """Return the request that adds readings. It brings the lab's own along, which an older lab hasn't stored yet."""
-    return AddReadings(replace(lab, by_date=(lab.own,) if lab.own else (), history=(), nights=()).plus(new))
+    return AddReadings(replace(_without_readings(lab), by_date=(lab.own,) if lab.own else ()).plus(new))
+
+
+def _without_readings(lab: Readings) -> Readings:
+    return Readings(origin=lab.origin, cluster=lab.cluster, domain=lab.domain, about_nights=lab.about_nights)

@@ -116,8 +116,9 @@ class Difference(msgspec.Struct, frozen=True):
     """One difference between two branches."""
 
     kind: str
-    """`vm`, `node`, `volume`, `network` or `link`."""
+    """`vm`, `node`, `volume`, `network`, `link`, `cluster`, `drive` ..."""
     id: int
+    """0 for objects without one."""
     name: str
     what: str
     """Which property, in words: `owner node`, `state`, `memory` ..."""
@@ -125,7 +126,7 @@ class Difference(msgspec.Struct, frozen=True):
     """Its value in the first branch, as text. Empty if the object doesn't exist there."""
     second: str
     sentence: str
-    """The difference as a sentence: `SQL01 runs on NODE1 in main, on NODE2 in What if.`"""
+    """The difference as a sentence: `VM SQL01, owner node: NODE1 in main, NODE2 in What if.`"""
 
 
 class BranchComparison(msgspec.Struct, frozen=True):

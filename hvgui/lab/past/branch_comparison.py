@@ -2,19 +2,17 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Iterator, Sequence
 from concurrent.futures import Future
-from typing import Any
 
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.network import Link
-from hvgui.cluster.records.nodes import Node
-from hvgui.cluster.records.storage import Volume
-from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.values.units import format_bytes, format_clock, format_link_speed
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.values.units import format_clock
 from hvgui.engine.saving import saved_world
+from hvgui.exchange.inventory.comparing.changes import ChangeKind, InventoryChange, changes_between
+from hvgui.exchange.inventory.comparing.record_fields import lab_objects
 from hvgui.lab.file import branches
 from hvgui.lab.file.branches import PathMoment
 from hvgui.lab.file.lab_file import LabFile
@@ -24,79 +22,50 @@ from hvgui.lab.messages.errors import LabError, fail_future, no_such_branch, res
 from hvgui.lab.messages.frames import BranchComparison, Difference
 from hvgui.lab.past.timeline import branch_marks, marks_of
 
-_Facts = dict[str, str]
-_NOBODY = "unknown"
-_WORDS = {"vm": "VM"}
+_PROPERTIES = {
+    **dict.fromkeys(("vm state", "node state", "volume state", "drive state"), "state"),
+    "node": "owner node",
+    "up": "link",
+    "iso": "DVD drive",
+    "gpus": "GPUs",
+    "windows": "Windows",
+    "smb limit": "SMB limit",
+}
+"""For facts whose names aren't the words on screen."""
+_EXISTS = "exists"
 MAX_SENTENCES = 500
 """How many differences are described in sentences. The records contain all of them."""
 
 
 def compare_states(draft: BranchComparison, first: bytes, second: bytes) -> BranchComparison:
     """Return the comparison with all differences between two saved states. Raises ValueError."""
-    one, other = saved_world.restore(first).cluster, saved_world.restore(second).cluster
-    differences = tuple(_differences(draft.first.name, one, draft.second.name, other))
+    clusters = [saved_world.restore(state).cluster.record() for state in (first, second)]
+    ids = _ids(clusters)
+    differences = tuple(
+        _difference(change, ids.get((change.what, change.name), 0), draft.first.name, draft.second.name)
+        for change in changes_between(*clusters, every_field=True)
+    )
     return replace(draft, differences=differences, sentences=tuple(_sentences(draft, differences)))
 
 
-def _differences(first: str, one: Cluster, second: str, other: Cluster) -> Iterator[Difference]:
-    kinds: tuple[tuple[str, Mapping[Any, Any], Mapping[Any, Any], Callable[[Cluster, Any], _Facts]], ...] = (
-        ("vm", one.vms, other.vms, _of_vm),
-        ("node", one.nodes, other.nodes, _of_node),
-        ("volume", one.volumes, other.volumes, _of_volume),
-        ("link", one.links, other.links, _of_link),
-    )
-    for kind, here, there, facts in kinds:
-        for key in sorted({*here, *there}):
-            record = here.get(key) or there[key]
-            name, number = _named(one if key in here else other, record)
-            left = facts(one, here[key]) if key in here else {}
-            right = facts(other, there[key]) if key in there else {}
-            for what in left if left else right:
-                if left.get(what, "") != right.get(what, ""):
-                    values = left.get(what, ""), right.get(what, "")
-                    about = f"{name}: {what} is"
-                    text = f"{about} {values[0] or _NOBODY} in {first}, {values[1] or _NOBODY} in {second}."
-                    if not right:
-                        text = (
-                            f"{about} {values[0]} in {first}, but the {_WORDS.get(kind, kind)} doesn't exist in "
-                            f"{second}."
-                        )
-                    elif not left:
-                        text = (
-                            f"{about} {values[1]} in {second}, but the {_WORDS.get(kind, kind)} doesn't exist in "
-                            f"{first}."
-                        )
-                    yield Difference(kind, number, name, what, *values, text)
+def _ids(clusters: Sequence[ClusterRecord]) -> dict[tuple[str, str], int]:
+    """Return the IDs of objects by their kinds and names. A link has that of its node."""
+    ids: dict[tuple[str, str], int] = {}
+    for cluster in clusters:
+        for part in lab_objects(Cluster(cluster)):
+            ids[part.what, part.name] = getattr(part.record, "id", getattr(part.record, "node", 0))
+    return ids
 
 
-def _of_vm(cluster: Cluster, vm: VirtualMachine) -> _Facts:
-    node = cluster.nodes.get(vm.owner)
-    return {
-        "owner node": node.name if node is not None else f"node {vm.owner}",
-        "state": vm.state.value,
-        "assigned memory": format_bytes(vm.assigned_bytes),
-    }
-
-
-def _of_node(_: Cluster, node: Node) -> _Facts:
-    return {"state": node.state.value}
-
-
-def _of_volume(cluster: Cluster, volume: Volume) -> _Facts:
-    node = cluster.nodes.get(volume.coordinator)
-    return {"coordinator": node.name if node is not None else "", "used": format_bytes(volume.used_bytes)}
-
-
-def _of_link(_: Cluster, link: Link) -> _Facts:
-    return {"link": "up" if link.up else "down", "speed": format_link_speed(link.goodput_bytes_per_second)}
-
-
-def _named(cluster: Cluster, record: VirtualMachine | Node | Volume | Link) -> tuple[str, int]:
-    if not isinstance(record, Link):
-        return record.name, int(record.id)
-    node, network = cluster.nodes.get(record.node), cluster.networks.get(record.network)
-    name = f"the link from {node.name if node else record.node} to {network.name if network else record.network}"
-    return name, int(record.node)
+def _difference(change: InventoryChange, number: int, first: str, second: str) -> Difference:
+    if change.kind is ChangeKind.ADDED:
+        what, values, sentence = change.what, ("", _EXISTS), f"{change.subject} exists only in {second}."
+    elif change.kind is ChangeKind.REMOVED:
+        what, values, sentence = change.what, (_EXISTS, ""), f"{change.subject} exists only in {first}."
+    else:
+        what, values = _PROPERTIES.get(change.fact, change.fact), (change.before or "none", change.now or "none")
+        sentence = f"{change.subject}, {what}: {values[0]} in {first}, {values[1]} in {second}."
+    return Difference(change.what.lower(), number, change.name, what, *values, sentence)
 
 
 def _sentences(draft: BranchComparison, differences: tuple[Difference, ...]) -> Iterator[str]:
@@ -113,7 +82,7 @@ def _sentences(draft: BranchComparison, differences: tuple[Difference, ...]) -> 
     if len(differences) > MAX_SENTENCES:
         yield f"... and {len(differences) - MAX_SENTENCES} more differences."
     if not differences:
-        yield "The clusters have the same owners, states, memory, volumes and links."
+        yield "The clusters are the same."
 
 
 def branch_exists(lab: LabFile, branch: int) -> bool:

@@ -11,6 +11,7 @@ from abc import ABC, abstractmethod
 from collections.abc import Callable, Sequence
 from concurrent.futures import Executor, Future
 from functools import partial
+from pathlib import Path
 from typing import Any, Generic, TypeVar
 
 from hvgui.cluster.results.balance_plan import BalancePlan
@@ -56,6 +57,8 @@ _T = TypeVar("_T")
 
 class QuestionsOnCopies(ABC):
     """The part of a session that answers questions which take seconds."""
+
+    path: Path
 
     def __init__(self, pool: ForecastPool, reader: Executor) -> None:
         self._pool, self._reader = pool, reader
@@ -103,7 +106,7 @@ class QuestionsOnCopies(ABC):
 
     def check_health(self) -> Future[HealthReport]:
         """Return the complete health check. Canceling the future ends it, and so does a newer call."""
-        return self._long(self._healths, check_health_from_state)
+        return self._long(self._healths, partial(check_health_from_state, lab_file=self.path))
 
     @property
     def health_fraction(self) -> float | None:
@@ -112,7 +115,7 @@ class QuestionsOnCopies(ABC):
 
     def health_page(self) -> Future[str]:
         """Return the Health report as HTML. It has a check of its own, so that it doesn't cancel `check_health`."""
-        return self._long(self._health_pages, health_page_from_state)
+        return self._long(self._health_pages, partial(health_page_from_state, lab_file=self.path))
 
     @property
     def health_page_fraction(self) -> float | None:

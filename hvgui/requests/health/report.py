@@ -6,6 +6,7 @@ The Health tab, `hvgui health`, its report and `Lab.health` show these records, 
 from __future__ import annotations
 
 import enum
+from collections.abc import Sequence
 from typing import Literal
 
 import msgspec
@@ -13,6 +14,7 @@ import msgspec
 from hvgui.cluster.results.assessment import Rating
 from hvgui.cluster.results.what_if import WhatIfCase
 from hvgui.cluster.values.ids import WordedState
+from hvgui.cluster.values.names import plural
 from hvgui.requests.core.request import Request
 
 
@@ -29,6 +31,11 @@ class HealthSeverity(WordedState):
     def rating(self) -> Rating:
         """Return the rating whose color shows it."""
         return {"critical": Rating.BAD, "warning": Rating.WARNING, "info": Rating.UNKNOWN}[self.value]
+
+    def is_worse_than(self, other: HealthSeverity) -> bool:
+        """Return whether it's more serious."""
+        worst_first = list(HealthSeverity)
+        return worst_first.index(self) < worst_first.index(other)
 
 
 class Urgency(enum.IntEnum):
@@ -105,6 +112,33 @@ class HealthFinding(msgspec.Struct, frozen=True):
         return self.accepted is not None
 
 
+class RealFinding(msgspec.Struct, frozen=True, gc=False):
+    """A finding of the real cluster that its lab doesn't have."""
+
+    key: str
+    severity: HealthSeverity
+    """In the real cluster."""
+    title: str
+    consequence: str = ""
+    """Empty: only the title was kept with the reading."""
+    is_milder: bool = False
+    """Whether the lab still has it, with a lower severity."""
+    is_later: bool = False
+    """Whether it only came with a reading after the lab's own."""
+
+    @property
+    def kind(self) -> str:
+        """Return the first part of its key."""
+        return self.key.partition(":")[0]
+
+    @property
+    def remark(self) -> str:
+        """Return a sentence for a finding that isn't simply gone in the lab."""
+        if self.is_later:
+            return "It's new in a later reading."
+        return "It's less serious in the lab." if self.is_milder else ""
+
+
 class HealthCard(msgspec.Struct, frozen=True):
     """The answer to one standing question."""
 
@@ -165,6 +199,8 @@ class HealthReport(msgspec.Struct, frozen=True):
     since: HealthSince | None = None
     collected: str = ""
     """When the real cluster was read. Empty: it isn't a real one."""
+    only_in_lab: tuple[RealFinding, ...] = ()
+    """The real cluster's findings that are gone only in the lab, the worst first. Accepted ones are left out."""
 
     @property
     def open_findings(self) -> tuple[HealthFinding, ...]:
@@ -180,8 +216,20 @@ class HealthReport(msgspec.Struct, frozen=True):
         return next((finding for finding in self.findings if finding.key == key), None)
 
     @property
+    def is_critical(self) -> bool:
+        """Return whether the lab or the real cluster has a critical finding that isn't accepted."""
+        severities = [finding.severity for finding in self.only_in_lab]
+        return bool(self.count(HealthSeverity.CRITICAL)) or HealthSeverity.CRITICAL in severities
+
+    @property
     def rating(self) -> Rating:
-        """Return the color of `verdict`. It is only good once everything has been checked."""
+        """Return the color of `verdict`. A fix that was only tried in the lab doesn't improve it."""
+        real = (finding.severity.rating for finding in self.only_in_lab if finding.severity.rating.is_trouble)
+        return max((self.rating_in_lab, *real), key=lambda rating: rating.rank)
+
+    @property
+    def rating_in_lab(self) -> Rating:
+        """Return the color of `verdict_in_lab`. It is only good once everything has been checked."""
         for severity in (HealthSeverity.CRITICAL, HealthSeverity.WARNING):
             if self.count(severity):
                 return severity.rating
@@ -189,7 +237,29 @@ class HealthReport(msgspec.Struct, frozen=True):
 
     @property
     def verdict(self) -> str:
-        """Return the answer in one sentence."""
+        """Return the answer in one sentence, followed by `about_real_cluster`."""
+        return f"{self.verdict_in_lab} {self.about_real_cluster}".strip()
+
+    @property
+    def verdict_in_lab(self) -> str:
+        """Return what the lab's own findings add up to."""
+        return f"In the lab, {self._summary()}" if self.only_in_lab else self._summary()
+
+    @property
+    def about_real_cluster(self) -> str:
+        """Return how many findings the real cluster has that the lab doesn't. Empty: none."""
+        gone = [finding for finding in self.only_in_lab if not finding.is_later]
+        later = [finding for finding in self.only_in_lab if finding.is_later]
+        sentences = []
+        if gone:
+            state = "gone or milder" if any(finding.is_milder for finding in gone) else "gone"
+            verb = plural(len(gone), "is", "are")
+            sentences.append(f"{_counted(gone)} {verb} {state} only in the lab, not in the real cluster.")
+        if later:
+            sentences.append(f"A later reading has {_counted(later)} that the lab doesn't have.")
+        return " ".join(sentences)
+
+    def _summary(self) -> str:
         critical, warnings = self.count(HealthSeverity.CRITICAL), self.count(HealthSeverity.WARNING)
         parts = [f"{critical:,} critical {'finding' if critical == 1 else 'findings'}"] * bool(critical)
         parts += [f"{warnings:,} {'warning' if warnings == 1 else 'warnings'}"] * bool(warnings)
@@ -203,7 +273,15 @@ class HealthReport(msgspec.Struct, frozen=True):
         found = f"{self.cluster} has only {' and '.join(parts)}" if parts else f"{self.cluster} has no findings"
         if PATCH_NIGHT in self.not_checked:
             return f"{found}, but a patch night wasn't checked."
-        return f"{found}." if parts else f"{self.cluster} passed every check."
+        return f"{found}." if parts or self.only_in_lab else f"{self.cluster} passed every check."
+
+
+def _counted(findings: Sequence[RealFinding]) -> str:
+    critical = sum(finding.severity is HealthSeverity.CRITICAL for finding in findings)
+    noun = plural(len(findings), "finding", "findings")
+    if critical == len(findings):
+        return f"{critical:,} critical {noun}"
+    return f"{len(findings):,} {noun} ({critical:,} critical)" if critical else f"{len(findings):,} {noun}"
 
 
 class FixFigure(msgspec.Struct, frozen=True, gc=False):

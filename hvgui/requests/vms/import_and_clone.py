@@ -407,6 +407,11 @@ def cloned(cluster: Cluster, wish: CloneVm) -> VirtualMachine:
         version=vm.version,
         checkpoints=vm.checkpoints,
         minimum_features=vm.minimum_features,
+        without_adapters=vm.without_adapters,
+        resiliency_seconds=vm.resiliency_seconds,
+        storage_pause_seconds=vm.storage_pause_seconds,
+        preferred_site=vm.preferred_site,
+        move_type=vm.move_type,
     )
 
 

@@ -77,7 +77,7 @@ def test_fix_tried_in_a_lab_does_not_hide_the_finding_of_the_real_cluster(capsys
     lab = Lab.inventory("november.json")
     lab.fix(ISO_KEY)
     lab.save("office.hvlab")
-    _json(capsys, "office.hvlab", "--html", "out.html", code=0)
+    _json(capsys, "office.hvlab", "--html", "out.html", code=1)
     assert "with any changes tried there" in Path("out.html").read_text(encoding="utf-8")
     _json(capsys, "november.json", "--since", "office.hvlab", code=1)
 

@@ -20,10 +20,10 @@ from hvgui.cluster.records.failover import (
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.values.ids import VmId, VolumeId
 from hvgui.exchange.inventory.anonymizing import anonymize_inventory
-from hvgui.exchange.inventory.comparing.changes import with_lab_settings
 from hvgui.exchange.inventory.imported import ImportedInventory
 from hvgui.exchange.inventory.reading import read_inventory
 from hvgui.exchange.inventory.writing import inventory_of
+from hvgui.lab.importing.read_again import with_lab_settings
 from small_cluster import small_record, small_vm
 
 VMS = VmId(0), VmId(1), VmId(2)
@@ -114,22 +114,14 @@ def test_each_unsupported_rule_gives_one_finding(tmp_path: Path) -> None:
         assert sum(sentence in one for one in told) == 1, (sentence, told)
 
 
-def test_rules_of_the_lab_stay_when_its_cluster_is_read_again(tmp_path: Path) -> None:
-    lab = record()
-    newer = read(inventory_of(replace(lab, affinity=AffinityRules(), group_sets=GroupSets())), tmp_path).record
-    kept = with_lab_settings(newer, lab)
+def test_rules_of_the_lab_only_stay_if_the_new_reading_has_not_listed_any(tmp_path: Path) -> None:
+    # Numbered VMs on one node would be a finding, and a rule for them its fix.
+    lab = replace(record(), vms=tuple(replace(vm, name="ABC"[vm.id]) for vm in record().vms))
+    without = inventory_of(replace(lab, affinity=AffinityRules(), group_sets=GroupSets()))
+    unread = {name: section for name, section in without.items() if name not in ("affinityRules", "groupSets")}
+    kept = with_lab_settings(read(unread, tmp_path).record, lab)
     assert (kept.affinity, kept.group_sets) == (RULES, SETS)
-    fresh = with_lab_settings(read(inventory_of(lab), tmp_path).record, newer)
+    listed = with_lab_settings(read(unread | {"affinityRules": [], "groupSets": []}, tmp_path).record, lab)
+    assert (listed.affinity.rules, listed.group_sets) == ((), GroupSets())
+    fresh = with_lab_settings(read(inventory_of(lab), tmp_path).record, listed)
     assert (fresh.affinity, fresh.group_sets) == (RULES, SETS)
-
-
-def test_rules_and_sets_that_are_new_in_the_cluster_are_added_to_those_of_the_lab() -> None:
-    lab = record()
-    newer = replace(
-        lab,
-        affinity=AffinityRules((replace(RULES.rules[0], name="New"), replace(RULES.rules[0], name="APART"))),
-        group_sets=GroupSets((GroupSet("Later", VMS, ("Web",)),)),
-    )
-    kept = with_lab_settings(newer, lab)
-    assert [rule.name for rule in kept.affinity.rules] == ["Apart", "Near its disks", "New"]
-    assert [(one.name, one.vms, one.after) for one in kept.group_sets.sets][2:] == [("Later", (), ("Web",))]

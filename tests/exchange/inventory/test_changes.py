@@ -4,17 +4,24 @@ settings carry over.
 
 from __future__ import annotations
 
+import pytest
 from msgspec.structs import replace
 
+from every_request import ONE_OF_EACH
 from hvgui.cluster.records.balancing import LoadWatch, WatchMode
 from hvgui.cluster.records.changes import ClusterRecord
-from hvgui.cluster.records.vms import Priority
+from hvgui.cluster.records.vms import Priority, VmState
+from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.results.assessment import UNREPORTED_MEMORY_NOTE
 from hvgui.cluster.rules.consistency import inconsistencies
-from hvgui.cluster.values.ids import LunId, NodeId, VmId
-from hvgui.cluster.values.units import GIB
+from hvgui.cluster.values.ids import LunId, NodeId
+from hvgui.cluster.values.units import GIB, NANOSECONDS
+from hvgui.engine.new_world import new_world
+from hvgui.engine.run import advance_to, apply
+from hvgui.engine.state.world import Silent
 from hvgui.exchange.building.samples import sample
-from hvgui.exchange.inventory.comparing.changes import changes_between, with_lab_settings
+from hvgui.exchange.inventory.comparing.changes import changes_between
+from hvgui.lab.importing.read_again import with_lab_settings
 from site_labs import SOUTH, stored, two_sites
 from small_cluster import small_record, small_vm
 
@@ -51,23 +58,51 @@ def test_each_difference_is_described_once() -> None:
     ]
 
 
-def test_lab_policies_and_notes_carry_over_to_the_newer_cluster() -> None:
+@pytest.mark.parametrize("release", ["2008 R2 SP1", "2025"])
+def test_every_request_that_changes_a_lab_shows_as_a_difference(release: str) -> None:
+    vms = tuple(small_vm(vm, vm % 2, state=VmState.OFF if release == "2025" else VmState.RUNNING) for vm in range(3))
+    world = new_world(replace(small_record(vms), profile=PROFILES[release]))
+    changed = 0
+    # Each request meets a fresh lab, and one with all requests before it, which many of them need.
+    used = world.fork()
+    for request in ONE_OF_EACH:
+        for lab in (world.fork(), used):
+            before = lab.cluster.record()
+            if apply(lab, request, Silent()).accepted:
+                advance_to(lab, lab.now_ns + NANOSECONDS, Silent())
+                after = lab.cluster.record()
+                changes = changes_between(before, after, every_field=True)
+                assert bool(changes) == (before != after), request
+                assert all(change.before != change.now for change in changes if change.fact), request
+                changed += bool(changes)
+    assert changed > 120
+
+
+def test_fields_of_labs_are_told_once_with_names_and_units() -> None:
     first, *others = BEFORE.vms
-    wishes = replace(
-        first, notes="Ask Anna", tags=("shop",), priority=Priority.HIGH, preferred_owners=(NodeId(2), NodeId(0))
-    )
-    lab = replace(BEFORE, vms=(wishes, *others), load_watch=LoadWatch(mode=WatchMode.AUTOMATIC))
-    # The first node is gone, so all other nodes and every VM have new IDs.
-    nodes = tuple(replace(node, id=NodeId(row)) for row, node in enumerate(BEFORE.nodes[1:]))
-    newer = replace(
-        BEFORE, nodes=nodes, vms=tuple(replace(vm, id=VmId(row), owner=NodeId(0)) for row, vm in enumerate(BEFORE.vms))
-    )
-    after = with_lab_settings(newer, lab)
+    settings = replace(first.memory.settings, startup_bytes=48 * GIB)
+    adapters = (replace(first.adapters[0], static_mac=True),)
+    vm = replace(first, memory=replace(first.memory, settings=settings), adapters=adapters, fails_back_to=NodeId(1))
+    links = (replace(BEFORE.links[0], latency_seconds=0.02), *BEFORE.links[1:])
+    changes = changes_between(BEFORE, replace(BEFORE, vms=(vm, *others), links=links), every_field=True)
+    assert [(change.what, change.fact, change.now) for change in changes] == [
+        ("link", "latency", "20 ms"),
+        ("VM", "memory", "48 GB of memory"),
+        ("VM", f"adapters ({adapters[0].name}) static MAC address", "yes"),
+        ("VM", "fails back to", BEFORE.nodes[1].name),
+    ]
+
+
+def test_settings_that_were_not_read_follow_their_nodes_into_the_newer_cluster() -> None:
+    wishes = replace(small_vm(0, 0), tags=("shop",), priority=Priority.HIGH, preferred_owners=(NodeId(1), NodeId(0)))
+    lab = replace(small_record((wishes,)), load_watch=LoadWatch(mode=WatchMode.AUTOMATIC))
+    # The first node is gone, and the second one has its ID.
+    nodes = (replace(lab.nodes[0], name=lab.nodes[1].name), replace(lab.nodes[1], name="NEW"), *lab.nodes[2:])
+    after = with_lab_settings(replace(small_record((small_vm(0, 0),)), nodes=nodes), lab)
     vm = after.vms[0]
-    assert (vm.notes, vm.tags, vm.priority, vm.preferred_owners) == ("Ask Anna", ("shop",), Priority.HIGH, (1,))
-    assert vm.owner == 0
+    assert (vm.tags, vm.priority, vm.preferred_owners) == (("shop",), Priority.HIGH, (0,))
     assert after.load_watch.mode is WatchMode.AUTOMATIC
-    assert inconsistencies(with_lab_settings(BEFORE, lab)) == ()
+    assert inconsistencies(after) == ()
 
 
 def test_gpus_are_compared_if_the_cluster_has_some() -> None:

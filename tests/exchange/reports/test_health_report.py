@@ -21,6 +21,7 @@ from hvgui.requests.health.report import (
     HealthReport,
     HealthSeverity,
     HealthSince,
+    RealFinding,
     SinceLine,
 )
 from small_cluster import small_record
@@ -89,9 +90,10 @@ def test_lab_with_fixes_is_not_taken_for_the_real_cluster(tmp_path: Path) -> Non
     assert f"In the lab, {report.verdict}" in unchanged and "only in the lab" not in unchanged
     assert "In the lab" not in "".join(health_html(report, cluster, is_as_read=True))
 
-    html = _html(replace(report, findings=(), is_complete=True), cluster)
+    real = tuple(RealFinding(finding.key, finding.severity, finding.title) for finding in report.findings)
+    html = _html(replace(report, findings=(), is_complete=True, only_in_lab=real), cluster)
     shown = HtmlPage(html).text
-    parts = ("not the real cluster", "Fixed only in the lab", *(finding.title for finding in report.findings))
+    parts = ("not in the real cluster", "Fixed only in the lab", *(finding.title for finding in report.findings))
     places = [shown.index(part) for part in parts]
     assert len(places) > 2 and places == sorted(places)
     assert "good answer" not in html

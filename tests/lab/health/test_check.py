@@ -17,10 +17,10 @@ from hvgui.engine.new_world import new_world
 from hvgui.engine.saving import saved_world
 from hvgui.engine.state.world import Silent, World
 from hvgui.exchange.building.samples import sample
-from hvgui.exchange.inventory.comparing.changes import with_lab_settings
 from hvgui.lab.health.check import check_health, first_look
 from hvgui.lab.health.trial import carry_out, try_fix
 from hvgui.lab.importing.inventory import import_inventory
+from hvgui.lab.importing.read_again import with_lab_settings
 from hvgui.requests.health.report import HealthFinding, HealthReport, HealthSeverity
 from hvgui.requests.health.risks import AcceptRisk, accept, reopen
 from imperfect_inventories import write_readings
@@ -80,7 +80,9 @@ def test_nine_problems_are_gone_after_their_fixes() -> None:
     after = check_health(world)
     assert _serious(after) == ()
     assert after.cards[0].rating is Rating.GOOD
-    assert after.verdict == f"HVCL01 has only {len(after.findings)} smaller findings."
+    assert after.verdict_in_lab == f"In the lab, HVCL01 has only {len(after.findings)} smaller findings."
+    assert tuple(finding.key for finding in after.only_in_lab)[:9] == NINE
+    assert (after.rating_in_lab, after.rating) == (Rating.GOOD, Rating.BAD)
 
 
 def test_fix_is_tried_on_a_copy_with_figures_before_and_after() -> None:

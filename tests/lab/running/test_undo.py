@@ -527,7 +527,7 @@ def test_added_server_is_undone_redone_and_compared(lab: Lab) -> None:
     lab.play_until(450)
     comparison: BranchComparison = lab.ask(partial(lab.loop.past.compare, (1, None, 2, None)))
     said = [one.sentence for one in comparison.differences if one.kind == "node" and one.name == "NODE3"]
-    assert said == ["NODE3: state is up in main, but the node doesn't exist in small."]
+    assert said == ["Node NODE3 exists only in main."]
     assert any("Create the server NODE3" in one for one in comparison.sentences)
     lab.switch_to(1)
     assert sorted(lab.mirror.nodes) == [0, 1, 2]

@@ -7,11 +7,11 @@ from pathlib import Path
 
 import pytest
 from PySide6.QtCore import Qt
-from PySide6.QtWidgets import QApplication, QDialog, QTabBar
+from PySide6.QtWidgets import QApplication, QDialog, QLabel, QTabBar
 from pytestqt.qtbot import QtBot
 
 from hvgui.cluster.values.units import nanoseconds
-from hvgui.gui.features.health.tab import HealthBadge
+from hvgui.gui.features.health.tab import HealthBadge, badge_of
 from hvgui.gui.model.objects import Kind
 from hvgui.gui.shell.application import Application
 from hvgui.gui.shell.help.context_help import topic_of_page
@@ -154,11 +154,16 @@ def test_all_nine_problems_are_fixed_and_end_up_in_the_runbook(qtbot: QtBot, sto
         story.fix(fixed[-1].key)
     story.until(lambda: story.monitor.report.is_complete and not story.monitor.is_checking)
     assert [finding.title for finding in story.monitor.report.findings if finding.severity.rating.is_trouble] == []
-    story.until(findings.verdict.checked.isVisible)
-    assert story.badge() is None
+    story.until(lambda: findings.verdict.sentence.text().startswith("In the lab, HVCL01 has only"))
+    line, badge = findings.only_in_lab, badge_of(story.monitor.report)
+    assert "(4 critical) are gone only in the lab" in line.sentence.text() and not findings.verdict.checked.isVisible()
+    assert story.badge() == (4, "bad") and badge.is_only_in_lab
+    press(qtbot, line, "show only in lab")
+    assert {finding.title for finding in fixed} <= {label.text() for label in line.listed.findChildren(QLabel)}
 
     press(qtbot, findings, "undo fix")
     story.until(lambda: [finding.key for finding in serious.findings] == [fixed[-1].key])
+    assert fixed[-1].key not in [finding.key for finding in line.findings]
     steps = story.page.fixes.runbook_steps
     assert findings.runbook.text() == f"Runbook ({steps})..."
     press(qtbot, findings, "health runbook")

@@ -13,7 +13,7 @@ from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.quorum import QuorumModel
 from hvgui.cluster.records.storage import VolumeState
 from hvgui.cluster.records.storage_pool import DriveState, Health
-from hvgui.cluster.records.vm_settings import CheckpointType, StartAction, StopAction
+from hvgui.cluster.records.vm_settings import CheckpointType, MoveType, StartAction, StopAction
 from hvgui.cluster.records.vms import Failback, Priority, VmState
 from hvgui.cluster.releases.profiles import Transport
 from hvgui.cluster.values.names import list_names
@@ -88,6 +88,10 @@ def _failback(value: tuple[str, str, str]) -> str:
     }[Failback(value[0])]
 
 
+def _preferred_site(site: str) -> str:
+    return f"the preferred site {site}" if site else "no preferred site"
+
+
 def _quarantine(seconds: int) -> str:
     return "a quarantine " + (
         "until it's cleared" if seconds == UNTIL_CLEARED_SECONDS else f"of {format_seconds(seconds)}"
@@ -140,7 +144,7 @@ _HAS: dict[str, Callable[[Any], str]] = {
     "resiliency period": lambda seconds: f"a resiliency period of {format_seconds(seconds)}",
     "quarantine threshold": lambda count: f"a quarantine threshold of {_counted(count, 'failure')}",
     "quarantine duration": _quarantine,
-    "preferred site": lambda site: f"the preferred site {site}" if site else "no preferred site",
+    "preferred site": _preferred_site,
     "enforced anti-affinity": lambda is_enforced: f"{'enforced' if is_enforced else 'soft'} anti-affinity",
     "memory buffer": lambda percent: f"a memory buffer of {percent} %",
     "memory weight": lambda weight: f"a memory weight of {weight:,}",
@@ -159,6 +163,14 @@ _HAS: dict[str, Callable[[Any], str]] = {
     ),
     "failover period": lambda hours: f"a failover period of {hours} h",
     "failback": _failback,
+    "move type": lambda move_type: f"the move type '{label(MoveType(move_type))}'",
+    "vm preferred site": _preferred_site,
+    "vm resiliency period": lambda seconds: (
+        f"a resiliency period of {format_seconds(seconds)}" if seconds else "the cluster's resiliency period"
+    ),
+    "storage pause": lambda seconds: (
+        f"a storage pause of up to {format_seconds(int(seconds))}" if seconds else "the default storage pause"
+    ),
 }
 """Facts that an object has."""
 _IS: dict[str, Callable[[Any], str]] = {
@@ -175,6 +187,7 @@ _IS_OR_NOT = {
     "storage maintenance": "in storage maintenance mode",
     "partitioned": "partitioned",
     "enabled": "enabled",
+    "domain controller": "a domain controller",
     "compatibility": "in processor compatibility mode",
 }
 

@@ -1,4 +1,4 @@
-"""Compares two readings of a cluster, and carries a lab's own settings over to a newer inventory.
+"""Compares two clusters: two readings of a real one, or two branches of a lab.
 
 VMs are matched by ID, drives by serial number, and everything else by name.
 """
@@ -6,7 +6,8 @@ VMs are matched by ID, drives by serial number, and everything else by name.
 from __future__ import annotations
 
 import enum
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from functools import partial
 from math import inf
 
 import msgspec
@@ -14,24 +15,80 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
-from hvgui.cluster.records.failover import AffinityRules, GroupSets
 from hvgui.cluster.records.readings import ClusterFacts, Fact, ObjectFacts, Reading, Readings
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.results.assessment import UNREPORTED_MEMORY_NOTE
-from hvgui.cluster.values.ids import NetworkId, NodeId, SanId
 from hvgui.cluster.values.units import GIB
-from hvgui.exchange.findings import Findings
 from hvgui.exchange.inventory.comparing.change_words import change_words
-from hvgui.exchange.inventory.comparing.entered_values import with_entered_values
 from hvgui.exchange.inventory.comparing.facts import Gaps, facts_of
-from hvgui.exchange.inventory.sections.failover import without_dependency_cycles
-from hvgui.requests.vms.settings import LONGEST_NOTES
+from hvgui.exchange.inventory.comparing.record_fields import FieldComparer, FieldDifference, LabObject, lab_objects
 
 _TELLING_BYTES = 100 * GIB
 _TELLING_SHARE, _TELLING_SHARE_OF_FREE = 0.01, 0.1
 """The use of a volume always changes a little. It's told from any of these amounts on, but not below 1 GB."""
 _SUPERSEDED_BY = {"warning": "drive state", "switches": "adapters"}
 """Facts that only repeat another one if that has changed too."""
+_FIELDS_OF_FACTS = {
+    "name": "name",
+    "node": "owner",
+    "vm state": "state",
+    "node state": "state",
+    "volume state": "state",
+    "drive state": "state",
+    "clustered": "highly_available",
+    "processors": "vcpus",
+    "memory": "memory_bytes startup_bytes regions load.memory",
+    "dynamic memory": "dynamic minimum_bytes maximum_bytes",
+    "disks": "disks",
+    "stored on": "disks",
+    "adapters": "adapters",
+    "switches": "network switch vlan",
+    "iso": "dvd",
+    "checkpoints": "snapshots current_snapshot disks",
+    "compatibility": "processor_compatibility",
+    "processor weight": "scheduling.weight",
+    "processor reserve": "reserve_percent",
+    "processor limit": "limit_percent",
+    "memory buffer": "buffer_percent",
+    "memory weight": "settings.weight",
+    "checkpoint type": "checkpoints",
+    "start action": "automatic.start",
+    "start delay": "automatic.delay_seconds",
+    "stop action": "automatic.stop",
+    "failover threshold": "most_failures",
+    "failover period": "period_hours",
+    "failback": "failback from_hour to_hour",
+    "anti-affinity": "anti_affinity",
+    "logical processors": "sockets cores_per_socket threads_per_core",
+    "processor model": "processor.model features",
+    "vote": "may_vote",
+    "place": "site rack chassis",
+    "gpus": "gpu_count gpu_partitions",
+    "size": "size_bytes",
+    "used": "used_bytes",
+    "speed": "bytes_per_second",
+    "members": "vms",
+    "release": "profile",
+    "witness": "quorum.model witness_share cloud_account",
+    "heartbeats": "same_subnet_threshold same_subnet_delay_ms",
+    "balancer": "auto_balancer.mode",
+    "balancer level": "auto_balancer.level",
+    "parallel migrations": "simultaneous",
+    "storage migrations": "storage_simultaneous",
+    "smb limit": "smb_limit_share",
+    "move threshold": "move_type_threshold",
+    "migration networks": "migration.networks",
+    "resiliency level": "resiliency.level",
+    "resiliency period": "default_period_seconds",
+    "quarantine duration": "quarantine_seconds",
+    "enforced anti-affinity": "enforces_classes",
+    "vm preferred site": "preferred_site",
+    "vm resiliency period": "resiliency_seconds",
+    "storage pause": "storage_pause_seconds",
+    "domain controller": "is_domain_controller",
+}
+"""The fields that would only repeat a fact that was told, if they aren't named like it."""
+_MoreChanges = Callable[[ObjectFacts, ObjectFacts, Sequence["InventoryChange"]], Iterable["InventoryChange"]]
+"""Gets an object before and now, with the changes of its facts, and returns further ones."""
 
 
 class ChangeKind(enum.Enum):
@@ -44,7 +101,7 @@ class ChangeKind(enum.Enum):
 
 
 class InventoryChange(msgspec.Struct, frozen=True):
-    """One difference between two readings."""
+    """One difference between two clusters."""
 
     kind: ChangeKind
     what: str
@@ -52,6 +109,8 @@ class InventoryChange(msgspec.Struct, frozen=True):
     before: str = ""
     now: str = ""
     sentence: str = ""
+    fact: str = ""
+    """What has changed, such as `memory`. Empty: the object was added or removed."""
 
     @property
     def subject(self) -> str:
@@ -72,11 +131,16 @@ def _usual_words(change: InventoryChange) -> str:
     return f"has {change.now} instead of {change.before}"
 
 
-def changes_between(lab: ClusterRecord, newer: ClusterRecord) -> tuple[InventoryChange, ...]:
+def changes_between(
+    lab: ClusterRecord, newer: ClusterRecord, *, every_field: bool = False
+) -> tuple[InventoryChange, ...]:
     """Return everything that was added, removed, moved or changed between two clusters, VMs last.
 
-    A lab's own record includes what was rehearsed in it. `changes_since` compares what was read.
+    A lab's own record includes what was rehearsed in it. `changes_since` compares what was read. `every_field`: both
+    are labs, so whatever no reading has counts too, and so do values that fluctuate or were assumed.
     """
+    if every_field:
+        return _Labs(Cluster(lab), Cluster(newer)).changes()
     # A lab keeps its GPUs if the cluster has none.
     gaps = None if any(node.gpu_count for node in newer.nodes) else Gaps((), {("node", "*"): frozenset(("gpus",))})
     return _changes(facts_of(Cluster(lab)), facts_of(Cluster(newer), gaps))
@@ -127,14 +191,17 @@ def why_no_reading(lab: Readings, newer: Readings, file: str) -> str:
     return ""
 
 
-def _changes(before: ClusterFacts, now: ClusterFacts) -> tuple[InventoryChange, ...]:
+def _changes(
+    before: ClusterFacts, now: ClusterFacts, more: _MoreChanges = lambda *_: ()
+) -> tuple[InventoryChange, ...]:
     pairs = _pairs(before.objects, now.objects)
     # Drives and links come and go with their node, which is one change.
     alone = {f"{facts.what} {facts.key}" for old, new in pairs if not (old and new) for facts in (old, new) if facts}
     found: list[InventoryChange] = []
     for old, new in pairs:
         if old is not None and new is not None:
-            found += _changed(old, new)
+            of_facts = list(_changed(old, new))
+            found += (*of_facts, *more(old, new, of_facts))
         elif described := old or new:
             unread = (before if old is None else now).unread
             is_explained = described.what != "VM" and not alone.isdisjoint(described.parts_of)
@@ -179,7 +246,7 @@ def _changed(old: ObjectFacts, new: ObjectFacts) -> Iterator[InventoryChange]:
         if _SUPERSEDED_BY.get(fact) in differing or (fact == "used" and not _is_telling(old, new)):
             continue
         kind = ChangeKind.MOVED if fact in ("node", "stored on") else ChangeKind.CHANGED
-        yield _told(kind, new, *change_words(fact, old.facts, new.facts))
+        yield replace(_told(kind, new, *change_words(fact, old.facts, new.facts)), fact=fact)
 
 
 def _differs(fact: str, old: ObjectFacts, value: Fact) -> bool:
@@ -195,148 +262,41 @@ def _is_telling(old: ObjectFacts, new: ObjectFacts) -> bool:
     return abs(used - was) >= max(GIB, least)
 
 
-def _by_guid(record: ClusterRecord) -> dict[str, VirtualMachine]:
-    return {vm.guid.lower(): vm for vm in record.vms}
+class _Labs:
+    """Two labs. Their facts are told in the words of readings, followed by the fields that those don't cover."""
+
+    def __init__(self, before: Cluster, now: Cluster) -> None:
+        self._before, self._now, self._fields = before, now, FieldComparer(before, now)
+        self._old, self._new = ({(part.what, part.key): part for part in lab_objects(lab)} for lab in (before, now))
+
+    def changes(self) -> tuple[InventoryChange, ...]:
+        """Return all differences."""
+        # Most VMs of a large cluster are the same, and their facts take long to make.
+        for key in [key for key, part in self._old.items() if part.what == "VM" and self._new.get(key) == part]:
+            del self._old[key], self._new[key]
+        facts = _lab_facts(self._before, self._old), _lab_facts(self._now, self._new)
+        return _changes(*facts, self._of_fields) or _changes(*facts, partial(self._of_fields, with_bookkeeping=True))
+
+    def _of_fields(
+        self, old: ObjectFacts, new: ObjectFacts, told: Sequence[InventoryChange], *, with_bookkeeping: bool = False
+    ) -> Iterator[InventoryChange]:
+        records = self._old[old.what, old.key].record, self._new[new.what, new.key].record
+        names = (_FIELDS_OF_FACTS.get(change.fact, change.fact.replace(" ", "_")) for change in told)
+        covered = [f".{name}." for of_fact in names for name in of_fact.split()]
+        for field in self._fields.differences(*records):
+            is_told = any(name in f".{'.'.join(field.path)}." for name in covered)
+            if not is_told and (with_bookkeeping or not field.is_bookkeeping):
+                yield _field_change(new, field)
 
 
-# Applying the lab's settings to the newer cluster
-
-
-def with_lab_settings(newer: ClusterRecord, lab: ClusterRecord) -> ClusterRecord:
-    """Return the newer cluster with the policies and notes that were set in the lab: those of VMs that exist in both,
-    and the cluster's load balancing settings. It gets the lab's readings and accepted risks too, unless it's another
-    cluster.
-    """
-    old = _by_guid(lab)
-    kept = _Kept(lab, newer)
-    vms = tuple(kept.vm(vm, old[vm.guid.lower()]) if vm.guid.lower() in old else vm for vm in newer.vms)
-    newer = msgspec.structs.replace(
-        newer, vms=vms, load_watch=lab.load_watch, affinity=kept.affinity(lab, newer), group_sets=kept.sets(lab, newer)
-    )
-    if lab.readings.is_of(newer.name, newer.domain):
-        newer = replace(newer, readings=newer.readings.plus(lab.readings), accepted_risks=lab.accepted_risks)
-    return with_entered_values(with_manual_entries(newer, lab), lab)
-
-
-class _Kept:
-    """Finds the lab's nodes and networks in the newer cluster."""
-
-    def __init__(self, lab: ClusterRecord, newer: ClusterRecord) -> None:
-        nodes = {node.name.casefold(): node.id for node in newer.nodes}
-        networks = {network.name.casefold(): network.id for network in newer.networks}
-        self._nodes: dict[NodeId, NodeId | None] = {node.id: nodes.get(node.name.casefold()) for node in lab.nodes}
-        vms, volumes = _by_guid(newer), {volume.name.casefold(): volume.id for volume in newer.volumes}
-        self._vms = {vm.id: vms[vm.guid.lower()].id for vm in lab.vms if vm.guid.lower() in vms}
-        self._volumes = {
-            volume.id: volumes[volume.name.casefold()] for volume in lab.volumes if volume.name.casefold() in volumes
-        }
-        self._networks: dict[NetworkId, NetworkId | None] = {
-            network.id: networks.get(network.name.casefold()) for network in lab.networks
-        }
-
-    def vm(self, vm: VirtualMachine, old: VirtualMachine) -> VirtualMachine:
-        """Return the VM with the settings that it has in the lab."""
-        possible = None if old.possible_owners is None else self._found_nodes(old.possible_owners)
-        is_controller = vm.guest.is_domain_controller or old.guest.is_domain_controller
-        return msgspec.structs.replace(
-            vm,
-            notes=_kept_notes(old.notes, vm.notes),
-            guest=msgspec.structs.replace(vm.guest, is_domain_controller=is_controller),
-            tags=old.tags,
-            priority=old.priority,
-            preferred_owners=self._found_nodes(old.preferred_owners),
-            possible_owners=possible or None,
-            anti_affinity=old.anti_affinity,
-            failover=old.failover,
-            start_delay_seconds=old.start_delay_seconds,
-            migration_networks=tuple(
-                network
-                for lab_network in old.migration_networks
-                if (network := self._networks[lab_network]) is not None
-            ),
-        )
-
-    def affinity(self, lab: ClusterRecord, newer: ClusterRecord) -> AffinityRules:
-        """Return the lab's affinity rules, plus imported rules with new names."""
-        if lab.affinity == AffinityRules():
-            return newer.affinity
-        rules = tuple(
-            msgspec.structs.replace(
-                rule,
-                vms=tuple(self._vms[vm] for vm in rule.vms if vm in self._vms),
-                volumes=tuple(self._volumes[volume] for volume in rule.volumes if volume in self._volumes),
-            )
-            for rule in lab.affinity.rules
-        )
-        known = {rule.name.casefold() for rule in rules}
-        added = tuple(rule for rule in newer.affinity.rules if rule.name.casefold() not in known)
-        return msgspec.structs.replace(lab.affinity, rules=(*rules, *added))
-
-    def sets(self, lab: ClusterRecord, newer: ClusterRecord) -> GroupSets:
-        """Return the lab's sets, plus imported sets with new names. A VM belongs to only one set."""
-        if not lab.group_sets.sets:
-            return newer.group_sets
-        kept = [
-            msgspec.structs.replace(group_set, vms=tuple(self._vms[vm] for vm in group_set.vms if vm in self._vms))
-            for group_set in lab.group_sets.sets
-        ]
-        known, placed = (
-            {group_set.name.casefold() for group_set in kept},
-            {vm for group_set in kept for vm in group_set.vms},
-        )
-        added = (
-            msgspec.structs.replace(group_set, vms=tuple(vm for vm in group_set.vms if vm not in placed))
-            for group_set in newer.group_sets.sets
-            if group_set.name.casefold() not in known
-        )
-        return without_dependency_cycles((*kept, *added), Findings())
-
-    def _found_nodes(self, nodes: Sequence[NodeId]) -> tuple[NodeId, ...]:
-        return tuple(node for lab_node in nodes if (node := self._nodes[lab_node]) is not None)
-
-
-def with_manual_entries(newer: ClusterRecord, lab: ClusterRecord) -> ClusterRecord:
-    """Return the newer cluster with the lab's storage system locations and node GPUs.
-
-    Values in the inventory itself are kept.
-    """
-    return _with_gpus(_with_places(newer, lab), lab)
-
-
-def _with_places(newer: ClusterRecord, lab: ClusterRecord) -> ClusterRecord:
-    if newer.pool.exists or lab.pool.exists:
-        return newer
-    if not newer.sans or any(san.place for san in newer.sans) or not any(san.place for san in lab.sans):
-        return newer
-    own = newer.sans[0]
-    named = {san.id: replace(own, name=san.name, site=san.site, rack=san.rack) for san in lab.sans}
-    homes = {lun.name.casefold(): named[lun.san] for lun in lab.luns}
-    unknown = own if len(named) > 1 else next(iter(named.values()))
-    placed = [homes.get(lun.name.casefold(), unknown) for lun in newer.luns]
-    rows = {san: SanId(row) for row, san in enumerate(dict.fromkeys(placed))}
-    return replace(
-        newer,
-        sans=tuple(replace(san, id=row) for san, row in rows.items()),
-        luns=tuple(replace(lun, san=rows[san]) for lun, san in zip(newer.luns, placed, strict=True)),
+def _lab_facts(cluster: Cluster, objects: Mapping[tuple[str, str], LabObject]) -> ClusterFacts:
+    vms = (part.record for part in objects.values() if isinstance(part.record, VirtualMachine))
+    known = {(facts.what, facts.key): facts for facts in facts_of(cluster, vms=vms).objects}
+    return ClusterFacts(
+        tuple(known.get(key) or ObjectFacts(*key, part.name, {}, part.parts_of) for key, part in objects.items())
     )
 
 
-def _with_gpus(newer: ClusterRecord, lab: ClusterRecord) -> ClusterRecord:
-    if any(node.gpu_count for node in newer.nodes):
-        return newer
-    before = {node.name.casefold(): node for node in lab.nodes if node.gpu_count}
-    nodes = tuple(
-        node
-        if (old := before.get(node.name.casefold())) is None
-        else replace(node, gpu_count=old.gpu_count, gpu_name=old.gpu_name, gpu_partitions=old.gpu_partitions)
-        for node in newer.nodes
-    )
-    return replace(newer, nodes=nodes)
-
-
-def _kept_notes(old: str, new: str) -> str:
-    """Return the lab's notes of a VM if it has any. Only the newer inventory says whether its memory is known."""
-    own = old.replace(UNREPORTED_MEMORY_NOTE, "").strip() if UNREPORTED_MEMORY_NOTE in old else old
-    if own and UNREPORTED_MEMORY_NOTE in new:
-        return f"{UNREPORTED_MEMORY_NOTE} {own}"[:LONGEST_NOTES]
-    return own or new
+def _field_change(facts: ObjectFacts, field: FieldDifference) -> InventoryChange:
+    words = f"has {field.now} instead of {field.before} for '{field.words}'"
+    return replace(_told(ChangeKind.CHANGED, facts, field.before, field.now, words), fact=field.words)

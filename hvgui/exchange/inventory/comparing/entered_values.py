@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from typing import Any
 
 from msgspec.structs import replace
@@ -16,7 +16,15 @@ from hvgui.cluster.records.storage import San, Volume
 from hvgui.cluster.records.vm_settings import WEEK_HOURS, LoadCurve
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.corrections import memory_writes, with_memory_writes, with_node_memory, with_vm_size
-from hvgui.cluster.rules.sources import ENTERED, Subject, origin_of, sources_with, subject_of, subjects_with
+from hvgui.cluster.rules.sources import (
+    ENTERED,
+    Subject,
+    imported_origin,
+    origin_of,
+    sources_with,
+    subject_of,
+    subjects_with,
+)
 
 _CURVES = {
     Input.CPU_LOAD: "cpu",
@@ -29,11 +37,14 @@ _Taking = Callable[[Any, Any], Any]
 """Returns the new reading's object with one value of the lab's, or None if that no longer fits."""
 
 
-def with_entered_values(newer: ClusterRecord, lab: ClusterRecord) -> ClusterRecord:
-    """Return the newer cluster with what was entered in the lab, unless it has been read or measured since."""
+def with_entered_values(newer: ClusterRecord, lab: ClusterRecord, inputs: Iterable[Input] = Input) -> ClusterRecord:
+    """Return the newer cluster with what was entered in the lab, unless it has been read or measured since.
+
+    `inputs`: only these.
+    """
     entered: dict[tuple[Input, int], Origin] = {}
     # Nodes come first, because their size decides what fits.
-    for what in dict.fromkeys((Input.NODE_MEMORY, Input.NODE_PROCESSORS, *Input)):
+    for what in sorted(inputs, key=lambda what: what not in (Input.NODE_MEMORY, Input.NODE_PROCESSORS)):
         taken = {subject_of(one): one for one in _taken(newer, lab, what)}
         if taken:
             newer = _with_subjects(newer, what, taken)
@@ -43,7 +54,7 @@ def with_entered_values(newer: ClusterRecord, lab: ClusterRecord) -> ClusterReco
 
 def _taken(newer: ClusterRecord, lab: ClusterRecord, what: Input) -> Iterator[Subject]:
     """Return the objects of the newer cluster that get this input from the lab."""
-    olds = {_key(lab, old): old for old in subjects_with(lab, what) if _source(lab, what, old) is Source.ENTERED}
+    olds = {_key(lab, old): old for old in subjects_with(lab, what) if _was_entered(lab, what, old)}
     take = _Takings(newer, lab).of(what) if olds else None
     if take is None:
         return
@@ -51,6 +62,14 @@ def _taken(newer: ClusterRecord, lab: ClusterRecord, what: Input) -> Iterator[Su
         old, source = olds.get(_key(newer, new)), _source(newer, what, new)
         if old is not None and source not in (Source.READ, Source.MEASURED) and (made := take(new, old)):
             yield made
+
+
+def _was_entered(lab: ClusterRecord, what: Input, subject: Subject) -> bool:
+    """Return whether a value was entered for one that wasn't read. Changing one that was read only tries something."""
+    if _source(lab, what, subject) is not Source.ENTERED:
+        return False
+    imported = imported_origin(lab, what, subject)
+    return imported is not None and imported.source is not Source.READ
 
 
 def _source(record: ClusterRecord, what: Input, subject: Subject) -> Source | None:

@@ -6,7 +6,7 @@ files, and the coordinators of volumes. Labs keep facts under these names and wi
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
 
 from hvgui.cluster.cluster import Cluster
@@ -15,6 +15,7 @@ from hvgui.cluster.records.readings import ClusterFacts, Fact, ObjectFacts
 from hvgui.cluster.records.snapshots import shown
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.storage import DiskKind, LunUse, Volume
+from hvgui.cluster.records.storage_pool import Drive
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.assessment import UNREPORTED_MEMORY_NOTE
 from hvgui.cluster.rules.pool_health import health
@@ -24,8 +25,9 @@ from hvgui.cluster.rules.switches import switch_name, switch_named
 from hvgui.cluster.values.ids import NodeId
 from hvgui.exchange.inventory.comparing.setting_facts import (
     CLUSTER_SETTINGS,
+    GROUP_SETTINGS,
     HOST_SETTINGS,
-    ROLE_SETTINGS,
+    RESOURCE_SETTINGS,
     VM_SETTINGS,
     cluster_settings,
     vm_settings,
@@ -34,7 +36,7 @@ from hvgui.exchange.inventory.format.powershell_json import PsObject
 from hvgui.exchange.inventory.sections.failover import guid_in
 from hvgui.exchange.inventory.sections.nodes import short_name
 
-_POLICIES = frozenset(("priority", "preferred owners", "possible owners", "anti-affinity", *ROLE_SETTINGS))
+_POLICIES = frozenset((*GROUP_SETTINGS, *RESOURCE_SETTINGS))
 _OF_THE_ROLE = frozenset(("node", "clustered", *_POLICIES))
 """What the cluster knows of a VM whose node didn't answer."""
 _OF_THE_HOST = frozenset(("windows", "updates", "gpus"))
@@ -69,8 +71,6 @@ _OF_QUERY = {
 }
 """The facts of a VM that depend on a query. If it fails, the collector writes an empty list, and a problem at
 `node: VM: query`."""
-_OF_GROUP: _Properties = {"priority": ("Priority",), **ROLE_SETTINGS}
-_OF_RESOURCE: _Properties = {"possible owners": ("PossibleOwners",)}
 _INPUTS = {
     Input.VM_MEMORY: ("memory", "dynamic memory"),
     Input.VM_PROCESSORS: ("processors",),
@@ -122,6 +122,7 @@ def gaps_of(cluster: Cluster, root: PsObject, vm_objects: list[PsObject]) -> Gap
     failed = bool(root.raw("problems"))
     unread = [what for what, name in _SECTIONS.items() if not root.has(name) or (failed and not root.raw(name))]
     unread += [] if root.has("affinityRules") else ["affinity rule"]
+    unread += [] if root.has("groupSets") else ["group set"]
     missing: dict[tuple[str, str], frozenset[str]] = {}
     for node in cluster.nodes.values():
         host = hosts.get(short_name(node.name))
@@ -135,7 +136,7 @@ def gaps_of(cluster: Cluster, root: PsObject, vm_objects: list[PsObject]) -> Gap
     problems = {problem.text("where").casefold() for problem in root.objects("problems")}
     for vm in cluster.vms.values():
         role = vm.role_name.lower()
-        of_role = _lacking(groups.get(role), _OF_GROUP) | _lacking(resources.get(role), _OF_RESOURCE)
+        of_role = _lacking(groups.get(role), GROUP_SETTINGS) | _lacking(resources.get(role), RESOURCE_SETTINGS)
         missing["VM", vm.guid.lower()] = _gaps_of_vm(cluster, vm, listed.get(vm.guid), problems) | of_role
     witness = {"witness"} if cluster.quorum.model is None else set()
     missing["cluster", ""] = _lacking(root.child("cluster"), _OF_CLUSTER) | witness | _gaps_of_hosts(hosts)
@@ -174,8 +175,8 @@ def _gaps_of_vm(cluster: Cluster, vm: VirtualMachine, listed: PsObject | None, p
     return _lacking(listed, _OF_VM) | failed | {fact for fact, known in is_read.items() if not known}
 
 
-def facts_of(cluster: Cluster, gaps: Gaps | None = None) -> ClusterFacts:
-    """Return the facts of a cluster, those of VMs last."""
+def facts_of(cluster: Cluster, gaps: Gaps | None = None, vms: Iterable[VirtualMachine] | None = None) -> ClusterFacts:
+    """Return the facts of a cluster, those of VMs last. `vms`: only of these VMs."""
     gaps = gaps or Gaps()
     objects = (
         _of_cluster(cluster),
@@ -184,7 +185,7 @@ def facts_of(cluster: Cluster, gaps: Gaps | None = None) -> ClusterFacts:
         *_of_pool(cluster),
         *_of_networks(cluster),
         *_of_rules(cluster),
-        *(_of_vm(cluster, vm) for vm in cluster.vms.values()),
+        *(_of_vm(cluster, vm) for vm in (cluster.vms.values() if vms is None else vms)),
     )
     for one in objects:
         for key in (one.key, "*"):
@@ -273,15 +274,20 @@ def _of_pool(cluster: Cluster) -> Iterator[ObjectFacts]:
     size = sum(drive.size_bytes for drive in pool.drives)
     drives = (str(len(pool.drives)), str(size), "" if has_real_drives(cluster) else "assumed")
     yield ObjectFacts("pool", "", cluster.sans[pool.san].name, {"drives": drives})
-    serials = {drive.serial for drive in pool.drives} - {""}
-    for drive in pool.drives:
-        node = cluster.nodes[drive.node].name
-        name = f"{drive.number} of {node}"
-        # The numbers shift when a drive is taken out.
-        key = drive.serial if len(serials) == len(pool.drives) else name
+    for key, name, drive in named_drives(cluster):
         facts: dict[str, Fact] = {"drive state": drive.state.value, "warning": drive.warning}
         facts |= {"size": drive.size_bytes} | ({"serial": drive.serial} if drive.serial else {})
-        yield ObjectFacts("drive", _key(key), name, facts, (_key(f"node {node}"),))
+        yield ObjectFacts("drive", key, name, facts, (_key(f"node {cluster.nodes[drive.node].name}"),))
+
+
+def named_drives(cluster: Cluster) -> Iterator[tuple[str, str, Drive]]:
+    """Return each drive of the pool after its key and its name."""
+    drives = cluster.pool.drives
+    # The numbers shift when a drive is taken out.
+    has_serials = len({drive.serial for drive in drives} - {""}) == len(drives)
+    for drive in drives:
+        name = f"{drive.number} of {cluster.nodes[drive.node].name}"
+        yield _key(drive.serial if has_serials else name), name, drive
 
 
 def _of_networks(cluster: Cluster) -> Iterator[ObjectFacts]:

@@ -40,12 +40,23 @@ VM_SETTINGS = {
     "stop action": ("AutomaticStopAction",),
     "checkpoint type": ("CheckpointType",),
     "services off": ("IntegrationServices",),
+    "storage pause": ("AutomaticCriticalErrorAction",),
+    "domain controller": ("GuestIsDomainController",),
 }
-ROLE_SETTINGS = {
+FAILOVER_SETTINGS = {
     "failover threshold": ("FailoverThreshold",),
     "failover period": ("FailoverPeriod",),
     "failback": ("AutoFailbackType",),
 }
+GROUP_SETTINGS = {
+    "priority": ("Priority",),
+    "preferred owners": ("PreferredOwners",),
+    "anti-affinity": ("AntiAffinityClassNames",),
+    "vm preferred site": ("PreferredSite",),
+    "vm resiliency period": ("ResiliencyPeriod",),
+    **FAILOVER_SETTINGS,
+}
+RESOURCE_SETTINGS = {"possible owners": ("PossibleOwners",), "move type": ("DefaultMoveType",)}
 
 
 def cluster_settings(cluster: Cluster) -> dict[str, Fact]:
@@ -78,6 +89,8 @@ def vm_settings(vm: VirtualMachine) -> dict[str, Fact]:
         "processor limit": vm.scheduling.limit_percent,
         "checkpoint type": vm.checkpoints.value if vm.checkpoints else "",
         "services off": tuple(sorted(service.value for service in vm.services_off)),
+        "storage pause": "" if vm.storage_pause_seconds is None else str(round(vm.storage_pause_seconds)),
+        "domain controller": int(vm.guest.is_domain_controller),
     }
     if memory.dynamic:
         facts |= {"memory buffer": memory.buffer_percent, "memory weight": memory.weight}
@@ -86,6 +99,9 @@ def vm_settings(vm: VirtualMachine) -> dict[str, Fact]:
             "failover threshold": "" if policy.most_failures is None else str(policy.most_failures),
             "failover period": f"{policy.period_hours:g}",
             "failback": (policy.failback.value, str(policy.from_hour), str(policy.to_hour)),
+            "move type": vm.move_type.value,
+            "vm preferred site": vm.preferred_site,
+            "vm resiliency period": round(vm.resiliency_seconds),
         }
     else:
         facts |= {

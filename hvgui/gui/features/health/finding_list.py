@@ -13,6 +13,7 @@ from hvgui.cluster.results.assessment import Rating
 from hvgui.gui.cards.panels import TOP, Panel, PanelRow, ShareBar, ToneIcon
 from hvgui.gui.features.health.finding_row import HealthRow, RowState
 from hvgui.gui.features.health.fixes import LabFixes, MadeFix, trial_of
+from hvgui.gui.features.health.only_in_lab import OnlyInLabRow
 from hvgui.gui.model.health import HealthMonitor
 from hvgui.gui.style.accessibility import keep_space, set_accessible_role
 from hvgui.gui.style.icons import icon
@@ -114,6 +115,8 @@ class FixFirstPanel(Panel):
         self._sheet = sheet = QWidget(self._scroll)
         set_accessible_role(sheet, QAccessible.Role.List)
         with_name(sheet, "health findings", tr("Findings, worst first"))
+        self.only_in_lab = OnlyInLabRow(sheet)
+        self.only_in_lab.runbook_wanted.connect(lambda: self.asked.emit("runbook", None))
         self.verdict = VerdictRow(sheet)
         self.groups = (
             FindingGroup("serious", ("", ""), sheet, is_open=True),
@@ -122,7 +125,7 @@ class FixFirstPanel(Panel):
         )
         for group in self.groups:
             group.toggled.connect(self.refresh)
-        sheet.setLayout(vbox(self.verdict, *self.groups, spring(), margins=0, spacing=0))
+        sheet.setLayout(vbox(self.only_in_lab, self.verdict, *self.groups, spring(), margins=0, spacing=0))
         self._scroll.setWidget(sheet)
         sheet.setAutoFillBackground(False)
         self._scroll.viewport().setAutoFillBackground(False)
@@ -170,7 +173,8 @@ class FixFirstPanel(Panel):
     @property
     def tab_stops(self) -> list[QWidget]:
         """Its parts in the order of the Tab key."""
-        stops: list[QWidget] = [self.report, self.runbook, self.verdict.again]
+        stops: list[QWidget] = [self.report, self.runbook, self.only_in_lab.fold, self.only_in_lab.runbook]
+        stops.append(self.verdict.again)
         for group in self.groups:
             rows = (self.rows[finding.key] for finding in group.shown if finding.key == self.selected)
             stops += (group.fold, *(stop for row in rows for stop in row.tab_stops), group.more)
@@ -222,6 +226,7 @@ class FixFirstPanel(Panel):
             row.hide()
             row.setParent(None)
             row.deleteLater()
+        self.only_in_lab.show_report(report, has_runbook=self._fixes.runbook_steps > 0)
         self.verdict.show_report(report, self._monitor.error, has_serious=bool(self.groups[0].findings))
         self._show_head(report)
         self._show_fixed(made, {finding.key for finding in findings})
@@ -320,9 +325,11 @@ class VerdictRow(PanelRow):
         """Show the verdict, unless the list has serious findings to show."""
         self.setVisible(bool(error) or not has_serious)
         self.again.setVisible(bool(error))
-        rating = Rating.WARNING if error else Rating.IN_PROGRESS if report is None else report.rating
+        rating = Rating.WARNING if error else Rating.IN_PROGRESS if report is None else report.rating_in_lab
         self._icon.show_tone(rating.value, "hourglass" if rating is Rating.IN_PROGRESS else "")
-        self.sentence.setText(error or (tr("The cluster is being checked.") if report is None else report.verdict))
-        checked = report.checked if report is not None and rating is Rating.GOOD else ()
+        self.sentence.setText(
+            error or (tr("The cluster is being checked.") if report is None else report.verdict_in_lab)
+        )
+        checked = report.checked if report is not None and rating is Rating.GOOD and not report.only_in_lab else ()
         self.checked.setText("\n".join(f"✓  {phrase[:1].upper()}{phrase[1:]}" for phrase in checked))
         self.checked.setVisible(bool(checked))

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, NamedTuple
 
 from PySide6.QtCore import QRectF, Qt, Signal
 from PySide6.QtGui import QColor, QFocusEvent, QFont, QPainter, QPaintEvent, QShowEvent
@@ -72,23 +72,35 @@ class HealthTab(QWidget):
         painter.end()
 
 
-def badge_of(report: HealthReport | None) -> tuple[int, str]:
-    """Return the number of critical findings with their tone, or else that of the warnings."""
+class BadgeLook(NamedTuple):
+    """What the badge shows. Without a number, there is none."""
+
+    number: int = 0
+    tone: str = ""
+    is_only_in_lab: bool = False
+
+
+def badge_of(report: HealthReport | None) -> BadgeLook:
+    """Return the number of the most serious findings. Those that are gone only in the lab count if it has none left."""
+    if report is None:
+        return BadgeLook()
     for severity in (HealthSeverity.CRITICAL, HealthSeverity.WARNING):
-        if report is not None and (count := report.count(severity)):
-            return count, severity.rating.value
-    return 0, ""
+        if count := report.count(severity):
+            return BadgeLook(count, severity.rating.value)
+        if count := sum(finding.severity is severity for finding in report.only_in_lab):
+            return BadgeLook(count, severity.rating.value, is_only_in_lab=True)
+    return BadgeLook()
 
 
 class HealthBadge(QWidget):
-    """A number in a colored circle."""
+    """A number in a colored circle. The circle is hollow for findings that are gone only in the lab."""
 
-    def __init__(self, count: int, tone: str, parent: QWidget) -> None:
+    def __init__(self, look: BadgeLook, parent: QWidget) -> None:
         super().__init__(parent)
         self.setObjectName("health badge")
         self.setAttribute(Qt.WidgetAttribute.WA_TransparentForMouseEvents)
-        self.count, self.tone = count, tone
-        self._text = str(count) if count <= _MAX_COUNT else f"{_MAX_COUNT}+"
+        self.look, self.count, self.tone = look, look.number, look.tone
+        self._text = str(self.count) if self.count <= _MAX_COUNT else f"{_MAX_COUNT}+"
         height = self.fontMetrics().height() + 2
         self.setFixedSize(max(height, self.fontMetrics().horizontalAdvance(self._text) + 9) + 4, height)
 
@@ -98,8 +110,9 @@ class HealthBadge(QWidget):
         font.setWeight(QFont.Weight.DemiBold)
         font.setPointSizeF(self.fontInfo().pointSizeF() * 0.88)
         pill = QRectF(0, 0, self.width() - 4, self.height())
-        box(painter, pill, self.height() / 2, QColor(getattr(scheme, self.tone)))
+        color, is_hollow = QColor(getattr(scheme, self.tone)), self.look.is_only_in_lab
+        box(painter, pill, self.height() / 2, None if is_hollow else color, color if is_hollow else None)
         painter.setFont(font)
-        painter.setPen(QColor(scheme.on_accent))
+        painter.setPen(color if is_hollow else QColor(scheme.on_accent))
         painter.drawText(pill, CENTER, self._text)
         painter.end()

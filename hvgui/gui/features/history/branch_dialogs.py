@@ -45,6 +45,10 @@ _ICONS = {
     "volume": "folders",
     "network": "network",
     "link": "plug-connected",
+    "storage path": "plug-connected",
+    "virtual switch": "network",
+    "cluster": "adjustments",
+    **dict.fromkeys(("storage system", "lun", "cluster disk", "pool", "drive", "detached disk"), "database"),
 }
 
 _LONGEST = 80

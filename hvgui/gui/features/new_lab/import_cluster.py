@@ -285,7 +285,9 @@ class ChangesPage(FormPage):
     """Shows one row per difference. Its main button creates the new lab."""
 
     def __init__(self, cluster: str, found: ReadingComparison) -> None:
-        offer = tr("A new lab contains the cluster as it was read, with the policies and notes from this lab.")
+        offer = tr(
+            "A new lab contains the cluster as it was read, with your notes but without the fixes that you tried."
+        )
         kept = tr("Either lab keeps all readings.") if found.is_new else ""
         rows = (
             Explanation(changes_text(len(found.changes), found.since), name="changes heading", role="section"),

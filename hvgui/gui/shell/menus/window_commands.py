@@ -138,7 +138,7 @@ FILE_COMMANDS = (
         icon="refresh",
         run=calls("features.new_lab.import_cluster:open_read_again"),
         reason=no_lab,
-        explanation="Lists what has changed in the real cluster, and offers a new lab that keeps policies and notes.",
+        explanation="Lists what has changed in the real cluster, and offers a new lab that keeps your notes.",
     ),
     Command(
         "file.readings",

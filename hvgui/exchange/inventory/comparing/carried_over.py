@@ -1,0 +1,223 @@
+"""Carries a lab's own settings over to a newer reading of its cluster. What that has read is never replaced.
+
+VMs are matched by ID, and everything else by name.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Sequence
+from functools import partial
+from typing import Any
+
+from msgspec.structs import fields, replace
+
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.readings import ClusterFacts
+from hvgui.cluster.records.vm_settings import LoadCurve
+from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.releases.profiles import capabilities
+from hvgui.cluster.results.assessment import UNREPORTED_MEMORY_NOTE
+from hvgui.cluster.values.ids import SanId
+from hvgui.exchange.findings import Findings
+from hvgui.exchange.inventory.comparing.setting_facts import FAILOVER_SETTINGS
+from hvgui.exchange.inventory.sections.failover import without_dependency_cycles
+from hvgui.requests.vms.settings import LONGEST_NOTES
+
+SettingCarrier = Callable[[ClusterRecord], ClusterRecord]
+"""Returns the newer cluster with one of the lab's settings."""
+
+ROLE_FIELDS: dict[str, tuple[str, ...]] = {
+    "priority": ("priority",),
+    "preferred_owners": ("preferred owners",),
+    "possible_owners": ("possible owners",),
+    "anti_affinity": ("anti-affinity",),
+    "failover": tuple(FAILOVER_SETTINGS),
+    "move_type": ("move type",),
+    "resiliency_seconds": ("vm resiliency period",),
+    "migration_networks": ("migration networks",),
+    # A reading has this value only if it names a site.
+    "preferred_site": (),
+    "start_delay_seconds": (),
+}
+"""The settings of a clustered VM that are carried over, each unless the newer reading has one of these facts."""
+VM_FIELDS: dict[str, tuple[str, ...]] = {
+    "storage_pause_seconds": ("storage pause",),
+    "start_order": (),
+    "is_template": (),
+    "tags": (),
+}
+"""The same for all VMs."""
+_DEFAULTS = {field.name: field.default for field in fields(VirtualMachine)}
+
+
+class LabSettings:
+    """The settings of a lab, for a newer cluster."""
+
+    def __init__(self, lab: ClusterRecord, newer: ClusterRecord) -> None:
+        self._lab, own = lab, newer.readings.own
+        read = own.details().facts if own else ClusterFacts(unread=("affinity rule", "group set"))
+        self._unread = read.unread
+        self._read = {(facts.what, facts.key): facts.facts for facts in read.objects}
+        by_guid = {vm.guid.lower(): vm for vm in newer.vms}
+        self._lab_vms = {new.id: old for old in lab.vms if (new := by_guid.get(old.guid.lower()))}
+        self._vm_ids = {old.id: new for new, old in self._lab_vms.items()}
+        self._node_ids = _new_ids(lab.nodes, newer.nodes)
+        self._network_ids = _new_ids(lab.networks, newer.networks)
+        self._volume_ids = _new_ids(lab.volumes, newer.volumes)
+
+    def carriers(self) -> Iterator[SettingCarrier]:
+        """Return a function for each setting that could have been a fix, so that it can be left out on its own."""
+        yield from (partial(self._with_vm_field, field) for field in (*ROLE_FIELDS, *VM_FIELDS))
+        yield from (self._with_sites, self._with_rules, self._with_sets)
+        yield lambda newer: replace(newer, load_watch=self._lab.load_watch)
+
+    def with_descriptions(self, newer: ClusterRecord, read_before: ClusterRecord | None) -> ClusterRecord:
+        """Return the newer cluster with what the lab knows about its VMs. `read_before`: the lab as it was read."""
+        read_notes = {vm.guid: vm.notes for vm in read_before.vms} if read_before else {}
+
+        def described(vm: VirtualMachine, old: VirtualMachine) -> VirtualMachine:
+            notes = _merged_notes(vm.notes, old.notes, read_notes.get(old.guid, ""))
+            if old.guest.is_domain_controller and not self._was_read("VM", vm.guid, "domain controller"):
+                vm = replace(vm, guest=replace(vm.guest, is_domain_controller=True))
+            if vm.load.disk_growth_bytes_per_second == LoadCurve():
+                growth = old.load.disk_growth_bytes_per_second
+                vm = replace(vm, load=replace(vm.load, disk_growth_bytes_per_second=growth))
+            is_in_guest_cluster = vm.clients.guest_cluster or old.clients.guest_cluster
+            clients = replace(vm.clients, guest_cluster=is_in_guest_cluster, video=old.clients.video)
+            return replace(vm, notes=notes, clients=clients)
+
+        return self._with_vms(newer, described)
+
+    def _was_read(self, what: str, key: str, fact: str) -> bool:
+        return fact in self._read.get((what, key.casefold()), ())
+
+    def _with_vms(
+        self, newer: ClusterRecord, changed: Callable[[VirtualMachine, VirtualMachine], VirtualMachine]
+    ) -> ClusterRecord:
+        vms = (changed(vm, self._lab_vms[vm.id]) if vm.id in self._lab_vms else vm for vm in newer.vms)
+        return replace(newer, vms=tuple(vms))
+
+    def _with_vm_field(self, field: str, newer: ClusterRecord) -> ClusterRecord:
+        facts = (ROLE_FIELDS | VM_FIELDS)[field]
+        # Up to 2008 R2, each VM gets the order of networks that was read of the cluster.
+        if field == "migration_networks" and self._was_read("cluster", "", facts[0]):
+            return newer
+
+        def with_field(vm: VirtualMachine, old: VirtualMachine) -> VirtualMachine:
+            is_read = getattr(vm, field) != _DEFAULTS[field] or any(
+                self._was_read("VM", vm.guid, fact) for fact in facts
+            )
+            if is_read or getattr(old, field) == _DEFAULTS[field] or not _can_have(vm, field):
+                return vm
+            return replace(vm, **{field: self._with_new_ids(field, getattr(old, field))})
+
+        return self._with_vms(newer, with_field)
+
+    def _with_new_ids(self, field: str, value: Any) -> object:
+        if field in ("preferred_owners", "possible_owners"):
+            return _that_remain(value, self._node_ids) or _DEFAULTS[field]
+        return _that_remain(value, self._network_ids) if field == "migration_networks" else value
+
+    def _with_sites(self, newer: ClusterRecord) -> ClusterRecord:
+        """Return it with the fault domains of the nodes, the preferred site, and the site of the same witness."""
+        placed = {self._node_ids[old.id]: old for old in self._lab.nodes if old.id in self._node_ids}
+        if not any(node.place or self._was_read("node", node.name, "place") for node in newer.nodes):
+            nodes = (
+                replace(node, site=old.site, rack=old.rack, chassis=old.chassis)
+                if (old := placed.get(node.id))
+                else node
+                for node in newer.nodes
+            )
+            newer = replace(newer, nodes=tuple(nodes))
+        quorum, in_lab = newer.quorum, self._lab.quorum
+        if not quorum.preferred_site and not self._was_read("cluster", "", "preferred site"):
+            quorum = replace(quorum, preferred_site=in_lab.preferred_site)
+        if not quorum.witness_site and quorum.witness_share and quorum.witness_share == in_lab.witness_share:
+            quorum = replace(quorum, witness_site=in_lab.witness_site)
+        return replace(newer, quorum=quorum)
+
+    def _with_rules(self, newer: ClusterRecord) -> ClusterRecord:
+        affinity, in_lab = newer.affinity, self._lab.affinity
+        if in_lab.enforces_classes and not self._was_read("cluster", "", "enforced anti-affinity"):
+            affinity = replace(affinity, enforces_classes=True)
+        has_rules = capabilities(newer.profile).features.affinity_rules
+        if has_rules and "affinity rule" in self._unread and not affinity.rules:
+            rules = (
+                replace(
+                    rule, vms=_that_remain(rule.vms, self._vm_ids), volumes=_that_remain(rule.volumes, self._volume_ids)
+                )
+                for rule in in_lab.rules
+            )
+            affinity = replace(affinity, rules=tuple(rules))
+        return replace(newer, affinity=affinity)
+
+    def _with_sets(self, newer: ClusterRecord) -> ClusterRecord:
+        has_sets = capabilities(newer.profile).features.group_sets
+        if not has_sets or "group set" not in self._unread or newer.group_sets.sets:
+            return newer
+        sets = (replace(group, vms=_that_remain(group.vms, self._vm_ids)) for group in self._lab.group_sets.sets)
+        return replace(newer, group_sets=without_dependency_cycles(tuple(sets), Findings()))
+
+
+def _can_have(vm: VirtualMachine, field: str) -> bool:
+    if field == "is_template":
+        return vm.state is VmState.OFF
+    return vm.highly_available or field not in ROLE_FIELDS
+
+
+def _new_ids(old: Sequence[Any], new: Sequence[Any]) -> dict[Any, Any]:
+    """Return the ID in the newer cluster for the ID of each of the lab's objects that is still there."""
+    by_name = {record.name.casefold(): record.id for record in new}
+    return {record.id: by_name[record.name.casefold()] for record in old if record.name.casefold() in by_name}
+
+
+def _that_remain(ids: Sequence[Any], new_ids: dict[Any, Any]) -> tuple[Any, ...]:
+    return tuple(new_ids[old] for old in ids if old in new_ids)
+
+
+def _merged_notes(read: str, in_lab: str, read_before: str) -> str:
+    """Return the notes that were read, followed by what was written in the lab."""
+    written = in_lab.removeprefix(read_before or read).replace(UNREPORTED_MEMORY_NOTE, "").strip()
+    if not written or written in read:
+        return read
+    separator = " " if read == UNREPORTED_MEMORY_NOTE else "\n"
+    return separator.join(filter(None, (read, written)))[:LONGEST_NOTES]
+
+
+def with_manual_entries(newer: ClusterRecord, lab: ClusterRecord) -> ClusterRecord:
+    """Return the newer cluster with the lab's storage system locations and node GPUs.
+
+    Values in the inventory itself are kept.
+    """
+    return _with_gpus(_with_places(newer, lab), lab)
+
+
+def _with_places(newer: ClusterRecord, lab: ClusterRecord) -> ClusterRecord:
+    if newer.pool.exists or lab.pool.exists:
+        return newer
+    if not newer.sans or any(san.place for san in newer.sans) or not any(san.place for san in lab.sans):
+        return newer
+    own = newer.sans[0]
+    named = {san.id: replace(own, name=san.name, site=san.site, rack=san.rack) for san in lab.sans}
+    homes = {lun.name.casefold(): named[lun.san] for lun in lab.luns}
+    unknown = own if len(named) > 1 else next(iter(named.values()))
+    placed = [homes.get(lun.name.casefold(), unknown) for lun in newer.luns]
+    rows = {san: SanId(row) for row, san in enumerate(dict.fromkeys(placed))}
+    return replace(
+        newer,
+        sans=tuple(replace(san, id=row) for san, row in rows.items()),
+        luns=tuple(replace(lun, san=rows[san]) for lun, san in zip(newer.luns, placed, strict=True)),
+    )
+
+
+def _with_gpus(newer: ClusterRecord, lab: ClusterRecord) -> ClusterRecord:
+    if any(node.gpu_count for node in newer.nodes):
+        return newer
+    before = {node.name.casefold(): node for node in lab.nodes if node.gpu_count}
+    nodes = tuple(
+        node
+        if (old := before.get(node.name.casefold())) is None
+        else replace(node, gpu_count=old.gpu_count, gpu_name=old.gpu_name, gpu_partitions=old.gpu_partitions)
+        for node in newer.nodes
+    )
+    return replace(newer, nodes=nodes)

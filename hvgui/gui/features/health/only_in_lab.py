@@ -1,0 +1,78 @@
+"""The line on the findings that are gone only in the lab, with their list behind it."""
+
+from __future__ import annotations
+
+from PySide6.QtCore import Signal
+from PySide6.QtWidgets import QWidget
+
+from hvgui.gui.cards.panels import TOP, PanelRow, ToneIcon
+from hvgui.gui.style.accessibility import keep_space
+from hvgui.gui.style.layout_items import add_layout
+from hvgui.gui.style.translate import counted, tr
+from hvgui.gui.widgets.controls import WrappedLabel, hbox, link_button, vbox
+from hvgui.requests.health.report import HealthReport, HealthSeverity, RealFinding
+
+_MAX_LISTED = 30
+
+
+class OnlyInLabRow(PanelRow):
+    """Hidden while the lab has all findings of the real cluster."""
+
+    runbook_wanted = Signal()
+
+    def __init__(self, parent: QWidget) -> None:
+        super().__init__(parent)
+        self.findings: tuple[RealFinding, ...] = ()
+        self._is_open = False
+        mark = ToneIcon(self)
+        mark.show_tone("accent")
+        self.sentence = WrappedLabel("", self, name="only in lab")
+        self.fold = link_button("", "show only in lab", self._toggle)
+        self.runbook = link_button(tr("Save runbook..."), "runbook of fixes", self.runbook_wanted.emit)
+        self.runbook.setToolTip(tr("Saves what you did in the lab as a script for the real cluster."))
+        keep_space(self.fold, self.runbook)
+        self.listed = QWidget(self)
+        line = hbox((self.sentence, 1), self.fold, self.runbook, spacing=10)
+        self._column = vbox(line, self.listed, spacing=4)
+        self.setLayout(hbox((mark, 0, TOP), (self._column, 1), margins=(11, 8, 14, 8), spacing=8))
+        self.hide()
+
+    def show_report(self, report: HealthReport | None, *, has_runbook: bool) -> None:
+        """Show what the real cluster has and the lab doesn't."""
+        findings = () if report is None else report.only_in_lab
+        self.setVisible(bool(findings))
+        self.runbook.setVisible(has_runbook)
+        if report is not None and findings != self.findings:
+            self.findings = findings
+            self.sentence.setText(report.about_real_cluster)
+            self._fill()
+
+    def _toggle(self) -> None:
+        self._is_open = not self._is_open
+        self._fill()
+
+    def _fill(self) -> None:
+        self.fold.setText(tr("Hide") if self._is_open else tr("Show"))
+        self.fold.setAccessibleName(tr("Findings that are gone only in the lab"))
+        self.fold.setAccessibleDescription(tr("Expanded") if self._is_open else tr("Collapsed"))
+        old, self.listed = self.listed, QWidget(self)
+        self._column.replaceWidget(old, self.listed)
+        old.hide()
+        old.deleteLater()
+        if self._is_open:
+            self._list_findings()
+        self.listed.setVisible(self._is_open)
+
+    def _list_findings(self) -> None:
+        lines = vbox(margins=(0, 2, 0, 2), spacing=5)
+        self.listed.setLayout(lines)
+        for finding in self.findings[:_MAX_LISTED]:
+            mark = ToneIcon(self.listed, pixels=16)
+            is_small = finding.severity is HealthSeverity.INFO
+            mark.show_tone(finding.severity.rating.value, "info-circle" if is_small else "")
+            title = WrappedLabel(f"{finding.title}. {finding.remark}" if finding.remark else finding.title)
+            title.setToolTip(finding.consequence)
+            add_layout(lines, hbox((mark, 0, TOP), (title, 1), spacing=8))
+        if rest := len(self.findings[_MAX_LISTED:]):
+            more = counted(rest, "The report lists {count} more.", "The report lists {count} more.")
+            lines.addWidget(WrappedLabel(more, role="muted"))

@@ -1,0 +1,160 @@
+"""Finds the findings of the real cluster that its lab doesn't have, so that a fix that was only tried hides none.
+
+A lab keeps its cluster as it was read. That gets the same check as the lab, by the same version of hvgui.
+"""
+
+from __future__ import annotations
+
+import zlib
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from functools import lru_cache
+
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.readings import ClusterAsRead, Reading, Readings
+from hvgui.cluster.records.sources import Input
+from hvgui.engine.new_world import new_world
+from hvgui.engine.saving import saved_world
+from hvgui.exchange.inventory.comparing.entered_values import with_entered_values
+from hvgui.requests.health.report import HealthFinding, HealthSeverity, RealFinding
+
+_NOT_READ = "not-read"
+_KINDS_THAT_VARY = (_NOT_READ, "validate")
+"""Versions of hvgui differ in these findings on the same cluster, so a stored one proves nothing by being gone."""
+_CONFIGURATION = (Input.NODE_MEMORY, Input.NODE_PROCESSORS, Input.VM_MEMORY, Input.VM_PROCESSORS, Input.VOLUME_SIZE)
+"""If the import couldn't read one of these, the value that is entered describes the real cluster."""
+_SEVERITIES = {severity.value: severity for severity in HealthSeverity}
+
+
+def packed_as_read(record: ClusterRecord) -> ClusterAsRead:
+    """Return what a lab keeps of a cluster that has just been imported."""
+    world = new_world(replace(record, readings=Readings()), shortcuts=False)
+    return ClusterAsRead(zlib.compress(saved_world.snapshot(world), 1))
+
+
+@lru_cache(maxsize=1)
+def record_as_read(as_read: ClusterAsRead) -> ClusterRecord | None:
+    """Return the cluster as it was read. None: the lab doesn't have it, or it's damaged."""
+    try:
+        state = zlib.decompressobj().decompress(as_read.packed, saved_world.MAX_BYTES + 1)
+        return saved_world.restore(state, shortcuts=False).cluster.record() if state else None
+    except (zlib.error, ValueError):
+        return None
+
+
+def real_cluster(lab: Cluster) -> ClusterRecord | None:
+    """Return the cluster as it was read, with all that the lab has learned about it. None: see `record_as_read`."""
+    as_read = record_as_read(lab.readings.as_read)
+    if as_read is None:
+        return None
+    return replace(with_entered_values(as_read, lab.record(), _CONFIGURATION), readings=lab.readings)
+
+
+class RealFindings:
+    """Remembers the findings of the last real cluster, which is the same after every change in its lab."""
+
+    def __init__(self) -> None:
+        self._last: tuple[tuple[ClusterRecord, int], Sequence[HealthFinding]] | None = None
+
+    def known(self, real: ClusterRecord, seed: int = 0) -> Sequence[HealthFinding] | None:
+        """Return the findings, if they don't have to be calculated."""
+        last = self._last
+        return last[1] if last is not None and last[0] == (real, seed) else None
+
+    def of(
+        self, real: ClusterRecord, check: Callable[[], Sequence[HealthFinding]], seed: int = 0
+    ) -> Sequence[HealthFinding]:
+        """Return the findings, and call `check` if they aren't known."""
+        findings = self.known(real, seed)
+        if findings is None:
+            findings = check()
+            self._last = ((real, seed), findings)
+        return findings
+
+
+def gone_or_milder(real: Iterable[HealthFinding], in_lab: Iterable[HealthFinding]) -> list[HealthFinding]:
+    """Return the findings that the lab doesn't have, or has with a lower severity."""
+    severities = {finding.key: finding.severity for finding in in_lab}
+    return [
+        finding
+        for finding in real
+        if finding.key not in severities or finding.severity.is_worse_than(severities[finding.key])
+    ]
+
+
+def may_lack_findings(lab: Cluster, in_lab: Sequence[HealthFinding]) -> bool:
+    """Return whether a first look at the real cluster is worth its time, by the one that the import took."""
+    stored = _stored(lab.readings.own)
+    severities = {finding.key: finding.severity for finding in in_lab}
+    return stored is None or any(severities.get(key) is not finding.severity for key, finding in stored.items())
+
+
+def only_in_lab(
+    lab: Cluster, in_lab: Sequence[HealthFinding], real: Sequence[HealthFinding] | None
+) -> tuple[RealFinding, ...]:
+    """Return the findings of the real cluster that aren't accepted and that the lab lacks, the worst first.
+
+    `real`: those of `real_cluster`, as far as that had to be checked. None: the lab only has what its import noted.
+    """
+    readings, keys = lab.readings, {finding.key for finding in in_lab}
+    lacking = {
+        finding.key: RealFinding(finding.key, finding.severity, finding.title, finding.consequence, finding.key in keys)
+        for finding in gone_or_milder(real or (), in_lab)
+        if not _was_entered(lab, finding)
+    }
+    own = _stored(readings.own) or {}
+    if real is None or readings.as_read.is_first_state:
+        lacking = {finding.key: finding for finding in _not_among(own.values(), keys)} | lacking
+    if readings.by_date and readings.by_date[-1] != readings.own:
+        lacking = _after_reading(lacking, own, readings.by_date[-1], keys)
+    still_open = (
+        finding for finding in lacking.values() if not lab.accepted_risks.covers(finding.key, finding.severity.value)
+    )
+    return tuple(sorted(still_open, key=lambda finding: list(HealthSeverity).index(finding.severity)))
+
+
+def _was_entered(lab: Cluster, finding: HealthFinding) -> bool:
+    """Return whether a finding that is gone was about missing values, and they weren't removed with their objects."""
+    if finding.kind != _NOT_READ:
+        return False
+    remaining = {
+        "vm": lab.vms.keys(),
+        "volume": lab.volumes.keys(),
+        "node": {node.id for node in lab.nodes.values() if node.is_member},
+    }
+    return all(thing.id in remaining[thing.kind] for thing in finding.objects if thing.kind in remaining)
+
+
+def _after_reading(
+    lacking: dict[str, RealFinding], own: dict[str, RealFinding], newest: Reading, keys: set[str]
+) -> dict[str, RealFinding]:
+    """Return them without those that a later reading no longer has, and with those that are new in it."""
+    later = _stored(newest)
+    if later is None:
+        return lacking
+    new = [finding for key, finding in later.items() if key not in own and key not in lacking]
+    # A reading that lacks facts also lacks the findings about them.
+    if not any(finding.kind == _NOT_READ for finding in new):
+        lacking = {key: finding for key, finding in lacking.items() if key in later or key not in own}
+    return lacking | {finding.key: replace(finding, is_later=True) for finding in _not_among(new, keys)}
+
+
+def _not_among(stored: Iterable[RealFinding], keys: set[str]) -> Iterator[RealFinding]:
+    return (finding for finding in stored if finding.key not in keys and finding.kind not in _KINDS_THAT_VARY)
+
+
+def _stored(reading: Reading | None) -> dict[str, RealFinding] | None:
+    """Return what the import's first look found, by key. None: it took none, or the reading is damaged."""
+    try:
+        health = None if reading is None else reading.details().health
+    except ValueError:
+        return None  # The window of the readings says that one is damaged.
+    if health is None:
+        return None
+    return {
+        key: RealFinding(key, _SEVERITIES[severity], title)
+        for key, severity, title in health
+        if severity in _SEVERITIES
+    }
