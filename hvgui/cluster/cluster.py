@@ -126,6 +126,7 @@ class Cluster:
         "disk_changes",
         "load_changes",
         "memory_changes",
+        "note_changes",
         "remembered",
     )
 
@@ -198,6 +199,8 @@ class Cluster:
         """The result of `free_bytes`."""
         self.load_changes = first
         """Which VMs there are, or the load of one."""
+        self.note_changes = first
+        """Which VMs there are, or the notes of one."""
         self.disk_changes = first
         """The disks of a VM, other than by `put_alike`."""
         self.access_changes = first
@@ -299,6 +302,7 @@ class Cluster:
         record = self.vms.pop(vm)
         self._vms_by_host_name = {}
         self.load_changes += 1
+        self.note_changes += 1
         self._count_vm(record, -1)
         self._on_storage.count_vm(record, None)
         self._copies.count(record, None)
@@ -398,6 +402,8 @@ class Cluster:
             self._vms_by_host_name = {}
         if before is None or before.load is not vm.load:
             self.load_changes += 1
+        if before is None or before.notes != vm.notes:
+            self.note_changes += 1
         if before is None or before.guest is not vm.guest or before.guid != vm.guid:
             self._copies.count(before, vm)
         if before is None or before.adapters is not vm.adapters:

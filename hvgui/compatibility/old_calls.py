@@ -405,13 +405,13 @@ SAME_NAMES: dict[str, SameName] = {
     "exchange.generated:Machines": SameName(_machines, lambda values, named: len(values) + len(named) == 5),
     "exchange.inventory_machines:InventoryMachines.__init__": SameName(_inventory_machines, _has(5, "system", str)),
     "exchange.inventory_quorum:quorum_of": SameName(
-        lambda root, luns, findings: now("exchange.inventory.sections.failover:quorum_of")(
+        lambda root, luns, findings: now("exchange.inventory.sections.quorum:quorum_of")(
             root, luns, now("cluster.releases.profiles:DEFAULT_PROFILE"), findings
         ),
         lambda values, named: len(values) + len(named) == 3,
     ),
     "exchange.inventory_quorum:with_votes": SameName(
-        lambda nodes, root, profile, findings: now("exchange.inventory.sections.failover:with_votes")(
+        lambda nodes, root, profile, findings: now("exchange.inventory.sections.quorum:with_votes")(
             nodes, root, profile
         ),
         _has(3, "findings"),

@@ -13,10 +13,6 @@ MAX_FINDINGS = 5_000
 _NAMED = 5
 """How many objects a finding lists by name."""
 
-NO_CLUSTER_DISK = "has a pass-through disk, but its role has no cluster disk"
-GUEST_SILENT = "has stopped answering the heartbeat"
-"""Parts of notes that the health check makes findings of."""
-
 
 class Finding(msgspec.Struct, frozen=True):
     """One finding of an import. `where` names the place in the file or the object, `sentence` describes the problem."""
@@ -37,6 +33,9 @@ class Findings:
         self._assumed: dict[str, tuple[Level, list[str]]] = {}
         self._beyond = 0
         self._origins: dict[tuple[Input, int], Origin] = {}
+        self._accounted_for: set[str] = set()
+        self.unreadable: dict[tuple[str, str], None] = {}
+        """The place and the name of each property whose value was ignored."""
 
     def note(self, where: str, sentence: str) -> None:
         """Add a note about something that isn't a problem."""
@@ -45,6 +44,20 @@ class Findings:
     def doubt(self, where: str, sentence: str) -> None:
         """Add a warning: something is missing or contradictory, and another value was assumed."""
         self._add(Level.WARNING, where, sentence)
+
+    def warn(self, where: str, sentence: str) -> None:
+        """Add a warning that isn't among the `other_gaps`: it changes no answer, or Health tells of its subject."""
+        self.doubt(where, sentence)
+        self.account_for(sentence)
+
+    def account_for(self, sentence: str) -> None:
+        """Keep the findings with this sentence out of the `other_gaps`."""
+        self._accounted_for.add(sentence)
+
+    def ignored(self, where: str, name: str, sentence: str) -> None:
+        """Add a warning about a property whose value can't be used."""
+        self.doubt(where, sentence)
+        self.unreadable[where, name] = None
 
     def loss(self, where: str, sentence: str) -> None:
         """Add an error: something was left out."""
@@ -71,6 +84,11 @@ class Findings:
         if self._beyond:
             found.append(Finding(Level.WARNING, "", f"There are {self._beyond:,} more findings like this."))
         return tuple(sorted(found, key=lambda finding: -finding.severity))
+
+    def other_gaps(self) -> list[Finding]:
+        """Return the warnings and errors that nothing else accounts for."""
+        serious = (finding for finding in self.gathered() if finding.severity >= Level.WARNING)
+        return [finding for finding in serious if finding.sentence not in self._accounted_for]
 
     def _add(self, severity: Level, where: str, sentence: str) -> None:
         if len(self._found) < MAX_FINDINGS:

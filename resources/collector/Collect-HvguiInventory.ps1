@@ -80,7 +80,7 @@ param(
 
 $FormatName = 'hvgui-inventory'
 $FormatVersion = 1
-$CollectorVersion = '3.0'
+$CollectorVersion = '3.1'
 
 # This script and the parallel session that queries each node both need everything below.
 $Functions = {
@@ -2289,6 +2289,11 @@ try {
         $inventory['quorum']['QuorumResource'] = $witness
         if ($null -ne $quorum.QuorumResource) {
             $inventory['quorum']['ResourceType'] = Get-NameOf $quorum.QuorumResource.ResourceType
+            # Of a disk, a file share and a cloud witness alike.
+            $inventory['quorum']['State'] = [string] $quorum.QuorumResource.State
+            if (-not $inventory['quorum']['State']) {
+                Add-Problem 'state of the witness' 'The cluster did not report it.'
+            }
         }
         if ($inventory['quorum']['ResourceType'] -eq 'File Share Witness') {
             $parameter = Invoke-Question 'path of the witness share' { $quorum.QuorumResource | Get-ClusterParameter -Name SharePath }

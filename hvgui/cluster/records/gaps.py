@@ -35,27 +35,66 @@ class Topic(enum.Enum):
     NODE = "node"
     """All that only the node itself can tell: it didn't answer."""
     NODES = "nodes"
-    """Which nodes the cluster has, and their states."""
+    """Which nodes the cluster has."""
+    NODE_STATES = "node states"
     NODE_MEMORY = "node memory"
+    HOST_RESERVE = "host reserve"
     NODE_PROCESSORS = "node processors"
+    """How many a node has."""
+    PROCESSOR_MODELS = "processor models"
+    NODE_WINDOWS = "node windows"
+    NODE_DEVICES = "node devices"
+    UPDATES = "updates"
     VMS = "vms"
     """Which VMs there are."""
     VM_MEMORY = "vm memory"
     VM_DISKS = "vm disks"
-    """Where a VM's disks are, and whether the other nodes have them."""
+    """Which disks a VM has, and where they are."""
+    UNSHARED_DISKS = "pass-through disks"
+    """Whether the other nodes have a VM's pass-through disk."""
+    DISK_SIZES = "disk sizes"
+    MEMORY_BUFFERS = "memory buffers"
+    VM_PROCESSORS = "vm processors"
+    VM_ADAPTERS = "vm adapters"
+    VM_DEVICES = "vm devices"
+    DVD_DRIVES = "dvd drives"
+    CHECKPOINTS = "checkpoints"
+    INTEGRATION_SERVICES = "integration services"
+    LOADS = "loads"
+    TABLE_QUESTION = "table question"
+    """An imported table may have more or larger VMs."""
     ROLES = "roles"
     """Which VMs are clustered, and their priorities."""
     POSSIBLE_OWNERS = "possible owners"
+    PREFERRED_OWNERS = "preferred owners"
+    MOVE_TYPES = "move types"
     AFFINITY_RULES = "affinity rules"
+    GROUP_SETS = "group sets"
+    MIGRATION_SETTINGS = "migration settings"
+    LIVE_MIGRATION = "live migration"
+    """Whether it works at all, although a node has turned it off."""
     QUORUM = "quorum"
     """Whether there is a witness, and which."""
     WITNESS_STATE = "witness state"
+    """Whether the witness works, or where its share is."""
+    VOTES = "votes"
     NETWORKS = "networks"
+    LINK_SPEEDS = "link speeds"
     SWITCHES = "switches"
     VOLUMES = "volumes"
+    VOLUME_STATES = "volume states"
+    VOLUME_SPACE = "volume space"
+    GROWTH = "growth"
+    CLUSTER_DISKS = "cluster disks"
     POOL = "pool"
     """The drives and virtual disks of Storage Spaces Direct."""
     FAULT_DOMAINS = "fault domains"
+    UNKNOWN_QUERY = "unknown query"
+    """A query has failed that hvgui doesn't know, so it could be any fact."""
+    DETAILS = "details"
+    """What neither an answer nor a finding depends on, such as past events."""
+    OTHER = "other"
+    """Whatever else the import had to assume or leave out."""
 
 
 class GapCause(enum.Enum):
@@ -77,9 +116,48 @@ class FactGap(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     nodes: tuple[NodeId, ...] = ()
     vms: tuple[VmId, ...] = ()
     volumes: tuple[VolumeId, ...] = ()
+    notes: tuple[str, ...] = ()
+    """The first of the import's sentences about it. They are only shown."""
+    more_notes: int = 0
+    witness: str = ""
+    """The witness that it is about, as `witness_identity` names it. Another one was entered in the lab."""
+
+
+MAX_NOTES = 50
+
+
+class BadState(enum.Enum):
+    """A bad state that the simulation doesn't have."""
+
+    GUEST_SILENT = "guest silent"
+    GUEST_APPLICATION = "guest application"
+    VM_WITHOUT_STORAGE = "vm without storage"
+    ADAPTER_DISCONNECTED = "adapter disconnected"
+    ROLE = "role"
+    CORE_GROUP = "core group"
+    NODE_DRAIN = "node drain"
+    NODE_AVOIDED = "node avoided"
+    NO_DRAIN_ON_SHUTDOWN = "no drain on shutdown"
+    POOL = "pool"
+    VIRTUAL_DISK = "virtual disk"
+    REPAIR = "repair"
+
+
+class ReportedFault(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
+    """Something that was wrong when the cluster was read, and works in the lab."""
+
+    kind: BadState
+    name: str = ""
+    """Its object, unless that is a VM or the cluster."""
+    vm: VmId | None = None
+    state: str = ""
+    """What Windows calls the state."""
 
 
 class FactGaps(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
-    """The gaps of a cluster's import. Empty for a cluster that wasn't imported."""
+    """Where a lab may be better than its real cluster: what wasn't read, and what was read but isn't simulated."""
 
     gaps: tuple[FactGap, ...] = ()
+    faults: tuple[ReportedFault, ...] = ()
+    is_recorded: bool = False
+    """False: the cluster wasn't imported, or by a version before 0.5."""

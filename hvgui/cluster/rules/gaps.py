@@ -1,54 +1,181 @@
-"""Which gaps of an imported cluster are still open, which questions they leave unanswered, and how they are named."""
+"""Which gaps of an imported cluster are still open, which questions they leave unanswered, and how they are named.
+
+No request closes a gap. It is open for as long as the lab has the value that the import assumed.
+"""
 
 from __future__ import annotations
 
-from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.gaps import FactGap, GapCause, Question, Topic
+from collections.abc import Callable, Iterable, Iterator
 
-_MOVES = (Question.FAILOVER, Question.DRAIN)
-QUESTIONS: dict[Topic, tuple[Question, ...]] = {
-    Topic.NODE: _MOVES,
-    Topic.NODES: (*_MOVES, Question.QUORUM),
-    Topic.NODE_MEMORY: _MOVES,
-    Topic.NODE_PROCESSORS: _MOVES,
-    Topic.VMS: _MOVES,
-    Topic.VM_MEMORY: _MOVES,
-    Topic.VM_DISKS: _MOVES,
-    Topic.ROLES: _MOVES,
-    Topic.POSSIBLE_OWNERS: _MOVES,
-    Topic.AFFINITY_RULES: _MOVES,
-    Topic.QUORUM: (Question.QUORUM,),
-    Topic.WITNESS_STATE: (Question.QUORUM,),
-    Topic.NETWORKS: _MOVES,
-    Topic.SWITCHES: _MOVES,
-    Topic.VOLUMES: (*_MOVES, Question.STORAGE, Question.SPACE),
-    Topic.POOL: (Question.STORAGE,),
-    Topic.FAULT_DOMAINS: (Question.SITE,),
-}
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.gaps import FactGap, FactGaps, GapCause, Question, ReportedFault, Topic
+from hvgui.cluster.records.nodes import Node
+from hvgui.cluster.records.quorum import QuorumModel
+from hvgui.cluster.records.sources import Input, Source
+from hvgui.cluster.records.storage import DiskKind
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.results.assessment import OPEN_QUESTION_NOTE, UNKNOWN_MEMORY_NOTE, UNREPORTED_MEMORY_NOTE
+from hvgui.cluster.rules.earlier_gaps import earlier_gaps
+from hvgui.cluster.rules.gap_topics import TOPICS, About
+from hvgui.cluster.rules.sources import Subject, origin_of
+from hvgui.cluster.values.names import list_names
+
+QUESTIONS: dict[Topic, tuple[Question, ...]] = {topic: rules.questions for topic, rules in TOPICS.items()}
 """The questions that depend on each kind of fact. The failure of a node asks several: failover, quorum and storage."""
+
+_NOTES = (
+    (UNKNOWN_MEMORY_NOTE, Topic.VM_MEMORY),
+    (UNREPORTED_MEMORY_NOTE, Topic.VM_MEMORY),
+    (OPEN_QUESTION_NOTE, Topic.TABLE_QUESTION),
+)
+"""Notes of a VM that are a gap until they are removed. A clone of the VM has them too."""
+_STILL_OPEN_FOR: dict[Topic, Callable[[VirtualMachine], bool]] = {
+    Topic.POSSIBLE_OWNERS: lambda vm: vm.highly_available and vm.possible_owners is None,
+    Topic.PREFERRED_OWNERS: lambda vm: vm.highly_available and not vm.preferred_owners,
+    Topic.UNSHARED_DISKS: lambda vm: vm.highly_available and any(disk.kind is DiskKind.PHYSICAL for disk in vm.disks),
+}
+_ALL_OF = {About.NODES: " of the nodes", About.VMS: " of the VMs", About.VOLUMES: " of the volumes"}
+_READ_AGAIN = "Read the cluster again as an administrator of all nodes"
+_REMEDIES = {
+    Topic.UNSHARED_DISKS: "Add the disk to the cluster and to the VM's role, or copy it to a virtual hard disk.",
+    Topic.TABLE_QUESTION: "Settle the question in the VM's notes, and remove that note.",
+    Topic.LIVE_MIGRATION: "Turn on live migration in the node's Hyper-V settings, and read the cluster again.",
+    Topic.POOL: "Read the cluster again with the current collector, once its pool is healthy.",
+}
 
 
 def open_gaps(cluster: Cluster) -> tuple[FactGap, ...]:
     """Return the facts that aren't known, without those that have been entered in the lab since the import."""
-    return cluster.gaps.gaps
+    return _still_open(cluster, _all_gaps(cluster))
 
 
 def doubts(cluster: Cluster, *questions: Question) -> tuple[FactGap, ...]:
     """Return the open gaps that could change the answer to one of these questions."""
-    asked = (gap for gap in open_gaps(cluster) if gap.cause is not GapCause.NOT_ASKED)
-    return tuple(gap for gap in asked if any(question in QUESTIONS[gap.topic] for question in questions))
+    asked = (gap for gap in _all_gaps(cluster) if gap.cause is not GapCause.NOT_ASKED)
+    return _still_open(cluster, (gap for gap in asked if not set(questions).isdisjoint(QUESTIONS[gap.topic])))
+
+
+def open_faults(cluster: Cluster) -> tuple[ReportedFault, ...]:
+    """Return the bad states that were read but aren't simulated, without those of VMs that are gone."""
+    return tuple(fault for fault in _recorded(cluster).faults if fault.vm is None or fault.vm in cluster.vms)
+
+
+def witness_identity(cluster: Cluster) -> str:
+    """Return a text that changes when another witness is configured."""
+    quorum = cluster.quorum
+    model = "" if quorum.model is None else quorum.model.value
+    return f"{model} {quorum.witness_lun} {quorum.witness_share}{quorum.cloud_account}"
+
+
+def _recorded(cluster: Cluster) -> FactGaps:
+    is_earlier = not cluster.gaps.is_recorded and not cluster.gaps.gaps
+    return earlier_gaps(cluster) if is_earlier else cluster.gaps
+
+
+def _all_gaps(cluster: Cluster) -> Iterator[FactGap]:
+    recorded = _recorded(cluster).gaps
+    yield from recorded
+    yield from _noted_gaps(cluster)
+    if cluster.pool_doubt and not any(gap.topic is Topic.POOL for gap in recorded):
+        yield FactGap(Topic.POOL, GapCause.MISSING)
+
+
+def _noted_gaps(cluster: Cluster) -> tuple[FactGap, ...]:
+    """Return the gaps in the notes of VMs. They are only searched again when a note has changed."""
+    revision, gaps = cluster.remembered.get(_noted_gaps, (None, ()))
+    if revision != cluster.note_changes:
+        noted = [vm for vm in cluster.vms.values() if vm.notes]
+        by_note = ((topic, tuple(vm.id for vm in noted if note in vm.notes)) for note, topic in _NOTES)
+        gaps = tuple(FactGap(topic, GapCause.MISSING, vms=vms) for topic, vms in by_note if vms)
+        cluster.remembered[_noted_gaps] = (cluster.note_changes, gaps)
+    return tuple(gaps)
+
+
+def _still_open(cluster: Cluster, gaps: Iterable[FactGap]) -> tuple[FactGap, ...]:
+    noted = _noted_gaps(cluster)
+    narrowed = (gap if any(gap is other for other in noted) else _open_part(cluster, gap) for gap in gaps)
+    return tuple(gap for gap in narrowed if gap is not None)
+
+
+def _open_part(cluster: Cluster, gap: FactGap) -> FactGap | None:
+    """Return a gap without the objects that are gone or whose fact was entered. None: nothing is left of it."""
+    if gap.topic is Topic.QUORUM:
+        return gap if cluster.quorum.model is None else None
+    if gap.witness:
+        return gap if gap.witness == witness_identity(cluster) else None
+    if not (gap.nodes or gap.vms or gap.volumes):
+        return gap
+    what, is_open_for = TOPICS[gap.topic].entered_as, _STILL_OPEN_FOR.get(gap.topic)
+    members = (cluster.nodes[node] for node in gap.nodes if node in cluster.nodes and cluster.nodes[node].is_member)
+    nodes = tuple(node.id for node in members if not _is_entered_for(cluster, gap.topic, node))
+    vms = [cluster.vms[vm] for vm in gap.vms if vm in cluster.vms]
+    vms = [vm for vm in vms if not _is_entered(cluster, what, vm) and (is_open_for is None or is_open_for(vm))]
+    present = (cluster.volumes[volume] for volume in gap.volumes if volume in cluster.volumes)
+    volumes = tuple(volume.id for volume in present if not _is_entered(cluster, what, volume))
+    is_left = bool(nodes) if gap.nodes else bool(vms or volumes)
+    return replace(gap, nodes=nodes, vms=tuple(vm.id for vm in vms), volumes=volumes) if is_left else None
+
+
+def _is_entered_for(cluster: Cluster, topic: Topic, node: Node) -> bool:
+    if topic is Topic.LINK_SPEEDS:
+        links = (link for link in cluster.links.values() if link.node == node.id)
+        return all(_is_entered(cluster, Input.LINK_SPEED, link) for link in links)
+    return _is_entered(cluster, TOPICS[topic].entered_as, node)
+
+
+def _is_entered(cluster: Cluster, what: Input | None, subject: Subject) -> bool:
+    origin = None if what is None else origin_of(cluster, what, subject)
+    return origin is not None and origin.source is Source.ENTERED
 
 
 def gap_clause(cluster: Cluster, gap: FactGap) -> str:
-    """Return a clause that names the fact, such as `the quorum settings weren't read`."""
-    return f"{gap_phrase(cluster, gap)} couldn't be read"
+    """Return a clause that names the fact, such as `the quorum settings couldn't be read`."""
+    names = _names(cluster, gap)
+    clauses = {
+        Topic.NODE: f"{names or 'a node'} couldn't be read",
+        Topic.TABLE_QUESTION: f"a question about the imported table is open (see the notes of {names})",
+        Topic.UNSHARED_DISKS: f"other nodes may not have the pass-through disk of {names or 'a VM'}",
+        Topic.LIVE_MIGRATION: f"live migration is turned off on {names or 'a node'}",
+    }
+    if gap.topic in clauses:
+        return clauses[gap.topic]
+    if gap.topic is Topic.POOL and cluster.pool_doubt:
+        return "the storage pool is assumed" if cluster.pool.exists else "the storage pool isn't simulated"
+    if gap.cause is GapCause.FAILED:
+        return f"{gap_phrase(cluster, gap)} couldn't be read"
+    source = "imported table" if _is_of_table(cluster, gap) else "inventory"
+    return f"the {source} doesn't specify {gap_phrase(cluster, gap)}"
 
 
-def gap_phrase(_cluster: Cluster, gap: FactGap) -> str:
+def gap_phrase(cluster: Cluster, gap: FactGap) -> str:
     """Return the fact as a phrase that follows `Not checked:`."""
-    return f"the {gap.topic.value}"
+    rules, quorum, names = TOPICS[gap.topic], cluster.quorum, _names(cluster, gap)
+    if gap.topic is Topic.WITNESS_STATE and quorum.model is QuorumModel.NODE_AND_SHARE and not quorum.witness_share:
+        return "the path of the witness share"
+    return f"{rules.fact} of {names}" if names else rules.fact + _ALL_OF.get(rules.about, "")
 
 
-def gap_remedy(_cluster: Cluster, _gap: FactGap) -> str:
+def gap_remedy(cluster: Cluster, gap: FactGap) -> str:
     """Return a sentence on how to read or enter the fact."""
-    return "Read the cluster again as an administrator of all nodes."
+    if gap.topic in _REMEDIES:
+        return _REMEDIES[gap.topic]
+    if _is_of_table(cluster, gap):
+        return "Enter the memory in the VM's settings, and remove its note."
+    read = "Read the cluster with the current collector" if gap.cause is GapCause.NOT_ASKED else _READ_AGAIN
+    entry = TOPICS[gap.topic].entry
+    can_be_entered = bool(gap.nodes or gap.vms or gap.volumes) or TOPICS[gap.topic].about is About.CLUSTER
+    return f"{read}, or {entry}." if entry and can_be_entered else f"{read}."
+
+
+def _is_of_table(cluster: Cluster, gap: FactGap) -> bool:
+    first = cluster.vms.get(gap.vms[0]) if gap.topic is Topic.VM_MEMORY and gap.vms else None
+    return first is not None and UNKNOWN_MEMORY_NOTE in first.notes
+
+
+def _names(cluster: Cluster, gap: FactGap) -> str:
+    """Return the names of a gap's objects. The VMs beside a node are only those that it would have reported."""
+    names = [cluster.nodes[node].name for node in gap.nodes if node in cluster.nodes]
+    names = names or [cluster.vms[vm].name for vm in gap.vms if vm in cluster.vms]
+    return list_names(names or [cluster.volumes[volume].name for volume in gap.volumes if volume in cluster.volumes])

@@ -17,8 +17,10 @@ from pathlib import Path
 
 import msgspec
 
+from hvgui.cluster.records.gaps import BadState, GapCause, Topic
 from hvgui.cluster.records.vm_settings import IntegrationService
 from hvgui.exchange.findings import Findings
+from hvgui.exchange.inventory.accounting.parts import WRITTEN_BY_HVGUI
 from hvgui.exchange.inventory.format import enumerations
 from hvgui.exchange.inventory.format.powershell_json import (
     InventoryError,
@@ -29,6 +31,7 @@ from hvgui.exchange.inventory.format.powershell_json import (
     clean_text,
     read_json_file,
 )
+from hvgui.exchange.inventory.format.properties import failed_queries, properties
 from hvgui.exchange.inventory.history.loads import OLD_MEANING
 from hvgui.exchange.inventory.history.night_logs import MEANINGS, MIGRATION_LOG, SYSTEM_LOG
 from hvgui.exchange.inventory.reading import inventory_sections
@@ -40,7 +43,7 @@ _SECTIONS = ("cluster", "quorum", "nodes", "hosts", "groups", "resources", "shar
 _LAST_SECTIONS = ("networkInterfaces", "faultDomains", "storageSystems", "affinityRules", "groupSets", "vms")
 _POOL_SECTIONS = ("storagePool", "physicalDisks", "virtualDisks", "storageJobs")
 _MEASUREMENTS = ("samples", "history", "migrationEvents", "maintenanceEvents", "eventLogs")
-_WRITTEN_BY_HVGUI = (OLD_MEANING, "written by hvgui from a lab")
+_WRITTEN_BY_HVGUI = (OLD_MEANING, WRITTEN_BY_HVGUI)
 """These texts under `collector` are kept, because they tell the import what CPUUsage means."""
 
 _ENUMS = [table for name, table in vars(enumerations).items() if name.isupper() and isinstance(table, dict)]
@@ -88,15 +91,16 @@ def anonymize_inventory(path: Path, key: NameKey | None = None) -> tuple[bytes, 
         "version": 1,
         "collector": _collector(root),
         "collected": _collected(root),
-        "problems": _problems(root),
+        "problems": [],
     }
     offset = root.number("utcOffsetMinutes")
     if offset is not None:
         told["utcOffsetMinutes"] = round(offset)
-    for section in (*_SECTIONS, *_LAST_SECTIONS, *_POOL_SECTIONS, *_MEASUREMENTS):
+    for section in (*_SECTIONS, *_LAST_SECTIONS, *_POOL_SECTIONS, *_MEASUREMENTS, "gaps", "faults"):
         value = root.raw(section)
         if value is not None:
             told[section] = _section(names, section, value)
+    told["problems"] = [_problem(names, problem) for problem in root.objects("problems")]
     return msgspec.json.format(msgspec.json.encode(told), indent=1), names.key
 
 
@@ -120,13 +124,16 @@ def _collected(root: PsObject) -> str | None:
     return None if moment is None else moment.isoformat()
 
 
-def _problems(root: PsObject) -> list[Value]:
-    """Keep only the number of problems that the collector had: their messages can contain any name."""
-    count = len(list(root.objects("problems")))
-    said = f"{count:,} queries failed. Their error messages were removed when names were replaced."
-    if count == 1:
-        said = "A query failed. Its error message was removed when names were replaced."
-    return [{"where": "collector", "message": said}] if count else []
+def _problem(names: ReplacedNames, problem: PsObject) -> Value:
+    """Keep which query has failed, because the answers depend on it. Its message can contain any name."""
+    where = "collector"
+    for query in failed_queries(problem.text("where", longest=_LONGEST)):
+        if not query.is_only_names or all(map(names.knows, query.names.values())):
+            rules: dict[str, Rule] = {"node": _computer, "path": _path, "series": lambda _names, _text: "Series"}
+            new = {kind: rules.get(kind, _named("name"))(names, text) for kind, text in query.names.items()}
+            where = query.pattern.format_map(new)
+            break
+    return {"where": where, "message": "Its error message was removed when names were replaced."}
 
 
 def _section(names: ReplacedNames, section: str, value: Value) -> Value:
@@ -167,12 +174,12 @@ def _event(names: ReplacedNames, table: dict[str, Value]) -> dict[str, Value]:
     """Return an event. Its Id is its kind, and its properties keep their places."""
     entry = PsObject(table, "migrationEvents", Findings())
     texts = [clean_text(one) for one in as_list(entry.raw("Properties"))]
-    properties: list[Value] = [_event_property(names, text, is_first=place == 0) for place, text in enumerate(texts)]
+    replaced: list[Value] = [_event_property(names, text, is_first=place == 0) for place, text in enumerate(texts)]
     return {
         "Id": entry.count("Id"),
         "TimeCreated": _replaced(names, keep_windows_word, entry.raw("TimeCreated")),
         "MachineName": _computer(names, entry.text("MachineName")),
-        "Properties": properties,
+        "Properties": replaced,
     }
 
 
@@ -183,13 +190,13 @@ def _maintenance_event(names: ReplacedNames, table: dict[str, Value]) -> dict[st
         return {}
     texts = [clean_text(one) for one in as_list(entry.raw("Properties"))]
     # They are names of roles and of nodes. Those of nodes are known by now, and may come with their domain.
-    properties: list[Value] = [
+    replaced: list[Value] = [
         _computer(names, text) if "." in text and names.knows(text.partition(".")[0]) else _named("role")(names, text)
         for text in texts
     ]
     offset = entry.number("UtcOffsetMinutes")
     told = _event(names, {key: value for key, value in table.items() if key.lower() != "properties"})
-    return told | {"ProviderName": provider, "Properties": properties, "UtcOffsetMinutes": offset and round(offset)}
+    return told | {"ProviderName": provider, "Properties": replaced, "UtcOffsetMinutes": offset and round(offset)}
 
 
 def _event_log(names: ReplacedNames, table: dict[str, Value]) -> dict[str, Value]:
@@ -370,6 +377,7 @@ _WORDS = frozenset(
     (
         *(key for table in _ENUMS for key in table if isinstance(key, str)),
         *(one.value.replace(" ", "").lower() for one in IntegrationService),
+        *(name.replace(" ", "").lower() for row in properties().values() for name in row.bad_values),
         *_OTHER_WORDS,
     )
 )
@@ -393,6 +401,11 @@ def keep_windows_word(_names: ReplacedNames, text: str) -> str | None:
 
 def _like(pattern: re.Pattern[str]) -> Rule:
     return lambda _names, text: text if pattern.fullmatch(text.strip()) else None
+
+
+def _keep_code(_names: ReplacedNames, text: str) -> str | None:
+    """Keep the words that hvgui has written for a gap or a fault."""
+    return text if any(text == code.value for code in (*Topic, *GapCause, *BadState)) else None
 
 
 def _kind_of_role(names: ReplacedNames, text: str) -> str:
@@ -458,7 +471,7 @@ def _pci_device(_names: ReplacedNames, text: str) -> str | None:
 
 _EVERYWHERE: dict[str, Rule] = {
     **dict.fromkeys(
-        ("computername", "pscomputername", "ownernode", "node", "preferredowners", "possibleowners"), _computer
+        ("computername", "pscomputername", "ownernode", "node", "nodes", "preferredowners", "possibleowners"), _computer
     ),
     **dict.fromkeys(("domain",), _domain),
     **dict.fromkeys(("path", "parentpath", "friendlyvolumename", "volumename", "paths", "sharepath"), _path),
@@ -466,7 +479,9 @@ _EVERYWHERE: dict[str, Rule] = {
     "subnet": ReplacedNames.subnet,
     "macaddress": ReplacedNames.mac,
     **dict.fromkeys(("migrationnetworkorder", "migrationexcludenetworks"), _guids),
-    **dict.fromkeys(("id", "vmid", "parentsnapshotid"), _node_id),
+    **dict.fromkeys(("id", "vmid", "vmids", "parentsnapshotid"), _node_id),
+    "volumes": _folder,
+    **dict.fromkeys(("topic", "cause", "kind"), _keep_code),
     "notes": _named("note"),
     "antiaffinityclassnames": _named("class"),
     **dict.fromkeys(("preferredsite", "faultdomain", "parentname", "location", "site", "rack"), _named("place")),
@@ -549,6 +564,7 @@ _NAMES: dict[str, Rule] = {
     "networkadapters": _named("adapter"),
     "integrationservices": keep_windows_word,
     "storagejobs": _job,
+    "faults": _named("name"),
 }
 """The rule for `Name`, by the list or object that contains it."""
 _FRIENDLY_NAMES: dict[str, Rule] = {"storagepool": _named("pool"), "virtualdisks": _named("volume")}

@@ -16,6 +16,7 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.gaps import FactGaps
 from hvgui.cluster.records.readings import Readings
 from hvgui.cluster.records.sources import Input, Origin, Source
 from hvgui.cluster.records.vms import VirtualMachine
@@ -24,6 +25,9 @@ from hvgui.cluster.rules.sources import ASSUMED_MIGRATION_SPEED, READ, Subject, 
 from hvgui.cluster.values.ids import NetworkId, NodeId
 from hvgui.cluster.values.units import format_link_speed
 from hvgui.exchange.findings import Findings
+from hvgui.exchange.inventory.accounting.faults import reported_faults
+from hvgui.exchange.inventory.accounting.gaps import inventory_gaps, problem_finding
+from hvgui.exchange.inventory.accounting.parts import ImportedParts
 from hvgui.exchange.inventory.comparing.facts import gaps_of
 from hvgui.exchange.inventory.comparing.summary import readings_of
 from hvgui.exchange.inventory.format.powershell_json import (
@@ -35,6 +39,7 @@ from hvgui.exchange.inventory.format.powershell_json import (
     objects_in,
     read_json_file,
 )
+from hvgui.exchange.inventory.format.properties import properties
 from hvgui.exchange.inventory.history.loads import with_loads
 from hvgui.exchange.inventory.history.measurements import Measurements
 from hvgui.exchange.inventory.history.past_migrations import past_migrations_of
@@ -46,13 +51,9 @@ from hvgui.exchange.inventory.sections.failover import (
     balancer_of,
     heartbeat_of,
     migration_of,
-    quorum_of,
     resiliency_of,
-    with_dynamic_quorum,
-    with_preferred_site,
     with_rules,
     with_smb_limit,
-    with_votes,
 )
 from hvgui.exchange.inventory.sections.network import InventoryNetworks, InventorySwitches, with_host_networks
 from hvgui.exchange.inventory.sections.nodes import (
@@ -65,6 +66,15 @@ from hvgui.exchange.inventory.sections.nodes import (
     with_host_reserve,
 )
 from hvgui.exchange.inventory.sections.pool import with_inventory_pool
+from hvgui.exchange.inventory.sections.quorum import (
+    WitnessState,
+    quorum_of,
+    with_dynamic_quorum,
+    with_failed_witness,
+    with_preferred_site,
+    with_votes,
+    witness_state,
+)
 from hvgui.exchange.inventory.sections.storage import InventoryStorage, with_storage_speed
 from hvgui.exchange.inventory.sections.vms import InventoryDevices, InventoryVms
 from hvgui.requests.checks.migration_checks import usual_networks
@@ -73,14 +83,6 @@ FORMAT_NAME = "hvgui-inventory"
 FORMAT_VERSION = 1
 """The version that the collector writes and this module reads. Properties added later are reported as unused."""
 
-_SECTIONS = frozenset(
-    (
-        *("format", "version", "collected", "collector", "problems", "cluster", "quorum", "nodes", "hosts"),
-        *("groups", "resources", "sharedvolumes", "disks", "networks", "networkinterfaces", "faultdomains", "vms"),
-        *("storagesystems", "affinityrules", "groupsets", "storagepool", "physicaldisks", "virtualdisks"),
-        *("storagejobs", "utcoffsetminutes", "samples", "history", "migrationevents", "maintenanceevents", "eventlogs"),
-    )
-)
 _OTHER_NAMES = {
     "virtualmachines": "vms",
     "vmhosts": "hosts",
@@ -113,7 +115,7 @@ def read_inventory(path: Path) -> ImportedInventory:
     root = inventory_sections(read_json_file(path, findings), path, findings)
     measured = Measurements(root, findings)
     try:
-        record = _cluster(root, measured, findings)
+        record, parts = _cluster(root, measured, findings)
     except InventoryError as wrong:
         raise InventoryError(f"{path.name}: {wrong}") from None
     contradictions = inconsistencies(record)
@@ -132,12 +134,14 @@ def read_inventory(path: Path) -> ImportedInventory:
         return findings.origin(what, subject_of(subject)) or _USUAL_ORIGINS.get(what, READ)
 
     record = msgspec.structs.replace(record, first_day=first_day, sources=sources_of(record, origin))
-    found, cluster = findings.gathered(), Cluster(record)
+    cluster = Cluster(record)
+    not_known = FactGaps(inventory_gaps(cluster, parts, findings), reported_faults(cluster, parts), is_recorded=True)
+    found = findings.gathered()
     gaps = gaps_of(cluster, root, _vm_objects(root, findings))
     moment = "" if measured.collected is None else measured.collected.isoformat(timespec="seconds")
     readings = readings_of(cluster, moment, gaps, found, measured.series)
     readings = replace(readings, nights=record.readings.nights, about_nights=record.readings.about_nights)
-    return ImportedInventory(msgspec.structs.replace(record, readings=readings), found, collected)
+    return ImportedInventory(replace(record, readings=readings, gaps=not_known), found, collected)
 
 
 def inventory_sections(value: Value, path: Path, findings: Findings) -> PsObject:
@@ -205,8 +209,9 @@ def _checked(root: PsObject, path: Path, findings: Findings) -> PsObject:
             f"The file was written by a newer collector (version {version:g}). Only what version "
             f"{FORMAT_VERSION} contains was read.",
         )
+    sections = {path.lower() for path in properties() if "." not in path}
     for key in root.property_names():
-        if key.lower() not in _SECTIONS:
+        if key.lower() not in sections:
             findings.note(path.name, f"The section '{clean_text(key, 60)}' is unknown and was ignored.")
     return root
 
@@ -221,13 +226,9 @@ def _looks_like_vm(one: dict[str, Value]) -> bool:
     return ("name" in keys or "vmname" in keys) and any(sign in keys for sign in _SIGNS_OF_A_VM)
 
 
-def _cluster(root: PsObject, measured: Measurements, findings: Findings) -> ClusterRecord:
+def _cluster(root: PsObject, measured: Measurements, findings: Findings) -> tuple[ClusterRecord, ImportedParts]:
     for problem in root.objects("problems"):
-        said = problem.text("message", "Message", longest=400) or "no reason given"
-        remedy = problem.text("remedy", longest=400)
-        sentences = (text if text.endswith((".", "!", "?", "。")) else f"{text}." for text in (said, remedy) if text)
-        told = f"The collector couldn't read this: {' '.join(sentences)}"
-        findings.doubt(problem.text("where", "Where") or problem.where, told)
+        findings.warn(*problem_finding(problem))
     vm_objects = _vm_objects(root, findings)
     nodes = InventoryNodes(root, vm_objects, findings)
     if not nodes.records:
@@ -277,7 +278,13 @@ def _cluster(root: PsObject, measured: Measurements, findings: Findings) -> Clus
     accepting = with_host_networks(record.nodes, record.networks, nodes.hosts)
     equipped = with_gpus(accepting, nodes.hosts, vm_objects, profile, findings)
     migration = with_smb_limit(record, nodes.hosts)
-    return with_rules(msgspec.structs.replace(record, nodes=equipped, migration=migration), root, findings)
+    record = with_rules(msgspec.structs.replace(record, nodes=equipped, migration=migration), root, findings)
+    has_witness = record.quorum.model is not None and record.quorum.model.has_witness
+    witness = witness_state(record, root) if has_witness else None
+    if witness is WitnessState.FAILED:
+        findings.warn("quorum", "The witness isn't online. It has failed in the lab too.")
+        record = with_failed_witness(record, root)
+    return record, ImportedParts(root, nodes, storage, machines, witness)
 
 
 def _assigned(vms: list[VirtualMachine]) -> dict[NodeId, int]:

@@ -15,17 +15,22 @@ import msgspec
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.gaps import Topic
 from hvgui.cluster.records.network import Link, SwitchKind
-from hvgui.cluster.records.nodes import InstallationOption, Node, NodeState
+from hvgui.cluster.records.nodes import DrainState, InstallationOption, Node, NodeState
 from hvgui.cluster.records.quorum import QuorumModel
 from hvgui.cluster.records.snapshots import shown, shown_parent
 from hvgui.cluster.records.storage import Controller, DiskKind, LunUse, VirtualDisk, Volume, VolumeState
 from hvgui.cluster.records.vm_settings import LoadCurve, MoveType
 from hvgui.cluster.records.vms import Failback, FailoverPolicy, VirtualMachine, VmState
+from hvgui.cluster.rules.gaps import open_gaps
+from hvgui.cluster.rules.quorum import model_of, witness_lun
 from hvgui.cluster.rules.sources import has_assumed_reserve
 from hvgui.cluster.rules.switches import every_switch, switch_name
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.exchange.files.atomic_write import write_files_atomically
+from hvgui.exchange.inventory.accounting.parts import WRITTEN_BY_HVGUI
+from hvgui.exchange.inventory.accounting.written import gap_sections
 from hvgui.exchange.inventory.format.powershell_json import Value
 from hvgui.exchange.inventory.reading import FORMAT_NAME, FORMAT_VERSION
 from hvgui.exchange.inventory.sections.failover import (
@@ -75,6 +80,8 @@ _VM_STATES: dict[VmState, int | str] = {
 }
 _DISK_KINDS = {DiskKind.FIXED: 2, DiskKind.DYNAMIC: 3, DiskKind.DIFFERENCING: 4}
 _VM_GROUP_TYPE = 111
+_ONLINE, _FAILED = 2, 4
+"""States of a resource."""
 _UNSET = 4_294_967_295
 """The value that the cluster reports for a number that isn't set."""
 _QUORUM_TYPES = {
@@ -96,11 +103,12 @@ def inventory_of(record: ClusterRecord, collected: datetime | None = None) -> di
     moment = collected or datetime.now(UTC)
     names, cluster = _role_names(record), Cluster(record)
     clustered = [(vm, names[vm.id]) for vm in record.vms if vm.id in names]
+    members = [node for node in record.nodes if node.is_member]
     return {
         "format": FORMAT_NAME,
         "version": FORMAT_VERSION,
         "collected": moment.isoformat(),
-        "collector": "written by hvgui from a lab",
+        "collector": WRITTEN_BY_HVGUI,
         "problems": [],
         "cluster": {
             "Name": record.name,
@@ -110,11 +118,11 @@ def inventory_of(record: ClusterRecord, collected: datetime | None = None) -> di
             **_cluster_settings(record),
             **settings_of_cluster(record),
         },
-        "quorum": _quorum(record),
-        "nodes": [_member(record, node) for node in record.nodes if node.is_member],
-        "hosts": [_host(record, node) | {"Switches": _switches(cluster, node.id)} for node in record.nodes],
+        "quorum": _quorum(cluster),
+        "nodes": [_member(record, node) for node in members],
+        "hosts": [_host(record, node) | {"Switches": _switches(cluster, node.id)} for node in members],
         "groups": [_group(record, vm, role) for vm, role in clustered],
-        "resources": [_resource(record, vm, role) for vm, role in clustered],
+        "resources": [*(_resource(record, vm, role) for vm, role in clustered), *_passed_disks(clustered)],
         "sharedVolumes": [_shared_volume(record, volume) for volume in record.volumes if not volume.share],
         "faultDomains": fault_domains_table(record.nodes),
         "storageSystems": storage_systems_table(record),
@@ -133,8 +141,9 @@ def inventory_of(record: ClusterRecord, collected: datetime | None = None) -> di
             }
             for network in record.networks
         ],
-        "networkInterfaces": [_interface(record, link) for link in record.links],
+        "networkInterfaces": [_interface(record, link) for link in record.links if cluster.nodes[link.node].is_member],
         "vms": [_vm(record, vm) | {"NetworkAdapters": _vm_adapters(cluster, vm)} for vm in record.vms],
+        **gap_sections(cluster),
     }
 
 
@@ -165,18 +174,20 @@ def _cluster_settings(record: ClusterRecord) -> dict[str, Value]:
     }
 
 
-def _quorum(record: ClusterRecord) -> dict[str, Value]:
-    """Return the output of Get-ClusterQuorum, which is empty if no model was chosen."""
-    chosen = record.quorum
-    if chosen.model is None:
+def _quorum(cluster: Cluster) -> dict[str, Value]:
+    """Return the output of Get-ClusterQuorum, which is empty if the lab has only assumed its model."""
+    if any(gap.topic is Topic.QUORUM for gap in open_gaps(cluster)):
         return {}
-    disks = (lun for lun in record.luns if lun.use is LunUse.WITNESS)
-    disk = next((lun.name for lun in disks), None)
-    resource = disk if chosen.model.needs_disk else "File Share Witness" if chosen.model.has_witness else None
-    found: dict[str, Value] = {"QuorumType": _QUORUM_TYPES[chosen.model], "QuorumResource": resource}
-    if chosen.model is QuorumModel.NODE_AND_CLOUD:
-        return found | {"QuorumResource": "Cloud Witness", "AccountName": chosen.cloud_account or None}
-    return found | {"SharePath": chosen.witness_share or None}
+    settings, model, lun = cluster.quorum, model_of(cluster), witness_lun(cluster)
+    witness: dict[str, Value] = {"QuorumResource": None}
+    state = _ONLINE if settings.share_up else _FAILED
+    if model.needs_disk and lun is not None:
+        witness = {"QuorumResource": cluster.luns[lun].name}
+    elif model is QuorumModel.NODE_AND_CLOUD:
+        witness = {"QuorumResource": "Cloud Witness", "AccountName": settings.cloud_account or None, "State": state}
+    elif model is QuorumModel.NODE_AND_SHARE:
+        witness = {"QuorumResource": "File Share Witness", "SharePath": settings.witness_share or None, "State": state}
+    return {"QuorumType": _QUORUM_TYPES[model], **witness}
 
 
 def _member(record: ClusterRecord, node: Node) -> dict[str, Value]:
@@ -189,6 +200,7 @@ def _member(record: ClusterRecord, node: Node) -> dict[str, Value]:
         "DynamicWeight": int(node.has_vote),
         "Manufacturer": node.manufacturer,
         "Model": node.model,
+        **({"DrainStatus": "Failed"} if node.drain is DrainState.FAILED else {}),
         **isolation_table(node),
     }
 
@@ -285,6 +297,16 @@ def _resource(record: ClusterRecord, vm: VirtualMachine, role: str) -> dict[str,
     }
 
 
+def _passed_disks(clustered: list[tuple[VirtualMachine, str]]) -> list[Value]:
+    """Return a resource for each pass-through disk, which fails over with its role."""
+    return [
+        {"Name": disk.name, "ResourceType": "Physical Disk", "OwnerGroup": role}
+        for vm, role in clustered
+        for disk in vm.disks
+        if disk.kind is DiskKind.PHYSICAL
+    ]
+
+
 def _role_names(record: ClusterRecord) -> dict[VmId, str]:
     """Return the name of each role. Role names must be unique, so a duplicate name gets the VM's ID added."""
     names: dict[VmId, str] = {}
@@ -324,6 +346,7 @@ def _disks(record: ClusterRecord) -> list[Value]:
             "OwnerGroup": "Cluster Group" if lun.use is LunUse.WITNESS else "Available Storage",
             "OwnerNode": None if lun.owner is None else _name(record, lun.owner),
             "Size": lun.size_bytes,
+            "State": _ONLINE if lun.up else _FAILED,
             "IsWitness": lun.use is LunUse.WITNESS,
             "Paths": _paths_on(record, lun.id),
         }

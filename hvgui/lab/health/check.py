@@ -53,7 +53,11 @@ Progress = Callable[[float], None]
 _MAX_DRIVE_TRIALS = 4
 _REAL_LOOK, _REAL_CHECK = RealFindings(), RealFindings()
 _SEVERITIES = [severity.value for severity in HealthSeverity]
-_PART_OF = {"full-nodes:memory": "no-reserve", "full-nodes:processors": "overload:processors"}
+_PART_OF = {
+    "full-nodes:memory": "no-reserve",
+    "full-nodes:processors": "overload:processors",
+    "not-read:quorum": "no-witness",
+}
 """Findings that have the same cause as another one, if that is there."""
 _ALWAYS_CHECKED = (
     "the failure of each node",

@@ -6,16 +6,15 @@ from collections.abc import Callable
 from functools import cached_property
 
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.gaps import Topic
 from hvgui.cluster.records.nodes import Node
-from hvgui.cluster.records.readings import ReadingDetails
-from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.assessment import Assessment
 from hvgui.cluster.results.capacity import CapacityReport
 from hvgui.cluster.results.what_if import WhatIfOutcome
+from hvgui.cluster.rules.gaps import open_gaps
 from hvgui.cluster.rules.quorum import witness_vm
 from hvgui.cluster.values.ids import NodeId, VmId
-from hvgui.exchange.findings import NO_CLUSTER_DISK
 from hvgui.lab.capacity.report import capacity_report
 from hvgui.lab.maintenance.night import Tried
 from hvgui.requests.checks.drain_checks import bound_vms
@@ -65,31 +64,16 @@ class HealthEvidence:
         return [node for node in members if not node.takes_vms and not node.saves_power]
 
     @cached_property
-    def reading(self) -> ReadingDetails | str:
-        """Return what the import noted, or a clause on why that can't be opened."""
-        own = self.cluster.readings.own
-        try:
-            return own.details() if own else ReadingDetails()
-        except ValueError as error:
-            return str(error)
-
-    @cached_property
     def unread(self) -> list[Node]:
         """Return the nodes that didn't answer when the cluster was read."""
-        unread = () if isinstance(self.reading, str) else self.reading.facts.unread
-        return [node for node in self.cluster.nodes.values() if f"node {node.name.casefold()}" in unread]
-
-    def noted_vms(self, phrase: str) -> list[VirtualMachine]:
-        """Return the VMs on which the import noted something with this phrase."""
-        notes = () if isinstance(self.reading, str) else self.reading.findings
-        names = {where for _, where, sentence in notes if phrase in sentence}
-        return [vm for vm in self.cluster.vms.values() if vm.name in names] if names else []
+        gaps = (gap for gap in open_gaps(self.cluster) if gap.topic is Topic.NODE)
+        return [self.cluster.nodes[node] for gap in gaps for node in gap.nodes]
 
     @cached_property
     def with_unshared_disk(self) -> list[VirtualMachine]:
         """Return the clustered VMs with a pass-through disk that the other nodes may not have."""
-        vms = (vm for vm in self.noted_vms(NO_CLUSTER_DISK) if vm.highly_available)
-        return [vm for vm in vms if any(disk.kind is DiskKind.PHYSICAL for disk in vm.disks)]
+        gaps = (gap for gap in open_gaps(self.cluster) if gap.topic is Topic.UNSHARED_DISKS)
+        return [self.cluster.vms[vm] for gap in gaps for vm in gap.vms]
 
     @cached_property
     def needs_witness_vm(self) -> bool:

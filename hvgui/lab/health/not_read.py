@@ -1,90 +1,101 @@
-"""Findings on what the import couldn't read, as far as it could change an answer."""
+"""Findings on what the import couldn't read: one for each fact, which names it and says how to read or enter it."""
 
 from __future__ import annotations
 
-import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 
-from hvgui.cluster.records.events import Level
-from hvgui.cluster.records.nodes import Node
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.gaps import FactGap, GapCause, Question, Topic
+from hvgui.cluster.rules.gaps import QUESTIONS, gap_clause, gap_remedy, open_gaps
 from hvgui.cluster.values.names import list_names
-from hvgui.exchange.findings import Finding
 from hvgui.lab.health.evidence import HealthEvidence
-from hvgui.lab.health.parts import CRITICAL, WARNING, count_of, key_of, of_cluster, of_node, of_vm
+from hvgui.lab.health.parts import CRITICAL, INFO, WARNING, count_of, key_of, of_cluster, of_node, of_vms, of_volume
 from hvgui.requests.core.problems import capitalized
-from hvgui.requests.failover_rules.n_minus_1 import memory_doubt
 from hvgui.requests.health.report import HealthFinding, HealthFix, Urgency
 
-_NO_GAP = re.compile(
-    r"^The state of drive |^The VM's role has failed|A new ID was generated|^This VM has no name"
-    r"|isn't on a volume or disk of the cluster|^The inventory doesn't list its drives"
-)
-"""Warnings of the import that change no answer, or whose subject has a finding of its own."""
-_MAX_DETAILS = 50
-_READ_AGAIN = "Read the cluster again as an administrator of all nodes, or correct the values in the lab."
+_KEYS = {
+    Topic.NODE: "nodes",
+    Topic.NODES: "list of nodes",
+    Topic.VM_MEMORY: "memory",
+    Topic.TABLE_QUESTION: "memory",
+    Topic.OTHER: "rest",
+}
+"""Accepted risks are stored under these keys. Every other topic is its own key."""
+_UNKNOWN = {
+    Question.FAILOVER: "whether a node can fail",
+    Question.DRAIN: "whether a node can be drained",
+    Question.QUORUM: "whether the cluster keeps quorum",
+    Question.STORAGE: "whether the volumes stay online",
+    Question.SITE: "whether a site can fail",
+    Question.SPACE: "how long the space lasts",
+}
 
 
 def not_read_findings(evidence: HealthEvidence) -> Iterator[HealthFinding]:
-    """Return the findings on nodes that didn't answer, on unknown memory and disks, and on all other gaps together."""
-    cluster, whole, reading = evidence.cluster, (of_cluster(evidence.cluster),), evidence.reading
-    notes = () if isinstance(reading, str) else reading.findings
-    gaps = [Finding(*note) for note in notes if note[0] >= Level.WARNING and not _NO_GAP.search(note[2])]
-    of_nodes = [gap for gap in gaps if _follows_from(gap, evidence.unread)]
-    if evidence.unread:
-        yield HealthFinding(
-            "not-read:nodes",
-            CRITICAL,
-            f"{list_names([node.name for node in evidence.unread])} couldn't be read",
-            "Hardware and VMs there are assumed, so hvgui can't confirm that any node can fail.",
-            tuple(map(of_node, evidence.unread)),
-            HealthFix("Read the cluster again as an administrator of all nodes."),
-            Urgency.NOW,
-            details=tuple(map(str, of_nodes[:_MAX_DETAILS])),
-        )
-    if doubt := memory_doubt(cluster, but_for={gap.where for gap in of_nodes}):
-        yield HealthFinding(
-            "not-read:memory",
-            WARNING,
-            "The memory of some VMs isn't known",
-            "hvgui can't confirm that any node can fail.",
-            whole,
-            HealthFix("Enter the memory in the VM's settings, and remove its note."),
-            details=(f"{capitalized(doubt)}.",),
-        )
-    for vm in evidence.with_unshared_disk:
+    """Return the findings on the open gaps. What the collector wasn't asked for is only named under Not checked."""
+    cluster = evidence.cluster
+    gaps = [gap for gap in open_gaps(cluster) if gap.cause is not GapCause.NOT_ASKED]
+    on_unread_nodes = {vm for gap in gaps if gap.topic is Topic.NODE for vm in gap.vms}
+    for gap in gaps:
+        if gap.topic is Topic.UNSHARED_DISKS and gap.vms:
+            yield from _pass_through_findings(cluster, gap)
+        elif gap.topic is Topic.VM_MEMORY and gap.vms:
+            if vms := tuple(vm for vm in gap.vms if vm not in on_unread_nodes):
+                yield _finding(cluster, replace(gap, vms=vms))
+        elif not (gap.topic is Topic.POOL and cluster.pool_doubt):  # An assumed pool is among the pool's findings.
+            yield _finding(cluster, gap)
+
+
+def _finding(cluster: Cluster, gap: FactGap) -> HealthFinding:
+    objects = (
+        *(of_node(cluster.nodes[node]) for node in gap.nodes),
+        *of_vms(cluster, () if gap.nodes else gap.vms),
+        *(of_volume(cluster.volumes[volume]) for volume in gap.volumes),
+    )
+    more = [f"File > Readings lists {gap.more_notes:,} more."] if gap.more_notes else []
+    clause = gap_clause(cluster, gap)
+    return HealthFinding(
+        key_of("not-read", _KEYS.get(gap.topic, gap.topic.value)),
+        {Topic.NODE: CRITICAL, Topic.DETAILS: INFO}.get(gap.topic, WARNING),
+        _title(gap, clause),
+        _consequence(gap),
+        objects or (of_cluster(cluster),),
+        HealthFix(gap_remedy(cluster, gap)),
+        Urgency.NOW if gap.topic is Topic.NODE else Urgency.SOMEDAY,
+        details=(*gap.notes, *more),
+    )
+
+
+def _title(gap: FactGap, clause: str) -> str:
+    if gap.topic is Topic.OTHER:
+        return f"The inventory has {count_of(max(1, len(gap.notes) + gap.more_notes), 'gap')}"
+    # The clause on a node begins with its name.
+    return clause if gap.topic is Topic.NODE and gap.nodes else capitalized(clause)
+
+
+def _consequence(gap: FactGap) -> str:
+    if gap.topic is Topic.NODE:
+        return "Hardware and VMs there are assumed, so hvgui can't confirm that any node can fail."
+    if gap.topic is Topic.OTHER:
+        return "Answers can be wrong where the import had to assume something or leave it out."
+    if gap.topic is Topic.DETAILS:
+        return "No answer here depends on them."
+    if unknown := [_UNKNOWN[question] for question in QUESTIONS[gap.topic]]:
+        return f"hvgui can't tell {list_names(unknown[:2], word='or')}."
+    return "Health can't find what may be wrong with them."
+
+
+def _pass_through_findings(cluster: Cluster, gap: FactGap) -> Iterator[HealthFinding]:
+    for vm in of_vms(cluster, gap.vms):
         yield HealthFinding(
             key_of("pass-through", vm.name),
             WARNING,
             f"{vm.name} has a pass-through disk that isn't a cluster disk",
             "It isn't known whether it can fail over. The lab assumes that every node has the disk.",
-            (of_vm(vm),),
-            HealthFix("Add the disk to the cluster and to the VM's role, or copy it to a virtual hard disk."),
+            (vm,),
+            HealthFix(gap_remedy(cluster, gap)),
             Urgency.ON_FAILURE,
             1,
         )
-    if isinstance(reading, str):
-        consequence = "hvgui can't tell what the import had to assume."
-        yield HealthFinding("not-read:rest", WARNING, capitalized(reading), consequence, whole, HealthFix(_READ_AGAIN))
-    gaps = [gap for gap in gaps if not _follows_from(gap, evidence.unread)]
-    if gaps:
-        more = [f"File > Readings lists {len(gaps) - _MAX_DETAILS:,} more."] * (len(gaps) > _MAX_DETAILS)
-        yield HealthFinding(
-            "not-read:rest",
-            WARNING,
-            f"The inventory has {count_of(len(gaps), 'gap')}",
-            "Answers can be wrong where the import had to assume something or leave it out.",
-            whole,
-            HealthFix(_READ_AGAIN),
-            details=(*map(str, gaps[:_MAX_DETAILS]), *more),
-        )
-
-
-def _follows_from(gap: Finding, unread: Sequence[Node]) -> bool:
-    """Return whether a gap is only there because one of these nodes didn't answer."""
-    if unread and "couldn't read this node" in gap.sentence:
-        return True
-    is_unreported = "no node reported the VM" in gap.sentence
-    return any(
-        gap.where.casefold() == node.name.casefold() or (is_unreported and gap.sentence.endswith(f" on {node.name}."))
-        for node in unread
-    )

@@ -10,14 +10,15 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.network import Network
 from hvgui.cluster.records.nodes import DrainState, Node, NodeState
-from hvgui.cluster.records.storage import VolumeState
+from hvgui.cluster.records.storage import Lun, VolumeState
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.results.assessment import Aspect, Rating, Statement
-from hvgui.cluster.rules.quorum import shown_quorum_status
+from hvgui.cluster.rules.quorum import model_of, shown_quorum_status, witness_lun
+from hvgui.cluster.rules.storage_access import volume_state
 from hvgui.cluster.rules.versions import system_of
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.names import list_names, plural
-from hvgui.exchange.findings import GUEST_SILENT
+from hvgui.cluster.values.units import format_bytes, format_percent
 from hvgui.lab.health.capacity import unexplained
 from hvgui.lab.health.evidence import HealthEvidence
 from hvgui.lab.health.parts import (
@@ -32,7 +33,8 @@ from hvgui.lab.health.parts import (
     offered,
     some_vms,
 )
-from hvgui.requests.core.problems import capitalized
+from hvgui.lab.health.reported import reported_findings
+from hvgui.requests.failover.quorum import RestoreWitnessShare, is_in_cloud
 from hvgui.requests.health.report import HealthFinding, HealthFix, HealthObject, Urgency
 from hvgui.requests.nodes.failures import PowerOnNode
 from hvgui.requests.nodes.pause_and_drain import ResumeNode
@@ -58,8 +60,11 @@ def present_findings(evidence: HealthEvidence, explained: Collection[VmId]) -> I
         if found.node is not None and (cluster.nodes[found.node] in evidence.absent or found.rating is Rating.BAD):
             yield _node_state(evidence, cluster.nodes[found.node], found, explained)
     yield from _unavailable(evidence)
-    yield from _silent_guests(evidence)
+    yield from reported_findings(cluster)
+    yield from _failed_witness(cluster)
     stated = [found for found in assessment.about(*_ADVICE) if found.rating.is_trouble]
+    if witness := _witness_disk(cluster):
+        stated = [found for found in stated if (found.aspect, found.subject) != (Aspect.STORAGE, witness.name)]
     for network in cluster.networks.values():
         if symptoms := _of_broken_network(cluster, network, stated):
             stated = [found for found in stated if found not in symptoms]
@@ -79,19 +84,32 @@ def without_volume(cluster: Cluster) -> set[VmId]:
     return {vm for volume in volumes for vm in cluster.vms_on_volume(volume.id)}
 
 
-def _silent_guests(evidence: HealthEvidence) -> Iterator[HealthFinding]:
-    for vm in evidence.noted_vms(GUEST_SILENT):
-        if vm.is_running:
-            yield HealthFinding(
-                key_of("guest-silent", vm.name),
-                WARNING,
-                f"The guest of {vm.name} has stopped answering",
-                "Its heartbeat was lost when the cluster was read, so it may hang.",
-                of_vms(evidence.cluster, (vm.id,)),
-                HealthFix("Look at its console, and restart the guest or its heartbeat service."),
-                Urgency.NOW,
-                1,
-            )
+def _failed_witness(cluster: Cluster) -> Iterator[HealthFinding]:
+    """Return the finding on a witness that is down itself. A disk's has the key of any other disk's."""
+    model, lun = model_of(cluster), _witness_disk(cluster)
+    if lun is not None and not lun.up:
+        key, title = key_of("storage", lun.name), f"The disk witness {lun.name} has failed"
+        fix = HealthFix("Restore the disk, or configure another witness.")
+    elif model.has_witness and not model.needs_disk and not cluster.quorum.share_up:
+        key, title = "witness-failed", f"The {'cloud' if is_in_cloud(cluster) else 'file share'} witness has failed"
+        fix = offered(cluster, "Restore", "Restore the witness, or configure another one.", [RestoreWitnessShare()])
+    else:
+        return
+    yield HealthFinding(
+        key,
+        CRITICAL if model.needs_disk else WARNING,
+        title,
+        "It has no vote, so the cluster stops sooner when nodes fail.",
+        (of_cluster(cluster),),
+        fix,
+        Urgency.NOW,
+        explains=("witness-down", "witness-inaccessible", "witness-disk-inaccessible"),
+    )
+
+
+def _witness_disk(cluster: Cluster) -> Lun | None:
+    lun = witness_lun(cluster) if model_of(cluster).needs_disk else None
+    return None if lun is None else cluster.luns[lun]
 
 
 def _of_broken_network(cluster: Cluster, network: Network, stated: Sequence[Statement]) -> list[Statement]:
@@ -99,7 +117,7 @@ def _of_broken_network(cluster: Cluster, network: Network, stated: Sequence[Stat
     down = {link.node for link in cluster.links.values() if link.network == network.id and not link.up}
     there = [found for found in stated if found.aspect is Aspect.NETWORK and found.node in down]
     there = [found for found in there if found.node is not None and cluster.nodes[found.node].has_power]
-    links = [found for found in there if found.title.endswith(f": {network.name} is down")]
+    links = [found for found in there if found.network == network.id]
 
     def uses(vm: VmId) -> bool:
         return any(adapter.network == network.id for adapter in cluster.vms[vm].adapters)
@@ -128,16 +146,23 @@ def _overloaded(evidence: HealthEvidence, aspect: Aspect, state: str, resource: 
     found = sorted(evidence.assessment.about(aspect), key=lambda statement: -statement.amount)
     nodes = [evidence.cluster.nodes[statement.node] for statement in found if statement.node is not None]
     if nodes:
-        usage = found[0].sentence.rpartition(": ")[2]
         yield HealthFinding(
             f"full-nodes:{resource}",
             WARNING,
             found[0].title if len(nodes) == 1 else f"{len(nodes):,} nodes are {state}",
-            capitalized(usage) if len(nodes) == 1 else found[0].sentence,
+            _usage(evidence.cluster, nodes[0], found[0]) if len(nodes) == 1 else found[0].sentence,
             tuple(map(of_node, nodes)),
             HealthFix(f"Optimize the cluster, or add {resource}."),
             Urgency.NOW,
         )
+
+
+def _usage(cluster: Cluster, node: Node, overload: Statement) -> str:
+    if overload.aspect is Aspect.MEMORY:
+        used, whole = format_bytes(cluster.assigned_bytes_on(node.id)), format_bytes(node.memory_for_vms_bytes)
+        return f"Its VMs use {used} of the {whole} available to VMs."
+    share, limit = format_percent(min(1.0, overload.amount)), format_percent(cluster.load_watch.processors_limit)
+    return f"Its CPU usage is {share}, above the limit of {limit}."
 
 
 def _node_state(evidence: HealthEvidence, node: Node, found: Statement, explained: Collection[VmId]) -> HealthFinding:
@@ -213,7 +238,7 @@ def _stated(evidence: HealthEvidence, found: Statement) -> Iterator[HealthFindin
             return  # Its LUN or SAN has a finding.
         objects.append(of_volume(volume))
         using = count_of(len(cluster.vms_on_volume(volume.id)), "VM")
-        is_slower = "redirected" in found.title
+        is_slower = volume_state(cluster, volume) is VolumeState.REDIRECTED
         consequence = f"The disk traffic of {using} goes through one node." if is_slower else f"{using} can't use it."
         if volume.state is VolumeState.REDIRECTED:
             advice = "Turn off redirected access when it's no longer needed."
@@ -254,12 +279,12 @@ def _missing_updates(cluster: Cluster) -> Iterator[HealthFinding]:
         usual = sorted(update for update, count in counts.items() if 2 * count >= len(nodes))
         for node in nodes:
             if lacking := [update for update in usual if update not in node.installation.updates]:
-                what = lacking[0] if len(lacking) == 1 else count_of(len(lacking), "update")
+                what = f"the update {lacking[0]}" if len(lacking) == 1 else count_of(len(lacking), "update")
                 request = InstallUpdates(node.id, tuple(lacking))
                 yield HealthFinding(
                     key_of("missing-updates", node.name),
                     WARNING,
-                    f"{node.name} lacks {'the update ' * (len(lacking) == 1)}{what}",
+                    f"{node.name} lacks {what}",
                     f"Other nodes have {plural(len(lacking), 'it', 'them')}, so VMs run without the fixes here.",
                     (of_node(node),),
                     offered(cluster, "Install", f"Install {list_names(lacking)} in the next patch night.", [request]),

@@ -13,7 +13,7 @@ from hvgui.cluster.records.failover import AffinityKind, ResiliencyLevel, Startu
 from hvgui.cluster.records.network import NetworkRole, SwitchKind
 from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.quorum import QuorumModel
-from hvgui.cluster.records.storage import Controller, DiskKind
+from hvgui.cluster.records.storage import Controller, DiskKind, VolumeState
 from hvgui.cluster.records.storage_pool import Media
 from hvgui.cluster.records.vm_settings import CheckpointType, StartAction, StopAction
 from hvgui.cluster.records.vms import Priority, VmState
@@ -89,6 +89,14 @@ RESOURCE_ONLINE = _table(
     ((3, "offline", 4, "failed", 130, "offlinepending", 0, "inherited", -1, "unknown"), False),
 )
 """State of a cluster resource, such as a Cluster Shared Volume."""
+
+VOLUME_FAULTS = _table(
+    ((0, "nofaults"), VolumeState.DIRECT),
+    ((1, "nodirectio"), VolumeState.REDIRECTED),
+    (("inmaintenance",), VolumeState.MAINTENANCE),
+    ((2, "noaccess", 8, "dismounted"), VolumeState.OFFLINE),
+)
+"""FaultState of a Cluster Shared Volume."""
 
 GROUP_ONLINE = _table(
     ((0, "online", 3, "partialonline", 4, "pending"), True),

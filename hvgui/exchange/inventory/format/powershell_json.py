@@ -260,7 +260,7 @@ class PsObject:
         if number is None:
             return None
         if not 0 <= number <= most or number != int(number):
-            self._findings.doubt(self.where, f"{names[0]} is {number:g}, which isn't valid. It was ignored.")
+            self._ignore(names, f"is {number:g}, which isn't valid. It was ignored.")
             return None
         return int(number)
 
@@ -276,7 +276,7 @@ class PsObject:
             except ValueError:
                 number = None
         if number is None or not 0 <= number < 2**60:
-            self._findings.doubt(self.where, f"{names[0]} isn't a size in bytes. It was ignored.")
+            self._ignore(names, "isn't a size in bytes. It was ignored.")
             return None
         return round(number)
 
@@ -300,9 +300,7 @@ class PsObject:
         known = {"true": True, "1": True, "yes": True, "false": False, "0": False, "no": False}
         answer = known.get(str(value).strip().lower())
         if answer is None:
-            self._findings.doubt(
-                self.where, f"{names[0]} is '{clean_text(value, 40)}', which is neither true nor false. It was ignored."
-            )
+            self._ignore(names, f"is '{clean_text(value, 40)}', which is neither true nor false. It was ignored.")
         return answer
 
     def span_seconds(self, *names: str) -> float | None:
@@ -322,12 +320,16 @@ class PsObject:
         key: int | str = int(number) if number is not None else str(value).replace(" ", "").lower()
         found = meanings.get(key)
         if found is None:
-            self._findings.doubt(self.where, f"{names[0]} is '{clean_text(value, 40)}', which is unknown.")
+            self._ignore(names, f"is '{clean_text(value, 40)}', which is unknown.")
         return found
 
     def objects(self, *names: str) -> Iterator[PsObject]:
         """A property as a list of objects. Entries that aren't objects become findings."""
         yield from objects_in(self.raw(*names), f"{self.where}.{names[0]}", self._findings)
+
+    def quiet_objects(self, name: str) -> Iterator[PsObject]:
+        """Like `objects`, for a second look at them: nothing that is read from these becomes a finding."""
+        return objects_in(self.raw(name), f"{self.where}.{name}", Findings())
 
     def child(self, *names: str) -> PsObject:
         """A property as an object; an empty one where it is missing."""
@@ -355,8 +357,11 @@ class PsObject:
             return None
         answer = reader(value)
         if answer is None:
-            self._findings.doubt(self.where, f"{names[0]} isn't {what}. It was ignored.")
+            self._ignore(names, f"isn't {what}. It was ignored.")
         return answer
+
+    def _ignore(self, names: tuple[str, ...], why: str) -> None:
+        self._findings.ignored(self.where, names[0], f"{names[0]} {why}")
 
 
 def objects_in(value: Value, where: str, findings: Findings) -> Iterator[PsObject]:

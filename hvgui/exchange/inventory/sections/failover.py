@@ -1,4 +1,4 @@
-"""The cluster settings of an inventory: roles, quorum, affinity rules, start order, resiliency and migration."""
+"""The cluster settings of an inventory: roles, heartbeats, affinity rules, start order, resiliency and migration."""
 
 from __future__ import annotations
 
@@ -10,7 +10,6 @@ from typing import TypeVar
 import msgspec
 from msgspec.structs import replace
 
-from hvgui.cluster.labels import label
 from hvgui.cluster.records.balancing import AutoBalancer
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.events import Level
@@ -22,10 +21,8 @@ from hvgui.cluster.records.failover import (
     GroupSets,
     ResiliencySettings,
 )
-from hvgui.cluster.records.nodes import Node
-from hvgui.cluster.records.quorum import HeartbeatSettings, QuorumModel, QuorumSettings, ranges_of, usual_heartbeat
+from hvgui.cluster.records.quorum import HeartbeatSettings, ranges_of, usual_heartbeat
 from hvgui.cluster.records.settings import SETS_HOSTS, MigrationSettings
-from hvgui.cluster.records.storage import Lun, LunUse
 from hvgui.cluster.records.vm_settings import CheckpointType, MoveType
 from hvgui.cluster.records.vms import Failback, FailoverPolicy, Priority
 from hvgui.cluster.releases.profiles import Profile, capabilities
@@ -39,8 +36,6 @@ from hvgui.exchange.inventory.format.enumerations import (
     FAILBACK_TYPES,
     GROUP_ONLINE,
     PRIORITIES,
-    QUORUM_TYPES,
-    QUORUM_TYPES_2016,
     RESILIENCY_LEVELS,
     SMB_TRAFFIC,
     STARTUP_SETTINGS,
@@ -55,11 +50,6 @@ _USUAL_THRESHOLD = _USUAL_PERIOD = 4_294_967_295
 _MAX_FAILURES = 1_000_000
 _LONGEST_HOURS = 10_000.0
 _GUID = re.compile(r"\{?([0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12})\}?", re.IGNORECASE)
-
-_CLOUD = "cloud"
-_SHARE = "file share"
-_BEFORE_2016 = frozenset(("R2 (article)", "2008 R2", "2008 R2 SP1", "2012 R2"))
-"""Profiles with the older numbers of Get-ClusterQuorum's QuorumType."""
 
 K = TypeVar("K", VmId, VolumeId)
 _LONGEST_NAME = 100
@@ -228,62 +218,6 @@ def core_groups(root: PsObject) -> frozenset[str]:
     return frozenset(("cluster group", "available storage", *(one.text("Name").lower() for one in found)))
 
 
-def quorum_of(root: PsObject, luns: list[Lun], profile: Profile, findings: Findings) -> QuorumSettings:
-    """Return the cluster's quorum model and witness. If the inventory omits them, the recommended model is used."""
-    about = root.child("quorum")
-    witness = about.text("QuorumResource")
-    model = _model(about, witness, profile, findings)
-    if model is None:
-        findings.note("quorum", "The quorum model isn't specified. The recommended model and witness were assumed.")
-        return QuorumSettings()
-    disk = next((lun.id for lun in luns if lun.use is LunUse.WITNESS), None)
-    share = about.text("SharePath", longest=1_000)
-    if model.needs_disk and disk is None:
-        findings.doubt(
-            about.where, f"Its witness '{witness}' isn't a cluster disk. {label(model)} was assumed without a witness."
-        )
-    if model is QuorumModel.NODE_AND_SHARE and not share:
-        findings.note(about.where, f"The path of the witness '{witness}' isn't specified.")
-    account = about.text("AccountName", longest=100) if model is QuorumModel.NODE_AND_CLOUD else ""
-    return QuorumSettings(
-        model, disk if model.needs_disk else None, share if not model.needs_disk else "", cloud_account=account
-    )
-
-
-def with_preferred_site(settings: QuorumSettings, about: PsObject) -> QuorumSettings:
-    """Add the preferred site, which keeps running when the cluster is split in half."""
-    site = about.text("PreferredSite", longest=100)
-    return replace(settings, preferred_site=site) if site else settings
-
-
-def _model(about: PsObject, witness: str, profile: Profile, findings: Findings) -> QuorumModel | None:
-    """Derive the model from Get-ClusterQuorum's type. From 2016 on that is Majority, and the witness decides."""
-    if not about.property_names():
-        return None
-    is_number = about.text("QuorumType").isdigit() and profile.name not in _BEFORE_2016
-    if is_number and about.one_of(QUORUM_TYPES_2016, "QuorumType"):
-        return QuorumModel.DISK_ONLY
-    if not is_number and about.text("QuorumType").replace(" ", "").lower() not in ("", "majority", "5"):
-        return about.one_of(QUORUM_TYPES, "QuorumType")
-    if not witness:
-        return QuorumModel.NODE_MAJORITY if about.has("QuorumType") else None
-    return _by_witness(about, witness, findings)
-
-
-def _by_witness(about: PsObject, witness: str, findings: Findings) -> QuorumModel:
-    if _is_cloud(about, witness):
-        return QuorumModel.NODE_AND_CLOUD
-    if _SHARE in witness.lower() or about.has("SharePath"):
-        return QuorumModel.NODE_AND_SHARE
-    if about.text("ResourceType") not in ("", "Physical Disk"):
-        findings.doubt(about.where, f"The type of the witness '{witness}' is unknown. A disk witness was assumed.")
-    return QuorumModel.NODE_AND_DISK
-
-
-def _is_cloud(about: PsObject, witness: str) -> bool:
-    return _CLOUD in witness.lower() or _CLOUD in about.text("ResourceType").lower()
-
-
 def heartbeat_of(about: PsObject, profile: Profile, findings: Findings) -> HeartbeatSettings:
     """Return the cluster's heartbeat settings. Missing or invalid values get their defaults."""
     usual, ranges = usual_heartbeat(profile), ranges_of(profile)
@@ -310,31 +244,6 @@ def heartbeat_of(about: PsObject, profile: Profile, findings: Findings) -> Heart
             continue
         found[field] = value
     return replace(usual, **found)
-
-
-def with_dynamic_quorum(profile: Profile, about: PsObject, findings: Findings) -> Profile:
-    """Return the profile without dynamic quorum if the cluster has turned it off."""
-    if profile.features.dynamic_quorum and about.flag("DynamicQuorum") is False:
-        findings.note(about.where, "Dynamic quorum is turned off. Each node keeps its vote.")
-        return msgspec.structs.replace(profile, features=replace(profile.features, dynamic_quorum=False))
-    return profile
-
-
-def with_votes(nodes: list[Node], root: PsObject, profile: Profile) -> list[Node]:
-    """Return the nodes with their votes. Dynamic quorum or an administrator may have removed some."""
-    listed = {one.text("Name", "NodeName").split(".", maxsplit=1)[0].lower(): one for one in root.objects("nodes")}
-    return [_with_vote(node, listed.get(node.name.lower()), profile) for node in nodes]
-
-
-def _with_vote(node: Node, one: PsObject | None, profile: Profile) -> Node:
-    if one is None:
-        return node
-    weight, dynamic = one.count("NodeWeight", most=1), one.count("DynamicWeight", most=1)
-    if not profile.features.dynamic_quorum:
-        return replace(node, has_vote=False) if weight == 0 else node
-    if weight == 0:
-        return replace(node, has_vote=False, may_vote=False)
-    return replace(node, has_vote=False) if dynamic == 0 else node
 
 
 def with_rules(record: ClusterRecord, root: PsObject, findings: Findings) -> ClusterRecord:
@@ -387,6 +296,7 @@ def _rules(
         if kind is None:
             why = f"has the type '{text}', which is unknown" if text else "has no type"
             findings.loss(one.where, f"The affinity rule {name} {why}. It was left out.")
+            findings.unreadable[one.where, "RuleType"] = None
             continue
         members = [member.strip("{}").lower() for member in one.names("Groups")]
         vms = tuple(dict.fromkeys(roles[member] for member in members if member in roles))

@@ -64,7 +64,7 @@ class InventoryNetworks:
             self._network(NetworkId(row), name, one, ways_out) for row, (name, one) in enumerate(named.items())
         ]
         if not self.records:
-            findings.doubt(
+            findings.warn(
                 "networks", "The inventory contains no cluster networks. One client network was assumed on every node."
             )
             self.records = [Network(NetworkId(0), "Cluster Network 1", has_gateway=True)]
@@ -156,7 +156,7 @@ class InventoryNetworks:
         address = one.text("Address")
         is_parted = one.text("State").lower() in ("2", "partitioned")
         if is_parted:
-            self._findings.doubt(name, "It's partitioned. Its nodes were assumed to communicate where links are up.")
+            self._findings.warn(name, "It's partitioned. Its nodes were assumed to communicate where links are up.")
         metric = 1000 if metric is None else metric
         return Network(network, name, role, gateway, metric, address, is_reported_partitioned=is_parted)
 
@@ -182,7 +182,7 @@ class InventoryNetworks:
 
     def _links(self, interfaces: list[PsObject]) -> list[Link]:
         if not interfaces:
-            self._findings.doubt(
+            self._findings.warn(
                 "networkInterfaces",
                 "The inventory contains no network interfaces. Every node was connected to every network.",
             )

@@ -11,7 +11,7 @@ import msgspec
 from msgspec.structs import replace
 
 from hvgui.cluster.records.changes import ClusterRecord
-from hvgui.cluster.records.nodes import Installation, InstallationOption, Node, NodeState
+from hvgui.cluster.records.nodes import DrainState, Installation, InstallationOption, Node, NodeState
 from hvgui.cluster.records.sources import Input, Origin, Source
 from hvgui.cluster.records.storage import Lun, San
 from hvgui.cluster.records.vm_settings import DeviceKind, HostDevice, first_level_of
@@ -26,6 +26,7 @@ from hvgui.exchange.building.hardware import MEMORY_STEPS, assumed_features, ass
 from hvgui.exchange.findings import Findings
 from hvgui.exchange.inventory.format.enumerations import FAULT_DOMAINS, NODE_STATES
 from hvgui.exchange.inventory.format.powershell_json import InventoryError, PsObject, Value, as_number, clean_text
+from hvgui.exchange.inventory.format.properties import bad_states
 from hvgui.requests.vms.gpus import MAX_GPUS, MAX_PARTITIONS
 
 MAX_NODES = 4_096
@@ -154,21 +155,21 @@ class InventoryNodes:
             names = {"node1": "NODE1"}
         if names:
             first = ", ".join(list(names.values())[:10])
-            self._findings.doubt(
+            self._findings.warn(
                 "nodes", f"The inventory contains no cluster nodes. They were derived from hosts and VMs: {first}."
             )
         return names
 
     def _node(self, node: NodeId, name: str, member: PsObject, host: PsObject, domain: str, any_hosts: bool) -> Node:
         if any_hosts and not host.property_names():
-            self._findings.doubt(name, "The collector couldn't read this node. Its hardware was assumed.")
+            self._findings.warn(name, "The collector couldn't read this node. Its hardware was assumed.")
         cut_off = _cut_off(member)
         state = NodeState.ISOLATED if cut_off else _state(member)
         system = host.child("ComputerSystem")
         installed = self._memory_bytes(name, host, system)
         if not installed:
             self._findings.came_from(Input.NODE_MEMORY, node, _LIKE_ANOTHER)
-        if not host.has("Processors") and not _vm_host(host).has("LogicalProcessorCount"):
+        if not host.raw("Processors") and not _vm_host(host).has("LogicalProcessorCount"):
             self._findings.came_from(Input.NODE_PROCESSORS, node, _LIKE_ANOTHER)
         own_domain = system.text("Domain") or domain
         return Node(
@@ -183,6 +184,7 @@ class InventoryNodes:
             (host.child("OperatingSystem").text("SystemDrive") or "C:")[:2],
             member.text("Manufacturer") or system.text("Manufacturer"),
             member.text("Model") or system.text("Model"),
+            drain=DrainState.FAILED if state is NodeState.PAUSED and has_failed_drain(member) else DrainState.NONE,
             installation=_installation(host),
             # Both periods restart when the lab is created, because no cmdlet reports when they began.
             isolated_since_ns=0 if cut_off & _ISOLATED else None,
@@ -246,6 +248,12 @@ def isolation_table(node: Node) -> dict[str, Value]:
     """Return the inventory properties of an isolated or quarantined node. Empty for other nodes."""
     flags = _ISOLATED * (node.isolated_since_ns is not None) | _QUARANTINED * (node.quarantined_until_ns is not None)
     return {"StatusInformation": flags} if flags else {}
+
+
+def has_failed_drain(member: PsObject) -> bool:
+    """Return whether the last drain of a node has failed."""
+    flags = bad_states(member, "nodes.StatusInformation")
+    return "DrainFailed" in flags or bool(bad_states(member, "nodes.DrainStatus"))
 
 
 def _cut_off(member: PsObject) -> int:

@@ -147,7 +147,7 @@ class _PoolReader:
     def _doubt(self, sentence: str, *, is_first: bool = False) -> None:
         """Report what was assumed, and keep it for the verdicts."""
         if sentence not in self._doubts:
-            self._findings.doubt("pool", sentence)
+            self._findings.warn("pool", sentence)
             self._doubts.insert(0 if is_first else len(self._doubts), sentence)
 
     def _listed(self, section: str) -> list[PsObject]:
@@ -220,7 +220,7 @@ class _PoolReader:
         model, serial = entry.text("Model", "FriendlyName"), entry.text("SerialNumber")
         warning = ", ".join(dict.fromkeys(_WARNINGS[word] for word in _status_words(entry) if word in _WARNINGS))
         if warning:
-            self._findings.doubt("pool", f"The state of {name} is '{warning}'.")
+            self._findings.warn("pool", f"The state of {name} is '{warning}'.")
         return Drive(node, number, media or Media.HDD, size, usage == "cache", state, None, model, serial, warning)
 
     def _state(self, entry: PsObject, node: NodeId, name: str) -> DriveState:

@@ -10,8 +10,9 @@ from hvgui.cluster.records.storage import Lun, LunUse, San, Volume, VolumeState
 from hvgui.cluster.values.ids import LunId, NodeId, SanId, VolumeId
 from hvgui.cluster.values.units import GIB, TIB
 from hvgui.exchange.findings import Findings
-from hvgui.exchange.inventory.format.enumerations import RESOURCE_ONLINE
+from hvgui.exchange.inventory.format.enumerations import RESOURCE_ONLINE, VOLUME_FAULTS
 from hvgui.exchange.inventory.format.powershell_json import InventoryError, PsObject
+from hvgui.exchange.inventory.format.properties import bad_states
 from hvgui.exchange.inventory.sections.failover import core_groups
 from hvgui.exchange.inventory.sections.nodes import InventoryNodes, with_storage_systems
 
@@ -41,6 +42,16 @@ class InventoryStorage:
         self._findings = findings
         self.luns: list[Lun] = []
         self.volumes: list[Volume] = []
+        self.listed: dict[VolumeId, PsObject] = {}
+        """What the inventory has for each volume that it lists."""
+        self.without_space: list[VolumeId] = []
+        """The listed volumes whose size or use isn't specified."""
+        self._witness = root.child("quorum").text("QuorumResource").lower()
+        self._offline_roles = {
+            group.text("Name").lower()
+            for group in root.quiet_objects("groups")
+            if "Offline" in bad_states(group, "groups.State")
+        }
         self._volume_names: set[str] = set()
         self._volume_at: dict[str, VolumeId] = {}
         """Volumes by their folder's name in lower case, and by the start of their volume path."""
@@ -105,13 +116,16 @@ class InventoryStorage:
         partition = part.child("Partition")
         size, free = partition.size("Size"), partition.size("FreeSpace")
         used = partition.size("UsedSpace")
+        if not size or (used is None and free is None):
+            self.without_space.append(VolumeId(len(self.volumes)))
         if not size:
-            self._findings.doubt(name, "The size of this volume isn't specified. 1 TB was assumed.")
+            self._findings.warn(name, "The size of this volume isn't specified. 1 TB was assumed.")
             self._findings.came_from(Input.VOLUME_SIZE, len(self.volumes), _UNSIZED)
             size = TIB
         if used is None:
             used = 0 if free is None else size - free
         volume = self._add_volume(name, size, used, owner, _volume_state(part, online), one.text("Name"))
+        self.listed[volume] = one
         for path in (partition.text("Name"), part.text("VolumeName")):
             if path.lower().startswith("\\\\?\\volume{"):
                 self._volume_at.setdefault(path.lower().rstrip("\\"), volume)
@@ -124,10 +138,14 @@ class InventoryStorage:
         if not size:
             self._findings.doubt(name, "The size of this cluster disk isn't specified. 100 GB was assumed.")
             size = 100 * GIB
-        use = LunUse.WITNESS if one.flag("IsWitness") else LunUse.AVAILABLE
+        use = LunUse.WITNESS if one.flag("IsWitness") or name.lower() == self._witness else LunUse.AVAILABLE
         if use is LunUse.AVAILABLE and group and group.lower() not in self._core_groups:
             use = LunUse.VM
         lun = self._add_lun(name, size, use, self._owner(one))
+        if one.one_of(RESOURCE_ONLINE, "State") is False:
+            is_unused = use is LunUse.AVAILABLE or (use is LunUse.VM and group.lower() in self._offline_roles)
+            if not is_unused or bad_states(one, "disks.State") != ["Offline"]:
+                self.luns[lun] = msgspec.structs.replace(self.luns[lun], up=False)
         for start in dict.fromkeys(path.lower().replace("/", "\\").rstrip("\\") for path in one.names("Paths")):
             if start in self._lun_at:
                 self._findings.doubt(name, f"{start} is on two cluster disks. The first one is used.")
@@ -147,7 +165,7 @@ class InventoryStorage:
     def _shared_folder(self, folder: str, where: str) -> VolumeId:
         volume = self._volume_at.get(folder.lower())
         if volume is None:
-            self._findings.doubt(
+            self._findings.warn(
                 where,
                 f"It has a file on C:\\ClusterStorage\\{folder}, which isn't listed. A volume of 1 TB was assumed.",
             )
@@ -178,7 +196,7 @@ class InventoryStorage:
 
     def _local(self, path: str, owner: NodeId, where: str, clustered: bool) -> FileLocation:
         if clustered:
-            self._findings.doubt(
+            self._findings.warn(
                 where,
                 f"Its file {path or '(path not specified)'} isn't on a volume or disk of the cluster. A local disk "
                 "of the node was assumed, so other nodes can't run this VM.",
@@ -239,4 +257,5 @@ def _volume_state(part: PsObject, online: bool) -> VolumeState:
         return VolumeState.OFFLINE
     if part.flag("MaintenanceMode"):
         return VolumeState.MAINTENANCE
-    return VolumeState.REDIRECTED if part.flag("RedirectedAccess") else VolumeState.DIRECT
+    state = part.one_of(VOLUME_FAULTS, "FaultState") or VolumeState.DIRECT
+    return VolumeState.REDIRECTED if state is VolumeState.DIRECT and part.flag("RedirectedAccess") else state

@@ -35,7 +35,7 @@ from hvgui.cluster.values.ids import NetworkId, NodeId, VmId
 from hvgui.cluster.values.units import GIB
 from hvgui.exchange.building.cluster_builder import Platform
 from hvgui.exchange.building.workloads import KnownGuest, assumed_clients
-from hvgui.exchange.findings import GUEST_SILENT, NO_CLUSTER_DISK, Findings
+from hvgui.exchange.findings import Findings
 from hvgui.exchange.inventory.format.enumerations import (
     CONTROLLERS,
     DISK_KINDS,
@@ -117,6 +117,10 @@ class InventoryVms:
         self._names: set[str] = set()
         self.listed: dict[VmId, PsObject] = {}
         """What the inventory has for each VM that a node reported."""
+        self.roles: dict[VmId, Role] = {}
+        """The role of each VM that has one."""
+        self.with_unshared_disk: list[VmId] = []
+        """The clustered VMs with a pass-through disk that the other nodes may not have."""
 
     def build(self, listed: list[PsObject]) -> list[VirtualMachine]:
         """Return every VM once, in the order of the file, then VMs that only the cluster lists."""
@@ -138,7 +142,7 @@ class InventoryVms:
             guid = guid_in(entry.text("Id", "VMId"))
             if not guid:
                 guid = str(uuid.uuid5(_NAMESPACE, entry.where + entry.text("Name", "VMName")))
-                self._findings.doubt(
+                self._findings.warn(
                     entry.text("Name") or entry.where, "Its ID is missing or invalid. A new ID was generated."
                 )
             other = chosen.get(guid)
@@ -211,7 +215,7 @@ class InventoryVms:
             is_replica=self._is_replica(entry, name, state),
         )
         if role is not None:
-            made = _with_policies(made, role)
+            made, self.roles[vm] = _with_policies(made, role), role
         if not made.disks or self._devices.assumed_sizes > assumed_sizes:
             self._findings.came_from(Input.DISK_SIZES, vm, _UNSPECIFIED)
         self._note_differences(made, entry)
@@ -222,15 +226,18 @@ class InventoryVms:
     def _note_differences(self, vm: VirtualMachine, entry: PsObject) -> None:
         """Note where the VM works in the lab although it may not in the real cluster."""
         if vm.state is VmState.RUNNING and _heartbeat(entry) in LOST_HEARTBEAT:
-            self._findings.note(vm.name, f"The guest {GUEST_SILENT}. In the lab, it works.")
+            self._findings.note(vm.name, "The guest has stopped answering the heartbeat. In the lab, it works.")
         is_passed = any(disk.kind is DiskKind.PHYSICAL for disk in vm.disks)
         if vm.highly_available and is_passed and not self._devices.has_cluster_disk(vm.role_name):
-            self._findings.note(vm.name, f"The VM {NO_CLUSTER_DISK}. Every node was assumed to have the disk.")
+            self.with_unshared_disk.append(vm.id)
+            text = "The VM has a pass-through disk, but its role has no cluster disk."
+            self._findings.note(vm.name, f"{text} Every node was assumed to have the disk.")
 
     def _left_failed(self, vm: VirtualMachine) -> VirtualMachine:
         """Hyper-V calls the VM of a failed role off, which would look as if nothing were wrong."""
         text = "The VM's role has failed. In the lab, the cluster tries to start it again after an hour."
         self._findings.assumed(text, vm.name, Level.WARNING)
+        self._findings.account_for(text)
         why = "Its role was in the failed state when the cluster was read."
         return replace(vm, state=VmState.CRITICAL, is_failed=True, failed_ns=0, pending=why)
 
@@ -254,7 +261,8 @@ class InventoryVms:
         """Create a VM that only the cluster lists, because its node didn't respond."""
         owner = self._nodes.find(role.owner) or NodeId(0)
         up = self._nodes.records[owner].is_up
-        self._findings.doubt(
+        self.roles[vm] = role
+        self._findings.warn(
             role.name,
             "The cluster has a role for this VM, but no node reported the VM. One processor, 2 GB of "
             f"memory and no disks were assumed, {'running' if role.online and up else 'off'} on "
@@ -293,7 +301,7 @@ class InventoryVms:
     def _name(self, entry: PsObject) -> str:
         name = entry.text("Name", "VMName")
         if not name:
-            self._findings.doubt(entry.where, "This VM has no name. 'unnamed' was assumed.")
+            self._findings.warn(entry.where, "This VM has no name. 'unnamed' was assumed.")
             name = "unnamed"
         if name.lower() in self._names:
             self._findings.note(name, "Several VMs have this name. Their IDs are different.")
@@ -334,7 +342,7 @@ class InventoryVms:
         if not said:
             self._findings.assumed("The VM isn't clustered, so the cluster can't move it.", name)
         elif self._roles.known:
-            self._findings.doubt(
+            self._findings.warn(
                 name,
                 "The VM is marked as clustered, but has no role in the cluster. It was imported as a clustered VM.",
             )

@@ -1,0 +1,89 @@
+"""The gaps of a lab that a version before 0.5 imported, as far as its reading and its sources show them.
+
+Version 0.4 kept them only as sentences. Those can't change anymore, and this is the only place that reads them.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+from functools import lru_cache
+from typing import NamedTuple
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.events import Level
+from hvgui.cluster.records.gaps import MAX_NOTES, BadState, FactGap, FactGaps, GapCause, ReportedFault, Topic
+from hvgui.cluster.records.readings import Reading
+from hvgui.cluster.records.sources import Input
+from hvgui.cluster.rules.sources import origin_of
+from hvgui.cluster.values.ids import VmId
+
+_NO_CLUSTER_DISK = "has a pass-through disk, but its role has no cluster disk"
+_GUEST_SILENT = "has stopped answering the heartbeat"
+_UNREPORTED = re.compile(r"no node reported the VM\..* on (.+)\.$")
+_NO_GAP = re.compile(
+    r"^The state of drive |^The VM's role has failed|A new ID was generated|^This VM has no name"
+    r"|isn't on a volume or disk of the cluster|^The inventory doesn't list its drives|couldn't read this node"
+)
+"""Warnings that change no answer, or whose subject has a finding of its own."""
+
+
+class _Noted(NamedTuple):
+    """What a reading says. Objects are given by name."""
+
+    unread: frozenset[str] = frozenset()
+    unreported: frozenset[str] = frozenset()
+    with_unshared_disk: frozenset[str] = frozenset()
+    silent: frozenset[str] = frozenset()
+    others: tuple[str, ...] = ()
+
+
+def earlier_gaps(cluster: Cluster) -> FactGaps:
+    """Return the record that a lab without one would have. It is empty if the cluster wasn't imported."""
+    own = cluster.readings.own
+    noted = _Noted() if own is None else _noted(own)
+    faults = tuple(ReportedFault(BadState.GUEST_SILENT, vm=vm) for vm in _named(cluster, noted.silent))
+    return FactGaps(tuple(_gaps(cluster, noted)), faults)
+
+
+def _gaps(cluster: Cluster, noted: _Noted) -> Iterator[FactGap]:
+    unread = tuple(node.id for node in cluster.nodes.values() if node.name.casefold() in noted.unread)
+    if unread:
+        yield FactGap(Topic.NODE, GapCause.MISSING, unread, _named(cluster, noted.unreported))
+    if cluster.sources.origins:
+        origins = {node.id: origin_of(cluster, Input.NODE_MEMORY, node) for node in cluster.nodes.values()}
+        guessed = tuple(node for node, origin in origins.items() if origin and origin.source.is_guess)
+        if nodes := tuple(node for node in guessed if node not in unread):
+            yield FactGap(Topic.NODE_MEMORY, GapCause.MISSING, nodes)
+    if vms := _named(cluster, noted.with_unshared_disk):
+        yield FactGap(Topic.UNSHARED_DISKS, GapCause.MISSING, vms=vms)
+    if cluster.collected or cluster.sources.origins:
+        yield FactGap(Topic.QUORUM, GapCause.MISSING)
+    if noted.others:
+        more = max(0, len(noted.others) - MAX_NOTES)
+        yield FactGap(Topic.OTHER, GapCause.MISSING, notes=noted.others[:MAX_NOTES], more_notes=more)
+
+
+def _named(cluster: Cluster, names: frozenset[str]) -> tuple[VmId, ...]:
+    return tuple(vm.id for vm in cluster.vms.values() if vm.name in names) if names else ()
+
+
+@lru_cache(maxsize=4)
+def _noted(reading: Reading) -> _Noted:
+    """Unpacking a reading takes long, and every verdict asks."""
+    try:
+        details = reading.details()
+    except ValueError as error:
+        return _Noted(others=(f"hvgui can't tell what the import had to assume, because {error}.",))
+    unread = frozenset(part.removeprefix("node ") for part in details.facts.unread if part.startswith("node "))
+    unreported, others = set(), []
+    for level, where, sentence in details.findings:
+        if (match := _UNREPORTED.search(sentence)) and match[1].casefold() in unread:
+            unreported.add(where)
+        elif level >= Level.WARNING and not _NO_GAP.search(sentence) and where.casefold() not in unread:
+            others.append(f"{where}: {sentence}" if where else sentence)
+
+    def places(phrase: str) -> frozenset[str]:
+        return frozenset(where for _, where, sentence in details.findings if phrase in sentence)
+
+    return _Noted(unread, frozenset(unreported), places(_NO_CLUSTER_DISK), places(_GUEST_SILENT), tuple(others))

@@ -1,0 +1,92 @@
+"""For each kind of fact that an import can lack: which questions depend on it, its name, and how to enter it."""
+
+from __future__ import annotations
+
+import enum
+from typing import NamedTuple
+
+from hvgui.cluster.records.gaps import Question, Topic
+from hvgui.cluster.records.sources import Input
+
+
+class About(enum.Enum):
+    """The objects that a gap can name."""
+
+    CLUSTER = enum.auto()
+    NODES = enum.auto()
+    VMS = enum.auto()
+    VOLUMES = enum.auto()
+
+
+class TopicRules(NamedTuple):
+    """What follows from the topic of a gap."""
+
+    about: About
+    questions: tuple[Question, ...]
+    """Empty: no verdict depends on it, though a finding of Health may."""
+    fact: str
+    """A phrase that `of NODE1` can follow."""
+    entry: str = ""
+    """How to enter it in the lab, verb first. Empty: it can only be read."""
+    entered_as: Input | None = None
+    """The input whose correction closes the gap."""
+
+
+_MOVES = (Question.FAILOVER, Question.DRAIN)
+_DRAIN, _QUORUM, _SPACE = (Question.DRAIN,), (Question.QUORUM,), (Question.SPACE,)
+_STORED = (*_MOVES, Question.STORAGE)
+_CLUSTER, _NODES, _VMS, _VOLUMES = About
+_CORRECT = "correct it in the lab"
+_SET_QUORUM = "enter the witness under Configure Cluster Quorum Settings"
+
+TOPICS: dict[Topic, TopicRules] = {
+    Topic.NODE: TopicRules(_NODES, (*_MOVES, Question.SPACE), "the hardware and VMs"),
+    Topic.NODES: TopicRules(_CLUSTER, (*_MOVES, Question.QUORUM), "the list of nodes"),
+    Topic.NODE_STATES: TopicRules(_NODES, (*_MOVES, Question.QUORUM), "the state"),
+    Topic.NODE_MEMORY: TopicRules(_NODES, _MOVES, "the memory", _CORRECT, Input.NODE_MEMORY),
+    Topic.HOST_RESERVE: TopicRules(_NODES, _MOVES, "the host reserve", _CORRECT, Input.HOST_RESERVE),
+    Topic.NODE_PROCESSORS: TopicRules(_NODES, _MOVES, "the number of processors", _CORRECT, Input.NODE_PROCESSORS),
+    Topic.PROCESSOR_MODELS: TopicRules(_NODES, _DRAIN, "the processor model", _CORRECT, Input.PROCESSOR_FEATURES),
+    Topic.NODE_WINDOWS: TopicRules(_NODES, _MOVES, "the Windows version"),
+    Topic.NODE_DEVICES: TopicRules(_NODES, _MOVES, "the GPUs"),
+    Topic.UPDATES: TopicRules(_NODES, (), "the updates"),
+    Topic.VMS: TopicRules(_NODES, (*_MOVES, Question.SPACE), "the list of VMs"),
+    Topic.VM_MEMORY: TopicRules(_VMS, _MOVES, "the memory", "enter it in the VM's settings", Input.VM_MEMORY),
+    Topic.VM_DISKS: TopicRules(_VMS, (*_MOVES, Question.SPACE), "the disks"),
+    Topic.UNSHARED_DISKS: TopicRules(_VMS, _MOVES, "other nodes' access to the pass-through disk"),
+    Topic.DISK_SIZES: TopicRules(_VMS, _SPACE, "the disk sizes"),
+    Topic.MEMORY_BUFFERS: TopicRules(_VMS, _DRAIN, "the memory buffer"),
+    Topic.VM_PROCESSORS: TopicRules(_VMS, _MOVES, "the processor settings", "", Input.VM_PROCESSORS),
+    Topic.VM_ADAPTERS: TopicRules(_VMS, _MOVES, "the network adapters"),
+    Topic.VM_DEVICES: TopicRules(_VMS, _MOVES, "the assigned devices"),
+    Topic.DVD_DRIVES: TopicRules(_VMS, _MOVES, "the DVD drives"),
+    Topic.CHECKPOINTS: TopicRules(_VMS, _SPACE, "the checkpoints"),
+    Topic.INTEGRATION_SERVICES: TopicRules(_VMS, (), "the integration services"),
+    Topic.LOADS: TopicRules(_VMS, _MOVES, "the load", "enter the load in the lab", Input.CPU_LOAD),
+    Topic.TABLE_QUESTION: TopicRules(_VMS, _MOVES, "the open question in the notes"),
+    Topic.ROLES: TopicRules(_VMS, _MOVES, "the roles"),
+    Topic.POSSIBLE_OWNERS: TopicRules(_VMS, _MOVES, "the possible owners", "set them in the lab"),
+    Topic.PREFERRED_OWNERS: TopicRules(_VMS, _MOVES, "the preferred owners", "set them in the lab"),
+    Topic.MOVE_TYPES: TopicRules(_VMS, _DRAIN, "the move types"),
+    Topic.AFFINITY_RULES: TopicRules(_CLUSTER, _MOVES, "the affinity rules"),
+    Topic.GROUP_SETS: TopicRules(_CLUSTER, (Question.FAILOVER,), "the start order"),
+    Topic.MIGRATION_SETTINGS: TopicRules(_NODES, _DRAIN, "the live migration settings"),
+    Topic.LIVE_MIGRATION: TopicRules(_NODES, _DRAIN, "the live migrations"),
+    Topic.QUORUM: TopicRules(_CLUSTER, _QUORUM, "the quorum settings", _SET_QUORUM),
+    Topic.WITNESS_STATE: TopicRules(_CLUSTER, _QUORUM, "the state of the witness", _SET_QUORUM),
+    Topic.VOTES: TopicRules(_NODES, _QUORUM, "the votes"),
+    Topic.NETWORKS: TopicRules(_CLUSTER, _MOVES, "the cluster networks"),
+    Topic.LINK_SPEEDS: TopicRules(_NODES, _DRAIN, "the link speeds", "set them in the lab"),
+    Topic.SWITCHES: TopicRules(_NODES, _MOVES, "the virtual switches"),
+    Topic.VOLUMES: TopicRules(_VOLUMES, (*_STORED, Question.SPACE), "the state and size", "", Input.VOLUME_SIZE),
+    Topic.VOLUME_STATES: TopicRules(_VOLUMES, _STORED, "the state"),
+    Topic.VOLUME_SPACE: TopicRules(_VOLUMES, _SPACE, "the size and use", "correct its capacity", Input.VOLUME_SIZE),
+    Topic.GROWTH: TopicRules(_CLUSTER, _SPACE, "the history of growth"),
+    Topic.CLUSTER_DISKS: TopicRules(_CLUSTER, _STORED, "the cluster disks"),
+    Topic.POOL: TopicRules(_CLUSTER, (Question.STORAGE,), "the storage pool"),
+    Topic.FAULT_DOMAINS: TopicRules(_CLUSTER, (Question.SITE,), "the sites and racks"),
+    Topic.UNKNOWN_QUERY: TopicRules(_CLUSTER, tuple(Question), "a part of the cluster"),
+    Topic.DETAILS: TopicRules(_CLUSTER, (), "past events or other details"),
+    Topic.OTHER: TopicRules(_CLUSTER, (), "other values of the inventory", "correct the values in the lab"),
+}
+"""The failure of a node asks several questions: failover, quorum and storage."""

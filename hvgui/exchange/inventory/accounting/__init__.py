@@ -1,0 +1,1 @@
+"""Accounts for what a lab lacks of its real cluster: facts that weren't read, and bad states that it can't have."""

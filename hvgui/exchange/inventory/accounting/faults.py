@@ -1,0 +1,123 @@
+"""Finds the bad states in an inventory that the simulation doesn't have, so that Health can tell of them."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.gaps import BadState, ReportedFault
+from hvgui.cluster.records.nodes import DrainState
+from hvgui.cluster.records.storage import VolumeState
+from hvgui.cluster.records.storage_pool import DriveState, Health
+from hvgui.cluster.records.vms import VmState
+from hvgui.cluster.rules.pool_health import health
+from hvgui.cluster.values.ids import NodeId
+from hvgui.exchange.inventory.accounting.parts import ImportedParts
+from hvgui.exchange.inventory.format.enumerations import LOST_HEARTBEAT
+from hvgui.exchange.inventory.format.powershell_json import PsObject
+from hvgui.exchange.inventory.format.properties import bad_states
+from hvgui.exchange.inventory.sections.nodes import has_failed_drain
+from hvgui.exchange.inventory.sections.pool import REPAIR_JOB
+from hvgui.exchange.inventory.sections.quorum import WitnessState, cluster_group
+
+_LOST_DATA = ("Unhealthy", "No Redundancy", "Detached")
+"""States of a virtual disk that no repair ends."""
+
+
+def reported_faults(cluster: Cluster, parts: ImportedParts) -> tuple[ReportedFault, ...]:
+    """Return the bad states that the cluster which was made of an inventory doesn't show."""
+    faults = (
+        *_of_cluster(parts),
+        *_of_nodes(cluster, parts),
+        *_of_roles(cluster, parts),
+        *_of_vms(cluster, parts),
+        *_of_pool(cluster, parts.root),
+        *_written(cluster, parts.root),
+    )
+    return tuple({(fault.kind, fault.name, fault.vm): fault for fault in faults}.values())
+
+
+def _of_cluster(parts: ImportedParts) -> Iterator[ReportedFault]:
+    if bad_states(parts.root.child("cluster"), "cluster.DrainOnShutdown"):
+        yield ReportedFault(BadState.NO_DRAIN_ON_SHUTDOWN)
+    group = cluster_group(parts.root)
+    states = [] if group is None else bad_states(group, "groups.State")
+    is_explained = states == ["PartialOnline"] and parts.witness is WitnessState.FAILED
+    if states and not is_explained:
+        yield ReportedFault(BadState.CORE_GROUP, state=states[0])
+
+
+def _of_nodes(cluster: Cluster, parts: ImportedParts) -> Iterator[ReportedFault]:
+    for number, entry in parts.by_node("nodes").items():
+        node = cluster.nodes[NodeId(number)]
+        if has_failed_drain(entry) and node.drain is not DrainState.FAILED:
+            yield ReportedFault(BadState.NODE_DRAIN, node.name)
+        if "AvoidPlacement" in bad_states(entry, "nodes.StatusInformation"):
+            yield ReportedFault(BadState.NODE_AVOIDED, node.name)
+
+
+def _of_roles(cluster: Cluster, parts: ImportedParts) -> Iterator[ReportedFault]:
+    """The role of a VM that is off is offline, and any other role may have been stopped on purpose."""
+    for section in ("resources", "groups"):
+        for number, entry in parts.by_role(section).items():
+            vm, states = cluster.vms[number], bad_states(entry, f"{section}.State")
+            if states and not vm.is_failed and (vm.is_running or "Failed" in states):
+                yield ReportedFault(BadState.ROLE, vm=vm.id, state=states[0])
+    own = cluster_group(parts.root)
+    told = {role.name.lower() for role in parts.vms.roles.values()} | {own.text("Name").lower() if own else ""}
+    for group in parts.root.quiet_objects("groups"):
+        states = bad_states(group, "groups.State")
+        is_spare = group.text("GroupType").lower() in ("availablestorage", "2")
+        is_bad = "Failed" in states or (bool(states) and "Offline" not in states and not is_spare)
+        if is_bad and group.text("Name").lower() not in told:
+            yield ReportedFault(BadState.ROLE, group.text("Name"), state=states[0])
+
+
+def _of_vms(cluster: Cluster, parts: ImportedParts) -> Iterator[ReportedFault]:
+    for number, entry in parts.vms.listed.items():
+        vm = cluster.vms[number]
+        if vm.state in (VmState.OFF, VmState.SAVED) and (states := bad_states(entry, "vms.State")):
+            yield ReportedFault(BadState.VM_WITHOUT_STORAGE, vm=vm.id, state=states[0])
+        if not vm.is_running:
+            continue
+        states = bad_states(entry, "vms.Heartbeat")
+        if "OkApplicationsCritical" in states:
+            yield ReportedFault(BadState.GUEST_APPLICATION, vm=vm.id)
+        elif states or entry.text("Heartbeat") in map(str, LOST_HEARTBEAT):
+            yield ReportedFault(BadState.GUEST_SILENT, vm=vm.id)
+        for adapter in entry.quiet_objects("NetworkAdapters"):
+            if bad_states(adapter, "vms.NetworkAdapters.Connected") and adapter.text("SwitchName"):
+                yield ReportedFault(BadState.ADAPTER_DISCONNECTED, vm=vm.id)
+
+
+def _of_pool(cluster: Cluster, root: PsObject) -> Iterator[ReportedFault]:
+    pool = cluster.pool
+    if not pool.exists:
+        return
+    in_lab = set(health(cluster).values())
+    is_degraded = bool(in_lab - {Health.HEALTHY}) or any(volume.repairs for volume in pool.volumes)
+    is_degraded |= any(drive.state is not DriveState.OK or drive.warning for drive in pool.drives)
+    is_offline = Health.OFFLINE in in_lab or any(v.state is VolumeState.OFFLINE for v in cluster.volumes.values())
+    states = _storage_states(root.child("storagePool"), "storagePool")
+    if states and not (Health.OFFLINE in in_lab or (is_degraded and {"Warning", "Degraded"}.issuperset(states))):
+        yield ReportedFault(BadState.POOL, state=states[-1])
+    for disk in root.quiet_objects("virtualDisks"):
+        states = _storage_states(disk, "virtualDisks")
+        lost = [state for state in states if state in _LOST_DATA]
+        if states and not is_offline and (lost or not is_degraded):
+            yield ReportedFault(BadState.VIRTUAL_DISK, disk.text("FriendlyName"), state=(lost or states)[-1])
+    for job in root.quiet_objects("storageJobs"):
+        if REPAIR_JOB.fullmatch(job.text("Name")) and "Exception" in bad_states(job, "storageJobs.JobState"):
+            yield ReportedFault(BadState.REPAIR, job.text("VirtualDisk"))
+
+
+def _storage_states(entry: PsObject, section: str) -> list[str]:
+    return [*bad_states(entry, f"{section}.HealthStatus"), *bad_states(entry, f"{section}.OperationalStatus")]
+
+
+def _written(cluster: Cluster, root: PsObject) -> Iterator[ReportedFault]:
+    """Yield those of the lab that the file was written from."""
+    kinds, vms = {kind.value: kind for kind in BadState}, {vm.guid: vm.id for vm in cluster.vms.values()}
+    for entry in root.quiet_objects("faults"):
+        if kind := kinds.get(entry.text("Kind")):
+            yield ReportedFault(kind, entry.text("Name"), vms.get(entry.text("VmId").lower()), entry.text("State"))

@@ -1,0 +1,339 @@
+"""Finds the gaps of an inventory: failed queries, missing parts, unusable values, and what it wasn't asked for.
+
+The table of properties says which topic each of them concerns. A fact that another property gives too is no gap.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from dataclasses import dataclass, field
+
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.gaps import MAX_NOTES, FactGap, GapCause, Topic
+from hvgui.cluster.records.sources import MEASURED_WEEK, Input
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.releases.profiles import capabilities
+from hvgui.cluster.rules.gap_topics import TOPICS, About
+from hvgui.cluster.rules.gaps import witness_identity
+from hvgui.cluster.rules.sources import Subject, origin_of
+from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
+from hvgui.exchange.findings import Finding, Findings
+from hvgui.exchange.inventory.accounting.parts import WRITTEN_BY_HVGUI, ImportedParts
+from hvgui.exchange.inventory.format.powershell_json import LONGEST_NOTE, PsObject
+from hvgui.exchange.inventory.format.properties import FailedQuery, bad_states, entries_at, failed_queries, properties
+from hvgui.exchange.inventory.sections.quorum import WitnessState
+
+_CAUSES = (GapCause.FAILED, GapCause.MISSING, GapCause.NOT_ASKED)
+"""If a topic has several, the first of them is told."""
+_INDEX = re.compile(r"\[\d+\]")
+_ENTRY = re.compile(r".*?\w\[\d+\]")
+
+
+@dataclass
+class _Scope:
+    """What is concerned: these objects, the VMs of these nodes, or everything if there are none."""
+
+    nodes: Sequence[int] = ()
+    vms: Sequence[int] = ()
+    volumes: Sequence[int] = ()
+
+
+@dataclass
+class _Lack:
+    """All that is known to be lacking of one topic."""
+
+    cause: GapCause
+    objects: dict[int, None] = field(default_factory=dict)
+    is_whole: bool = False
+    notes: dict[str, None] = field(default_factory=dict)
+
+
+def problem_finding(problem: PsObject) -> tuple[str, str]:
+    """Return the place and the sentences for a failed query."""
+    said = problem.text("message", longest=400) or "no reason given"
+    remedy = problem.text("remedy", longest=400)
+    sentences = (text if text.endswith((".", "!", "?", "。")) else f"{text}." for text in (said, remedy) if text)
+    return problem.text("where") or problem.where, f"The collector couldn't read this: {' '.join(sentences)}"
+
+
+def inventory_gaps(cluster: Cluster, parts: ImportedParts, findings: Findings) -> tuple[FactGap, ...]:
+    """Return the gaps of a cluster that has just been read. Those of the pool and of VMs' memory follow from it."""
+    search = _GapSearch(cluster, parts)
+    search.add_failed_queries()
+    search.add_absent_properties()
+    search.add_unusable_values(findings.unreadable)
+    search.add_missing_objects()
+    search.add_witness()
+    search.add_written_gaps()
+    search.add_others(findings.other_gaps())
+    return tuple(search.gaps())
+
+
+def _with_notes(topic: Topic, cause: GapCause, notes: Sequence[str], scope: _Scope | None = None) -> FactGap:
+    scope = scope or _Scope()
+    return FactGap(
+        topic,
+        cause,
+        tuple(map(NodeId, scope.nodes)),
+        tuple(map(VmId, scope.vms)),
+        tuple(map(VolumeId, scope.volumes)),
+        tuple(notes[:MAX_NOTES]),
+        max(0, len(notes) - MAX_NOTES),
+    )
+
+
+class _GapSearch:
+    def __init__(self, cluster: Cluster, parts: ImportedParts) -> None:
+        self._cluster, self._parts, self._root = cluster, parts, parts.root
+        self._lacks: dict[Topic, _Lack] = {}
+        self._entries: dict[str, Mapping[int, PsObject]] = {
+            **{section: parts.by_node(section) for section in ("nodes", "hosts")},
+            **{section: dict(parts.by_role(section).items()) for section in ("groups", "resources")},
+            "vms": dict(parts.vms.listed.items()),
+            "sharedVolumes": dict(parts.storage.listed.items()),
+        }
+        """For each section, the entry of each node, VM or volume that has one."""
+        self._vms_by_name: dict[tuple[str, str], list[int]] = {}
+        for vm in cluster.vms.values():
+            resource = self._entries["resources"].get(vm.id)
+            names = {"vm": vm.name, "role": vm.role_name, "resource": resource.text("Name") if resource else ""}
+            for kind, name in names.items():
+                self._vms_by_name.setdefault((kind, name.casefold()), []).append(vm.id)
+
+    def _add(self, topic: Topic, cause: GapCause, scope: _Scope, note: str = "", *, is_certain: bool = False) -> None:
+        """Note a lack. Unless it `is_certain`, only for objects whose fact the import didn't find elsewhere."""
+        objects = [] if cause is GapCause.NOT_ASKED else self._objects(topic, scope)
+        if not is_certain:
+            if not self._applies(topic):
+                return
+            if objects and (is_unknown := self._test_for_unknown(topic)):
+                objects = [number for number in objects if is_unknown(number)]
+                if not objects:
+                    return
+        lack = self._lacks.get(topic)
+        if lack is None or (lack.cause is GapCause.NOT_ASKED and cause is not lack.cause):
+            lack = self._lacks[topic] = _Lack(cause)
+        elif cause is GapCause.NOT_ASKED:
+            return
+        lack.cause = min(lack.cause, cause, key=_CAUSES.index)
+        lack.is_whole |= not objects
+        lack.objects.update(dict.fromkeys(objects))
+        if note:
+            lack.notes[note] = None
+
+    def _objects(self, topic: Topic, scope: _Scope) -> list[int]:
+        """Return the objects in a scope that a topic is about. Empty: it's about the whole cluster."""
+        cluster, about = self._cluster, TOPICS[topic].about
+        if about is About.NODES:
+            return list(scope.nodes or dict.fromkeys(cluster.vms[VmId(vm)].owner for vm in scope.vms) or cluster.nodes)
+        if about is About.VMS and (scope.vms or scope.nodes):
+            return list(scope.vms) or [vm for node in scope.nodes for vm in cluster.vms_on(NodeId(node))]
+        if about is About.VMS:
+            return list(cluster.vms) if topic is not Topic.ROLES else []
+        return list(scope.volumes) if about is About.VOLUMES else []
+
+    def _applies(self, topic: Topic) -> bool:
+        """Return whether this cluster can have facts of a topic at all."""
+        cluster, features = self._cluster, capabilities(self._cluster.profile).features
+        if topic is Topic.NODE_DEVICES:
+            return any(vm.devices for vm in cluster.vms.values())
+        return {
+            Topic.AFFINITY_RULES: features.affinity_rules or self._root.has("affinityRules"),
+            Topic.GROUP_SETS: features.group_sets or self._root.has("groupSets"),
+            Topic.FAULT_DOMAINS: cluster.profile.failures.preferred_site or self._root.has("faultDomains"),
+            Topic.WITNESS_STATE: self._parts.witness not in (None, WitnessState.FAILED),
+            Topic.QUORUM: cluster.quorum.model is None,
+        }.get(topic, True)
+
+    def _test_for_unknown(self, topic: Topic) -> Callable[[int], bool] | None:
+        """Return a test for the objects that really lack a fact, if it has several sources or only some have it."""
+        nodes, vms = self._cluster.nodes, self._cluster.vms
+        tests: dict[Topic, Callable[[int], bool]] = {
+            Topic.NODE_MEMORY: lambda node: self._is_guess(Input.NODE_MEMORY, nodes[NodeId(node)]),
+            Topic.NODE_PROCESSORS: lambda node: self._is_guess(Input.NODE_PROCESSORS, nodes[NodeId(node)]),
+            Topic.HOST_RESERVE: lambda node: self._is_guess(Input.HOST_RESERVE, nodes[NodeId(node)]),
+            Topic.VM_MEMORY: lambda vm: self._is_guess(Input.VM_MEMORY, vms[VmId(vm)]),
+            Topic.DISK_SIZES: lambda vm: self._is_guess(Input.DISK_SIZES, vms[VmId(vm)]),
+            Topic.MEMORY_BUFFERS: lambda vm: vms[VmId(vm)].memory.settings.dynamic,
+            Topic.LOADS: lambda vm: self._lacks_week(vms[VmId(vm)]),
+        }
+        return tests.get(topic)
+
+    def _is_guess(self, what: Input, subject: Subject) -> bool:
+        origin = origin_of(self._cluster, what, subject)
+        return origin is not None and origin.source.is_guess
+
+    def _lacks_week(self, vm: VirtualMachine) -> bool:
+        needed = (Input.CPU_LOAD, Input.MEMORY_DEMAND) if vm.memory.settings.dynamic else (Input.CPU_LOAD,)
+        return vm.state.holds_memory and any(origin_of(self._cluster, what, vm) != MEASURED_WEEK for what in needed)
+
+    def add_failed_queries(self) -> None:
+        """Add what each problem of the collector has left out."""
+        for problem in self._root.quiet_objects("problems"):
+            note = ": ".join(problem_finding(problem))
+            queries = failed_queries(problem.text("where", longest=LONGEST_NOTE))
+            scopes = [(query, scope) for query in queries if (scope := self._scope_of(query))]
+            for query, scope in scopes:
+                for topic in query.topics:
+                    self._add(topic, GapCause.FAILED, scope, note)
+            if not scopes:
+                self._add(Topic.UNKNOWN_QUERY, GapCause.FAILED, _Scope(), note)
+
+    def _scope_of(self, query: FailedQuery) -> _Scope | None:
+        """Return what a query was about. None: the text only has the form of that query."""
+        node = self._parts.nodes.find(query.names.get("node", ""))
+        vms = [vm for kind, name in query.names.items() for vm in self._vms_by_name.get((kind, name.casefold()), ())]
+        if query.is_only_names and (node is None or ("vm" in query.names and not vms)):
+            return None
+        there = [vm for vm in vms if self._cluster.vms[VmId(vm)].owner == node]
+        return _Scope(() if node is None else (node,), there or vms)
+
+    def add_absent_properties(self) -> None:
+        """Add the essential properties that an object lacks, and those that the whole file lacks."""
+        for path, row in properties().items():
+            if row.topic is None or row.absent is None:
+                continue
+            owner, _, name = path.rpartition(".")
+            if row.absent is GapCause.NOT_ASKED:
+                entries = self._entries["vms"].values() if owner == "vms" else entries_at(self._root, owner)
+                is_listed = bool(self._root.raw(name)) if row.topic is Topic.NETWORKS else self._root.has(name)
+                if entries and not (any(entry.has(name) for entry in entries) if owner else is_listed):
+                    self._add(row.topic, row.absent, _Scope())
+            elif lacking := self._lacking(path):
+                self._add(row.topic, row.absent, _scope_in(path.partition(".")[0], lacking))
+
+    def _lacking(self, path: str) -> list[int]:
+        """Return the objects without an entry in a section, or whose entry lacks a property."""
+        section, _, inner = path.partition(".")
+        owner, _, name = inner.rpartition(".")
+        entries = self._entries[section]
+
+        def has(number: int) -> bool:
+            if number not in entries or not inner:
+                return number in entries
+            return any(entry.has(name) for entry in entries_at(entries[number], owner))
+
+        return [number for number in self._expected_in(section) if not has(number)]
+
+    def _expected_in(self, section: str) -> Iterable[int]:
+        cluster, listed = self._cluster, self._parts.vms.listed
+        if section in ("nodes", "hosts"):
+            return cluster.nodes
+        if section == "sharedVolumes":
+            return [volume.id for volume in cluster.volumes.values() if not volume.share]
+        if section == "groups" and not self._root.raw("groups"):
+            # WMI doesn't say whether a VM is clustered, so without any role that isn't known.
+            return [vm.id for vm in cluster.vms.values() if vm.highly_available or not listed[vm.id].has("IsClustered")]
+        return [vm.id for vm in cluster.vms.values() if vm.highly_available]
+
+    def add_unusable_values(self, unreadable: Iterable[tuple[str, str]]) -> None:
+        """Add the properties whose values were ignored, each given with the place of its object."""
+        scopes = {
+            entry.where: _scope_in(section, [number])
+            for section, entries in self._entries.items()
+            for number, entry in entries.items()
+        }
+        for where, name in unreadable:
+            inside = where.removeprefix(f"{self._root.where}.")
+            row, outermost = properties().get(f"{_INDEX.sub('', inside)}.{name}"), _ENTRY.match(inside)
+            if row is not None and row.topic is not None:
+                place = where.removesuffix(inside) + (outermost[0] if outermost else inside)
+                self._add(row.topic, GapCause.MISSING, scopes.get(place, _Scope()))
+
+    def add_missing_objects(self) -> None:
+        """Add the nodes, VMs and volumes that other parts of the file show to be missing."""
+        cluster, parts, root, missing = self._cluster, self._parts, self._root, GapCause.MISSING
+        for node in cluster.nodes:
+            vms = cluster.vms_on(node)
+            if not any(vm in parts.vms.listed for vm in vms) and (vms or node not in self._entries["hosts"]):
+                self._add(Topic.NODE, missing, _Scope(nodes=(node,)))
+        # A VM that runs has a note on its memory instead.
+        if off := [vm.id for vm in cluster.vms.values() if vm.id not in parts.vms.listed and not vm.assigned_bytes]:
+            self._add(Topic.VM_DISKS, missing, _Scope(vms=off))
+        # A real cluster without VMs still has groups of its own.
+        is_empty = root.has("vms") and (root.raw("groups") or root.text("collector") == WRITTEN_BY_HVGUI)
+        if not cluster.vms and not is_empty:
+            self._add(Topic.VMS, missing, _Scope())
+        references = {
+            "hosts": "ComputerName",
+            "vms": "ComputerName",
+            "groups": "OwnerNode",
+            "networkInterfaces": "Node",
+        }
+        names = {entry.text(name) for section, name in references.items() for entry in root.quiet_objects(section)}
+        if any(name and parts.nodes.find(name) is None for name in names):
+            self._add(Topic.NODES, missing, _Scope())
+        if not root.has("sharedVolumes") and not cluster.luns:
+            self._add(Topic.VOLUMES, missing, _Scope())
+        if parts.storage.without_space:
+            self._add(Topic.VOLUME_SPACE, missing, _Scope(volumes=parts.storage.without_space))
+        if parts.vms.with_unshared_disk:
+            self._add(Topic.UNSHARED_DISKS, missing, _Scope(vms=parts.vms.with_unshared_disk))
+        for number, host in self._entries["hosts"].items():
+            if bad_states(host.child("VMHost"), "hosts.VMHost.VirtualMachineMigrationEnabled"):
+                self._add(Topic.LIVE_MIGRATION, missing, _Scope(nodes=(number,)))
+
+    def add_witness(self) -> None:
+        """Add the quorum, or the state of the witness, if the file doesn't tell."""
+        self._add(Topic.QUORUM, GapCause.MISSING, _Scope())
+        if self._parts.witness is WitnessState.DOUBTFUL:
+            self._add(Topic.WITNESS_STATE, GapCause.MISSING, _Scope())
+        elif self._parts.witness is WitnessState.NOT_TOLD:
+            # The state of the cluster's own group would have told.
+            roles = self._lacks.get(Topic.ROLES)
+            has_failed = roles is not None and roles.cause is GapCause.FAILED and roles.is_whole
+            self._add(Topic.WITNESS_STATE, GapCause.FAILED if has_failed else GapCause.NOT_ASKED, _Scope())
+
+    def add_written_gaps(self) -> None:
+        """Add the gaps of the lab that the file was written from. Its assumed values look as if they were read."""
+        cluster = self._cluster
+        topics, causes = {topic.value: topic for topic in Topic}, {cause.value: cause for cause in GapCause}
+        vms = {vm.guid: vm.id for vm in cluster.vms.values()}
+        volumes = {volume.name.casefold(): volume.id for volume in cluster.volumes.values()}
+        for entry in self._root.quiet_objects("gaps"):
+            scope = _Scope(
+                [node for node in map(self._parts.nodes.find, entry.names("Nodes")) if node is not None],
+                [vms[guid] for guid in map(str.lower, entry.names("VmIds")) if guid in vms],
+                [volumes[name] for name in map(str.casefold, entry.names("Volumes")) if name in volumes],
+            )
+            topic = topics.get(entry.text("Topic"), Topic.UNKNOWN_QUERY)
+            self._add(topic, causes.get(entry.text("Cause"), GapCause.MISSING), scope, is_certain=True)
+
+    def add_others(self, findings: Iterable[Finding]) -> None:
+        """Add the warnings of the import that belong to no other topic."""
+        for finding in findings:
+            self._add(Topic.OTHER, GapCause.MISSING, _Scope(), str(finding))
+
+    def gaps(self) -> list[FactGap]:
+        """Return one gap for each topic. A node that didn't answer stands for all that it would have told."""
+        cluster, gaps = self._cluster, []
+        unread = self._lacks[Topic.NODE].objects if Topic.NODE in self._lacks else {}
+        unreported = [vm for node in unread for vm in cluster.vms_on(NodeId(node)) if vm not in self._parts.vms.listed]
+        covered: dict[About, set[int]] = {About.NODES: set(unread), About.VMS: set(unreported)}
+        for topic in reversed(Topic):  # The node comes last, when it has the notes of those that it stands for.
+            if (lack := self._lacks.get(topic)) is None:
+                continue
+            about, objects = TOPICS[topic].about, [] if lack.is_whole else sorted(lack.objects)
+            if objects and topic not in (Topic.NODE, Topic.ROLES, Topic.POSSIBLE_OWNERS, Topic.PREFERRED_OWNERS):
+                objects = [number for number in objects if number not in covered.get(about, ())]
+                if not objects:
+                    self._lacks[Topic.NODE].notes.update(lack.notes)
+                    continue
+            scope = _Scope(
+                objects if about is About.NODES else (),
+                objects if about is About.VMS else unreported if topic is Topic.NODE else (),
+                objects if about is About.VOLUMES else (),
+            )
+            gap = _with_notes(topic, lack.cause, list(lack.notes), scope)
+            gaps.append(replace(gap, witness=witness_identity(cluster)) if topic is Topic.WITNESS_STATE else gap)
+        return gaps[::-1]
+
+
+def _scope_in(section: str, numbers: Sequence[int]) -> _Scope:
+    """Return the scope of the objects that some entries of a section stand for."""
+    if section in ("nodes", "hosts"):
+        return _Scope(nodes=numbers)
+    return _Scope(volumes=numbers) if section == "sharedVolumes" else _Scope(vms=numbers)

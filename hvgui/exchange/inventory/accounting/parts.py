@@ -1,0 +1,43 @@
+"""Finds the entries of an inventory that each node, VM and volume of its cluster was made from."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+from hvgui.cluster.values.ids import VmId
+from hvgui.exchange.inventory.format.powershell_json import PsObject
+from hvgui.exchange.inventory.sections.nodes import InventoryNodes
+from hvgui.exchange.inventory.sections.quorum import WitnessState
+from hvgui.exchange.inventory.sections.storage import InventoryStorage
+from hvgui.exchange.inventory.sections.vms import InventoryVms
+
+WRITTEN_BY_HVGUI = "written by hvgui from a lab"
+"""The `collector` of an inventory that no collector wrote."""
+
+
+@dataclass(frozen=True)
+class ImportedParts:
+    """An inventory, and the readers that made a cluster of it."""
+
+    root: PsObject
+    nodes: InventoryNodes
+    storage: InventoryStorage
+    vms: InventoryVms
+    witness: WitnessState | None
+    """None: the cluster has no witness, or its quorum isn't known."""
+
+    def by_node(self, section: str) -> dict[int, PsObject]:
+        """Return the entries of `nodes` or `hosts` by the ID of their node."""
+        names = ("Name", "NodeName") if section == "nodes" else ("ComputerName", "Name", "PSComputerName")
+        entries = ((self.nodes.find(entry.text(*names)), entry) for entry in self.root.quiet_objects(section))
+        return {node: entry for node, entry in entries if node is not None}
+
+    def by_role(self, section: str) -> dict[VmId, PsObject]:
+        """Return the entries of `groups` or `resources` by the ID of their VM."""
+        name = "Name" if section == "groups" else "OwnerGroup"
+        entries = {
+            entry.text(name).lower(): entry
+            for entry in self.root.quiet_objects(section)
+            if entry.text("ResourceType").lower() in ("", "virtual machine")
+        }
+        return {vm: entries[role.name.lower()] for vm, role in self.vms.roles.items() if role.name.lower() in entries}

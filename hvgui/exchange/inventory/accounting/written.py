@@ -1,0 +1,36 @@
+"""Writes a lab's gaps and faults into an inventory, whose assumed values would otherwise look as if they were read."""
+
+from __future__ import annotations
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.gaps import Topic
+from hvgui.cluster.rules.gaps import open_faults, open_gaps
+from hvgui.exchange.inventory.format.powershell_json import Value
+
+_IN_NOTES = (Topic.VM_MEMORY, Topic.TABLE_QUESTION)
+"""These are written with the notes of their VMs."""
+
+
+def gap_sections(cluster: Cluster) -> dict[str, Value]:
+    """Return the sections `gaps` and `faults`, as far as the lab has any."""
+    gaps: list[Value] = [
+        {
+            "Topic": gap.topic.value,
+            "Cause": gap.cause.value,
+            "Nodes": [cluster.nodes[node].name for node in gap.nodes],
+            "VmIds": [cluster.vms[vm].guid for vm in gap.vms],
+            "Volumes": [cluster.volumes[volume].name for volume in gap.volumes],
+        }
+        for gap in open_gaps(cluster)
+        if gap.topic not in _IN_NOTES
+    ]
+    faults: list[Value] = [
+        {
+            "Kind": fault.kind.value,
+            "Name": fault.name,
+            "VmId": None if fault.vm is None else cluster.vms[fault.vm].guid,
+            "State": fault.state,
+        }
+        for fault in open_faults(cluster)
+    ]
+    return {name: entries for name, entries in (("gaps", gaps), ("faults", faults)) if entries}
