@@ -12,7 +12,7 @@ from hvgui.cluster.records.tasks import Task
 from hvgui.cluster.results.metrics import BalancingMetrics, MetricsSample, MigrationProgress
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.lab.forecasts.storage import Variant
-from hvgui.lab.messages.frames import Forecast, Frame, Opening, Pace, Receipt
+from hvgui.lab.messages.frames import Forecast, Frame, Opening, Pace, Receipt, Timeline
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.core.request import Request
 
@@ -129,6 +129,12 @@ class StandInSession:
         for record in records:
             self.cluster.put(record)
         self.say(changes=self.cluster.drain_changes())
+
+    def command(self, title: str) -> None:
+        """Put a request of the user on the timeline."""
+        self._outbox.append(
+            Frame(self.time_ns, self.pace, timeline=Timeline(0, "Main", self.time_ns, undo_title=title))
+        )
 
     def remove(self, vm: VmId) -> None:
         """Remove a VM."""

@@ -40,6 +40,7 @@ from hvgui.gui.features.vms.memory.dynamic_memory_dialog import DynamicMemoryDia
 from hvgui.gui.model import objects
 from hvgui.gui.model.objects import Kind, Ref, vm_ref
 from hvgui.gui.model.scheduling import Pacing
+from hvgui.gui.model.standing_question import StandingQuestion
 from hvgui.gui.shell.application import Application
 from hvgui.gui.shell.menus.all_commands import BY_ID, COMMANDS
 from hvgui.gui.vm_settings.window import SettingsWindow
@@ -254,7 +255,9 @@ class Tour:
         """Wait for the forecasts and analyses that a window asks for by itself."""
         if not isValid(window):
             return
-        asking = [*window.findChildren(LabQuestions), *window.findChildren(BackgroundWork)]
+        asking = [
+            asker for kind in (LabQuestions, StandingQuestion, BackgroundWork) for asker in window.findChildren(kind)
+        ]
         for timer in (timer for asker in window.findChildren(LabQuestions) for timer in asker.findChildren(QTimer)):
             timer.setInterval(1)  # It waits for the user to stop typing.
 

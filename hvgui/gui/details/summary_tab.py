@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import time
 from collections.abc import Iterator
 from concurrent.futures import Future
 from typing import NamedTuple
@@ -29,12 +28,12 @@ from hvgui.gui.model.labels.sources import SourcedText, marks_of
 from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.model.scheduling import Pacing, Slices
+from hvgui.gui.model.standing_question import StandingQuestion
 from hvgui.gui.style.icons import pixmap
 from hvgui.gui.style.layout_items import add_layout, add_layout_to_grid
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.controls import WrappedLabel, hbox, spring, vbox
 from hvgui.gui.widgets.source_tag import SourceTag
-from hvgui.gui.widgets.worker_thread import LabQuestions
 from hvgui.lab.what_if.analysis import stopped_to_make_room
 from hvgui.requests.core.problems import vm_names
 from hvgui.requests.failover_rules.n_minus_1 import memory_doubt
@@ -309,20 +308,21 @@ class FailureForecast(QFrame):
         self.setProperty("role", "card")
         self._view = cluster_view
         self._vm: VmId | None = None
-        self._about: object = None
+        self._node = NodeId(0)
         self._result: WhatIfOutcome | str | None = None
         """The outcome, why there is none, or None while it is awaited."""
-        self._future: Future[WhatIfOutcome] | None = None
-        self._asked_at = (0, 0.0)
         self.said = FailureVerdict("muted", "", "")
         self._sign = QLabel(self)
         self._verdict, self._why = WrappedLabel(role="section", name="verdict"), WrappedLabel(role="muted", name="why")
         row = hbox(self._sign, (vbox(self._verdict, self._why, spacing=2), 1), spacing=12, margins=(12, 8, 12, 8))
         row.setAlignment(self._sign, Qt.AlignmentFlag.AlignVCenter)
         self.setLayout(row)
-        self._asker = LabQuestions[NodeId](cluster_view.bridge, self, self._ask, "ask about a failure", _REST_MS)
-        self._asker.answered.connect(self._take)
-        self._asker.failed.connect(self._take_failure)
+        self._question = StandingQuestion(
+            "ask about a failure", cluster_view.bridge, self, self._ask, rest_ms=_REST_MS, depends_on=self._states
+        )
+        self._question.outdated.connect(self._forget)
+        self._question.answered.connect(self._show_result)
+        self._question.failed.connect(self._show_failure)
 
     def show_vm(self, vm_id: VmId | None) -> None:
         """Show the forecast of a VM as the lab is now. None hides it."""
@@ -334,6 +334,7 @@ class FailureForecast(QFrame):
             return
         node = node_name(cluster, vm.owner)
         if not vm.state.holds_memory:
+            self._question.watch(is_wanted=False)
             why = tr("A forecast for the failure of {node} is shown while the VM runs.", node=node)
             self._show(FailureVerdict("muted", tr("{name} is {state}", name=vm.name, state=label(vm.state)), why))
             return
@@ -350,8 +351,8 @@ class FailureForecast(QFrame):
     def hideEvent(self, event: QHideEvent) -> None:
         """Stop a trial whose result wouldn't be shown."""
         super().hideEvent(event)
-        if self._asker.is_busy and not event.spontaneous():
-            self._forget()
+        if not event.spontaneous():
+            self._question.watch(is_wanted=False)
 
     def changeEvent(self, event: QEvent) -> None:
         """Draw the icon in the colors of a new scheme."""
@@ -360,42 +361,36 @@ class FailureForecast(QFrame):
             self._draw()
 
     def _renew(self, node: NodeId) -> None:
-        cluster, bridge = self._view.cluster, self._view.bridge
-        timeline = bridge.timeline
-        about = (
-            node,
-            None if timeline is None else (timeline.commands[-1:], timeline.looking_at_ns),
-            [(one.state, one.service) for one in cluster.nodes.values()],
-            [(one.owner, one.state) for one in cluster.vms.values()],
+        self._node = node
+        self._question.look_for_change()
+        self._question.watch(is_wanted=True)
+        if not self._question.is_busy and abs(self._view.bridge.time_ns - self._question.asked_ns) > _OLD_NS:
+            self._question.refresh_in(1000 * _OLD_REAL_SECONDS)
+
+    def _states(self) -> object:
+        cluster = self._view.cluster
+        return (
+            self._node,
+            [(node.state, node.service) for node in cluster.nodes.values()],
+            [(vm.owner, vm.state) for vm in cluster.vms.values()],
             (list(cluster.links.values()), list(cluster.paths.values()), list(cluster.luns.values())),
             list(cluster.sans.values()),
         )
-        asked_ns, asked_seconds = self._asked_at
-        is_old = abs(bridge.time_ns - asked_ns) > _OLD_NS and time.monotonic() - asked_seconds > _OLD_REAL_SECONDS
-        if about != self._about:
-            self._forget()
-        elif not is_old or self._asker.is_busy:
-            return
-        self._about, self._asked_at = about, (bridge.time_ns, time.monotonic())
-        self._asker.put(node)
 
     def _forget(self) -> None:
-        self._about = self._result = None
-        self._asker.drop()
-        if self._future is not None:
-            self._future.cancel()
+        had_result, self._result = self._result is not None, None
+        if had_result and self.isVisible():
+            self.show_vm(self._vm)
 
-    def _ask(self, node: NodeId) -> Future[WhatIfOutcome]:
-        self._future = self._view.bridge.session.try_case(WhatIfCase(WhatIfKind.CRASH, (node,)))
-        return self._future
+    def _ask(self) -> Future[WhatIfOutcome]:
+        return self._view.bridge.session.try_case(WhatIfCase(WhatIfKind.CRASH, (self._node,)))
 
-    def _take(self, _node: NodeId, outcome: WhatIfOutcome) -> None:
-        self._result = outcome
+    def _show_result(self, result: WhatIfOutcome | str) -> None:
+        self._result = result
         self.show_vm(self._vm)
 
-    def _take_failure(self, why: str) -> None:
-        self._result = why
-        self.show_vm(self._vm)
+    def _show_failure(self, why: str) -> None:
+        self._show_result(tr("No answer: {why}.", why=why))
 
     def _show(self, said: FailureVerdict) -> None:
         if said != self.said:

@@ -37,6 +37,7 @@ from hvgui.gui.model.health import HealthMonitor
 from hvgui.gui.model.labels.vms import vm_status
 from hvgui.gui.model.objects import Ref, vm_ref
 from hvgui.gui.model.scheduling import STEPS, SleepingTimer, Slices
+from hvgui.gui.model.standing_question import StandingQuestion
 from hvgui.gui.style.settings import remember, remembered_list
 from hvgui.gui.style.translate import use_terms_of
 from hvgui.lab.messages.frames import Frame, Milestones, Opening
@@ -101,7 +102,6 @@ class ClusterView(QObject):
         """The folders and saved searches of the lab."""
         self.folders.changed.connect(self._take_arrangement)
         self.incidents = Incidents(bridge, self)
-        self.health = HealthMonitor(bridge, self)
         self._gathered = GatheredVms(self)
         self._haystacks: dict[VmId, tuple[VirtualMachine, str]] = {}
         self._indexing = Slices("index VMs", self)
@@ -113,6 +113,8 @@ class ClusterView(QObject):
         bridge.cluster_changed.connect(self._take_changes)
         bridge.tasks_ended.connect(self._take_ended)
         bridge.frame_arrived.connect(self._take_frame)
+        # It comes last, so that the views have another moment's cluster before they hear that the report is outdated.
+        self.health = HealthMonitor(bridge, self)
 
     def _begin(self) -> None:
         vms = self.cluster.vms.values()
@@ -188,9 +190,7 @@ class ClusterView(QObject):
         refresh.vms.intersection_update(self.cluster.vms)
         refresh.nodes.intersection_update(self.cluster.nodes)
         self._gathered.follow(refresh)
-        if refresh.replaced:
-            self.health.check_again()
-        else:
+        if not refresh.replaced:
             self.health.follow(is_change=bool(refresh.vms or refresh.removed_vms or refresh.nodes or refresh.things))
         self.refreshed.emit(refresh)
 
@@ -392,6 +392,11 @@ class Incidents(QObject):
         self._resting.setObjectName("outage is counted again")
         self._resting.setSingleShot(True)
         self._resting.timeout.connect(self.changed)
+        self._question = StandingQuestion(
+            "ask for milestones", bridge, self, self._ask_for_milestones, rest_ms=0, depends_on=self._waiting_periods
+        )
+        self._question.outdated.connect(self._forget_milestones)
+        self._question.answered.connect(self._keep_milestones)
         self._begin()
         bridge.world_replaced.connect(self._take_world)
         bridge.cluster_changed.connect(self._take_changes)
@@ -408,8 +413,6 @@ class Incidents(QObject):
         self._is_assessment_old = False
         self._left_at_ask: dict[NodeId, int] = {}
         self._milestones = _UNKNOWN
-        self._asked_about: object = None
-        self._future: Future[Milestones] | None = None
 
     @property
     def log(self) -> IncidentLog:
@@ -450,34 +453,40 @@ class Incidents(QObject):
 
         The forecast is renewed after each request and each node state change.
         """
-        cluster, timeline = self._bridge.cluster, self._bridge.timeline
-        about = (
-            [(node.state, node.service, node.drain, node.silent_since_ns) for node in cluster.nodes.values()],
-            any(task.kind is TaskKind.FAILOVER for task in cluster.tasks.values()),
-            [one.id for one in cluster.operations.running],
-            timeline.commands[-1:] if timeline is not None else (),
-        )
-        left = {
-            node.id: len(cluster.vms_on(node.id))
-            for node in cluster.nodes.values()
-            if node.drain is DrainState.IN_PROGRESS
-        }
+        self._question.look_for_change()
         # The end of a long drain may have been too far ahead for the last forecast.
-        unknown = (node for node in left if node not in self._milestones.drained_ns)
-        is_nearer = self._future is None and any(2 * left[node] < self._left_at_ask.get(node, 0) for node in unknown)
-        if about != self._asked_about or is_nearer:
-            self._asked_about, self._milestones, self._left_at_ask = about, _UNKNOWN, left
-            try:
-                self._future = self._bridge.session.milestones()
-            except RuntimeError:  # The lab is being closed.
-                return _UNKNOWN
-            self._bridge.follow(self._future, self._take_milestones)
+        unknown = (
+            (node, left) for node, left in self._left_to_drain().items() if node not in self._milestones.drained_ns
+        )
+        if self._question.is_current and any(2 * left < self._left_at_ask.get(node, 0) for node, left in unknown):
+            self._question.outdate()
+        self._question.watch(is_wanted=True)
         return self._milestones
 
-    def _take_milestones(self, future: Future[Milestones]) -> None:
-        if future is self._future and not future.cancelled() and future.exception() is None:
-            self._milestones, self._future = future.result(), None
-            self.changed.emit()
+    def _waiting_periods(self) -> object:
+        cluster = self._bridge.cluster
+        return (
+            [(node.state, node.service, node.drain, node.silent_since_ns) for node in cluster.nodes.values()],
+            any(task.kind is TaskKind.FAILOVER for task in cluster.tasks.values()),
+            [operation.id for operation in cluster.operations.running],
+        )
+
+    def _left_to_drain(self) -> dict[NodeId, int]:
+        cluster = self._bridge.cluster
+        draining = (node.id for node in cluster.nodes.values() if node.drain is DrainState.IN_PROGRESS)
+        return {node: cluster.vm_count_on(node) for node in draining}
+
+    def _ask_for_milestones(self) -> Future[Milestones]:
+        self._left_at_ask = self._left_to_drain()
+        return self._bridge.session.milestones()
+
+    def _forget_milestones(self) -> None:
+        self._milestones = _UNKNOWN
+        self._question.watch(is_wanted=False)  # until they're read again
+
+    def _keep_milestones(self, milestones: Milestones) -> None:
+        self._milestones = milestones
+        self.changed.emit()
 
     # Dismissed results
 

@@ -13,10 +13,11 @@ from concurrent.futures import Future
 from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
-from PySide6.QtCore import QObject, QTimer, Signal
+from PySide6.QtCore import QObject, Signal
 
 from hvgui.cluster.records.accepted_risks import AcceptedRisks
 from hvgui.cluster.results.assessment import Rating
+from hvgui.gui.model.standing_question import StandingQuestion
 from hvgui.gui.style.translate import tr
 from hvgui.requests.health.report import HealthFinding, HealthReport
 
@@ -29,7 +30,6 @@ _REST_FOR_WORK = 8
 """Unless the user has changed something, the next look waits this many times as long as the last one took."""
 _MAX_VMS_ON_THREAD = 500
 """A thread answers before a process has even started, but a long calculation on it would slow the window down."""
-_MAX_CANCELED = 3
 
 
 class Depth(enum.IntEnum):
@@ -56,157 +56,111 @@ class HealthMonitor(QObject):
         """How many complete checks have begun."""
         self._bridge, self._depth = bridge, Depth.NONE
         self._first: HealthReport | None = None
-        self._look: Future[HealthReport] | None = None
-        self._check: Future[HealthReport] | None = None
-        self._is_look_due = self._is_check_due = self._is_urgent = True
         self._looked_at = self._rest_ms = 0.0
-        self._canceled = 0
         self._thread: threading.Thread | None = None
-        self._timer = QTimer(self)
-        self._timer.setObjectName("look at health")
-        self._timer.setSingleShot(True)
-        self._timer.timeout.connect(self._begin_look)
-        self._commands: object = None
-        bridge.timeline_changed.connect(self._follow_commands)
+        self._look = StandingQuestion("look at health", bridge, self, self._begin_look, rest_ms=_SOON_MS)
+        self._look.outdated.connect(self._outdate_report)
+        self._look.answered.connect(self._show_look)
+        self._check = StandingQuestion(
+            "check health", bridge, self, self._begin_check, rest_ms=0, depends_on=lambda: _causes(self._first)
+        )
+        self._check.answered.connect(self._show_check)
+        for question in (self._look, self._check):
+            question.failed.connect(self._show_failure)
 
     @property
     def is_outdated(self) -> bool:
         """Whether the user has changed the lab since the last look."""
-        return self._is_urgent
+        return not self._look.is_current
 
     @property
     def is_checking(self) -> bool:
         """Whether the report is known to be out of date, or lacks what is wanted."""
-        return not self.error and (self._is_urgent or (self._depth is Depth.COMPLETE and self._is_check_due))
+        lacks_check = self._depth is Depth.COMPLETE and not self._check.is_current
+        return not self.error and (self.is_outdated or lacks_check)
 
     @property
     def fraction(self) -> float | None:
         """The progress of the complete check from 0 to 1, or None if it isn't known."""
-        return None if self._check is None else self._bridge.session.health_fraction
+        return self._bridge.session.health_fraction if self._check.is_sent else None
 
     def watch(self, depth: Depth) -> None:
         """Say how much is on screen. What isn't shown isn't calculated."""
-        if depth is self._depth:
-            return
-        self._depth = depth
-        if depth is not Depth.COMPLETE:
-            self._cancel_check()
-        self._timer.stop()
-        if self._is_look_due:
-            self._look_in(0)
-        else:
-            self._begin_check()
+        if depth is not self._depth:
+            self._depth = depth
+            self._look.watch(is_wanted=depth is not Depth.NONE)
+            self._look.hurry()
+            self._check_if_wanted()
 
     def follow(self, *, is_change: bool) -> None:
         """Look again soon after a change, or else much later, because only time has passed."""
-        self._look_in(max(self._rest_ms, _AFTER_CHANGE_MS if is_change else _AFTER_TIME_MS))
+        self._look.refresh_in(max(self._rest_ms, _AFTER_CHANGE_MS if is_change else _AFTER_TIME_MS))
 
     def check_again(self) -> None:
-        """Start over, because the user has changed the lab or asked for it."""
-        self._is_urgent = self._is_check_due = True
-        self._cancel_check()
-        if self._look is not None:
-            self._look.cancel()
-        self._look, self.error = None, ""
-        if self.report is not None:
-            self.report = replace(self.report, is_complete=False)
-        self._look_in(_SOON_MS)
-        self.changed.emit()
+        """Start over, because the user has asked for it or a fix has ended."""
+        self._look.outdate()
 
     def stop(self) -> None:
         """Cancel all work."""
         self.watch(Depth.NONE)
-        if self._look is not None:
-            self._look.cancel()
-        self._look = None
         if self._thread is not None:
             self._thread.join()
 
-    def _follow_commands(self) -> None:
-        timeline = self._bridge.timeline
-        commands = timeline and (timeline.commands[-1:], timeline.undo_title, timeline.redo_title)
-        before, self._commands = self._commands, commands
-        if before is not None and before != commands:
-            self.check_again()
+    def _outdate_report(self) -> None:
+        self._check_if_wanted()
+        self._check.ask()
+        self.error = ""
+        if self.report is not None:
+            self.report = replace(self.report, is_complete=False)
+        self.changed.emit()
+
+    def _show_failure(self, why: str) -> None:
+        self.error = tr("The check wasn't completed: {why}.", why=why)
+        self.changed.emit()
 
     # The first look
 
-    def _look_in(self, wait_ms: float) -> None:
-        self._is_look_due = True
-        if self._depth is not Depth.NONE and (not self._timer.isActive() or self._timer.remainingTime() > 2 * wait_ms):
-            self._timer.start(round(wait_ms))
-
-    def _begin_look(self) -> None:
-        bridge = self._bridge
-        if self._look is not None or (self._thread is not None and self._thread.is_alive()):
-            self._timer.start(_SOON_MS if self._is_urgent else _AFTER_CHANGE_MS)
-            return
-        self._is_look_due, self._looked_at = False, time.monotonic()
+    def _begin_look(self) -> Future[HealthReport]:
+        bridge, self._looked_at = self._bridge, time.monotonic()
         if len(bridge.cluster.vms) > _MAX_VMS_ON_THREAD:
-            self._look = bridge.session.first_look()
-        else:
-            self._look = Future()
-            about = (self._look, bridge.cluster.fork(), bridge.time_ns)
-            self._thread = threading.Thread(target=_look_at, args=about, name="hvgui-health", daemon=True)
-            self._thread.start()
-        bridge.follow(self._look, self._take_look)
+            return bridge.session.first_look()
+        answer: Future[HealthReport] = Future()
+        about = (answer, bridge.cluster.fork(), bridge.time_ns, self._thread)
+        self._thread = threading.Thread(target=_look_at, args=about, name="hvgui-health", daemon=True)
+        self._thread.start()
+        return answer
 
-    def _take_look(self, answer: Future[HealthReport]) -> None:
-        if answer is not self._look:
-            return
-        self._look = None
+    def _show_look(self, first: HealthReport) -> None:
         self._rest_ms = (time.monotonic() - self._looked_at) * 1000 * _REST_FOR_WORK
-        if (first := self._result_of(answer)) is None:
-            return
-        before, self._first, self._is_urgent = self._first, first, False
-        if before is None or _causes(before) != _causes(first):
-            self._is_check_due = True
-            self._cancel_check()
-        risks = self._bridge.cluster.accepted_risks
+        before, self._first = self._first, first
+        self._check.look_for_change()
+        if self.error and not self._check.is_current and not self._check.is_busy:
+            self._check.ask()
+        self._check_if_wanted()
+        risks, self.error = self._bridge.cluster.accepted_risks, ""
         self.report = first if before is None or self.report is None else renewed(self.report, before, first, risks)
-        self.report = replace(self.report, is_complete=not self._is_check_due)
-        self._begin_check()
+        self.report = replace(self.report, is_complete=self._check.is_current)
         self.changed.emit()
 
     # The complete check
 
-    def _begin_check(self) -> None:
-        if self._depth is Depth.COMPLETE and self._is_check_due and self._check is None and not self._is_urgent:
-            self.checks += 1
-            self._check = self._bridge.session.check_health()
-            self._bridge.follow(self._check, self._take_check)
+    def _check_if_wanted(self) -> None:
+        self._check.watch(is_wanted=self._depth is Depth.COMPLETE and self._look.is_current)
 
-    def _take_check(self, answer: Future[HealthReport]) -> None:
-        if answer is not self._check:
-            return
-        self._check = None
-        if (report := self._result_of(answer)) is not None:
-            self.report, self._is_check_due, self._canceled = report, False, 0
-            self.changed.emit()
+    def _begin_check(self) -> Future[HealthReport]:
+        self.checks += 1
+        return self._bridge.session.check_health()
 
-    def _cancel_check(self) -> None:
-        check, self._check = self._check, None
-        if check is not None:
-            check.cancel()
-
-    def _result_of(self, answer: Future[HealthReport]) -> HealthReport | None:
-        if answer.cancelled() and self._canceled < _MAX_CANCELED:
-            # A question of another window has replaced this one.
-            self._canceled += 1
-            self._look_in(_AFTER_CHANGE_MS)
-            return None
-        if not answer.cancelled() and answer.exception() is None:
-            self.error = ""
-            return answer.result()
-        why = tr("the lab is busy") if answer.cancelled() else str(answer.exception()) or repr(answer.exception())
-        self.error = tr("The check wasn't completed: {why}.", why=why.rstrip("."))
+    def _show_check(self, report: HealthReport) -> None:
+        self.report, self.error = report, ""
         self.changed.emit()
-        return None
 
 
-def _look_at(answer: Future[HealthReport], cluster: Cluster, time_ns: int) -> None:
+def _look_at(answer: Future[HealthReport], cluster: Cluster, time_ns: int, before: threading.Thread | None) -> None:
     from hvgui.lab.health.check import first_look  # noqa: PLC0415  brings numpy along
 
+    if before is not None:
+        before.join()  # A look can't be interrupted, and two at once would slow the window down.
     if answer.set_running_or_notify_cancel():
         try:
             answer.set_result(first_look(cluster, time_ns))
@@ -214,8 +168,9 @@ def _look_at(answer: Future[HealthReport], cluster: Cluster, time_ns: int) -> No
             answer.set_exception(error)
 
 
-def _causes(report: HealthReport) -> set[object]:
-    return {(finding.key, finding.severity, finding.is_accepted) for finding in report.findings}
+def _causes(report: HealthReport | None) -> set[object]:
+    findings = () if report is None else report.findings
+    return {(finding.key, finding.severity, finding.is_accepted) for finding in findings}
 
 
 def renewed(shown: HealthReport, before: HealthReport, now: HealthReport, risks: AcceptedRisks) -> HealthReport:

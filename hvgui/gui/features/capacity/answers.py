@@ -9,6 +9,7 @@ from msgspec.structs import replace
 from PySide6.QtCore import QObject, QTimer, Signal
 
 from hvgui.cluster.results.capacity import CapacityQuestion, CapacityReport, NewVmSize
+from hvgui.gui.model.standing_question import StandingQuestion
 from hvgui.gui.style.translate import tr
 from hvgui.requests.capacity_options import CapacityOption, NewVmsOption, NodesOption, OptionWish
 
@@ -32,41 +33,52 @@ class CapacityAnswers(QObject):
         """It stays while a newer one is calculated."""
         self.options: tuple[CapacityOption, ...] = ()
         """Empty until they have been tried for the present report."""
-        self.is_outdated = True
         self.stopped = ""
         """Why the report or the options are missing, although nothing is being calculated."""
         self._is_wanted = False
-        self._pending: Future[Any] | None = None
-        self._commands_asked: object = None
-        self._hardware_asked: object = None
-        self._timer, self._slow_timer = QTimer(self, singleShot=True), QTimer(self, singleShot=True)
-        self._timer.setObjectName("ask for capacity")
-        self._timer.timeout.connect(self._ask)
+        self._of_report = StandingQuestion(
+            "ask for capacity",
+            self._bridge,
+            self,
+            self._ask_for_report,
+            rest_ms=_AFTER_COMMAND_MS,
+            depends_on=self._hardware,
+        )
+        self._of_report.outdated.connect(self._outdate_options)
+        self._of_report.answered.connect(self._show_report)
+        self._of_options = StandingQuestion("ask for options", self._bridge, self, self._ask_for_options, rest_ms=0)
+        self._of_options.answered.connect(self._show_options)
+        for question in (self._of_report, self._of_options):
+            question.began.connect(self.changed)
+            question.failed.connect(self._show_failure)
+        self._slow_timer = QTimer(self, singleShot=True)
         self._slow_timer.setObjectName("look for changes of capacity")
-        self._slow_timer.timeout.connect(self._follow_hardware)
-        self._bridge.timeline_changed.connect(self._follow_commands)
-        cluster_view.refreshed.connect(self._follow_time)
+        self._slow_timer.timeout.connect(self._look_at_hardware)
+        cluster_view.refreshed.connect(self._look_at_hardware_later)
+
+    @property
+    def is_outdated(self) -> bool:
+        """Whether `report` is missing, or no longer answers the question for the lab as it is."""
+        return not self._of_report.is_current
 
     @property
     def is_busy(self) -> bool:
         """Whether the report or the options are on their way."""
-        return self._pending is not None or self._timer.isActive()
+        return self._of_report.is_busy or self._of_options.is_busy
 
     @property
     def fraction(self) -> float:
         """The progress of the options, from 0 to 1."""
-        is_trying = self._pending is not None and not self.is_outdated
-        return (self._bridge.session.capacity_options_fraction or 0.0) if is_trying else 0.0
+        return (self._bridge.session.capacity_options_fraction or 0.0) if self._of_options.is_sent else 0.0
 
     def watch(self, *, is_wanted: bool) -> None:
         """Say whether the answers are on screen. What isn't shown isn't calculated."""
         self._is_wanted = is_wanted
-        if not is_wanted:
-            self._drop()
-        elif (self._commands(), self._hardware()) != (self._commands_asked, self._hardware_asked):
-            self.ask_again()
-        elif not self.stopped and not self.options:
-            self._timer.start(0)
+        if is_wanted:
+            self._of_report.look_for_change()
+        self._of_report.watch(is_wanted=is_wanted)
+        self._of_report.hurry()
+        self._try_options_if_wanted()
 
     def choose(self, **choices: Any) -> None:
         """Change parts of the question."""
@@ -82,27 +94,14 @@ class CapacityAnswers(QObject):
 
     def ask_again(self) -> None:
         """Start over."""
-        self._drop()
-        self.is_outdated, self.options, self.stopped = True, (), ""
-        if self._is_wanted:
-            self._timer.start(0 if self.report is None else _AFTER_COMMAND_MS)
-        self.changed.emit()
+        self._of_report.outdate()
 
     def cancel(self) -> None:
         """Stop calculating until the user asks again or changes something."""
-        self._drop()
+        self._of_report.cancel()
+        self._of_options.cancel()
         self.stopped = tr("The calculation was canceled.")
         self.changed.emit()
-
-    def _drop(self) -> None:
-        self._timer.stop()
-        pending, self._pending = self._pending, None
-        if pending is not None:
-            pending.cancel()
-
-    def _commands(self) -> object:
-        line = self._bridge.timeline
-        return line and (line.commands[-1:], line.undo_title, line.redo_title, line.branch, line.looking_at_ns)
 
     def _hardware(self) -> object:
         """Return what changes the answers as the clock runs. Loads are left out: they change all the time."""
@@ -111,20 +110,16 @@ class CapacityAnswers(QObject):
         sizes = [volume.size_bytes for volume in cluster.volumes.values()]
         return nodes, sizes, len(cluster.pool.drives), [vm.state.holds_memory for vm in cluster.vms.values()]
 
-    def _follow_commands(self) -> None:
-        if self._is_wanted and self._commands() != self._commands_asked:
-            self.ask_again()
-
-    def _follow_time(self) -> None:
+    def _look_at_hardware_later(self) -> None:
         if self._is_wanted and not self._slow_timer.isActive():
             self._slow_timer.start(_AFTER_TIME_MS)
 
-    def _follow_hardware(self) -> None:
+    def _look_at_hardware(self) -> None:
         # A calculation in progress ends first. Otherwise a lab that keeps changing would never get an answer.
         if self.is_busy:
-            self._follow_time()
-        elif self._is_wanted and self._hardware() != self._hardware_asked:
-            self.ask_again()
+            self._look_at_hardware_later()
+        elif self._is_wanted:
+            self._of_report.look_for_change()
 
     def _is_gone(self, about: object) -> bool:
         """Return whether a question or a wish is about a VM or a node that the lab no longer has."""
@@ -134,32 +129,34 @@ class CapacityAnswers(QObject):
         like = about.like if isinstance(about, CapacityQuestion | NewVmsOption) else None
         return not isinstance(like, NewVmSize | None) and like not in cluster.vms
 
-    def _ask(self) -> None:
+    def _ask_for_report(self) -> Future[CapacityReport]:
         if self._is_gone(self.question):
             self.question = replace(self.question, like=None)
-        self.wishes = tuple(wish for wish in self.wishes if not self._is_gone(wish))
-        try:
-            if self.is_outdated or self.report is None:
-                self._commands_asked, self._hardware_asked = self._commands(), self._hardware()
-                self._pending = self._bridge.session.capacity(self.question)
-            else:
-                self._pending = self._bridge.session.capacity_options(self.report.question, self.wishes)
-        except RuntimeError:  # The lab is being closed.
-            return
-        self._bridge.follow(self._pending, self._take)
+        return self._bridge.session.capacity(self.question)
+
+    def _show_report(self, report: CapacityReport) -> None:
+        self.report = report
+        self._try_options_if_wanted()
         self.changed.emit()
 
-    def _take(self, answer: Future[Any]) -> None:
-        if answer is not self._pending:
-            return
-        self._pending = None
-        if answer.cancelled():
-            self.stopped = tr("The calculation was canceled.")
-        elif (error := answer.exception()) is not None:
-            self.stopped = tr("No answer: {why}.", why=(str(error) or type(error).__name__).rstrip("."))
-        elif self.is_outdated:
-            self.report, self.is_outdated = answer.result(), False
-            self._timer.start(0)
-        else:
-            self.options = answer.result()
+    def _try_options_if_wanted(self) -> None:
+        self._of_options.watch(is_wanted=self._is_wanted and not self.is_outdated)
+
+    def _outdate_options(self) -> None:
+        self._try_options_if_wanted()
+        self._of_options.ask()
+        self.options, self.stopped = (), ""
+        self.changed.emit()
+
+    def _ask_for_options(self) -> Future[tuple[CapacityOption, ...]]:
+        self.wishes = tuple(wish for wish in self.wishes if not self._is_gone(wish))
+        question = self.question if self.report is None else self.report.question
+        return self._bridge.session.capacity_options(question, self.wishes)
+
+    def _show_options(self, options: tuple[CapacityOption, ...]) -> None:
+        self.options = options
+        self.changed.emit()
+
+    def _show_failure(self, why: str) -> None:
+        self.stopped = tr("No answer: {why}.", why=why)
         self.changed.emit()

@@ -229,7 +229,7 @@ class DraftPage(Page):
         if any(isinstance(record, Link | Node) for record in changes.records):
             self.forecasts.discard()
         elif any(isinstance(record, VirtualMachine) and record.id in self._vms for record in changes.records):
-            self.forecasts.outdate()
+            self.forecasts.refresh()
 
     def _world_replaced(self, _opening: Opening) -> None:
         self.forecasts.discard()

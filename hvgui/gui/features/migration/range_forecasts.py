@@ -2,12 +2,15 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+from concurrent.futures import Future
+from typing import TYPE_CHECKING, cast
 
-from PySide6.QtCore import QObject, QTimer, Signal
+from PySide6.QtCore import QObject, Signal
 
 from hvgui.cluster.values.units import NANOSECONDS
-from hvgui.gui.widgets.forecast_panel import ForecastAsker
+from hvgui.gui.model.standing_question import StandingQuestion
+from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.worker_thread import REST_MS
 from hvgui.lab.messages.frames import Forecast
 from hvgui.requests.core.request import Request
 
@@ -30,13 +33,12 @@ class RangeForecasts(QObject):
         self._wanted: Request | None = None
         self._known: dict[Request, Forecast] = {}
         self._fresh: set[Request] = set()
-        """The others are still shown while they are renewed."""
-        self.asker = ForecastAsker(bridge, self)
-        self.asker.answered.connect(self._take)
-        self.asker.failed.connect(self._fail)
-        self._timer = QTimer(self)
-        self._timer.setObjectName("forecast again")
-        self._timer.timeout.connect(self._renew)
+        """The others are still shown while they are refreshed, but not after a change."""
+        self.question = StandingQuestion("forecast again", bridge, self, self._send, rest_ms=REST_MS)
+        self.question.outdated.connect(self._forget_unless_resting)
+        self.question.answered.connect(self._keep)
+        self.question.failed.connect(self._fail)
+        bridge.frame_arrived.connect(self._refresh_as_time_passes)
 
     def of(self, request: Request | None) -> Forecast | None:
         """Return the latest forecast of a request."""
@@ -46,34 +48,43 @@ class RangeForecasts(QObject):
         """Forecast this request unless that is done, or stop forecasting."""
         if request != self._wanted:
             self._wanted, self.failure = request, ""
-        if request is None or request in self._fresh:
-            self.asker.drop()
-        else:
-            self.asker.put(request)
-        if request is None:
-            self._timer.stop()
-        elif not self._timer.isActive():
-            self._timer.start(_RENEW_MS)
+            self.question.watch(is_wanted=request is not None)
+            if request in self._fresh:
+                self.question.cancel()
+            else:
+                self.question.ask()
 
-    def outdate(self) -> None:
-        """Have the next `ask` calculate anew."""
+    def refresh(self, wait_ms: int = REST_MS) -> None:
+        """Calculate the forecast anew soon."""
         self._fresh.clear()
+        self.question.refresh_in(wait_ms)
 
     def discard(self) -> None:
         """Forget the forecasts. They can't be used even while new ones are being calculated."""
         self._known.clear()
         self._fresh.clear()
+        self.question.ask()
 
-    def _renew(self) -> None:
-        if self._bridge.time_ns - self.asker.asked_ns > NANOSECONDS and not self.asker.is_busy:
-            self.outdate()
-            self.ask(self._wanted)
+    def _forget_unless_resting(self) -> None:
+        """The request that starts the migration is a change too, and its forecast is still shown beside the result."""
+        self._fresh.clear()
+        if self._wanted is not None:
+            self._known.clear()
+            self.changed.emit()
 
-    def _take(self, request: Request, forecast: Forecast) -> None:
+    def _refresh_as_time_passes(self) -> None:
+        if self._bridge.time_ns - self.question.asked_ns > NANOSECONDS:
+            self.refresh(_RENEW_MS)
+
+    def _send(self) -> Future[Forecast]:
+        return self._bridge.session.forecast(cast("Request", self._wanted))
+
+    def _keep(self, forecast: Forecast) -> None:
+        request = cast("Request", self._wanted)
         self._known[request], self.failure = forecast, ""
         self._fresh.add(request)
         self.changed.emit()
 
-    def _fail(self, sentence: str) -> None:
-        self.failure = sentence
+    def _fail(self, why: str) -> None:
+        self.failure = tr("No forecast available: {why}.", why=why)
         self.changed.emit()

@@ -22,12 +22,12 @@ from hvgui.gui.cards.view import CardsView
 from hvgui.gui.features.overview.lab_picture import PictureMaker
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.objects import Kind, Ref, exists, node_ref
+from hvgui.gui.model.standing_question import StandingQuestion
 from hvgui.gui.model.undo import reason_of
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.tables.cells import drag_many
 from hvgui.gui.tables.tree_model import vms_as_mime, vms_of_mime
 from hvgui.gui.widgets.forecast_panel import ForecastAsker
-from hvgui.gui.widgets.worker_thread import LabQuestions
 from hvgui.lab.messages.frames import Forecast
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.core.request import Request
@@ -106,12 +106,20 @@ class LabCards(CardsView):
         self.drag_wanted.connect(self._drag)
         self._landings: dict[VmId, tuple[NodeId, NodeId]] = {}
         """The forecast: the node that each VM leaves, and its next one."""
-        self._asked_about: object = None
+        self._owners_at_ask: dict[VmId, NodeId] = {}
         self._places = PlacesOverTime()
         self._shown = cluster_view.cluster, self.lab.only
         """The cluster is another object after each jump in time."""
-        self._asker = LabQuestions[dict[VmId, NodeId]](cluster_view.bridge, self, self._ask, "ask landings", _REST_MS)
-        self._asker.answered.connect(self._take_landings)
+        self._question = StandingQuestion(
+            "ask landings",
+            cluster_view.bridge,
+            self,
+            self._ask_for_landings,
+            rest_ms=_REST_MS,
+            depends_on=self._node_states,
+        )
+        self._question.outdated.connect(self.forget_landings)
+        self._question.answered.connect(self._show_landings)
 
     def refresh(self) -> None:
         """Show the lab as it is now."""
@@ -142,27 +150,26 @@ class LabCards(CardsView):
     # Where VMs will land
 
     def forget_landings(self) -> None:
-        """Drop the forecast, because another moment is shown."""
-        self._landings, self._asked_about = {}, None
+        """Drop the forecast, because the lab has changed or another moment is shown."""
+        self._landings = {}
 
     def _renew_landings(self) -> None:
         """Forecast again after each request and each node state change, because these change the future."""
-        cluster, timeline = self._view.cluster, self._view.bridge.timeline
-        losing = [node.id for node in cluster.nodes.values() if node.is_losing_vms]
-        states = [(node.state, node.service) for node in cluster.nodes.values()]
-        about = (losing, states, timeline.commands[-1:] if timeline is not None else ()) if losing else None
-        if about == self._asked_about:
-            return
-        self.forget_landings()
-        self._asked_about = about
-        self._asker.drop()
-        if losing:
-            self._asker.put({vm: node for node in losing for vm in cluster.vms_on(node)})
+        self._question.look_for_change()
+        self._question.watch(is_wanted=bool(self._losing_nodes()))
 
-    def _ask(self, _owners: dict[VmId, NodeId]) -> Future[dict[VmId, NodeId]]:
+    def _losing_nodes(self) -> list[NodeId]:
+        return [node.id for node in self._view.cluster.nodes.values() if node.is_losing_vms]
+
+    def _node_states(self) -> object:
+        return self._losing_nodes(), [(node.state, node.service) for node in self._view.cluster.nodes.values()]
+
+    def _ask_for_landings(self) -> Future[dict[VmId, NodeId]]:
+        self._owners_at_ask = {vm: node for node in self._losing_nodes() for vm in self._view.cluster.vms_on(node)}
         return self._view.bridge.session.landings()
 
-    def _take_landings(self, owners: dict[VmId, NodeId], landings: dict[VmId, NodeId]) -> None:
+    def _show_landings(self, landings: dict[VmId, NodeId]) -> None:
+        owners = self._owners_at_ask
         self._landings = {vm: (owners[vm], to) for vm, to in landings.items() if vm in owners}
         if self.isVisible():
             self.refresh()

@@ -73,7 +73,7 @@ def deliver_world(study: Study, record: ClusterRecord) -> World:
 
 
 def test_results_are_signaled_as_they_arrive_and_the_report_last(
-    run: StudyRun, studies: list[Study], office: ClusterRecord
+    run: StudyRun, studies: list[Study], office: ClusterRecord, office_bridge: Bridge
 ) -> None:
     told, cases = RunRecorder(run), FailureChoice().cases(Cluster(office))
     run.begin(cases)
@@ -91,7 +91,7 @@ def test_results_are_signaled_as_they_arrive_and_the_report_last(
     assert run.rest_seconds is not None
     assert run.is_busy
     study.end(world)
-    run._look()
+    office_bridge.tick()
     assert not run.is_busy
     assert told.reports[0].outcomes == (WhatIfOutcome(cases[0]), first)
     assert not told.reports[0].is_complete
@@ -99,23 +99,23 @@ def test_results_are_signaled_as_they_arrive_and_the_report_last(
 
 
 def test_failure_is_reported_and_dropped_run_is_silent(
-    run: StudyRun, studies: list[Study], office: ClusterRecord
+    run: StudyRun, studies: list[Study], office: ClusterRecord, office_bridge: Bridge
 ) -> None:
     told, cases = RunRecorder(run), FailureChoice().cases(Cluster(office))
     run.begin(cases)
     studies[-1].answer.set_exception(LabError("The lab has been closed."))
-    run._look()
+    office_bridge.tick()
     assert told.failed == ["The analysis failed with an error: The lab has been closed."]
     run.begin(cases)
     run.cancel()
     assert studies[-1].is_called_off
     studies[-1].answer.cancel()
-    run._look()
+    office_bridge.tick()
     assert told.failed[1:] == ["The lab was closed."]
     run.begin(cases)
     run.drop()
     assert studies[-1].is_called_off
-    run._look()
+    office_bridge.tick()
     assert len(told.failed) == 2
     assert told.reports == []
 
@@ -136,11 +136,14 @@ def test_changes_count_from_the_analyzed_moment(
     office_bridge.tick()
     assert run.changes.words == ""
     assert told.aged == 1
+    stand_in.command("Remove the witness")
+    office_bridge.tick()
+    assert (run.changes_text, told.aged, run.is_busy) == ("The lab has changed since this analysis.", 2, True)
     run.drop()
 
 
 def test_how_long_trials_took_is_remembered_for_the_next_estimate(
-    run: StudyRun, studies: list[Study], office: ClusterRecord
+    run: StudyRun, studies: list[Study], office: ClusterRecord, office_bridge: Bridge
 ) -> None:
     cluster = Cluster(office)
     cases = FailureChoice().cases(cluster)
@@ -151,7 +154,7 @@ def test_how_long_trials_took_is_remembered_for_the_next_estimate(
         studies[-1].time(number, slower * trial_seconds(case, world.cluster))
         studies[-1].take(number, WhatIfOutcome(case))
     studies[-1].end(world)
-    run._look()
+    office_bridge.tick()
     assert run.paces == pytest.approx({WhatIfKind.CRASH: 3.0, WhatIfKind.DRAIN: 6.0, WhatIfKind.LOAD: 3.0})
     remember("what-if/pace/CRASH", 1e9)
     assert run.paces[WhatIfKind.CRASH] == 20.0, "what somebody wrote into the settings is not believed"

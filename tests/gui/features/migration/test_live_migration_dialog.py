@@ -167,7 +167,7 @@ def test_each_change_requests_a_new_forecast_and_the_newest_wins(context: OpenDi
     request, newer = context.session.forecasts.pop(0)
     assert request == QuickMigrate(vm=VmId(0), to=NodeId(1))
     newer.set_result(forecast_of(live_task(), streams_stalled=1, stall_seconds=38.0, connections_lost=12))
-    older.set_result(forecast_of(live_task()))
+    assert older.cancelled()
     context.bridge.tick()
     assert _figures(dialog)["Video stall"] == "38 s"
 
@@ -179,7 +179,7 @@ def test_forecast_is_not_requested_twice(context: OpenDialogs) -> None:
     context.forecast(connections_lost=12, connections_kept=0)
     dialog.page.form.kind.value = TaskKind.LIVE_MIGRATION
     assert _figures(dialog)["Connections"] == "none lost"
-    assert not dialog.page.forecasts.asker.is_busy
+    assert not dialog.page.forecasts.question.is_busy
 
 
 def test_migrate_during_a_refresh_keeps_the_displayed_forecast(context: OpenDialogs) -> None:

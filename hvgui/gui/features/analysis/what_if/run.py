@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
+from concurrent.futures import Future
 from typing import TYPE_CHECKING, Any
 
 from PySide6.QtCore import QObject, QTimer, Signal
@@ -13,9 +14,10 @@ from hvgui.cluster.records.network import Link
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.storage_pool import StoragePool
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.results.what_if import WhatIfCase, WhatIfKind
+from hvgui.cluster.results.what_if import WhatIfCase, WhatIfKind, WhatIfReport
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.gui.features.analysis.what_if.form import known_paces, measured_paces, work_seconds
+from hvgui.gui.model.standing_question import StandingQuestion
 from hvgui.gui.style.settings import remember, remembered_number
 from hvgui.gui.style.translate import counted, tr
 
@@ -40,7 +42,7 @@ class StudyRun(QObject):
     """Emitted with the final report."""
     failed = Signal(str)
     aged = Signal()
-    """Emitted when the text of `changes` has changed."""
+    """Emitted when `changes_text` may have changed."""
 
     def __init__(self, bridge: Bridge, parent: QObject) -> None:
         super().__init__(parent)
@@ -57,6 +59,12 @@ class StudyRun(QObject):
         self._timer.setObjectName("what-if progress")
         self._timer.setInterval(_POLL_MS)
         self._timer.timeout.connect(self._look)
+        self._cases: tuple[WhatIfCase, ...] = ()
+        # An analysis takes too long to be repeated unasked, so a change only marks its results as old.
+        self._question = StandingQuestion("what-if analysis", bridge, self, self._begin_study, rest_ms=None)
+        self._question.outdated.connect(self.aged)
+        self._question.answered.connect(self._end)
+        self._question.failed.connect(self._fail)
         bridge.cluster_changed.connect(self._changed)
         bridge.world_replaced.connect(self._replaced)
 
@@ -64,6 +72,16 @@ class StudyRun(QObject):
     def is_busy(self) -> bool:
         """Whether an analysis is running."""
         return self._study is not None
+
+    @property
+    def changes_text(self) -> str:
+        """A sentence on how the lab has changed since the analysis began. Empty if it hasn't."""
+        if self.changes is None:
+            return ""
+        # Not everything that a request can change is compared.
+        return self.changes.words or (
+            tr("The lab has changed since this analysis.") if self._question.has_changed else ""
+        )
 
     @property
     def paces(self) -> dict[WhatIfKind, float]:
@@ -87,8 +105,13 @@ class StudyRun(QObject):
         self._early.clear()
         timeline = self._bridge.timeline
         self.is_of_past = timeline is not None and timeline.looking_at_ns is not None
-        self._study = self._bridge.session.study(cases)
+        self._cases = cases
+        self._question.ask()
+
+    def _begin_study(self) -> Future[WhatIfReport]:
+        self._study = self._bridge.session.study(self._cases)
         self._timer.start()
+        return self._study.answer
 
     def cancel(self) -> None:
         """Cancel the analysis. The report then contains the results so far."""
@@ -98,6 +121,7 @@ class StudyRun(QObject):
     def drop(self) -> None:
         """Cancel the analysis without reporting results."""
         self.cancel()
+        self._question.cancel()
         self._timer.stop()
         self._study = None
 
@@ -105,7 +129,6 @@ class StudyRun(QObject):
         study = self._study
         if study is None:
             return
-        is_done = study.answer.done()
         if self.cluster is None and study.cluster is not None and study.time_ns is not None:
             self.cluster, self.time_ns = study.cluster, study.time_ns
             self.changes = ClusterChanges(study.cluster)
@@ -115,20 +138,25 @@ class StudyRun(QObject):
         news = study.news()
         if news:
             self.came.emit(news)
-        if is_done:
-            self._end(study)
 
-    def _end(self, study: Study) -> None:
+    def _stop_looking(self) -> Study | None:
+        """Report the last results, and return the study that has ended."""
+        self._look()
         self._timer.stop()
-        self._study = None
-        error = None if study.answer.cancelled() else study.answer.exception()
-        if study.answer.cancelled():
-            self.failed.emit(tr("The lab was closed."))
-        elif error is not None:
-            self.failed.emit(tr("The analysis failed with an error: {why}", why=str(error) or type(error).__name__))
-        else:
+        study, self._study = self._study, None
+        return study
+
+    def _end(self, report: WhatIfReport) -> None:
+        if (study := self._stop_looking()) is not None:
             self._remember_paces(study)
-            self.ended.emit(study.answer.result())
+            self.ended.emit(report)
+
+    def _fail(self, why: str) -> None:
+        study = self._stop_looking()
+        if study is None or study.answer.cancelled():
+            self.failed.emit(tr("The lab was closed."))
+        else:
+            self.failed.emit(tr("The analysis failed with an error: {why}.", why=why))
 
     def _remember_paces(self, study: Study) -> None:
         if study.cluster is not None:

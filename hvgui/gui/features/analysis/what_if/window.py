@@ -270,7 +270,7 @@ class WhatIfWindow(SecondaryWindow):
             if self.run.is_of_past
             else tr("Based on the state at {moment} on the lab's clock.", moment=moment)
         )
-        changed = self.run.changes.words if self.run.changes is not None else ""
+        changed = self.run.changes_text
         self.moment.show_message(f"{changed} {said}".strip())
         set_tone(self.moment, "warning" if changed else "")
         if not self.run.is_busy:
