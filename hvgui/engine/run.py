@@ -19,6 +19,7 @@ import msgspec
 
 import hvgui.engine.procedures.handlers  # noqa: F401 - registers them
 from hvgui.cluster.records.events import Event, Level
+from hvgui.cluster.records.nodes import ServiceState
 from hvgui.cluster.values.ids import TaskId
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.engine import dynamic_memory
@@ -88,6 +89,9 @@ _TOGETHER = (
 
 Their consequences are worked out once for all of them, because each would otherwise examine the whole cluster.
 """
+
+_RECOVERING = (ServiceState.HUNG, ServiceState.CRASHED)
+"""The states of a Cluster service that a timer ends."""
 
 
 class Outcome(msgspec.Struct, frozen=True):
@@ -176,10 +180,12 @@ def step(world: World, sink: Sink) -> int:
 
 
 def is_quiet(world: World, *, with_repairs: bool = True) -> bool:
-    """Return whether nothing is in progress: no tasks, missed heartbeats, isolated nodes, drains, waiting VMs,
-    shutdowns, repairs or maintenance."""
-    busy = world.procedures or world.recoveries or world.silent_nodes or world.drains
+    """Return whether nothing is in progress: no tasks, missed heartbeats, isolated, restarting or joining nodes,
+    drains, waiting VMs, shutdowns, repairs or maintenance."""
+    busy = world.procedures or world.recoveries or world.silent_nodes or world.booting_nodes or world.drains
     if busy or world.returns or world.unplugged_nodes or world.shutdowns or (with_repairs and pool.is_busy(world)):
+        return False
+    if any(world.cluster.nodes[node].service in _RECOVERING for node in world.hung_nodes):
         return False
     starts = any(operation.request == "start-cluster" for operation in world.cluster.operations.running)
     if starts or starts_in_order(world) or world.cluster.maintenance.present is not None:

@@ -82,6 +82,9 @@ class NodeNumber(int):
 
     __hash__ = int.__hash__
 
+    def __bool__(self) -> bool:
+        return True  # like any node, although the first one has the number 0
+
     def __reduce_ex__(self, protocol: SupportsIndex) -> tuple[object, ...]:
         return NodeNumber, (self.record,)
 

@@ -164,3 +164,21 @@ def test_vm_without_a_guest_gets_that_of_the_release(tmp_path: Path, platform: s
     lab.new_vm("NEW", "ELM", memory="2 GB", volume=lab.world.cluster.volumes[0].name)
     lab.run_until_idle()
     assert [vm.guest.system for vm in lab.vms] == [f"Windows Server {guest}"] * 2
+
+
+@pytest.mark.parametrize("release", ["2008 R2", "2022"])
+@pytest.mark.parametrize(
+    "requests",
+    [
+        ("crash-node", "power-on-node"),
+        ("stop-cluster-service", "start-cluster-service"),
+        ("crash-cluster-service",),
+        ("hang-cluster-service",),
+    ],
+)
+def test_lab_is_not_idle_until_a_node_has_joined(release: str, requests: tuple[str, ...]) -> None:
+    lab = Lab.new(nodes=3, vms=0, platform=release)
+    for request in requests:
+        lab.ask(request, node="NODE2")
+        lab.run_until_idle()
+    assert lab.nodes["NODE2"].takes_vms

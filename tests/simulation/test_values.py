@@ -100,6 +100,7 @@ def test_node_of_a_record_is_a_number(lab: Lab, name: str, field: str) -> None:
     assert json.dumps([nodes, dict.fromkeys(nodes)]) == json.dumps([numbers, dict.fromkeys(numbers)])
     assert [record[field] for record in json.loads(msgspec.json.encode(list(records)))] == numbers
     assert (sorted(nodes, reverse=True), set(nodes)) == (sorted(numbers, reverse=True), set(numbers))
+    assert all(nodes) and 0 in numbers
     assert (f"{nodes[0]:03d}", nodes[0] + 1, np.array(nodes).dtype.kind) == ("000", 1, "i")
     assert getattr(msgspec.structs.replace(records[0], **{field: 2}), field) == 2
 

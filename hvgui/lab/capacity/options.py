@@ -50,7 +50,7 @@ _OF_NODES = ("memory", "cpu", "virtual processors")
 
 def is_stage_over(world: World) -> bool:
     """Return whether the requests of a stage have had their effect."""
-    return run.is_quiet(world) and not world.booting_nodes
+    return run.is_quiet(world)
 
 
 def apply_stages(world: World, stages: Iterable[Sequence[Request]], pause: Callable[[], None] = lambda: None) -> str:

@@ -185,7 +185,7 @@ def is_over(world: World, request: Request) -> bool:
         return world.cluster.maintenance.present is None
     if isinstance(request, _SHUTDOWNS):
         return not world.shutdowns
-    return run.is_quiet(world, with_repairs=False) and not world.hung_nodes
+    return run.is_quiet(world, with_repairs=False)
 
 
 def cluster_forecast_text(world: World, request: Request, since_ns: int, ended: Sequence[Task]) -> ClusterForecast:

@@ -27,7 +27,7 @@ def variant_of(record: ClusterRecord, vm: VirtualMachine) -> Variant:
     luns = {disk.lun for disk in vm.disks if disk.lun is not None}
     if shared and not luns:
         return Variant.SHARED_VOLUME
-    others = any(disk.lun in luns for other in record.vms if other.id != vm.id for disk in other.disks if disk.lun)
+    others = any(disk.lun in luns for other in record.vms if other.id != vm.id for disk in other.disks)
     return Variant.OWN_LUN if luns and not shared and not others else Variant.AS_IT_IS
 
 

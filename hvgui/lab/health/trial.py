@@ -82,7 +82,7 @@ def carry_out(world: World, requests: Sequence[Request], pause: Callable[[], Non
 
     def is_over() -> bool:
         pause()
-        return run.is_quiet(world) and not world.booting_nodes
+        return run.is_quiet(world)
 
     run.advance_to(world, world.now_ns, sink)
     if not is_over():

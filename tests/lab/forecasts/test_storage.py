@@ -9,7 +9,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.storage import LunUse
 from hvgui.cluster.rules.consistency import inconsistencies
-from hvgui.cluster.values.ids import VmId
+from hvgui.cluster.values.ids import LunId, VmId
 from hvgui.lab.forecasts.storage import Variant, variant_of, with_storage
 from storage_labs import OWN, busy_guest, storage_record
 
@@ -24,6 +24,7 @@ def test_current_storage_variant_is_detected() -> None:
     assert _of(storage_record(busy_guest())) is Variant.SHARED_VOLUME
     assert _of(storage_record(busy_guest(lun=OWN))) is Variant.OWN_LUN
     assert _of(storage_record(busy_guest(lun=OWN), busy_guest(1, lun=OWN))) is Variant.AS_IT_IS
+    assert _of(storage_record(busy_guest(lun=LunId(0)), busy_guest(1, lun=LunId(0)))) is Variant.AS_IT_IS
 
 
 @pytest.mark.parametrize("wanted", [Variant.SHARED_VOLUME, Variant.OWN_LUN])
