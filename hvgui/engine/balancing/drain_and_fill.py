@@ -69,6 +69,7 @@ def why_it_stays(cluster: Cluster, placement: ChangingOwners, vm: VirtualMachine
         return next((why for applies, why in unmovable if applies), held)
     row = of.vm_ids.index(vm.id)
     apart = np.array([not placement.meets(row, node) for node in range(of.nodes)])
+    can_reserve = True if of.reserves is None else placement.can_reserve(of.reserves[row], np.arange(of.nodes))
     tests = (
         (of.serves, "no other node accepts virtual machines"),
         (
@@ -78,6 +79,7 @@ def why_it_stays(cluster: Cluster, placement: ChangingOwners, vm: VirtualMachine
         (of.rate[of.network[row], of.owner[row]] > 0.0, "no network connects its node to one that could host it"),
         (apart, "every node that could host it has a virtual machine that it must be kept apart from"),
         (of.memory_bytes[row] <= placement.free, "no node that could host it has enough memory left"),
+        (can_reserve, "other virtual machines have reserved the processors of every node that could host it"),
     )
     able = np.ones(of.nodes, dtype=np.bool_)
     for passed, why in tests:

@@ -448,6 +448,8 @@ class _Rounds:
         place.free[step.target] += sign * (of.memory_bytes[step.vm] + of.shadow_bytes[step.target])
         place.free_vcpus[step.target] += sign * of.vcpus[step.vm]
         place.free_places[step.target] += sign
+        if of.reserves is not None:
+            place.free_reserves[step.target] += sign * of.reserves[step.vm]
 
     def end(self) -> None:
         """End the round: its VMs are on their new nodes."""
@@ -485,10 +487,12 @@ class _Rounds:
         """Return why a move can't begin. Empty: it can."""
         of, place, (vm, source, target) = self._of, self._place, step
         met = place.meets(vm, target) or self._meets_coming(vm, target)
+        is_reserved = of.reserves is not None and not place.can_reserve(of.reserves[vm], target)
         reasons = (
             (of.rate[of.network[vm], source, target] <= 0.0, "no network connects the two nodes"),
             (of.memory_bytes[vm] > place.free[target], "the target node doesn't have enough memory at that time"),
             (of.vcpus[vm] > place.free_vcpus[target], "the target node can't run more virtual processors"),
+            (is_reserved, "other virtual machines have reserved the processors of the target node"),
             (place.free_places[target] < 1.0, "the target node can't run more virtual machines"),
             (met, "the target node hosts a virtual machine with the same anti-affinity class"),
             (of.slots[source] <= 0 or of.slots[target] <= 0, "one of the two nodes doesn't allow live migrations"),

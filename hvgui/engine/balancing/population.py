@@ -37,6 +37,7 @@ from hvgui.requests.checks.migration_checks import (
     own_luns,
     processor_problems,
 )
+from hvgui.requests.checks.start_checks import reserved_percent
 
 Rows = NDArray[np.int64]
 Mask = NDArray[np.bool_]
@@ -114,6 +115,10 @@ class Population(msgspec.Struct, frozen=True, eq=False):
 
     restarts: RestartNeeds | None = None
     """What the VMs need after a failure. None: the tables weren't made from a cluster."""
+    reserves: Column | None = None
+    """By VM: the processors that it reserves, in percent of one. None: no movable VM reserves any."""
+    free_reserves: Column = np.zeros(0)
+    """By node: what can still be reserved there, in the same unit."""
 
     def __post_init__(self) -> None:
         """Without other rules, VMs may be moved to any node that can host them."""
@@ -151,6 +156,10 @@ def population(
     counts = np.bincount(owner, minlength=len(nodes))
     held.free_places -= counts
     held.expect()
+    reserves = None
+    if any(vm.scheduling.reserve_percent for vm in movable):
+        reserves = np.array([reserved_percent((vm,)) for vm in movable], dtype=np.float64)
+        held.free_reserves -= np.bincount(owner, weights=reserves, minlength=len(nodes))
     fixed[BalancedColumns.MEMORY] += held.reserved_bytes * scale[BalancedColumns.MEMORY]
     classes = [reach.class_of(vm) for vm in movable]
     apart, apart_from_fixed = _kept_apart(cluster.affinity, movable, stays, row_of)
@@ -180,6 +189,8 @@ def population(
         handover_seconds=_handovers(cluster, movable, reach, on_luns),
         restarts=RestartNeeds(cluster, tuple(vm.id for vm in movable), tuple(row_of)),
         no_network=reach.no_network(),
+        reserves=reserves,
+        free_reserves=held.free_reserves,
     )
 
 
@@ -260,6 +271,7 @@ class _Held:
         most = [min(limits.vcpus_per_node, ratio * processors or limits.vcpus_per_node) for processors in logical]
         self.free_vcpus = np.array(most, dtype=np.float64)
         self.free_places = np.full(len(nodes), float(limits.running_vms_per_node))
+        self.free_reserves = 100.0 * np.array(logical, dtype=np.float64)
         self.reserved_bytes = np.zeros(len(nodes))
         self.keeps: Mask = np.zeros(len(nodes), dtype=np.bool_)
 
@@ -267,6 +279,7 @@ class _Held:
         """Count a VM that is on a node."""
         self.free_vcpus[row] -= vm.vcpus
         self.free_places[row] -= 1.0
+        self.free_reserves[row] -= reserved_percent((vm,))
 
     def expect(self) -> None:
         """Count the incoming VMs of each node."""

@@ -53,7 +53,7 @@ class BalancingMove(NamedTuple):
 class ChangingOwners:
     """The planned owners, with the resulting loads of the nodes."""
 
-    __slots__ = ("free", "free_places", "free_vcpus", "of", "on", "owner", "share", "stranded")
+    __slots__ = ("free", "free_places", "free_reserves", "free_vcpus", "of", "on", "owner", "share", "stranded")
 
     def __init__(self, of: Population) -> None:
         self.of = of
@@ -70,6 +70,7 @@ class ChangingOwners:
         self.free: Column = of.free_bytes.copy()
         self.free_vcpus: Column = of.free_vcpus.copy()
         self.free_places: Column = of.free_places.copy()
+        self.free_reserves: Column = of.free_reserves.copy()
         self.stranded = sum(len(vms) for vms, serves in zip(self.on, of.serves.tolist(), strict=True) if not serves)
         """VMs on nodes that are to be emptied."""
 
@@ -88,6 +89,9 @@ class ChangingOwners:
             self.free[node] += sign * (memory + of.shadow_bytes[node])
             self.free_vcpus[node] += sign * vcpus
             self.free_places[node] += sign
+        if of.reserves is not None:
+            self.free_reserves[source] += of.reserves[vm]
+            self.free_reserves[target] -= of.reserves[vm]
         self.stranded += int(not of.serves[target]) - int(not of.serves[source])
 
     def score(self) -> float:
@@ -106,10 +110,16 @@ class ChangingOwners:
             & (of.vcpus[vms] <= self.free_vcpus[targets])
             & (self.free_places[targets] >= 1.0)
         )
+        if of.reserves is not None:
+            fits &= self.can_reserve(of.reserves[vms], targets)
         if of.apart:
             for place in np.flatnonzero(fits).tolist():
                 fits[place] = not self.meets(int(vms[place]), int(targets[place]))
         return fits
+
+    def can_reserve(self, more_percent: Column, nodes: Rows | int) -> Mask:
+        """Return whether nodes can guarantee that much more of their processors. Nothing more always fits."""
+        return np.less_equal(more_percent, np.maximum(self.free_reserves[nodes], 0.0))
 
     def meets(self, vm: int, target: int) -> bool:
         """Return whether the target has a VM that this one must be kept apart from."""
@@ -292,6 +302,8 @@ class PossibleMoves:
         fits &= of.rate[of.network[vms][:, np.newaxis], place.owner[vms][:, np.newaxis], targets] > 0.0
         fits &= of.memory_bytes[vms][:, np.newaxis] <= place.free[targets]
         fits &= (of.vcpus[vms][:, np.newaxis] <= place.free_vcpus[targets]) & (place.free_places[targets] >= 1.0)
+        if of.reserves is not None:
+            fits &= place.can_reserve(of.reserves[vms][:, np.newaxis], targets)
         if of.ceiling is not None:
             for measure in np.flatnonzero((of.ceiling < np.inf).any(axis=1)).tolist():
                 room = of.ceiling[measure, targets] - place.share[measure, targets]
@@ -385,6 +397,9 @@ def _fit_in_place(placement: ChangingOwners, vm: int, others: Rows, source: int,
     fits = of.goes[of.vm_class[others], target] & (of.rate[of.network[others], source, target] > 0.0)
     fits &= (placement.free[target] + memory >= 0.0) & (placement.free[source] - memory >= 0.0)
     fits &= (placement.free_vcpus[target] + vcpus >= 0.0) & (placement.free_vcpus[source] - vcpus >= 0.0)
+    if of.reserves is not None:
+        reserves = of.reserves[others] - of.reserves[vm]
+        fits &= placement.can_reserve(reserves, target) & placement.can_reserve(-reserves, source)
     if of.ceiling is not None:
         more = (of.use[:, others] - of.use[:, [vm]]) * of.scale[:, [target]]
         fits &= (placement.share[:, [target]] + more <= of.ceiling[:, [target]]).all(axis=0)

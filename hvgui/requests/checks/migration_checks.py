@@ -39,6 +39,7 @@ from hvgui.requests.checks.host_rules import (
 )
 from hvgui.requests.checks.start_checks import (
     dvd_problems,
+    joint_reserve_problems,
     min_vcpus,
     ratio_problems,
     switch_problems,
@@ -107,7 +108,13 @@ def target_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tuple[P
                     "Move a virtual machine to another node first.",
                 )
             )
+    if vm.scheduling.reserve_percent and to != vm.owner and _runs_after_move(vm):
+        found += joint_reserve_problems(cluster, (vm,), to)
     return (*found, *_ratio(cluster, vm, to))
+
+
+def _runs_after_move(vm: VirtualMachine) -> bool:
+    return vm.state.holds_memory or vm.state is VmState.CRITICAL
 
 
 def _why_closed(node: Node) -> Problem:
@@ -507,6 +514,8 @@ def group_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tuple[Pr
         found.extend(_companion_problems(cluster, other, to))
     found.extend(_room_problems(cluster, vm, others, to))
     running = [other.id for other in others if other.state is VmState.RUNNING]
+    if reserving := [other for other in others if other.is_running and other.scheduling.reserve_percent]:
+        found.extend(joint_reserve_problems(cluster, [vm, *reserving] if _runs_after_move(vm) else reserving, to))
     who = vm_names(cluster, [other.id for other in others])
     shares = (
         "uses the same LUN and will also be moved" if len(others) == 1 else "use the same LUN and will also be moved"

@@ -19,6 +19,7 @@ from hvgui.cluster.rules.quorum import members
 from hvgui.cluster.rules.storage_access import disk_access
 from hvgui.cluster.rules.switches import inner_switches, lacking_switches
 from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.values.names import list_names, plural
 from hvgui.cluster.values.units import format_bytes
 from hvgui.requests.checks.host_rules import rule_problems
 from hvgui.requests.checks.storage_checks import slow_storage_problems, start_room_problems
@@ -206,6 +207,12 @@ def guests_on(cluster: Cluster, node: NodeId) -> list[VirtualMachine]:
     return [cluster.vms[vm] for vm in cluster.vms_on(node) if cluster.vms[vm].state.holds_memory]
 
 
+def coming_to(cluster: Cluster, node: NodeId) -> list[VirtualMachine]:
+    """Return the VMs that are on their way to a node and have memory reserved there."""
+    vms, tasks = cluster.vms, cluster.tasks_on(node)
+    return [vms[task.vm] for task in tasks if task.target == node and task.reserved_bytes and task.vm in vms]
+
+
 def more_vcpus_problems(
     cluster: Cluster, node: Node, more: Sequence[VirtualMachine], coming: Sequence[VirtualMachine] = ()
 ) -> Iterator[Problem]:
@@ -228,34 +235,32 @@ def ratio_problems(cluster: Cluster, node: Node, guests: list[VirtualMachine]) -
         yield Problem("too-many-vcpus", message, "Move or shut down a virtual machine on this node first.")
 
 
-def reserves_fit(
-    cluster: Cluster, node: NodeId, more: Sequence[VirtualMachine], coming: Sequence[VirtualMachine]
-) -> bool:
-    """Return whether a node can guarantee the reserves of more VMs, besides those of its own and those on their way."""
-    if not _reserved_percent(more):
-        return True
-    together = {vm.id: vm for vm in (*guests_on(cluster, node), *coming, *more)}
-    return _reserved_percent(together.values()) <= 100 * cluster.logical_processors_of(node)
-
-
-def _reserved_percent(vms: Iterable[VirtualMachine]) -> int:
+def reserved_percent(vms: Iterable[VirtualMachine]) -> int:
     """Return what VMs reserve together, in percent of one logical processor."""
     return sum(vm.vcpus * vm.scheduling.reserve_percent for vm in vms)
 
 
 def reserve_problems(cluster: Cluster, vm: VirtualMachine, vcpus: int, scheduling: Scheduling) -> tuple[Problem, ...]:
-    """Check that the node's processors can guarantee what its running VMs and this one have reserved."""
+    """Check that the VM's node can guarantee the reserve that these settings would give it."""
     if not scheduling.reserve_percent:
         return ()
-    node = cluster.nodes[vm.owner]
-    reserved = _reserved_percent(other for other in guests_on(cluster, node.id) if other.id != vm.id)
-    wanted = vcpus * scheduling.reserve_percent
-    logical = cluster.logical_processors_of(node.id)
+    return joint_reserve_problems(cluster, (msgspec.structs.replace(vm, vcpus=vcpus, scheduling=scheduling),), vm.owner)
+
+
+def joint_reserve_problems(cluster: Cluster, vms: Sequence[VirtualMachine], node: NodeId) -> tuple[Problem, ...]:
+    """Check that a node can guarantee what these VMs reserve, besides the VMs that run there or are on their way."""
+    wanted = reserved_percent(vms)
+    if not wanted:
+        return ()
+    ids = {vm.id for vm in vms}
+    others = {vm.id: vm for vm in (*guests_on(cluster, node), *coming_to(cluster, node)) if vm.id not in ids}
+    reserved, logical = reserved_percent(others.values()), cluster.logical_processors_of(node)
     if reserved + wanted <= 100 * logical:
         return ()
+    names = [vm.name for vm in vms if vm.scheduling.reserve_percent]
     text = (
-        f"{vm.name} reserves {wanted / 100:g} processors, but others have already reserved {reserved / 100:g} of "
-        f"{logical} on {node.name}."
+        f"{list_names(names)} {plural(len(names), 'reserves', 'reserve')} {wanted / 100:g} processors, but others have "
+        f"already reserved {reserved / 100:g} of {logical} on {cluster.nodes[node].name}."
     )
     return (Problem("reserves", text, "Lower one of the reserves, or select another node."),)
 

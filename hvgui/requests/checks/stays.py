@@ -108,6 +108,10 @@ _CLAUSES = {
         "{nodes} has fewer logical processors than it has virtual ones",
         "{nodes} have fewer logical processors than it has virtual ones",
     ),
+    "reserves": (
+        "other VMs have reserved the processors of {nodes}",
+        "other VMs have reserved the processors of {nodes}",
+    ),
     "no-gpu": ("{nodes} doesn't have a free GPU", "{nodes} don't have a free GPU"),
     "no-switch": ("{nodes} doesn't have its virtual switch", "{nodes} don't have its virtual switch"),
     "too-many-vms": ("{nodes} can't run more virtual machines", "{nodes} can't run more virtual machines"),
@@ -174,6 +178,10 @@ def _help_for(cluster: Cluster, vm: VirtualMachine, obstacles: Obstacles) -> str
         return f"Resume {node_name(cluster, obstacles['paused'][0])}"
     if "memory" in obstacles:
         return f"Free memory on {node_name(cluster, obstacles['memory'][0])}"
+    if "reserves" in obstacles:
+        return (
+            f"Lower the processor reserves of {vm.name} or of the VMs on {node_name(cluster, obstacles['reserves'][0])}"
+        )
     return "Make another node available"
 
 

@@ -15,7 +15,7 @@ from hvgui.cluster.rules.switches import lacking_switches
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.requests.checks.host_rules import affinity_conflict, gpu_problems, rule_problems
 from hvgui.requests.checks.migration_checks import neighbours, own_luns, processor_problems, storage_problems
-from hvgui.requests.checks.start_checks import guests_on, more_vcpus_problems, reserves_fit
+from hvgui.requests.checks.start_checks import coming_to, guests_on, joint_reserve_problems, more_vcpus_problems
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.failover_rules.reasons import NodeRefusal, RefusalCode
 
@@ -131,20 +131,14 @@ def _capacity_refusal(
     if lacks_bytes > could_give_bytes:
         wanted_bytes = sum(vm.memory_bytes for vm in group)
         return NodeRefusal(RefusalCode.MEMORY, wanted_bytes=wanted_bytes, has_reclaimed=could_give_bytes > 0)
-    coming = _coming(cluster, node)
+    coming = coming_to(cluster, node)
     places = cluster.profile.limits.running_vms_per_node - len(coming) - len(group)
     # Only running VMs count, but they needn't be picked out unless all VMs of the node are too many.
     if cluster.vm_count_on(node) > places and len(guests_on(cluster, node)) > places:
         return NodeRefusal(RefusalCode.TOO_MANY_VMS)
     if any(more_vcpus_problems(cluster, cluster.nodes[node], group, coming)):
         return NodeRefusal(RefusalCode.TOO_MANY_VCPUS)
-    return None if reserves_fit(cluster, node, group, coming) else NodeRefusal(RefusalCode.RESERVES)
-
-
-def _coming(cluster: Cluster, node: NodeId) -> list[VirtualMachine]:
-    """Return the VMs that are on their way to a node and have memory reserved there."""
-    vms, tasks = cluster.vms, cluster.tasks_on(node)
-    return [vms[task.vm] for task in tasks if task.target == node and task.reserved_bytes and task.vm in vms]
+    return NodeRefusal(RefusalCode.RESERVES) if joint_reserve_problems(cluster, group, node) else None
 
 
 def _switch_refusal(cluster: Cluster, group: Sequence[VirtualMachine], node: NodeId) -> NodeRefusal | None:
