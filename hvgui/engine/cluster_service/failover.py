@@ -12,7 +12,8 @@ The whole story, with the file that has each step:
 5. This file: the failed VMs are placed in the order of their `group_sets`, then by priority, then by ID.
    `requests.failover_rules.placement` chooses the node. A VM that finds none waits, with the reason in its record, and
    is tried again when memory becomes free or nodes, storage or rules change.
-6. `preemption`: from 2012 on, VMs of a lower priority are saved to make room for a VM that no node can host.
+6. `preemption`: from 2012 on, VMs of a lower priority are saved to make room for a VM that no node can host, unless
+   it's going to be left failed.
 7. `restart`: the VM moves to its new node, waits for its turn there, and boots. If that fails, it's back at step 5.
 8. `retries`: a VM that has failed over too often is left failed instead, and tried again an hour later.
 9. `joining`: the node comes back. `failback_timer` then has `automation.failback` return the VMs that prefer it. A VM
@@ -47,8 +48,8 @@ from hvgui.requests.failover_rules.placement import (
     place,
     reason_for,
 )
+from hvgui.requests.failover_rules.preemption import RoomOutcome
 from hvgui.requests.failover_rules.reasons import OfflineCode, WhyOffline
-from hvgui.requests.failover_rules.rooms import Rooms
 
 if TYPE_CHECKING:
     from hvgui.engine.state.world import World
@@ -77,7 +78,9 @@ def place_failed_vms(world: World, freed: Iterable[NodeId] = (), *, anywhere: bo
     if retry_all:
         placing.place_in_turn(list(world.failed_vms))
     elif world.failed_vms:
-        placing.place_in_turn(_vms_worth_trying(world, changed | _unclustered_on(world, freed), freed, placing.rooms))
+        placing.place_in_turn(
+            _vms_worth_trying(world, changed | _unclustered_on(world, freed), freed, placing.preemption)
+        )
 
 
 class _PlacementRound:
@@ -85,10 +88,10 @@ class _PlacementRound:
 
     def __init__(self, world: World) -> None:
         self._world = world
-        self.rooms = Rooms(world.cluster)
+        self.rooms = world.new_rooms()
         self._start_order = StartOrder(world)
-        self._preemption = Preemption(world, self.rooms)
-        self._preemption.hold_room()
+        self.preemption = Preemption(world, self.rooms)
+        self.preemption.hold_room()
 
     def place_in_turn(self, vms: list[VmId]) -> None:
         """Give each VM its turn, the most urgent one first."""
@@ -146,15 +149,17 @@ class _PlacementRound:
                 mark_waiting(world, vm, why)
             elif placement.node is None:
                 self._wait_for_node(vm, reason_for(vm, placement), may_preempt=len(starting) == 1)
-            elif retries.has_reached_limit(world, vm, placement.node):
-                retries.leave_failed(world, vm)
-            else:
+            elif not retries.has_reached_limit(world, vm, placement.node):
                 retries.count_failover(world, vm, placement.node)
                 restart.begin(world, world.cluster.vms[vm.id], placement.node)
+            elif self.preemption.is_for(vm.id):
+                _wait_for_saves(world, vm)  # They make room on its own node, where a start isn't a failover.
+            else:
+                retries.leave_failed(world, vm)
             if placement.node is not None:
                 world.without_host.pop(vm.id, None)
                 self.rooms.reread(placement.node)
-                self._preemption.update_reservations(vm.id)
+                self.preemption.update_reservations(vm.id)
 
     def _choose_node(self, group: list[VirtualMachine]) -> tuple[list[VirtualMachine], Placement]:
         """Return the VMs of a group that start together, and where, and let the rest wait.
@@ -173,9 +178,19 @@ class _PlacementRound:
 
     def _wait_for_node(self, vm: VirtualMachine, why: WhyOffline, *, may_preempt: bool) -> None:
         """Let a VM that no node can host wait, while others are saved for it if that helps."""
-        if may_preempt and self._preemption.make_room(vm):
-            why = WhyOffline(OfflineCode.WAITS_FOR_SAVES, vm.name)
-        mark_waiting(self._world, vm, str(why), is_without_host=not self._preemption.is_for(vm.id))
+        world, outcome = self._world, RoomOutcome.NO_ROOM
+        if may_preempt:
+            outcome = self.preemption.help_with(vm, why, may_fail_over=retries.may_fail_over(world, vm))
+        if outcome is RoomOutcome.LEFT_FAILED:
+            retries.leave_failed(world, vm)
+        elif outcome is RoomOutcome.SAVING:
+            _wait_for_saves(world, vm)
+        else:
+            mark_waiting(world, vm, str(why), is_without_host=not self.preemption.is_for(vm.id))
+
+
+def _wait_for_saves(world: World, vm: VirtualMachine) -> None:
+    mark_waiting(world, vm, str(WhyOffline(OfflineCode.WAITS_FOR_SAVES, vm.name)))
 
 
 def _is_left_to_its_owner(world: World, vm: VirtualMachine) -> bool:
@@ -232,15 +247,17 @@ def _is_saved_for_service_stop(world: World, vm: VirtualMachine) -> bool:
 # the record of one that isn't tried stays as it was.
 
 
-def _vms_worth_trying(world: World, changed: dict[VmId, None], freed: Iterable[NodeId], rooms: Rooms) -> list[VmId]:
-    """Return the failed VMs for which something has changed, or that fit into the memory that has become free."""
-    cluster, failed = world.cluster, world.failed_vms
-    # A failed node frees all its memory with its last VM, but no VM can use it.
-    usable = [node for node in freed if cluster.nodes[node].is_up]
-    room_bytes = max((rooms.free_bytes(node) + rooms.reclaimable_bytes(node) for node in usable), default=0)
-    if room_bytes <= 0:
+def _vms_worth_trying(
+    world: World, changed: dict[VmId, None], freed: Iterable[NodeId], preemption: Preemption
+) -> list[VmId]:
+    """Return the failed VMs for which something has changed, or that might fit where memory has become free."""
+    vms, failed = world.cluster.vms, world.failed_vms
+    room_bytes = preemption.room_bytes_by_priority(freed)
+    if max(room_bytes.values()) <= 0:
         return [vm for vm in changed if vm in failed]
-    return [vm for vm in failed if vm in changed or vm not in cluster.vms or cluster.vms[vm].memory_bytes <= room_bytes]
+    return [
+        vm for vm in failed if vm in changed or vm not in vms or vms[vm].memory_bytes <= room_bytes[vms[vm].priority]
+    ]
 
 
 def _unclustered_on(world: World, nodes: Iterable[NodeId]) -> dict[VmId, None]:

@@ -13,13 +13,13 @@ from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.values.ids import NodeId
 from hvgui.engine.state import register
 from hvgui.requests.failover_rules.placement import place_resting
-from hvgui.requests.failover_rules.rooms import Rooms
+from hvgui.requests.failover_rules.rooms import PlainRooms
 
 if TYPE_CHECKING:
     from hvgui.engine.state.world import World
 
 
-def move_from(world: World, node: NodeId, rooms: Rooms | None = None) -> None:
+def move_from(world: World, node: NodeId, rooms: PlainRooms | None = None) -> None:
     """Move a node's offline VMs to other nodes. Those that the cluster is going to start are left to `failover`."""
     cluster = world.cluster
     for vm_id in sorted(cluster.vms_on(node)):
@@ -29,7 +29,7 @@ def move_from(world: World, node: NodeId, rooms: Rooms | None = None) -> None:
             move_to_best_node(world, vm, rooms)
 
 
-def move_from_removed_nodes(world: World, rooms: Rooms) -> None:
+def move_from_removed_nodes(world: World, rooms: PlainRooms) -> None:
     """Try again to move the VMs that found no other node when theirs was removed."""
     for node in list(world.cluster.nodes.values()):
         may_return = node.is_unnoticed or node.id in world.silent_nodes or node.isolated_since_ns is not None
@@ -37,11 +37,13 @@ def move_from_removed_nodes(world: World, rooms: Rooms) -> None:
             move_from(world, node.id, rooms)
 
 
-def move_to_best_node(world: World, vm: VirtualMachine, rooms: Rooms | None = None) -> None:
+def move_to_best_node(world: World, vm: VirtualMachine, rooms: PlainRooms | None = None) -> None:
     """Give an offline VM another owner, if there is one for it."""
     node = best_node(world, vm, rooms=rooms)
     if node is not None and node != vm.owner:
         register.change_owner(world, register.with_temporary_owner(vm, node))
+        if rooms is not None:
+            rooms.reread(node)
 
 
 def can_move_to(world: World, vm: VirtualMachine, node: NodeId) -> bool:
@@ -50,7 +52,7 @@ def can_move_to(world: World, vm: VirtualMachine, node: NodeId) -> bool:
 
 
 def best_node(
-    world: World, vm: VirtualMachine, without: Iterable[NodeId] = (), rooms: Rooms | None = None
+    world: World, vm: VirtualMachine, without: Iterable[NodeId] = (), rooms: PlainRooms | None = None
 ) -> NodeId | None:
     """Return the best owner for an offline VM. A saved one needs a compatible processor."""
-    return place_resting(world.cluster, vm, {*world.silent_nodes, *without}, rooms)
+    return place_resting(world.cluster, vm, {*world.silent_nodes, *without}, rooms or world.new_rooms())

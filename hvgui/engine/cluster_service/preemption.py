@@ -18,7 +18,7 @@ from hvgui.engine.state import register
 from hvgui.engine.state.agenda import HANDLERS
 from hvgui.requests.core.problems import vm_names
 from hvgui.requests.failover_rules.preemption import RoomMaking
-from hvgui.requests.failover_rules.rooms import Rooms
+from hvgui.requests.failover_rules.rooms import PlainRooms
 from hvgui.requests.vms.lifecycle import SaveVm
 
 if TYPE_CHECKING:
@@ -28,7 +28,7 @@ if TYPE_CHECKING:
 class Preemption(RoomMaking):
     """Saves lower-priority VMs to make room for others during one round of placement."""
 
-    def __init__(self, world: World, rooms: Rooms) -> None:
+    def __init__(self, world: World, rooms: PlainRooms) -> None:
         super().__init__(world.cluster, rooms, world.preempted, world.silent_nodes)
         self._world = world
 

@@ -35,7 +35,6 @@ from hvgui.engine.storage import transfers
 from hvgui.requests.checks.migration_checks import storage_problems
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.failover_rules.refusals import lacking_bytes, refusal_of
-from hvgui.requests.failover_rules.rooms import Rooms
 
 if TYPE_CHECKING:
     from hvgui.engine.state.world import World
@@ -137,7 +136,7 @@ def _wait_for_memory(world: World, procedure: Failover, vm: VirtualMachine) -> N
 def _check_memory(world: World, procedure: Failover) -> None:
     """Keep waiting as long as other VMs can release enough memory. Otherwise fail, so that another node is tried."""
     cluster, vm = world.cluster, world.cluster.vms[procedure.vm]
-    if lacking_bytes(cluster, (vm,), procedure.target) <= Rooms(cluster).reclaimable_bytes(procedure.target):
+    if lacking_bytes(cluster, (vm,), procedure.target) <= world.new_rooms().reclaimable_bytes(procedure.target):
         keep_until(world, procedure, MEMORY_CHECK_SECONDS)
         return
     needed, name = format_bytes(vm.memory_bytes), cluster.nodes[procedure.target].name

@@ -42,8 +42,13 @@ class FailoverExpires(AgendaEntry, frozen=True, gc=False, tag="failover-expires"
 
 def has_reached_limit(world: World, vm: VirtualMachine, target: NodeId) -> bool:
     """Return whether a restart on a node would be one failover too many."""
+    return _is_failover(vm, target) and not may_fail_over(world, vm)
+
+
+def may_fail_over(world: World, vm: VirtualMachine) -> bool:
+    """Return whether a VM's limit allows another failover."""
     # The timer of an expired failover may be due later in this instant.
-    return _is_failover(vm, target) and has_no_failover_left(world.cluster, _without_expired_failovers(world, vm))
+    return not has_no_failover_left(world.cluster, _without_expired_failovers(world, vm) if vm.failed_over_ns else vm)
 
 
 def count_failover(world: World, vm: VirtualMachine, target: NodeId) -> None:

@@ -2,8 +2,8 @@
 
 The rules outside this folder calculate every second from the records. `fast_world.with_shortcuts` gives a world
 subclasses of its tables that remember, look ahead and postpone. `new_world(..., shortcuts=False)` leaves it as it is,
-and the tests compare the two bit for bit. Two things that save time stay on in both, because checks use them without an
-engine: the indexes of `Cluster`, and `requests.failover_rules.rooms`, which lasts for one round of placement.
+and the tests compare the two bit for bit. Two things that save time are elsewhere, because checks use them without an
+engine: the indexes of `Cluster`, which stay on in both, and `requests.failover_rules.rooms.Rooms`, which doesn't.
 
 No rule resets these caches. Each notices by itself that it is stale, in one of two ways: it compares a revision counter
 of `Cluster`, such as `load_changes`, or it overrides the methods that change its table. Caches are never saved.

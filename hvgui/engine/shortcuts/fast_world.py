@@ -12,6 +12,7 @@ from hvgui.engine.shortcuts.memory_forecast import FastMemory
 from hvgui.engine.shortcuts.postponed_shares import FastGuests
 from hvgui.engine.shortcuts.storage_layout import FastLayoutReader
 from hvgui.engine.state.world import World
+from hvgui.requests.failover_rules.rooms import Rooms
 
 
 class FastWorld(World, kw_only=True, eq=False):
@@ -27,6 +28,9 @@ class FastWorld(World, kw_only=True, eq=False):
         # Otherwise each copy would drop the curves by itself, and they would share none.
         self.guests.demands.drop_if_stale(self.cluster)
         return super().fork(seed)
+
+    def new_rooms(self) -> Rooms:
+        return Rooms(self.cluster)
 
     def drop_caches(self) -> None:
         self.guests.drop_caches()

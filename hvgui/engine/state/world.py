@@ -24,6 +24,7 @@ from hvgui.engine.state.load_columns import LoadColumns
 from hvgui.engine.state.memory_columns import MemoryColumns
 from hvgui.engine.state.pending import PendingWork
 from hvgui.engine.state.procedure import Procedure
+from hvgui.requests.failover_rules.rooms import PlainRooms
 
 RedirectionKey = tuple[NodeId, VolumeId]
 
@@ -206,6 +207,10 @@ class World(PlainState, kw_only=True, eq=False):
 
     def drop_caches(self) -> None:
         """Make a copy smaller before it is stored. Only a world with `shortcuts` has anything to drop."""
+
+    def new_rooms(self) -> PlainRooms:
+        """Return the room on each node, for one round of placement."""
+        return PlainRooms(self.cluster)
 
     @property
     def random_key(self) -> int:

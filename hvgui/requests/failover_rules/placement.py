@@ -22,7 +22,7 @@ from hvgui.requests.checks.storage_checks import start_room_problems
 from hvgui.requests.failover_rules.order import hosts_anti_affined
 from hvgui.requests.failover_rules.reasons import NodeRefusal, OfflineCode, RefusalCode, Refusals, WhyOffline
 from hvgui.requests.failover_rules.refusals import lacking_bytes, refusal_at_home, refusal_given, ties_of
-from hvgui.requests.failover_rules.rooms import Rooms
+from hvgui.requests.failover_rules.rooms import PlainRooms, Rooms
 
 
 class Placement(msgspec.Struct, frozen=True):
@@ -44,7 +44,7 @@ def place(
     cluster: Cluster,
     group: Sequence[VirtualMachine],
     absent: Collection[NodeId] = (),
-    rooms: Rooms | None = None,
+    rooms: PlainRooms | None = None,
 ) -> Placement:
     """Return the node for VMs that move together. `absent`: nodes that are just missing heartbeats. `rooms`: shared by
     all groups that are placed at the same moment."""
@@ -66,7 +66,7 @@ class _Search:
     """Looks for the node of one group."""
 
     def __init__(
-        self, cluster: Cluster, group: Sequence[VirtualMachine], absent: Collection[NodeId], rooms: Rooms
+        self, cluster: Cluster, group: Sequence[VirtualMachine], absent: Collection[NodeId], rooms: PlainRooms
     ) -> None:
         self._cluster, self._group, self._absent, self._rooms = cluster, group, absent, rooms
         self._ties = ties_of(cluster, group)
@@ -129,7 +129,7 @@ def _is_last_choice(cluster: Cluster, group: Sequence[VirtualMachine], node: Nod
     return node != group[0].owner and any(avoid)
 
 
-def _place_at_home(cluster: Cluster, vm: VirtualMachine, rooms: Rooms) -> Placement:
+def _place_at_home(cluster: Cluster, vm: VirtualMachine, rooms: PlainRooms) -> Placement:
     """Return the placement of a VM that isn't clustered: it waits for its own node."""
     node = cluster.nodes[vm.owner]
     if not node.has_power:
@@ -141,14 +141,14 @@ def _place_at_home(cluster: Cluster, vm: VirtualMachine, rooms: Rooms) -> Placem
     return Placement(node.id)
 
 
-def _without_disks(group: Sequence[VirtualMachine], rooms: Rooms) -> Placement:
+def _without_disks(group: Sequence[VirtualMachine], rooms: PlainRooms) -> Placement:
     """Return the placement of a group in which some VMs, or all, have disks that no node can access."""
     cut_off = [vm for vm in group if rooms.is_cut_off((vm,))]
     return Placement(None, WhyOffline(OfflineCode.NO_DISKS, cut_off[0].name), holds_for_all=len(cut_off) == len(group))
 
 
 def place_resting(
-    cluster: Cluster, vm: VirtualMachine, absent: Collection[NodeId] = (), rooms: Rooms | None = None
+    cluster: Cluster, vm: VirtualMachine, absent: Collection[NodeId] = (), rooms: PlainRooms | None = None
 ) -> NodeId | None:
     """Return a node for a VM that isn't running, and so needs no memory."""
     replace = msgspec.structs.replace
@@ -174,7 +174,7 @@ def moving_group(cluster: Cluster, vm: VirtualMachine) -> tuple[VirtualMachine, 
 
 
 def largest_part(
-    cluster: Cluster, group: list[VirtualMachine], of_whole: Placement, absent: Collection[NodeId], rooms: Rooms
+    cluster: Cluster, group: list[VirtualMachine], of_whole: Placement, absent: Collection[NodeId], rooms: PlainRooms
 ) -> tuple[list[VirtualMachine], Placement]:
     """Return the most important VMs of a group that is too large for every node, and the node that can host them. For
     other groups, return the whole group and `of_whole`, its placement without a node."""

@@ -5,19 +5,31 @@ The failover and its prediction (`restarts`) both decide with this.
 
 from __future__ import annotations
 
+import enum
 from abc import ABC, abstractmethod
 from collections.abc import Collection, Iterable, Sequence
 from functools import partial
 from itertools import takewhile
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.records.vms import Priority, VirtualMachine, VmState
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.requests.checks.host_rules import device_problems
 from hvgui.requests.checks.storage_checks import save_room_problems
 from hvgui.requests.core.problems import blockers, held_by
+from hvgui.requests.failover_rules.reasons import WhyOffline
 from hvgui.requests.failover_rules.refusals import refusal_of
-from hvgui.requests.failover_rules.rooms import Rooms
+from hvgui.requests.failover_rules.rooms import PlainRooms
+
+
+class RoomOutcome(enum.Enum):
+    """What preemption does for a VM that finds no node."""
+
+    SAVING = enum.auto()
+    """Other VMs are being saved for it."""
+    LEFT_FAILED = enum.auto()
+    """Room could be made on another node, but it may not fail over again. So no VM is saved, and it's left failed."""
+    NO_ROOM = enum.auto()
 
 
 class RoomMaking(ABC):
@@ -26,7 +38,9 @@ class RoomMaking(ABC):
     It indexes `preempted` by node, so the cost per VM doesn't grow with the number of VMs.
     """
 
-    def __init__(self, cluster: Cluster, rooms: Rooms, preempted: dict[VmId, VmId], absent: Collection[NodeId]) -> None:
+    def __init__(
+        self, cluster: Cluster, rooms: PlainRooms, preempted: dict[VmId, VmId], absent: Collection[NodeId]
+    ) -> None:
         """`preempted`: the VMs that are being saved, and for whom. It's added to. `absent`: as for `place`."""
         self._cluster, self._rooms, self._preempted, self._absent = cluster, rooms, preempted, absent
         self._giving: dict[NodeId, dict[VmId, None]] = {}
@@ -59,13 +73,38 @@ class RoomMaking(ABC):
         """
         self._rooms.hold({node: max(0, self._promised_on(node)[0]) for node in self._giving})
 
-    def make_room(self, vm: VirtualMachine) -> bool:
+    def room_bytes_by_priority(self, nodes: Iterable[NodeId]) -> dict[Priority, int]:
+        """Return the most memory that a waiting VM of each priority might get on one of these nodes: what is free, and
+        what other VMs there would release or be saved for."""
+        cluster, rooms = self._cluster, self._rooms
+        most_bytes = dict.fromkeys(Priority, 0)
+        # A failed node frees all its memory with its last VM, but no VM can use it.
+        for node in (node for node in nodes if cluster.nodes[node].is_up):
+            free_bytes, reclaimable_bytes = rooms.free_bytes(node), rooms.reclaimable_bytes(node)
+            used_bytes, below_bytes = dict.fromkeys(Priority, 0), 0
+            if cluster.profile.failures.preempts:
+                for vm in self._running_on(node):
+                    used_bytes[vm.priority] += vm.assigned_bytes
+            for priority in Priority:
+                most_bytes[priority] = max(most_bytes[priority], free_bytes + max(reclaimable_bytes, below_bytes))
+                below_bytes += used_bytes[priority]
+        return most_bytes
+
+    def help_with(self, vm: VirtualMachine, why: WhyOffline, *, may_fail_over: bool) -> RoomOutcome:
+        """Make room for a VM that finds no node, if that lets it start. `may_fail_over`: it's within its limit."""
+        if not (why.lacks_memory or self.is_for(vm.id)):
+            return RoomOutcome.NO_ROOM
+        if self.make_room(vm, only_at_home=not may_fail_over):
+            return RoomOutcome.SAVING
+        if not may_fail_over and self._best_node(vm, only_at_home=False) is not None:
+            return RoomOutcome.LEFT_FAILED
+        return RoomOutcome.NO_ROOM
+
+    def make_room(self, vm: VirtualMachine, *, only_at_home: bool = False) -> bool:
         """Save VMs with a lower priority to make room for a VM. Returns False if that doesn't help, or not yet."""
-        cluster = self._cluster
         if self.is_for(vm.id):
             return True
-        may_preempt = cluster.profile.failures.preempts and vm.highly_available
-        found = self._best_node(vm) if may_preempt and vm.priority > self._rooms.lowest_priority else None
+        found = self._best_node(vm, only_at_home=only_at_home)
         if found is None:
             return False
         node, giving = found
@@ -97,11 +136,13 @@ class RoomMaking(ABC):
             self._promised[node] = promised, [one for one, to in giving.items() if to not in waiting]
         return self._promised[node]
 
-    def _best_node(self, vm: VirtualMachine) -> tuple[NodeId, list[VirtualMachine]] | None:
+    def _best_node(self, vm: VirtualMachine, *, only_at_home: bool) -> tuple[NodeId, list[VirtualMachine]] | None:
         """Return the first node that requires preempting only the lowest-priority VMs possible, and those VMs."""
         cluster, rooms = self._cluster, self._rooms
+        if not (cluster.profile.failures.preempts and vm.highly_available and rooms.may_outrank(vm.priority)):
+            return None
         best, best_priority = None, int(vm.priority)
-        for node in rooms.in_order(vm, rooms.takers):
+        for node in (vm.owner,) if only_at_home else rooms.in_order(vm, rooms.takers):
             promised, to_spare = self._promised_on(node)
             able = self._able_on(node)
             if not to_spare and (not able or able[0].priority >= best_priority):
@@ -121,10 +162,12 @@ class RoomMaking(ABC):
     def _able_on(self, node: NodeId) -> list[VirtualMachine]:
         """Return the VMs of a node that can be preempted, in preemption order."""
         if node not in self._able:
-            there = map(self._cluster.vms.__getitem__, self._cluster.vms_on(node))
-            able = [one for one in there if one.highly_available and one.is_running and one.task is None]
-            self._able[node] = sorted(able, key=lambda one: (one.priority, -one.assigned_bytes, one.id))
+            self._able[node] = sorted(self._running_on(node), key=lambda vm: (vm.priority, -vm.assigned_bytes, vm.id))
         return self._able[node]
+
+    def _running_on(self, node: NodeId) -> list[VirtualMachine]:
+        there, running = map(self._cluster.vms.__getitem__, self._cluster.vms_on(node)), VmState.RUNNING
+        return [vm for vm in there if vm.state is running and vm.highly_available and vm.task is None]
 
 
 def _can_be_saved(cluster: Cluster, vm: VirtualMachine) -> bool:

@@ -42,7 +42,7 @@ from hvgui.requests.failover_rules.placement import (
     place_resting,
     reason_for,
 )
-from hvgui.requests.failover_rules.preemption import RoomMaking
+from hvgui.requests.failover_rules.preemption import RoomMaking, RoomOutcome
 from hvgui.requests.failover_rules.reasons import OfflineCode, WhyOffline
 from hvgui.requests.failover_rules.refusals import lacking_bytes
 from hvgui.requests.failover_rules.rooms import Rooms
@@ -246,10 +246,9 @@ class _FailoverOnCopy:
         cluster, rooms = self._cluster, Rooms(self._cluster)
         saving = _Saving(cluster, rooms, self._preempted, self._begin_saves)
         saving.hold_room()
-        up = (node for node in self._freed if cluster.nodes[node].is_up)
-        room_bytes = max((rooms.free_bytes(node) + rooms.reclaimable_bytes(node) for node in up), default=0)
+        room_bytes = saving.room_bytes_by_priority(self._freed)
         vms = map(cluster.vms.__getitem__, self._waiting)
-        worth_trying = [vm for vm in vms if vm.id in self._unexamined or vm.memory_bytes <= room_bytes]
+        worth_trying = [vm for vm in vms if vm.id in self._unexamined or vm.memory_bytes <= room_bytes[vm.priority]]
         self._unexamined, self._freed = {}, {}
         self._effort += len(worth_trying) + (len(cluster.vms) // _SCANNED_PER_PLACEMENT if worth_trying else 0)
         seen, turns = set[VmId](), dict[str, int]()
@@ -283,19 +282,31 @@ class _FailoverOnCopy:
             if vm.id != group[0].id and self._waits_for_sets(vm):
                 continue
             if found.node is None:
-                why = reason_for(vm, found)
-                if len(going) == 1 and saving.make_room(vm):
-                    why = WhyOffline(OfflineCode.WAITS_FOR_SAVES, vm.name)
-                self._found.offline[vm.id] = why
+                self._wait_for_node(vm, reason_for(vm, found), saving if len(going) == 1 else None)
                 continue
             if found.node == vm.owner:
                 self._set_out(vm, found.node)
             elif has_no_failover_left(cluster, vm):
-                self._give_up(replace(vm, is_failed=True), _why_no_failover(vm))
+                if not saving.is_for(vm.id):  # Otherwise room is being made on its own node.
+                    self._leave_failed(vm)
             else:
                 self._set_out(replace(vm, failed_over_ns=(*vm.failed_over_ns, 0)), found.node)
             rooms.reread(found.node)
             saving.update_reservations(vm.id)
+
+    def _wait_for_node(self, vm: VirtualMachine, why: WhyOffline, saving: RoomMaking | None) -> None:
+        outcome = RoomOutcome.NO_ROOM
+        if saving is not None:
+            outcome = saving.help_with(vm, why, may_fail_over=not has_no_failover_left(self._cluster, vm))
+        if outcome is RoomOutcome.LEFT_FAILED:
+            self._leave_failed(vm)
+        elif outcome is RoomOutcome.SAVING:
+            self._found.offline[vm.id] = WhyOffline(OfflineCode.WAITS_FOR_SAVES, vm.name)
+        else:
+            self._found.offline[vm.id] = why
+
+    def _leave_failed(self, vm: VirtualMachine) -> None:
+        self._give_up(replace(vm, is_failed=True), _why_no_failover(vm))
 
     def _give_up(self, vm: VirtualMachine, why: WhyOffline) -> None:
         self._cluster.put(vm)

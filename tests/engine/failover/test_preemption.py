@@ -8,16 +8,20 @@ from msgspec.structs import replace
 from chaos_labs import violations
 from engine_world import NODE1, NODE2, VM, Lab, guest, lab_record
 from failover_labs import PATIENT, vm_locations
-from hvgui.cluster.records.vm_settings import GuestMemory, LoadCurve, MemorySettings
-from hvgui.cluster.records.vms import Priority, VmState
+from hvgui.cluster.records.vm_settings import GuestMemory, Load, LoadCurve, MemorySettings
+from hvgui.cluster.records.vms import FailoverPolicy, Priority, VmState
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import GIB
 from hvgui.engine.saving.saved_world import restore, snapshot
-from hvgui.requests.failover.failover_policy import SetGroupSet
+from hvgui.requests.core.request import Request
+from hvgui.requests.failover.failover_policy import SetGroupSet, SetOwners
+from hvgui.requests.failover_rules.reasons import OfflineCode
 from hvgui.requests.failover_rules.restarts import restarts_after
+from hvgui.requests.failover_rules.rooms import Rooms
 from hvgui.requests.nodes.failures import CrashNode, PowerOnNode
 from hvgui.requests.vms.create_and_delete import DeleteVm
+from hvgui.requests.vms.lifecycle import SaveVm, ShutDownVm, TurnOffVm
 
 RUNNING, SAVED, CRITICAL = VmState.RUNNING, VmState.SAVED, VmState.CRITICAL
 
@@ -141,6 +145,18 @@ def test_memory_of_a_vm_that_is_being_saved_is_not_promised_twice() -> None:
     assert [state for _, state in vm_locations(lab)] == [RUNNING, CRITICAL, RUNNING, SAVED]
 
 
+def test_failover_is_the_same_without_the_cache_of_a_round() -> None:
+    events = []
+    for shortcuts in (True, False):
+        lab = _with_a_swollen_vm()
+        lab.world = restore(snapshot(lab.world), shortcuts=shortcuts)
+        assert isinstance(lab.world.new_rooms(), Rooms) == shortcuts
+        lab.ask(CrashNode(NODE1))
+        lab.until(60.0)
+        events.append(lab.sink.events)
+    assert events[0] == events[1] and "preempted" in lab.codes
+
+
 def test_a_vm_gets_a_new_reason_if_the_saves_for_it_were_in_vain() -> None:
     lab = full("2012 R2", Priority.HIGH, Priority.HIGH, Priority.LOW)
     lab.until_event("preempted", 30.0)
@@ -148,3 +164,68 @@ def test_a_vm_gets_a_new_reason_if_the_saves_for_it_were_in_vain() -> None:
     cluster.put(replace(cluster.nodes[NODE2], memory_bytes=cluster.nodes[NODE2].memory_bytes - 6 * GIB))
     lab.until(600.0)
     assert "NODE2 (less than 16 GB of memory available)" in lab.vm.pending
+
+
+def ranked_lab(*sizes: tuple[int, int, Priority], nodes: int = 2, **first: object) -> Lab:
+    """Return a lab with a VM for each owner, size and priority. `first`: more settings of the first VM."""
+    vms = [replace(guest(row, owner, size), priority=priority) for row, (owner, size, priority) in enumerate(sizes)]
+    return Lab(lab_record(replace(vms[0], **first), *vms[1:], nodes=nodes, profile=PROFILES["2012 R2"]))
+
+
+def test_no_vm_is_saved_for_one_that_is_left_failed_until_its_retry_may_succeed() -> None:
+    policy = FailoverPolicy(most_failures=1, period_hours=1.5)
+    lab = ranked_lab((0, 16, Priority.HIGH), (1, 20, Priority.LOW), failover=policy, failed_over_ns=(0,))
+    predicted = restarts_after(lab.world.cluster, (NODE1,))
+    assert (predicted.stopped, predicted.offline[VM].code) == ({}, OfflineCode.FAILOVERS_USED_UP)
+    lab.ask(CrashNode(NODE1))
+    lab.until(7_000.0)
+    assert (lab.codes.count("group-failed"), lab.codes.count("group-retried")) == (2, 1)
+    assert "preempted" not in lab.codes
+    lab.until(8_000.0)
+    assert vm_locations(lab) == [(NODE2, RUNNING), (NODE2, SAVED)]
+
+
+def test_vm_without_failovers_gets_room_on_its_own_node_although_another_becomes_free() -> None:
+    sizes = ((0, 16, Priority.HIGH), (0, 20, Priority.LOW), (1, 20, Priority.LOW))
+    lab = ranked_lab(*sizes, failover=FailoverPolicy(0), state=CRITICAL, assigned_bytes=0)
+    lab.ask(SetOwners(VM, ()))
+    lab.ask(TurnOffVm(VmId(2)))
+    assert lab.world.preempted == {1: VM}
+    lab.until_quiet()
+    assert vm_locations(lab)[:2] == [(NODE1, RUNNING), (NODE2, RUNNING)]
+    assert "group-failed" not in lab.codes
+
+
+def test_no_vm_is_saved_for_one_that_lacks_more_than_memory() -> None:
+    off = {"state": VmState.OFF, "assigned_bytes": 0, "starts_again": True}
+    cluster = ranked_lab((0, 16, Priority.HIGH), (0, 20, Priority.LOW), (1, 20, Priority.LOW)).world.cluster
+    cluster.put(replace(cluster.vms[VM], **off))
+    cluster.put(replace(cluster.volumes[0], used_bytes=cluster.volumes[0].size_bytes - 8 * GIB))
+    lab = Lab(cluster.record())
+    lab.ask(SetOwners(VM, ()))
+    lab.until(600.0)
+    assert "free for its memory file" in lab.vm.pending and "preempted" not in lab.codes
+
+
+@pytest.mark.parametrize("freeing", [TurnOffVm(VmId(1)), ShutDownVm(VmId(1)), SaveVm(VmId(1))])
+def test_preemption_is_tried_again_when_memory_becomes_free(freeing: Request) -> None:
+    lab = ranked_lab((0, 20, Priority.HIGH), (1, 14, Priority.HIGH), (1, 12, Priority.LOW))
+    lab.ask(CrashNode(NODE1))
+    lab.until(600.0)
+    assert "preempted" not in lab.codes
+    lab.ask(freeing)
+    lab.until_quiet()
+    assert (lab.vm.state, lab.world.cluster.vms[VmId(2)].state) == (RUNNING, SAVED)
+
+
+def test_rule_and_failover_preempt_once_a_restarted_vm_has_released_memory() -> None:
+    """Saving VM02 only helps VM01 when the guest of VM00 has shrunk from 14 to 5 GB."""
+    memory = GuestMemory(MemorySettings(14 * GIB, 2 * GIB, 14 * GIB, dynamic=True))
+    shrinking = replace(guest(0, 0, 14), memory=memory, load=Load(memory=LoadCurve(level=0.3)), priority=Priority.HIGH)
+    large, low = replace(guest(1, 0, 16), priority=Priority.MEDIUM), replace(guest(2, 1, 15), priority=Priority.LOW)
+    lab = Lab(lab_record(shrinking, large, low, profile=PROFILES["2012 R2"]))
+    predicted = restarts_after(lab.world.cluster, (NODE1,))
+    lab.ask(CrashNode(NODE1))
+    lab.until(1_200.0)
+    assert [state for _, state in vm_locations(lab)] == [RUNNING, RUNNING, SAVED]
+    assert (predicted.nodes, predicted.stopped) == ({0: NODE2, 1: NODE2}, {2: 1})

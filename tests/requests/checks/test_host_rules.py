@@ -10,13 +10,14 @@ from msgspec.structs import replace
 from chaos_labs import chaos_record
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import LunUse
-from hvgui.cluster.records.vm_settings import Scheduling
+from hvgui.cluster.records.vm_settings import NetworkAdapter, Scheduling
 from hvgui.cluster.records.vms import VmState
+from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.values.ids import LunId, NodeId, VmId
 from hvgui.requests.failover_rules.placement import moving_group, place, reason_for
 from hvgui.requests.failover_rules.reasons import OfflineCode, RefusalCode
 from hvgui.requests.failover_rules.restarts import restarts_after
-from hvgui.requests.failover_rules.rooms import Rooms
+from hvgui.requests.failover_rules.rooms import PlainRooms, Rooms
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.quick_migration import MoveVm, QuickMigrate
 from hvgui.requests.nodes.membership import AddNode
@@ -76,8 +77,7 @@ def test_batch_placement_matches_single_placement() -> None:
         for vm in lost:
             group = moving_group(cluster, cluster.vms[vm.id])
             found = place(cluster, group, (), rooms)
-            alone = place(cluster, group)
-            assert (found.node, found.why == "") == (alone.node, alone.why == "")
+            assert found == place(cluster, group, (), PlainRooms(cluster))
             if found.node is not None and len(group) == 1:
                 needed = vm.memory.settings.startup_bytes
                 cluster.put(replace(vm, owner=found.node, state=VmState.STARTING, assigned_bytes=needed))
@@ -94,6 +94,23 @@ def test_a_vm_without_its_disks_is_not_told_the_reason_of_a_vm_like_it() -> None
     rooms = Rooms(cluster)
     assert "less than 64 GB of memory" in place(cluster, (large,), (), rooms).why
     assert place(cluster, (cut_off,), (), rooms).why == "VM01 can't start because no node can access its disks."
+
+
+@pytest.mark.parametrize(
+    ("changes", "code"),
+    [
+        ({"adapters": (NetworkAdapter("Adapter", "", None, switch="Missing"),)}, RefusalCode.NO_SWITCH),
+        ({"vcpus": 1_000}, RefusalCode.TOO_FEW_PROCESSORS),
+        ({"version": 99.0}, RefusalCode.VM_VERSION),
+    ],
+)
+def test_a_vm_keeps_its_own_reason_after_another_of_its_size_lacked_memory(changes: dict, code: RefusalCode) -> None:
+    large, other = (small_vm(number, state=VmState.CRITICAL, gigabytes=64) for number in range(2))
+    other = replace(other, **changes)
+    cluster = Cluster(small_record((large, other), profile=PROFILES["2022"]))
+    rooms = Rooms(cluster)
+    assert reason_for(large, place(cluster, (large,), (), rooms)).lacks_memory
+    assert reason_for(other, place(cluster, (other,), (), rooms)).refusals.codes == {code}
 
 
 def test_each_vm_of_a_group_is_given_a_true_reason() -> None:
