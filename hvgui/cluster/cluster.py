@@ -81,6 +81,7 @@ _SETTINGS: dict[type, str] = {
     Readings: "readings",
     AcceptedRisks: "accepted_risks",
     FactGaps: "gaps",
+    InputSources: "sources",
 }
 """The records of which a cluster has exactly one each."""
 

@@ -42,6 +42,7 @@ Settings = (
     | Readings
     | AcceptedRisks
     | FactGaps
+    | InputSources
 )
 """Records of which a cluster has one each."""
 _Hardware = Node | San | Lun | Network | Link | StoragePath

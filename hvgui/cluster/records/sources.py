@@ -1,7 +1,8 @@
 """Where the inputs of an imported cluster come from: read, measured, estimated or assumed.
 
-The import notes each input's source together with its value. Nothing updates these notes: an input whose value differs
-has been changed in the lab (see `rules/sources.py`), so no request can forget to say so.
+The import notes each input's source together with its value. An input whose value differs has been changed in the lab
+(see `rules/sources.py`), so no request can forget to say so. Only a correction updates the note, because it describes
+the real cluster, while any other change is only tried.
 """
 
 from __future__ import annotations

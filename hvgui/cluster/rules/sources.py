@@ -23,6 +23,8 @@ Subject = VirtualMachine | Node | Link | Volume | San | Profile
 READ, ENTERED = Origin(Source.READ), Origin(Source.ENTERED)
 ASSUMED_HOST_RESERVE = Origin(Source.ASSUMED, HOST_RESERVE_FORMULA)
 ASSUMED_MIGRATION_SPEED = Origin(Source.ASSUMED, "published measurements of other clusters")
+SIZES = (Input.NODE_MEMORY, Input.NODE_PROCESSORS, Input.VM_MEMORY, Input.VM_PROCESSORS, Input.VOLUME_SIZE)
+"""The inputs that a fix or a purchase changes too, so that only a correction says what they really are."""
 _NETWORKS_PER_NODE = 2**16
 
 
@@ -95,9 +97,33 @@ def origin_of(cluster: Cluster | ClusterRecord, what: Input, subject: Subject) -
     return ASSUMED_MIGRATION_SPEED if is_usual else ENTERED
 
 
-def imported_origin(cluster: Cluster | ClusterRecord, what: Input, subject: Subject) -> Origin | None:
-    """Return where an input came from when the lab began, whatever its value is now. None: its object is newer."""
-    return _as_imported(cluster, what, subject)[0]
+def is_tried(cluster: Cluster | ClusterRecord, what: Input, subject: Subject) -> bool:
+    """Return whether an input was changed only to try something, so that it says nothing about the real cluster."""
+    if origin_of(cluster, what, subject) != ENTERED:
+        return False
+    origin, value = _as_imported(cluster, what, subject)
+    if what in SIZES:
+        return origin != ENTERED or value != _FIGURES[what].value(subject)
+    return origin is None or origin.source is Source.READ
+
+
+def note_correction(cluster: Cluster, what: Input, subject: Subject) -> None:
+    """Note that the present value of an input is that of the real cluster, if it isn't what the import had."""
+    if origin_of(cluster, what, subject) != ENTERED:
+        return
+    number, kept = subject_of(subject), []
+    entered = {number: float(_FIGURES[what].value(subject))}
+    for shared in cluster.sources.origins:
+        if shared.input is not what:
+            kept.append(shared)
+            continue
+        others = {other: value for other, value in zip(shared.subjects, shared.values, strict=True) if other != number}
+        if shared.origin == ENTERED:
+            entered |= others
+        elif others:
+            kept.append(SharedOrigin(what, shared.origin, tuple(others), tuple(others.values())))
+    subjects = tuple(sorted(entered))
+    cluster.put(InputSources((*kept, SharedOrigin(what, ENTERED, subjects, tuple(entered[one] for one in subjects)))))
 
 
 def _as_imported(cluster: Cluster | ClusterRecord, what: Input, subject: Subject) -> tuple[Origin | None, float]:

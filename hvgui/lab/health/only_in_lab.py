@@ -6,25 +6,25 @@ A lab keeps its cluster as it was read. That gets the same check as the lab, by 
 from __future__ import annotations
 
 import zlib
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from functools import lru_cache
+from typing import Any
 
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.readings import ClusterAsRead, Reading, Readings
-from hvgui.cluster.records.sources import Input
+from hvgui.cluster.rules.sources import SIZES, Subject, inputs_of, is_tried
 from hvgui.engine.new_world import new_world
 from hvgui.engine.saving import saved_world
 from hvgui.exchange.inventory.comparing.entered_values import with_entered_values
 from hvgui.requests.health.report import HealthFinding, HealthSeverity, RealFinding
 
-_NOT_READ = "not-read"
-_KINDS_THAT_VARY = (_NOT_READ, "validate")
+NOT_READ = "not-read"
+"""The kind of the findings on what the import couldn't read."""
+_KINDS_THAT_VARY = (NOT_READ, "validate")
 """Versions of hvgui differ in these findings on the same cluster, so a stored one proves nothing by being gone."""
-_CONFIGURATION = (Input.NODE_MEMORY, Input.NODE_PROCESSORS, Input.VM_MEMORY, Input.VM_PROCESSORS, Input.VOLUME_SIZE)
-"""If the import couldn't read one of these, the value that is entered describes the real cluster."""
 _SEVERITIES = {severity.value: severity for severity in HealthSeverity}
 
 
@@ -49,7 +49,7 @@ def real_cluster(lab: Cluster) -> ClusterRecord | None:
     as_read = record_as_read(lab.readings.as_read)
     if as_read is None:
         return None
-    return replace(with_entered_values(as_read, lab.record(), _CONFIGURATION), readings=lab.readings)
+    return replace(with_entered_values(as_read, lab.record(), SIZES), readings=lab.readings)
 
 
 class RealFindings:
@@ -116,15 +116,17 @@ def only_in_lab(
 
 
 def _was_entered(lab: Cluster, finding: HealthFinding) -> bool:
-    """Return whether a finding that is gone was about missing values, and they weren't removed with their objects."""
-    if finding.kind != _NOT_READ:
+    """Return whether a finding is gone because its missing values were entered, and not removed or only tried."""
+    if finding.kind != NOT_READ:
         return False
-    remaining = {
-        "vm": lab.vms.keys(),
-        "volume": lab.volumes.keys(),
-        "node": {node.id for node in lab.nodes.values() if node.is_member},
-    }
-    return all(thing.id in remaining[thing.kind] for thing in finding.objects if thing.kind in remaining)
+    members = {node.id: node for node in lab.nodes.values() if node.is_member}
+    tables: dict[str, Mapping[Any, Subject]] = {"vm": lab.vms, "volume": lab.volumes, "node": members}
+    subjects = [tables[thing.kind].get(thing.id) for thing in finding.objects if thing.kind in tables]
+    return all(subject is not None and not _has_tried_size(lab, subject) for subject in subjects)
+
+
+def _has_tried_size(lab: Cluster, subject: Subject) -> bool:
+    return any(is_tried(lab, what, subject) for what in inputs_of(subject) if what in SIZES)
 
 
 def _after_reading(
@@ -136,7 +138,7 @@ def _after_reading(
         return lacking
     new = [finding for key, finding in later.items() if key not in own and key not in lacking]
     # A reading that lacks facts also lacks the findings about them.
-    if not any(finding.kind == _NOT_READ for finding in new):
+    if not any(finding.kind == NOT_READ for finding in new):
         lacking = {key: finding for key, finding in lacking.items() if key in later or key not in own}
     return lacking | {finding.key: replace(finding, is_later=True) for finding in _not_among(new, keys)}
 

@@ -12,7 +12,7 @@ from hvgui.exchange.inventory.comparing.carried_over import LabSettings, Setting
 from hvgui.exchange.inventory.comparing.entered_values import with_entered_values
 from hvgui.lab.health.check import findings_of
 from hvgui.lab.health.evidence import HealthEvidence
-from hvgui.lab.health.only_in_lab import gone_or_milder, record_as_read
+from hvgui.lab.health.only_in_lab import NOT_READ, gone_or_milder, record_as_read
 
 
 def with_lab_settings(newer: ClusterRecord, lab: ClusterRecord) -> ClusterRecord:
@@ -40,7 +40,8 @@ def _without_fixes(newer: ClusterRecord, carriers: Sequence[SettingCarrier]) -> 
         if carried == newer:
             continue
         if findings is None:
-            findings = findings_of(HealthEvidence(Cluster(newer)))
+            # Entering a setting is the remedy for a finding that says that it wasn't read.
+            findings = [finding for finding in findings_of(HealthEvidence(Cluster(newer))) if finding.kind != NOT_READ]
         if not findings or not gone_or_milder(findings, findings_of(HealthEvidence(Cluster(carried)))):
             newer = carried
     return newer

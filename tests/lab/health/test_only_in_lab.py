@@ -11,12 +11,17 @@ from msgspec.structs import replace
 
 from hvgui import Lab, cli
 from hvgui.cluster.records.readings import ClusterAsRead
+from hvgui.cluster.records.vm_settings import Clients, VideoStream
 from hvgui.cluster.values.units import GIB
 from hvgui.lab.health.check import first_look
+from hvgui.lab.health.only_in_lab import packed_as_read
+from hvgui.lab.importing.inventory import import_inventory
+from hvgui.lab.running.session import Session
 from hvgui.requests.health.risks import AcceptRisk
+from hvgui.requests.vms.lifecycle import TurnOffVm
 from measured_inventories import inventory, vm
 
-LABS = Path(__file__).parents[2] / "data" / "labs"
+NIGHT = "patch-night:interrupts"
 WITNESS = {"QuorumType": "Majority", "QuorumResource": "File Share Witness", "SharePath": "\\\\NAS\\w"}
 
 
@@ -92,3 +97,23 @@ def test_stored_findings_stand_in_for_the_cluster_as_it_was_read(as_read: Cluste
     lab, key = _fixed(tmp_path)
     lab.world.cluster.put(replace(lab.world.cluster.readings, as_read=as_read))
     assert _gone(lab) == [finding.key for finding in first_look(lab.world.cluster).only_in_lab] == [key]
+
+
+@pytest.mark.parametrize("is_of_earlier_version", [False, True])
+def test_open_lab_tells_a_finding_of_the_complete_check_until_undo(is_of_earlier_version: bool, tmp_path: Path) -> None:
+    record = import_inventory(_file(tmp_path, priority=2000)).record
+    # Its clients notice even a short blackout, which only a simulated patch night shows.
+    busy = replace(record.vms[0], clients=Clients(5, video=VideoStream(buffer_seconds=0.01)))
+    record = replace(record, vms=(busy, record.vms[1]))
+    as_read = ClusterAsRead() if is_of_earlier_version else packed_as_read(record)
+    record = replace(record, readings=replace(record.readings, as_read=as_read))
+    session = Session.new(record, path=tmp_path / "open.hvlab")
+    session.start()
+    try:
+        assert session.submit(TurnOffVm(busy.id)).result(60).accepted
+        assert NIGHT in [finding.key for finding in session.check_health().result(60).only_in_lab]
+        assert session.undo().result(60).accepted
+        undone = session.check_health().result(60)
+        assert undone.only_in_lab == () and undone.finding(NIGHT) is not None
+    finally:
+        session.close()

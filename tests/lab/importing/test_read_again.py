@@ -21,6 +21,7 @@ from hvgui.lab.health.trial import carry_out
 from hvgui.lab.importing.inventory import import_inventory
 from hvgui.lab.importing.read_again import with_lab_settings
 from hvgui.requests.core.request import Request
+from hvgui.requests.nodes.corrections import CorrectNodeMemory
 from hvgui.requests.nodes.servicing import AddNodeMemory
 from hvgui.requests.vms.import_and_clone import CloneVm, cloned
 from hvgui.requests.vms.settings import SetNotes
@@ -75,12 +76,14 @@ def test_fix_stays_behind_even_if_its_setting_is_not_read(tmp_path: Path) -> Non
     assert (again.vms[0].anti_affinity, again.vms[0].preferred_site) == ((), "North")
 
 
-def test_memory_that_was_only_tried_is_not_taken_for_that_of_a_silent_node(tmp_path: Path) -> None:
-    lab = _after(imported(_pair(), tmp_path).record, AddNodeMemory(NodeId(1), 1024 * GIB))
+@pytest.mark.parametrize("was_read", [True, False])
+def test_memory_of_a_silent_node_only_comes_from_a_correction(was_read: bool, tmp_path: Path) -> None:
     silent = _pair()
     del silent["hosts"][1]["VMHost"]
-    read = imported(silent, tmp_path).record
-    assert with_lab_settings(read, lab).nodes[1].memory_bytes == read.nodes[1].memory_bytes != 1024 * GIB
+    lab, read = imported(_pair() if was_read else silent, tmp_path).record, imported(silent, tmp_path).record
+    tried, corrected = (_after(lab, kind(NodeId(1), 1024 * GIB)) for kind in (AddNodeMemory, CorrectNodeMemory))
+    assert with_lab_settings(read, tried).nodes[1].memory_bytes == read.nodes[1].memory_bytes != 1024 * GIB
+    assert with_lab_settings(read, corrected).nodes[1].memory_bytes == 1024 * GIB
 
 
 def test_own_settings_survive_a_reading_and_a_clone(tmp_path: Path) -> None:

@@ -6,7 +6,9 @@ from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
+from hvgui.cluster.records.sources import Input
 from hvgui.cluster.rules.corrections import with_node_memory
+from hvgui.cluster.rules.sources import note_correction
 from hvgui.cluster.rules.versions import compatible_features
 from hvgui.cluster.values.units import format_bytes
 from hvgui.engine.state import register
@@ -21,6 +23,8 @@ if TYPE_CHECKING:
 def _correct_memory(world: World, request: CorrectNodeMemory) -> None:
     node = with_node_memory(world.cluster.nodes[request.node], request.memory_bytes, request.reserve_bytes)
     world.cluster.put(node)
+    if request.memory_bytes:
+        note_correction(world.cluster, Input.NODE_MEMORY, node)
     world.pending.capacity_freed(node.id)
     world.pending.placement_changed()
     sizes = f"{format_bytes(node.memory_bytes)}, of which the host keeps {format_bytes(node.root_reserve_bytes)}"
@@ -33,6 +37,7 @@ def _correct_processors(world: World, request: CorrectNodeProcessors) -> None:
     processor = request.processor(cluster.nodes[request.node])
     node = replace(cluster.nodes[request.node], processor=processor)
     cluster.put(node)
+    note_correction(cluster, Input.NODE_PROCESSORS, node)
     world.guests.update_nodes(cluster)
     for vm in [cluster.vms[vm] for vm in cluster.vms_on(node.id) if cluster.vms[vm].booted_vendor]:
         seen = compatible_features(cluster, vm, node.id) if vm.processor_compatibility else processor.features

@@ -6,6 +6,8 @@ from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
+from hvgui.cluster.records.sources import Input
+from hvgui.cluster.rules.sources import note_correction
 from hvgui.cluster.rules.storage_access import path_bytes_per_second
 from hvgui.cluster.values.units import format_bytes, format_rate
 from hvgui.engine.state.agenda import handles
@@ -42,6 +44,7 @@ def _correct_size(world: World, request: CorrectVolumeSize) -> None:
     cluster = world.cluster
     volume = replace(cluster.volumes[request.volume], size_bytes=request.size_bytes, is_size_assumed=False)
     cluster.put(volume)
+    note_correction(cluster, Input.VOLUME_SIZE, volume)
     cluster.put(replace(cluster.luns[volume.lun], size_bytes=volume.size_bytes))
     world.pending.placement_changed()
     world.log_event(

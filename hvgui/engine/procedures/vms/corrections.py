@@ -4,7 +4,9 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
+from hvgui.cluster.records.sources import Input
 from hvgui.cluster.rules.corrections import with_memory_writes, with_vm_size
+from hvgui.cluster.rules.sources import note_correction
 from hvgui.cluster.values.units import format_bytes, format_rate
 from hvgui.engine.state import register
 from hvgui.engine.state.agenda import handles
@@ -18,6 +20,9 @@ if TYPE_CHECKING:
 def _correct_size(world: World, request: CorrectVmSize) -> None:
     vm = with_vm_size(world.cluster.vms[request.vm], request.memory_bytes, request.vcpus)
     register.keep_vm(world, vm)
+    for what, value in ((Input.VM_MEMORY, request.memory_bytes), (Input.VM_PROCESSORS, request.vcpus)):
+        if value:
+            note_correction(world.cluster, what, vm)
     world.pending.capacity_freed(vm.owner)
     world.pending.placement_changed()
     size = f"{format_bytes(vm.memory.settings.startup_bytes)} startup memory and {vm.vcpus} virtual processors"

@@ -19,7 +19,7 @@ from hvgui.cluster.rules.corrections import memory_writes, with_memory_writes, w
 from hvgui.cluster.rules.sources import (
     ENTERED,
     Subject,
-    imported_origin,
+    is_tried,
     origin_of,
     sources_with,
     subject_of,
@@ -65,11 +65,7 @@ def _taken(newer: ClusterRecord, lab: ClusterRecord, what: Input) -> Iterator[Su
 
 
 def _was_entered(lab: ClusterRecord, what: Input, subject: Subject) -> bool:
-    """Return whether a value was entered for one that wasn't read. Changing one that was read only tries something."""
-    if _source(lab, what, subject) is not Source.ENTERED:
-        return False
-    imported = imported_origin(lab, what, subject)
-    return imported is not None and imported.source is not Source.READ
+    return _source(lab, what, subject) is Source.ENTERED and not is_tried(lab, what, subject)
 
 
 def _source(record: ClusterRecord, what: Input, subject: Subject) -> Source | None:

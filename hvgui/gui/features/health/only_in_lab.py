@@ -5,14 +5,14 @@ from __future__ import annotations
 from PySide6.QtCore import Signal
 from PySide6.QtWidgets import QWidget
 
-from hvgui.gui.cards.panels import TOP, PanelRow, ToneIcon
+from hvgui.gui.cards.panels import ICON_PIXELS, TOP, PanelRow, ToneIcon
 from hvgui.gui.style.accessibility import keep_space
 from hvgui.gui.style.layout_items import add_layout
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.controls import WrappedLabel, hbox, link_button, vbox
 from hvgui.requests.health.report import HealthReport, HealthSeverity, RealFinding
 
-_MAX_LISTED = 30
+_MAX_LISTED, _APART = 30, 8
 
 
 class OnlyInLabRow(PanelRow):
@@ -32,9 +32,9 @@ class OnlyInLabRow(PanelRow):
         self.runbook.setToolTip(tr("Saves what you did in the lab as a script for the real cluster."))
         keep_space(self.fold, self.runbook)
         self.listed = QWidget(self)
-        line = hbox((self.sentence, 1), self.fold, self.runbook, spacing=10)
-        self._column = vbox(line, self.listed, spacing=4)
-        self.setLayout(hbox((mark, 0, TOP), (self._column, 1), margins=(11, 8, 14, 8), spacing=8))
+        line = hbox(mark, (self.sentence, 1), self.fold, self.runbook, spacing=_APART)
+        self._column = vbox(line, self.listed, margins=(11, 8, 14, 8), spacing=4)
+        self.setLayout(self._column)
         self.hide()
 
     def show_report(self, report: HealthReport | None, *, has_runbook: bool) -> None:
@@ -64,7 +64,7 @@ class OnlyInLabRow(PanelRow):
         self.listed.setVisible(self._is_open)
 
     def _list_findings(self) -> None:
-        lines = vbox(margins=(0, 2, 0, 2), spacing=5)
+        lines = vbox(margins=(ICON_PIXELS + _APART, 2, 0, 2), spacing=5)
         self.listed.setLayout(lines)
         for finding in self.findings[:_MAX_LISTED]:
             mark = ToneIcon(self.listed, pixels=16)
@@ -72,7 +72,7 @@ class OnlyInLabRow(PanelRow):
             mark.show_tone(finding.severity.rating.value, "info-circle" if is_small else "")
             title = WrappedLabel(f"{finding.title}. {finding.remark}" if finding.remark else finding.title)
             title.setToolTip(finding.consequence)
-            add_layout(lines, hbox((mark, 0, TOP), (title, 1), spacing=8))
+            add_layout(lines, hbox((mark, 0, TOP), (title, 1), spacing=_APART))
         if rest := len(self.findings[_MAX_LISTED:]):
             more = counted(rest, "The report lists {count} more.", "The report lists {count} more.")
             lines.addWidget(WrappedLabel(more, role="muted"))
