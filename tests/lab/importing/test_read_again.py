@@ -8,6 +8,7 @@ from typing import Any
 import pytest
 from msgspec.structs import replace
 
+from every_request import ONE_OF_EACH
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.vm_settings import MoveType
@@ -15,6 +16,8 @@ from hvgui.cluster.records.vms import Priority
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import GIB
 from hvgui.engine.new_world import new_world
+from hvgui.engine.run import apply
+from hvgui.engine.state.world import Silent
 from hvgui.exchange.inventory.comparing.changes import changes_between
 from hvgui.lab.health.check import first_look
 from hvgui.lab.health.trial import carry_out
@@ -65,6 +68,17 @@ def test_no_fix_of_health_is_carried_into_a_new_reading() -> None:
     fixes = [finding.fix.requests for finding in first_look(world.cluster).findings]
     assert sum(bool(requests) and not carry_out(world, requests) for requests in fixes) >= 8
     assert changes_between(read, with_lab_settings(read, world.cluster.record()), every_field=True) == ()
+
+
+def test_no_request_hides_a_finding_of_the_next_reading(tmp_path: Path) -> None:
+    read = imported(_pair("DC1", "DC2", group={"Priority": 0}), tmp_path).record
+    world, keys, accepted = new_world(read), set(_keys(read)), 0
+    for request in ONE_OF_EACH:
+        lab = world.fork()
+        if apply(lab, request, Silent()).accepted:
+            assert keys <= set(_keys(with_lab_settings(read, lab.cluster.record()))), request
+            accepted += 1
+    assert accepted > 60 and len(keys) > 3
 
 
 def test_fix_stays_behind_even_if_its_setting_is_not_read(tmp_path: Path) -> None:

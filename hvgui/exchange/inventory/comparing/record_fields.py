@@ -43,8 +43,13 @@ _TABLES_OF_IDS: dict[object, str] = {
     VolumeId: "volumes",
 }
 _LISTED_AS_OBJECTS = ("nodes", "vms", "sans", "luns", "volumes", "networks", "links", "tasks", "paths", "switches")
-_BOOKKEEPING = frozenset(("id", "task", "operations", "tips", "sources", "informed", "seen_features", "booted_vendor"))
-"""Fields that follow from other changes. So do moments and the last IDs."""
+_BOOKKEEPING = frozenset(
+    (
+        *("id", "task", "operations", "tips", "sources", "informed", "seen_features", "booted_vendor"),
+        *("file_bytes", "rewritten_bytes"),
+    )
+)
+"""Fields that follow from other changes or from time, as a growing disk file does. So do moments and the last IDs."""
 _WORDS = {
     "assigned_bytes": "assigned memory",
     "saved_bytes": "saved memory",
