@@ -96,6 +96,12 @@ def reclaimable_bytes(cluster: Cluster, node: NodeId) -> int:
     return sum(max(0, vm.assigned_bytes - vm.memory.settings.least_bytes) for vm in able)
 
 
+def can_release_memory(cluster: Cluster, node: NodeId) -> bool:
+    """Return whether `reclaimable_bytes` is above 0. That's quicker than adding it up."""
+    vms = (vm for vm in map(cluster.vms.__getitem__, cluster.vms_on(node)) if vm.memory.settings.dynamic)
+    return any(vm.assigned_bytes > vm.memory.settings.least_bytes and takes_part(cluster, vm) for vm in vms)
+
+
 def promised_bytes(cluster: Cluster, node: NodeId, besides: Collection[VmId] = ()) -> int:
     """Return how much memory of a node is being released for waiting VMs, except for those given."""
     waiting = cluster.tasks_waiting_for_memory()

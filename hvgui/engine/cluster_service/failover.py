@@ -78,9 +78,8 @@ def place_failed_vms(world: World, freed: Iterable[NodeId] = (), *, anywhere: bo
     if retry_all:
         placing.place_in_turn(list(world.failed_vms))
     elif world.failed_vms:
-        placing.place_in_turn(
-            _vms_worth_trying(world, changed | _unclustered_on(world, freed), freed, placing.preemption)
-        )
+        chances = _Chances(world, changed | _unclustered_on(world, freed), list(freed), placing.preemption)
+        placing.place_in_turn(chances.vms_worth_trying(), chances)
 
 
 class _PlacementRound:
@@ -93,8 +92,8 @@ class _PlacementRound:
         self.preemption = Preemption(world, self.rooms)
         self.preemption.hold_room()
 
-    def place_in_turn(self, vms: list[VmId]) -> None:
-        """Give each VM its turn, the most urgent one first."""
+    def place_in_turn(self, vms: list[VmId], chances: _Chances | None = None) -> None:
+        """Give each VM its turn, the most urgent one first. With `chances`, only if it still has one by then."""
         if not vms:
             return
         world, cluster = self._world, self._world.cluster
@@ -109,6 +108,8 @@ class _PlacementRound:
             vm = cluster.vms.get(vm_id)
             if vm is None or not vm.is_awaited:
                 world.failed_vms.pop(vm_id, None)
+            elif chances is not None and not chances.has_chance(vm):
+                continue
             elif vm_id in handled or vm.task is not None or _is_left_to_its_owner(world, vm):
                 continue
             elif vm.highly_available and not has_quorum:
@@ -119,6 +120,8 @@ class _PlacementRound:
                 handled.update(self._restart_group(vm))
                 if cluster.vms[vm_id].task is not None:
                     restarts += 1
+                elif chances is not None and vm_id in world.without_host:
+                    chances.measure_room()
 
     def _urgency(self, vm_id: VmId) -> tuple[int, int, VmId]:
         vm = self._world.cluster.vms.get(vm_id)
@@ -247,17 +250,31 @@ def _is_saved_for_service_stop(world: World, vm: VirtualMachine) -> bool:
 # the record of one that isn't tried stays as it was.
 
 
-def _vms_worth_trying(
-    world: World, changed: dict[VmId, None], freed: Iterable[NodeId], preemption: Preemption
-) -> list[VmId]:
-    """Return the failed VMs for which something has changed, or that might fit where memory has become free."""
-    vms, failed = world.cluster.vms, world.failed_vms
-    room_bytes = preemption.room_bytes_by_priority(freed)
-    if max(room_bytes.values()) <= 0:
-        return [vm for vm in changed if vm in failed]
-    return [
-        vm for vm in failed if vm in changed or vm not in vms or vms[vm].memory_bytes <= room_bytes[vms[vm].priority]
-    ]
+class _Chances:
+    """Says which failed VMs might find a node: those for which something has `changed`, and those that might fit on the
+    nodes in `freed`."""
+
+    def __init__(self, world: World, changed: dict[VmId, None], freed: list[NodeId], preemption: Preemption) -> None:
+        self._world, self._changed, self._freed, self._preemption = world, changed, freed, preemption
+        self._room_bytes = preemption.room_bytes_by_priority(freed)
+        self._measured_at = world.cluster.memory_changes
+
+    def measure_room(self) -> None:
+        """Find out what the VMs so far have left of the room, so that the rest needn't each be tried in vain."""
+        if self._measured_at != self._world.cluster.memory_changes:
+            self._room_bytes = self._preemption.room_bytes_by_priority(self._freed)
+            self._measured_at = self._world.cluster.memory_changes
+
+    def has_chance(self, vm: VirtualMachine) -> bool:
+        """Return whether a VM is worth trying."""
+        return vm.id in self._changed or vm.memory_bytes <= self._room_bytes[vm.priority]
+
+    def vms_worth_trying(self) -> list[VmId]:
+        """Return the failed VMs that have a chance, and those that are gone."""
+        vms, failed = self._world.cluster.vms, self._world.failed_vms
+        if max(self._room_bytes.values()) <= 0:
+            return [vm for vm in self._changed if vm in failed]
+        return [vm for vm in failed if vm not in vms or self.has_chance(vms[vm])]
 
 
 def _unclustered_on(world: World, nodes: Iterable[NodeId]) -> dict[VmId, None]:

@@ -19,7 +19,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.storage import VirtualDisk
 from hvgui.cluster.records.vms import Priority, VirtualMachine, VmState
-from hvgui.cluster.rules.dynamic_memory import reclaimable_bytes
+from hvgui.cluster.rules.dynamic_memory import can_release_memory, reclaimable_bytes
 from hvgui.cluster.values.ids import LunId, NodeId, VolumeId
 from hvgui.requests.checks.migration_checks import storage_problems
 from hvgui.requests.core.problems import blockers
@@ -143,8 +143,9 @@ class Rooms(PlainRooms):
         self._rankings.clear()
 
     def reread_reclaimable(self, node: NodeId) -> None:
-        self._reclaimable_bytes.pop(node, None)
-        self._refusals.clear()
+        # A refusal stays true when less can be released, but it also says whether anything can.
+        if self._reclaimable_bytes.pop(node, None) and self._refusals and not can_release_memory(self._cluster, node):
+            self._refusals.clear()
 
     def free_bytes(self, node: NodeId) -> int:
         if node not in self._free_bytes:
@@ -157,8 +158,8 @@ class Rooms(PlainRooms):
         return self._reclaimable_bytes[node]
 
     def hold(self, held_bytes: Mapping[NodeId, int]) -> None:
-        if held_bytes != self._held_bytes:
-            self._refusals.clear()  # Less may be held than before.
+        if any(held_bytes.get(node, 0) < before for node, before in self._held_bytes.items()):
+            self._refusals.clear()
         super().hold(held_bytes)
 
     def may_outrank(self, priority: Priority) -> bool:
