@@ -85,7 +85,7 @@ def test_vm_does_not_start_next_to_a_vm_it_must_avoid() -> None:
 
 @pytest.mark.parametrize("is_hard", [True, False])
 def test_rule_enforcement_after_a_failure_is_configurable(is_hard: bool) -> None:
-    """Topic 11: the sources are inconclusive. Another node is preferred in any case."""
+    """Sources disagree on whether a failover may break an affinity rule. Another node is preferred in any case."""
     profile = PROFILES["2022"]
     rules = replace(profile.failures, hard_affinity_rules=is_hard)
     one = Lab(lab_record(guest(0), guest(1, owner=1), nodes=3, profile=replace(profile, failures=rules)))
@@ -184,7 +184,7 @@ def test_enforced_anti_affinity_leaves_the_second_vm_offline(enforced: bool) -> 
 
 
 def test_one_of_two_vms_is_down_while_a_node_is_drained_and_comes_back() -> None:
-    """Topic 8: in a two-node cluster, one node is down during any maintenance."""
+    """In a two-node cluster, one node is down during any maintenance."""
     one = lab(*(replace(guest(number, owner=number), anti_affinity=("dc",)) for number in range(2)), nodes=2)
     assert DrainNode(NODE1).check(one.world.cluster) == ()
     one.ask(SetAntiAffinity(enforced=True))
@@ -215,7 +215,7 @@ def test_balancing_respects_rules() -> None:
 
 
 def test_vm_with_a_gpu_partition_always_migrates_with_compression() -> None:
-    """Topic 9: always TCP/IP with compression."""
+    """It uses TCP/IP with compression, even if the cluster is set to SMB."""
     vm = guest(0)
     with_gpu = replace(vm, devices=(HostDevice(DeviceKind.PARTITION, "GPU"),))
     one = lab(with_gpu, profile="2025")

@@ -64,7 +64,7 @@ def owner(one: Lab, vm: VmId = VM) -> NodeId:
 
 @pytest.mark.parametrize("move", MOVES)
 def test_coordinator_follows_a_vm_with_a_same_node_rule(move: type[LiveMigrate]) -> None:
-    """Topic 8: a rule can name a VM with a CSV, and all members move together."""
+    """A rule can name a VM with a CSV, and all members move together."""
     one = lab()
     rule(one, TOGETHER)
     one.ask(move(VM, NODE2))
@@ -168,7 +168,7 @@ def test_vms_of_one_node_that_fail_together_keep_their_rules() -> None:
 
 @pytest.mark.parametrize("move", MOVES)
 def test_one_move_can_break_a_rule(move: type[LiveMigrate]) -> None:
-    """Topic 8: `-IgnoreAffinityRule` for one move. The refusal names it, and the rule stays in force."""
+    """`-IgnoreAffinityRule` applies to one move. The refusal names it, and the rule stays in force."""
     one = lab(guest(0), guest(1, owner=1))
     rule(one, APART, (VM, OTHER), ())
     refused = blockers(move(VM, NODE2).check(one.world.cluster))

@@ -44,13 +44,13 @@ def started(lab: Lab) -> dict[VmId, float]:
 
 
 def test_defaults_of_a_set_are_delay_all_groups_and_20_seconds() -> None:
-    """Topic 8, defaults of ClusterGroupSet."""
+    """These are the defaults of a ClusterGroupSet in Windows."""
     assert SetGroupSet("Base", (BASE,)).group_set() == GroupSet("Base", (BASE,), (), StartupSetting.DELAY, 0, 20.0)
 
 
 @pytest.mark.parametrize(("count", "apart"), [(1, 30.0), (0, 90.0)])
 def test_the_next_set_waits_for_startup_count_groups_and_startup_delay(count: int, apart: float) -> None:
-    """Topic 8: until StartupCount groups are starting, plus StartupDelay seconds. One of them starts a minute later."""
+    """It waits until StartupCount groups are starting, plus StartupDelay seconds. One starts a minute later."""
     late = replace(guest(2), start_delay_seconds=60.0)
     lab = failover_lab(guest(0), guest(1), late, nodes=4, profile=PROFILES["2016"])
     lab.ask(SetGroupSet("Base", (BASE, VmId(2)), startup_count=count, startup_delay_seconds=30.0))
@@ -62,7 +62,7 @@ def test_the_next_set_waits_for_startup_count_groups_and_startup_delay(count: in
 
 
 def test_vms_of_one_set_start_by_priority() -> None:
-    """Topic 8: within a set, by priority. The node starts one VM at a time."""
+    """Priority decides within a set. The node starts one VM at a time."""
     usual = PROFILES["2016"]
     profile = replace(usual, failures=replace(usual.failures, starts_at_once=1))
     vms = [replace(guest(number), priority=one) for number, one in enumerate((Priority.LOW, Priority.HIGH))]
@@ -74,7 +74,7 @@ def test_vms_of_one_set_start_by_priority() -> None:
 
 
 def test_sets_depend_on_others_and_global_ones_start_before_all() -> None:
-    """Topic 8: Add-ClusterGroupSetDependency. API reference: IsGlobal."""
+    """Add-ClusterGroupSetDependency orders two sets, and a set with IsGlobal starts before all others."""
     lab = failover_lab(guest(0), guest(1), guest(2), nodes=4, profile=PROFILES["2016"])
     lab.ask(SetGroupSet("Apps", (APP,)))
     lab.ask(SetGroupSet("Web", (VmId(2),), after=("apps",)))

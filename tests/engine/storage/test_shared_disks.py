@@ -46,7 +46,7 @@ def states(lab: Lab) -> set[VmState]:
 
 
 def test_lost_shared_disk_is_detached_and_retried_every_10_minutes() -> None:
-    """From 2016 on the VM isn't paused (topic 1, lost storage: shared VHDX)."""
+    """From 2016 on a VM that loses a shared VHDX isn't paused."""
     lab = sharing()
     first, second = lab.world.cluster.vms.values()
     assert first.disks[-1].key == second.disks[-1].key
