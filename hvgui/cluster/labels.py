@@ -130,6 +130,7 @@ _LABELS: dict[enum.Enum, str] = {
     Verdict.SUCCESS: "Success",
     Verdict.WARNING: "Warning",
     Verdict.FAILED: "Failed",
+    Verdict.NOT_CHECKED: "Not checked",
     Verdict.NOT_APPLICABLE: "Not applicable",
     Verdict.CANCELLED: "Canceled",
 }

@@ -27,6 +27,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.labels import label
 from hvgui.cluster.results.validation import ValidationReport, Verdict
 from hvgui.cluster.values.ids import LunId
+from hvgui.cluster.values.names import list_names
 from hvgui.exchange.files.atomic_write import atomic_write
 from hvgui.exchange.inventory.format.powershell_json import InventoryError
 from hvgui.exchange.reports.validation_report import validation_html_pieces
@@ -34,6 +35,8 @@ from hvgui.lab.batch.cluster_source import load_cluster
 from hvgui.lab.messages.errors import LabError
 from hvgui.lab.validation.definitions import ValidationTest
 from hvgui.lab.validation.running import ALL_TESTS, ValidationPlan, ValidationProgress, chosen_tests, validate
+
+_MAX_TITLES = 3
 
 
 def add_validate_arguments(parser: argparse.ArgumentParser) -> None:
@@ -43,10 +46,11 @@ def add_validate_arguments(parser: argparse.ArgumentParser) -> None:
         textwrap.dedent(
             """\
             JSON keys:
-              verdict, conclusion, cluster, platform, nodes, started, seconds, lab_time_ns, is_complete
-              results: list of id, category, title, about, verdict, findings (verdict, about, sentence, remedy),
-                listing (heads, rows; only for tests that list objects), seconds
-            A verdict is Success, Warning, Failed, Not applicable or Cancelled. Nothing is changed in the lab.
+              verdict, conclusion, cluster, platform, nodes, started, seconds, lab_time_ns, is_complete, is_in_doubt
+              results: list of id, category, title, about, verdict, findings (verdict, about, sentence, remedy,
+                code, objects), listing (heads, rows; only for tests that list objects), seconds
+            A verdict is Success, Warning, Failed, Not checked, Not applicable or Cancelled.
+            Nothing is changed in the lab.
 
             """
         )
@@ -74,12 +78,14 @@ def add_validate_arguments(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("--html", type=Path, metavar="OUT.html", help="save the report as this file")
     parser.add_argument("--json", action="store_true", help="print JSON instead of text")
     parser.add_argument("--force", action="store_true", help="replace OUT.html if it exists")
-    parser.add_argument("--strict", action="store_true", help="exit with 1 if a test fails")
+    parser.add_argument(
+        "--strict", action="store_true", help="exit with 1 if a test fails, or lacks data that should have been read"
+    )
     parser.set_defaults(run=run_validate)
 
 
 def run_validate(options: argparse.Namespace) -> int:
-    """Run the tests. Returns 1 with `--strict` if one failed. Raises BadInputError."""
+    """Run the tests. Returns 1 with `--strict` if one failed or may have. Raises BadInputError."""
     if options.html is not None:
         check_output(options.html, overwrite=options.force)
     try:
@@ -93,12 +99,19 @@ def run_validate(options: argparse.Namespace) -> int:
     if options.html is not None:
         _write_report(report, options)
     if options.json:
-        print_json({"verdict": report.verdict, "conclusion": report.conclusion, **msgspec.structs.asdict(report)})
+        print_json(
+            {
+                "verdict": report.verdict,
+                "conclusion": report.conclusion,
+                "is_in_doubt": report.is_in_doubt,
+                **msgspec.structs.asdict(report),
+            }
+        )
     else:
         print_lines(_text_lines(report))
     if options.html is not None and not options.json:
         print_line(f"The report was saved as {options.html}.")
-    return FAILURE if options.strict and report.counts[Verdict.FAILED] else SUCCESS
+    return FAILURE if options.strict and (report.counts[Verdict.FAILED] or report.is_in_doubt) else SUCCESS
 
 
 class _TerminalProgress(ValidationProgress):
@@ -140,5 +153,17 @@ def _text_lines(report: ValidationReport) -> Iterator[str]:
         for finding in result.findings:
             if finding.verdict in (Verdict.WARNING, Verdict.FAILED):
                 yield f"{label(finding.verdict)}: {result.title}: {finding}"
+    yield from _not_checked_lines(report)
     yield f"{report.totals}."
     yield report.conclusion
+
+
+def _not_checked_lines(report: ValidationReport) -> Iterator[str]:
+    """Return a line for each reason, with the tests that it concerns."""
+    tests: dict[str, list[str]] = {}
+    for result in report.results:
+        for finding in result.findings:
+            if finding.verdict is Verdict.NOT_CHECKED:
+                tests.setdefault(str(finding), []).append(result.title)
+    for reason, titles in tests.items():
+        yield f"{label(Verdict.NOT_CHECKED)}: {list_names(titles, _MAX_TITLES)}: {reason}"

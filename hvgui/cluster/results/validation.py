@@ -25,6 +25,8 @@ class Verdict(enum.Enum):
     SUCCESS = "Success"
     WARNING = "Warning"
     FAILED = "Failed"
+    NOT_CHECKED = "Not checked"
+    """The cluster was imported without the data that the test needs, and what is known shows no trouble."""
     NOT_APPLICABLE = "Not applicable"
     CANCELLED = "Cancelled"
 
@@ -33,11 +35,23 @@ COUNTED_VERDICTS = {
     Verdict.SUCCESS: ("{count} succeeded", "{count} succeeded"),
     Verdict.WARNING: ("{count} has warnings", "{count} have warnings"),
     Verdict.FAILED: ("{count} failed", "{count} failed"),
+    Verdict.NOT_CHECKED: ("{count} wasn't checked", "{count} weren't checked"),
     Verdict.NOT_APPLICABLE: ("{count} isn't applicable", "{count} aren't applicable"),
     Verdict.CANCELLED: ("{count} was canceled", "{count} were canceled"),
 }
 """The words for a count of tests with each result, singular and plural."""
-GRAVEST_FIRST = (Verdict.FAILED, Verdict.WARNING, Verdict.CANCELLED, Verdict.NOT_APPLICABLE, Verdict.SUCCESS)
+GRAVEST_FIRST = (
+    Verdict.FAILED,
+    Verdict.WARNING,
+    Verdict.CANCELLED,
+    Verdict.NOT_CHECKED,
+    Verdict.NOT_APPLICABLE,
+    Verdict.SUCCESS,
+)
+NOT_READ = "not-read"
+"""The code of a fact that should have been read: its query failed, or it's essential."""
+NOT_COLLECTED = "not-collected"
+"""The code of a fact that the import doesn't have, although nothing went wrong."""
 
 
 ValidatedKind = Literal["node", "vm", "volume", "lun", "san", "network"]
@@ -89,6 +103,11 @@ class ValidationResult(msgspec.Struct, frozen=True, omit_defaults=True):
     seconds: float = 0.0
     """How long it took, in wall-clock time."""
 
+    @property
+    def is_in_doubt(self) -> bool:
+        """Return whether it lacks a fact that should have been read."""
+        return any(finding.code == NOT_READ for finding in self.findings)
+
 
 class ValidationReport(msgspec.Struct, frozen=True):
     """The results of a whole validation."""
@@ -107,12 +126,21 @@ class ValidationReport(msgspec.Struct, frozen=True):
 
     @property
     def verdict(self) -> Verdict:
-        """Return the worst result of all tests."""
-        found = {result.verdict for result in self.results}
-        if not found - {Verdict.NOT_APPLICABLE}:
-            return Verdict.NOT_APPLICABLE
-        order = (Verdict.FAILED, Verdict.CANCELLED, Verdict.WARNING, Verdict.SUCCESS)
-        return next(verdict for verdict in order if verdict in found)
+        """Return the worst result of all tests.
+
+        A fact that should have been read may hide a failure, so it counts for more than a warning. What the collector
+        never asked for doesn't keep a sound cluster from succeeding.
+        """
+        counts = self.counts
+        if self.is_in_doubt and not (counts[Verdict.FAILED] or counts[Verdict.CANCELLED]):
+            return Verdict.NOT_CHECKED
+        order = (Verdict.FAILED, Verdict.CANCELLED, Verdict.WARNING, Verdict.SUCCESS, Verdict.NOT_CHECKED)
+        return next((verdict for verdict in order if counts[verdict]), Verdict.NOT_APPLICABLE)
+
+    @property
+    def is_in_doubt(self) -> bool:
+        """Return whether a test lacks a fact that should have been read."""
+        return any(result.is_in_doubt for result in self.results)
 
     @property
     def counts(self) -> Counter[Verdict]:
@@ -134,8 +162,16 @@ class ValidationReport(msgspec.Struct, frozen=True):
             Verdict.WARNING: "The configuration is suitable for a cluster, but review the warnings.",
             Verdict.SUCCESS: "The configuration is suitable for a cluster.",
             Verdict.CANCELLED: "The validation was canceled before all tests were run.",
+            Verdict.NOT_CHECKED: "The import has no data for these tests.",
             Verdict.NOT_APPLICABLE: "None of these tests applies to this configuration.",
         }
+        if self.counts[Verdict.NOT_CHECKED]:
+            sentences[Verdict.WARNING] = "The tests that could be checked found no failures, but review the warnings."
+            sentences[Verdict.SUCCESS] = "The tests that could be checked found no problems."
+        if self.is_in_doubt:
+            sentences[Verdict.NOT_CHECKED] = (
+                "It isn't known whether the configuration is suitable, because parts of the cluster weren't read."
+            )
         partial = (
             ""
             if self.is_complete

@@ -42,6 +42,7 @@ _REMEDIES = {
     Topic.UNSHARED_DISKS: "Add the disk to the cluster and to the VM's role, or copy it to a virtual hard disk.",
     Topic.TABLE_QUESTION: "Settle the question in the VM's notes, and remove that note.",
     Topic.LIVE_MIGRATION: "Turn on live migration in the node's Hyper-V settings, and read the cluster again.",
+    Topic.SETUP: "Validate the real cluster, or import its inventory.",
     Topic.POOL: "Read the cluster again with the current collector, once its pool is healthy.",
 }
 
@@ -136,6 +137,7 @@ def gap_clause(cluster: Cluster, gap: FactGap) -> str:
     clauses = {
         Topic.NODE: f"{names or 'a node'} couldn't be read",
         Topic.TABLE_QUESTION: f"a question about the imported table is open (see the notes of {names})",
+        Topic.SETUP: "the imported table doesn't say how the cluster is set up",
         Topic.UNSHARED_DISKS: f"other nodes may not have the pass-through disk of {names or 'a VM'}",
         Topic.LIVE_MIGRATION: f"live migration is turned off on {names or 'a node'}",
     }

@@ -12,6 +12,7 @@ _COLORS = {
     Verdict.SUCCESS: "good",
     Verdict.WARNING: "warning",
     Verdict.FAILED: "bad",
+    Verdict.NOT_CHECKED: "muted",
     Verdict.NOT_APPLICABLE: "muted",
     Verdict.CANCELLED: "muted",
 }
@@ -19,6 +20,7 @@ _SIGNS = {
     Verdict.SUCCESS: "✔",
     Verdict.WARNING: "⚠",
     Verdict.FAILED: "✖",
+    Verdict.NOT_CHECKED: "?",
     Verdict.NOT_APPLICABLE: "–",
     Verdict.CANCELLED: "■",
 }

@@ -10,6 +10,7 @@ import msgspec
 
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.events import Level
+from hvgui.cluster.records.gaps import FactGap, FactGaps, GapCause, Topic
 from hvgui.cluster.records.storage import Controller, DiskKind, VirtualDisk
 from hvgui.cluster.records.storage_pool import lun_name_of
 from hvgui.cluster.records.vm_settings import CurveKind, Guest, GuestMemory, Load, LoadCurve, MemorySettings
@@ -127,7 +128,8 @@ class _PlannedCluster:
         record, replace = self._cluster.record(), msgspec.structs.replace
         estimated, assumed = self._sizing.is_use_estimated, self._sizing.is_storage_assumed
         volumes = (replace(one, is_use_estimated=estimated, is_size_assumed=assumed) for one in record.volumes)
-        return replace(record, volumes=tuple(volumes))
+        gaps = FactGaps((FactGap(Topic.SETUP, GapCause.NOT_ASKED),), is_recorded=True)
+        return replace(record, volumes=tuple(volumes), gaps=gaps)
 
     def _vm(self, place: int, vm: ListedVm) -> VirtualMachine:
         owner = self._sizing.owners[place]

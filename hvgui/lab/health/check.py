@@ -42,6 +42,7 @@ from hvgui.lab.health.space import space_findings
 from hvgui.lab.health.validated import validated_findings
 from hvgui.lab.maintenance.patch_night import MAX_VMS_OF_NIGHT, patch_night
 from hvgui.lab.messages.errors import LabError
+from hvgui.lab.validation.unknowns import is_imported
 from hvgui.lab.what_if.analysis import drive_cases
 from hvgui.lab.what_if.trial import run_trial
 from hvgui.requests.health.report import PATCH_NIGHT, HealthFinding, HealthReport, HealthSeverity
@@ -236,6 +237,8 @@ def _coverage(evidence: HealthEvidence) -> tuple[tuple[str, ...], tuple[str, ...
     checked = [*_ALWAYS_CHECKED, *["the drives and the reserve of the pool"] * cluster.pool.exists]
     not_checked = [phrase for phrase in evidence.assessment.not_checked if phrase not in done]
     not_checked += ["backups", "redundant cables, switches and storage controllers"]
+    if is_imported(cluster):
+        not_checked.append("firewalls, drivers and the other tests of Validate that have no data")
     for phrase, is_checked in either.items():
         (checked if is_checked else not_checked).append(phrase)
     return tuple(checked), tuple(not_checked)

@@ -17,6 +17,7 @@ from hvgui.lab.validation.definitions import (
     failure_finding,
     info_finding,
     needs_cluster,
+    needs_disks,
     needs_shared_volumes,
     needs_vms,
     unreachable_node_findings,
@@ -202,7 +203,7 @@ def _volumes(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
             volume.name,
             text,
             "Restore the path, the LUN, the storage system or the coordinator.",
-            code="volume-not-direct",
+            code="volume-impaired",
             of=(volume,),
         )
 
@@ -222,10 +223,6 @@ def _names(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
                 code="duplicate-name",
                 of=same,
             )
-
-
-def _no_disks(subject: ValidatedCluster) -> str:
-    return needs_cluster(subject) or ("" if subject.cluster.luns else "This cluster has no shared disks.")
 
 
 _CLUSTER = Category.CLUSTER
@@ -254,7 +251,7 @@ TESTS = (
         "List Cluster Resources",
         "Lists the disks and virtual machines of the cluster.",
         _offline,
-        _no_disks,
+        needs_disks,
         _resources,
     ),
     ValidationTest(

@@ -11,6 +11,7 @@ import msgspec
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.network import Link, Network, NetworkRole
 from hvgui.cluster.records.nodes import Node
+from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.storage import Lun, LunUse, San, Volume
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.validation import (
@@ -21,11 +22,14 @@ from hvgui.cluster.results.validation import (
     ValidationFinding,
     Verdict,
 )
+from hvgui.cluster.rules.misconfigurations import Misconfiguration
 from hvgui.cluster.rules.quorum import model_of
 from hvgui.cluster.rules.storage_access import is_working, lun_is_online
 from hvgui.cluster.values.ids import LunId, NetworkId, NodeId
 from hvgui.cluster.values.names import list_names
 from hvgui.exchange.building.cluster_builder import Platform
+from hvgui.lab.validation import bases
+from hvgui.lab.validation.unknowns import Basis, UnknownFact, is_assumed, is_imported
 
 T = TypeVar("T")
 Examined = Node | VirtualMachine | Volume | Lun | San | Network
@@ -37,6 +41,8 @@ _KINDS: dict[type, ValidatedKind] = {
     San: "san",
     Network: "network",
 }
+NOT_KNOWN = "not read"
+"""Stands in a listing for a value that the import doesn't have."""
 _BETWEEN_BREATHS = 64
 """How many items a test processes before it pauses."""
 
@@ -56,7 +62,9 @@ class ValidatedCluster:
         self.take_offline = take_offline
         self.is_formed = is_formed
         """False: the servers aren't a cluster yet."""
+        self.is_imported = is_imported(cluster)
         self._yield_control = yield_control
+        self._unknown: dict[Basis, tuple[UnknownFact, ...]] = {}
 
     def each(self, items: Iterable[T]) -> Iterator[T]:
         """Return the items one by one, and pause from time to time."""
@@ -116,6 +124,29 @@ class ValidatedCluster:
     def clustered_vms(self) -> tuple[VirtualMachine, ...]:
         """Return the clustered VMs."""
         return tuple(vm for vm in self.each(self.cluster.vms.values()) if vm.highly_available and not vm.is_template)
+
+    def unknown(self, rests_on: bases.Bases) -> list[UnknownFact]:
+        """Return what the lab lacks of these facts, each once."""
+        if not self.is_imported:
+            return []
+        for basis in rests_on:
+            if basis not in self._unknown:
+                self._unknown[basis] = tuple(basis(self.cluster))
+        return list(dict.fromkeys(fact for basis in rests_on for fact in self._unknown[basis]))
+
+    def knows(self, rests_on: bases.Bases, node: Node) -> bool:
+        """Return whether a node's value is known, and not just assumed."""
+        return not any(fact.concerns(_objects((node,))) for fact in self.unknown(rests_on))
+
+    def comparable(self, rests_on: bases.Bases, simulated: Misconfiguration | None = None) -> tuple[Node, ...]:
+        """Return the nodes whose values are known. A simulated difference is compared with the lab's values of all."""
+        if simulated is not None and any(simulated.value in node.set_up_wrongly for node in self.nodes):
+            return self.nodes
+        return tuple(node for node in self.nodes if self.knows(rests_on, node))
+
+    def knows_speed(self, link: Link) -> bool:
+        """Return whether the speed of a link is known, and not just assumed."""
+        return not is_assumed(self.cluster, Input.LINK_SPEED, link)
 
     def ends_of(self, link: Link) -> tuple[Node, Network]:
         """Return the node and the network of a link."""
@@ -195,6 +226,17 @@ def needs_testable_disks(subject: ValidatedCluster) -> str:
     )
 
 
+def needs_disks(subject: ValidatedCluster) -> str:
+    """Return why the test isn't applicable: it needs a cluster with shared disks."""
+    return needs_cluster(subject) or ("" if subject.cluster.luns else "This cluster has no shared disks.")
+
+
+def needs_pool(subject: ValidatedCluster) -> str:
+    """Return why the test isn't applicable: it needs Storage Spaces Direct."""
+    there = subject.cluster.pool.exists
+    return needs_cluster(subject) or ("" if there else "This cluster has no pool of Storage Spaces Direct.")
+
+
 def needs_shared_volumes(subject: ValidatedCluster) -> str:
     """Return why the test isn't applicable: it needs Cluster Shared Volumes."""
     return needs_cluster(subject) or ("" if subject.cluster.volumes else "This cluster has no Cluster Shared Volumes.")
@@ -216,6 +258,20 @@ def needs_witness(subject: ValidatedCluster) -> str:
 def needs_vms_and_nodes(subject: ValidatedCluster) -> str:
     """Return why the test isn't applicable: it needs VMs and several nodes."""
     return needs_vms(subject) or needs_several_nodes(subject)
+
+
+APPLIES_BY: dict[Need, bases.Bases] = {
+    needs_several_nodes: bases.NODES,
+    needs_storage_system: bases.DISKS,
+    needs_testable_disks: bases.DISKS,
+    needs_shared_volumes: bases.VOLUMES,
+    needs_disks: bases.DISKS,
+    needs_pool: bases.POOL,
+    needs_witness: bases.QUORUM,
+    needs_vms: bases.VMS,
+    needs_vms_and_nodes: (*bases.NODES, *bases.VMS),
+}
+"""The facts that decide whether a test applies. A cluster whose VMs weren't read isn't one without VMs."""
 
 
 def failure_finding(

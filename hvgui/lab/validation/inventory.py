@@ -9,7 +9,9 @@ from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.results.validation import Category, Listing, ValidationFinding
 from hvgui.cluster.rules.storage_access import path_bytes_per_second, path_is_up
 from hvgui.cluster.values.units import format_bytes, format_link_speed, format_rate
+from hvgui.lab.validation import bases
 from hvgui.lab.validation.definitions import (
+    NOT_KNOWN,
     Check,
     Need,
     ValidatedCluster,
@@ -36,15 +38,30 @@ def _by_node(
     return listing
 
 
-def _system(_: ValidatedCluster, node: Node) -> tuple[str, ...]:
-    return (node.manufacturer or _UNKNOWN, node.model or _UNKNOWN, node.domain or "none", node.system_drive)
+def _if_known(subject: ValidatedCluster, node: Node, rests_on: bases.Bases, *cells: str) -> tuple[str, ...]:
+    """Return the cells, unless their values are only assumed."""
+    return cells if subject.knows(rests_on, node) else (NOT_KNOWN,) * len(cells)
 
 
-def _processors(_: ValidatedCluster, node: Node) -> tuple[str, ...]:
+def _usual(subject: ValidatedCluster, value: str) -> str:
+    """Return the cell for a sound value of something that no import has."""
+    return NOT_KNOWN if subject.is_imported else value
+
+
+def _system(subject: ValidatedCluster, node: Node) -> tuple[str, ...]:
+    return (
+        node.manufacturer or _UNKNOWN,
+        node.model or _UNKNOWN,
+        *_if_known(subject, node, bases.DOMAIN, node.domain or "none"),
+        *_if_known(subject, node, bases.SYSTEM_DRIVES, node.system_drive),
+    )
+
+
+def _processors(subject: ValidatedCluster, node: Node) -> tuple[str, ...]:
     one = node.processor
     shape = f"{one.sockets} × {one.cores_per_socket} × {one.threads_per_core}"
-    yes = {True: "yes", False: "no"}
-    return (one.model, shape, str(one.logical), yes[one.slat], yes[node.hardware_virtualisation])
+    cells = _if_known(subject, node, bases.PROCESSORS, one.model, shape, str(one.logical), "yes" if one.slat else "no")
+    return (*cells, _usual(subject, "yes") if node.hardware_virtualisation else "no")
 
 
 def _memory(subject: ValidatedCluster, node: Node) -> tuple[str, ...]:
@@ -55,29 +72,28 @@ def _memory(subject: ValidatedCluster, node: Node) -> tuple[str, ...]:
         cluster.assigned_bytes_on(node.id),
         max(0, cluster.free_bytes_on(node.id)),
     )
-    return tuple(format_bytes(size) for size in sizes)
+    return _if_known(subject, node, bases.MEMORY, *map(format_bytes, sizes))
 
 
 def _operating_system(subject: ValidatedCluster, node: Node) -> tuple[str, ...]:
     return (
-        subject.system_of(node),
-        node.installation.service_pack or "none",
-        node.installation.option.value,
-        node.installation.architecture,
+        *_if_known(subject, node, bases.RELEASES, subject.system_of(node), node.installation.service_pack or "none"),
+        *_if_known(subject, node, bases.OPTIONS, node.installation.option.value),
+        *_if_known(subject, node, bases.ARCHITECTURES, node.installation.architecture),
     )
 
 
-def _updates(_: ValidatedCluster, node: Node) -> tuple[str, ...]:
-    return (", ".join(node.installation.updates) or "none",)
+def _updates(subject: ValidatedCluster, node: Node) -> tuple[str, ...]:
+    return _if_known(subject, node, bases.UPDATES, ", ".join(node.installation.updates) or "none")
 
 
-def _drivers(_: ValidatedCluster, node: Node) -> tuple[str, ...]:
-    return (", ".join(node.installation.unsigned_drivers) or "none",)
+def _drivers(subject: ValidatedCluster, node: Node) -> tuple[str, ...]:
+    return (", ".join(node.installation.unsigned_drivers) or _usual(subject, "none"),)
 
 
-def _services(_: ValidatedCluster, node: Node) -> tuple[str, ...]:
-    start = "automatic" if node.installation.cluster_service_automatic else "manual"
-    return (start, ", ".join(node.installation.stopped_services) or "none")
+def _services(subject: ValidatedCluster, node: Node) -> tuple[str, ...]:
+    start = _usual(subject, "automatic") if node.installation.cluster_service_automatic else "manual"
+    return (start, ", ".join(node.installation.stopped_services) or _usual(subject, "none"))
 
 
 def _adapters(subject: ValidatedCluster) -> Listing:
@@ -87,7 +103,7 @@ def _adapters(subject: ValidatedCluster) -> Listing:
             subject.name(link.node),
             link.adapter or _UNKNOWN,
             cluster.networks[link.network].name,
-            format_link_speed(link.bytes_per_second),
+            format_link_speed(link.bytes_per_second) if subject.knows_speed(link) else NOT_KNOWN,
             link.address or _UNKNOWN,
             "up" if link.up else "cut",
         )
@@ -102,8 +118,8 @@ def _storage_adapters(subject: ValidatedCluster) -> Listing:
         (
             node.name,
             san.name,
-            format_rate(path_bytes_per_second(cluster, node.id, san.id)),
-            "up" if path_is_up(cluster, node.id, san.id) else "down",
+            _usual(subject, format_rate(path_bytes_per_second(cluster, node.id, san.id))),
+            _usual(subject, "up") if path_is_up(cluster, node.id, san.id) else "down",
         )
         for node in subject.each(subject.nodes)
         for san in cluster.sans.values()

@@ -186,7 +186,7 @@ def _addresses(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
                 "Assign a unique address to each adapter.",
                 code="duplicate-address",
             )
-    if not holders:
+    if not holders and not subject.is_imported:
         yield info_finding(subject.cluster.name, "No addresses are known, so they couldn't be compared.")
 
 
@@ -305,7 +305,7 @@ def _latency(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
 
 def _speed(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     for network in subject.networks:
-        links = [link for link in _tied(subject, network) if link.up]
+        links = [link for link in _tied(subject, network) if link.up and subject.knows_speed(link)]
         slow = [link for link in links if link.bytes_per_second < SLOW_LINK]
         for link in subject.each(slow):
             node, speed = subject.name(link.node), format_link_speed(link.bytes_per_second)

@@ -5,7 +5,7 @@ from __future__ import annotations
 import difflib
 import hashlib
 import time
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from pathlib import Path
 
 import msgspec
@@ -33,7 +33,9 @@ from hvgui.lab.validation import (
     system_configuration,
     vms,
 )
-from hvgui.lab.validation.definitions import ValidatedCluster, ValidationTest, failure_finding
+from hvgui.lab.validation.bases import ANYTHING, BASES, FROM_ASSUMPTION
+from hvgui.lab.validation.definitions import APPLIES_BY, ValidatedCluster, ValidationTest, failure_finding
+from hvgui.lab.validation.unknowns import UnknownFact
 from hvgui.lab.workers.pacing import wall_time
 
 MAX_FINDINGS = 200
@@ -114,6 +116,8 @@ def _run(test: ValidationTest, subject: ValidatedCluster) -> ValidationResult:
     began = time.monotonic()
     reason = test.needs(subject)
     if reason:
+        if unknown := subject.unknown(APPLIES_BY.get(test.needs, ())):
+            return _result(test, Verdict.NOT_CHECKED, _reasons(subject, unknown))
         note = ValidationFinding(Verdict.NOT_APPLICABLE, subject.cluster.name, reason)
         return _result(test, Verdict.NOT_APPLICABLE, (note,))
     if not subject.nodes and subject.cluster.nodes:
@@ -121,17 +125,31 @@ def _run(test: ValidationTest, subject: ValidatedCluster) -> ValidationResult:
             failure_finding(subject.cluster.name, "No node is up, so nothing could be tested.", "Bring the nodes up."),
         )
     else:
-        findings = tuple(_bounded(test, subject))
+        findings = (*_bounded(test, subject), *_reasons(subject, subject.unknown((*BASES.get(test.id, ()), *ANYTHING))))
     listing = test.listing(subject) if test.listing is not None else None
     found = {finding.verdict for finding in findings}
     verdict = next((one for one in GRAVEST_FIRST if one in found), Verdict.SUCCESS)
     return _result(test, verdict, findings, listing, time.monotonic() - began)
 
 
+def _is_assumed(finding: ValidationFinding, subject: ValidatedCluster) -> bool:
+    """Return whether the trouble may only come from a value that the import had to assume."""
+    return any(fact.concerns(finding.objects) for fact in subject.unknown(FROM_ASSUMPTION.get(finding.code, ())))
+
+
+def _reasons(subject: ValidatedCluster, unknown: Sequence[UnknownFact]) -> tuple[ValidationFinding, ...]:
+    """Return why a test isn't checked. A doubt always counts; other reasons only if they concern further objects."""
+    told: list[UnknownFact] = []
+    for fact in sorted(unknown, key=lambda fact: not fact.is_doubt):
+        if fact.is_doubt or not any(earlier.includes(fact) for earlier in told):
+            told.append(fact)
+    return tuple(fact.as_finding(subject.cluster) for fact in told)
+
+
 def _bounded(test: ValidationTest, subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     """Return the first findings, plus one that counts the rest and has the most serious of their verdicts."""
     beyond, worst = 0, Verdict.SUCCESS
-    for number, finding in enumerate(test.check(subject)):
+    for number, finding in enumerate(finding for finding in test.check(subject) if not _is_assumed(finding, subject)):
         if number < MAX_FINDINGS:
             yield finding
             continue

@@ -15,6 +15,7 @@ from hvgui.cluster.records.quorum import QuorumModel
 from hvgui.cluster.records.storage import DiskKind, Lun, San, Volume, VolumeState
 from hvgui.cluster.releases.profiles import in_terms_of
 from hvgui.cluster.results.validation import Category, Listing, ValidationFinding
+from hvgui.cluster.rules.misconfigurations import Misconfiguration
 from hvgui.cluster.rules.quorum import model_of, reaches_witness, witness_lun
 from hvgui.cluster.rules.storage_access import (
     is_working,
@@ -25,7 +26,9 @@ from hvgui.cluster.rules.storage_access import (
     redirection_networks,
 )
 from hvgui.cluster.values.units import GIB, MIB, format_bytes, format_rate, format_seconds
+from hvgui.lab.validation.bases import SYSTEM_DRIVES
 from hvgui.lab.validation.definitions import (
+    NOT_KNOWN,
     Check,
     ValidatedCluster,
     ValidationTest,
@@ -81,7 +84,9 @@ def _potential(subject: ValidatedCluster) -> Listing:
 
 def _sees(subject: ValidatedCluster, lun: Lun) -> str:
     without = _blind(subject, lun)
-    return "all nodes" if not without else f"all nodes except {names_text(without)}"
+    if without:
+        return f"all nodes except {names_text(without)}"
+    return NOT_KNOWN if subject.is_imported else "all nodes"
 
 
 def _blind(subject: ValidatedCluster, lun: Lun) -> list[str]:
@@ -449,7 +454,7 @@ def _shared(cluster: Cluster) -> list[Volume]:
 
 def _settings(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     """Check the requirements of Cluster Shared Volumes for nodes and disks."""
-    drives = {node.system_drive.upper() for node in subject.nodes}
+    drives = {node.system_drive.upper() for node in subject.comparable(SYSTEM_DRIVES, Misconfiguration.SYSTEM_DRIVE)}
     if len(drives) > 1:
         yield failure_finding(
             subject.cluster.name,

@@ -31,7 +31,7 @@ from hvgui.lab.validation.definitions import (
     ValidationTest,
     failure_finding,
     names_text,
-    needs_cluster,
+    needs_pool,
     warning_finding,
 )
 from hvgui.requests.core.problems import capitalized
@@ -39,11 +39,6 @@ from hvgui.requests.core.problems import capitalized
 SMALL_POOL_NODES = 3
 SMALL_POOL_BYTES_PER_SECOND, LARGE_POOL_BYTES_PER_SECOND = 10 * GIGABIT, 25 * GIGABIT
 """The recommended speed of a storage network with up to `SMALL_POOL_NODES` nodes, and with more."""
-
-
-def _needs_pool(subject: ValidatedCluster) -> str:
-    there = subject.cluster.pool.exists
-    return needs_cluster(subject) or ("" if there else "This cluster has no pool of Storage Spaces Direct.")
 
 
 def _pool_name(subject: ValidatedCluster) -> str:
@@ -154,8 +149,9 @@ def _networks(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
         elif len(networks) == 1:
             single.setdefault(networks[0].name, []).append(node.name)
         for network in networks:
-            if (speed := cluster.links[node.id, network.id].bytes_per_second) < least:
-                slow.setdefault((network.name, speed), []).append(node.name)
+            link = cluster.links[node.id, network.id]
+            if link.bytes_per_second < least and subject.knows_speed(link):
+                slow.setdefault((network.name, link.bytes_per_second), []).append(node.name)
     for name, nodes in single.items():
         text = f"{name} is the only storage network of {names_text(nodes)}."
         yield warning_finding(
@@ -199,7 +195,7 @@ def _witness(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
 def _of_pool(
     name: str, title: str, about: str, check: Check, listing: Callable[[ValidatedCluster], Listing] | None = None
 ) -> ValidationTest:
-    return ValidationTest(f"storage.pool-{name}", Category.STORAGE, title, about, check, _needs_pool, listing)
+    return ValidationTest(f"storage.pool-{name}", Category.STORAGE, title, about, check, needs_pool, listing)
 
 
 TESTS = (

@@ -11,8 +11,10 @@ from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.releases.profiles import capabilities
 from hvgui.cluster.results.validation import Category, ValidationFinding
 from hvgui.cluster.rules.consistency import beyond_limits
+from hvgui.cluster.rules.misconfigurations import Misconfiguration
 from hvgui.cluster.rules.versions import has_next, needs_slat, next_release, release_of, runs_version, version_of
 from hvgui.cluster.values.units import format_bytes
+from hvgui.lab.validation import bases
 from hvgui.lab.validation.definitions import (
     Check,
     Need,
@@ -27,6 +29,18 @@ from hvgui.lab.validation.definitions import (
 
 _WORKGROUPS_FROM, _LIVE_WORKGROUPS_FROM = 9, 12
 """The functional levels from which a cluster needs no domain (2016), and can live migrate VMs without one (2025)."""
+_COMPARED: dict[str, tuple[bases.Bases, Misconfiguration | None]] = {
+    "uneven-releases": (bases.RELEASES, Misconfiguration.RELEASE),
+    "uneven-service-packs": (bases.RELEASES, Misconfiguration.SERVICE_PACK),
+    "uneven-updates": (bases.UPDATES, Misconfiguration.UPDATE),
+    "uneven-options": (bases.OPTIONS, Misconfiguration.OPTION),
+    "uneven-architectures": (bases.ARCHITECTURES, None),
+    "uneven-system-drives": (bases.SYSTEM_DRIVES, Misconfiguration.SYSTEM_DRIVE),
+    "uneven-memory": (bases.MEMORY, None),
+    "uneven-processors": (bases.PROCESSORS, None),
+    "uneven-vendors": (bases.PROCESSORS, None),
+}
+"""For each comparison of the nodes: the fact that it needs, and how the lab simulates a difference."""
 
 
 def _alike(
@@ -38,7 +52,7 @@ def _alike(
 
     def check(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
         groups: defaultdict[str, list[str]] = defaultdict(list)
-        for node in subject.nodes:
+        for node in subject.comparable(*_COMPARED[code]):
             groups[value(subject, node)].append(node.name)
         if len(groups) < 2:
             return
@@ -94,15 +108,20 @@ def _is_too_old(cluster: Cluster, vm: VirtualMachine) -> bool:
 def _domain(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     wanted = subject.cluster.domain.lower()
     level = subject.cluster.profile.functional_level
-    if level >= _WORKGROUPS_FROM and not any(node.domain for node in subject.nodes):
+    nodes = [
+        node
+        for node in subject.nodes
+        if subject.knows(bases.DOMAIN, node) or Misconfiguration.DOMAIN.value in node.set_up_wrongly
+    ]
+    if level >= _WORKGROUPS_FROM and len(nodes) == len(subject.nodes) and not any(node.domain for node in nodes):
         if level < _LIVE_WORKGROUPS_FROM:
             text = "No node is joined to a domain. Virtual machines can't live migrate in such a cluster before Windows"
             yield warning_finding(
                 subject.cluster.name, f"{text} Server 2025.", "Join all nodes to the same domain.", code="workgroup"
             )
         return
-    domains = {node.domain.lower() for node in subject.nodes if node.domain}
-    for node in subject.nodes:
+    domains = {node.domain.lower() for node in nodes if node.domain}
+    for node in nodes:
         if not node.domain:
             text = f"{node.name} isn't joined to a domain, which failover clusters require."
             yield failure_finding(
@@ -197,8 +216,9 @@ def _virtualisation(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
 
 def _features(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     """Check for features that a node lacks but others of its vendor have. A VM booted on those can't move to it."""
-    for vendor in dict.fromkeys(node.processor.vendor for node in subject.nodes):
-        here = [node for node in subject.nodes if node.processor.vendor == vendor]
+    nodes = subject.comparable(bases.PROCESSORS)
+    for vendor in dict.fromkeys(node.processor.vendor for node in nodes):
+        here = [node for node in nodes if node.processor.vendor == vendor]
         offered = dict.fromkeys(feature for node in here for feature in node.processor.features)
         for node in here:
             lacking = [feature for feature in offered if feature not in node.processor.features]
@@ -213,7 +233,7 @@ def _features(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
                     of=(node,),
                 )
     if needs_slat(subject.cluster.profile):
-        for node in subject.nodes:
+        for node in nodes:
             if not node.processor.slat:
                 release = f"Windows Server {subject.cluster.profile.title}"
                 text = (
@@ -222,8 +242,8 @@ def _features(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
                 yield failure_finding(
                     node.name, f"{text} requires.", "Replace the processors.", code="no-slat", of=(node,)
                 )
-    elif len({node.processor.slat for node in subject.nodes}) > 1:
-        without = names_text(node.name for node in subject.nodes if not node.processor.slat)
+    elif len({node.processor.slat for node in nodes}) > 1:
+        without = names_text(node.name for node in nodes if not node.processor.slat)
         text = (
             f"{without} has no Second Level Address Translation, so virtual machines need more memory and processor "
             "time there."
@@ -233,7 +253,7 @@ def _features(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
             text,
             "Use processors with SLAT in all nodes.",
             code="uneven-slat",
-            of=(node for node in subject.nodes if not node.processor.slat),
+            of=(node for node in nodes if not node.processor.slat),
         )
 
 

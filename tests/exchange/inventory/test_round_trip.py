@@ -138,7 +138,8 @@ def test_node_installations_round_trip(tmp_path: Path) -> None:
     after = round_trip(msgspec.structs.replace(before, nodes=nodes), tmp_path)
     assert after.nodes[0].installation == installed
     assert after.nodes[0].system_drive == "D:"
-    assert after.nodes[1].installation == installed, "who does not tell is taken to be like its neighbours"
+    named_alike = Installation(installed.system, installed.service_pack)
+    assert after.nodes[1].installation == named_alike, "only the name that it lacks is that of its neighbor"
 
 
 def test_gpus_of_nodes_and_vms_round_trip(tmp_path: Path) -> None:

@@ -28,6 +28,16 @@ from hvgui.exchange.inventory.sections.quorum import WitnessState
 
 _CAUSES = (GapCause.FAILED, GapCause.MISSING, GapCause.NOT_ASKED)
 """If a topic has several, the first of them is told."""
+_NODE_DETAILS = {
+    Topic.DOMAINS: ("ComputerSystem", ("Domain",)),
+    Topic.SYSTEM_NAMES: ("OperatingSystem", ("Caption",)),
+    Topic.SYSTEM_DRIVES: ("OperatingSystem", ("SystemDrive",)),
+    Topic.ARCHITECTURES: ("OperatingSystem", ("OSArchitecture",)),
+    Topic.INSTALLATION_OPTIONS: ("OperatingSystem", ("InstallationType", "OperatingSystemSKU")),
+    Topic.UPDATES: ("", ("Updates",)),
+    Topic.SWITCHES: ("", ("Switches",)),
+}
+"""The object within a host, and its properties. One of them is enough."""
 _INDEX = re.compile(r"\[\d+\]")
 _ENTRY = re.compile(r".*?\w\[\d+\]")
 
@@ -64,6 +74,7 @@ def inventory_gaps(cluster: Cluster, parts: ImportedParts, findings: Findings) -
     search = _GapSearch(cluster, parts)
     search.add_failed_queries()
     search.add_absent_properties()
+    search.add_absent_node_details()
     search.add_unusable_values(findings.unreadable)
     search.add_missing_objects()
     search.add_witness()
@@ -105,7 +116,7 @@ class _GapSearch:
 
     def _add(self, topic: Topic, cause: GapCause, scope: _Scope, note: str = "", *, is_certain: bool = False) -> None:
         """Note a lack. Unless it `is_certain`, only for objects whose fact the import didn't find elsewhere."""
-        objects = [] if cause is GapCause.NOT_ASKED else self._objects(topic, scope)
+        objects = [] if cause is GapCause.NOT_ASKED and not scope.nodes else self._objects(topic, scope)
         if not is_certain:
             if not self._applies(topic):
                 return
@@ -204,6 +215,18 @@ class _GapSearch:
                     self._add(row.topic, row.absent, _Scope())
             elif lacking := self._lacking(path):
                 self._add(row.topic, row.absent, _scope_in(path.partition(".")[0], lacking))
+
+    def add_absent_node_details(self) -> None:
+        """Add what Validate compares between nodes, for each host that lacks it."""
+        hosts = self._entries["hosts"]
+        for topic, (owner, names) in _NODE_DETAILS.items():
+            having = {
+                node
+                for node, host in hosts.items()
+                if any(entry.raw(name) not in (None, "") for entry in entries_at(host, owner) for name in names)
+            }
+            if lacking := [node for node in self._cluster.nodes if node not in having]:
+                self._add(topic, GapCause.NOT_ASKED, _Scope(nodes=lacking if having else ()))
 
     def _lacking(self, path: str) -> list[int]:
         """Return the objects without an entry in a section, or whose entry lacks a property."""

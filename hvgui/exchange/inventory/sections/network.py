@@ -186,6 +186,8 @@ class InventoryNetworks:
                 "networkInterfaces",
                 "The inventory contains no network interfaces. Every node was connected to every network.",
             )
+        # Without its networks, every interface would be left out, and the cluster would seem to have no quorum.
+        if not interfaces or not self._ids:
             return [
                 Link(node.id, network.id, up=network.id not in self._down)
                 for node in self._nodes.records

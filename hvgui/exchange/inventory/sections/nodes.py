@@ -191,8 +191,7 @@ class InventoryNodes:
             quarantined_until_ns=0 if cut_off & _QUARANTINED else None,
         )
 
-    @staticmethod
-    def _like_its_neighbours(node: Node, described: list[Node]) -> Node:
+    def _like_its_neighbours(self, node: Node, described: list[Node]) -> Node:
         """Fill in a node's missing values from another node, since the servers of a cluster are usually identical."""
         if node.processor.model == _UNKNOWN:
             known = (other.processor for other in described if other.processor.model != _UNKNOWN)
@@ -203,7 +202,13 @@ class InventoryNodes:
             node = msgspec.structs.replace(node, processor=like)
         if not node.installation.system:
             told = (other.installation for other in described if other.installation.system)
-            node = msgspec.structs.replace(node, installation=next(told, node.installation))
+            own, usual = node.installation, next(told, node.installation)
+            host = self.hosts.get(short_name(node.name))
+            if host is not None and host.child("OperatingSystem").property_names():
+                installation = replace(own, system=usual.system, service_pack=usual.service_pack)
+            else:
+                installation = replace(usual, updates=own.updates or usual.updates)
+            node = replace(node, installation=installation)
         if not node.memory_bytes:
             installed = next((other.memory_bytes for other in described if other.memory_bytes), 0)
             node = _with_memory(node, installed, _assumed_reserve(installed))

@@ -235,7 +235,7 @@ class ValidationResults:
         header.setStretchLastSection(False)
         header.setSectionResizeMode(0, QHeaderView.ResizeMode.Stretch)
         header.resizeSection(1, 115)
-        self._ranks: list[int] = []
+        self._ranks: list[tuple[int, bool]] = []
 
     def clear(self) -> None:
         """Remove all results."""
@@ -243,19 +243,20 @@ class ValidationResults:
         self.tree.clear()
 
     def add(self, result: ValidationResult) -> None:
-        """Add a test, expanded if it has found problems."""
-        rank = GRAVEST_FIRST.index(result.verdict)
+        """Add a test, expanded if it has found problems or lacks a fact that should have been read."""
+        rank = (GRAVEST_FIRST.index(result.verdict), not result.is_in_doubt)
         place = bisect_right(self._ranks, rank)
         self._ranks.insert(place, rank)
         branch = QTreeWidgetItem([result.title, tr(VERDICTS[result.verdict])])
         branch.setIcon(0, icon(*ICONS[result.verdict]))
-        branch.setToolTip(0, f"{label(result.category)}: {result.about}")
+        reasons = [str(finding) for finding in result.findings if finding.verdict is Verdict.NOT_CHECKED]
+        branch.setToolTip(0, " ".join((f"{label(result.category)}: {result.about}", *reasons[:1])))
         self.tree.insertTopLevelItem(place, branch)
         for finding in sorted(result.findings, key=lambda one: GRAVEST_FIRST.index(one.verdict)):
             leaf = QTreeWidgetItem(branch, [str(finding)])
             leaf.setToolTip(0, str(finding))
             leaf.setFirstColumnSpanned(True)
-        branch.setExpanded(result.verdict in (Verdict.FAILED, Verdict.WARNING))
+        branch.setExpanded(result.verdict in (Verdict.FAILED, Verdict.WARNING) or result.is_in_doubt)
 
     def select_worst(self) -> None:
         """Select the first finding, unless the user has already selected a row."""

@@ -299,6 +299,12 @@ class AddNodePage(FormPage):
             one, many = "{count} validation test has a warning.", "{count} validation tests have warnings."
             remarks.append(Remark(Rating.WARNING, counted(len(warned), one, many)))
         passed = Remark(Rating.GOOD, tr("The cluster passes validation with this server."))
+        if self.report.is_in_doubt:
+            remarks.append(
+                Remark(Rating.UNKNOWN, tr("Validation is incomplete, because parts of the cluster weren't read."))
+            )
+        elif self.report.counts[Verdict.NOT_CHECKED]:
+            passed = Remark(Rating.GOOD, tr("With this server, the cluster passes the tests that could be checked."))
         return tuple(remarks or (passed,)), (f"{counted_verdicts(self.report.counts)}.", *failed, *warned)
 
     def pressed(self) -> bool:

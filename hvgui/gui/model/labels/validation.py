@@ -15,6 +15,7 @@ VERDICTS = {
     Verdict.SUCCESS: "Success",
     Verdict.WARNING: "Warning",
     Verdict.FAILED: "Failed",
+    Verdict.NOT_CHECKED: "Not checked",
     Verdict.NOT_APPLICABLE: "Not applicable",
     Verdict.CANCELLED: "Canceled",
 }
@@ -22,6 +23,7 @@ ICONS = {
     Verdict.SUCCESS: ("circle-check", "good"),
     Verdict.WARNING: ("alert-triangle", "warning"),
     Verdict.FAILED: ("circle-x", "bad"),
+    Verdict.NOT_CHECKED: ("help", "muted"),
     Verdict.NOT_APPLICABLE: ("circle", "muted"),
     Verdict.CANCELLED: ("player-stop", "muted"),
 }

@@ -1,0 +1,124 @@
+"""The ways in which the lab of an imported cluster can lack a fact that a test needs."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from typing import NamedTuple
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.gaps import FactGap, GapCause, Question, Topic
+from hvgui.cluster.records.nodes import Node
+from hvgui.cluster.records.sources import Input
+from hvgui.cluster.records.storage import Volume
+from hvgui.cluster.results.validation import NOT_COLLECTED, NOT_READ, ValidatedObject, ValidationFinding, Verdict
+from hvgui.cluster.rules.gaps import doubts, gap_clause, gap_remedy, open_gaps
+from hvgui.cluster.rules.sources import Subject, origin_of
+from hvgui.cluster.values.names import list_names
+from hvgui.requests.core.problems import capitalized
+
+_TEST_CLUSTER = "Run Test-Cluster on the real cluster."
+_MAX_NAMES = 4
+
+
+class UnknownFact(NamedTuple):
+    """A fact for which the lab only has an assumed value."""
+
+    sentence: str
+    remedy: str
+    objects: tuple[ValidatedObject, ...] = ()
+    """Empty: it's unknown for the whole cluster."""
+    is_doubt: bool = False
+    """Whether it should have been read: its query failed, or it's essential."""
+
+    def concerns(self, objects: Sequence[ValidatedObject]) -> bool:
+        """Return whether it's unknown for one of these objects. No objects stand for the whole cluster."""
+        return not self.objects or not objects or any(thing in self.objects for thing in objects)
+
+    def includes(self, other: UnknownFact) -> bool:
+        """Return whether it concerns all objects of another one."""
+        return not self.objects or (bool(other.objects) and set(other.objects) <= set(self.objects))
+
+    def as_finding(self, cluster: Cluster) -> ValidationFinding:
+        """Return the reason why a test wasn't checked."""
+        about = list_names([thing.name for thing in self.objects], _MAX_NAMES) if self.objects else cluster.name
+        code = NOT_READ if self.is_doubt else NOT_COLLECTED
+        return ValidationFinding(Verdict.NOT_CHECKED, about, self.sentence, self.remedy, code, self.objects)
+
+
+Basis = Callable[[Cluster], Iterable[UnknownFact]]
+"""Something that a test rests on. Returns what an imported cluster lacks of it."""
+
+
+def is_imported(cluster: Cluster) -> bool:
+    """Return whether the lab stands for a real cluster. Otherwise all of its values are simply given."""
+    return bool(cluster.sources.origins or cluster.gaps.is_recorded or cluster.collected)
+
+
+def is_assumed(cluster: Cluster, what: Input, subject: Subject) -> bool:
+    """Return whether a value was neither read nor entered."""
+    origin = origin_of(cluster, what, subject)
+    return origin is not None and origin.source.is_guess
+
+
+def never_read(phrase: str) -> Basis:
+    """Return the basis for something that no import has."""
+    return lambda _: (UnknownFact(f"The import has no data on {phrase}.", _TEST_CLUSTER),)
+
+
+def read(*topics: Topic) -> Basis:
+    """Return the basis for facts that the collector reads, and that a file can lack."""
+    return lambda cluster: [_of_gap(cluster, gap) for gap in open_gaps(cluster) if gap.topic in topics]
+
+
+def read_if_asked(*topics: Topic) -> Basis:
+    """Return the basis for facts that only count as lacking if their query failed, or if they are essential."""
+    return lambda cluster: [fact for fact in read(*topics)(cluster) if fact.is_doubt]
+
+
+def answer_to(question: Question) -> Basis:
+    """Return the basis for a verdict, which stands unless an essential fact is missing."""
+    return lambda cluster: [_of_gap(cluster, gap) for gap in doubts(cluster, question)]
+
+
+def _of_gap(cluster: Cluster, gap: FactGap) -> UnknownFact:
+    objects = (
+        *(ValidatedObject("node", cluster.nodes[node].name, node) for node in gap.nodes if node in cluster.nodes),
+        *(ValidatedObject("vm", cluster.vms[vm].name, vm) for vm in gap.vms if vm in cluster.vms),
+        *(ValidatedObject("volume", cluster.volumes[key].name, key) for key in gap.volumes if key in cluster.volumes),
+    )
+    sentence = f"{capitalized(gap_clause(cluster, gap))}."
+    if gap.topic is Topic.POOL:
+        sentence = cluster.pool_doubt or sentence
+    return UnknownFact(sentence, gap_remedy(cluster, gap), objects, gap.cause is not GapCause.NOT_ASKED)
+
+
+def of_nodes(phrase: str, is_lacking: Callable[[Cluster, Node], bool]) -> Basis:
+    """Return the basis for a value that each node should have."""
+
+    def unknown(cluster: Cluster) -> Iterator[UnknownFact]:
+        nodes = (node for node in cluster.nodes.values() if node.is_member and is_lacking(cluster, node))
+        return _lacking(phrase, tuple(ValidatedObject("node", node.name, node.id) for node in nodes))
+
+    return unknown
+
+
+def of_volumes(phrase: str, is_lacking: Callable[[Cluster, Volume], bool]) -> Basis:
+    """Return the basis for a value that each volume should have."""
+
+    def unknown(cluster: Cluster) -> Iterator[UnknownFact]:
+        volumes = (volume for volume in cluster.volumes.values() if is_lacking(cluster, volume))
+        return _lacking(phrase, tuple(ValidatedObject("volume", volume.name, volume.id) for volume in volumes))
+
+    return unknown
+
+
+def of_cluster(phrase: str, is_lacking: Callable[[Cluster], bool]) -> Basis:
+    """Return the basis for a value of the whole cluster."""
+    unknown = UnknownFact(f"The import has no data on {phrase}.", _TEST_CLUSTER)
+    return lambda cluster: (unknown,) if is_lacking(cluster) else ()
+
+
+def _lacking(phrase: str, objects: tuple[ValidatedObject, ...]) -> Iterator[UnknownFact]:
+    if objects:
+        names = list_names([thing.name for thing in objects], _MAX_NAMES)
+        yield UnknownFact(f"The import has no data on {phrase} of {names}.", _TEST_CLUSTER, objects)
