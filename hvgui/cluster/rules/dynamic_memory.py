@@ -86,7 +86,7 @@ def why_it_stands(cluster: Cluster, vm: VirtualMachine) -> str:
 
 def takes_part(cluster: Cluster, vm: VirtualMachine) -> bool:
     """Return whether the node can add memory to the VM and remove it at the moment."""
-    return is_dynamic(cluster, vm) and not why_it_stands(cluster, vm)
+    return is_dynamic(cluster, vm) and vm.task is None and vm.is_running and vm.guest.integration_components
 
 
 def reclaimable_bytes(cluster: Cluster, node: NodeId) -> int:

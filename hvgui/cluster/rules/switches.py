@@ -234,8 +234,7 @@ def known_at(cluster: Cluster, vm: VirtualMachine) -> NodeId:
 
 def mac_text(number: int) -> str:
     """Return a MAC address as Windows writes it: `00-15-5D-00-0B-00`."""
-    digits = f"{number:012X}"
-    return "-".join(digits[at : at + 2] for at in range(0, 12, 2))
+    return number.to_bytes(6).hex("-").upper()
 
 
 def first_of_pool(host_address: str) -> int:

@@ -42,7 +42,8 @@ def nodes_in_order(
 ) -> Iterator[NodeId]:
     """Return the nodes one by one, so that those after the first suitable one needn't be examined."""
     yield vm.owner
-    yield from dict.fromkeys(node for node in vm.preferred_owners if node in cluster.nodes and node != vm.owner)
+    if vm.preferred_owners:
+        yield from dict.fromkeys(node for node in vm.preferred_owners if node in cluster.nodes and node != vm.owner)
     yield from ranked(frozenset(others).difference((vm.owner,), vm.preferred_owners), _sites_for(cluster, vm))
 
 

@@ -123,10 +123,12 @@ def _is_last_choice(cluster: Cluster, group: Sequence[VirtualMachine], node: Nod
     in common (`AntiAffinityClassNames`), and for a network that is down there.
     """
     rules_are_soft = not cluster.profile.failures.hard_affinity_rules
-    if rules_are_soft and any(affinity_conflict(cluster, vm, node) is not None for vm in group):
-        return True
-    avoid = (hosts_anti_affined(cluster, vm, node) or lost_networks(cluster, vm, node) for vm in group)
-    return node != group[0].owner and any(avoid)
+    for vm in group:
+        if rules_are_soft and affinity_conflict(cluster, vm, node) is not None:
+            return True
+        if node != group[0].owner and (hosts_anti_affined(cluster, vm, node) or lost_networks(cluster, vm, node)):
+            return True
+    return False
 
 
 def _place_at_home(cluster: Cluster, vm: VirtualMachine, rooms: PlainRooms) -> Placement:
@@ -167,8 +169,11 @@ def moving_group(cluster: Cluster, vm: VirtualMachine) -> tuple[VirtualMachine, 
     if not vm.highly_available:
         return (vm,)
     ruled_ids = cluster.affinity.of(vm.id, AffinityKind.SAME_NODE)
+    on_same_luns = neighbours(cluster, vm)
+    if not ruled_ids and not on_same_luns:
+        return (vm,)
     ruled = (cluster.vms[other] for other in ruled_ids if other in cluster.vms)
-    others = {other.id: other for other in (*neighbours(cluster, vm), *ruled)}
+    others = {other.id: other for other in (*on_same_luns, *ruled)}
     awaited = (other for other in others.values() if other.is_awaited and other.task is None)
     return (vm, *(other for other in awaited if other.highly_available))
 

@@ -54,13 +54,11 @@ def refusal_given(
     lacks_bytes: int,
 ) -> NodeRefusal | None:
     """Return `refusal_of` for a caller that already knows `lacking_bytes` and `ties_of`."""
-    why = why_not_taking(cluster.nodes[node], at_home=all(vm.owner == node for vm in group))
-    if why:
-        return why
-    if any(vm.possible_owners is not None and node not in vm.possible_owners for vm in group):
-        return NodeRefusal(RefusalCode.NOT_POSSIBLE_OWNER)
+    at_home = group[0].owner == node and all(vm.owner == node for vm in group)
     return (
-        _shared_lun_refusal(ties, node)
+        why_not_taking(cluster.nodes[node], at_home=at_home)
+        or _owner_refusal(group, node)
+        or _shared_lun_refusal(ties, node)
         or _switch_refusal(cluster, group, node)
         or _rule_refusal(cluster, group, node)
         or _capacity_refusal(cluster, group, node, could_give_bytes, lacks_bytes)
@@ -112,15 +110,31 @@ def ties_of(cluster: Cluster, group: Sequence[VirtualMachine]) -> Ties:
     return tuple(ties)
 
 
+# The checks below are loops, because they run for each failed VM, and a generator takes longer than most of them.
+
+
+def _owner_refusal(group: Sequence[VirtualMachine], node: NodeId) -> NodeRefusal | None:
+    for vm in group:
+        if vm.possible_owners is not None and node not in vm.possible_owners:
+            return NodeRefusal(RefusalCode.NOT_POSSIBLE_OWNER)
+    return None
+
+
 def _shared_lun_refusal(ties: Ties, node: NodeId) -> NodeRefusal | None:
     """Return the refusal for a LUN that a VM on another node also uses."""
-    return next((NodeRefusal(RefusalCode.SHARED_LUN, name) for name, place in ties if place != node), None)
+    for name, place in ties:
+        if place != node:
+            return NodeRefusal(RefusalCode.SHARED_LUN, name)
+    return None
 
 
 def lacking_bytes(cluster: Cluster, group: Sequence[VirtualMachine], node: NodeId) -> int:
     """Return how much memory a node lacks for VMs, besides what is reserved there. 0 or less: it has enough."""
-    wanted = sum(vm.memory_bytes for vm in group)
-    return wanted - cluster.free_bytes_on(node) + promised_bytes(cluster, node, [vm.id for vm in group])
+    wanted_bytes, ids = 0, []
+    for vm in group:
+        wanted_bytes += vm.memory_bytes
+        ids.append(vm.id)
+    return wanted_bytes - cluster.free_bytes_on(node) + promised_bytes(cluster, node, ids)
 
 
 def _capacity_refusal(
@@ -142,8 +156,10 @@ def _capacity_refusal(
 
 
 def _switch_refusal(cluster: Cluster, group: Sequence[VirtualMachine], node: NodeId) -> NodeRefusal | None:
-    lacking = next((names[0] for vm in group if (names := lacking_switches(cluster, vm, node))), "")
-    return NodeRefusal(RefusalCode.NO_SWITCH, lacking) if lacking else None
+    for vm in group:
+        if lacking := lacking_switches(cluster, vm, node):
+            return NodeRefusal(RefusalCode.NO_SWITCH, lacking[0])
+    return None
 
 
 def _rule_refusal(cluster: Cluster, group: Sequence[VirtualMachine], node: NodeId) -> NodeRefusal | None:
@@ -163,8 +179,10 @@ def _rule_refusal(cluster: Cluster, group: Sequence[VirtualMachine], node: NodeI
 
 
 def _disk_or_state_refusal(cluster: Cluster, group: Sequence[VirtualMachine], node: NodeId) -> NodeRefusal | None:
-    if any(blockers(storage_problems(cluster, vm, node)) for vm in group):
-        return NodeRefusal(RefusalCode.NO_DISKS)
-    saved = (vm for vm in group if vm.state is VmState.SAVED)
-    cannot_restore = any(blockers(processor_problems(cluster, vm, node)) for vm in saved)
-    return NodeRefusal(RefusalCode.OTHER_PROCESSOR) if cannot_restore else None
+    for vm in group:
+        if blockers(storage_problems(cluster, vm, node)):
+            return NodeRefusal(RefusalCode.NO_DISKS)
+    for vm in group:
+        if vm.state is VmState.SAVED and blockers(processor_problems(cluster, vm, node)):
+            return NodeRefusal(RefusalCode.OTHER_PROCESSOR)
+    return None
