@@ -268,7 +268,7 @@ class Cluster:
             self._put_rare(record)
 
     def put_alike(self, vm: VirtualMachine) -> None:
-        """Replace a VM without changing a sum or an index: it has another task, or its files on volumes have grown."""
+        """Replace a VM without changing a sum or an index: its task, its failovers or its files' sizes differ."""
         self.vms[vm.id] = self._changed[VirtualMachine, vm.id] = vm
 
     def put_progress(self, task: Task) -> None:

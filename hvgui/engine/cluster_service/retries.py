@@ -55,7 +55,7 @@ def count_failover(world: World, vm: VirtualMachine, target: NodeId) -> None:
     """Count a restart on a node against the VM's limit, if it's a failover."""
     if _is_failover(vm, target):
         recent = _without_expired_failovers(world, vm).failed_over_ns
-        register.keep_vm(world, replace(vm, failed_over_ns=(*recent, world.now_ns)))
+        world.cluster.put_alike(replace(vm, failed_over_ns=(*recent, world.now_ns)))
         expire_failovers_later(world, vm.id)
 
 

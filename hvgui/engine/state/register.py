@@ -75,8 +75,8 @@ def keep_vm(world: World, vm: VirtualMachine) -> None:
 
 
 def _keep_with_task(world: World, vm: VirtualMachine) -> None:
-    """Save a VM whose task has begun or ended. For one that runs, that's far less than `keep_vm` has to check."""
-    if vm.state is not VmState.RUNNING or vm.lacks_room or world.failed_vms or world.without_host:
+    """Save a VM whose task has begun or ended. That's usually far less than `keep_vm` has to check."""
+    if vm.lacks_room or ((vm.id in world.failed_vms or vm.id in world.without_host) and not vm.is_awaited):
         keep_vm(world, vm)
         return
     world.cluster.put_alike(vm)

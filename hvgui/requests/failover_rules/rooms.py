@@ -107,7 +107,11 @@ class PlainRooms:
 
     def is_cut_off(self, group: Sequence[VirtualMachine]) -> bool:
         """Return whether no node can access the storage of one of the VMs."""
-        return any(self._is_out_of_reach(vm, disk) for vm in group for disk in vm.disks if disk.local_node is None)
+        for vm in group:
+            for disk in vm.disks:
+                if disk.local_node is None and self._is_out_of_reach(vm, disk):
+                    return True
+        return False
 
     def _is_out_of_reach(self, vm: VirtualMachine, disk: VirtualDisk) -> bool:
         cluster, with_this_disk = self._cluster, msgspec.structs.replace(vm, disks=(disk,), dvd=None)
