@@ -6,7 +6,7 @@ the same checks, so what the window disables is what the engine would refuse.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Hashable, Iterable, Iterator
+from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping
 from functools import wraps
 from itertools import count, filterfalse
 from operator import attrgetter
@@ -85,7 +85,7 @@ _SETTINGS: dict[type, str] = {
 }
 """The records of which a cluster has exactly one each."""
 
-_LIVE_MIGRATION, _RUNNING = TaskKind.LIVE_MIGRATION, TaskState.RUNNING
+_LIVE_MIGRATION, _RUNNING, _WAITING_FOR_MEMORY = TaskKind.LIVE_MIGRATION, TaskState.RUNNING, Phase.WAITING_FOR_MEMORY
 _ACCESS_TO_VOLUME = attrgetter("lun", "coordinator", "state", "moving_to", "share")
 _FIRST_REVISIONS = count(step=2**40)
 """Each cluster counts in a range of its own, so that a cache also notices when the whole cluster is replaced."""
@@ -103,8 +103,8 @@ class Cluster:
         *ClusterRecord.__struct_fields__,
         "_assigned_on",
         "_changed",
-        "_coming_to",
         "_copies",
+        "_crowd_on",
         "_enabled_now",
         "_ended_tasks",
         "_holding_on",
@@ -188,7 +188,7 @@ class Cluster:
         self._holding_on: dict[NodeId, int] = {}
         self._vcpus_on: dict[NodeId, int] = {}
         self._tasks_on: dict[NodeId, dict[TaskId, None]] = {}
-        self._coming_to: dict[NodeId, int] = {}
+        self._crowd_on: dict[NodeId, int] = {}
         self._live_migrations_on: dict[NodeId, int] = {}
         self._waiting_for_memory: dict[TaskId, None] = {}
         self.remembered: dict[Hashable, Any] = {}
@@ -286,6 +286,7 @@ class Cluster:
                 self._on_storage.count_detached(self.detached_disks.get(record.key), record)
             elif isinstance(record, Node):
                 self.last_node_id = max(self.last_node_id, record.id)
+                self._crowd_on.setdefault(record.id, 0)
                 self.memory_changes += 1
             known = self.luns.get(record.id) if isinstance(record, Lun) else None
             is_new_use = isinstance(record, Lun) and (known is None or known.use is not record.use)
@@ -435,6 +436,7 @@ class Cluster:
         else:
             del self._vms_on[node][vm.id]
         self._assigned_on[node] = self._assigned_on.get(node, 0) + sign * vm.assigned_bytes
+        self._crowd_on[node] = self._crowd_on.get(node, 0) + sign
         self._vcpus_on[node] = self._vcpus_on.get(node, 0) + sign * vm.vcpus
         if vm.assigned_bytes:
             self._holding_on[node] = self._holding_on.get(node, 0) + sign
@@ -442,7 +444,7 @@ class Cluster:
     def _put_task(self, task: Task) -> None:
         before = self.tasks.get(task.id)
         self.tasks[task.id] = task
-        if task.phase is Phase.WAITING_FOR_MEMORY:
+        if task.phase is _WAITING_FOR_MEMORY:
             self._waiting_for_memory[task.id] = None
         elif self._waiting_for_memory:
             self._waiting_for_memory.pop(task.id, None)
@@ -463,7 +465,7 @@ class Cluster:
         self.memory_changes += 1
         self._reserved_on[task.target] = self._reserved_on.get(task.target, 0) + sign * task.reserved_bytes
         if task.source != task.target:
-            self._coming_to[task.target] = self._coming_to.get(task.target, 0) + sign
+            self._crowd_on[task.target] = self._crowd_on.get(task.target, 0) + sign
         self._count_live_migration(task, sign)
         if sign > 0:
             self._tasks_on.setdefault(task.source, {})[task.id] = None
@@ -527,7 +529,12 @@ class Cluster:
 
     def crowd_on(self, node: NodeId) -> int:
         """Return the number of VMs that are on a node or on their way there, including queued ones."""
-        return len(self._vms_on.get(node, ())) + self._coming_to.get(node, 0)
+        return self._crowd_on.get(node, 0)
+
+    @property
+    def crowds(self) -> Mapping[NodeId, int]:
+        """Return `crowd_on` for every node, which is quicker to sort by."""
+        return self._crowd_on
 
     def live_migrations_on(self, node: NodeId) -> int:
         """Return the number of running live migrations from or to a node."""

@@ -73,6 +73,11 @@ class VmState(WordedState):
         return self._value_ not in ("off", "saved", "critical")  # by value, which is quicker: it's asked very often
 
 
+# In Python 3.11, reading a member from its enum takes longer than the checks that these are used in all the time.
+_OFF, _RUNNING, _CRITICAL = VmState.OFF, VmState.RUNNING, VmState.CRITICAL
+_SAVE, _PHYSICAL = StopAction.SAVE, DiskKind.PHYSICAL
+
+
 class Priority(enum.IntEnum):
     """The priority of a VM. VMs with a higher one start first after a failure."""
 
@@ -228,12 +233,12 @@ class VirtualMachine(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     @property
     def is_awaited(self) -> bool:
         """Return whether the cluster will start the VM as soon as a node can host it."""
-        return (self.state is VmState.CRITICAL or self.starts_again) and not self.is_failed
+        return (self.state is _CRITICAL or self.starts_again) and not self.is_failed
 
     @property
     def is_running(self) -> bool:
         """Return whether the guest is running. It isn't while the VM is starting, paused, saved or off."""
-        return self.state is VmState.RUNNING
+        return self.state is _RUNNING
 
     @property
     def scsi_controller_count(self) -> int:
@@ -303,12 +308,12 @@ class Copies:
 
 def reserves_memory_file(profile: Profile, vm: VirtualMachine) -> bool:
     """Return whether a VM has the file while it runs."""
-    return vm.automatic.stop is StopAction.SAVE or not profile.features.drain
+    return vm.automatic.stop is _SAVE or not profile.features.drain
 
 
 def memory_file_bytes(profile: Profile, vm: VirtualMachine) -> int:
     """Return the size of a VM's memory file. A failed VM keeps its file."""
-    if vm.state is VmState.OFF:
+    if vm.state is _OFF:
         return 0
     is_written = vm.state._value_ in ("saving", "saved", "restoring")  # by value, which is quicker
     return vm.memory_bytes if is_written or reserves_memory_file(profile, vm) else 0
@@ -328,7 +333,7 @@ def memory_file_lun(vm: VirtualMachine) -> LunId | None:
 
 def _first_virtual_disk(vm: VirtualMachine) -> VirtualDisk | None:
     for disk in vm.disks:
-        if disk.kind is not DiskKind.PHYSICAL:
+        if disk.kind is not _PHYSICAL:
             return disk
     return None
 

@@ -46,6 +46,8 @@ COPIED_BYTES = MIB
 """The size of one operation of a copy or a save."""
 HANDOVER_OPERATIONS = 4
 """The sequential operations with which a live migration flushes, closes and opens the disks during its blackout."""
+_DIRECT = VolumeState.DIRECT
+"""Reading a member from its enum is slow in Python 3.11."""
 
 
 class Access(enum.Enum):
@@ -229,7 +231,7 @@ def _all_reach(cluster: Cluster, volume: Volume) -> bool:
 def is_open_to_all(cluster: Cluster, volume: Volume) -> bool:
     """Return whether every working node can access a volume, if need be after waiting for its coordinator."""
     lun = cluster.luns[volume.lun]
-    if volume.share or volume.state is not VolumeState.DIRECT or lun.paths is not None or not lun.up:
+    if volume.share or volume.state is not _DIRECT or lun.paths is not None or not lun.up:
         return False
     return _is_linked_to_all(cluster, lun.san)
 

@@ -24,7 +24,7 @@ def move_from(world: World, node: NodeId, rooms: PlainRooms | None = None) -> No
     cluster = world.cluster
     for vm_id in sorted(cluster.vms_on(node)):
         vm = cluster.vms[vm_id]
-        is_offline = not vm.assigned_bytes and vm.state in (VmState.OFF, VmState.SAVED) and not vm.is_awaited
+        is_offline = not vm.assigned_bytes and not vm.is_awaited and vm.state in (VmState.OFF, VmState.SAVED)
         if is_offline and vm.highly_available and vm.task is None:
             move_to_best_node(world, vm, rooms)
 

@@ -99,7 +99,7 @@ def _lacks_bytes(vm: VirtualMachine) -> float:
 
 def _is_adjusting(vm: VirtualMachine) -> bool:
     """Return whether Dynamic Memory is known to change. A guest whose demand varies is taken to have what it needs."""
-    if not vm.memory.settings.dynamic or vm.load.memory.kind is not CurveKind.CONSTANT or vm.load.memory.noise:
+    if not vm.memory.settings.dynamic or vm.load.memory.noise or vm.load.memory.kind is not CurveKind.CONSTANT:
         return False
     return abs(_lacks_bytes(vm)) > _SETTLED_SHARE * vm.assigned_bytes
 
@@ -223,7 +223,7 @@ class _FailoverOnCopy:
     def _move_resting(self, node: NodeId) -> None:
         """Give away the VMs that are off or saved. They need no memory, but change which node has the fewest VMs."""
         for vm in map(self._cluster.vms.__getitem__, sorted(self._cluster.vms_on(node))):
-            if vm.highly_available and vm.state in (VmState.OFF, VmState.SAVED) and not vm.is_awaited:
+            if vm.highly_available and not vm.is_awaited and vm.state in (VmState.OFF, VmState.SAVED):
                 self._give_away(vm)
 
     def _give_away(self, vm: VirtualMachine) -> None:

@@ -101,7 +101,7 @@ class PlainRooms:
         return nodes_in_order(self._cluster, vm, others, self._ranked)
 
     def _ranked(self, nodes: frozenset[NodeId], sites: Sites) -> list[NodeId]:
-        return by_site_and_crowd(self._cluster, self._cluster.crowd_on, nodes, sites)
+        return by_site_and_crowd(self._cluster, self._cluster.crowds.__getitem__, nodes, sites)
 
     # Storage
 
@@ -115,8 +115,9 @@ class PlainRooms:
 
     def _is_out_of_reach(self, vm: VirtualMachine, disk: VirtualDisk) -> bool:
         cluster, with_this_disk = self._cluster, msgspec.structs.replace(vm, disks=(disk,), dvd=None)
-        working = [node.id for node in cluster.nodes.values() if node.is_up]
-        return bool(working) and all(blockers(storage_problems(cluster, with_this_disk, node)) for node in working)
+        working = (node.id for node in cluster.nodes.values() if node.is_up)
+        lacks_access = (bool(blockers(storage_problems(cluster, with_this_disk, node))) for node in working)
+        return next(lacks_access, False) and all(lacks_access)
 
     # VMs that no node can host
 
