@@ -1,4 +1,4 @@
-"""Write the tables of the guide that come from the program itself: commands, requests and platforms.
+"""Write the tables of the guide that come from the program itself: commands, requests, platforms and inventories.
 
     PYTHON packaging/write_reference.py        with a Python that has hvgui
 
@@ -16,14 +16,17 @@ from collections.abc import Callable
 from pathlib import Path
 
 from reference.commands import command_options
+from reference.inventory import inventory_properties
 from reference.platforms import platform_features, platform_keys, platform_limits
 from reference.requests import request_keys
 
 GUIDE = Path(__file__).resolve().parents[1] / "resources" / "guide"
+INVENTORY_FORMAT = GUIDE.with_name("collector") / "FORMAT.md"
 TABLES: dict[str, Callable[..., str]] = {
     "commands": command_options,
     "requests": request_keys,
     "platform keys": platform_keys,
+    "inventory properties": inventory_properties,
     "limits": platform_limits,
     "features": platform_features,
 }
@@ -44,7 +47,7 @@ def _table(found: re.Match[str]) -> str:
 
 def main() -> int:
     """Regenerate every page."""
-    for path in sorted(GUIDE.glob("*/*.md")):
+    for path in (*sorted(GUIDE.glob("*/*.md")), INVENTORY_FORMAT):
         written = path.read_text(encoding="utf-8")
         page = with_tables(written)
         if page != written:

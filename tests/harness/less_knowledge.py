@@ -117,12 +117,6 @@ def _on_hosts(query: str, path: str, *dropped: str) -> Failure:
     return fail
 
 
-def _node_list(inventory: Json) -> list[str]:
-    """The collector then asks no node."""
-    inventory.update(nodes=[], hosts=[], vms=[])
-    return ["Get-ClusterNode"]
-
-
 def _quorum(inventory: Json) -> list[str]:
     inventory["quorum"] = {}
     for disk in _entries(inventory, "disks"):
@@ -233,7 +227,8 @@ def _of_logs(query: str, *sections: str) -> Failure:
 
 _VM_SAMPLES = ("AssignedMemory", "VMs")
 FAILURES: dict[str, Failure] = {
-    "Get-ClusterNode": _node_list,
+    # The collector then asks no node either, but the import refuses a file without nodes and VMs.
+    "Get-ClusterNode": _emptying("Get-ClusterNode", "nodes"),
     "Get-ClusterQuorum": _quorum,
     "state of the witness": _of_witness("state of the witness", "State"),
     "path of the witness share": _of_witness("path of the witness share", "SharePath"),
@@ -338,8 +333,8 @@ def _without_memory(inventory: Json, hosts: slice) -> None:
 
 
 def _without_last_node(inventory: Json) -> None:
-    for node in _hosts(inventory)[-1:]:
-        _keep(inventory, "nodes", lambda entry: not _is_on(entry, node, "Name"))
+    last = "".join(_hosts(inventory)[-1:])
+    _keep(inventory, "nodes", lambda entry: not _is_on(entry, last, "Name"))
 
 
 def _without_vms_of_a_node(inventory: Json) -> None:

@@ -6,12 +6,12 @@ import re
 
 import pytest
 from reference.requests import keys_of
-from write_reference import GUIDE, MARKED, TABLES, with_tables
+from write_reference import GUIDE, INVENTORY_FORMAT, MARKED, TABLES, with_tables
 
 from hvgui.cli.arguments import COMMANDS
 from hvgui.requests.catalogue import REQUEST_TYPES
 
-PAGES = sorted(GUIDE.glob("*/*.md"))
+PAGES = [*sorted(GUIDE.glob("*/*.md")), INVENTORY_FORMAT]
 TEXT = "".join(path.read_text(encoding="utf-8") for path in PAGES)
 
 

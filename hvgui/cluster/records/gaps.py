@@ -127,8 +127,6 @@ class FactGap(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     notes: tuple[str, ...] = ()
     """The first of the import's sentences about it. They are only shown."""
     more_notes: int = 0
-    witness: str = ""
-    """The witness that it is about, as `witness_identity` names it. Another one was entered in the lab."""
 
 
 MAX_NOTES = 50

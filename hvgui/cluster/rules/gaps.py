@@ -1,6 +1,6 @@
 """Which gaps of an imported cluster are still open, which questions they leave unanswered, and how they are named.
 
-No request closes a gap. It is open for as long as the lab has the value that the import assumed.
+A gap is open for as long as the lab has the value that the import assumed, unless a request has confirmed that value.
 """
 
 from __future__ import annotations
@@ -63,11 +63,17 @@ def open_faults(cluster: Cluster) -> tuple[ReportedFault, ...]:
     return tuple(fault for fault in _recorded(cluster).faults if fault.vm is None or fault.vm in cluster.vms)
 
 
-def witness_identity(cluster: Cluster) -> str:
-    """Return a text that changes when another witness is configured."""
-    quorum = cluster.quorum
-    model = "" if quorum.model is None else quorum.model.value
-    return f"{model} {quorum.witness_lun} {quorum.witness_share}{quorum.cloud_account}"
+def mark_entered(cluster: Cluster, topic: Topic, subject: int | None = None) -> None:
+    """Close the gap on a topic, or only for one node or VM. The value that was entered may be the assumed one."""
+    recorded, left = _recorded(cluster), []
+    for gap in recorded.gaps:
+        if gap.topic is not topic or (subject is not None and subject not in (*gap.nodes, *gap.vms)):
+            left.append(gap)
+        elif subject is not None and len(gap.nodes) + len(gap.vms) > 1:
+            nodes = tuple(node for node in gap.nodes if node != subject)
+            left.append(replace(gap, nodes=nodes, vms=tuple(vm for vm in gap.vms if vm != subject)))
+    if tuple(left) != recorded.gaps:
+        cluster.put(replace(recorded, gaps=tuple(left), is_recorded=True))
 
 
 def _recorded(cluster: Cluster) -> FactGaps:
@@ -104,8 +110,6 @@ def _open_part(cluster: Cluster, gap: FactGap) -> FactGap | None:
     """Return a gap without the objects that are gone or whose fact was entered. None: nothing is left of it."""
     if gap.topic is Topic.QUORUM:
         return gap if cluster.quorum.model is None else None
-    if gap.witness:
-        return gap if gap.witness == witness_identity(cluster) else None
     if not (gap.nodes or gap.vms or gap.volumes):
         return gap
     what, is_open_for = TOPICS[gap.topic].entered_as, _STILL_OPEN_FOR.get(gap.topic)

@@ -10,10 +10,23 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import FactGap, GapCause, Question, Topic
 from hvgui.cluster.rules.gaps import QUESTIONS, gap_clause, gap_remedy, open_gaps
 from hvgui.cluster.values.names import list_names
+from hvgui.cluster.values.units import format_bytes
 from hvgui.lab.health.evidence import HealthEvidence
-from hvgui.lab.health.parts import CRITICAL, INFO, WARNING, count_of, key_of, of_cluster, of_node, of_vms, of_volume
+from hvgui.lab.health.parts import (
+    CRITICAL,
+    INFO,
+    WARNING,
+    count_of,
+    key_of,
+    of_cluster,
+    of_node,
+    of_vms,
+    of_volume,
+    offered,
+)
 from hvgui.requests.core.problems import capitalized
 from hvgui.requests.health.report import HealthFinding, HealthFix, Urgency
+from hvgui.requests.nodes.corrections import CorrectNodeMemory
 
 _KEYS = {
     Topic.NODE: "nodes",
@@ -62,10 +75,21 @@ def _finding(cluster: Cluster, gap: FactGap) -> HealthFinding:
         _title(gap, clause),
         _consequence(gap),
         objects or (of_cluster(cluster),),
-        HealthFix(gap_remedy(cluster, gap)),
+        _fix(cluster, gap),
         Urgency.NOW if gap.topic is Topic.NODE else Urgency.SOMEDAY,
         details=(*gap.notes, *more),
     )
+
+
+def _fix(cluster: Cluster, gap: FactGap) -> HealthFix:
+    """The nodes of a cluster are often alike, so the memory that was assumed may only need confirming."""
+    if gap.topic is not Topic.NODE_MEMORY or not gap.nodes:
+        return HealthFix(gap_remedy(cluster, gap))
+    nodes = [cluster.nodes[node] for node in gap.nodes]
+    sizes = list_names([f"{format_bytes(node.memory_bytes)} in {node.name}" for node in nodes], 5)
+    question = f"Confirm {sizes}? That is assumed. To enter another size, click the tag beside the node's memory."
+    requests = [CorrectNodeMemory(node.id, node.memory_bytes) for node in nodes]
+    return offered(cluster, "Confirm", gap_remedy(cluster, gap), requests, question)
 
 
 def _title(gap: FactGap, clause: str) -> str:

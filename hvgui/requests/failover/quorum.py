@@ -64,7 +64,7 @@ class SetQuorum(Request, frozen=True, tag="set-quorum"):
     def settings(self, cluster: Cluster) -> QuorumSettings:
         """Return the new quorum settings."""
         lun = self._lun(cluster)
-        return replace(
+        settings = replace(
             cluster.quorum,
             model=self.quorum_model,
             witness_lun=lun,
@@ -75,6 +75,9 @@ class SetQuorum(Request, frozen=True, tag="set-quorum"):
             witness_failed_ns=None,
             witness_site=self.witness_site,
         )
+        before = (model_of(cluster), cluster.quorum.witness_share, cluster.quorum.cloud_account)
+        is_same_witness = (settings.model, settings.witness_share, settings.cloud_account) == before
+        return settings if is_same_witness else replace(settings, share_up=True)
 
     def _lun(self, cluster: Cluster) -> LunId | None:
         return (self.lun if self.lun is not None else witness_lun(cluster)) if self.quorum_model.needs_disk else None

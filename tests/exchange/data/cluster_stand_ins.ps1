@@ -36,7 +36,7 @@ function Get-ClusterOwnerNode {
 }
 function Get-ClusterQuorum($Cluster) {
     $kind = New-Answer @{ Name = 'File Share Witness' }
-    New-Answer @{ QuorumType = 'Majority'; QuorumResource = (New-Answer @{ Name = 'File Share Witness'; ResourceType = $kind; State = $(if ($env:OFFICE_MORE) { 'Failed' } else { 'Online' }) }) }
+    New-Answer @{ QuorumType = 'Majority'; QuorumResource = (New-Answer @{ Name = 'File Share Witness'; ResourceType = $kind; State = 'Online' }) }
 }
 function Get-ClusterResource($Name, $Cluster) {
     $kind = New-Answer @{ Name = 'Virtual Machine' }

@@ -9,6 +9,7 @@ from typing import Any
 
 import pytest
 
+from collected_inventories import without_a_row
 from collector_runs import COLLECTOR, MEASURED_STAND_INS, STAND_INS, module, needs_powershell, run, run_with
 from hvgui.cluster.records.events import Level
 from hvgui.cluster.values.units import GIB, MIB, TIB
@@ -41,6 +42,10 @@ def collected(folder: Path) -> tuple[str, Any]:
 @pytest.fixture
 def plant(collected: tuple[str, Any]) -> Any:
     return collected[1]
+
+
+def test_every_measurement_has_a_row(plant: Any) -> None:
+    assert without_a_row(plant) == set()
 
 
 def vm_samples(inventory: Any) -> dict[str, dict[str, float]]:

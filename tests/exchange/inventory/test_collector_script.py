@@ -10,6 +10,7 @@ from typing import Any
 
 import pytest
 
+from collected_inventories import without_a_row
 from collector_runs import COLLECTOR, STAND_INS, module, needs_powershell, run
 from hvgui.cluster.records.failover import AffinityKind, AffinityRule, GroupSet, StartupSetting
 from hvgui.cluster.records.nodes import InstallationOption
@@ -172,6 +173,13 @@ def test_collector_explains_missing_permissions(collected: tuple[str, Path]) -> 
     )
     findings = " ".join(str(finding) for finding in read_inventory(collected[1]).findings)
     assert denied["remedy"] in findings
+
+
+@needs_powershell
+def test_collector_writes_the_state_of_the_witness_and_nothing_without_a_row(collected: tuple[str, Path]) -> None:
+    inventory = json.loads(collected[1].read_bytes())
+    assert inventory["quorum"]["State"] == "Online"
+    assert without_a_row(inventory) == set()
 
 
 @needs_powershell

@@ -8,7 +8,9 @@ from msgspec.structs import replace
 
 from hvgui.cluster.labels import label
 from hvgui.cluster.records.failover import GroupSets
+from hvgui.cluster.records.gaps import Topic
 from hvgui.cluster.records.vms import Priority
+from hvgui.cluster.rules.gaps import mark_entered
 from hvgui.cluster.values.ids import NodeId
 from hvgui.engine.cluster_service.failback_timer import check_failback_now
 from hvgui.engine.cluster_service.retries import expire_failovers_later
@@ -33,6 +35,8 @@ def _set_owners(world: World, request: SetOwners) -> None:
     vm = world.cluster.vms[request.vm]
     owners = "all nodes" if request.possible is None else _names(world, request.possible)
     register.keep_vm(world, replace(vm, preferred_owners=request.preferred, possible_owners=request.possible))
+    mark_entered(world.cluster, Topic.POSSIBLE_OWNERS, vm.id)
+    mark_entered(world.cluster, Topic.PREFERRED_OWNERS, vm.id)
     text = (
         f"The possible owners of {vm.name} are {owners}. Preferred owners: {_names(world, request.preferred) or 'none'}"
     )

@@ -8,9 +8,11 @@ from msgspec.structs import replace
 
 from hvgui.cluster.labels import label
 from hvgui.cluster.records.events import Level
+from hvgui.cluster.records.gaps import Topic
 from hvgui.cluster.records.nodes import NodeState, ServiceState
 from hvgui.cluster.records.quorum import QuorumSettings
 from hvgui.cluster.records.storage import LunUse
+from hvgui.cluster.rules.gaps import mark_entered
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import nanoseconds
 from hvgui.engine.cluster_service.joining import REJOIN_SECONDS, NodeDue
@@ -72,8 +74,13 @@ def force_quorum(world: World, node: NodeId) -> None:
 
 handles(FailWitnessShare)(lambda world, _one: set_share(world, up=False))
 handles(RestoreWitnessShare)(lambda world, _one: set_share(world, up=True))
-handles(SetQuorum)(lambda world, request: set_quorum(world, request.settings(world.cluster)))
 handles(ForceQuorum)(lambda world, request: force_quorum(world, request.node))
+
+
+@handles(SetQuorum)
+def _configure_quorum(world: World, request: SetQuorum) -> None:
+    set_quorum(world, request.settings(world.cluster))
+    mark_entered(world.cluster, Topic.WITNESS_STATE)
 
 
 @handles(SetNodeVote)

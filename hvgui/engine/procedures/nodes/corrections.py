@@ -6,8 +6,10 @@ from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
+from hvgui.cluster.records.gaps import Topic
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.rules.corrections import with_node_memory
+from hvgui.cluster.rules.gaps import mark_entered
 from hvgui.cluster.rules.sources import note_correction
 from hvgui.cluster.rules.versions import compatible_features
 from hvgui.cluster.values.units import format_bytes
@@ -25,6 +27,9 @@ def _correct_memory(world: World, request: CorrectNodeMemory) -> None:
     world.cluster.put(node)
     if request.memory_bytes:
         note_correction(world.cluster, Input.NODE_MEMORY, node)
+        mark_entered(world.cluster, Topic.NODE_MEMORY, node.id)
+    if request.reserve_bytes:
+        mark_entered(world.cluster, Topic.HOST_RESERVE, node.id)
     world.pending.capacity_freed(node.id)
     world.pending.placement_changed()
     sizes = f"{format_bytes(node.memory_bytes)}, of which the host keeps {format_bytes(node.root_reserve_bytes)}"
@@ -38,6 +43,8 @@ def _correct_processors(world: World, request: CorrectNodeProcessors) -> None:
     node = replace(cluster.nodes[request.node], processor=processor)
     cluster.put(node)
     note_correction(cluster, Input.NODE_PROCESSORS, node)
+    mark_entered(cluster, Topic.NODE_PROCESSORS, node.id)
+    mark_entered(cluster, Topic.PROCESSOR_MODELS, node.id)
     world.guests.update_nodes(cluster)
     for vm in [cluster.vms[vm] for vm in cluster.vms_on(node.id) if cluster.vms[vm].booted_vendor]:
         seen = compatible_features(cluster, vm, node.id) if vm.processor_compatibility else processor.features

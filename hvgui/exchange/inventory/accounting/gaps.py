@@ -9,15 +9,13 @@ import re
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 
-from msgspec.structs import replace
-
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import MAX_NOTES, FactGap, GapCause, Topic
+from hvgui.cluster.records.quorum import QuorumModel
 from hvgui.cluster.records.sources import MEASURED_WEEK, Input
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.releases.profiles import capabilities
 from hvgui.cluster.rules.gap_topics import TOPICS, About
-from hvgui.cluster.rules.gaps import witness_identity
 from hvgui.cluster.rules.sources import Subject, origin_of
 from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
 from hvgui.exchange.findings import Finding, Findings
@@ -114,16 +112,19 @@ class _GapSearch:
             for kind, name in names.items():
                 self._vms_by_name.setdefault((kind, name.casefold()), []).append(vm.id)
 
-    def _add(self, topic: Topic, cause: GapCause, scope: _Scope, note: str = "", *, is_certain: bool = False) -> None:
-        """Note a lack. Unless it `is_certain`, only for objects whose fact the import didn't find elsewhere."""
-        objects = [] if cause is GapCause.NOT_ASKED and not scope.nodes else self._objects(topic, scope)
-        if not is_certain:
-            if not self._applies(topic):
-                return
-            if objects and (is_unknown := self._test_for_unknown(topic)):
-                objects = [number for number in objects if is_unknown(number)]
-                if not objects:
-                    return
+    def _add(self, topic: Topic, cause: GapCause, scope: _Scope, note: str = "") -> bool:
+        """Note a lack for the objects whose fact wasn't found elsewhere, and return whether there are any."""
+        if not self._applies(topic, cause):
+            return False
+        objects = self._objects(topic, cause, scope)
+        if objects and (is_unknown := self._test_for_unknown(topic)):
+            objects = [number for number in objects if is_unknown(number)]
+            if not objects:
+                return False
+        self._keep(topic, cause, objects, note)
+        return True
+
+    def _keep(self, topic: Topic, cause: GapCause, objects: Sequence[int], note: str = "") -> None:
         lack = self._lacks.get(topic)
         if lack is None or (lack.cause is GapCause.NOT_ASKED and cause is not lack.cause):
             lack = self._lacks[topic] = _Lack(cause)
@@ -135,9 +136,11 @@ class _GapSearch:
         if note:
             lack.notes[note] = None
 
-    def _objects(self, topic: Topic, scope: _Scope) -> list[int]:
+    def _objects(self, topic: Topic, cause: GapCause, scope: _Scope) -> list[int]:
         """Return the objects in a scope that a topic is about. Empty: it's about the whole cluster."""
         cluster, about = self._cluster, TOPICS[topic].about
+        if cause is GapCause.NOT_ASKED and scope == _Scope():
+            return []
         if about is About.NODES:
             return list(scope.nodes or dict.fromkeys(cluster.vms[VmId(vm)].owner for vm in scope.vms) or cluster.nodes)
         if about is About.VMS and (scope.vms or scope.nodes):
@@ -146,18 +149,24 @@ class _GapSearch:
             return list(cluster.vms) if topic is not Topic.ROLES else []
         return list(scope.volumes) if about is About.VOLUMES else []
 
-    def _applies(self, topic: Topic) -> bool:
-        """Return whether this cluster can have facts of a topic at all."""
-        cluster, features = self._cluster, capabilities(self._cluster.profile).features
+    def _applies(self, topic: Topic, cause: GapCause) -> bool:
+        """Return whether this cluster can lack facts of a topic at all."""
+        cluster = self._cluster
         if topic is Topic.NODE_DEVICES:
             return any(vm.devices for vm in cluster.vms.values())
-        return {
-            Topic.AFFINITY_RULES: features.affinity_rules or self._root.has("affinityRules"),
-            Topic.GROUP_SETS: features.group_sets or self._root.has("groupSets"),
-            Topic.FAULT_DOMAINS: cluster.profile.failures.preferred_site or self._root.has("faultDomains"),
-            Topic.WITNESS_STATE: self._parts.witness not in (None, WitnessState.FAILED),
-            Topic.QUORUM: cluster.quorum.model is None,
-        }.get(topic, True)
+        if topic is Topic.QUORUM:
+            return cluster.quorum.model is None
+        if topic is Topic.WITNESS_STATE:
+            return self._parts.witness not in (None, WitnessState.FAILED)
+        if cause is not GapCause.NOT_ASKED:
+            return True
+        features = capabilities(cluster.profile).features
+        in_release = {
+            Topic.AFFINITY_RULES: features.affinity_rules,
+            Topic.GROUP_SETS: features.group_sets,
+            Topic.FAULT_DOMAINS: cluster.profile.failures.preferred_site,
+        }
+        return in_release.get(topic, True)
 
     def _test_for_unknown(self, topic: Topic) -> Callable[[int], bool] | None:
         """Return a test for the objects that really lack a fact, if it has several sources or only some have it."""
@@ -187,11 +196,14 @@ class _GapSearch:
             note = ": ".join(problem_finding(problem))
             queries = failed_queries(problem.text("where", longest=LONGEST_NOTE))
             scopes = [(query, scope) for query in queries if (scope := self._scope_of(query))]
-            for query, scope in scopes:
-                for topic in query.topics:
-                    self._add(topic, GapCause.FAILED, scope, note)
-            if not scopes:
-                self._add(Topic.UNKNOWN_QUERY, GapCause.FAILED, _Scope(), note)
+            added = [
+                self._add(topic, GapCause.FAILED, scope, note) for query, scope in scopes for topic in query.topics
+            ]
+            if not any(added):
+                self._add(Topic.DETAILS if scopes else Topic.UNKNOWN_QUERY, GapCause.FAILED, _Scope(), note)
+        by_domain = any(rule.kind.is_by_domain for rule in self._cluster.affinity.rules)
+        if Topic.FAULT_DOMAINS in self._lacks and by_domain:
+            self._add(Topic.AFFINITY_RULES, GapCause.FAILED, _Scope(), "Some rules depend on the sites and racks.")
 
     def _scope_of(self, query: FailedQuery) -> _Scope | None:
         """Return what a query was about. None: the text only has the form of that query."""
@@ -293,6 +305,8 @@ class _GapSearch:
             self._add(Topic.VOLUMES, missing, _Scope())
         if parts.storage.without_space:
             self._add(Topic.VOLUME_SPACE, missing, _Scope(volumes=parts.storage.without_space))
+        if shares := [volume.id for volume in cluster.volumes.values() if volume.share]:
+            self._add(Topic.VOLUME_SPACE, GapCause.NOT_ASKED, _Scope(volumes=shares))
         if parts.vms.with_unshared_disk:
             self._add(Topic.UNSHARED_DISKS, missing, _Scope(vms=parts.vms.with_unshared_disk))
         for number, host in self._entries["hosts"].items():
@@ -307,8 +321,12 @@ class _GapSearch:
         elif self._parts.witness is WitnessState.NOT_TOLD:
             # The state of the cluster's own group would have told.
             roles = self._lacks.get(Topic.ROLES)
-            has_failed = roles is not None and roles.cause is GapCause.FAILED and roles.is_whole
+            has_failed = roles is not None and roles.cause is GapCause.FAILED and not self._root.raw("groups")
             self._add(Topic.WITNESS_STATE, GapCause.FAILED if has_failed else GapCause.NOT_ASKED, _Scope())
+        quorum = self._cluster.quorum
+        is_written = self._root.text("collector") == WRITTEN_BY_HVGUI
+        if quorum.model is QuorumModel.NODE_AND_SHARE and not quorum.witness_share and not is_written:
+            self._add(Topic.WITNESS_STATE, GapCause.NOT_ASKED, _Scope())
 
     def add_written_gaps(self) -> None:
         """Add the gaps of the lab that the file was written from. Its assumed values look as if they were read."""
@@ -323,7 +341,8 @@ class _GapSearch:
                 [volumes[name] for name in map(str.casefold, entry.names("Volumes")) if name in volumes],
             )
             topic = topics.get(entry.text("Topic"), Topic.UNKNOWN_QUERY)
-            self._add(topic, causes.get(entry.text("Cause"), GapCause.MISSING), scope, is_certain=True)
+            cause = causes.get(entry.text("Cause"), GapCause.MISSING)
+            self._keep(topic, cause, self._objects(topic, cause, scope))
 
     def add_others(self, findings: Iterable[Finding]) -> None:
         """Add the warnings of the import that belong to no other topic."""
@@ -350,8 +369,7 @@ class _GapSearch:
                 objects if about is About.VMS else unreported if topic is Topic.NODE else (),
                 objects if about is About.VOLUMES else (),
             )
-            gap = _with_notes(topic, lack.cause, list(lack.notes), scope)
-            gaps.append(replace(gap, witness=witness_identity(cluster)) if topic is Topic.WITNESS_STATE else gap)
+            gaps.append(_with_notes(topic, lack.cause, list(lack.notes), scope))
         return gaps[::-1]
 
 

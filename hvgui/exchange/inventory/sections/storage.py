@@ -178,7 +178,7 @@ class InventoryStorage:
         key = f"\\\\{server}\\{share}"
         volume = self._volume_at.get(key)
         if volume is None:
-            self._findings.doubt(
+            self._findings.warn(
                 where, f"It has a file on the file share {key}, whose size isn't specified. 1 TB was assumed."
             )
             volume = self._add_volume(f"{server}-{share}", TIB, 0, NodeId(0), VolumeState.DIRECT)
