@@ -26,6 +26,12 @@ _NO_GAP = re.compile(
     r"|isn't on a volume or disk of the cluster|^The inventory doesn't list its drives|couldn't read this node"
 )
 """Warnings that change no answer, or whose subject has a finding of its own."""
+_FAILED_QUERY = "The collector couldn't read this"
+_CHANGES_NO_VERDICT = re.compile(
+    r"(event logs?|patch nights|: updates|: names of adapters|: Get-VMIntegrationService|\.a?vhdx?)$"
+    r"|^history$|^repair speed"
+)
+"""The places of failed queries that say nothing about failures and drains."""
 
 
 class _Noted(NamedTuple):
@@ -36,6 +42,7 @@ class _Noted(NamedTuple):
     with_unshared_disk: frozenset[str] = frozenset()
     silent: frozenset[str] = frozenset()
     others: tuple[str, ...] = ()
+    failed_queries: tuple[str, ...] = ()
 
 
 def earlier_gaps(cluster: Cluster) -> FactGaps:
@@ -59,9 +66,9 @@ def _gaps(cluster: Cluster, noted: _Noted) -> Iterator[FactGap]:
         yield FactGap(Topic.UNSHARED_DISKS, GapCause.MISSING, vms=vms)
     if cluster.collected or cluster.sources.origins:
         yield FactGap(Topic.QUORUM, GapCause.MISSING)
-    if noted.others:
-        more = max(0, len(noted.others) - MAX_NOTES)
-        yield FactGap(Topic.OTHER, GapCause.MISSING, notes=noted.others[:MAX_NOTES], more_notes=more)
+    for topic, notes in ((Topic.UNKNOWN_QUERY, noted.failed_queries), (Topic.OTHER, noted.others)):
+        if notes:
+            yield FactGap(topic, GapCause.FAILED, notes=notes[:MAX_NOTES], more_notes=max(0, len(notes) - MAX_NOTES))
 
 
 def _named(cluster: Cluster, names: frozenset[str]) -> tuple[VmId, ...]:
@@ -76,14 +83,18 @@ def _noted(reading: Reading) -> _Noted:
     except ValueError as error:
         return _Noted(others=(f"hvgui can't tell what the import had to assume, because {error}.",))
     unread = frozenset(part.removeprefix("node ") for part in details.facts.unread if part.startswith("node "))
-    unreported, others = set(), []
+    unreported, others, failed = set(), [], []
     for level, where, sentence in details.findings:
+        node = where.partition(": ")[0].casefold()
         if (match := _UNREPORTED.search(sentence)) and match[1].casefold() in unread:
             unreported.add(where)
-        elif level >= Level.WARNING and not _NO_GAP.search(sentence) and where.casefold() not in unread:
-            others.append(f"{where}: {sentence}" if where else sentence)
+        elif level >= Level.WARNING and not _NO_GAP.search(sentence) and node not in unread:
+            is_needed = sentence.startswith(_FAILED_QUERY) and not _CHANGES_NO_VERDICT.search(where)
+            (failed if is_needed else others).append(f"{where}: {sentence}" if where else sentence)
 
     def places(phrase: str) -> frozenset[str]:
         return frozenset(where for _, where, sentence in details.findings if phrase in sentence)
 
-    return _Noted(unread, frozenset(unreported), places(_NO_CLUSTER_DISK), places(_GUEST_SILENT), tuple(others))
+    return _Noted(
+        unread, frozenset(unreported), places(_NO_CLUSTER_DISK), places(_GUEST_SILENT), tuple(others), tuple(failed)
+    )

@@ -116,7 +116,10 @@ def _open_part(cluster: Cluster, gap: FactGap) -> FactGap | None:
     members = (cluster.nodes[node] for node in gap.nodes if node in cluster.nodes and cluster.nodes[node].is_member)
     nodes = tuple(node.id for node in members if not _is_entered_for(cluster, gap.topic, node))
     vms = [cluster.vms[vm] for vm in gap.vms if vm in cluster.vms]
-    vms = [vm for vm in vms if not _is_entered(cluster, what, vm) and (is_open_for is None or is_open_for(vm))]
+    if is_open_for is not None:
+        vms = list(filter(is_open_for, vms))
+    if what is not None:
+        vms = [vm for vm in vms if not _is_entered(cluster, what, vm)]
     present = (cluster.volumes[volume] for volume in gap.volumes if volume in cluster.volumes)
     volumes = tuple(volume.id for volume in present if not _is_entered(cluster, what, volume))
     is_left = bool(nodes) if gap.nodes else bool(vms or volumes)

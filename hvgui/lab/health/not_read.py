@@ -33,6 +33,7 @@ _KEYS = {
     Topic.NODES: "list of nodes",
     Topic.VM_MEMORY: "memory",
     Topic.TABLE_QUESTION: "memory",
+    Topic.UNKNOWN_QUERY: "rest",
     Topic.OTHER: "rest",
 }
 """Accepted risks are stored under these keys. Every other topic is its own key."""

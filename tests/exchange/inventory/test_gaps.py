@@ -190,6 +190,7 @@ def with_much_wrong() -> Json:
     ]
     inventory["quorum"] = {}
     del inventory["vms"][0]["HardDrives"][-1], inventory["storageSystems"][0]["ClusterDisks"][-1]
+    inventory["vms"][4]["HardDrives"] = []
     inventory["vms"][0]["Heartbeat"] = "LostCommunication"
     inventory["storagePool"]["OperationalStatus"] = "Read-only"
     return inventory
@@ -200,9 +201,9 @@ def test_gaps_and_faults_survive_writing_and_anonymizing(is_written: bool, tmp_p
     cluster = cluster_of(with_much_wrong(), tmp_path)
     copies = [cluster_of(inventory_of(cluster.record()), tmp_path)] if is_written else []
     anonymous = anonymize_inventory(tmp_path / "inventory.json")[0]
-    assert not any(name in anonymous for name in (b"Kessel", b"Rolle", b"HV2", b"secret", b"filer"))
+    assert not any(name in anonymous for name in (b"Kessel", b"Rolle", b"HV2", b"secret"))
     for copy in (*copies, cluster_of(json.loads(anonymous), tmp_path)):
-        assert len(told(copy)) > 6
+        assert len(told(copy)) > 5
         assert told(copy) == told(cluster)
         assert open_faults(copy) == open_faults(cluster) != ()
 
@@ -233,6 +234,12 @@ def test_lab_without_the_record_has_the_gaps_of_its_reading(tmp_path: Path) -> N
         (gap.nodes, gap.volumes) for gap in doubts(today, FAILOVER)
     ]
     assert open_faults(earlier) == open_faults(today) != ()
+
+
+@pytest.mark.parametrize(("where", "is_doubted"), [("Get-ClusterResource", True), ("HV1: event log", False)])
+def test_failed_query_is_a_doubt_in_a_lab_without_the_record(where: str, is_doubted: bool, tmp_path: Path) -> None:
+    earlier = Cluster(replace(cluster_of(failing(where), tmp_path).record(), gaps=FactGaps()))
+    assert bool(doubts(earlier, FAILOVER)) is is_doubted
 
 
 def test_lab_with_a_damaged_reading_says_so() -> None:

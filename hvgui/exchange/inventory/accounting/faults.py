@@ -18,7 +18,7 @@ from hvgui.exchange.inventory.format.powershell_json import PsObject
 from hvgui.exchange.inventory.format.properties import bad_states
 from hvgui.exchange.inventory.sections.nodes import has_failed_drain
 from hvgui.exchange.inventory.sections.pool import REPAIR_JOB
-from hvgui.exchange.inventory.sections.quorum import WitnessState, cluster_group
+from hvgui.exchange.inventory.sections.quorum import WitnessState
 
 _LOST_DATA = ("Unhealthy", "No Redundancy", "Detached")
 """States of a virtual disk that no repair ends."""
@@ -40,7 +40,7 @@ def reported_faults(cluster: Cluster, parts: ImportedParts) -> tuple[ReportedFau
 def _of_cluster(parts: ImportedParts) -> Iterator[ReportedFault]:
     if bad_states(parts.root.child("cluster"), "cluster.DrainOnShutdown"):
         yield ReportedFault(BadState.NO_DRAIN_ON_SHUTDOWN)
-    group = cluster_group(parts.root)
+    group = parts.cluster_group
     states = [] if group is None else bad_states(group, "groups.State")
     is_explained = states == ["PartialOnline"] and parts.witness is WitnessState.FAILED
     if states and not is_explained:
@@ -59,16 +59,17 @@ def _of_nodes(cluster: Cluster, parts: ImportedParts) -> Iterator[ReportedFault]
 def _of_roles(cluster: Cluster, parts: ImportedParts) -> Iterator[ReportedFault]:
     """The role of a VM that is off is offline, and any other role may have been stopped on purpose."""
     for section in ("resources", "groups"):
-        for number, entry in parts.by_role(section).items():
+        for number, entry in parts.of_roles[section].items():
             vm, states = cluster.vms[number], bad_states(entry, f"{section}.State")
             if states and not vm.is_failed and (vm.is_running or "Failed" in states):
                 yield ReportedFault(BadState.ROLE, vm=vm.id, state=states[0])
-    own = cluster_group(parts.root)
+    own = parts.cluster_group
     told = {role.name.lower() for role in parts.vms.roles.values()} | {own.text("Name").lower() if own else ""}
-    for group in parts.root.quiet_objects("groups"):
-        states = bad_states(group, "groups.State")
+    for group in parts.groups:
+        if not (states := bad_states(group, "groups.State")):
+            continue
         is_spare = group.text("GroupType").lower() in ("availablestorage", "2")
-        is_bad = "Failed" in states or (bool(states) and "Offline" not in states and not is_spare)
+        is_bad = "Failed" in states or ("Offline" not in states and not is_spare)
         if is_bad and group.text("Name").lower() not in told:
             yield ReportedFault(BadState.ROLE, group.text("Name"), state=states[0])
 

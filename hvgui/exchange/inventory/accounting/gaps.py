@@ -8,6 +8,7 @@ from __future__ import annotations
 import re
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
+from functools import cached_property
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import MAX_NOTES, FactGap, GapCause, Topic
@@ -100,17 +101,22 @@ class _GapSearch:
         self._lacks: dict[Topic, _Lack] = {}
         self._entries: dict[str, Mapping[int, PsObject]] = {
             **{section: parts.by_node(section) for section in ("nodes", "hosts")},
-            **{section: dict(parts.by_role(section).items()) for section in ("groups", "resources")},
+            **{section: dict(parts.of_roles[section].items()) for section in ("groups", "resources")},
             "vms": dict(parts.vms.listed.items()),
             "sharedVolumes": dict(parts.storage.listed.items()),
         }
         """For each section, the entry of each node, VM or volume that has one."""
-        self._vms_by_name: dict[tuple[str, str], list[int]] = {}
-        for vm in cluster.vms.values():
+
+    @cached_property
+    def _vms_by_name(self) -> dict[tuple[str, str], list[int]]:
+        """Return the VMs by their own names, and those of their roles and resources."""
+        by_name: dict[tuple[str, str], list[int]] = {}
+        for vm in self._cluster.vms.values():
             resource = self._entries["resources"].get(vm.id)
             names = {"vm": vm.name, "role": vm.role_name, "resource": resource.text("Name") if resource else ""}
             for kind, name in names.items():
-                self._vms_by_name.setdefault((kind, name.casefold()), []).append(vm.id)
+                by_name.setdefault((kind, name.casefold()), []).append(vm.id)
+        return by_name
 
     def _add(self, topic: Topic, cause: GapCause, scope: _Scope, note: str = "") -> bool:
         """Note a lack for the objects whose fact wasn't found elsewhere, and return whether there are any."""
@@ -221,7 +227,7 @@ class _GapSearch:
                 continue
             owner, _, name = path.rpartition(".")
             if row.absent is GapCause.NOT_ASKED:
-                entries = self._entries["vms"].values() if owner == "vms" else entries_at(self._root, owner)
+                entries = list(self._entries.get(owner, {}).values()) or entries_at(self._root, owner)
                 is_listed = bool(self._root.raw(name)) if row.topic is Topic.NETWORKS else self._root.has(name)
                 if entries and not (any(entry.has(name) for entry in entries) if owner else is_listed):
                     self._add(row.topic, row.absent, _Scope())
@@ -266,8 +272,8 @@ class _GapSearch:
 
     def add_unusable_values(self, unreadable: Iterable[tuple[str, str]]) -> None:
         """Add the properties whose values were ignored, each given with the place of its object."""
-        scopes = {
-            entry.where: _scope_in(section, [number])
+        subjects = {
+            entry.where: (section, number)
             for section, entries in self._entries.items()
             for number, entry in entries.items()
         }
@@ -276,7 +282,8 @@ class _GapSearch:
             row, outermost = properties().get(f"{_INDEX.sub('', inside)}.{name}"), _ENTRY.match(inside)
             if row is not None and row.topic is not None:
                 place = where.removesuffix(inside) + (outermost[0] if outermost else inside)
-                self._add(row.topic, GapCause.MISSING, scopes.get(place, _Scope()))
+                scope = _scope_in(subjects[place][0], [subjects[place][1]]) if place in subjects else _Scope()
+                self._add(row.topic, GapCause.MISSING, scope)
 
     def add_missing_objects(self) -> None:
         """Add the nodes, VMs and volumes that other parts of the file show to be missing."""
@@ -292,13 +299,11 @@ class _GapSearch:
         is_empty = root.has("vms") and (root.raw("groups") or root.text("collector") == WRITTEN_BY_HVGUI)
         if not cluster.vms and not is_empty:
             self._add(Topic.VMS, missing, _Scope())
-        references = {
-            "hosts": "ComputerName",
-            "vms": "ComputerName",
-            "groups": "OwnerNode",
-            "networkInterfaces": "Node",
+        names = {
+            *(entry.text("ComputerName") for entry in (*root.quiet_objects("hosts"), *parts.vms.listed.values())),
+            *(role.owner for role in parts.vms.roles.values()),
+            *(interface.text("Node") for interface in root.quiet_objects("networkInterfaces")),
         }
-        names = {entry.text(name) for section, name in references.items() for entry in root.quiet_objects(section)}
         if any(name and parts.nodes.find(name) is None for name in names):
             self._add(Topic.NODES, missing, _Scope())
         if not root.has("sharedVolumes") and not cluster.luns:

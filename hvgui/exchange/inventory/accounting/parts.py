@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 from dataclasses import dataclass
+from functools import cached_property
 
 from hvgui.cluster.values.ids import VmId
 from hvgui.exchange.inventory.format.powershell_json import PsObject
 from hvgui.exchange.inventory.sections.nodes import InventoryNodes
-from hvgui.exchange.inventory.sections.quorum import WitnessState
+from hvgui.exchange.inventory.sections.quorum import WitnessState, cluster_group
 from hvgui.exchange.inventory.sections.storage import InventoryStorage
 from hvgui.exchange.inventory.sections.vms import InventoryVms
 
@@ -32,12 +33,26 @@ class ImportedParts:
         entries = ((self.nodes.find(entry.text(*names)), entry) for entry in self.root.quiet_objects(section))
         return {node: entry for node, entry in entries if node is not None}
 
-    def by_role(self, section: str) -> dict[VmId, PsObject]:
-        """Return the entries of `groups` or `resources` by the ID of their VM."""
+    @cached_property
+    def groups(self) -> list[PsObject]:
+        """Return the entries of `groups`."""
+        return list(self.root.quiet_objects("groups"))
+
+    @cached_property
+    def cluster_group(self) -> PsObject | None:
+        """Return the entry of the cluster's own group."""
+        return cluster_group(self.groups)
+
+    @cached_property
+    def of_roles(self) -> dict[str, dict[VmId, PsObject]]:
+        """Return the entries of `groups` and of `resources`, each by the ID of their VM."""
+        return {section: self._by_role(section) for section in ("groups", "resources")}
+
+    def _by_role(self, section: str) -> dict[VmId, PsObject]:
         name = "Name" if section == "groups" else "OwnerGroup"
         entries = {
             entry.text(name).lower(): entry
-            for entry in self.root.quiet_objects(section)
+            for entry in (self.groups if section == "groups" else self.root.quiet_objects(section))
             if entry.text("ResourceType").lower() in ("", "virtual machine")
         }
         return {vm: entries[role.name.lower()] for vm, role in self.vms.roles.items() if role.name.lower() in entries}

@@ -8,13 +8,13 @@ from __future__ import annotations
 import re
 import tomllib
 from collections.abc import Iterator
-from functools import cache
+from functools import cache, lru_cache
 from typing import NamedTuple
 
 import msgspec
 
 from hvgui.cluster.records.gaps import GapCause, Topic
-from hvgui.exchange.inventory.format.powershell_json import PsObject, as_list, as_number, as_scalar
+from hvgui.exchange.inventory.format.powershell_json import PsObject, Value, as_list, as_number, as_scalar
 from hvgui.shipped import shipped_file
 
 _PLACEHOLDER = re.compile(r"\{(\w+)\}")
@@ -78,6 +78,16 @@ def bad_states(entry: PsObject, path: str) -> list[str]:
     value = entry.raw(path.rpartition(".")[2])
     if value is None:
         return []
+    return list(_bad_in_plain(value, path)) if isinstance(value, str | int) else _bad_in(value, path)
+
+
+@lru_cache(maxsize=1_024, typed=True)
+def _bad_in_plain(value: str | int, path: str) -> tuple[str, ...]:
+    """Thousands of objects have the same few states."""
+    return tuple(_bad_in(value, path))
+
+
+def _bad_in(value: Value, path: str) -> list[str]:
     words, numbers = set[str](), list[int]()
     for part in as_list(value):
         if (number := as_number(part)) is not None:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import enum
+from collections.abc import Iterable
 
 from msgspec.structs import replace
 
@@ -36,9 +37,9 @@ class WitnessState(enum.Enum):
     NOT_TOLD = enum.auto()
 
 
-def cluster_group(root: PsObject) -> PsObject | None:
+def cluster_group(groups: Iterable[PsObject]) -> PsObject | None:
     """Return the group with the cluster's name and its witness. Windows translates its name, but not its type."""
-    for group in root.quiet_objects("groups"):
+    for group in groups:
         if group.text("GroupType").lower() in ("cluster", "1") or group.text("Name").lower() == "cluster group":
             return group
     return None
@@ -122,7 +123,7 @@ def witness_state(record: ClusterRecord, root: PsObject) -> WitnessState:
 def _state_from_signs(record: ClusterRecord, root: PsObject) -> WitnessState:
     """The witness belongs to the cluster's own group, and a dynamic one that works votes beside an even number of
     nodes."""
-    group = cluster_group(root)
+    group = cluster_group(root.quiet_objects("groups"))
     states = [] if group is None else bad_states(group, "groups.State")
     is_group_online = group is not None and group.has("State") and not states
     is_dynamic = record.profile.failures.dynamic_witness and record.profile.features.dynamic_quorum

@@ -47,10 +47,9 @@ class InventoryStorage:
         self.without_space: list[VolumeId] = []
         """The listed volumes whose size or use isn't specified."""
         self._witness = root.child("quorum").text("QuorumResource").lower()
+        groups = root.quiet_objects("groups") if root.raw("disks") else ()
         self._offline_roles = {
-            group.text("Name").lower()
-            for group in root.quiet_objects("groups")
-            if "Offline" in bad_states(group, "groups.State")
+            group.text("Name").lower() for group in groups if "Offline" in bad_states(group, "groups.State")
         }
         self._volume_names: set[str] = set()
         self._volume_at: dict[str, VolumeId] = {}
