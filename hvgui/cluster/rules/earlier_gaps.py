@@ -83,7 +83,7 @@ def _noted(reading: Reading) -> _Noted:
     except ValueError as error:
         return _Noted(others=(f"hvgui can't tell what the import had to assume, because {error}.",))
     unread = frozenset(part.removeprefix("node ") for part in details.facts.unread if part.startswith("node "))
-    unreported, others, failed = set(), [], []
+    unreported, others, failed = set[str](), list[str](), list[str]()
     for level, where, sentence in details.findings:
         node = where.partition(": ")[0].casefold()
         if (match := _UNREPORTED.search(sentence)) and match[1].casefold() in unread:

@@ -13,13 +13,13 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import FactGap, FactGaps, GapCause, Question, ReportedFault, Topic
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.quorum import QuorumModel
-from hvgui.cluster.records.sources import Input, Source
+from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.assessment import OPEN_QUESTION_NOTE, UNKNOWN_MEMORY_NOTE, UNREPORTED_MEMORY_NOTE
 from hvgui.cluster.rules.earlier_gaps import earlier_gaps
 from hvgui.cluster.rules.gap_topics import TOPICS, About
-from hvgui.cluster.rules.sources import Subject, origin_of
+from hvgui.cluster.rules.sources import ENTERED, SIZES, Subject, is_tried, origin_of
 from hvgui.cluster.values.names import list_names
 
 QUESTIONS: dict[Topic, tuple[Question, ...]] = {topic: rules.questions for topic, rules in TOPICS.items()}
@@ -134,8 +134,10 @@ def _is_entered_for(cluster: Cluster, topic: Topic, node: Node) -> bool:
 
 
 def _is_entered(cluster: Cluster, what: Input | None, subject: Subject) -> bool:
-    origin = None if what is None else origin_of(cluster, what, subject)
-    return origin is not None and origin.source is Source.ENTERED
+    """Memory that is added to a node says nothing about how much it had."""
+    if what is None or origin_of(cluster, what, subject) != ENTERED:
+        return False
+    return what not in SIZES or not is_tried(cluster, what, subject)
 
 
 def gap_clause(cluster: Cluster, gap: FactGap) -> str:

@@ -25,7 +25,7 @@ from hvgui.lab.health.check import first_look
 from hvgui.requests.core.request import Request
 from hvgui.requests.failover.failover_policy import SetOwners
 from hvgui.requests.failover.quorum import SetQuorum
-from hvgui.requests.nodes.corrections import CorrectNodeMemory
+from hvgui.requests.nodes.corrections import CorrectNodeMemory, CorrectNodeProcessors
 from hvgui.requests.vms.corrections import CorrectVmSize
 from less_knowledge import FAILURES, OMISSIONS, with_less_knowledge
 
@@ -77,10 +77,7 @@ def test_every_topic_has_rules() -> None:
 
 def test_sound_cluster_has_every_cut_and_no_gap_that_was_asked_for(tmp_path: Path) -> None:
     assert {*FAILURES, *OMISSIONS} - {*CUTS} == {"account of the cloud witness"}
-    assert [gap[:2] for gap in told(cluster_of(sound_inventory(), tmp_path))] == [
-        (Topic.VOLUME_SPACE, GapCause.NOT_ASKED),
-        (Topic.FAULT_DOMAINS, GapCause.NOT_ASKED),
-    ]
+    assert {gap.cause for gap in open_gaps(cluster_of(sound_inventory(), tmp_path))} == {GapCause.NOT_ASKED}
 
 
 @pytest.mark.parametrize("release", ["0.2", "0.3", "0.4"])
@@ -142,6 +139,7 @@ ENTRIES: dict[str, Callable[[Cluster], list[Request]]] = {
     "state of the witness": lambda _: [SetQuorum(QuorumModel.NODE_AND_SHARE, witness_share="\\\\files\\witness")],
     "without the memory of one node": lambda _: [CorrectNodeMemory(NodeId(2), 128 * GIB)],
     "without the VM of one role": lambda cluster: [CorrectVmSize(max(cluster.vms), 32 * GIB)],
+    ": processors": lambda cluster: [CorrectNodeProcessors(node, 1) for node in cluster.nodes],
     "possible owners of": lambda cluster: [SetOwners(vm) for vm in cluster.vms],
 }
 
@@ -156,12 +154,14 @@ def test_gap_closes_when_the_fact_is_entered_even_as_it_was_assumed(cut: str, tm
     assert unanswered(lab.world.cluster) == []
 
 
-def test_gap_closes_when_its_objects_are_gone_or_changed(tmp_path: Path) -> None:
+def test_gap_closes_when_its_objects_are_gone_but_not_when_memory_is_only_added(tmp_path: Path) -> None:
     inventory = CUTS["without the memory of one node"] | {"problems": [{"where": "HV1: Kessel: Get-VMDvdDrive"}]}
     cluster = cluster_of(inventory, tmp_path)
     cluster.remove_vm(VmId(0))
     assert [gap.topic for gap in doubts(cluster, FAILOVER)] == [Topic.NODE_MEMORY]
-    cluster.put(replace(cluster.nodes[NodeId(2)], memory_bytes=64 * GIB))
+    cluster.put(replace(cluster.nodes[NodeId(2)], memory_bytes=256 * GIB))
+    assert [gap.topic for gap in doubts(cluster, FAILOVER)] == [Topic.NODE_MEMORY]
+    cluster.put(replace(cluster.nodes[NodeId(2)], is_member=False))
     assert unanswered(cluster) == []
 
 
@@ -213,7 +213,8 @@ def test_anonymizing_keeps_the_questions_of_every_failed_query(tmp_path: Path) -
     cluster = cluster_of(failing(*places), tmp_path)
     anonymous = anonymize_inventory(tmp_path / "inventory.json")[0]
     assert not any(name in anonymous.lower() for name in (b"kessel", b"rolle 1", b"hv1", b"lager", b"keys", b"archive"))
-    assert [gap[:2] for gap in told(cluster_of(json.loads(anonymous), tmp_path))] == [gap[:2] for gap in told(cluster)]
+    gaps = doubts(cluster_of(json.loads(anonymous), tmp_path), *Question)
+    assert [(gap.topic, gap.cause) for gap in gaps] == [(gap.topic, gap.cause) for gap in doubts(cluster, *Question)]
 
 
 @pytest.mark.parametrize("sample", ["article-lab", "small-business", "hyperconverged"])

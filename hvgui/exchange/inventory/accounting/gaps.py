@@ -145,7 +145,7 @@ class _GapSearch:
     def _objects(self, topic: Topic, cause: GapCause, scope: _Scope) -> list[int]:
         """Return the objects in a scope that a topic is about. Empty: it's about the whole cluster."""
         cluster, about = self._cluster, TOPICS[topic].about
-        if cause is GapCause.NOT_ASKED and scope == _Scope():
+        if cause is GapCause.NOT_ASKED and not (scope.nodes or scope.vms or scope.volumes):
             return []
         if about is About.NODES:
             return list(scope.nodes or dict.fromkeys(cluster.vms[VmId(vm)].owner for vm in scope.vms) or cluster.nodes)
