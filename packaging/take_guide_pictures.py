@@ -25,7 +25,7 @@ from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.values.ids import VmId
 from hvgui.exchange.export.plan import plan_export
 from hvgui.exchange.export.writing import export_vm
-from hvgui.gui.details.summary_tab import FailureForecast
+from hvgui.gui.details.failure_forecast import FailureForecast
 from hvgui.gui.features.balancing.optimize.window import PlanWindow
 from hvgui.gui.features.capacity.tab import CapacityTab
 from hvgui.gui.features.migration.live_migration_dialog import MigrateDialog

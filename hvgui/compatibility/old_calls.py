@@ -212,6 +212,35 @@ def _trials_table(report: Any, cluster: Any) -> Any:
     return now("exchange.reports.rendering:render")("trials.html", trials=trials, links_to_details=True)
 
 
+def _statement_on(aspect: str, results: Any, doubt: str, subject: str = "") -> tuple[str, Any]:
+    """Return the answer and the statement for `LossResult`s by name. Today's verdicts need the cluster instead."""
+    kinds = importlib.import_module("hvgui.cluster.results.assessment")
+    results = sorted(dict(results).items(), key=lambda pair: ("no", "unknown", "yes").index(pair[1].answer))
+    name, worst = results[0] if results else ("", None)
+    if worst is not None and worst.answer == "no":
+        answer, rating, sentence = "no", "warning", f"If {name} fails, {worst.why}."
+    elif doubt or (worst is not None and worst.answer == "unknown"):
+        answer, rating, sentence = "unknown", "muted", f"It isn't known: {doubt or results[0][1].why}."
+    else:
+        answer, rating, sentence = "yes", "good", f"Any one {subject or 'node'} can fail."
+    count = sum(result.answer == "no" for _, result in results)
+    values = (kinds.Rating(rating), sentence.removesuffix("."), sentence, sentence, subject, count)
+    return answer, kinds.Statement(kinds.Aspect[aspect], *values)
+
+
+def _memory_doubt(cluster: Any) -> str:
+    gaps = (
+        gap for gap in now("cluster.rules.gaps:open_gaps")(cluster) if gap.topic.name in ("VM_MEMORY", "TABLE_QUESTION")
+    )
+    return next((now("cluster.rules.gaps:gap_clause")(cluster, gap) for gap in gaps), "")
+
+
+def _place_statements(kind: str, results: Any, doubt: str = "") -> Any:
+    answer, statement = _statement_on("SITES", results, doubt, kind)
+    if answer != "yes":
+        yield statement
+
+
 def _attention_items(cluster: Any, cpu_shares: Any = None) -> tuple[str, ...]:
     statements = now("requests.verdicts.assessment:assess")(cluster, cpu_shares).statements
     return tuple(one.sentence for one in statements if one.rating.value != "good")
@@ -261,6 +290,9 @@ def _older_engine(message: str, remedy: str) -> Any:
 
 
 CALLS: dict[str, Callable[..., Any]] = {
+    "requests.checks.assessment:n_minus_1_of": lambda results, doubt="": _statement_on("N_MINUS_1", results, doubt),
+    "requests.checks.assessment:place_statements": _place_statements,
+    "requests.checks.n_minus_1:memory_doubt": _memory_doubt,
     "cluster.results.maintenance_plan:format_day_and_time": lambda time_ns: _no_dates().weekday_and_time(time_ns),
     "cluster.results.maintenance_plan:format_night_time": lambda time_ns, start_ns: _no_dates().night_time(
         time_ns, start_ns

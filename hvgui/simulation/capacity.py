@@ -22,6 +22,9 @@ from hvgui.cluster.results.capacity import (
     SpareFor,
     VmRoom,
 )
+from hvgui.cluster.results.verdict import (
+    StatedVerdict,
+)
 from hvgui.cluster.values.calendar import YEAR_DAYS
 from hvgui.cluster.values.ids import VmId
 from hvgui.exchange.files.atomic_write import write_files_atomically
@@ -105,6 +108,8 @@ class LabCapacity:
         self.rating: str = record.answer.rating.name.lower()
         """`good`, `unknown`, `warning` or `bad`."""
         self.remarks: tuple[str, ...] = tuple(remark.text for remark in record.answer.remarks)
+        self.node_failure: StatedVerdict | None = record.node_failure
+        """Whether any one node can fail today."""
         self.today: date = record.today
         self.room: LabRoom = _room(record.room) if record.room else LabRoom(0, "other", why=record.room_sentence)
         self.resources: tuple[LabResource, ...] = tuple(map(_resource, record.resources))

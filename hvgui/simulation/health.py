@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING
 import msgspec
 
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.results.verdict import StatedVerdict
 from hvgui.exchange.files.atomic_write import write_files_atomically
 from hvgui.exchange.reports.health_report import health_html
 from hvgui.lab.batch.earlier_reading import add_earlier
@@ -102,6 +103,8 @@ class LabHealth:
             LabCard(card.key, card.question, card.rating.name.lower(), card.answer, card.detail)
             for card in record.cards
         )
+        self.node_failure: StatedVerdict | None = record.node_failure
+        """Whether any one node can fail, which the first card shows."""
         self.since: HealthSince | None = record.since
         """The titles of the findings that are `new` and `gone`, and all `changes`. None: there's no earlier reading."""
         self.checked: tuple[str, ...] = record.checked
@@ -112,6 +115,11 @@ class LabHealth:
     def is_critical(self) -> bool:
         """Whether a critical finding isn't accepted, also one that is gone only in the lab."""
         return self._record.is_critical
+
+    @property
+    def may_be_critical(self) -> bool:
+        """Whether it `is_critical`, or a gap in the inventory that isn't accepted may hide a critical finding."""
+        return self._record.may_be_critical
 
     def report(self, *, is_as_read: bool = False) -> str:
         """Return the report as HTML. It warns that a lab may differ from the real cluster, unless `is_as_read`."""

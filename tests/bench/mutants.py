@@ -46,7 +46,11 @@ class Subject(NamedTuple):
     tests: tuple[str, ...]
 
 
-_VERDICTS = ("assessment", *(f"{subject}_statements" for subject in ("node", "vm", "network", "storage", "pool")))
+_VERDICTS = (
+    "assessment",
+    "failures",
+    *(f"{subject}_statements" for subject in ("node", "vm", "network", "storage", "pool")),
+)
 SUBJECTS = {
     "verdicts": Subject(
         (*(f"requests/verdicts/{name}.py" for name in _VERDICTS), "requests/checks/migration_checks.py"),

@@ -2,7 +2,7 @@
 
 Run by hand: `python tests/bench/one_answer.py`, also with `--clusters 2000` and `--first 0`. Each cluster is drawn from
 its number (`tight_clusters`). Verdicts must agree. Where only the details differ (which VMs stay offline, and where the
-others restart), that is counted.
+others restart), that is counted. `every_place_agrees.py` compares the places that show a verdict with each other.
 """
 
 from __future__ import annotations

@@ -35,6 +35,7 @@ RUNS = {
     "moment_size.py article-lab --commands 3": "ms to read",
     "mutated_imports.py --files 2": "0 faults",
     "one_answer.py --clusters 2": "0 disagree",
+    "every_place_agrees.py --clusters 2 --less 0": "0 disagree",
     "overview_speed.py": "unavailable",
     "runbook_nights.py --first 1 --every 999": "runs ended wrong",
     "selection_speed.py article-lab pages choose menus dialogs forms later_steps migrate": "migrations begun",

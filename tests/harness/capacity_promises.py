@@ -89,7 +89,7 @@ def broken_promises(record: ClusterRecord, limits: list[str]) -> Iterator[str]:
         return copy, refused or f"only {running} of {count} run" * (running < count)
 
     def is_overloaded(grown: World) -> bool:
-        peak = UsualPeak(grown.cluster, judges_any=True)
+        peak = UsualPeak(grown.cluster)
         return any(peak.shortage((node,)) for node in grown.cluster.nodes)
 
     if not room.is_exceeded:

@@ -338,7 +338,8 @@ def _without_last_node(inventory: Json) -> None:
 
 
 def _without_vms_of_a_node(inventory: Json) -> None:
-    _silence(inventory, str(_largest_vm(inventory).get("ComputerName")), "vms")
+    """Nothing would show that VMs without roles are missing."""
+    _silence(inventory, str(_largest_role(inventory)[0].get("ComputerName")), "vms")
 
 
 def _largest_role(inventory: Json) -> tuple[Json, str]:

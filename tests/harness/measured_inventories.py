@@ -51,6 +51,7 @@ def inventory(*vms: dict[str, Any], nodes: int = 2, transport: str = "TCPIP", **
         }
         for name, address in addresses.items()
     ]
+    roles = [vm for vm in vms if vm.get("IsClustered")]
     partition = {"Size": 8000 * GIB, "UsedSpace": 1000 * GIB}
     volume = {"FriendlyVolumeName": "C:\\ClusterStorage\\Volume1", "Partition": partition}
     return {
@@ -65,6 +66,10 @@ def inventory(*vms: dict[str, Any], nodes: int = 2, transport: str = "TCPIP", **
         "networkInterfaces": [{"Node": name, "Network": "Net", "Address": at} for name, at in addresses.items()],
         "sharedVolumes": [{"Name": "Disk 1", "OwnerNode": "N1", "SharedVolumeInfo": [volume]}],
         "vms": list(vms),
+        "groups": [
+            {"Name": vm["Name"], "GroupType": "VirtualMachine", "OwnerNode": vm["ComputerName"]} for vm in roles
+        ],
+        "resources": [{"OwnerGroup": vm["Name"], "VmId": vm["Id"]} for vm in roles],
         **sections,
     }
 

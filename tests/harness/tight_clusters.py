@@ -17,6 +17,7 @@ from hvgui.cluster.records.vm_settings import GuestMemory, MemorySettings
 from hvgui.cluster.records.vms import Priority, VirtualMachine, VmState
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.results.assessment import Aspect, Rating
+from hvgui.cluster.results.verdict import OF_LOAD, ReasonCode
 from hvgui.cluster.results.what_if import WhatIfCase, WhatIfKind
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import GIB
@@ -27,13 +28,16 @@ from hvgui.engine.balancing.search import ChangingOwners
 from hvgui.engine.balancing.spare_guard import NMinus1Capacity, more_like
 from hvgui.engine.new_world import new_world
 from hvgui.lab.validation.running import ALL_TESTS, ValidationPlan, validate
-from hvgui.lab.what_if.analysis import stopped_to_make_room
 from hvgui.lab.what_if.trial import run_trial
-from hvgui.requests.failover_rules.n_minus_1 import NMinus1Check, SpareCapacity
+from hvgui.lab.what_if.trial_verdicts import stopped_to_make_room
+from hvgui.requests.failover_rules.n_minus_1 import SpareCapacity
 from hvgui.requests.failover_rules.refusals import refusal
 from hvgui.requests.verdicts.assessment import assess
+from hvgui.requests.verdicts.failures import FailureVerdicts
+from hvgui.requests.verdicts.one_more_vm import NMinus1Check
 from small_cluster import small_record, small_vm
 
+_OTHER_PRICES = (ReasonCode.NOT_CLUSTERED, ReasonCode.RULE_BROKEN, *OF_LOAD)
 WITH_WITNESS = QuorumSettings(QuorumModel.NODE_AND_SHARE, witness_share=r"\\files\witness")
 
 
@@ -97,6 +101,9 @@ def disagreements(record: ClusterRecord, counts: Counter[str]) -> Iterator[str]:
     loads = usual_loads(cluster)
     covered = NMinus1Capacity(ChangingOwners(population(cluster, loads))).covered()
     rows = {row.node: row for row in plan(cluster, loads, Wish(most_moves=0)).nodes}
+    verdicts = {verdict.failure.nodes[0]: verdict for verdict in FailureVerdicts(cluster).of_each_node}
+    # Unclustered VMs, overload and broken rules are a price too, but have no bearing on whether the VMs restart.
+    is_plain_yes = {node: harmless[node] and not verdicts[node].reason(*_OTHER_PRICES) for node in trials}
     has_room, is_known = {}, True
     for node, trial in trials.items():
         name, found = cluster.nodes[node].name, spare.in_detail((node,))
@@ -110,7 +117,7 @@ def disagreements(record: ClusterRecord, counts: Counter[str]) -> Iterator[str]:
             "the filter": spare.without((node,)).answer == found.answer,
             "the rule": found.answer in ("unknown", "yes" if trial.is_survived else "no"),
             "the price": found.is_harmless == harmless[node],
-            "Validate": not trial.has_quorum or (name not in warned) == harmless[node],
+            "Validate": (name not in warned) == is_plain_yes[node],
             "power optimization": not trial.has_quorum or covered[node] == has_room[node],
             "the plan": rows[node].covered_before == harmless[node],
         }
@@ -121,7 +128,7 @@ def disagreements(record: ClusterRecord, counts: Counter[str]) -> Iterator[str]:
             counts["other nodes"] += set(found.offline) == down and found.restarts != restarts
     assessment, survives = assess(cluster), all(trial.is_survived for trial in trials.values())
     is_good = assessment.about(Aspect.N_MINUS_1)[0].rating is Rating.GOOD
-    if is_good != all(harmless.values()) or (is_known and (assessment.n_minus_1 == "yes") != survives):
+    if is_good != all(is_plain_yes.values()) or (is_known and (assessment.n_minus_1 == "yes") != survives):
         yield "the overview"
     running = [vm for vm in cluster.vms.values() if vm.is_running]
     if running and all(trial.has_quorum for trial in trials.values()):

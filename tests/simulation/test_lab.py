@@ -201,7 +201,7 @@ def test_answers_print_as_short_tables_with_names() -> None:
     assert told[0].split()[0] == "Scenario"
     assert [line.split("  ")[0] for line in told[1:4]] == ["HV01 fails", "HV02 fails", "HV03 fails"]
     assert told[4].startswith(lab.what_if(crashes_only=True).conclusion)
-    assert "DC01 and DC02 will run together" in told[4]
+    assert "DC01 and DC02 run together" in told[4]
     plan = lab.balance_plan()
     move = plan.moves[0]
     assert lab.world.cluster.vms[move.vm].name in repr(plan)

@@ -27,7 +27,7 @@ def add_capacity_arguments(parser: argparse.ArgumentParser) -> None:
               hvgui capacity small-business --growth 15 --new-vms 4
 
             JSON keys:
-              cluster, today, verdict, rating (good, unknown, warning, bad), remarks, rests_on
+              cluster, today, verdict, rating (good, unknown, warning, bad), remarks, rests_on, node_failure
               room: vms, limited_by (memory, cpu, virtual processors, storage, other), like, memory_bytes, vcpus,
                 disk_bytes, why, doubts, obstacles (what else prevents N-1; vms is then 0), vms_once_fixed
               resources: list of name, kind, used, limit, until, earliest, latest, is_known, growth_per_year, basis;
@@ -93,7 +93,9 @@ def run_capacity(options: argparse.Namespace) -> int:
     if options.html is not None:
         write_outputs({options.html: capacity.report().encode()})
     if options.json:
-        print_json({"cluster": lab.world.cluster.name} | {key: getattr(capacity, key) for key in _KEYS})
+        node_failure = capacity.node_failure and capacity.node_failure.for_programs()
+        answer = {key: getattr(capacity, key) for key in _KEYS}
+        print_json({"cluster": lab.world.cluster.name, **answer, "node_failure": node_failure})
     else:
         print_lines([*repr(capacity).splitlines(), "", *capacity.rests_on])
         print_lines([f"The report was saved as {options.html}."] if options.html is not None else [])

@@ -35,6 +35,7 @@ def add_health_arguments(parser: argparse.ArgumentParser) -> None:
               only_in_lab: the real cluster's findings that are gone only in the lab: list of severity, title,
                 consequence, key, is_milder, is_later. They count for rating, but not for rating_in_lab
               cards: list of key, question, rating (also unknown), answer, detail
+              node_failure: the verdict of the first card, as in every other command
               since: collected, summary, new and gone (titles of findings), changes; null without an earlier reading
             Nothing is changed in a lab.
 
@@ -59,13 +60,13 @@ def add_health_arguments(parser: argparse.ArgumentParser) -> None:
     parser.add_argument(
         "--strict",
         action="store_true",
-        help="exit with 1 if a critical finding isn't accepted, even if it's fixed in the lab",
+        help="exit with 1 if a critical finding isn't accepted, even if it's fixed in the lab, or a gap may hide one",
     )
     parser.set_defaults(run=run_health)
 
 
 def run_health(options: argparse.Namespace) -> int:
-    """Check the cluster. Returns 1 with `--strict` if a critical finding isn't accepted. Raises BadInputError."""
+    """Check the cluster. Returns 1 with `--strict` if there may be a critical finding. Raises BadInputError."""
     checked = Path(options.checked)
     if options.html is not None:
         check_outputs([options.html], (checked, options.since), overwrite=options.force)
@@ -84,7 +85,7 @@ def run_health(options: argparse.Namespace) -> int:
     else:
         print_lines(_text_lines(health))
         print_lines([f"The report was saved as {options.html}."] if options.html is not None else [])
-    return FAILURE if options.strict and health.is_critical else SUCCESS
+    return FAILURE if options.strict and health.may_be_critical else SUCCESS
 
 
 def _for_programs(health: LabHealth, cluster: Cluster) -> dict[str, object]:
@@ -104,6 +105,7 @@ def _for_programs(health: LabHealth, cluster: Cluster) -> dict[str, object]:
         "findings": health.findings,
         "only_in_lab": health.only_in_lab,
         "cards": health.cards,
+        "node_failure": health.node_failure and health.node_failure.for_programs(),
         "since": since,
         "checked": health.checked,
         "not_checked": health.not_checked,

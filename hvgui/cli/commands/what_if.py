@@ -49,10 +49,11 @@ def add_what_if_arguments(parser: argparse.ArgumentParser) -> None:
         textwrap.dedent(
             """\
             JSON keys:
-              cluster, time_ns, survives (number of simultaneous node failures), conclusion, is_complete
+              cluster, time_ns, survives (number of simultaneous node failures), conclusion, is_complete, node_failure
               doubt: why N-1 capacity is unknown although all VMs restarted; survives is then 0
               room: like, memory_bytes, in_all, covered (capacity for more VMs, in total and with N-1 capacity)
               outcomes: list of kind, nodes, load_factor, place, sans, has_quorum, overloaded, seconds, refused,
+                verdict (yes, yes at a price, unknown, no; null unless nodes or a place fail),
                 fates (vm, node, down_seconds: null if it stays offline, why, connections_lost, streams_stalled,
                 is_clustered: false if it waits for its own node, which doesn't affect N-1 capacity;
                 is_cut_off: true if it has no connection to a network on its new node, which costs N-1 capacity;
@@ -151,6 +152,7 @@ def _json_value(report: WhatIfReport, cluster: Cluster) -> dict[str, object]:
     names = {node.id: node.name for node in cluster.nodes.values()}
     result: dict[str, object] = {field: getattr(report, field) for field in WhatIfReport.__struct_fields__}
     result["assessment"] = report.assessment.for_programs()
+    result["node_failure"] = report.node_failure and report.node_failure.for_programs()
     if report.room is not None:
         result["room"] = msgspec.structs.asdict(report.room) | {"like": cluster.vms[report.room.like].name}
     result["outcomes"] = [
@@ -161,6 +163,7 @@ def _json_value(report: WhatIfReport, cluster: Cluster) -> dict[str, object]:
             "place": one.case.place,
             "sans": [cluster.sans[san].name for san in one.case.sans],
             "drive": one.case.drive and {"node": names[one.case.drive[0]], "number": one.case.drive[1]},
+            "verdict": one.verdict and one.verdict.value.value,
             "has_quorum": one.has_quorum,
             "offline_volumes": [pool_volume_name(cluster, lun) for lun in one.offline_volumes],
             "has_room_for_repair": one.has_room_for_repair,

@@ -8,13 +8,14 @@ from __future__ import annotations
 
 import enum
 from collections.abc import Iterable
-from typing import Literal
 
 import msgspec
 
+from hvgui.cluster.results.rating import Rating as Rating  # noqa: PLC0414
+from hvgui.cluster.results.verdict import Answer as Answer  # noqa: PLC0414
+from hvgui.cluster.results.verdict import StatedVerdict
 from hvgui.cluster.values.ids import NetworkId, NodeId, VmId, VolumeId
 
-Answer = Literal["yes", "no", "unknown"]
 UNKNOWN_MEMORY_NOTE = "The imported table doesn't specify this VM's memory."
 """In the notes of a planned VM. No verdict promises N-1 capacity until the note is removed."""
 UNREPORTED_MEMORY_NOTE = "The inventory doesn't specify this VM's memory."
@@ -22,29 +23,6 @@ UNREPORTED_MEMORY_NOTE = "The inventory doesn't specify this VM's memory."
 OPEN_QUESTION_NOTE = "A question about the imported table is open."
 """The same for a table that may have more or larger VMs. One VM has the note for the whole cluster."""
 _MAX_TOLD = 3
-
-
-class Rating(enum.Enum):
-    """How serious something is. The values are also the names of the colors that show it."""
-
-    GOOD = "good"
-    UNKNOWN = "muted"
-    IN_PROGRESS = "accent"
-    WARNING = "warning"
-    BAD = "bad"
-
-    @property
-    def rank(self) -> int:
-        """Return 0 for the best rating, and higher numbers for worse ones."""
-        return _RANKS[self]
-
-    @property
-    def is_trouble(self) -> bool:
-        """Return whether something is known to be wrong."""
-        return self in (Rating.WARNING, Rating.BAD)
-
-
-_RANKS = {rating: rank for rank, rating in enumerate(Rating)}
 
 
 class Aspect(enum.Enum):
@@ -108,6 +86,8 @@ class Assessment(msgspec.Struct, frozen=True):
     """Clauses that follow `Assumed:`."""
     not_checked: tuple[str, ...] = ()
     """Phrases that follow `Not checked:`."""
+    node_failure: StatedVerdict | None = None
+    """Whether any one node can fail. `n_minus_1` is its value without the price. None: that wasn't asked."""
 
     @property
     def troubles(self) -> tuple[Statement, ...]:
@@ -169,6 +149,7 @@ class Assessment(msgspec.Struct, frozen=True):
         return {
             "rating": self.rating.name.lower(),
             "n_minus_1": self.n_minus_1,
+            "node_failure": self.node_failure and self.node_failure.for_programs(),
             "statements": [statement_for_programs(one) for one in self.statements],
             "assumed": self.assumed,
             "not_checked": self.not_checked,

@@ -11,6 +11,9 @@ import msgspec
 
 from hvgui.cluster.results.assessment import Rating
 from hvgui.cluster.results.brief import Brief
+from hvgui.cluster.results.verdict import (
+    StatedVerdict,
+)
 from hvgui.cluster.values.calendar import MONTH_DAYS, YEAR_DAYS, format_date, format_month
 from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
 from hvgui.cluster.values.portable_math import expm1, log1p
@@ -308,6 +311,11 @@ class CapacityResource(msgspec.Struct, frozen=True):
         return {"volume": self.name, "pool": "The pool"}.get(self.kind) or self.limited_by.title
 
     @property
+    def is_stored(self) -> bool:
+        """Return whether it's storage, which the failure of a node doesn't reduce."""
+        return self.kind in ("storage", "pool", "volume")
+
+    @property
     def is_in_bytes(self) -> bool:
         """Return whether its amounts are bytes."""
         return self.kind not in ("cpu", "virtual processors")
@@ -449,3 +457,5 @@ class CapacityReport(msgspec.Struct, frozen=True):
     room_sentence: str
     right_sizing: RightSizing
     licenses: CoreLicenses
+    node_failure: StatedVerdict | None = None
+    """Whether any one node can fail today."""

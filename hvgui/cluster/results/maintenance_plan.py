@@ -10,6 +10,7 @@ import enum
 
 import msgspec
 
+from hvgui.cluster.records.gaps import FactGap
 from hvgui.cluster.records.past_nights import NightStep as NightStep  # noqa: PLC0414  part of a forecast too
 from hvgui.cluster.records.settings import Unmovable
 from hvgui.cluster.records.storage_pool import RepairSpeed
@@ -309,6 +310,8 @@ class NightFinding(msgspec.Struct, frozen=True):
     """With the kind, it identifies the finding in another forecast."""
     advice: str = ""
     """A sentence on what would help outside the plan. It isn't simulated."""
+    gap: FactGap | None = None
+    """The fact that wasn't read, if it's about one."""
 
     def advised(self) -> NightFinding:
         """Return it with its advice at the end of the text. That is for a finding that no way out removes."""
@@ -460,6 +463,8 @@ class MaintenanceForecast(msgspec.Struct, frozen=True, kw_only=True):
     def rating(self) -> Rating:
         """Return the color of the verdict. It's only good once the range and the risks are known."""
         worst = max((one.rating for one in self.findings), key=lambda one: one.rank, default=Rating.GOOD)
+        if worst is not Rating.BAD and any(finding.gap for finding in self.findings):
+            return Rating.UNKNOWN
         if worst.is_trouble:
             return worst
         return Rating.GOOD if self.answer == "yes" and Stage.RISKS in self.stages else Rating.UNKNOWN

@@ -8,6 +8,11 @@ import msgspec
 
 from hvgui.cluster.records.storage_pool import DriveKey
 from hvgui.cluster.results.assessment import Aspect, Assessment, Statement
+from hvgui.cluster.results.verdict import (
+    Failure,
+    FailureVerdict,
+    StatedVerdict,
+)
 from hvgui.cluster.values.ids import LunId, NodeId, SanId, VmId
 
 _MAX_OF_A_KIND = 2
@@ -57,6 +62,13 @@ class WhatIfCase(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     drive: DriveKey | None = None
     """The drive of the pool that fails."""
 
+    @property
+    def failure(self) -> Failure | None:
+        """Return what a verdict is asked for. None: the case isn't the failure of nodes or of a place."""
+        if self.kind.is_place:
+            return Failure(self.nodes, self.sans, self.witness, self.place, self.kind.value.removesuffix(" fails"))
+        return Failure(self.nodes, self.sans, self.witness) if self.kind is WhatIfKind.CRASH else None
+
 
 class VmFate(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     """What happened to a VM that was affected."""
@@ -104,6 +116,8 @@ class WhatIfOutcome(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     """Whether the pool can rebuild the failed drive without a replacement."""
     repair_seconds: float | None = None
     """DRIVE: an estimate of the time from the failure until all volumes are healthy. None: they stay degraded."""
+    verdict: FailureVerdict | None = None
+    """For the failure of nodes or of a place. It adds the usual peak, and what wasn't read."""
 
     @property
     def stays_down(self) -> tuple[VmFate, ...]:
@@ -140,6 +154,11 @@ class WhatIfOutcome(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
         """Return whether the cluster and its clustered VMs run again, with their networks, and no volume of a pool goes
         offline. That is N-1 capacity."""
         return self.has_quorum and not (self.clustered_down or self.cut_off or self.offline_volumes or self.refused)
+
+    @property
+    def is_sustained(self) -> bool:
+        """Return whether its verdict is yes, at a price or not. Without a verdict, that is `is_survived`."""
+        return self.is_survived if self.verdict is None else self.verdict.value.answer == "yes"
 
     @property
     def clustered_down(self) -> tuple[VmFate, ...]:
@@ -190,8 +209,20 @@ class WhatIfReport(msgspec.Struct, frozen=True):
         return bool(self.assessment.troubles or self.warnings)
 
     @property
+    def node_failure(self) -> StatedVerdict | None:
+        """Return whether any one node can fail, as every other place says it."""
+        return self.assessment.node_failure
+
+    @property
+    def has_single_failures(self) -> bool:
+        """Return whether the failure of a node alone was simulated, so that the conclusion is about that."""
+        return any(outcome.case.kind is WhatIfKind.CRASH and len(outcome.case.nodes) == 1 for outcome in self.outcomes)
+
+    @property
     def tone(self) -> str:
         """Return the color of the conclusion in a report."""
+        if self.node_failure is not None and self.has_single_failures:
+            return self.node_failure.rating.value
         if not self.survives and not self.doubt:
             return "bad"
         return "warning" if self.doubt or self.has_trouble else "good"

@@ -25,6 +25,10 @@ from hvgui.cluster.records.balancing import ABOVE_AVERAGE, LIMITS, BalancerMode,
 from hvgui.cluster.results.assessment import Aspect, Assessment, Rating, Statement
 from hvgui.cluster.results.balance_plan import BalancePlan, LeftOut, NodeBalance, PlannedMove
 from hvgui.cluster.results.metrics import Column
+from hvgui.cluster.results.verdict import (
+    ReasonCode,
+    VerdictValue,
+)
 from hvgui.cluster.rules.live_migration import cores_to_compress, migration_timings, uncompressed
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import list_names
@@ -35,8 +39,8 @@ from hvgui.engine.balancing.search import BalancingMove, ChangingOwners, Descent
 from hvgui.engine.balancing.spare_guard import NMinus1Capacity
 from hvgui.engine.physics.migration_time import guests_of, predicted
 from hvgui.requests.core.problems import vm_names
-from hvgui.requests.failover_rules.n_minus_1 import SpareCapacity, memory_doubt
 from hvgui.requests.verdicts.assessment import assess, with_statements
+from hvgui.requests.verdicts.failures import FailureVerdicts
 
 ProgressCallback = Callable[[float], None]
 """Called often with the progress of a plan (0..1, and 0 while unknown). It may raise an exception to cancel."""
@@ -124,17 +128,29 @@ def _with_those_left(cluster: Cluster, made: BalancePlan, wish: Wish, place: Cha
 
 def _as_assessed(cluster: Cluster, made: BalancePlan) -> BalancePlan:
     """Clear the plan's N-1 flags where the assessment, which also considers quorum and priorities, disagrees."""
-    before, after = SpareCapacity(cluster), SpareCapacity(_moved(cluster, made.moves))
-    doubt = memory_doubt(cluster) if made.assessment.n_minus_1 == "unknown" else ""
+    stated = made.assessment.node_failure
+    doubt = (
+        stated.reasons[0].text
+        if stated and stated.reasons and stated.reasons[0].code == ReasonCode.NOT_READ.value
+        else ""
+    )
+    before, after = _not_sustained(cluster), _not_sustained(_moved(cluster, made.moves))
     rows = (
         replace(
             row,
-            covered_before=row.covered_before and not doubt and before.without((row.node,)).answer != "no",
-            covered_after=row.covered_after and not doubt and after.without((row.node,)).answer != "no",
+            covered_before=row.covered_before and row.node not in before,
+            covered_after=row.covered_after and row.node not in after,
         )
         for row in made.nodes
     )
     return replace(made, nodes=tuple(rows), doubt=doubt)
+
+
+def _not_sustained(cluster: Cluster) -> set[NodeId]:
+    """Return the nodes whose failure the cluster can't sustain, or may not because of a fact that wasn't read."""
+    verdicts = FailureVerdicts(cluster).of_each_node
+    lost = (verdict for verdict in verdicts if verdict.value is VerdictValue.NO or verdict.reason(ReasonCode.NOT_READ))
+    return {node for verdict in lost for node in verdict.failure.nodes}
 
 
 def _moved(cluster: Cluster, moves: tuple[PlannedMove, ...]) -> Cluster:

@@ -17,7 +17,7 @@ from hvgui.exchange.reports.rendering import render
 from hvgui.requests.checks.pool_checks import rounded
 from hvgui.requests.core.problems import capitalized, vm_names
 from hvgui.requests.core.request import node_name, vm_name
-from hvgui.requests.failover_rules.n_minus_1 import volumes_go_offline
+from hvgui.requests.failover_rules.reason_text import volumes_go_offline
 
 _MAX_DRAINS_TOLD = 4
 MAX_FATES = 200

@@ -10,6 +10,7 @@ import numpy as np
 
 from hvgui.cluster.records.balancing import LoadWatch
 from hvgui.cluster.results.assessment import Aspect, Assessment, Rating, Statement
+from hvgui.cluster.results.verdict import StatedVerdict, VerdictValue
 from hvgui.cluster.rules.host_reserve import HOST_RESERVE_FORMULA
 from hvgui.cluster.values.units import format_bytes
 from hvgui.exchange.tables.sizing_plan import PlannedNode, PlannedPool
@@ -226,12 +227,19 @@ class Sizing(msgspec.Struct, frozen=True):
         if self.n_minus_1 in ("yes", assessment.n_minus_1) or assessment.n_minus_1 == "no":
             return assessment
         if self.n_minus_1 == "unknown":
-            rating, title, why = Rating.UNKNOWN, "N-1 capacity is unknown", "the memory of some VMs isn't specified"
+            value, title, why = (
+                VerdictValue.UNKNOWN,
+                "N-1 capacity is unknown",
+                "the memory of some VMs isn't specified",
+            )
             why = why if self.unknown else "a question about the table is open"
         else:
-            rating, title, why = Rating.WARNING, "No N-1 capacity", "the nodes can't host all VMs of the plan"
-        rest = msgspec.structs.replace(assessment.without(Aspect.N_MINUS_1), n_minus_1=self.n_minus_1)
-        return with_statements(rest, (Statement(Aspect.N_MINUS_1, rating, title, f"{title}: {why}."),))
+            value, title, why = VerdictValue.NO, "No N-1 capacity", "the nodes can't host all VMs of the plan"
+        stated = StatedVerdict(value, value.rating, title, title, f"{title}: {why}.", judged=len(self.nodes))
+        rest = msgspec.structs.replace(
+            assessment.without(Aspect.N_MINUS_1), n_minus_1=value.answer, node_failure=stated
+        )
+        return with_statements(rest, (Statement(Aspect.N_MINUS_1, stated.rating, title, stated.sentence),))
 
 
 class Proposal(msgspec.Struct, frozen=True):

@@ -1,42 +1,27 @@
-"""The Summary tab: what a node failure would do to a VM, the key values as tiles, and the properties."""
+"""The Summary tab: what a node failure would do, the key values as tiles, and the properties."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator
-from concurrent.futures import Future
-from typing import NamedTuple
 
 import shiboken6
-from PySide6.QtCore import QEvent, Qt, Signal
-from PySide6.QtGui import QEnterEvent, QHideEvent, QMouseEvent
+from PySide6.QtCore import Qt, Signal
+from PySide6.QtGui import QEnterEvent, QMouseEvent
 from PySide6.QtWidgets import QFrame, QGridLayout, QLabel, QScrollArea, QSizePolicy, QVBoxLayout, QWidget
 
-from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.labels import label
 from hvgui.cluster.records.sources import Input
-from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.results.assessment import Aspect
-from hvgui.cluster.results.what_if import WhatIfCase, WhatIfKind, WhatIfOutcome
-from hvgui.cluster.values.ids import NodeId, VmId
-from hvgui.cluster.values.units import format_seconds, nanoseconds
-from hvgui.exchange.reports.what_if_report import pool_sentences
+from hvgui.gui.details.failure_forecast import FailureForecast
 from hvgui.gui.details.graphs_tab import GraphsTab, GraphTopic
 from hvgui.gui.details.properties import Section, properties
 from hvgui.gui.details.tiles import TileRow, tiles, trends
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.labels.sources import SourcedText, marks_of
-from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.model.scheduling import Pacing, Slices
-from hvgui.gui.model.standing_question import StandingQuestion
-from hvgui.gui.style.icons import pixmap
 from hvgui.gui.style.layout_items import add_layout, add_layout_to_grid
-from hvgui.gui.style.translate import counted, tr
-from hvgui.gui.widgets.controls import WrappedLabel, hbox, spring, vbox
+from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.controls import hbox, spring, vbox
 from hvgui.gui.widgets.source_tag import SourceTag
-from hvgui.lab.what_if.analysis import stopped_to_make_room
-from hvgui.requests.core.problems import vm_names
-from hvgui.requests.failover_rules.n_minus_1 import memory_doubt
 
 _TWO_COLUMNS = 780
 """Minimum width for showing cards side by side."""
@@ -44,12 +29,6 @@ _HIGH = 480
 """Minimum height for graphs on this tab."""
 _GRAPHS_HEIGHT = 220
 _LONGEST_WORD = 24
-
-_REST_MS = 500
-"""Delay before a trial, so that none starts for VMs that the user only passes with the arrow keys."""
-_OLD_NS, _OLD_REAL_SECONDS = nanoseconds(60.0), 10.0
-"""Loads drift, so a forecast is renewed when it is this old in both simulated and real time."""
-_ICONS = {"good": "circle-check", "warning": "alert-triangle", "bad": "circle-x", "muted": "info-circle"}
 
 
 class SummaryTab(QScrollArea):
@@ -98,7 +77,7 @@ class SummaryTab(QScrollArea):
             if not (Pacing.is_on and has_graphs and is_other_kind):
                 self._building.finish()
         if self.failure_forecast is not None:
-            self.failure_forecast.show_vm(ref.vm if ref.kind is Kind.VM else None)
+            self.failure_forecast.show_ref(ref)
         if self._graphs is not None:
             self._graphs.show_ref(ref)
         if self._tiles is not None:
@@ -230,174 +209,3 @@ def _show_value(label: QLabel, value: str) -> None:
     label.setText(value)
     label.setAccessibleName(f"{label.property('caption')}: {value}")
     label.setToolTip(value if max(map(len, value.split()), default=0) > _LONGEST_WORD else "")
-
-
-class FailureVerdict(NamedTuple):
-    """A verdict and what explains it. `tone` is `good`, `warning`, `bad`, or `muted` if there is no result."""
-
-    tone: str
-    verdict: str
-    why: str
-
-
-def failure_forecast_of(cluster: Cluster, vm: VirtualMachine, outcome: WhatIfOutcome) -> FailureVerdict:
-    """Describe what the failure of its node has done to a VM in a trial."""
-    node = node_name(cluster, vm.owner)
-    fate = next((one for one in outcome.fates if one.vm == vm.id), None)
-    if fate is None:
-        return _unknown(node, outcome.refused or tr("The simulation has no result for {name}.", name=vm.name))
-    if fate.down_seconds is None or fate.node is None:
-        why = fate.why if outcome.has_quorum else tr("The cluster loses quorum.")
-        if not fate.is_clustered:
-            why = tr("{name} isn't highly available, so it waits for {node}.", name=vm.name, node=node)
-        return FailureVerdict(
-            "bad" if fate.is_clustered else "warning", tr("If {node} fails: stays offline", node=node), why
-        )
-    if doubt := memory_doubt(cluster):
-        return _unknown(node, tr("It restarts in a trial, but {doubt}.", doubt=doubt))
-    target = node_name(cluster, fate.node)
-    verdict = tr(
-        "If {node} fails: restarts on {target} in {span}",
-        node=node,
-        target=target,
-        span=format_seconds(max(1, round(fate.down_seconds))),
-    )
-    lost = counted(fate.connections_lost, "{count} connection is lost.", "{count} connections are lost.")
-    overloaded = _overload_of(fate.node, target, outcome)
-    rules = (one.forecast for one in outcome.troubles if one.aspect is Aspect.RULES and vm.id in one.vms)
-    cut_off = tr("It has no network there.") if fate.is_cut_off else ""
-    offline = pool_sentences(outcome, cluster)
-    troubles = " ".join(
-        filter(None, (cut_off, _price(cluster, vm, outcome), overloaded, *rules, *offline, cluster.pool_doubt))
-    )
-    why = " ".join(
-        filter(None, (troubles, lost if fate.connections_lost else "", tr("Simulated on a copy of the lab.")))
-    )
-    return FailureVerdict("warning" if troubles or fate.connections_lost else "good", verdict, why)
-
-
-def _overload_of(node: NodeId, name: str, outcome: WhatIfOutcome) -> str:
-    """Return what a node is short of after the failure, or nothing. Full memory isn't called an overload."""
-    if node not in outcome.overloaded:
-        return ""
-    worse = (one for one in outcome.troubles if one.node == node and one.aspect in (Aspect.MEMORY, Aspect.PROCESSORS))
-    return " ".join(one.forecast for one in worse) or tr("{node} is already above its load limit.", node=name)
-
-
-def _price(cluster: Cluster, vm: VirtualMachine, outcome: WhatIfOutcome) -> str:
-    """Return which other VMs are stopped to make room after the failure, or nothing."""
-    stopped = [fate for fate in stopped_to_make_room(cluster, outcome) if fate.vm != vm.id]
-    if not stopped:
-        return ""
-    saved = counted(len(stopped), "{count} VM is saved to make room.", "{count} VMs are saved to make room.")
-    offline = [fate.vm for fate in stopped if fate.down_seconds is None]
-    return f"{saved} {tr('Offline afterwards: {vms}.', vms=vm_names(cluster, offline))}" if offline else saved
-
-
-def _unknown(node: str, why: str) -> FailureVerdict:
-    return FailureVerdict("muted", tr("If {node} fails: unknown", node=node), why)
-
-
-class FailureForecast(QFrame):
-    """One trial serves all VMs of a node. Its result is dropped as soon as a request is made, or a node or VM changes
-    its state."""
-
-    def __init__(self, cluster_view: ClusterView, parent: QWidget | None = None) -> None:
-        super().__init__(parent)
-        self.setObjectName("failure forecast")
-        self.setProperty("role", "card")
-        self._view = cluster_view
-        self._vm: VmId | None = None
-        self._node = NodeId(0)
-        self._result: WhatIfOutcome | str | None = None
-        """The outcome, why there is none, or None while it is awaited."""
-        self.said = FailureVerdict("muted", "", "")
-        self._sign = QLabel(self)
-        self._verdict, self._why = WrappedLabel(role="section", name="verdict"), WrappedLabel(role="muted", name="why")
-        row = hbox(self._sign, (vbox(self._verdict, self._why, spacing=2), 1), spacing=12, margins=(12, 8, 12, 8))
-        row.setAlignment(self._sign, Qt.AlignmentFlag.AlignVCenter)
-        self.setLayout(row)
-        self._question = StandingQuestion(
-            "ask about a failure", cluster_view.bridge, self, self._ask, rest_ms=_REST_MS, depends_on=self._states
-        )
-        self._question.outdated.connect(self._forget)
-        self._question.answered.connect(self._show_result)
-        self._question.failed.connect(self._show_failure)
-
-    def show_vm(self, vm_id: VmId | None) -> None:
-        """Show the forecast of a VM as the lab is now. None hides it."""
-        self._vm = vm_id
-        cluster = self._view.cluster
-        vm = cluster.vms.get(vm_id) if vm_id is not None else None
-        self.setVisible(vm is not None)
-        if vm is None:
-            return
-        node = node_name(cluster, vm.owner)
-        if not vm.state.holds_memory:
-            self._question.watch(is_wanted=False)
-            why = tr("A forecast for the failure of {node} is shown while the VM runs.", node=node)
-            self._show(FailureVerdict("muted", tr("{name} is {state}", name=vm.name, state=label(vm.state)), why))
-            return
-        self._renew(vm.owner)
-        if self._result is None:
-            self._show(
-                FailureVerdict("muted", tr("If {node} fails: ...", node=node), tr("Simulating on a copy of the lab."))
-            )
-        elif isinstance(self._result, str):
-            self._show(_unknown(node, self._result))
-        else:
-            self._show(failure_forecast_of(cluster, vm, self._result))
-
-    def hideEvent(self, event: QHideEvent) -> None:
-        """Stop a trial whose result wouldn't be shown."""
-        super().hideEvent(event)
-        if not event.spontaneous():
-            self._question.watch(is_wanted=False)
-
-    def changeEvent(self, event: QEvent) -> None:
-        """Draw the icon in the colors of a new scheme."""
-        super().changeEvent(event)
-        if event.type() is QEvent.Type.PaletteChange and self.layout() is not None:
-            self._draw()
-
-    def _renew(self, node: NodeId) -> None:
-        self._node = node
-        self._question.look_for_change()
-        self._question.watch(is_wanted=True)
-        if not self._question.is_busy and abs(self._view.bridge.time_ns - self._question.asked_ns) > _OLD_NS:
-            self._question.refresh_in(1000 * _OLD_REAL_SECONDS)
-
-    def _states(self) -> object:
-        cluster = self._view.cluster
-        return (
-            self._node,
-            [(node.state, node.service) for node in cluster.nodes.values()],
-            [(vm.owner, vm.state) for vm in cluster.vms.values()],
-            (list(cluster.links.values()), list(cluster.paths.values()), list(cluster.luns.values())),
-            list(cluster.sans.values()),
-        )
-
-    def _forget(self) -> None:
-        had_result, self._result = self._result is not None, None
-        if had_result and self.isVisible():
-            self.show_vm(self._vm)
-
-    def _ask(self) -> Future[WhatIfOutcome]:
-        return self._view.bridge.session.try_case(WhatIfCase(WhatIfKind.CRASH, (self._node,)))
-
-    def _show_result(self, result: WhatIfOutcome | str) -> None:
-        self._result = result
-        self.show_vm(self._vm)
-
-    def _show_failure(self, why: str) -> None:
-        self._show_result(tr("No answer: {why}.", why=why))
-
-    def _show(self, said: FailureVerdict) -> None:
-        if said != self.said:
-            self.said = said
-            self._verdict.setText(said.verdict)
-            self._why.setText(said.why)
-            self._draw()
-
-    def _draw(self) -> None:
-        self._sign.setPixmap(pixmap(_ICONS[self.said.tone], self.said.tone, 24))

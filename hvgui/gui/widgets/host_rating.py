@@ -49,6 +49,7 @@ from PySide6.QtWidgets import (
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.balancing import Policy
 from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.commands.command import MenuEntry
@@ -91,6 +92,7 @@ _RESOURCES = {
     Resource.DISK: "Disk",
 }
 POLICIES = {Policy.SPREAD: "for load balancing", Policy.PACK: "for resource maximization"}
+_SIGNS = {Rating.GOOD: "&#10003;", Rating.UNKNOWN: "?"}
 _BAR = 70
 """The width of a full bar."""
 _SCARCE, _LOW = 0.1, 0.25
@@ -384,7 +386,7 @@ def why_text(cluster: Cluster, target: Target) -> str:
         return "\n".join((tr("{node}: not suitable", node=name), *(str(one) for one in refusals)))
     head = tr("{node}: {stars}, {policy}", node=name, stars=stars_text(target.stars), policy=_policy(target))
     lines = [_sentence(left, decides=number == 0) for number, left in enumerate(target.lefts)]
-    return "\n".join((head, *lines, _cover(cluster, target), *(str(one) for one in target.problems)))
+    return "\n".join((head, *lines, _cover(target), *(str(one) for one in target.problems)))
 
 
 def why_html(cluster: Cluster, target: Target) -> str:
@@ -396,9 +398,9 @@ def why_html(cluster: Cluster, target: Target) -> str:
         return f"<p><b>{name}</b> &nbsp; <span style='color:{scheme.bad}'>{escape(head)}</span></p>{rules}"
     head = f"{escape(stars_text(target.stars))}, {escape(_policy(target))}"
     rows = "".join(_row(left, decides=number == 0) for number, left in enumerate(target.lefts))
-    is_good = target.is_cover_known and not target.uncovered
-    tint, sign = (scheme.good, "&#10003;") if is_good else (scheme.warning, "&#9888;")
-    cover = f"<p><span style='color:{tint}'>{sign}</span> {escape(_cover(cluster, target))}</p>"
+    rating = target.node_failure.rating if target.node_failure else Rating.UNKNOWN
+    tint, sign = getattr(scheme, rating.value), _SIGNS.get(rating, "&#9888;")
+    cover = f"<p><span style='color:{tint}'>{sign}</span> {escape(_cover(target))}</p>"
     rules = "".join(_rule(one) for one in target.problems)
     return f"<p><b>{name}</b> &nbsp; {head}</p><table cellspacing='0' cellpadding='2'>{rows}</table>{cover}{rules}"
 
@@ -443,16 +445,12 @@ def _row(left: Left, *, decides: bool) -> str:
     )
 
 
-def _cover(cluster: Cluster, target: Target) -> str:
-    if not target.uncovered and not target.is_cover_known:
-        return tr("It isn't known whether the cluster keeps its N-1 capacity. Use What if to find out.")
-    if not target.uncovered:
-        return tr("The cluster can sustain the same node failures as before.")
-    names = ", ".join(node_name(cluster, node) for node in target.uncovered[:3])
-    return tr(
-        "If {nodes} failed, the other nodes couldn't host all of its virtual machines. The rating is one star lower.",
-        nodes=names,
-    )
+def _cover(target: Target) -> str:
+    """Return the verdict on the failure of a node with the VM there."""
+    if target.node_failure is None:
+        return ""
+    sentence = tr("Afterward: {verdict}", verdict=target.node_failure.sentence)
+    return f"{sentence} {tr('The rating is one star lower.')}" if target.uncovered else sentence
 
 
 def _rule(problem: Problem) -> str:

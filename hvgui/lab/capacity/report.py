@@ -22,16 +22,28 @@ from hvgui.cluster.results.capacity import (
     SpareFor,
     VmRoom,
 )
+from hvgui.cluster.results.verdict import (
+    ReasonCode,
+    StatedVerdict,
+    VerdictValue,
+)
+from hvgui.cluster.rules.gaps import gap_remedy
 from hvgui.cluster.rules.host_reserve import HOST_RESERVE_FORMULA
 from hvgui.cluster.rules.licenses import core_licenses
 from hvgui.cluster.rules.sources import has_assumed_reserve
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.names import list_names
-from hvgui.cluster.values.units import format_bytes
+from hvgui.cluster.values.units import format_bytes, format_percent
 from hvgui.lab.capacity.resources import ResourceFinder, first_to_run_out, today_in
 from hvgui.lab.capacity.right_sizing import right_sizing
 from hvgui.lab.messages.errors import LabError
 from hvgui.requests.failover_rules.usual_peak import has_real_loads
+from hvgui.requests.verdicts.failure_text import (
+    state_each_node,
+    state_each_place,
+    state_failure,
+)
+from hvgui.requests.verdicts.failures import FailureVerdicts
 from hvgui.requests.verdicts.storage_statements import NEARLY_FULL
 from hvgui.requests.verdicts.vm_room import RoomCounter, most_common_vm
 from hvgui.requests.vms.memory_and_processors import MIN_BYTES
@@ -91,21 +103,71 @@ def capacity_report(
         Detail(OVERSIZED, tuple(_oversized_lines(sizing))),
         Detail(RESTS_ON, tuple(_basis(cluster, question, resources, room))),
     )
+    verdicts = FailureVerdicts(cluster)
+    node_failure = state_each_node(verdicts.cluster, verdicts.of_each_node)
+    verdict = _verdict_for(verdicts, question.spare_for, node_failure) if counter.cases else None
     answer = capacity_answer(counter, question, resources, runway, first)
+    answer = brief_of(answer.sentence, answer.rating, (*answer.remarks, *_reading_remarks(cluster)), details)
     return CapacityReport(
         cluster=cluster.name,
         question=question,
         today=today,
-        answer=brief_of(answer.sentence, answer.rating, (*answer.remarks, *_reading_remarks(cluster)), details),
+        answer=answer if verdict is None else _with_verdict(answer, verdict, counter, resources, question.months),
         runway=runway,
         limited_by=None if first is None else first.limited_by,
-        cards=_cards(resources, question),
+        cards=_cards(resources, question, verdict),
         resources=resources,
         room=room,
         room_sentence=room_sentence(room, question.spare_for),
         right_sizing=sizing,
         licenses=core_licenses(cluster),
+        node_failure=node_failure,
     )
+
+
+def _verdict_for(verdicts: FailureVerdicts, spare_for: SpareFor, node_failure: StatedVerdict) -> StatedVerdict:
+    """Return the verdict on the failure that the cluster keeps spare capacity for."""
+    if spare_for is SpareFor.SITE and (sites := verdicts.of_each_place().get("site")):
+        return state_each_place(verdicts.cluster, sites)
+    pair = verdicts.of_harmful_pair() if spare_for is SpareFor.TWO_NODES else None
+    if pair is not None and pair.value.rank >= node_failure.value.rank:
+        return state_failure(verdicts.cluster, pair)
+    return node_failure
+
+
+def _with_verdict(
+    answer: Brief, verdict: StatedVerdict, counter: RoomCounter, resources: Sequence[CapacityResource], months: int
+) -> Brief:
+    """Return the answer in the color of today's verdict, unless something runs out soon enough to be worse."""
+    if verdict.value is VerdictValue.YES:
+        return answer
+    # What has run out on the nodes is what the verdict is about.
+    coming = (resource.runway for resource in resources if resource.is_stored or not resource.runway.is_over)
+    is_urgent = any(runway.rating(months) is Rating.BAD for runway in coming)
+    sentence, remarks = answer.sentence, list(answer.remarks)
+    if verdict.value is VerdictValue.UNKNOWN and counter.gaps:
+        sentence = counter.doubt_sentence(counter.gaps[0])
+        remarks = [remark for remark in remarks if remark.text != sentence]
+        remarks.insert(0, Remark(Rating.UNKNOWN, gap_remedy(counter.cluster, counter.gaps[0])))
+    elif verdict.value is VerdictValue.AT_A_PRICE:
+        sentence = _at_a_price(counter, resources) or sentence
+        balanced = " The room is counted for balanced nodes." if verdict.load_share else ""
+        remarks.insert(0, Remark(verdict.rating, verdict.sentence + balanced))
+    elif not counter.obstacles:
+        remarks.insert(0, Remark(verdict.rating, verdict.sentence))
+    return Brief(sentence, Rating.BAD if is_urgent else verdict.rating, tuple(remarks), answer.details)
+
+
+def _is_used_up(resource: CapacityResource) -> bool:
+    return not resource.is_stored and resource.runway.is_over
+
+
+def _at_a_price(counter: RoomCounter, resources: Sequence[CapacityResource]) -> str:
+    """Return the sentence if the spare capacity is used up, but the VMs still restart."""
+    used_up = next((resource for resource in resources if _is_used_up(resource)), None)
+    if used_up is None:
+        return ""
+    return f"With no {_inside(used_up)} to spare, the cluster can only lose {counter.spare_for.loss} at a price."
 
 
 def room_sentence(room: VmRoom | None, spare_for: SpareFor) -> str:
@@ -154,7 +216,8 @@ def capacity_answer(
     sentence, rating = _sentence(question, runway, first), runway.rating(question.months)
     together = [resource for resource in resources if resource.kind != "volume"]
     unknown = [_inside(resource) for resource in together if not resource.runway.is_known]
-    remarks = [Remark(Rating.WARNING, obstacle) for obstacle in counter.obstacles]
+    unread = set(map(counter.doubt_sentence, counter.gaps))
+    remarks = [Remark(Rating.UNKNOWN if text in unread else Rating.WARNING, text) for text in counter.obstacles]
     is_blocked = bool(counter.obstacles) and not runway.is_over
     if is_blocked and first is not None and runway.until is not None:
         sentence = f"The capacity lasts until {_with_range(runway)}, limited by {_inside(first)}."
@@ -173,7 +236,7 @@ def capacity_answer(
         remarks.append(
             Remark(Rating.UNKNOWN, f"There is too little history to tell how fast the use grows. {MORE_HISTORY}")
         )
-    doubts = dict.fromkeys(resource.doubt for resource in together if resource.doubt)
+    doubts = dict.fromkeys(resource.doubt for resource in together if resource.doubt and not counter.gaps)
     remarks += [Remark(Rating.UNKNOWN, f"{doubt[0].upper()}{doubt[1:]}.") for doubt in doubts]
     return brief_of(sentence, rating, remarks)
 
@@ -225,15 +288,11 @@ def _reading_remarks(cluster: Cluster) -> Iterator[Remark]:
     if readings[-1].order > own.order:
         text = f"The lab shows the cluster of {own.name}. A newer reading only counts for the growth."
         yield Remark(Rating.UNKNOWN, text)
-    try:
-        unread = own.details().facts.unread
-    except ValueError:
-        return
-    if names := [node.name for node in cluster.nodes.values() if f"node {node.name.casefold()}" in unread]:
-        yield Remark(Rating.WARNING, f"{list_names(names)} couldn't be read, so all of this may be too good.")
 
 
-def _cards(resources: Sequence[CapacityResource], question: CapacityQuestion) -> tuple[CapacityCard, ...]:
+def _cards(
+    resources: Sequence[CapacityResource], question: CapacityQuestion, verdict: StatedVerdict | None
+) -> tuple[CapacityCard, ...]:
     def soonest(*kinds: str) -> CapacityResource | None:
         found = (resource for resource in resources if resource.kind in kinds)
         return min(found, key=lambda resource: (resource.runway.days, -resource.share), default=None)
@@ -249,7 +308,24 @@ def _cards(resources: Sequence[CapacityResource], question: CapacityQuestion) ->
     memory, cpu, storage = (_filled(card, ending, question.months) for card, ending in cards)
     if any(volume.share >= NEARLY_FULL or volume.runway.days <= SOON_DAYS for volume in volumes):
         storage = replace(storage, rating=max(storage.rating, Rating.WARNING, key=lambda rating: rating.rank))
+    if verdict is not None and verdict.value is VerdictValue.AT_A_PRICE:
+        memory, cpu = _card_at_a_price(memory), _with_overload(_card_at_a_price(cpu), verdict)
     return memory, cpu, storage
+
+
+def _card_at_a_price(card: CapacityCard) -> CapacityCard:
+    is_used_up = card.resource is not None and _is_used_up(card.resource)
+    return replace(card, rating=VerdictValue.AT_A_PRICE.rating) if is_used_up else card
+
+
+def _with_overload(cpu: CapacityCard, verdict: StatedVerdict) -> CapacityCard:
+    """The card adds up the nodes that are left, but the failover doesn't spread the load evenly over them."""
+    overloads = [reason for reason in verdict.reasons if reason.code == ReasonCode.OVERLOADED.value]
+    if not overloads or verdict.load_share is None:
+        return cpu
+    detail = f"{format_percent(verdict.load_share)} on {overloads[0].objects[0]} after a failure"
+    rating = max(cpu.rating, verdict.rating, key=lambda rating: rating.rank)
+    return replace(cpu, rating=rating, detail=f"{detail}, {format_percent(cpu.share)} once balanced")
 
 
 def _filled(card: CapacityCard, ending: str, months: int) -> CapacityCard:

@@ -10,10 +10,11 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.capacity import CapacityQuestion, CapacityResource, LimitedBy, ResourceKind, Runway
 from hvgui.cluster.rules import pool_capacity
+from hvgui.cluster.rules.gaps import gap_clause
 from hvgui.lab.capacity import history
 from hvgui.lab.capacity.held_memory import HeldMemory
 from hvgui.lab.capacity.history import PastUse
-from hvgui.requests.failover_rules.n_minus_1 import memory_doubt
+from hvgui.requests.verdicts.failures import OF_ROOM
 from hvgui.requests.verdicts.vm_room import RoomCounter, is_size_known, load_doubt, storage_doubt
 
 _CPU, _MEMORY = 0, 1
@@ -59,7 +60,7 @@ class ResourceFinder:
             self._pasts["virtual processors", ""] = history.vcpu_history(cluster.readings)
         pooled = [counter.peak.pooled(case.nodes) for case in counter.cases]
         lacking = counter.lack_in(cluster, counter.shortfall)[0] if counter.shortfall else None
-        has_limit = bool(pooled)
+        has_limit = bool(pooled) and not any(gap.topic in OF_ROOM for gap in counter.gaps)
 
         used = float(sum(vm.assigned_bytes for vm in running) + self._held.given_back_bytes(cluster))
         is_short = lacking is LimitedBy.MEMORY or any(need[_MEMORY].max() > has[_MEMORY] for need, has in pooled)
@@ -67,7 +68,8 @@ class ResourceFinder:
         whole = min((has[_MEMORY] + peak_of_all[_MEMORY] - need[_MEMORY].max() for need, has in pooled), default=0.0)
         limit = min(float(whole), used) if is_short else used + counter.spare_memory_bytes()
         memory = self._resource("memory", "", "Memory of running VMs", used, limit)
-        memory, doubt = replace(memory, needs_moves=counter.needs_moves), memory_doubt(cluster)
+        unread = gap_clause(cluster, counter.gaps[0]) if counter.gaps else ""
+        memory, doubt = replace(memory, needs_moves=counter.needs_moves), unread
         if lacking is LimitedBy.OTHER:
             doubt = "something other than memory and processors keeps VMs from restarting"
         yield replace(memory, is_exceeded=is_short, doubt=doubt, is_limit_known=has_limit and (is_short or not doubt))
@@ -78,7 +80,7 @@ class ResourceFinder:
             default=(float(peak_of_all[_CPU]), 0.0),
         )
         cpu = self._resource("cpu", "", "Processor load at the usual peak", used, limit)
-        yield replace(cpu, doubt=load_doubt(cluster), is_limit_known=has_limit)
+        yield replace(cpu, doubt=unread or load_doubt(cluster), is_limit_known=has_limit)
 
         used, limit = float(sum(vm.vcpus for vm in running)), float(counter.vcpus_left())
         is_notable = cluster.profile.limits.vcpus_per_logical_processor or used > _NOTABLE_VCPU_SHARE * limit
@@ -86,7 +88,7 @@ class ResourceFinder:
             vcpus = self._resource("virtual processors", "", "Virtual processors of running VMs", used, limit)
             if vcpus.trend is None and (trend := memory.trend) is not None and memory.used:
                 vcpus = replace(vcpus, trend=replace(trend.times(used / memory.used), source="the history of memory"))
-            yield replace(vcpus, is_exceeded=lacking is LimitedBy.VCPUS)
+            yield replace(vcpus, doubt=unread, is_exceeded=lacking is LimitedBy.VCPUS)
 
     def of_storage(self, cluster: Cluster) -> Iterator[CapacityResource]:
         """Return the pool, and the other volumes together."""

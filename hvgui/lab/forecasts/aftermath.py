@@ -4,10 +4,20 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
+from msgspec.structs import replace
+
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.results.assessment import Aspect, Assessment, Rating
 from hvgui.cluster.results.brief import Brief, Detail, Remark, brief_of, forecast_remarks, rests_on
+from hvgui.cluster.results.verdict import (
+    OF_LOAD,
+    OF_RULE_ALONE,
+    Failure,
+    FailureVerdict,
+    Reason,
+    ReasonCode,
+)
 from hvgui.cluster.rules.quorum import quorum_status, sans_of
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import format_seconds
@@ -15,9 +25,10 @@ from hvgui.engine.metrics import node_cpu_shares
 from hvgui.engine.state.world import World
 from hvgui.lab.messages.frames import Aftermath, NodeAfterward, RestartSummary
 from hvgui.requests.core.problems import vm_names
-from hvgui.requests.failover_rules.n_minus_1 import memory_doubt
-from hvgui.requests.failover_rules.usual_peak import UsualPeak
+from hvgui.requests.failover_rules.n_minus_1 import LossResult
+from hvgui.requests.failover_rules.reason_text import reason_clause
 from hvgui.requests.verdicts.assessment import assess
+from hvgui.requests.verdicts.failures import FailureVerdicts
 
 _MAX_REASONS = 8
 
@@ -55,9 +66,16 @@ def _has_made_room(before: Cluster, after: Cluster, vm: VirtualMachine) -> bool:
 
 
 def failure_brief(
-    before: Cluster, after: Cluster, found: Aftermath, restarts: RestartSummary, worse: Assessment
+    before: Cluster,
+    after: Cluster,
+    found: Aftermath,
+    restarts: RestartSummary,
+    worse: Assessment,
+    failure: Failure | None = None,
 ) -> Brief:
-    """Return what a failure does. `worse`: the problems that it causes."""
+    """Return what a failure does. `worse`: the problems that it causes. `failure`: what fails, if it's nodes or a
+    place. The answer then has the color of their verdict."""
+    verdict = None if failure is None else _verdict(before, failure, found)
     stay_offline = sorted(set(found.offline).difference(found.made_room))
     sentence = _sentence(before, found, restarts, stay_offline)
     remarks = [Remark(Rating.IN_PROGRESS, restarts.note)] if restarts.note else []
@@ -68,19 +86,40 @@ def failure_brief(
         names = vm_names(before, displaced)
         remarks.append(Remark(Rating.WARNING, f"To make room, {names} will be saved and restored on another node."))
     remarks += _unclustered(before, after, stay_offline)
-    remarks += _at_usual_peak(before, found)
-    said = (Aspect.UNAVAILABLE,) if found.has_quorum else (Aspect.UNAVAILABLE, Aspect.QUORUM)
+    said = [Aspect.UNAVAILABLE] if found.has_quorum else [Aspect.UNAVAILABLE, Aspect.QUORUM]
+    if verdict is not None and not stay_offline:
+        # The forecast has the load of this moment, which may be the quietest hour of the week.
+        said.append(Aspect.PROCESSORS)
+        if load := verdict.reason(*OF_LOAD):
+            remarks.append(Remark(load.code.verdict.rating, f"Afterward, {reason_clause(before, load)}."))
     remarks += forecast_remarks(worse.without(*said))
     rating = Rating.BAD if found.offline or not found.has_quorum else Rating.GOOD
-    if restarts.count and not found.offline and found.has_quorum and (doubt := memory_doubt(before)):
-        sentence = f"If the assumed memory is right, {_restarts_text(restarts)}."
-        remarks.insert(0, Remark(Rating.WARNING, f"It isn't known whether they fit: {doubt}."))
+    if verdict is not None and not found.offline and (unread := verdict.reason(ReasonCode.NOT_READ)):
+        outcome = _restarts_text(restarts) if restarts.count else "the cluster will keep running"
+        sentence = f"If the assumed values are right, {outcome}."
+        remarks.insert(0, Remark(Rating.WARNING, f"That isn't known, because {reason_clause(before, unread)}."))
     details = (
         Detail("Why offline?", _reasons(after, stay_offline) if found.has_quorum else ()),
         Detail(f"Why {format_seconds(restarts.seconds)}?", restarts.phases),
         rests_on(worse),
     )
-    return brief_of(sentence, rating, remarks, details)
+    brief = brief_of(sentence, rating, remarks, details)
+    return brief if verdict is None else replace(brief, rating=verdict.rating)
+
+
+def _verdict(before: Cluster, failure: Failure, found: Aftermath) -> FailureVerdict:
+    """Return the verdict on a failure, with the forecast as its simulation."""
+    verdicts = FailureVerdicts(before)
+    by_rule, offline = verdicts.loss_of(failure), tuple(vm for vm in found.offline if before.vms[vm].highly_available)
+    if by_rule.answer == "no":
+        return verdicts.of(failure, by_rule)
+    if offline or not found.has_quorum:
+        reason = Reason(ReasonCode.NO_HOST, offline) if found.has_quorum else Reason(ReasonCode.QUORUM_LOST)
+        return verdicts.of(failure, verdicts.spare.result_for(reason))
+    if by_rule.reason and by_rule.reason.code in OF_RULE_ALONE:
+        saved = {vm: vm for vm in found.targets if before.vms[vm].owner not in failure.nodes}
+        return verdicts.of(failure, LossResult("yes", restarts=found.targets, stopped=saved))
+    return verdicts.of(failure, by_rule)
 
 
 def _restarts_text(restarts: RestartSummary, kind: str = "") -> str:
@@ -109,14 +148,7 @@ def _unclustered(before: Cluster, after: Cluster, offline: Sequence[VmId]) -> It
     if vms := [vm.id for vm in alone if not _lacks_storage(after, vm) and vm.state is not VmState.PAUSED_CRITICAL]:
         words = "isn't clustered, so no other node restarts it"
         words = words if len(vms) == 1 else "aren't clustered, so no other node restarts them"
-        yield Remark(Rating.BAD, f"{vm_names(before, vms)} {words}.")
-
-
-def _at_usual_peak(before: Cluster, found: Aftermath) -> Iterator[Remark]:
-    """The forecast has the load of this moment, which may be the quietest hour of the week."""
-    lost = [node.id for node in before.nodes.values() if node.is_up and not found.nodes[node.id].is_up]
-    if lost and found.has_quorum and (shortage := UsualPeak(before).shortage(lost)):
-        yield Remark(Rating.WARNING, f"Afterward, {shortage.why}.")
+        yield Remark(Rating.WARNING, f"{vm_names(before, vms)} {words}.")
 
 
 def _reasons(after: Cluster, offline: Sequence[VmId]) -> tuple[str, ...]:

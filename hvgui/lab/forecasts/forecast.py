@@ -27,6 +27,9 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.tasks import Task, TaskKind, TaskState
 from hvgui.cluster.results.assessment import Aspect, Assessment, Rating
 from hvgui.cluster.results.brief import Brief
+from hvgui.cluster.results.verdict import (
+    Failure,
+)
 from hvgui.cluster.values.ids import NodeId, TaskId, VmId
 from hvgui.cluster.values.units import format_seconds, in_seconds, nanoseconds
 from hvgui.engine import run
@@ -51,11 +54,13 @@ from hvgui.lab.forecasts.vms import forecast_snapshot_request, recorder_for
 from hvgui.lab.messages.frames import Aftermath, Forecast, MemoryCourse, SnapshotForecast, Span
 from hvgui.requests.core.problems import Problem, blockers
 from hvgui.requests.core.request import Request
+from hvgui.requests.failover.fault_domains import FailPlace
 from hvgui.requests.nodes.failures import CrashNode
 from hvgui.requests.nodes.maintenance import PatchNodes
 from hvgui.requests.nodes.membership import StopClusterService
 from hvgui.requests.nodes.pause_and_drain import DrainNode
 from hvgui.requests.nodes.shutdown import ShutDownCluster
+from hvgui.requests.verdicts.failures import place_failure
 
 RUNS = 5
 HORIZON_SECONDS = 86_400.0
@@ -207,7 +212,7 @@ def forecast(
             if isinstance(request, ShutDownCluster):
                 worse = msgspec.structs.replace(worse, statements=worse.about(Aspect.POOL))  # The rest is its purpose.
             one = msgspec.structs.replace(one, consequences=worse if watch is None else watch.added_to(worse))
-            one = _with_aftermath(one, world.cluster, fork)
+            one = _with_aftermath(one, world.cluster, fork, _failure_in(world.cluster, (*earlier, request)))
         # A reduced world doesn't know what else is running alongside tasks on other nodes.
         one = msgspec.structs.replace(one, ended=tuple(task for task in one.ended if _takes_part(task, nodes)))
         if number == 0 or one.task is not None:
@@ -230,11 +235,24 @@ def _are_crashes(requests: Sequence[Request]) -> bool:
     return bool(requests) and all(isinstance(request, CrashNode) for request in requests)
 
 
-def _with_aftermath(found: ForecastRun, before: Cluster, after: World) -> ForecastRun:
+def _failure_in(cluster: Cluster, requests: Sequence[Request]) -> Failure | None:
+    """Return what fails, if the requests crash nodes or a place."""
+    first = requests[0]
+    if isinstance(first, FailPlace):
+        return place_failure(cluster, first.place)
+    nodes = tuple(sorted(request.node for request in requests if isinstance(request, CrashNode)))
+    return Failure(nodes) if nodes else None
+
+
+def _with_aftermath(found: ForecastRun, before: Cluster, after: World, failure: Failure | None) -> ForecastRun:
     if found.course is None or found.course.result == "unfinished":
         return found
     aftermath, restarts = aftermath_of(before, after), found.course.restarts
-    brief = None if restarts is None else failure_brief(before, after.cluster, aftermath, restarts, found.consequences)
+    brief = (
+        None
+        if restarts is None
+        else failure_brief(before, after.cluster, aftermath, restarts, found.consequences, failure)
+    )
     return replace(found, aftermath=aftermath, brief=brief)
 
 

@@ -11,6 +11,7 @@ import msgspec
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.events import Event
 from hvgui.cluster.records.failover import isolation_end_ns, isolation_seconds
+from hvgui.cluster.records.gaps import Question
 from hvgui.cluster.records.nodes import DrainState, ServiceState
 from hvgui.cluster.records.settings import PlanState
 from hvgui.cluster.records.tasks import Task, TaskKind, TaskState
@@ -18,6 +19,7 @@ from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.releases.profiles import DrainedDrives
 from hvgui.cluster.results.assessment import Rating
 from hvgui.cluster.results.brief import Remark, brief_of, forecast_remarks, rests_on
+from hvgui.cluster.rules.gaps import doubts, gap_clause
 from hvgui.cluster.rules.quorum import sans_of
 from hvgui.cluster.values.ids import NodeId, TaskId, VmId
 from hvgui.cluster.values.names import list_names
@@ -104,9 +106,12 @@ def forecast_drain(
     stays = [Remark(Rating.WARNING, sentence) for sentence in left]
     drives = _drives_text(world.cluster, fork.cluster)
     notes = [Remark(Rating.IN_PROGRESS, drives)] if drives else []
+    gaps = doubts(world.cluster, Question.DRAIN)
+    unread = [f"That isn't certain, because {gap_clause(world.cluster, gap)}." for gap in gaps[:1]]
+    notes += (Remark(Rating.UNKNOWN, sentence) for sentence in unread)
     return Forecast(
         result,
-        " ".join(filter(None, (text, *left, worse.warning, drives))),
+        " ".join(filter(None, (text, *unread, *left, worse.warning, drives))),
         tuple(dict.fromkeys(problem for outcome in outcomes for problem in outcome.problems)),
         duration_seconds=Span(seconds, seconds * (1.0 - SHARE), seconds * (1.0 + SHARE)),
         tasks=ended,

@@ -9,13 +9,23 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.results.assessment import Aspect
+from hvgui.cluster.results.verdict import (
+    OF_LOAD,
+    OF_MEMORY_LOAD,
+    OF_RULE_ALONE,
+    Reason,
+    ReasonCode,
+    VerdictValue,
+)
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import list_names, plural
-from hvgui.cluster.values.units import GIB, format_bytes
+from hvgui.cluster.values.units import GIB, format_bytes, format_percent
 from hvgui.lab.health.evidence import COST_OF_HOMELESS, HealthEvidence
 from hvgui.lab.health.parts import CRITICAL, INFO, WARNING, key_of, of_node, of_vm, of_vms, offered, some_vms
 from hvgui.requests.failover_rules.n_minus_1 import LossResult, SpareCapacity, offline_then
-from hvgui.requests.health.report import HealthFinding, HealthFix, Urgency
+from hvgui.requests.failover_rules.reason_text import reason_clause
+from hvgui.requests.failover_rules.usual_peak import has_real_loads
+from hvgui.requests.health.report import HealthFinding, HealthFix, HealthSeverity, Urgency
 from hvgui.requests.nodes.servicing import AddNodeMemory
 
 _MAX_LARGE = 3
@@ -24,6 +34,7 @@ _STEPS_GIB = (8, 16, 32, 64, 128, 192, 256, 384, 512, 768, 1024, 1536, 2048, 307
 _MAX_TRIED = 20_000
 """VMs that are placed one by one in search of a fix."""
 _MORE_MEMORY = "Add memory or a node, or give VMs less memory."
+_OPTIMIZE = "Optimize the cluster after a failure, or add a node."
 _MORE_PROCESSORS = "Add a node or processors, or move load to another cluster."
 
 
@@ -38,7 +49,7 @@ def capacity_findings(evidence: HealthEvidence, explained: Collection[VmId]) -> 
         for node, result in evidence.losses.items()
         if node not in stopping and not offline_then(cluster, (node,))
     }
-    short = {node: result for node, result in losses.items() if _is_short(result)}
+    short = {node: result for node, result in losses.items() if _is_short(result) and _is_known(evidence, node)}
     general = {}
     for node, result in short.items():
         evidence.pause()
@@ -48,17 +59,26 @@ def capacity_findings(evidence: HealthEvidence, explained: Collection[VmId]) -> 
             general[node] = result
     if general:
         yield _too_full(evidence, general, explained)
-    unknown = {node: result for node, result in losses.items() if result.answer == "unknown" and node not in short}
+    verdicts = evidence.node_verdicts
+    unknown = {node: result for node, result in losses.items() if verdicts[node].reason(*OF_RULE_ALONE)}
     if unknown and evidence.is_complete:
         yield _unknown(cluster, unknown)
     yield from _overload(evidence, has_memory=not short)
+    yield from _broken_rules(evidence)
 
 
 def unexplained(result: LossResult, explained: Collection[VmId]) -> LossResult:
     """Return the result of a loss without the VMs that stay offline for a cause of their own."""
     offline = {vm: why for vm, why in result.offline.items() if vm not in explained}
     is_explained = result.answer == "no" and bool(result.offline) and not offline
-    return replace(result, offline=offline, answer="yes" if is_explained else result.answer)
+    reasons = {vm: why for vm, why in result.reasons.items() if vm in offline}
+    return replace(result, offline=offline, reasons=reasons, answer="yes" if is_explained else result.answer)
+
+
+def _is_known(evidence: HealthEvidence, node: NodeId) -> bool:
+    """Return whether what the rule says of a node's failure holds whatever the facts that weren't read."""
+    verdict = evidence.node_verdicts[node]
+    return verdict.value is VerdictValue.NO or verdict.reason(ReasonCode.NOT_READ) is None
 
 
 def _is_short(result: LossResult) -> bool:
@@ -129,7 +149,7 @@ def _too_full(
     )
     result, nodes = short[worst], [cluster.nodes[node] for node in dict.fromkeys((worst, *short))]
     reasons = list(result.offline.values())[:1]
-    is_memory = bool(result.stopped) or "memory" in " ".join((result.why, *reasons))
+    is_memory = result.lacks_memory
     takers = [host for host in evidence.spare.hosts if list(short) != [host]]
     others = [f"The same goes for {list_names([node.name for node in nodes[1:]], 5)}."] if nodes[1:] else []
     return HealthFinding(
@@ -168,7 +188,7 @@ def _add_memory(
                 evidence.pause()
                 # Totals answer most tries at once. The details are only needed to leave out what has another cause.
                 after = spare.without((node,))
-                if after.answer == "unknown" or (explained and after.answer == "no" and "memory" not in after.why):
+                if after.answer == "unknown" or (explained and after.answer == "no" and not after.lacks_memory):
                     after = after if after.offline else spare.in_detail((node,))
                 after = unexplained(after, explained)
                 to_try -= len(after.restarts) + COST_OF_HOMELESS * len(after.offline)
@@ -194,39 +214,59 @@ def _unknown(cluster: Cluster, unknown: Mapping[NodeId, LossResult]) -> HealthFi
     )
 
 
-def overloaded_after(evidence: HealthEvidence) -> dict[NodeId, tuple[Aspect, str]]:
-    """Return a clause on the overload that follows the failure of a node, if any does. The worst come first."""
-    cluster, found = evidence.cluster, {}
-    for node, shortage in evidence.shortages.items():
-        found[node] = Aspect.PROCESSORS if shortage.what == "processors" else Aspect.MEMORY, shortage.why
-    for node, overload in sorted(evidence.overloads.items(), key=lambda item: -item[1].share):
-        needs = f"{cluster.nodes[overload.node].name} needs {100 * overload.share:.0f} % of its processors"
-        found.setdefault(node, (Aspect.PROCESSORS, f"{needs} {overload.when}"))
-    for aspect in (Aspect.PROCESSORS, Aspect.MEMORY):
-        simulated = [(one, node) for node, crash in evidence.crashes.items() for one in crash.troubles]
-        for trouble, node in sorted(simulated, key=lambda pair: -pair[0].amount):
-            if trouble.aspect is aspect:
-                share = f"{100 * trouble.amount:.0f} %"
-                what = f"uses {share} of its memory" if aspect is Aspect.MEMORY else f"needs {share} of its processors"
-                found.setdefault(node, (aspect, f"{trouble.subject} {what}"))
-    return found
+def _loads_after(evidence: HealthEvidence) -> dict[NodeId, Reason]:
+    """Return what the other nodes lack at their usual peak, by the node that fails. The worst come first."""
+    verdicts, loads = evidence.verdicts, {}
+    for node, verdict in evidence.node_verdicts.items():
+        load, restarts = verdict.reason(*OF_LOAD), evidence.losses[node].restarts
+        if load is None and verdict.value is VerdictValue.NO:
+            # Its verdict stops at the VMs that stay offline, but fixing those won't help with the load.
+            shortage = verdicts.peak.shortage((node,)) if has_real_loads(evidence.cluster) else None
+            load = shortage or verdicts.overload(verdict.failure, restarts)
+        if load is not None:
+            loads[node] = load
+    return dict(sorted(loads.items(), key=lambda item: (item[1].code.order, -item[1].share)))
 
 
 def _overload(evidence: HealthEvidence, *, has_memory: bool) -> Iterator[HealthFinding]:
-    cluster, found = evidence.cluster, overloaded_after(evidence)
-    for aspect, key, title, advice in (
-        (Aspect.PROCESSORS, "overload:processors", "A failure overloads the processors", _MORE_PROCESSORS),
-        (Aspect.MEMORY, "overload:memory", "A failure leaves a node low on memory", _MORE_MEMORY),
-    ):
-        nodes = [node for node, (what, _) in found.items() if what is aspect]
-        if nodes and (has_memory or aspect is Aspect.PROCESSORS):
-            is_short = nodes[0] in evidence.shortages
-            yield HealthFinding(
-                key,
-                CRITICAL if is_short else WARNING if aspect is Aspect.PROCESSORS else INFO,
-                title,
-                f"If {cluster.nodes[nodes[0]].name} fails, {found[nodes[0]][1]}.",
-                tuple(of_node(cluster.nodes[node]) for node in nodes),
-                HealthFix(advice if is_short else "Optimize the cluster after a failure, or add a node."),
-                Urgency.ON_FAILURE,
-            )
+    cluster, loads = evidence.cluster, _loads_after(evidence)
+    lacking = {node: load for node, load in loads.items() if load.code in OF_MEMORY_LOAD}
+    if busy := {node: load for node, load in loads.items() if node not in lacking}:
+        load = next(iter(busy.values()))
+        is_short = load.code is ReasonCode.PROCESSORS_SHORT
+        key, title = "overload:processors", "A failure overloads the processors"
+        severity, advice = (CRITICAL, _MORE_PROCESSORS) if is_short else (WARNING, _OPTIMIZE)
+        yield _after_failure(cluster, key, severity, title, list(busy), reason_clause(cluster, load), advice)
+    if not has_memory:
+        return
+    key, title = "overload:memory", "A failure leaves a node low on memory"
+    if lacking:
+        load = next(iter(lacking.values()))
+        severity = CRITICAL if load.code.verdict is VerdictValue.NO else WARNING
+        yield _after_failure(cluster, key, severity, title, list(lacking), reason_clause(cluster, load), _MORE_MEMORY)
+        return
+    # The failover fills a node before it turns to the next, so this is no price, and only a note.
+    simulated = ((trouble, node) for node, crash in evidence.crashes.items() for trouble in crash.troubles)
+    full = [pair for pair in simulated if pair[0].aspect is Aspect.MEMORY and pair[1] not in busy]
+    if full := sorted(full, key=lambda pair: -pair[0].amount):
+        clause = f"{full[0][0].subject} uses {format_percent(full[0][0].amount)} of its memory"
+        nodes = list(dict.fromkeys(node for _, node in full))
+        yield _after_failure(cluster, key, INFO, title, nodes, clause, _OPTIMIZE)
+
+
+def _broken_rules(evidence: HealthEvidence) -> Iterator[HealthFinding]:
+    reasons = {node: verdict.reason(ReasonCode.RULE_BROKEN) for node, verdict in evidence.node_verdicts.items()}
+    if broken := {node: reason for node, reason in reasons.items() if reason is not None}:
+        clause = reason_clause(evidence.cluster, next(iter(broken.values())))
+        advice = "Keep more memory free on the other nodes, or optimize the cluster after a failure."
+        key, title = "failure-breaks-rule", "A failure breaks a placement rule"
+        yield _after_failure(evidence.cluster, key, WARNING, title, list(broken), clause, advice)
+
+
+def _after_failure(
+    cluster: Cluster, key: str, severity: HealthSeverity, title: str, nodes: Sequence[NodeId], clause: str, advice: str
+) -> HealthFinding:
+    """Return a finding on the failure of any of these nodes. `clause`: what that of the first one does."""
+    consequence = f"If {cluster.nodes[nodes[0]].name} fails, {clause}."
+    objects = tuple(of_node(cluster.nodes[node]) for node in nodes)
+    return HealthFinding(key, severity, title, consequence, objects, HealthFix(advice), Urgency.ON_FAILURE)

@@ -2,27 +2,37 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator
+from collections.abc import Collection, Iterator, Sequence
 
 from msgspec.structs import replace
 
-from hvgui.cluster.results.assessment import Aspect, Rating
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.gaps import FactGap, Question
+from hvgui.cluster.results.assessment import Rating
 from hvgui.cluster.results.maintenance_plan import FindingKind
+from hvgui.cluster.results.verdict import (
+    OF_RULE_ALONE,
+    ReasonCode,
+    VerdictValue,
+)
 from hvgui.cluster.results.what_if import WhatIfCase, WhatIfKind
+from hvgui.cluster.rules.gaps import doubts, gap_clause
 from hvgui.cluster.rules.pool_capacity import has_room_for_repair
 from hvgui.cluster.rules.pool_health import Loss, outlook
 from hvgui.cluster.rules.quorum import places
-from hvgui.cluster.values.ids import NodeId, VmId
-from hvgui.cluster.values.names import list_names, plural
-from hvgui.lab.health.capacity import overloaded_after
+from hvgui.cluster.values.names import plural
 from hvgui.lab.health.evidence import HealthEvidence
 from hvgui.lab.health.growth import growth_card
 from hvgui.lab.health.parts import CRITICAL, INFO, WARNING, about, count_of, of_cluster, of_vms, some_vms
 from hvgui.lab.what_if.analysis import fault_domain_cases
 from hvgui.requests.checks.drain_checks import not_clustered
 from hvgui.requests.checks.storage_checks import vms_on_san
-from hvgui.requests.failover_rules.n_minus_1 import memory_doubt, offline_then
+from hvgui.requests.core.problems import capitalized
+from hvgui.requests.failover_rules.reason_text import reason_clause
 from hvgui.requests.health.report import HealthCard, HealthFinding, HealthFix, Urgency
+from hvgui.requests.verdicts.failure_text import (
+    state_each_place,
+)
 
 _NODE, _NIGHT = "If a node fails", "In a patch night"
 _INTERRUPTING = (
@@ -34,80 +44,35 @@ _INTERRUPTING = (
 
 def cards_of(evidence: HealthEvidence) -> tuple[HealthCard, ...]:
     """Return the four cards."""
-    cards = (_node_card(evidence), _storage_card(evidence), _night_card(evidence), growth_card(evidence))
-    return tuple(_with_doubt(card, _doubt(evidence, card)) for card in cards)
+    night = _with_doubt(evidence.cluster, _night_card(evidence), evidence.verdicts.doubts_on_drains())
+    return _node_card(evidence), _storage_card(evidence), night, growth_card(evidence)
 
 
-def _doubt(evidence: HealthEvidence, card: HealthCard) -> str:
-    """Return why the simulation behind a card may be better than the real cluster, or nothing."""
-    if card.key == "drive":
-        return ""
-    if evidence.unread:
-        return f"{list_names([node.name for node in evidence.unread], 3)} couldn't be read"
-    if card.key in ("storage", "growth"):
-        return ""
-    if evidence.needs_witness_vm:
-        return "The witness is on one of the VMs"
-    if vms := [vm.id for vm in evidence.with_unshared_disk]:
-        return f"{some_vms(evidence.cluster, vms)} may be unable to move"
-    return "The memory of some VMs isn't known" if memory_doubt(evidence.cluster) else ""
-
-
-def _with_doubt(card: HealthCard, doubt: str) -> HealthCard:
-    """Keep trouble that was found, but promise nothing."""
-    if not doubt:
+def _with_doubt(cluster: Cluster, card: HealthCard, gaps: Sequence[FactGap]) -> HealthCard:
+    """As in a verdict, only a no is left standing by facts that weren't read."""
+    if not gaps or card.rating is Rating.BAD:
         return card
-    if card.rating.is_trouble:
-        return replace(card, detail=doubt)
-    return replace(card, rating=Rating.UNKNOWN, answer="Unknown", detail=doubt)
+    return replace(card, rating=Rating.UNKNOWN, answer="Unknown", detail=capitalized(gap_clause(cluster, gaps[0])))
 
 
 def _node_card(evidence: HealthEvidence) -> HealthCard:
-    if not evidence.up:
-        return HealthCard("node", _NODE, Rating.BAD, "No node is up")
-    overloaded = {node for node, (aspect, _) in overloaded_after(evidence).items() if aspect is Aspect.PROCESSORS}
-    verdicts = {node.id: _if_it_fails(evidence, node.id, node.id in overloaded) for node in evidence.up}
-    worst = max(verdicts, key=lambda node: (verdicts[node][0].rank, verdicts[node][1]))
-    rating, _, answer = verdicts[worst]
-    if answer.endswith(("stay offline", "stays offline")) and rating is Rating.BAD:
-        # The worst node alone would hide the VMs that the failure of another one leaves offline.
-        every = {vm for node, found in verdicts.items() if found[0] is rating for vm in evidence.losses[node].offline}
-        if evidence.losses[worst].offline and len(every) > len(evidence.losses[worst].offline):
-            answer = f"{some_vms(evidence.cluster, sorted(every))} can stay offline"
-    safe = sum(found[0] is Rating.GOOD for found in verdicts.values())
-    detail = f"{safe:,} of {count_of(len(verdicts), 'node')} can fail safely"
-    if rating is Rating.GOOD and evidence.spare.is_unsettled:
-        rating, answer, detail = Rating.UNKNOWN, "Unknown", "VMs are waiting for a node"
-    elif rating is Rating.GOOD and not evidence.is_complete:
-        rating, detail = Rating.IN_PROGRESS, "Overload is being checked"
-    elif rating is Rating.GOOD and evidence.crashes:
-        worst = max(evidence.crashes, key=lambda node: evidence.crashes[node].longest_down_seconds)
-        if seconds := evidence.crashes[worst].longest_down_seconds:
+    stated, verdicts = evidence.node_failure, evidence.node_verdicts
+    if not verdicts:
+        return HealthCard("node", _NODE, stated.rating, stated.answer)
+    (node,), rating = stated.worst.nodes, stated.rating
+    detail = f"{stated.harmless:,} of {count_of(stated.judged, 'node')} can fail safely"
+    if stated.value is VerdictValue.UNKNOWN:
+        reason = verdicts[node].reasons[0]
+        detail = capitalized(reason_clause(evidence.cluster, reason))
+        if reason.code in OF_RULE_ALONE and not evidence.is_complete:
+            rating, detail = Rating.IN_PROGRESS, "The failures are being simulated"
+        elif reason.code is ReasonCode.UNSETTLED:
+            detail = "VMs are waiting for a node"
+    elif stated.value is VerdictValue.YES and evidence.crashes:
+        node = max(evidence.crashes, key=lambda node: evidence.crashes[node].longest_down_seconds)
+        if seconds := evidence.crashes[node].longest_down_seconds:
             detail = f"They are down for {about(seconds)}"
-    return HealthCard("node", _NODE, rating, answer, detail, WhatIfCase(WhatIfKind.CRASH, (worst,)))
-
-
-def _if_it_fails(evidence: HealthEvidence, node: NodeId, is_overloaded: bool) -> tuple[Rating, int, str]:
-    """Return how bad the failure of a node is, a number that orders equally bad ones, and a few words."""
-    cluster, result = evidence.cluster, evidence.losses[node]
-    offline, stopped, waiting = list(result.offline), list(result.stopped), not_clustered(cluster, node)
-    every = len(cluster.vms) + 1
-
-    def stay(vms: list[VmId]) -> str:
-        return f"{some_vms(cluster, vms)} {plural(len(vms), 'stays', 'stay')} offline"
-
-    cases = (
-        (cluster.nodes[node] in evidence.without_quorum, Rating.BAD, 2 * every, "The cluster stops"),
-        (offline_then(cluster, (node,)), Rating.BAD, every, "Volumes go offline"),
-        (result.answer == "no" and offline, Rating.BAD, len(offline), stay(offline)),
-        (result.answer == "no", Rating.BAD, 1, "VMs stay offline"),
-        (node in evidence.shortages, Rating.BAD, 0, "The rest is overloaded"),
-        (stopped, Rating.WARNING, every + len(stopped), f"{some_vms(cluster, stopped)} must give way"),
-        (waiting, Rating.WARNING, len(waiting), stay(waiting)),
-        (is_overloaded, Rating.WARNING, 0, "A node is overloaded"),
-        (result.answer == "unknown", Rating.UNKNOWN if evidence.is_complete else Rating.IN_PROGRESS, 0, "Unknown"),
-    )
-    return next((case[1:] for case in cases if case[0]), (Rating.GOOD, 0, "All VMs restart"))
+    return HealthCard("node", _NODE, rating, stated.answer, detail, WhatIfCase(WhatIfKind.CRASH, (node,)))
 
 
 def _storage_card(evidence: HealthEvidence) -> HealthCard:
@@ -115,7 +80,7 @@ def _storage_card(evidence: HealthEvidence) -> HealthCard:
     if len({place.name for place in places(cluster) if place.kind == "site"}) > 1:
         return _site_card(evidence)
     if cluster.pool.exists:
-        return _drive_card(evidence)
+        return _with_doubt(cluster, _drive_card(evidence), doubts(cluster, Question.STORAGE))
     question = "If the storage fails"
     if cluster.has_pool:
         return HealthCard("storage", question, Rating.UNKNOWN, "Unknown", "The pool's drives weren't read")
@@ -132,25 +97,17 @@ def _storage_card(evidence: HealthEvidence) -> HealthCard:
 
 def _site_card(evidence: HealthEvidence) -> HealthCard:
     cluster, question = evidence.cluster, "If a site fails"
-    cases = [case for case in fault_domain_cases(cluster) if case.kind is WhatIfKind.SITE]
-    results = [(case, evidence.spare.without(case.nodes, case.sans, witness=case.witness)) for case in cases]
-    stated = [found for found in evidence.assessment.about(Aspect.SITES) if found.subject == "site"]
-    for case, result in results:
-        if result.answer == "no":
-            return HealthCard(
-                "site", question, Rating.WARNING, "VMs stay offline", f"Without {case.place}, {result.why}", case
-            )
-    first = cases[0] if cases else None
-    if stated or not cases or evidence.spare.is_unsettled:
-        rating = stated[0].rating if stated else Rating.UNKNOWN
-        return HealthCard(
-            "site", question, rating, "The rest is overloaded" if rating.is_trouble else "Unknown", "", first
-        )
-    for case, result in results:
-        if result.stopped:
-            answer = f"{some_vms(cluster, list(result.stopped))} must give way"
-            return HealthCard("site", question, Rating.WARNING, answer, f"If {case.place} fails", case)
-    return HealthCard("site", question, Rating.GOOD, "Clustered VMs restart", "Any one site can fail", first)
+    cases = {case.failure: case for case in fault_domain_cases(cluster) if case.kind is WhatIfKind.SITE}
+    if not (verdicts := evidence.verdicts.of_each_place().get("site")):
+        return HealthCard("site", question, Rating.UNKNOWN, "Unknown")
+    stated = state_each_place(cluster, verdicts)
+    if stated.value is VerdictValue.YES:
+        detail = stated.title
+    elif stated.value is VerdictValue.UNKNOWN:
+        detail = capitalized(stated.reasons[0].text)
+    else:
+        detail = f"Without {stated.worst.place}, {stated.reasons[0].text}"
+    return HealthCard("site", question, stated.rating, stated.answer, detail, cases[stated.worst])
 
 
 def _drive_card(evidence: HealthEvidence) -> HealthCard:
@@ -163,8 +120,6 @@ def _drive_card(evidence: HealthEvidence) -> HealthCard:
     if lost := [lun for lun, outage in outlook(cluster, Loss.DRIVE).items() if outage is not None]:
         answer = f"{count_of(len(lost), 'volume')} {plural(len(lost), 'goes', 'go')} offline"
         return HealthCard("drive", question, Rating.BAD, answer, "", case)
-    if cluster.pool_doubt:
-        return HealthCard("drive", question, Rating.UNKNOWN, "Unknown", "The pool is assumed", case)
     if not has_room_for_repair(cluster.pool, one_more=True):
         return HealthCard("drive", question, Rating.WARNING, "Volumes stay degraded", "No room to rebuild it", case)
     seconds = trials[-1].repair_seconds if trials else None

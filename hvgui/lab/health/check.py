@@ -17,8 +17,10 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.gaps import Question
 from hvgui.cluster.records.readings import Reading
 from hvgui.cluster.results.what_if import WhatIfCase, WhatIfKind
+from hvgui.cluster.rules.gaps import doubts
 from hvgui.cluster.values.ids import VmId
 from hvgui.engine.new_world import new_world
 from hvgui.engine.saving import saved_world
@@ -46,7 +48,7 @@ from hvgui.lab.validation.unknowns import is_imported
 from hvgui.lab.what_if.analysis import drive_cases
 from hvgui.lab.what_if.trial import run_trial
 from hvgui.requests.health.report import PATCH_NIGHT, HealthFinding, HealthReport, HealthSeverity
-from hvgui.requests.verdicts.assessment import FURTHER_LOW_MEMORY, FURTHER_OVERLOAD
+from hvgui.requests.verdicts.assessment import FURTHER_LOW_MEMORY
 
 Progress = Callable[[float], None]
 """Gets the share that is done. It may raise an exception to cancel."""
@@ -224,13 +226,15 @@ def _report(
         summary,
         cluster.collected,
         lacking,
+        evidence.node_failure,
+        bool(doubts(cluster, *Question)),
     )
 
 
 def _coverage(evidence: HealthEvidence) -> tuple[tuple[str, ...], tuple[str, ...]]:
     """Return what was checked, and what wasn't."""
     cluster = evidence.cluster
-    done = ("failover of VMs that aren't clustered", *((FURTHER_OVERLOAD, FURTHER_LOW_MEMORY) * evidence.is_complete))
+    done = (FURTHER_LOW_MEMORY,) if evidence.is_complete else ()
     has_growth = all(volume_trend(cluster.readings, volume.name) for volume in cluster.volumes.values())
     either = {PATCH_NIGHT: evidence.night is not None}
     either |= {"how fast volumes fill": has_growth} if cluster.volumes else {}

@@ -6,22 +6,28 @@ from collections.abc import Callable
 from functools import cached_property
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.gaps import Topic
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.assessment import Assessment
 from hvgui.cluster.results.capacity import CapacityReport
+from hvgui.cluster.results.verdict import (
+    Failure,
+    FailureVerdict,
+    StatedVerdict,
+)
 from hvgui.cluster.results.what_if import WhatIfOutcome
-from hvgui.cluster.rules.gaps import open_gaps
-from hvgui.cluster.rules.quorum import witness_vm
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.lab.capacity.report import capacity_report
 from hvgui.lab.maintenance.night import Tried
+from hvgui.lab.what_if.trial_verdicts import verdict_of_trial
 from hvgui.requests.checks.drain_checks import bound_vms
 from hvgui.requests.checks.stays import Stay
 from hvgui.requests.failover_rules.n_minus_1 import MAX_PLACED, LossResult, SpareCapacity
-from hvgui.requests.failover_rules.usual_peak import Overload, Shortage, UsualPeak
 from hvgui.requests.verdicts.assessment import assess
+from hvgui.requests.verdicts.failure_text import (
+    state_each_node,
+)
+from hvgui.requests.verdicts.failures import FailureVerdicts
 
 _MAX_VMS_AT_FIRST_LOOK = 100
 COST_OF_HOMELESS = 10
@@ -45,12 +51,17 @@ class HealthEvidence:
     @cached_property
     def assessment(self) -> Assessment:
         """Return the assessment with the guests' usual load, which doesn't change from one second to the next."""
-        return assess(self.cluster)
+        return assess(self.cluster, verdicts=self.verdicts)
 
     @cached_property
+    def verdicts(self) -> FailureVerdicts:
+        """Return what judges failures."""
+        return FailureVerdicts(self.cluster)
+
+    @property
     def spare(self) -> SpareCapacity:
         """Return the N-1 rule."""
-        return SpareCapacity(self.cluster)
+        return self.verdicts.spare
 
     @cached_property
     def up(self) -> list[Node]:
@@ -64,32 +75,13 @@ class HealthEvidence:
         return [node for node in members if not node.takes_vms and not node.saves_power]
 
     @cached_property
-    def unread(self) -> list[Node]:
-        """Return the nodes that didn't answer when the cluster was read."""
-        gaps = (gap for gap in open_gaps(self.cluster) if gap.topic is Topic.NODE)
-        return [self.cluster.nodes[node] for gap in gaps for node in gap.nodes]
-
-    @cached_property
-    def with_unshared_disk(self) -> list[VirtualMachine]:
-        """Return the clustered VMs with a pass-through disk that the other nodes may not have."""
-        gaps = (gap for gap in open_gaps(self.cluster) if gap.topic is Topic.UNSHARED_DISKS)
-        return [self.cluster.vms[vm] for gap in gaps for vm in gap.vms]
-
-    @cached_property
-    def needs_witness_vm(self) -> bool:
-        """Return whether quorum is lost if a node takes the VM with the witness share down with it."""
-        if self.cluster.profile.failures.dynamic_witness and len(self.up) > 2:
-            return False  # The witness only votes where it can be spared, but a fresh import hasn't adjusted its vote.
-        vm = witness_vm(self.cluster)
-        return vm is not None and not self.spare.keeps_quorum((vm.owner,), witness=True)
-
-    @cached_property
     def losses(self) -> dict[NodeId, LossResult]:
         """Return what the failure of each node does. A first look leaves it unknown where that would take long."""
-        found, to_place = {}, MAX_PLACED
+        found, to_place, max_effort = {}, MAX_PLACED, MAX_PLACED
         for node in self.up:
             self.pause()
-            result = self.spare.without((node.id,))
+            result = self.spare.without((node.id,), max_effort=max_effort)
+            max_effort -= result.effort
             has_details = bool(result.offline or result.restarts)
             if not has_details and (self.is_complete or (not result.is_harmless and to_place > 0)):
                 result = self.spare.in_detail((node.id,))
@@ -109,26 +101,21 @@ class HealthEvidence:
         return {vm: stay for node in self.up if several for vm, stay in bound_vms(self.cluster, node.id).items()}
 
     @cached_property
-    def _peak(self) -> UsualPeak:
-        return UsualPeak(self.spare.cluster)
+    def node_verdicts(self) -> dict[NodeId, FailureVerdict]:
+        """Return the verdict on the failure of each node, from its simulation if there is one."""
+        verdicts, by_node = self.verdicts, {}
+        for node, loss in self.losses.items():
+            by_rule = verdicts.loss_of(Failure((node,))) if verdicts.is_unsettled else loss
+            trial = self.crashes.get(node)
+            by_node[node] = (
+                verdict_of_trial(verdicts, trial, by_rule) if trial else verdicts.of(Failure((node,)), by_rule)
+            )
+        return by_node
 
     @cached_property
-    def shortages(self) -> dict[NodeId, Shortage]:
-        """Return what the other nodes lack together at the usual peak, by the node that fails."""
-        return {node.id: found for node in self.up if (found := self._peak.shortage((node.id,)))}
-
-    @cached_property
-    def overloads(self) -> dict[NodeId, Overload]:
-        """Return the node that is then above its limit at the usual peak, by the node that fails."""
-        found, limit = {}, self.cluster.load_watch.processors_limit
-        for node in (node.id for node in self.up if self._peak.overload_at_most(node.id) > limit):
-            result = self.losses[node]
-            if not result.restarts and self.cluster.vm_count_on(node) * len(self.up) <= MAX_PLACED:
-                result = self.spare.in_detail((node,))
-            overload = self._peak.overload(node, result.restarts or None)
-            if overload is not None and overload.share > limit:
-                found[node] = overload
-        return found
+    def node_failure(self) -> StatedVerdict:
+        """Return whether any one node can fail."""
+        return state_each_node(self.cluster, list(self.node_verdicts.values()) or self.verdicts.of_each_node)
 
     @property
     def has_history(self) -> bool:

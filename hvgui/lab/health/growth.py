@@ -4,12 +4,15 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from hvgui.cluster.records.gaps import Question
 from hvgui.cluster.results.assessment import Rating
 from hvgui.cluster.results.capacity import SOON_DAYS, CapacityReport
+from hvgui.cluster.rules.gaps import doubts, gap_clause
 from hvgui.cluster.values.calendar import span_text
 from hvgui.lab.health.evidence import HealthEvidence
 from hvgui.lab.health.parts import WARNING, of_cluster
 from hvgui.lab.health.space import CRITICAL_DAYS
+from hvgui.requests.core.problems import capitalized
 from hvgui.requests.health.report import HealthCard, HealthFinding, HealthFix, Urgency
 
 _QUESTION = "If it keeps growing"
@@ -17,6 +20,9 @@ _QUESTION = "If it keeps growing"
 
 def growth_card(evidence: HealthEvidence) -> HealthCard:
     """Return what runs out first, and when."""
+    if gaps := doubts(evidence.cluster, Question.FAILOVER, Question.SPACE):
+        detail = capitalized(gap_clause(evidence.cluster, gaps[0]))
+        return HealthCard("growth", _QUESTION, Rating.UNKNOWN, "Unknown", detail)
     report = evidence.capacity
     if report is None and evidence.has_history:
         return HealthCard("growth", _QUESTION, Rating.IN_PROGRESS, "Being calculated")

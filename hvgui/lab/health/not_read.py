@@ -79,6 +79,7 @@ def _finding(cluster: Cluster, gap: FactGap) -> HealthFinding:
         _fix(cluster, gap),
         Urgency.NOW if gap.topic is Topic.NODE else Urgency.SOMEDAY,
         details=(*gap.notes, *more),
+        is_gap=True,
     )
 
 
@@ -123,4 +124,5 @@ def _pass_through_findings(cluster: Cluster, gap: FactGap) -> Iterator[HealthFin
             HealthFix(gap_remedy(cluster, gap)),
             Urgency.ON_FAILURE,
             1,
+            is_gap=True,
         )

@@ -32,7 +32,9 @@ def pool_findings(evidence: HealthEvidence) -> Iterator[HealthFinding]:
         consequence = "What failures and patch nights do to its volumes may differ from the lab."
         fix = HealthFix("Read the cluster again with the current collector, once its pool is healthy.")
         objects = (of_pool(cluster),)
-        yield HealthFinding("not-read:pool", WARNING, doubt.title, consequence, objects, fix, details=(doubt.sentence,))
+        yield HealthFinding(
+            "not-read:pool", WARNING, doubt.title, consequence, objects, fix, details=(doubt.sentence,), is_gap=True
+        )
     if not cluster.pool.exists:
         return
     present = [drive for drive in cluster.pool.drives if drive.node in cluster.nodes]

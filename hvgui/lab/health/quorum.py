@@ -9,7 +9,15 @@ from itertools import combinations
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.quorum import QuorumModel, losses_in_turn, recommended_model, survivable_losses
 from hvgui.cluster.rules.pool_health import PoolOutage, pool_quorum
-from hvgui.cluster.rules.quorum import members, model_of, quorum_status, witness_host, witness_lun, witness_vm
+from hvgui.cluster.rules.quorum import (
+    members,
+    model_of,
+    quorum_status,
+    witness_host,
+    witness_lun,
+    witness_node,
+    witness_vm,
+)
 from hvgui.cluster.values.names import list_names
 from hvgui.lab.health.evidence import HealthEvidence
 from hvgui.lab.health.parts import CRITICAL, WARNING, count_of, of_cluster, of_node, of_vm, offered
@@ -43,7 +51,7 @@ def quorum_findings(evidence: HealthEvidence) -> Iterator[HealthFinding]:
             consequence = "If a node fails while another is down, as in a patch night, the pool goes offline."
         is_assumed = cluster.quorum.model is None and model.has_witness
         if is_assumed:
-            consequence = "Every answer here assumes a file share witness. The real cluster may have none."
+            consequence = "The lab assumes a file share witness. The real cluster may have none."
         yield HealthFinding(
             "no-witness",
             CRITICAL if stopping or is_pool_lost else WARNING,
@@ -54,8 +62,9 @@ def quorum_findings(evidence: HealthEvidence) -> Iterator[HealthFinding]:
             Urgency.ON_FAILURE if stopping or is_pool_lost else Urgency.SOMEDAY,
             running,
             explains=("witness-missing", "pool-disk-witness"),
+            is_gap=is_assumed,
         )
-    elif stopping:
+    elif stopping and evidence.without_quorum != [witness_node(cluster)]:
         fix = HealthFix("Restore the witness, keep it outside the nodes, and give every node a vote.")
         title = "The cluster has no vote to spare"
         yield HealthFinding(
@@ -82,12 +91,12 @@ def _witness_inside(evidence: HealthEvidence, running: int) -> Iterator[HealthFi
         server, host = of_vm(vm), cluster.nodes[vm.owner]
     else:
         return
-    stops = evidence.needs_witness_vm
+    stops = host in evidence.without_quorum
     yield HealthFinding(
         "witness-inside",
         CRITICAL if stops else WARNING,
         f"The witness share is on the cluster's own {'VM' if server.kind == 'vm' else 'node'} {server.name}",
-        f"If {host.name} fails, the witness is lost with it{', and the cluster stops' * stops}.",
+        f"If {host.name} fails, the witness is lost with it{', and the cluster stops' if stops else ''}.",
         (server, of_cluster(cluster)),
         HealthFix("Move the witness to a server outside the cluster."),
         Urgency.ON_FAILURE,

@@ -1,13 +1,10 @@
 """How many nodes a cluster could still lose: at one moment, and throughout a night of maintenance.
 
-Nothing is judged here a second time. Each loss is answered by `SpareCapacity`, as in the assessment, so capacity,
+Nothing is judged here a second time. Each loss is answered by `FailureVerdicts`, as in the assessment, so capacity,
 quorum and the pool all count, and one node can be lost exactly if the cluster has N-1 capacity.
 """
 
 from __future__ import annotations
-
-from collections.abc import Iterator
-from itertools import combinations, islice
 
 import msgspec
 from msgspec.structs import replace
@@ -17,22 +14,25 @@ from hvgui.cluster.records.events import Event
 from hvgui.cluster.records.failover import isolation_seconds
 from hvgui.cluster.results.assessment import Rating
 from hvgui.cluster.results.maintenance_plan import CanLose
+from hvgui.cluster.results.verdict import (
+    Failure,
+    FailureVerdict,
+    ReasonCode,
+    VerdictValue,
+)
 from hvgui.cluster.rules.connectivity import distance_of
-from hvgui.cluster.rules.pool_health import present_outage, survives_any_two
-from hvgui.cluster.rules.quorum import quorum_status, quorum_status_among
+from hvgui.cluster.rules.pool_health import present_outage
 from hvgui.cluster.values.calendar import format_time_of_day
-from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import nanoseconds
 from hvgui.engine.state.world import Silent, World
 from hvgui.requests.checks.pool_checks import offline_cause
-from hvgui.requests.core.problems import vm_names
-from hvgui.requests.failover_rules.n_minus_1 import MAX_PLACED, SpareCapacity, memory_doubt, offline_then, under_load
-from hvgui.requests.failover_rules.usual_peak import UsualPeak
+from hvgui.requests.failover_rules.reason_text import reason_clause
+from hvgui.requests.verdicts.failure_text import (
+    failure_sentence,
+)
+from hvgui.requests.verdicts.failures import FailureVerdicts, worst_of
 
-MAX_PAIRS = 150
-"""Pairs of nodes that are evaluated one by one for a moment. If more are in doubt, only one node is promised."""
-_PLACED_FOR_PAIRS = 500
-"""VMs that are placed one by one for these pairs. A night has a few moments for each node, so this has to be quick."""
+_ANY_ONE = "Any one node can fail."
 _AGAIN_SECONDS = 1800
 """Dynamic Memory and load balancing change the room on the nodes, so a longer time is evaluated again."""
 
@@ -44,6 +44,8 @@ class Tolerance(msgspec.Struct, frozen=True):
     """0, 1 or 2; more aren't checked. None: unknown."""
     why: str
     """A sentence on what sets the limit."""
+    has_price: bool = False
+    """Whether a node can only fail at a price."""
 
     @property
     def rank(self) -> float:
@@ -61,69 +63,40 @@ def tolerance(cluster: Cluster, time_ns: int | None = None) -> Tolerance:
 
     The VMs have their load of the hour of `time_ns`, or else that of the usual peak.
     """
-    spare, up = SpareCapacity(cluster), [node.id for node in cluster.nodes.values() if node.is_up]
-    if not up:
+    verdicts = FailureVerdicts(cluster, time_ns)
+    if not verdicts.up:
         return Tolerance(0, "No node is up.")
-    if spare.is_unsettled:
-        # Where the VMs end up doesn't matter to quorum and volumes.
-        for node in up:
-            if offline_then(cluster, (node,)) or not quorum_status_among(cluster, set(up) - {node}).active:
-                return Tolerance(0, _limit(cluster, (node,), spare.without((node,)).why))
-        return Tolerance(None, "Clustered VMs are waiting for a node, or are on one that has left the cluster.")
-    doubt, price, peak = "", "", UsualPeak(spare.cluster, time_ns)
-    for node in up:
-        result = under_load(spare.without((node,)), peak, (node,))
-        if result.answer == "no":
-            return Tolerance(0, _limit(cluster, (node,), result.why))
-        if result.stopped and not price:
-            saved = vm_names(cluster, list(result.stopped))
-            price = _limit(cluster, (node,), f"the cluster saves {saved} to make room")
-        if result.answer == "unknown":
-            doubt = doubt or f"It isn't known whether {cluster.nodes[node].name} can fail: {result.why}."
-    if unknown_memory := memory_doubt(cluster):
-        doubt = f"It isn't known whether a node can fail: {unknown_memory}."
-    if doubt := doubt or cluster.pool_doubt:
-        return Tolerance(None, doubt)
-    return Tolerance(1, f"Any one node can fail. {price}") if price else _of_pairs(spare, peak, up)
+    judged = []
+    for verdict in verdicts.of_each(Failure((node,)) for node in verdicts.up):
+        if verdict.value is VerdictValue.NO:
+            return Tolerance(0, _limit(cluster, verdict))
+        judged.append(verdict)
+    worst = worst_of(judged)
+    if worst.value is VerdictValue.UNKNOWN:
+        return Tolerance(None, f"It isn't known whether a node can fail: {reason_clause(cluster, worst.reasons[0])}.")
+    if worst.value is VerdictValue.YES:
+        return _of_pairs(verdicts)
+    nodes = 1 if worst.reason(ReasonCode.VMS_STOPPED) else _of_pairs(verdicts).nodes
+    can_fail = _ANY_ONE if nodes == 1 else "Any two nodes can fail at once."
+    return Tolerance(nodes, f"{can_fail} {failure_sentence(cluster, worst)}", has_price=True)
 
 
-def _of_pairs(spare: SpareCapacity, peak: UsualPeak, up: list[NodeId]) -> Tolerance:
+def _of_pairs(verdicts: FailureVerdicts) -> Tolerance:
     """Return the tolerance of a cluster in which any one node can fail."""
-    cluster, one = spare.cluster, "Any one node can fail."
-    spare.placed = MAX_PLACED - _PLACED_FOR_PAIRS
-    pairs, is_unknown = _doubtful_pairs(spare, up), False
-    for pair in islice(pairs, MAX_PAIRS):
-        result = spare.without(pair)
-        if result.answer == "no":
-            return Tolerance(1, f"{one} {_limit(cluster, pair, result.why)}")
-        if result.stopped:
-            return Tolerance(1, f"{one} {_limit(cluster, pair, 'the cluster saves VMs to make room')}")
-        is_unknown = is_unknown or result.answer == "unknown"
-    if short := peak.shortage_of_any(2):
-        return Tolerance(1, f"{one} {_limit(cluster, short[0], short[1].why)}")
-    if is_unknown or next(pairs, None) is not None:
-        return Tolerance(1, f"{one} It isn't known whether any two can.")
-    return Tolerance(2, "Any two nodes can fail at once. More weren't checked.")
+    if (pair := verdicts.of_harmful_pair()) is None:
+        return Tolerance(2, "Any two nodes can fail at once. More weren't checked.")
+    if pair.value is VerdictValue.UNKNOWN:
+        return Tolerance(1, f"{_ANY_ONE} It isn't known whether any two can.")
+    return Tolerance(1, f"{_ANY_ONE} {_limit(verdicts.cluster, pair)}")
 
 
-def _doubtful_pairs(spare: SpareCapacity, up: list[NodeId]) -> Iterator[tuple[NodeId, NodeId]]:
-    """Return the pairs of nodes whose loss isn't certain to be sustained, those with the most memory in use first."""
-    cluster = spare.cluster
-    quorum = quorum_status(cluster)
-    # The witness may be lost together with two nodes.
-    has_votes = len(quorum.active) == len(up) and quorum.tally.spare >= 2 + quorum.has_witness
-    is_pool_safe = has_votes and (not cluster.pool.exists or survives_any_two(cluster))
-    pairs = spare.pairs_in_doubt(up) if is_pool_safe else combinations(up, 2)
-    return iter(sorted(pairs, key=lambda pair: -sum(map(cluster.assigned_bytes_on, pair))))
-
-
-def _limit(cluster: Cluster, nodes: tuple[NodeId, ...], why: str) -> str:
-    """Return the sentence on a loss that the cluster can't sustain."""
-    names = " and ".join(cluster.nodes[node].name for node in nodes)
-    offline = offline_then(cluster, nodes) if why.endswith("offline") else ()
-    cause = offline_cause(cluster, offline[0], nodes) if offline and cluster.pool.volume(offline[0]) else None
-    lacks = "" if cause is None or cause.is_by_design else cause.clause
-    return f"If {names} {'fails' if len(nodes) == 1 else 'fail'}, {why}{f', because {lacks}' if lacks else ''}."
+def _limit(cluster: Cluster, verdict: FailureVerdict) -> str:
+    """Return the sentence on a failure that does harm, with the cause if a pool lacks something."""
+    sentence, offline = failure_sentence(cluster, verdict), verdict.reason(ReasonCode.VOLUMES_OFFLINE)
+    if offline is None or cluster.pool.volume(offline.luns[0]) is None:
+        return sentence
+    cause = offline_cause(cluster, offline.luns[0], verdict.failure.nodes)
+    return sentence if cause.is_by_design else f"{sentence.removesuffix('.')}, because {cause.clause}."
 
 
 class CanLoseWatcher(Silent):
@@ -275,5 +248,5 @@ def _stretch(start_ns: int, end_ns: int, found: Tolerance) -> CanLose:
     if found.nodes is None:
         return CanLose(start_ns, end_ns, None, "unknown", Rating.UNKNOWN, found.why)
     label = "1 node" if found.nodes == 1 else f"{found.nodes} nodes"
-    rating = Rating.GOOD if found.nodes else Rating.WARNING
+    rating = Rating.GOOD if found.nodes and not found.has_price else Rating.WARNING
     return CanLose(start_ns, end_ns, found.nodes, label, rating, found.why)

@@ -30,6 +30,7 @@ from hvgui.cluster.results.maintenance_plan import (
     WayOut,
     format_minutes,
 )
+from hvgui.cluster.rules.gaps import gap_clause, gap_remedy
 from hvgui.cluster.rules.pool_health import drive_warning
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import list_names
@@ -54,8 +55,8 @@ from hvgui.requests.checks.drain_checks import bound_vms
 from hvgui.requests.checks.maintenance_checks import interruption_text, interruptions
 from hvgui.requests.core.problems import capitalized, vm_names
 from hvgui.requests.core.request import node_name, node_names
-from hvgui.requests.failover_rules.n_minus_1 import memory_doubt
 from hvgui.requests.verdicts.assessment import worsened
+from hvgui.requests.verdicts.failures import FailureVerdicts
 
 SIMULATED_FAILURE = "simulated failure"
 """The subject of the finding that says so."""
@@ -483,14 +484,9 @@ def downtime_seconds(downtime: Downtime) -> float:
 
 
 def _assumptions(cluster: Cluster) -> Iterator[NightFinding]:
-    if doubt := memory_doubt(cluster):
-        text = f"It isn't known whether the other nodes can host the VMs of a drained node: {doubt}."
-        advice = "Enter the memory in the VM's settings, or import an inventory that has it."
-        if cluster.sources.origins:
-            advice = "Select 'assumed' beside the VM's startup memory to correct it, or read the cluster again."
-        yield NightFinding(FindingKind.ASSUMED, Rating.WARNING, text, subject="memory", advice=advice)
-    if cluster.pool_doubt:
-        yield NightFinding(FindingKind.ASSUMED, Rating.WARNING, cluster.pool_doubt, subject="pool")
+    for gap in FailureVerdicts(cluster).doubts_on_drains():
+        text = f"It isn't known whether the real cluster does the same: {gap_clause(cluster, gap)}."
+        yield NightFinding(FindingKind.ASSUMED, Rating.WARNING, text, advice=gap_remedy(cluster, gap), gap=gap)
 
 
 def _weak_drives(cluster: Cluster) -> Iterator[NightFinding]:

@@ -14,6 +14,7 @@ from hvgui.cluster.results.maintenance_plan import (
     NightFinding,
     format_minutes,
 )
+from hvgui.cluster.rules.gaps import gap_clause
 from hvgui.lab.maintenance.findings import SHORT_DOWNTIME_SECONDS, downtime_seconds
 from hvgui.lab.maintenance.findings_of_all_runs import PAUSES, REPAIR_ESTIMATE
 from hvgui.requests.core.problems import vm_names
@@ -45,19 +46,18 @@ def headline_of(forecast: MaintenanceForecast, cluster: Cluster) -> str:
         if finding.kind is FindingKind.TOO_LONG and finding.rating is Rating.WARNING
     ]
     is_late = any(finding.kind is FindingKind.TOO_LONG for finding in findings)
-    assumed = (finding.subject for finding in troubles if finding.kind is FindingKind.ASSUMED)
+    assumed = (finding.subject for finding in troubles if finding.kind is FindingKind.ASSUMED and not finding.gap)
     doubts = [_DOUBTS[subject] for subject in assumed if not (is_late and subject == REPAIR_ESTIMATE)]
-    doubts += ["A drive with a warning stops the runbook."] * any(
-        finding.subject == WEAK_DRIVES for finding in troubles
-    )
+    if gaps := [finding.gap for finding in findings if finding.gap]:
+        doubts.insert(0, f"That isn't certain, because {gap_clause(cluster, gaps[0])}.")
+    if any(finding.subject == WEAK_DRIVES for finding in troubles):
+        doubts.append("A drive with a warning stops the runbook.")
     return " ".join(
         (*late, *([_in_short(troubles, forecast.night)] if troubles and troubles[0].kind in _SHORT else ()), *doubts)
     )
 
 
 _DOUBTS = {
-    "memory": "The forecast rests on assumptions about the memory of VMs.",
-    "pool": "The forecast rests on assumptions about the storage pool.",
     REPAIR_ESTIMATE: "A slow storage repair wouldn't fit.",
     PAUSES: "It has no room for pauses between steps.",
 }

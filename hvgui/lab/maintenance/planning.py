@@ -41,7 +41,7 @@ from hvgui.lab.messages.errors import LabError
 from hvgui.lab.what_if.trial import Pause
 from hvgui.lab.workers.process_pool import ProgressCallback, between_steps, share_news
 from hvgui.requests.nodes.maintenance import USUAL_SPREAD
-from hvgui.requests.verdicts.assessment import assess
+from hvgui.requests.verdicts.assessment import N_MINUS_1, assess
 
 _T = TypeVar("_T")
 Results = Generator[tuple[int, Any], None, None]
@@ -220,7 +220,7 @@ def _first_run(start: World, pause: Pause, *, choices: MaintenanceChoices) -> tu
     times = f"each node's times to install and restart vary by up to {100 * USUAL_SPREAD:.0f} %, which is an estimate"
     # The first clause is about average loads, whereas the night has those of its hours.
     assumed = ("guests have the load of those hours", times, "all updates succeed", *general.assumed[1:])
-    not_checked = tuple(one for one in general.not_checked if one != "N-1 capacity")
+    not_checked = tuple(one for one in general.not_checked if one != N_MINUS_1)
     told: set[NodeId] = set()
 
     def tell(world: World) -> None:

@@ -28,6 +28,12 @@ from hvgui.cluster.results.maintenance_plan import (
     format_minutes,
     worst_first,
 )
+from hvgui.cluster.results.verdict import (
+    OF_LOAD,
+    Failure,
+    ReasonCode,
+    VerdictValue,
+)
 from hvgui.cluster.results.what_if import WhatIfCase, WhatIfKind, WhatIfOutcome
 from hvgui.cluster.rules.pool_health import present_outage
 from hvgui.cluster.rules.quorum import quorum_status, quorum_status_among
@@ -46,8 +52,9 @@ from hvgui.lab.what_if.trial import Pause, run_trial
 from hvgui.requests.checks.pool_checks import offline_cause, volume_names
 from hvgui.requests.core.problems import vm_names
 from hvgui.requests.core.request import node_name
-from hvgui.requests.failover_rules.n_minus_1 import SpareCapacity, memory_doubt, offline_then
-from hvgui.requests.failover_rules.usual_peak import UsualPeak
+from hvgui.requests.failover_rules.n_minus_1 import MAX_PLACED, SpareCapacity, offline_then
+from hvgui.requests.failover_rules.reason_text import reason_clause
+from hvgui.requests.verdicts.failures import FailureVerdicts, worst_of
 
 MAX_TRIALS = 3
 """How many other nodes are crashed for one restart, if their capacity alone doesn't give the answer."""
@@ -156,9 +163,7 @@ def _if_it_stays_down(moment: World, node: NodeId, running: Sequence[VmId], paus
     elif down:
         then = f"{vm_names(cluster, down)} {'stays' if len(down) == 1 else 'stay'} off until it's back."
     else:
-        spare = SpareCapacity(cluster)
-        has_reserve = all(spare.without((one.id,)).answer != "no" for one in cluster.nodes.values() if one.is_up)
-        has_reserve = has_reserve and UsualPeak(spare.cluster).shortage_of_any(1) is None
+        has_reserve = worst_of(FailureVerdicts(cluster).of_each_node).value is not VerdictValue.NO
         then = "All VMs keep running" if running else "No VM is affected"
         then += "." if has_reserve else ", but the cluster can't lose another node."
     waited = format_minutes(in_seconds(stops_ns - moment.now_ns))
@@ -219,10 +224,11 @@ class _Suspect(msgspec.Struct, frozen=True, order=True):
 
 def _suspects(cluster: Cluster) -> list[_Suspect]:
     """Return the nodes that are up, the one whose failure is expected to be worst first."""
-    spare, up = SpareCapacity(cluster), [node.id for node in cluster.nodes.values() if node.is_up]
-    is_unsettled, found = spare.is_unsettled, []
+    verdicts, found = FailureVerdicts(cluster), []
+    up, max_effort = verdicts.up, MAX_PLACED
     for node in up:
-        answer = "unknown" if is_unsettled else spare.without((node,)).answer
+        loss = verdicts.loss_of(Failure((node,)), max_effort)
+        answer, max_effort = loss.answer, max_effort - loss.effort
         stops = answer == "no" and not quorum_status_among(cluster, (one for one in up if one != node)).active
         offline = len(offline_then(cluster, (node,))) if answer == "no" else 0
         size_bytes = cluster.assigned_bytes_on(node)
@@ -251,7 +257,7 @@ def _if_another_fails(moment: World, down: tuple[NodeId, ...], pause: Pause) -> 
             is_example = sum(one.is_too_much for one in suspects) > 1
             return _harm(cluster, outcome, meanwhile, is_example=is_example)
         outcomes.append(outcome)
-    return _sustained(cluster, outcomes, meanwhile, untried=len(doubtful[MAX_TRIALS:]))
+    return _sustained(cluster, moment.now_ns, outcomes, meanwhile, untried=len(doubtful[MAX_TRIALS:]))
 
 
 def _harm(cluster: Cluster, outcome: WhatIfOutcome, meanwhile: str, *, is_example: bool) -> Risk:
@@ -281,18 +287,24 @@ def _room(cluster: Cluster, other: NodeId, down: Sequence[VmId]) -> str:
         return "To prevent it, connect every node to their networks."
     if all(cluster.vms[vm].priority is Priority.NO_AUTO_START for vm in down):
         return "To prevent it, use another priority than No Auto Start."
-    if SpareCapacity(cluster).without((other,)).why.endswith("enough memory"):
+    if SpareCapacity(cluster).without((other,)).lacks_memory:
         return "To prevent it, shut down VMs that you can spare, or add memory."
     return f"To prevent it, another node must be able to host {'it' if len(down) == 1 else 'them'}."
 
 
-def _sustained(cluster: Cluster, outcomes: Sequence[WhatIfOutcome], meanwhile: str, untried: int) -> Risk:
+def _sustained(cluster: Cluster, time_ns: int, outcomes: Sequence[WhatIfOutcome], meanwhile: str, untried: int) -> Risk:
     """Return the risk if every trial has ended well. `untried`: how many more nodes would have needed one."""
     slowest = max(outcomes, key=lambda one: one.longest_down_seconds)
     other = slowest.case.nodes[0]
     name = node_name(cluster, other)
-    if doubt := memory_doubt(cluster) or ("the storage pool is assumed" if cluster.pool_doubt else ""):
-        return Risk(f"It isn't known whether another node can fail {meanwhile}: {doubt}.", Rating.UNKNOWN, other=other)
+    worst = worst_of(FailureVerdicts(cluster, time_ns).of_each_node)
+    if unread := worst.reason(ReasonCode.NOT_READ):
+        text = f"It isn't known whether another node can fail {meanwhile}: {reason_clause(cluster, unread)}."
+        return Risk(text, Rating.UNKNOWN, other=other)
+    if worst.value is VerdictValue.NO and (shortage := worst.reason(*OF_LOAD)):
+        (short,) = worst.failure.nodes
+        text = f"If {node_name(cluster, short)} fails {meanwhile}, {reason_clause(cluster, shortage)}."
+        return Risk(text, Rating.WARNING, other=short, advice="To prevent it, choose quieter hours, or add a node.")
     if untried:
         text = f"If {name} fails {meanwhile}, its clustered VMs restart on other nodes. That isn't known for"
         return Risk(

@@ -3,15 +3,15 @@
 from __future__ import annotations
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.gaps import Question, Topic
+from hvgui.cluster.records.gaps import Topic
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.rules.misconfigurations import Misconfiguration
 from hvgui.lab.validation.unknowns import (
     Basis,
-    answer_to,
     is_assumed,
     never_read,
+    node_failures,
     of_cluster,
     of_nodes,
     of_volumes,
@@ -170,7 +170,7 @@ BASES: dict[str, Bases] = {
     "cluster.vm-storage": (*_SETUP, *VMS, *VM_DISKS, read(Topic.DVD_DRIVES, Topic.UNSHARED_DISKS, Topic.CLUSTER_DISKS)),
     "cluster.vm-networks": (*_OF_NETWORKS, *VMS, read(Topic.SWITCHES, Topic.VM_ADAPTERS)),
     "cluster.integration": (never_read("the integration services of guests, except for their heartbeats"),),
-    "cluster.spare-memory": (answer_to(Question.FAILOVER),),
+    "cluster.spare-memory": (node_failures,),
 }
 """By the ID of the test."""
 

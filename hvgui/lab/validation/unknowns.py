@@ -15,6 +15,7 @@ from hvgui.cluster.rules.gaps import doubts, gap_clause, gap_remedy, open_gaps
 from hvgui.cluster.rules.sources import Subject, origin_of
 from hvgui.cluster.values.names import list_names
 from hvgui.requests.core.problems import capitalized
+from hvgui.requests.verdicts.failures import FailureVerdicts
 
 _TEST_CLUSTER = "Run Test-Cluster on the real cluster."
 _MAX_NAMES = 4
@@ -78,6 +79,11 @@ def read_if_asked(*topics: Topic) -> Basis:
 def answer_to(question: Question) -> Basis:
     """Return the basis for a verdict, which stands unless an essential fact is missing."""
     return lambda cluster: [_of_gap(cluster, gap) for gap in doubts(cluster, question)]
+
+
+def node_failures(cluster: Cluster) -> list[UnknownFact]:
+    """Return what the verdict on the failure of a node lacks. This is a basis itself."""
+    return [_of_gap(cluster, gap) for gap in FailureVerdicts(cluster).doubts_on_nodes()]
 
 
 def _of_gap(cluster: Cluster, gap: FactGap) -> UnknownFact:

@@ -4,8 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.validation import Category, ValidationFinding
+from hvgui.cluster.results.verdict import (
+    Failure,
+    ReasonCode,
+)
 from hvgui.cluster.rules.switches import every_switch, vms_on_switch
 from hvgui.cluster.values.ids import NetworkId, NodeId
 from hvgui.lab.validation.definitions import (
@@ -17,7 +20,10 @@ from hvgui.lab.validation.definitions import (
     needs_vms_and_nodes,
     warning_finding,
 )
-from hvgui.requests.failover_rules.n_minus_1 import LossResult, SpareCapacity
+from hvgui.requests.verdicts.failure_text import (
+    failure_sentence,
+)
+from hvgui.requests.verdicts.failures import FailureVerdicts
 
 _MORE_MEMORY = "Add memory or a node, or shut down less important virtual machines."
 
@@ -159,34 +165,24 @@ def _components(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
 
 
 def _spare_memory(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
-    """Check for each node that the others can host its VMs if it fails (N + 1)."""
-    cluster, spare = subject.cluster, SpareCapacity(subject.cluster)
+    """Report the verdict on each node whose failure has a price, isn't sustained, or isn't known to be."""
+    verdicts = FailureVerdicts(subject.cluster)
     for node in subject.each(subject.nodes):
-        if spare.without((node.id,)).is_harmless or not spare.keeps_quorum((node.id,)):
-            continue  # Quorum has a test of its own.
-        found = spare.in_detail((node.id,))
-        if found.is_harmless:
+        failure = Failure((node.id,))
+        loss = verdicts.loss_of(failure)
+        if not loss.is_harmless and not verdicts.is_unsettled:
+            loss = verdicts.spare.in_detail(failure.nodes)
+        verdict = verdicts.of(failure, loss)
+        # A fact that wasn't read is named for the whole test, which then isn't checked.
+        if not verdict.reasons or verdict.reasons[0].gap is not None:
             continue
-        if found.answer == "unknown":
-            text = f"It isn't known whether all virtual machines restart if {node.name} fails: {found.why}."
-            yield warning_finding(node.name, text, "Simulate the failure with What if.")
-        elif found.answer == "yes":
-            saved = names_text(cluster.vms[vm].name for vm in found.stopped)
-            text = f"If {node.name} fails, the cluster saves {saved} to make room for VMs of higher priority."
-            yield warning_finding(node.name, text, _MORE_MEMORY)
-        else:
-            yield _not_sustained(spare.cluster, node.name, found)
-
-
-def _not_sustained(cluster: Cluster, node: str, found: LossResult) -> ValidationFinding:
-    text = f"If {node} fails, {found.why}"
-    # Others stay offline for a cause that has its own test, such as a missing switch.
-    short = [vm for vm, why in found.offline.items() if "memory" in why or vm in found.stopped]
-    if found.why.endswith("enough memory") and short:
-        text += f" for {names_text(cluster.vms[vm].name for vm in short)}"
-    reason = next(iter(found.offline.values()), "")
-    remedy = _MORE_MEMORY if "memory" in reason or "memory" in found.why else "Use What if to see each virtual machine."
-    return warning_finding(node, f"{text}.", remedy)
+        sentence, reason = failure_sentence(verdicts.cluster, verdict), verdict.reasons[0]
+        # Others stay offline for a cause that has its own test, such as a missing switch.
+        short = [vm for vm, why in loss.reasons.items() if why.lacks_memory or vm in loss.stopped]
+        if reason.code is ReasonCode.NO_MEMORY and short:
+            sentence = f"{sentence.removesuffix('.')} for {names_text(subject.cluster.vms[vm].name for vm in short)}."
+        remedy = _MORE_MEMORY if loss.lacks_memory else "Use What if to see each virtual machine."
+        yield warning_finding(node.name, sentence, remedy)
 
 
 def _hosts(subject: ValidatedCluster) -> Iterator[ValidationFinding]:

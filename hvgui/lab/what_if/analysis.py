@@ -13,19 +13,25 @@ from concurrent.futures import Executor, Future, as_completed
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.gaps import Question
 from hvgui.cluster.records.storage_pool import Drive, DriveKey, DriveState
 from hvgui.cluster.results.assessment import Aspect, Assessment
+from hvgui.cluster.results.verdict import (
+    OF_LOAD,
+    Failure,
+    FailureVerdict,
+    ReasonCode,
+    VerdictValue,
+)
 from hvgui.cluster.results.what_if import (
-    PLACE_KINDS,
     RoomLeft,
-    VmFate,
     WhatIfCase,
     WhatIfKind,
     WhatIfOutcome,
     WhatIfReport,
 )
+from hvgui.cluster.rules.gaps import doubts
 from hvgui.cluster.rules.pool_health import has_data, pool_quorum, present_outage
-from hvgui.cluster.rules.quorum import has_witness, nodes_in, places, sans_in
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import list_names
 from hvgui.engine.saving import saved_world
@@ -33,17 +39,14 @@ from hvgui.engine.state.world import World
 from hvgui.exchange.reports.what_if_report import failed_names, repair_text, trial_warnings
 from hvgui.lab.forecasts.consequences import assess_world
 from hvgui.lab.what_if.trial import remaining_capacity, run_trials
+from hvgui.lab.what_if.trial_verdicts import with_verdict
 from hvgui.requests.core.problems import vm_names
-from hvgui.requests.failover_rules.n_minus_1 import LossResult, memory_doubt, under_load, volumes_go_offline
-from hvgui.requests.failover_rules.usual_peak import UsualPeak
-from hvgui.requests.verdicts.assessment import (
-    FURTHER_LOW_MEMORY,
-    FURTHER_OVERLOAD,
-    assess,
-    n_minus_1_of,
-    place_statements,
-    with_statements,
+from hvgui.requests.failover_rules.reason_text import reason_clause
+from hvgui.requests.verdicts.assessment import FURTHER_LOW_MEMORY, assess, with_verdicts
+from hvgui.requests.verdicts.failure_text import (
+    failure_sentence,
 )
+from hvgui.requests.verdicts.failures import FailureVerdicts, place_failures, worst_of
 
 MORE_LOAD = 1.1
 _PLACES = (
@@ -52,6 +55,15 @@ _PLACES = (
     (WhatIfKind.CHASSIS, "chassis"),
 )
 _KINDS = {what: kind for kind, what in _PLACES}
+_QUESTIONS_OF_DRIVES = {
+    WhatIfKind.DRIVE: (Question.STORAGE,),
+    WhatIfKind.NODE_AND_DRIVE: (Question.STORAGE, Question.FAILOVER, Question.QUORUM),
+}
+_ASPECTS_OF_PRICES = {
+    ReasonCode.OVERLOADED: Aspect.PROCESSORS,
+    ReasonCode.PROCESSORS_SHORT: Aspect.PROCESSORS,
+    ReasonCode.RULE_BROKEN: Aspect.RULES,
+}
 CHUNK = 4
 """Trials per batch: enough to make passing the world cheap, and few enough to spread the work evenly."""
 
@@ -86,14 +98,10 @@ def crashes_of(nodes: Sequence[NodeId], count: int) -> tuple[WhatIfCase, ...]:
 
 def fault_domain_cases(cluster: Cluster) -> tuple[WhatIfCase, ...]:
     """Return the loss of each site, rack and chassis in which a node, a SAN or the witness is up."""
-    up, cases = set(up_nodes(cluster)), []
-    for place in places(cluster):
-        nodes = tuple(node for node in nodes_in(cluster, place) if node in up)
-        sans = tuple(san for san in sans_in(cluster, place) if cluster.sans[san].up)
-        witness = has_witness(cluster, place) and cluster.quorum.share_up
-        if nodes or sans or witness:
-            cases.append(WhatIfCase(_KINDS[place.kind], nodes, place=place.name, sans=sans, witness=witness))
-    return tuple(cases)
+    return tuple(
+        WhatIfCase(_KINDS[lost.place_kind], lost.nodes, place=lost.place, sans=lost.sans, witness=lost.witness)
+        for lost in place_failures(cluster)
+    )
 
 
 def drive_cases(cluster: Cluster, *, with_nodes: bool) -> tuple[WhatIfCase, ...]:
@@ -189,83 +197,97 @@ def report_of(
 ) -> WhatIfReport:
     """Return the report of several cases. `whole`: how many there should have been. `present`: the assessment
     of the cluster with its present load."""
-    assessment = with_trials(cluster, assess(cluster) if present is None else present, outcomes)
-    up, names = len(up_nodes(cluster)), {node.id: node.name for node in cluster.nodes.values()}
-    doubt = memory_doubt(cluster)
-    others = _of_places(cluster, outcomes, doubt) + _of_drives(cluster, outcomes, doubt)
-    of_failures = _of_failures(cluster.name, names, up, outcomes, others)
-    crashes = [one for one in outcomes if one.case.kind is WhatIfKind.CRASH]
-    if not all(one.is_survived for one in _losses(crashes, 1)):
-        doubt = ""  # With more memory it would fail as well.
-    elif doubt and crashes:
-        of_failures = _in_doubt(cluster, outcomes, doubt)
-    survives, shortage = _at_usual_peak(cluster, tolerated_failures(outcomes, up))
-    if shortage:
-        of_failures = shortage + others
+    verdicts = FailureVerdicts(cluster)
+    outcomes = [with_verdict(verdicts, outcome) for outcome in outcomes]
+    assessment = with_trials(cluster, assess(cluster, verdicts=verdicts) if present is None else present, outcomes)
+    survives = tolerated_failures(outcomes, len(verdicts.up))
+    limit = _worst_failure(outcomes, survives + 1)
+    reason = limit.reasons[0] if limit and limit.reasons else None
+    is_unknown = reason is not None and reason.code.verdict is VerdictValue.UNKNOWN
+    pool = [statement.sentence for statement in assessment.about(Aspect.POOL)]
     return WhatIfReport(
         cluster=cluster.name,
         time_ns=time_ns,
         outcomes=tuple(outcomes),
         is_complete=len(outcomes) == whole,
         room=room,
-        survives=0 if doubt else survives,
+        survives=survives,
         assessment=assessment,
-        warnings=(*present_warnings(assessment), *trial_warnings(cluster, outcomes)),
-        conclusion=of_failures
-        + _of_unclustered(cluster, outcomes)
-        + _of_saving(cluster)
-        + f" {cluster.pool_doubt}".rstrip(),
-        doubt="" if shortage and not survives else doubt,
-        is_short_at_peak=bool(shortage),
+        warnings=(*present_warnings(assessment), *trial_warnings(cluster, _without_main_price(outcomes))),
+        conclusion=" ".join(
+            (
+                _of_failures(cluster, outcomes, survives) + _of_unclustered(cluster, outcomes) + _of_saving(cluster),
+                *pool,
+            )
+        ),
+        doubt=reason_clause(cluster, reason) if reason and is_unknown and not survives else "",
+        is_short_at_peak=reason is not None and reason.code.verdict is VerdictValue.NO and reason.code in OF_LOAD,
     )
 
 
-def _at_usual_peak(cluster: Cluster, restarted: int) -> tuple[int, str]:
-    """Return how many nodes can fail of those after which all VMs restart, and why, if the load allows fewer."""
-    peak = UsualPeak(cluster)
-    for count in range(1, restarted + 1):
-        if found := peak.shortage_of_any(count):
-            lost = " and ".join(cluster.nodes[node].name for node in found[0])
-            can = f"can sustain the failure of any {_nodes(count - 1)}. It " if count > 1 else ""
-            told = f"{cluster.name} {can}can't sustain the failure of {lost}: everything restarts, but {found[1].why}."
-            return count - 1, told
-    return restarted, ""
+def _without_main_price(outcomes: Sequence[WhatIfOutcome]) -> list[WhatIfOutcome]:
+    """Return the outcomes without the kind of trouble that the conclusion begins with."""
+    worst = _worst_failure(outcomes, 1)
+    told = _ASPECTS_OF_PRICES.get(worst.reasons[0].code) if worst and worst.reasons else None
+    return [
+        replace(outcome, troubles=tuple(trouble for trouble in outcome.troubles if trouble.aspect is not told))
+        if outcome.case.kind is WhatIfKind.CRASH
+        else outcome
+        for outcome in outcomes
+    ]
 
 
-def _in_doubt(cluster: Cluster, outcomes: Sequence[WhatIfOutcome], doubt: str) -> str:
-    """Return the conclusion if the failures of single nodes ended well, but with memory sizes that may be too small."""
-    told = f"It isn't known whether {cluster.name} can sustain the failure of a node: {doubt}."
-    bad = [one for one in outcomes if one.case.kind is WhatIfKind.CRASH and not one.is_survived]
-    if bad:
-        worst = max(bad, key=_badness)
-        lost = " and ".join(cluster.nodes[node].name for node in worst.case.nodes)
-        told += f" It can't sustain the simultaneous failure of {lost}, which {_damage(worst)}."
-    return told + _of_places(cluster, outcomes, doubt) + _of_drives(cluster, outcomes, doubt)
+def _worst_failure(outcomes: Sequence[WhatIfOutcome], count: int) -> FailureVerdict | None:
+    """Return the worst verdict on the failure of so many nodes. None: none was simulated."""
+    verdicts = [outcome.verdict for outcome in _losses(outcomes, count) if outcome.verdict is not None]
+    return worst_of(verdicts) if verdicts else None
 
 
-def _of_failures(
-    name: str, names: Mapping[NodeId, str], up: int, outcomes: Sequence[WhatIfOutcome], places: str
-) -> str:
-    """Return what failures of nodes, sites and racks mean. `places`: the sentences on sites, racks and drives."""
-    if places and not any(one.case.kind is WhatIfKind.CRASH for one in outcomes):
-        return f"{name}{places.removeprefix(' It')}"
-    return f"{conclusion(name, names, up, outcomes)}{places}"
+def _of_failures(cluster: Cluster, outcomes: Sequence[WhatIfOutcome], survives: int) -> str:
+    """Return what failures of nodes, sites, racks and drives mean."""
+    others = _of_places(cluster, outcomes) + _of_drives(cluster, outcomes)
+    if others and not any(outcome.case.kind is WhatIfKind.CRASH for outcome in outcomes):
+        return f"{cluster.name}{others.removeprefix(' It')}"
+    return _price(cluster, outcomes) + _of_nodes(cluster, outcomes, survives) + others
 
 
-def _of_places(cluster: Cluster, outcomes: Sequence[WhatIfOutcome], doubt: str) -> str:
+def _price(cluster: Cluster, outcomes: Sequence[WhatIfOutcome]) -> str:
+    """Return the sentence that comes first if a node can only fail at a price. Unclustered VMs have their own."""
+    worst = _worst_failure(outcomes, 1)
+    if worst is None or worst.value is not VerdictValue.AT_A_PRICE or worst.reasons[0].code is ReasonCode.NOT_CLUSTERED:
+        return ""
+    return f"{failure_sentence(cluster, worst)} "
+
+
+def _of_nodes(cluster: Cluster, outcomes: Sequence[WhatIfOutcome], survives: int) -> str:
+    """Return how many nodes can fail, and why no more."""
+    limit = _worst_failure(outcomes, survives + 1)
+    reason = limit.reasons[0] if limit and limit.value.answer != "yes" else None
+    if limit is None or reason is None or (limit.value is VerdictValue.NO and reason.code not in OF_LOAD):
+        names = {node.id: node.name for node in cluster.nodes.values()}
+        return conclusion(cluster.name, names, len(up_nodes(cluster)), outcomes)
+    can = f"{cluster.name} can sustain the failure of any {_nodes(survives)}. " if survives else ""
+    subject, why = "it" if survives else cluster.name, reason_clause(cluster, reason)
+    if limit.value is VerdictValue.UNKNOWN:
+        count = _nodes(survives + 1) if survives else "a node"
+        return f"{can}It isn't known whether {subject} can sustain the failure of {count}: {why}."
+    lost = " and ".join(cluster.nodes[node].name for node in limit.failure.nodes)
+    return f"{can}{'It' if survives else subject} can't sustain the failure of {lost}: everything restarts, but {why}."
+
+
+def _of_places(cluster: Cluster, outcomes: Sequence[WhatIfOutcome]) -> str:
     """Describe whether the cluster survives the loss of each site, rack and chassis, and which VMs are stored there."""
     told, stored = "", dict[VmId, str]()
     for kind, what in _PLACES:
         tried = [one for one in outcomes if one.case.kind is kind]
-        bad = [one.case.place for one in tried if not one.is_survived]
-        if tried and not bad and doubt:
-            told += f" It may not have enough memory for the loss of a {what}."
-        elif tried and not bad:
-            told += f" It can sustain the loss of any {what}."
-        elif bad:
+        values = {one.case.place: one.verdict.value for one in tried if one.verdict is not None}
+        if bad := [place for place, value in values.items() if value is VerdictValue.NO]:
             # Each of them alone: "and" would read as if they failed together.
-            names = " or ".join(filter(None, (", ".join(bad[:-1]), bad[-1])))
-            told += f" It can't sustain the loss of the {what} {names}."
+            told += f" It can't sustain the loss of the {what} {list_names(bad, len(bad), word='or')}."
+        elif VerdictValue.UNKNOWN in values.values():
+            told += f" It may not sustain the loss of a {what}."
+        elif tried:
+            told += f" It can sustain the loss of any {what}."
         for one in tried:
             for fate in one.fates:
                 if fate.is_storage_lost:
@@ -276,7 +298,7 @@ def _of_places(cluster: Cluster, outcomes: Sequence[WhatIfOutcome], doubt: str) 
     return told
 
 
-def _of_drives(cluster: Cluster, outcomes: Sequence[WhatIfOutcome], doubt: str) -> str:
+def _of_drives(cluster: Cluster, outcomes: Sequence[WhatIfOutcome]) -> str:
     """Describe whether the cluster survives the failure of a drive, also together with a node, and its repair."""
     told = ""
     for kind, what in ((WhatIfKind.DRIVE, "drive"), (WhatIfKind.NODE_AND_DRIVE, "node together with a drive")):
@@ -284,7 +306,9 @@ def _of_drives(cluster: Cluster, outcomes: Sequence[WhatIfOutcome], doubt: str) 
         if bad := [one for one in tried if not one.is_survived]:
             worst = max(bad, key=_badness)
             told += f" It can't sustain the failure of {failed_names(worst.case, cluster)}, which {_damage(worst)}."
-        elif tried and (kind is WhatIfKind.DRIVE or not doubt):
+        elif tried and doubts(cluster, *_QUESTIONS_OF_DRIVES[kind]):
+            told += f" It may not sustain the failure of a {what}."
+        elif tried:
             are_all = len(tried) == len(up_nodes(cluster))
             which = f"any {what}" if are_all else f"a {what} in the simulated scenarios"
             told += f" It can sustain the failure of {which}."
@@ -323,59 +347,22 @@ def failure_matrix(report: WhatIfReport, nodes: Sequence[NodeId]) -> list[list[i
 
 
 def with_trials(cluster: Cluster, present: Assessment, outcomes: Sequence[WhatIfOutcome]) -> Assessment:
-    """Return the assessment with the simulated answers where its own are missing or different."""
-    peak = UsualPeak(cluster)
-    alone = {
-        cluster.nodes[one.case.nodes[0]].name: under_load(_result(cluster, one), peak, one.case.nodes)
-        for one in outcomes
-        if one.case.kind is WhatIfKind.CRASH and len(one.case.nodes) == 1
-    }
-    are_all = len(alone) == sum(node.is_up for node in cluster.nodes.values())
-    doubt = memory_doubt(cluster)
-    if alone:
-        answer, statement = n_minus_1_of(alone, doubt)
-        if answer != present.n_minus_1 and (answer == "no" or are_all):
-            present = replace(with_statements(present.without(Aspect.N_MINUS_1), (statement,)), n_minus_1=answer)
-    for kind in PLACE_KINDS:
-        what = kind.value.removesuffix(" fails")
-        results = [(one.case.place, _result(cluster, one)) for one in outcomes if one.case.kind is kind]
-        known = [one for one in present.about(Aspect.SITES) if one.subject == what]
-        if results and not any(one.rating.is_trouble for one in known):
-            others = tuple(one for one in present.statements if one not in known)
-            present = with_statements(replace(present, statements=others), place_statements(what, results, doubt))
-    if are_all:
-        checked = (FURTHER_OVERLOAD, FURTHER_LOW_MEMORY)
-        present = replace(present, not_checked=tuple(one for one in present.not_checked if one not in checked))
-    return present
-
-
-def _result(cluster: Cluster, outcome: WhatIfOutcome) -> LossResult:
-    if outcome.refused:
-        return LossResult("unknown", "it can't be simulated")
-    if not outcome.has_quorum:
-        return LossResult("no", "the cluster loses quorum")
-    if outcome.offline_volumes:
-        return LossResult("no", volumes_go_offline(cluster, outcome.offline_volumes))
-    down = [fate.vm for fate in outcome.clustered_down]
-    if down:
-        return LossResult("no", f"no other node restarts {vm_names(cluster, down)}")
-    cut_off = [fate.vm for fate in outcome.cut_off]
-    if cut_off:
-        return LossResult("no", f"clients can't reach {vm_names(cluster, cut_off)}")
-    # A trial doesn't record for which VM the others were saved, and the verdict only counts them.
-    return LossResult("yes", stopped={fate.vm: fate.vm for fate in stopped_to_make_room(cluster, outcome)})
-
-
-def stopped_to_make_room(cluster: Cluster, outcome: WhatIfOutcome) -> tuple[VmFate, ...]:
-    """Return the fates of the VMs that a failure only hits because they are saved for VMs of higher priority."""
-    if not outcome.case.kind.is_loss or not outcome.has_quorum or outcome.offline_volumes or outcome.case.sans:
-        return ()
-    others = (fate for fate in outcome.fates if fate.is_clustered and fate.vm in cluster.vms)
-    return tuple(
-        fate
-        for fate in others
-        if cluster.vms[fate.vm].owner not in outcome.case.nodes and cluster.vms[fate.vm].is_running
-    )
+    """Return the assessment with the verdicts on the simulated failures instead of its own."""
+    verdicts = FailureVerdicts(cluster)
+    judged = (with_verdict(verdicts, outcome).verdict for outcome in outcomes)
+    simulated = {verdict.failure: verdict for verdict in judged if verdict is not None}
+    alone = [Failure((node,)) for node in verdicts.up]
+    if alone and all(failure in simulated for failure in alone):
+        of_nodes = [simulated[failure] for failure in alone]
+        present = replace(
+            present, not_checked=tuple(text for text in present.not_checked if text != FURTHER_LOW_MEMORY)
+        )
+    else:
+        of_nodes = [simulated.get(verdict.failure, verdict) for verdict in verdicts.of_each_node]
+    kinds = {failure.place_kind for failure in simulated if failure.place}
+    places = [simulated.get(lost) or verdicts.of(lost) for lost in place_failures(cluster) if lost.place_kind in kinds]
+    by_kind = ([verdict for verdict in places if verdict.failure.place_kind == kind] for kind in sorted(kinds))
+    return with_verdicts(cluster, present, of_nodes, filter(None, by_kind))
 
 
 def present_warnings(present: Assessment) -> Iterator[str]:
@@ -390,7 +377,7 @@ def tolerated_failures(outcomes: Sequence[WhatIfOutcome], up: int) -> int:
     survives = 0
     for count in range(1, up + 1):
         losses = _losses(outcomes, count)
-        if len(losses) < math.comb(up, count) or not all(one.is_survived for one in losses):
+        if len(losses) < math.comb(up, count) or not all(one.is_sustained for one in losses):
             break
         survives = count
     return survives

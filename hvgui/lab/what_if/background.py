@@ -25,8 +25,10 @@ from hvgui.lab.forecasts.consequences import assess_world
 from hvgui.lab.messages.errors import LabError, fail_future, resolve_future
 from hvgui.lab.what_if.analysis import report_of
 from hvgui.lab.what_if.trial import remaining_capacity, run_trial
+from hvgui.lab.what_if.trial_verdicts import with_verdict
 from hvgui.lab.workers.pacing import DutyCycle
 from hvgui.lab.workers.process_pool import CLOSED, WorkerPool, between_steps, pool_size, worker_data
+from hvgui.requests.verdicts.failures import FailureVerdicts
 
 MAX_WORKERS = 8
 """Each worker holds its own copy of the world."""
@@ -181,7 +183,7 @@ def encoded(world: World, is_canceled: Callable[[], bool]) -> bytes | None:
 
 
 def _run_trials(world: World, data: bytes, study: Study, workers: int) -> None:
-    load, canceled = partial(saved_world.restore, data), partial(StudyCanceledError, "The analysis was canceled.")
+    load, canceled = partial(_loaded, data), partial(StudyCanceledError, "The analysis was canceled.")
     with WorkerPool(workers, load=load, is_low_priority=True, closed_error=canceled) as pool:
         study.workers = workers
         _map(pool, study)
@@ -215,15 +217,21 @@ def _map(pool: WorkerPool, study: Study) -> None:
             study.take(numbers[come], outcome)
 
 
-def _worker_world() -> World:
+def _loaded(data: bytes) -> tuple[World, FailureVerdicts]:
+    world = saved_world.restore(data)
+    return world, FailureVerdicts(world.cluster)
+
+
+def _of_worker() -> tuple[World, FailureVerdicts]:
     between_steps()
-    return cast(World, worker_data())
+    return cast("tuple[World, FailureVerdicts]", worker_data())
 
 
 def _timed_trial(case: WhatIfCase) -> tuple[WhatIfOutcome, float]:
-    world, began = _worker_world(), time.perf_counter()
-    return run_trial(world, case, between_steps), time.perf_counter() - began
+    (world, verdicts), began = _of_worker(), time.perf_counter()
+    return with_verdict(verdicts, run_trial(world, case, between_steps)), time.perf_counter() - began
 
 
 def _remaining_capacity(like: VmId | None) -> RoomLeft | None:
-    return remaining_capacity(_worker_world().cluster, like)
+    world, _ = _of_worker()
+    return remaining_capacity(world.cluster, like)

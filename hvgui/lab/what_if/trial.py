@@ -30,6 +30,7 @@ from hvgui.engine.balancing.score import present_loads
 from hvgui.engine.metrics import node_cpu_shares
 from hvgui.engine.saving import saved_world
 from hvgui.engine.state.world import Silent, World
+from hvgui.lab.what_if.trial_verdicts import with_verdict
 from hvgui.requests.checks.pool_checks import volume_names
 from hvgui.requests.checks.storage_checks import vms_above
 from hvgui.requests.core.problems import blockers
@@ -42,6 +43,7 @@ from hvgui.requests.nodes.random_failures import StopChaos
 from hvgui.requests.storage.pool import FailDrive
 from hvgui.requests.storage.sans import FailSan
 from hvgui.requests.verdicts.assessment import assess, worsened
+from hvgui.requests.verdicts.failures import FailureVerdicts
 from hvgui.requests.verdicts.vm_room import MAX_COUNTED, RoomCounter, most_common_vm
 from hvgui.requests.vms.memory_and_processors import SetLoad
 
@@ -64,18 +66,20 @@ STARVED = 0.98
 
 def run_trials(data: bytes, cases: tuple[WhatIfCase, ...]) -> tuple[WhatIfOutcome, ...]:
     """Return the results of several cases for a saved state. This runs in a separate process."""
-    world = _restored(data)
-    return tuple(run_trial(world, case) for case in cases)
+    world, verdicts = _restored(data)
+    return tuple(with_verdict(verdicts, run_trial(world, case)) for case in cases)
 
 
 def run_trial_from_state(data: bytes, on_progress: Callable[[float], None], *, case: WhatIfCase) -> WhatIfOutcome:
     """Return the result of one case for a saved state. `on_progress` raises if it is no longer wanted."""
-    return run_trial(saved_world.restore(data), case, lambda: on_progress(0.0))
+    world = saved_world.restore(data)
+    return with_verdict(FailureVerdicts(world.cluster), run_trial(world, case, lambda: on_progress(0.0)))
 
 
 @lru_cache(maxsize=1)
-def _restored(data: bytes) -> World:
-    return saved_world.restore(data)
+def _restored(data: bytes) -> tuple[World, FailureVerdicts]:
+    world = saved_world.restore(data)
+    return world, FailureVerdicts(world.cluster)
 
 
 def _on() -> None:

@@ -15,6 +15,7 @@ import enum
 import math
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Mapping
+from functools import cached_property
 
 import msgspec
 from msgspec.structs import replace
@@ -23,6 +24,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.balancing import Policy
 from hvgui.cluster.records.nodes import Node, NodeState
 from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.results.verdict import StatedVerdict
 from hvgui.cluster.rules.switches import NetworkOutages, macs_left
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import format_bytes, format_rate
@@ -30,10 +32,11 @@ from hvgui.requests.checks.new_vm_checks import no_mac, owner_problems, reach_pr
 from hvgui.requests.checks.start_checks import max_vcpus
 from hvgui.requests.core.problems import Problem, blockers, warning
 from hvgui.requests.core.request import Request, node_name
-from hvgui.requests.failover_rules.n_minus_1 import NMinus1Check, SpareCapacity
 from hvgui.requests.failover_rules.order import hosts_anti_affined
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.quick_migration import MoveVm, QuickMigrate, start_request
+from hvgui.requests.verdicts.failure_text import state_each_node
+from hvgui.requests.verdicts.one_more_vm import NMinus1Check
 
 _NOBODY = VmId(-1)
 _NETWORK_DOWN = "network-down"
@@ -63,12 +66,15 @@ class HostRatings:
         self._memory = cluster.free_bytes()
         self._cpu = {node: (cpu_shares or {}).get(node, 0.0) for node in cluster.nodes}
         self._knows_cpu = cpu_shares is not None
-        self._cover: NMinus1Check | None = None
         self._outages = NetworkOutages(cluster)
         self._macs: dict[NodeId, int] | None = None
         self._carried: dict[NodeId, _Carried] = {}
         self._placed: Counter[NodeId] = Counter()
         self._resting_bytes: Counter[NodeId] | None = None
+
+    @cached_property
+    def _cover(self) -> NMinus1Check:
+        return NMinus1Check(self._cluster)
 
     @property
     def macs(self) -> dict[NodeId, int]:
@@ -79,13 +85,7 @@ class HostRatings:
 
     def preparing(self) -> Iterator[None]:
         """Do what the first rating would have to do, one node per step. With thousands of VMs, that takes a while."""
-        if self._cover is None:
-            now = SpareCapacity(self._cluster)
-            for node in self._cluster.nodes.values():
-                if node.is_up:
-                    now.needs_after_failure(node.id)
-                    yield
-            self._cover = NMinus1Check(self._cluster, now)
+        yield from self._cover.preparing()
 
     # Rating
 
@@ -158,9 +158,8 @@ class HostRatings:
                 warning("kept-apart", text, "Select a node without a common anti-affinity class."),
             )
             explanation += ", but it hosts a virtual machine with the same anti-affinity class"
-        if self._cover is None:
-            self._cover = NMinus1Check(cluster)
-        changed = self._cover.changed_by(_moved(machine, node), node, leaves=leaves)
+        after, verdicts = self._cover.verdicts_with(_moved(machine, node), node, leaves=leaves)
+        changed = self._cover.changes_in(verdicts)
         uncovered = tuple(one for one, answer in changed.items() if answer == "no")
         if uncovered:
             stars -= COVER_STARS
@@ -183,6 +182,7 @@ class HostRatings:
             uncovered,
             policy=self.policy,
             is_cover_known="unknown" not in changed.values(),
+            node_failure=state_each_node(after, verdicts),
         )
 
     # Remaining capacity
@@ -470,6 +470,8 @@ class Target(msgspec.Struct, frozen=True):
     policy: Policy = Policy.SPREAD
     is_cover_known: bool = True
     """False: more nodes may belong to `uncovered`, which only What if can tell."""
+    node_failure: StatedVerdict | None = None
+    """Whether any one node can fail with the VM here. None: the node isn't suitable."""
 
     @property
     def is_suitable(self) -> bool:

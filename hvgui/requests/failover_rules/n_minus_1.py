@@ -1,11 +1,7 @@
-"""N-1 capacity: whether the cluster can sustain the failure of a node, a rack or a site, also with one more VM.
+"""N-1 capacity: whether the clustered VMs restart after the failure of nodes, SANs or the witness.
 
 The rule is `restarts_after`, which takes the steps of the failover on a copy. Totals stand in front of it as a filter,
-and only answer where the rule can't end differently.
-
-For one more VM, the answers are those of the assessment for the cluster with the VM there. Evaluating every pair of
-target and failing node would take too long, so its own sums first filter out the failures that the cluster can
-certainly sustain.
+and only answer where the rule can't end differently. `FailureVerdicts` adds the load, the price and what isn't known.
 """
 
 from __future__ import annotations
@@ -24,31 +20,27 @@ from hvgui.cluster.records.storage import VirtualDisk, VolumeState
 from hvgui.cluster.records.storage_pool import DriveKey
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vms import Priority, VirtualMachine, VmState
-from hvgui.cluster.results.assessment import OPEN_QUESTION_NOTE, UNKNOWN_MEMORY_NOTE, UNREPORTED_MEMORY_NOTE, Answer
+from hvgui.cluster.results.assessment import Answer
+from hvgui.cluster.results.verdict import Reason, ReasonCode
 from hvgui.cluster.rules.connectivity import is_alive
 from hvgui.cluster.rules.pool_health import online_volumes, present_outage
 from hvgui.cluster.rules.quorum import quorum_status_among, with_assigned_votes, witness_node
 from hvgui.cluster.rules.storage_access import reaches_lun
 from hvgui.cluster.rules.switches import NetworkOutages
 from hvgui.cluster.values.ids import LunId, NodeId, SanId, VmId, VolumeId
-from hvgui.requests.checks.pool_checks import volume_names
 from hvgui.requests.checks.start_checks import min_vcpus
 from hvgui.requests.checks.witness_checks import witness_fails_with
-from hvgui.requests.core.problems import vm_names
 from hvgui.requests.failover_rules.limits import has_no_failover_left
+from hvgui.requests.failover_rules.reason_text import reason_clause
 from hvgui.requests.failover_rules.reasons import OfflineCode, WhyOffline
 from hvgui.requests.failover_rules.refusals import refusal_of
 from hvgui.requests.failover_rules.restarts import Restarts, restarts_after
 from hvgui.requests.failover_rules.rooms import Rooms
-from hvgui.requests.failover_rules.usual_peak import UsualPeak
 
 MAX_PLACED = 2_000
-"""Attempts to place a VM for one cluster. Losses that need more are unknown, which keeps it quick."""
+"""Attempts to place a VM for one question. Losses that need more are unknown, which keeps it quick."""
 _PLENTY_BYTES = 2**60
 _Numbers = NDArray[np.float64]
-
-MAX_LOOKED_AT = 200
-"""Doubtful failures that are assessed for one rating. More are unknown, which keeps it quick."""
 
 
 class LossResult(msgspec.Struct, frozen=True):
@@ -60,8 +52,10 @@ class LossResult(msgspec.Struct, frozen=True):
     """Unless the answer is yes, a clause such as `the cluster loses quorum`."""
     homeless: VmId | None = None
     """The first VM that finds no node, if the VMs were placed one by one."""
-    lacks: str = ""
-    """If all VMs restart, but the nodes can't carry their load: `processors` or `memory`."""
+    reason: Reason | None = None
+    """What `why` says, as a code."""
+    effort: int = 0
+    """The work that it took, in placements of one VM."""
     offline: dict[VmId, str] = {}
     """The clustered VMs that stay offline, each with a sentence on why. Only `SpareCapacity.in_detail` always fills
     this and the following fields."""
@@ -80,28 +74,14 @@ class LossResult(msgspec.Struct, frozen=True):
         """Return whether the loss is sustained without stopping any other VM. Only that may be shown as good."""
         return self.answer == "yes" and not self.stopped
 
+    @property
+    def lacks_memory(self) -> bool:
+        """Return whether it's for lack of memory that VMs stay offline, or are saved."""
+        by_totals = self.reason is not None and self.reason.code is ReasonCode.NO_MEMORY
+        return by_totals or bool(self.stopped) or any(why.lacks_memory for why in self.reasons.values())
+
 
 _SUSTAINED = LossResult("yes")
-
-
-def memory_doubt(cluster: Cluster, but_for: Collection[str] = ()) -> str:
-    """Return why no failure can be confirmed as survivable, as a clause. Empty if the memory of all VMs is known.
-
-    `but_for`: the names of roles to leave out.
-    """
-    noted = [vm for vm in cluster.vms.values() if vm.notes and vm.role_name not in but_for]
-    for note, source in ((UNKNOWN_MEMORY_NOTE, "imported table"), (UNREPORTED_MEMORY_NOTE, "inventory")):
-        if vms := [vm.id for vm in noted if note in vm.notes]:
-            return f"the {source} doesn't specify the memory of {vm_names(cluster, vms)}"
-    if vms := [vm.id for vm in noted if OPEN_QUESTION_NOTE in vm.notes]:
-        return f"a question about the imported table is open (see the notes of {vm_names(cluster, vms)})"
-    return ""
-
-
-def under_load(result: LossResult, peak: UsualPeak, nodes: Collection[NodeId]) -> LossResult:
-    """Return the result of a loss, which isn't sustained either if the VMs restart but then lack what they need."""
-    shortage = None if result.answer == "no" else peak.shortage(nodes)
-    return result if shortage is None else replace(result, answer="no", why=shortage.why, lacks=shortage.what)
 
 
 def offline_then(cluster: Cluster, nodes: Iterable[NodeId], drives: Iterable[DriveKey] = ()) -> list[LunId]:
@@ -110,12 +90,6 @@ def offline_then(cluster: Cluster, nodes: Iterable[NodeId], drives: Iterable[Dri
         return []
     online = online_volumes(cluster, present_outage(cluster).plus(nodes, drives))
     return [volume.lun for volume in cluster.pool.volumes if volume.lun not in online]
-
-
-def volumes_go_offline(cluster: Cluster, luns: Collection[LunId]) -> str:
-    """Return a clause such as `Volume1 and Volume2 go offline`."""
-    verbs = ("goes", "go") if any(cluster.luns[lun].up for lun in luns) else ("stays", "stay")
-    return f"{volume_names(cluster, luns)} {verbs[len(luns) > 1]} offline"
 
 
 def surely_fit(needs: _Numbers, room: _Numbers) -> bool:
@@ -162,7 +136,7 @@ class SpareCapacity:
     """Answers N-1 queries for one state of a cluster. Migrations and restarts in progress count as complete."""
 
     def __init__(self, cluster: Cluster, placed: int = 0) -> None:
-        """`placed`: how much of `MAX_PLACED` is already used, when many states are evaluated."""
+        """`placed`: how much of `MAX_PLACED` no question may use."""
         self.cluster = cluster = _settled(cluster)
         self.hosts = [node.id for node in cluster.nodes.values() if node.takes_vms]
         self._alive = [node for node in cluster.nodes if is_alive(cluster, node)]
@@ -175,7 +149,7 @@ class SpareCapacity:
         self._ruled = {vm for rule in cluster.affinity.in_force for vm in rule.vms}
         self._outages = NetworkOutages(cluster)
         self._cut_off = [node for node in self._outages.nodes if node in self.hosts]
-        self.placed = placed
+        self._max_effort = MAX_PLACED - placed
 
     @property
     def is_unsettled(self) -> bool:
@@ -184,24 +158,54 @@ class SpareCapacity:
         clustered = (vm for vm in self.cluster.vms.values() if vm.highly_available)
         return any(vm.is_awaited or (vm.assigned_bytes and not nodes[vm.owner].is_up) for vm in clustered)
 
-    def without(self, nodes: Collection[NodeId], sans: Collection[SanId] = (), *, witness: bool = False) -> LossResult:
-        """Return what happens if these nodes and SANs fail at the same time. `witness`: the file share does, too."""
-        return self._result(nodes, sans, witness=witness, in_detail=False)
+    def without(
+        self,
+        nodes: Collection[NodeId],
+        sans: Collection[SanId] = (),
+        *,
+        witness: bool = False,
+        max_effort: int = MAX_PLACED,
+    ) -> LossResult:
+        """Return what happens if these nodes and SANs fail at the same time. `witness`: the file share does, too.
+
+        The answer is unknown if it takes placing more than `max_effort` VMs.
+        """
+        left = self._left(nodes, sans, witness=witness)
+        return self._lost_at_once(left, nodes, sans) or self._capacity(left, nodes, min(max_effort, self._max_effort))
+
+    def without_quorum_or_storage(
+        self, nodes: Collection[NodeId], sans: Collection[SanId] = (), *, witness: bool = False
+    ) -> LossResult | None:
+        """Return the same if the loss costs quorum or storage, which no placement changes. Otherwise None."""
+        return self._lost_at_once(self._left(nodes, sans, witness=witness), nodes, sans)
+
+    def result_for(self, reason: Reason) -> LossResult:
+        """Return the result of a loss that isn't sustained, or may not be."""
+        return LossResult(reason.code.verdict.answer, reason_clause(self.cluster, reason), reason=reason)
 
     def in_detail(
         self, nodes: Collection[NodeId], sans: Collection[SanId] = (), *, witness: bool = False
     ) -> LossResult:
         """Return the same as `without`, with what happens to each VM. That takes longer, and isn't limited by
         `MAX_PLACED`. If the answer is unknown, so are the details."""
-        found = self._result(nodes, sans, witness=witness, in_detail=True)
-        there = (self.cluster.vms[vm] for node in nodes for vm in sorted(self.cluster.vms_on(node)))
-        return replace(found, unclustered=tuple(vm.id for vm in there if vm.assigned_bytes and not vm.highly_available))
+        cluster, left = self.cluster, self._left(nodes, sans, witness=witness)
+        result = self._lost_at_once(left, nodes, sans)
+        if result is None:
+            result = self._capacity(left, nodes, None)
+        elif result.reason and result.reason.luns:
+            result = _without_storage(left, nodes, result.reason.luns, result)
+        else:
+            stopping = _running(cluster, cluster.vms)
+            result = _with_offline(result, {vm.id: WhyOffline(OfflineCode.NO_QUORUM, vm.name) for vm in stopping})
+        there = (cluster.vms[vm] for node in nodes for vm in sorted(cluster.vms_on(node)))
+        return replace(
+            result, unclustered=tuple(vm.id for vm in there if vm.assigned_bytes and not vm.highly_available)
+        )
 
     def capacity_without(self, nodes: Collection[NodeId]) -> LossResult:
         """Return what `without` would if quorum and storage survived, however many VMs have to be placed for it."""
-        self.placed = 0
-        found = self._capacity(self.cluster, nodes, in_detail=False)
-        return self._capacity(self.cluster, nodes, in_detail=True) if found.answer == "unknown" else found
+        result = self._capacity(self.cluster, nodes, MAX_PLACED)
+        return self._capacity(self.cluster, nodes, None) if result.answer == "unknown" else result
 
     def keeps_quorum(self, nodes: Collection[NodeId], sans: Collection[SanId] = (), *, witness: bool = False) -> bool:
         """Return whether the cluster keeps running after a loss."""
@@ -222,47 +226,41 @@ class SpareCapacity:
             left.put(replace(cluster.sans[san], up=False))
         return left
 
-    def _result(
-        self, nodes: Collection[NodeId], sans: Collection[SanId], *, witness: bool, in_detail: bool
-    ) -> LossResult:
-        cluster, left = self.cluster, self._left(nodes, sans, witness=witness)
+    def _lost_at_once(self, left: Cluster, nodes: Collection[NodeId], sans: Collection[SanId]) -> LossResult | None:
+        cluster = self.cluster
         if not self._has_quorum(left, nodes):
-            stopping = _running(cluster, cluster.vms) if in_detail else ()
-            reasons = {vm.id: WhyOffline(OfflineCode.NO_QUORUM, vm.name) for vm in stopping}
-            return _with_offline(LossResult("no", "the cluster loses quorum"), reasons)
+            return self.result_for(Reason(ReasonCode.QUORUM_LOST))
         if luns := offline_then(cluster, nodes):
-            found = LossResult("no", volumes_go_offline(cluster, luns))
-            return _without_storage(left, nodes, luns, found) if in_detail else found
+            return self.result_for(Reason(ReasonCode.VOLUMES_OFFLINE, luns=tuple(luns)))
         luns = [lun.id for lun in cluster.luns.values() if lun.san in sans] if sans else []
         if stored := _stored_on(cluster, luns):
-            found = LossResult("no", f"the storage of {vm_names(cluster, stored)} is lost")
-            return _without_storage(left, nodes, luns, found) if in_detail else found
-        return self._capacity(left, nodes, in_detail=in_detail)
+            return self.result_for(Reason(ReasonCode.STORAGE_LOST, tuple(stored), luns=tuple(luns)))
+        return None
 
-    def _capacity(self, left: Cluster, nodes: Collection[NodeId], *, in_detail: bool) -> LossResult:
+    def _capacity(self, left: Cluster, nodes: Collection[NodeId], max_effort: int | None) -> LossResult:
+        """`max_effort` None: follow every VM, also where totals have the answer."""
         vms = _running(left, (vm for node in nodes for vm in left.vms_on(node)))
-        if manual := [vm.id for vm in vms if vm.priority is Priority.NO_AUTO_START]:
-            found = LossResult("no", f"the priority No Auto Start keeps {vm_names(left, manual)} offline")
-            return _with_fates(found, restarts_after(left, nodes)) if in_detail else found
-        found_by_totals = self._by_totals(vms, nodes)
-        if found_by_totals is not None:
-            found = _with_fates(found_by_totals, restarts_after(left, nodes)) if in_detail else found_by_totals
-        elif in_detail:
-            found = self._judged(restarts_after(left, nodes))
+        if manual := tuple(vm.id for vm in vms if vm.priority is Priority.NO_AUTO_START):
+            result = self.result_for(Reason(ReasonCode.NO_AUTO_START, manual))
+            return _with_fates(result, restarts_after(left, nodes)) if max_effort is None else result
+        by_totals = self._by_totals(vms, nodes)
+        if max_effort is not None:
+            result = by_totals or self._within_limit(left, nodes, len(vms), max_effort)
         else:
-            found = self._within_limit(left, nodes, len(vms))
-        if found.answer == "no" and any(node.saves_power for node in left.nodes.values()):
-            return LossResult("unknown", "it depends on nodes that power optimization has turned off")
-        return found
+            after = restarts_after(left, nodes)
+            result = self._judged(after) if by_totals is None else _with_fates(by_totals, after)
+        if result.answer == "no" and any(node.saves_power for node in left.nodes.values()):
+            return replace(self.result_for(Reason(ReasonCode.POWER_SAVING)), effort=result.effort)
+        return result
 
-    def _within_limit(self, left: Cluster, nodes: Collection[NodeId], vm_count: int) -> LossResult:
-        """Return the answer of the rule if what is left of `MAX_PLACED` is enough for it."""
-        if self.placed + vm_count <= MAX_PLACED:
-            after = restarts_after(left, nodes, MAX_PLACED - self.placed)
-            self.placed += after.effort
-            if self.placed <= MAX_PLACED:
-                return self._judged(after)
-        return LossResult("unknown", "there are too many virtual machines to place them one by one")
+    def _within_limit(self, left: Cluster, nodes: Collection[NodeId], vm_count: int, max_effort: int) -> LossResult:
+        """Return the answer of the rule if it takes no more than `max_effort`."""
+        if vm_count > max_effort:
+            return self.result_for(Reason(ReasonCode.TOO_MANY_VMS))
+        after = restarts_after(left, nodes, max_effort)
+        is_abandoned = after.effort > max_effort
+        result = self.result_for(Reason(ReasonCode.TOO_MANY_VMS)) if is_abandoned else self._judged(after)
+        return replace(result, effort=after.effort)
 
     def _by_totals(self, vms: Sequence[VirtualMachine], nodes: Collection[NodeId]) -> LossResult | None:
         """Return the answer if it's the same whichever node each VM gets, or else None."""
@@ -270,7 +268,7 @@ class SpareCapacity:
         if not vms:
             return _SUSTAINED
         if not others:
-            return LossResult("no", "no other node can host virtual machines")
+            return self.result_for(Reason(ReasonCode.NO_OTHER_NODE))
         needs, able = self.needs_after_failure(*nodes) if len(nodes) == 1 else self.needs_of(vms)
         takers = [row for row in others if able >> row & 1]
         if surely_fit(needs, self.room[takers]) or self._fit_in_turn(vms, takers):
@@ -278,7 +276,7 @@ class SpareCapacity:
         # A VM with Dynamic Memory that has restarted can give memory to the next one, down to its minimum.
         least_bytes = sum(vm.memory.settings.least_bytes for vm in vms)
         if least_bytes > sum(self.room[row, 0] + self._spare_bytes_on(self.hosts[row]) for row in others):
-            return LossResult("no", "the other nodes don't have enough memory")
+            return self.result_for(Reason(ReasonCode.NO_MEMORY))
         return None
 
     def _fit_in_turn(self, vms: Sequence[VirtualMachine], takers: list[int]) -> bool:
@@ -301,27 +299,26 @@ class SpareCapacity:
 
     def _judged(self, after: Restarts) -> LossResult:
         """Return the answer for VMs that were placed one by one."""
-        cluster = self.cluster
         if after.depends_on_timing:
-            return LossResult("unknown", "it depends on how long it takes to save VMs of lower priority")
-        if homeless := [vm for vm in after.offline if vm not in after.stopped]:
-            why = f"no other node can host {vm_names(cluster, homeless)}"
+            return self.result_for(Reason(ReasonCode.TIMING))
+        if (reason := self._why_not(after)) is None:
+            return _with_fates(_SUSTAINED, after)
+        homeless = None if reason.code is ReasonCode.NO_NETWORK else reason.vms[0]
+        return _with_fates(replace(self.result_for(reason), homeless=homeless), after)
+
+    def _why_not(self, after: Restarts) -> Reason | None:
+        cluster = self.cluster
+        if homeless := tuple(vm for vm in after.offline if vm not in after.stopped):
             records = (cluster.vms[vm] for vm in homeless)
-            if all(vm.failed_over_ns and has_no_failover_left(cluster, vm) for vm in records):
-                stay = "stays" if len(homeless) == 1 else "stay"
-                why = f"{vm_names(cluster, homeless)} {stay} failed after too many recent failovers"
-            return _with_fates(LossResult("no", why, homeless[0]), after)
-        if saved := list(after.offline):
-            stay = "is saved and stays" if len(saved) == 1 else "are saved and stay"
-            winners = vm_names(cluster, list(dict.fromkeys(after.stopped[vm] for vm in saved)))
-            why = f"{vm_names(cluster, saved)} {stay} offline to make room for {winners}"
-            return _with_fates(LossResult("no", why, saved[0]), after)
+            is_worn_out = all(vm.failed_over_ns and has_no_failover_left(cluster, vm) for vm in records)
+            return Reason(ReasonCode.NO_FAILOVER_LEFT if is_worn_out else ReasonCode.NO_HOST, homeless)
+        if saved := tuple(after.offline):
+            return Reason(ReasonCode.SAVED_FOR_GOOD, saved, tuple(dict.fromkeys(after.stopped[vm] for vm in saved)))
         for vm_id, node in after.nodes.items():
             vm = cluster.vms[vm_id]
             if node != vm.owner and (network := self._outages.network(vm, node)):
-                why = f"{vm.name} restarts on {cluster.nodes[node].name} without the network {network}"
-                return _with_fates(LossResult("no", why), after)
-        return _with_fates(_SUSTAINED, after)
+                return Reason(ReasonCode.NO_NETWORK, (vm_id,), nodes=(node,), name=network)
+        return None
 
     def has_room_without(self, node: NodeId) -> bool:
         """Return whether the other nodes restart the VMs of a node without stopping others. Unlike `without`, this
@@ -341,9 +338,9 @@ class SpareCapacity:
         moved._masks = self._masks
         return moved
 
-    def placement(self, node: NodeId) -> dict[VmId, NodeId]:
-        """Return where the VMs of a node restart if it fails, as far as they find a node."""
-        return restarts_after(self.cluster, (node,)).nodes
+    def placement(self, *nodes: NodeId) -> dict[VmId, NodeId]:
+        """Return where the VMs of some nodes restart if these fail, as far as they find a node."""
+        return restarts_after(self.cluster, nodes).nodes
 
     def pairs_in_doubt(self, nodes: Sequence[NodeId]) -> list[tuple[NodeId, NodeId]]:
         """Return the pairs of these nodes whose VMs aren't certain to find room on the other hosts."""
@@ -496,81 +493,3 @@ def _without_storage(
     found = _with_fates(result, restarts_after(left, nodes))
     cut_off = {vm: WhyOffline(OfflineCode.STORAGE_OFFLINE, cluster.vms[vm].name) for vm in stored}
     return _with_offline(found, cut_off | found.reasons)
-
-
-def _without_stopping(result: LossResult) -> Answer:
-    return "no" if result.stopped else result.answer
-
-
-class NMinus1Check:
-    """Determines how placing a VM would change a cluster's N-1 capacity."""
-
-    def __init__(self, cluster: Cluster, now: SpareCapacity | None = None) -> None:
-        """`now`: the spare capacity of this cluster, if the caller has it."""
-        self._now = now = now or SpareCapacity(cluster)
-        self._nodes = [node.id for node in cluster.nodes.values() if node.is_up]
-        self._needs = [now.needs_after_failure(node) for node in self._nodes]
-        self._largest = np.array([needs.max(axis=0, initial=1.0) for needs, _ in self._needs]).reshape(-1, 3)
-        self._counts = np.array([len(needs) for needs, _ in self._needs])
-        takers = [now.takers(node, able) for node, (_, able) in zip(self._nodes, self._needs, strict=True)]
-        self._able = np.array(takers, dtype=np.bool_).reshape(len(self._nodes), len(now.hosts))
-        self._before: dict[NodeId, Answer] = {}
-        self._looked_at = self._placed = 0
-        self._is_in_doubt = bool(memory_doubt(cluster))
-
-    def lost_by(self, vm: VirtualMachine, to: NodeId, *, leaves: bool) -> tuple[NodeId, ...]:
-        """Return the nodes whose failure the cluster could no longer sustain, or only by stopping other VMs, if the VM
-        ran on that node.
-
-        `leaves`: the VM runs on its current owner and frees its memory there.
-        """
-        return tuple(node for node, answer in self.changed_by(vm, to, leaves=leaves).items() if answer == "no")
-
-    def changed_by(self, vm: VirtualMachine, to: NodeId, *, leaves: bool) -> dict[NodeId, Answer]:
-        """Return the nodes of `lost_by` marked `no`, and those that might belong there marked `unknown`."""
-        found: dict[NodeId, Answer] = {}
-        unsure: dict[NodeId, Answer] = {to: "unknown"} if self._is_in_doubt else {}
-        after: SpareCapacity | None = None
-        for node in self._doubtful(vm, to):
-            if self._before.get(node) == "no":
-                continue
-            self._looked_at += 1
-            if self._looked_at > MAX_LOOKED_AT:
-                found[node] = "unknown"
-                continue
-            if node not in self._before:
-                self._before[node] = _without_stopping(self._now.without((node,)))
-            if self._before[node] != "no":
-                after = after or SpareCapacity(self._with(vm, to, leaves=leaves), self._placed)
-                found[node], self._placed = _without_stopping(after.without((node,))), after.placed
-        return unsure | {node: answer for node, answer in found.items() if answer != "yes"}
-
-    def _doubtful(self, vm: VirtualMachine, to: NodeId) -> list[NodeId]:
-        """Return the nodes whose VMs might not fit on the others. What the VM frees on its owner isn't counted."""
-        now = self._now
-        room = now.room.copy()
-        if to in now.hosts:
-            room[now.hosts.index(to)] -= (vm.memory_bytes + SHADOW_BYTES_A_VM, vm.vcpus, 1)
-        pieces = np.floor(np.maximum(room, 0.0) / self._largest[:, np.newaxis]).min(axis=2)
-        is_sure = (pieces * self._able).sum(axis=1) >= self._counts
-        found = []
-        for row, node in enumerate(self._nodes):
-            needs, able = self._needs[row]
-            if node == to and vm.highly_available:
-                own, accepted = now.needs_of((vm,))
-                fits = surely_fit(np.vstack((needs, own)), room[now.takers(node, able & accepted)])
-                fits = fits and vm.priority is not Priority.NO_AUTO_START
-            else:
-                fits = is_sure[row] or surely_fit(needs, room[self._able[row]])
-            if not fits:
-                found.append(node)
-        return found
-
-    def _with(self, vm: VirtualMachine, to: NodeId, *, leaves: bool) -> Cluster:
-        """Return a copy of the cluster in which the VM runs on that node."""
-        after = self._now.cluster.fork()
-        known = after.vms.get(vm.id)
-        is_known = known is not None and known.name == vm.name and (leaves or not known.state.holds_memory)
-        vm_id = vm.id if is_known else VmId(max(after.vms, default=0) + 1)
-        after.put(replace(vm, id=vm_id, owner=to, state=VmState.RUNNING, assigned_bytes=vm.memory_bytes))
-        return after

@@ -6,19 +6,24 @@ processor time, and the memory that guests with Dynamic Memory want then.
 
 from __future__ import annotations
 
+import heapq
 from collections.abc import Collection, Mapping, Sequence
-from functools import lru_cache
+from copy import copy
+from functools import cached_property, lru_cache
+from math import ceil
 from typing import NamedTuple
 
 import numpy as np
+from msgspec.structs import replace
 from numpy.typing import NDArray
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vm_settings import HOUR_SECONDS, WEEK_HOURS, CurveKind, LoadCurve
 from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.results.verdict import Reason, ReasonCode
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.portable_math import cos_of_turns
-from hvgui.cluster.values.units import format_bytes, in_seconds, nanoseconds
+from hvgui.cluster.values.units import in_seconds, nanoseconds
 
 _Hours = NDArray[np.float64]
 """The last axis has a value for each hour."""
@@ -26,27 +31,15 @@ _CPU, _MEMORY = 0, 1
 _WEEK_SECONDS = WEEK_HOURS * HOUR_SECONDS
 
 
-class Shortage(NamedTuple):
-    """What the remaining nodes lack together, however the VMs are spread over them."""
+class _Demand(NamedTuple):
+    """What the running VMs of a node want: a row of processors, and one of bytes."""
 
-    what: str
-    """`processors` or `memory`."""
-    why: str
-    """A clause that follows `if NODE1 fails, `."""
-
-
-class Overload(NamedTuple):
-    """The busiest of the remaining nodes."""
-
-    node: NodeId
-    share: float
-    """What its VMs want of its processors. It can be more than 1."""
-    when: str
-    """`at the usual peak (Tue 14:00)`."""
+    clustered: _Hours
+    of_all: _Hours
 
 
 def has_real_loads(cluster: Cluster) -> bool:
-    """Return whether a cluster was imported. The loads of samples and planned clusters are made up, and not judged."""
+    """Return whether a cluster was imported. The loads of samples and planned clusters are made up."""
     return bool(cluster.sources.origins)
 
 
@@ -59,90 +52,124 @@ def without_week(cluster: Cluster) -> list[VmId]:
 class UsualPeak:
     """The loads of a cluster's running VMs through the week. With `time_ns`, only the hour of that moment counts."""
 
-    def __init__(self, cluster: Cluster, time_ns: int | None = None, *, judges_any: bool = False) -> None:
-        """`judges_any`: made-up loads count too."""
+    def __init__(self, cluster: Cluster, time_ns: int | None = None) -> None:
         self._cluster = cluster
         hour = None if time_ns is None else int(in_seconds(time_ns) // HOUR_SECONDS) % WEEK_HOURS
         self._hours = slice(None) if hour is None else slice(hour, hour + 1)
         self._is_one_hour = hour is not None
         # Nodes that power optimization has turned off are turned on again when they are needed.
-        hosts = [node.id for node in cluster.nodes.values() if node.takes_vms or node.saves_power]
-        is_judged = judges_any or has_real_loads(cluster)
-        self._hosts = hosts if is_judged else []
-        self._capacity = {
-            node.id: np.array([cluster.logical_processors_of(node.id), node.memory_for_vms_bytes], dtype=np.float64)
-            for node in cluster.nodes.values()
-        }
-        self._moving: dict[NodeId, _Hours] = {}
-        """What the clustered VMs of each node want: a row of processors, and one of bytes."""
-        self._all: dict[NodeId, _Hours] = {}
-        for node in cluster.nodes if is_judged else ():
+        self._hosts = [node.id for node in cluster.nodes.values() if node.takes_vms or node.saves_power]
+        self._demands: dict[NodeId, _Demand] = {}
+
+    def after_change(self, cluster: Cluster, nodes: Collection[NodeId]) -> UsualPeak:
+        """Return the loads of a cluster that only differs in the VMs of these nodes."""
+        changed = copy(self)
+        changed._cluster = cluster
+        changed._demands = {node: demand for node, demand in self._demands.items() if node not in nodes}
+        vars(changed).pop("_of_hosts", None)
+        return changed
+
+    def demand_on(self, node: NodeId) -> _Demand:
+        """Return what the running VMs of a node want."""
+        if node not in self._demands:
+            cluster = self._cluster
             running = [vm for vm in map(cluster.vms.__getitem__, cluster.vms_on(node)) if vm.assigned_bytes]
-            self._moving[node] = self.wanted([vm for vm in running if vm.highly_available])
-            self._all[node] = self._moving[node] + self.wanted([vm for vm in running if not vm.highly_available])
-        self._has_dynamic_memory = is_judged and any(vm.memory.settings.dynamic for vm in cluster.vms.values())
+            clustered = self.wanted([vm for vm in running if vm.highly_available])
+            alone = [vm for vm in running if not vm.highly_available]
+            self._demands[node] = _Demand(clustered, clustered + self.wanted(alone) if alone else clustered)
+        return self._demands[node]
 
-    def shortage(self, lost: Collection[NodeId]) -> Shortage | None:
-        """Return what runs out without these nodes, or None if the others have enough, or there are none."""
-        left = [node for node in self._hosts if node not in lost]
-        if not left:
-            return None
-        wanted, capacity = self._pooled(lost, left)
-        others = self._cluster.nodes[left[0]].name if len(left) == 1 else "the other nodes"
-        if wanted[_CPU].max() > capacity[_CPU]:
-            share = f"{100 * wanted[_CPU].max() / capacity[_CPU]:.0f} %"
-            when = self._when(wanted[_CPU])
-            return Shortage("processors", f"the VMs need {share} of the processors of {others} {when}")
-        if self._has_dynamic_memory and wanted[_MEMORY].max() > capacity[_MEMORY]:
-            lacking = format_bytes(wanted[_MEMORY].max() - capacity[_MEMORY])
-            when = self._when(wanted[_MEMORY])
-            return Shortage("memory", f"the VMs need {lacking} more memory than is left on {others} {when}")
-        return None
+    @cached_property
+    def _of_hosts(self) -> _Hours:
+        """Return what the VMs of each host want."""
+        return np.array([self.demand_on(node).of_all for node in self._hosts])
 
-    def shortage_of_any(self, count: int) -> tuple[tuple[NodeId, ...], Shortage] | None:
-        """Return so many nodes whose loss leaves a shortage, if there are any. It's the largest ones that matter."""
-        up = [node.id for node in self._cluster.nodes.values() if node.is_up]
-        for resource in (_CPU, _MEMORY):
-            by_size = sorted(up, key=lambda node: (node not in self._hosts, -self._capacity[node][resource]))
-            lost = tuple(sorted(by_size[:count]))
-            if found := self.shortage(lost):
-                return lost, found
-        return None
+    @cached_property
+    def _capacity(self) -> NDArray[np.float64]:
+        """Return the logical processors and the memory of each host."""
+        cluster = self._cluster
+        rows = [(cluster.logical_processors_of(node), cluster.nodes[node].memory_for_vms_bytes) for node in self._hosts]
+        return np.array(rows, dtype=np.float64)
+
+    @cached_property
+    def _has_dynamic_memory(self) -> bool:
+        return any(vm.memory.settings.dynamic for vm in self._cluster.vms.values())
+
+    def _rows_left(self, lost: Collection[NodeId]) -> list[int]:
+        return [row for row, node in enumerate(self._hosts) if node not in lost]
+
+    def _moving(self, lost: Collection[NodeId]) -> _Hours:
+        return sum((self.demand_on(node).clustered for node in lost), np.zeros((2, 1)))
 
     def pooled(self, lost: Collection[NodeId]) -> tuple[_Hours, NDArray[np.float64]]:
         """Return what the VMs want of the other nodes together, and what these have: processors, then memory."""
-        left = [node for node in self._hosts if node not in lost]
-        return self._pooled(lost, left) if left else (self.wanted(()), np.zeros(2))
+        if not (left := self._rows_left(lost)):
+            return self.wanted(()), np.zeros(2)
+        return self._of_hosts[left].sum(axis=0) + self._moving(lost), self._capacity[left].sum(axis=0)
 
-    def overload_at_most(self, lost: NodeId) -> float:
-        """Return how busy another node gets if it has to take all VMs of this one."""
-        others = (node for node in self._hosts if node != lost)
-        shares = ((self._all[node] + self._moving[lost])[_CPU].max() / self._capacity[node][_CPU] for node in others)
-        return float(max(shares, default=0.0))
-
-    def overload(self, lost: NodeId, placed: Mapping[VmId, NodeId] | None) -> Overload | None:
-        """Return the busiest node after a failure. `placed`: where the VMs restart. None: they are spread evenly."""
-        left = [node for node in self._hosts if node != lost]
-        if not left:
+    def shortage(self, lost: Collection[NodeId]) -> Reason | None:
+        """Return what the other nodes lack together, however the VMs are spread. None: nothing, or there are none."""
+        if not (left := tuple(node for node in self._hosts if node not in lost)):
             return None
-        if placed is None:
-            wanted, capacity = self._pooled((lost,), left)
-            shares = {max(left, key=lambda node: self._all[node][_CPU].max()): wanted[_CPU] / capacity[_CPU]}
-        else:
-            arriving: dict[NodeId, list[VirtualMachine]] = {}
-            for vm, node in placed.items():
-                arriving.setdefault(node, []).append(self._cluster.vms[vm])
-            shares = {
-                node: (self._all[node] + self.wanted(vms))[_CPU] / self._capacity[node][_CPU]
-                for node, vms in arriving.items()
-            }
-        busiest = max(shares, key=lambda node: shares[node].max(), default=None)
-        return None if busiest is None else Overload(busiest, float(shares[busiest].max()), self._when(shares[busiest]))
+        wanted, capacity = self.pooled(lost)
+        if (share := float(wanted[_CPU].max() / capacity[_CPU])) > 1:
+            return self._at_peak(Reason(ReasonCode.PROCESSORS_SHORT, nodes=left, share=share), wanted[_CPU])
+        if (lacking_bytes := wanted[_MEMORY].max() - capacity[_MEMORY]) > 0 and self._has_dynamic_memory:
+            reason = Reason(ReasonCode.MEMORY_SHORT, nodes=left, lacking_bytes=ceil(lacking_bytes))
+            return self._at_peak(reason, wanted[_MEMORY])
+        return None
 
-    def _pooled(self, lost: Collection[NodeId], left: Sequence[NodeId]) -> tuple[_Hours, NDArray[np.float64]]:
-        """Return what the VMs want of the remaining nodes together, and what these have."""
-        wanted = np.sum([*(self._all[node] for node in left), *(self._moving[node] for node in lost)], axis=0)
-        return wanted, np.sum([self._capacity[node] for node in left], axis=0)
+    def shortage_of_any(self, count: int) -> tuple[tuple[NodeId, ...], Reason] | None:
+        """Return so many nodes whose loss leaves a shortage, if there are any. It's the largest ones that matter."""
+        up = [node.id for node in self._cluster.nodes.values() if node.is_up]
+        for resource in (_CPU, _MEMORY):
+            sizes = {node: self._capacity[row, resource] for row, node in enumerate(self._hosts)}
+            lost = tuple(sorted(sorted(up, key=lambda node: -sizes.get(node, 0.0))[:count]))
+            if shortage := self.shortage(lost):
+                return lost, shortage
+        return None
+
+    def overload_at_most(self, lost: Collection[NodeId]) -> float:
+        """Return how busy another node gets if it has to take all VMs of these."""
+        if not (left := self._rows_left(lost)):
+            return 0.0
+        wanted = self._of_hosts[left, _CPU] + self._moving(lost)[_CPU]
+        return float((wanted.max(axis=1) / self._capacity[left, _CPU]).max())
+
+    def busiest(self, lost: Collection[NodeId], placed: Mapping[VmId, NodeId] | None) -> Reason | None:
+        """Return the busiest of the nodes that take over. `placed`: where the VMs restart. None: estimate that."""
+        arriving = self._estimated(lost) if placed is None else self._arriving(placed)
+        shares = {
+            node: (self._of_hosts[row, _CPU] + arriving[node]) / self._capacity[row, _CPU]
+            for row, node in enumerate(self._hosts)
+            if node in arriving
+        }
+        if not shares:
+            return None
+        node = max(shares, key=lambda node: shares[node].max())
+        return self._at_peak(
+            Reason(ReasonCode.OVERLOADED, nodes=(node,), share=float(shares[node].max())), shares[node]
+        )
+
+    def _arriving(self, placed: Mapping[VmId, NodeId]) -> dict[NodeId, _Hours]:
+        """Return the processors that the VMs want which restart on each node."""
+        by_node: dict[NodeId, list[VirtualMachine]] = {}
+        for vm, node in placed.items():
+            by_node.setdefault(node, []).append(self._cluster.vms[vm])
+        return {node: self.wanted(vms)[_CPU] for node, vms in by_node.items()}
+
+    def _estimated(self, lost: Collection[NodeId]) -> dict[NodeId, _Hours]:
+        """Return the same if all VMs had the average load. As in a failover, each goes to the node with the fewest."""
+        count_on = self._cluster.vm_count_on
+        nodes = [(count_on(node), node) for node in self._hosts if node not in lost]
+        moving = sum(map(count_on, lost))
+        if not nodes or not moving:
+            return {}
+        heapq.heapify(nodes)
+        for _ in range(moving):
+            heapq.heapreplace(nodes, (nodes[0][0] + 1, nodes[0][1]))
+        each = self._moving(lost)[_CPU] / moving
+        return {node: (count - count_on(node)) * each for count, node in nodes if count > count_on(node)}
 
     def wanted(self, vms: Sequence[VirtualMachine]) -> _Hours:
         """Return the logical processors and the bytes of memory that VMs want together."""
@@ -164,13 +191,10 @@ class UsualPeak:
         wanted[_MEMORY] += fixed_bytes
         return wanted[:, self._hours]
 
-    def _when(self, by_hour: _Hours) -> str:
-        if self._is_one_hour:
-            return "at that hour"
-        if by_hour.min() == by_hour.max():
-            return "at their usual load"
-        peak_ns = nanoseconds(int(by_hour.argmax()) * HOUR_SECONDS)
-        return f"at the usual peak ({self._cluster.calendar.weekday_and_time(peak_ns)})"
+    def _at_peak(self, reason: Reason, by_hour: _Hours) -> Reason:
+        if self._is_one_hour or by_hour.min() == by_hour.max():
+            return replace(reason, is_of_one_hour=self._is_one_hour)
+        return replace(reason, peak_ns=nanoseconds(int(by_hour.argmax()) * HOUR_SECONDS))
 
 
 @lru_cache(maxsize=32_768)

@@ -12,6 +12,9 @@ from typing import Literal
 import msgspec
 
 from hvgui.cluster.results.assessment import Rating
+from hvgui.cluster.results.verdict import (
+    StatedVerdict,
+)
 from hvgui.cluster.results.what_if import WhatIfCase
 from hvgui.cluster.values.ids import WordedState
 from hvgui.cluster.values.names import plural
@@ -100,6 +103,8 @@ class HealthFinding(msgspec.Struct, frozen=True):
     """Whether the reading before didn't have it."""
     explains: tuple[str, ...] = ()
     """Codes of Validate's findings that can have this cause. They then get no finding of their own."""
+    is_gap: bool = False
+    """Whether it's about a fact that wasn't read."""
 
     @property
     def kind(self) -> str:
@@ -201,6 +206,10 @@ class HealthReport(msgspec.Struct, frozen=True):
     """When the real cluster was read. Empty: it isn't a real one."""
     only_in_lab: tuple[RealFinding, ...] = ()
     """The real cluster's findings that are gone only in the lab, the worst first. Accepted ones are left out."""
+    node_failure: StatedVerdict | None = None
+    """Whether any one node can fail, which the first card shows."""
+    has_open_question: bool = False
+    """Whether a fact that wasn't read could change an answer."""
 
     @property
     def open_findings(self) -> tuple[HealthFinding, ...]:
@@ -220,6 +229,12 @@ class HealthReport(msgspec.Struct, frozen=True):
         """Return whether the lab or the real cluster has a critical finding that isn't accepted."""
         severities = [finding.severity for finding in self.only_in_lab]
         return bool(self.count(HealthSeverity.CRITICAL)) or HealthSeverity.CRITICAL in severities
+
+    @property
+    def may_be_critical(self) -> bool:
+        """Return whether it is critical, or could be if everything had been read. Accepted gaps don't count."""
+        unread = (finding for finding in self.open_findings if finding.is_gap and finding.severity.rating.is_trouble)
+        return self.is_critical or (self.has_open_question and any(unread))
 
     @property
     def rating(self) -> Rating:

@@ -8,6 +8,7 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.labels import label
+from hvgui.cluster.records.gaps import Question
 from hvgui.cluster.records.nodes import DrainState, Node, NodeState, ServiceState
 from hvgui.cluster.results.assessment import (
     Aspect,
@@ -15,12 +16,15 @@ from hvgui.cluster.results.assessment import (
     Statement,
 )
 from hvgui.cluster.results.metrics import MetricsSample
+from hvgui.cluster.rules.gaps import doubts, gap_clause, gap_remedy
 from hvgui.cluster.rules.quorum import (
     shown_quorum_status,
+    witness_node,
 )
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.names import plural
 from hvgui.cluster.values.units import format_bytes, format_percent
+from hvgui.requests.failover_rules.n_minus_1 import SpareCapacity
 
 CpuShares = Mapping[NodeId, float]
 """How busy the processors of each node are, 0 to 1."""
@@ -132,6 +136,9 @@ def quorum_statement(cluster: Cluster) -> Statement:
             "The cluster has stopped because it lost quorum.",
             "The cluster will stop because it loses quorum.",
         )
+    if gaps := doubts(cluster, Question.QUORUM):
+        sentence = f"The votes aren't known: {gap_clause(cluster, gaps[0])}. {gap_remedy(cluster, gaps[0])}"
+        return Statement(Aspect.QUORUM, Rating.UNKNOWN, "Quorum is unknown", sentence)
     if tally.spare <= 0:
         return Statement(
             Aspect.QUORUM,
@@ -139,6 +146,12 @@ def quorum_statement(cluster: Cluster) -> Statement:
             f"{votes}, none to spare",
             f"The cluster has {votes}, and stops if one more is lost.",
             f"The cluster will have {votes}, and will stop if one more is lost.",
+        )
+    if (host := witness_node(cluster)) is not None and not SpareCapacity(cluster).keeps_quorum((host.id,)):
+        loss = f"if {host.name} fails, because the witness is lost with it"
+        sentence, forecast = f"The cluster has {votes}, but stops {loss}.", f"The cluster will stop {loss}."
+        return Statement(
+            Aspect.QUORUM, Rating.WARNING, f"{votes}, two on {host.name}", sentence, forecast, node=host.id
         )
     rating = Rating.GOOD if tally.present == tally.votes else Rating.WARNING
     return Statement(Aspect.QUORUM, rating, votes, f"The cluster has {tally}.")

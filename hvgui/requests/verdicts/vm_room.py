@@ -17,12 +17,18 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import SHADOW_BYTES_A_VM, Cluster
 from hvgui.cluster.records.failover import AffinityRules
+from hvgui.cluster.records.gaps import FactGap, Question
 from hvgui.cluster.records.sources import Input, Source
 from hvgui.cluster.records.storage import DiskKind, Volume, VolumeState
 from hvgui.cluster.records.vm_settings import HOUR_SECONDS, CurveKind, GuestMemory, Load, LoadCurve, MemorySettings
 from hvgui.cluster.records.vms import Priority, VirtualMachine, VmState, memory_file_bytes
 from hvgui.cluster.results.capacity import LimitedBy, NewVmSize, SpareFor, VmPlace, VmRoom
+from hvgui.cluster.results.verdict import (
+    Failure,
+    Reason,
+)
 from hvgui.cluster.rules import pool_capacity
+from hvgui.cluster.rules.gaps import doubts, gap_clause
 from hvgui.cluster.rules.quorum import has_witness, nodes_in, places, sans_in
 from hvgui.cluster.rules.sources import origin_of
 from hvgui.cluster.rules.switches import NetworkOutages
@@ -30,8 +36,9 @@ from hvgui.cluster.values.ids import NodeId, SanId, VmId, VolumeId
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import GIB, MIB, format_bytes
 from hvgui.requests.checks.start_checks import min_vcpus, sizes_of
-from hvgui.requests.failover_rules.n_minus_1 import SpareCapacity, memory_doubt
+from hvgui.requests.failover_rules.n_minus_1 import SpareCapacity
 from hvgui.requests.failover_rules.usual_peak import UsualPeak, without_week
+from hvgui.requests.verdicts.failures import FailureVerdicts
 from hvgui.requests.verdicts.storage_statements import FULL
 
 MAX_COUNTED = 100_000
@@ -49,6 +56,7 @@ class SpareCase(NamedTuple):
     nodes: tuple[NodeId, ...]
     sans: tuple[SanId, ...] = ()
     witness: bool = False
+    site: str = ""
 
 
 class _Count(NamedTuple):
@@ -104,7 +112,11 @@ def spare_cases(cluster: Cluster, spare_for: SpareFor) -> list[SpareCase]:
         lost = [(site, tuple(node for node in nodes_in(cluster, site) if node in up)) for site in sites]
         return [
             SpareCase(
-                f"If the site {site.name} fails", nodes, tuple(sans_in(cluster, site)), has_witness(cluster, site)
+                f"If the site {site.name} fails",
+                nodes,
+                tuple(sans_in(cluster, site)),
+                has_witness(cluster, site),
+                site.name,
             )
             for site, nodes in lost
             if len(sites) > 1
@@ -137,9 +149,13 @@ class RoomCounter:
     ) -> None:
         """`pause` is called during long work, and may raise an exception to cancel."""
         self.spare_for, self._pause = spare_for, pause
-        self._given = self.cluster = SpareCapacity(cluster).cluster
+        verdicts = FailureVerdicts(cluster)
+        self._given = self.cluster = verdicts.cluster
         self.cases = spare_cases(self.cluster, spare_for)
-        obstacles = list(self._remove_obstacles())
+        failures = (Failure(case.nodes, case.sans, case.witness, case.site) for case in self.cases)
+        self.gaps = tuple(dict.fromkeys(gap for failure in failures for gap in verdicts.doubts_on(failure)))
+        """The facts that weren't read, and on which it depends whether the failure is sustained."""
+        obstacles = [*map(self.doubt_sentence, self.gaps), *self._remove_obstacles()]
         self._spare = SpareCapacity(self.cluster)
         self.shortfall = self._first_failure(self._spare)
         """The failure for which the cluster lacks capacity even without the obstacles, if there is one."""
@@ -147,7 +163,11 @@ class RoomCounter:
         self.needs_moves = bool(too_large)
         self.obstacles = tuple(dict.fromkeys(filter(None, (*obstacles, too_large))))
         """What keeps the cluster from sustaining the failure although it has the capacity. `cluster` is without it."""
-        self.peak = UsualPeak(self.cluster, judges_any=True)
+        self.peak = UsualPeak(self.cluster)
+
+    def doubt_sentence(self, gap: FactGap) -> str:
+        """Return the obstacle that a fact wasn't read."""
+        return f"It isn't known whether the cluster can lose {self.spare_for.loss}: {gap_clause(self._given, gap)}."
 
     def _remove_obstacles(self) -> Iterator[str]:
         """Name what fails however large the nodes are, and free the VMs of `cluster` from it."""
@@ -155,20 +175,17 @@ class RoomCounter:
         if not self.cases:
             too_few = "sites" if self.spare_for is SpareFor.SITE else "available nodes"
             yield f"The cluster has too few {too_few} to lose {self.spare_for.loss}."
-        if doubt := memory_doubt(given):
-            yield f"It isn't known whether a node can fail: {doubt}."
-        roomy, told = SpareCapacity(_with_plenty(given, of_processors=True)), set[str]()
+        roomy, told = SpareCapacity(_with_plenty(given, of_processors=True)), set[Reason | None]()
         if roomy.is_unsettled:
             yield "Some VMs are waiting for a node."
         self.cluster = given.fork()
         for case in self.cases:
             self._pause()
-            roomy.placed = 0
             result = roomy.without(case.nodes, case.sans, witness=case.witness)
             if result.answer == "yes":
                 continue
-            if result.why not in told:
-                told.add(result.why)
+            if result.reason not in told:
+                told.add(result.reason)
                 yield f"{case.condition}, {result.why}."
             if roomy.capacity_without(case.nodes).answer != "yes":
                 self._untie(roomy, case)
@@ -388,7 +405,7 @@ class RoomCounter:
                 found = more._replace(why=f"{more.why} New VMs must leave {kept}.")
             elif more.vms > found.vms:
                 found = found._replace(why=f"{found.why} {more.vms:,} fit if they leave {kept}.")
-        waiting = "VMs that are waiting for a node aren't counted" * self._spare.is_unsettled
+        waiting = "VMs that are waiting for a node aren't counted" if self._spare.is_unsettled else ""
         is_blocked = bool(self.obstacles) and (found.vms > 0 or not self.cases)
         return VmRoom(
             like=None if isinstance(like, NewVmSize) else like,
@@ -481,6 +498,8 @@ def is_size_known(cluster: Cluster, volume: Volume) -> bool:
 
 def storage_doubt(cluster: Cluster) -> str:
     """Return a clause on why the free space isn't certain, if it isn't."""
+    if gaps := doubts(cluster, Question.SPACE):
+        return gap_clause(cluster, gaps[0])
     if not cluster.volumes:
         return "storage wasn't checked, because the cluster has no shared volume"
     if name := next((volume.name for volume in cluster.volumes.values() if not is_size_known(cluster, volume)), ""):

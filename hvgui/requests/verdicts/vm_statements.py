@@ -6,8 +6,9 @@ from collections.abc import Iterable, Iterator, Mapping
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.failover import AffinityRule
+from hvgui.cluster.records.storage import Volume
 from hvgui.cluster.records.tasks import Task, TaskKind
-from hvgui.cluster.records.vms import VmState
+from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.results.assessment import (
     Aspect,
     Rating,
@@ -60,22 +61,24 @@ def lost_clients(cluster: Cluster, ended: Iterable[Task]) -> tuple[Statement, ..
 
 def broken_rules(cluster: Cluster) -> Iterator[Statement]:
     """Return a statement for each anti-affinity class and each affinity rule that is broken."""
-    yield from _broken_classes(cluster)
+    yield from _of_classes(cluster)
     for rule in cluster.affinity.in_force:
-        yield from _broken_rule(cluster, rule)
+        yield from _of_rule(cluster, rule)
 
 
-def _broken_classes(cluster: Cluster) -> Iterator[Statement]:
-    together: dict[tuple[str, NodeId], list[VmId]] = {}
+def broken_classes(cluster: Cluster) -> dict[str, dict[NodeId, list[VmId]]]:
+    """Return the running VMs of each anti-affinity class of which some share a node, by their node."""
+    classes: dict[str, dict[NodeId, list[VmId]]] = {}
     for vm in cluster.vms.values():
         if vm.anti_affinity and vm.state.holds_memory:
             for name in dict.fromkeys(vm.anti_affinity):
-                together.setdefault((name, vm.owner), []).append(vm.id)
-    crowded: dict[str, list[tuple[NodeId, list[VmId]]]] = {}
-    for (name, node), vms in together.items():
-        if len(vms) > 1:
-            crowded.setdefault(name, []).append((node, vms))
-    for name, groups in crowded.items():
+                classes.setdefault(name, {}).setdefault(vm.owner, []).append(vm.id)
+    return {name: by_node for name, by_node in classes.items() if any(len(vms) > 1 for vms in by_node.values())}
+
+
+def _of_classes(cluster: Cluster) -> Iterator[Statement]:
+    for name, by_node in broken_classes(cluster).items():
+        groups = [(node, vms) for node, vms in by_node.items() if len(vms) > 1]
         node, vms = max(groups, key=lambda group: len(group[1]))
         names = vm_names(cluster, vms)
         where = f"together on {node_name(cluster, node)}, against their anti-affinity class '{name}'"
@@ -93,7 +96,8 @@ def _broken_classes(cluster: Cluster) -> Iterator[Statement]:
         )
 
 
-def _broken_rule(cluster: Cluster, rule: AffinityRule) -> Iterator[Statement]:
+def rule_breakers(cluster: Cluster, rule: AffinityRule) -> tuple[list[VirtualMachine], list[Volume]]:
+    """Return the running VMs that break a rule, and the volumes with which they do."""
     domains: Mapping[NodeId, object] = fault_domains(cluster) if rule.kind.is_by_domain else {}
     vms = [cluster.vms[vm] for vm in rule.vms if vm in cluster.vms and cluster.vms[vm].state.holds_memory]
     volumes = [cluster.volumes[volume] for volume in rule.volumes if volume in cluster.volumes]
@@ -103,10 +107,15 @@ def _broken_rule(cluster: Cluster, rule: AffinityRule) -> Iterator[Statement]:
         vms = [vm for vm, at in zip(vms, of_vms, strict=True) if of_vms.count(at) > 1 or at in of_volumes]
         volumes = [volume for volume, at in zip(volumes, of_volumes, strict=True) if at in of_vms]
     elif len({*of_vms, *of_volumes}) < 2:
-        return
+        return [], []
+    return vms, volumes
+
+
+def _of_rule(cluster: Cluster, rule: AffinityRule) -> Iterator[Statement]:
+    vms, volumes = rule_breakers(cluster, rule)
     if not vms:
         return
-    if domains:
+    if rule.kind.is_by_domain:
         where = "in the same fault domain" if rule.kind.keeps_apart else "in different fault domains"
     else:
         where = "on the same node" if rule.kind.keeps_apart else "on different nodes"

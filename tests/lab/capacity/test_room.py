@@ -94,7 +94,7 @@ def test_bound_vm_is_named_and_the_room_is_given_for_after_the_fix() -> None:
     report = capacity_report(cluster, 0, CapacityQuestion(growth_percent=1))
     assert (report.room.vms, report.room.limited_by, report.room.vms_once_fixed) == (0, LimitedBy.OTHER, 5)
     assert report.room_sentence.startswith("If NODE2 fails, no other node can host VM01. Once that is fixed, 5 more")
-    assert report.answer.rating is Rating.WARNING
+    assert report.answer.rating is Rating.BAD
 
 
 def test_vm_that_is_too_wide_for_the_other_nodes_ends_the_capacity_today() -> None:

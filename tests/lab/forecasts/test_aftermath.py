@@ -60,8 +60,8 @@ def test_assumed_memory_makes_the_sentence_conditional() -> None:
     vm = small_vm(0, 0)
     assert _brief(small_record((vm,), 3)).sentence.endswith("None stays offline.")
     brief = _brief(small_record((replace(vm, notes=UNREPORTED_MEMORY_NOTE),), 3))
-    assert brief.sentence.startswith("If the assumed memory is right")
-    assert brief.rating is Rating.WARNING
+    assert brief.sentence.startswith("If the assumed values are right")
+    assert brief.rating is Rating.UNKNOWN
 
 
 def test_sentence_has_the_rating_of_its_worst_remark_but_not_of_a_note() -> None:

@@ -50,7 +50,9 @@ def band_of(world: World, choices: MaintenanceChoices) -> tuple[CanLose, ...]:
 
 def test_pairs_of_nodes_with_room_are_not_examined_one_by_one(monkeypatch: pytest.MonkeyPatch) -> None:
     asked, without = [], SpareCapacity.without
-    monkeypatch.setattr(SpareCapacity, "without", lambda spare, nodes: asked.append(nodes) or without(spare, nodes))
+    monkeypatch.setattr(
+        SpareCapacity, "without", lambda spare, nodes, *_, **__: asked.append(nodes) or without(spare, nodes)
+    )
     assert tolerance(cluster_of(evenly(12, 2))).nodes == 2
     assert len(asked) == 12
 
@@ -119,7 +121,7 @@ def test_tolerance_is_unknown_when_memory_or_pool_are_assumed() -> None:
 def test_large_cluster_with_room_is_not_evaluated_pair_by_pair(monkeypatch: pytest.MonkeyPatch) -> None:
     cluster, asked, without = cluster_of(evenly(40, 3)), [], SpareCapacity.without
 
-    def counted(spare: SpareCapacity, nodes: tuple[NodeId, ...]) -> LossResult:
+    def counted(spare: SpareCapacity, nodes: tuple[NodeId, ...], *_: object, **__: object) -> LossResult:
         asked.append(nodes)
         return without(spare, nodes)
 

@@ -281,7 +281,7 @@ def test_finding_is_told_and_each_way_out_removes_it(case: str) -> None:
     (finding,) = of_kind(forecast, kind)
     assert re.search(words, finding.text), finding.text
     assert [way.label for way in finding.ways_out] == labels
-    assert forecast.rating is finding.rating
+    assert forecast.rating is (Rating.UNKNOWN if finding.gap else finding.rating)
     assert forecast.answer != "yes"
     assert forecast.can_work == (kind not in (FindingKind.STOPS, FindingKind.PROTECTED, FindingKind.TOO_LONG))
     is_prevented = kind in (FindingKind.STOPS, FindingKind.PROTECTED)
@@ -383,8 +383,8 @@ def test_imported_cluster_is_a_yes_only_if_nothing_is_assumed(lacks: str, tmp_pa
     (tmp_path / "cluster.json").write_text(json.dumps(inventory), encoding="utf-8")
     world = new_world(read_inventory(tmp_path / "cluster.json").record, 1)
     forecast = plan_maintenance(world, MaintenanceChoices(start_ns=START_NS), runs=1)
-    assert [one.subject for one in of_kind(forecast, FindingKind.ASSUMED)] == [lacks] * bool(lacks)
-    assert (forecast.answer, "assumptions" in forecast.verdict) == (("unknown", True) if lacks else ("yes", False))
+    assert [finding.gap.topic.value.split()[-1] for finding in of_kind(forecast, FindingKind.ASSUMED)] == lacks.split()
+    assert (forecast.answer, "isn't certain" in forecast.verdict) == (("unknown", True) if lacks else ("yes", False))
     assert "4 VMs have no disk load in the lab" in of_kind(forecast, FindingKind.NOTE)[-1].text
 
 

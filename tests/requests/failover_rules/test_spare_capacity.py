@@ -28,14 +28,16 @@ from hvgui.cluster.records.vm_settings import (
     Scheduling,
 )
 from hvgui.cluster.records.vms import FailoverPolicy, Priority, VirtualMachine, VmState
-from hvgui.cluster.results.assessment import OPEN_QUESTION_NOTE, UNKNOWN_MEMORY_NOTE, UNREPORTED_MEMORY_NOTE
+from hvgui.cluster.results.assessment import UNKNOWN_MEMORY_NOTE
 from hvgui.cluster.rules.pool_health import follow_pool
 from hvgui.cluster.values.units import GIB, TIB
 from hvgui.requests.failover_rules import n_minus_1
-from hvgui.requests.failover_rules.n_minus_1 import MAX_PLACED, LossResult, NMinus1Check, SpareCapacity
+from hvgui.requests.failover_rules.n_minus_1 import MAX_PLACED, LossResult, SpareCapacity
+from hvgui.requests.failover_rules.reason_text import volumes_go_offline
 from hvgui.requests.failover_rules.reasons import OfflineCode, WhyOffline
 from hvgui.requests.failover_rules.restarts import Restarts
-from hvgui.requests.failover_rules.usual_peak import UsualPeak
+from hvgui.requests.verdicts import one_more_vm
+from hvgui.requests.verdicts.one_more_vm import NMinus1Check
 from pool_labs import pool_record
 from small_cluster import CLIENTS
 
@@ -51,8 +53,14 @@ def with_ten_free(*vms: VirtualMachine, **changes: Any) -> Cluster:
     return cluster_of(*vms, *staying, **changes)
 
 
+def plain(result: LossResult) -> LossResult:
+    """Return a result without its effort and its code, for which its clause stands."""
+    assert (result.reason is None) == (result.answer == "yes")
+    return replace(result, reason=None, effort=0)
+
+
 def without_node1(cluster: Cluster) -> LossResult:
-    return SpareCapacity(cluster).without((NODE1,))
+    return plain(SpareCapacity(cluster).without((NODE1,)))
 
 
 def by_totals(cluster: Cluster, *nodes: int) -> str:
@@ -63,28 +71,6 @@ def by_totals(cluster: Cluster, *nodes: int) -> str:
 def dynamic(least: int, startup: int) -> dict[str, Any]:
     settings = MemorySettings(startup * GIB, least * GIB, startup * GIB, dynamic=True)
     return {"memory": GuestMemory(settings), "load": Load(memory=LoadCurve(level=1.0))}
-
-
-@pytest.mark.parametrize(
-    ("note", "doubt"),
-    [
-        (UNKNOWN_MEMORY_NOTE, "the imported table doesn't specify the memory of VM01"),
-        (UNREPORTED_MEMORY_NOTE, "the inventory doesn't specify the memory of VM01"),
-        (OPEN_QUESTION_NOTE, "a question about the imported table is open (see the notes of VM01)"),
-        ("Another note.", ""),
-    ],
-)
-def test_notes_cast_doubt_on_memory(note: str, doubt: str) -> None:
-    cluster = cluster_of(vm_on(NODE1), vm_on(NODE1, 1, notes=f"Mail. {note}"))
-    assert (n_minus_1.memory_doubt(cluster), n_minus_1.memory_doubt(cluster, ["VM01"])) == (doubt, "")
-
-
-def test_shortage_turns_any_other_answer_into_no() -> None:
-    cluster = cluster_of(vm_on(NODE1, vcpus=20, load=Load(cpu=LoadCurve(level=1.0))))
-    peak, yes, no = UsualPeak(cluster, judges_any=True), LossResult("yes", restarts={0: NODE3}), LossResult("no", "X")
-    why = "the VMs need 125 % of the processors of NODE3 at their usual load"
-    assert n_minus_1.under_load(yes, peak, (0, 1)) == replace(yes, answer="no", why=why, lacks="processors")
-    assert (n_minus_1.under_load(yes, peak, (0,)), n_minus_1.under_load(no, peak, (0, 1))) == (yes, no)
 
 
 def rows(*values: tuple[int, ...]) -> np.ndarray:
@@ -224,7 +210,7 @@ def test_quick_and_detailed_answers_have_the_same_reason(
     assert (quick.answer, quick.why) == (detailed.answer, detailed.why) == ("no", why)
     assert (list(detailed.offline), spare.capacity_without((NODE1,))) == (offline, quick)
     is_placed = "memory" not in why and "priority" not in why
-    assert quick == (detailed if is_placed else LossResult("no", why))
+    assert plain(quick) == (plain(detailed) if is_placed else LossResult("no", why))
     assert detailed.homeless == (0 if is_placed else None)
 
 
@@ -236,7 +222,7 @@ def test_without_another_host_only_running_clustered_vms_are_a_loss() -> None:
     assert without_node1(change(cluster, vm_on(NODE1))) == LossResult("no", "no other node can host virtual machines")
     change_nodes(cluster, NODE3, state=DOWN, saving_since_ns=0)
     unknown = LossResult("unknown", "it depends on nodes that power optimization has turned off")
-    assert SpareCapacity(cluster).capacity_without((NODE1,)) == unknown
+    assert plain(SpareCapacity(cluster).capacity_without((NODE1,))) == unknown
     assert SpareCapacity(cluster).capacity_without((NODE2,)).answer == "yes"
 
 
@@ -262,16 +248,14 @@ def test_restart_without_a_network_is_not_sustained() -> None:
     assert without_node1(cluster) == LossResult("no", why, restarts={0: NODE2})
 
 
-def test_placements_are_counted_up_to_their_limit() -> None:
-    cluster = with_ten_free(vm_on(NODE1, 0, 10), vm_on(NODE1, 1, 10))
-    spare = SpareCapacity(cluster, MAX_PLACED - 4)
-    answers = [(spare.without((NODE1,)).answer, MAX_PLACED - spare.placed) for _ in range(3)]
-    assert answers == [("yes", 2), ("yes", 0), ("unknown", 0)]
-    assert (spare.capacity_without((NODE1,)).answer, spare.placed) == ("yes", 2)
+def test_each_question_has_its_own_limit_of_placements() -> None:
+    spare = SpareCapacity(with_ten_free(vm_on(NODE1, 0, 10), vm_on(NODE1, 1, 10)))
+    results = [spare.without((NODE1,), max_effort=limit) for limit in (2, 1, 2)]
+    assert [(result.answer, result.effort) for result in results] == [("yes", 2), ("unknown", 0), ("yes", 2)]
     # One VM, but nine placements.
     costly = cluster_of(vm_on(NODE1, 0, 16), vm_on(NODE2, 1, 8, **LOW), vm_on(NODE2, 2, 12), vm_on(NODE3, 3, 20))
-    spare = SpareCapacity(costly, MAX_PLACED - 3)
-    assert (spare.without((NODE1,)), spare.placed) == (TOO_MANY, MAX_PLACED + 1)
+    abandoned = SpareCapacity(costly, MAX_PLACED - 3).without((NODE1,))
+    assert (plain(abandoned), abandoned.effort) == (TOO_MANY, 4)
     assert SpareCapacity(costly, MAX_PLACED - 9).without((NODE1,)).stopped == {1: 0}
 
 
@@ -283,10 +267,10 @@ def test_capacity_is_answered_however_many_vms_there_are(monkeypatch: pytest.Mon
 def test_loss_of_quorum_stops_all_clustered_vms() -> None:
     spare = SpareCapacity(cluster_of(vm_on(NODE3), vm_on(NODE3, 1, highly_available=False)))
     lost = LossResult("no", "the cluster loses quorum")
-    assert spare.without((NODE1, NODE2)) == lost
+    assert plain(spare.without((NODE1, NODE2))) == lost
     offline = {0: "VM00 can't start because the cluster has no quorum."}
     reasons = {0: WhyOffline(OfflineCode.NO_QUORUM, "VM00")}
-    assert spare.in_detail((NODE1, NODE2)) == replace(lost, offline=offline, reasons=reasons)
+    assert plain(spare.in_detail((NODE1, NODE2))) == replace(lost, offline=offline, reasons=reasons)
 
 
 def test_witness_is_lost_with_its_share_or_its_san() -> None:
@@ -304,7 +288,7 @@ def test_vms_on_a_lost_san_stay_offline_and_leave_their_room_to_others() -> None
     for vm in (vm_on(NODE1, 0, 20), vm_on(NODE2, 1, 20, **other), vm_on(NODE3, 2, 20), vm_on(NODE1, 3, 1, vcpus=17)):
         cluster.put(vm)
     spare, lost = SpareCapacity(cluster), LossResult("no", "the storage of VM01 is lost")
-    assert spare.without((NODE1,), (1,)) == lost
+    assert plain(spare.without((NODE1,), (1,))) == lost
     found = spare.in_detail((NODE1,), (1,))
     assert (found.why, found.restarts, list(found.offline)) == (lost.why, {0: NODE2}, [1, 3])
     assert found.offline[1] == "VM01 can't run because its storage is offline."
@@ -317,14 +301,14 @@ def test_volumes_of_a_pool_go_or_stay_offline() -> None:
     assert n_minus_1.offline_then(cluster, (NODE1, NODE2)) == n_minus_1.offline_then(cluster_of(), (NODE1,)) == []
     assert n_minus_1.offline_then(cluster, (NODE1, NODE2), [(NODE3, 1)]) == [0, 1]
     spare, lost = SpareCapacity(cluster), LossResult("no", "Volume1 and Volume2 go offline")
-    assert spare.without((0, 1, 2)) == lost
+    assert plain(spare.without((0, 1, 2))) == lost
     offline = {0: "VM00 can't run because its storage is offline."}
     reasons = {0: WhyOffline(OfflineCode.STORAGE_OFFLINE, "VM00")}
-    assert spare.in_detail((0, 1, 2)) == replace(lost, offline=offline, reasons=reasons)
-    assert n_minus_1.volumes_go_offline(cluster, [0]) == "Volume1 goes offline"
+    assert plain(spare.in_detail((0, 1, 2))) == replace(lost, offline=offline, reasons=reasons)
+    assert volumes_go_offline(cluster, [0]) == "Volume1 goes offline"
     follow_pool(change_nodes(cluster, 0, 1, 2, state=DOWN))
-    assert n_minus_1.volumes_go_offline(cluster, [0]) == "Volume1 stays offline"
-    assert n_minus_1.volumes_go_offline(cluster, [0, 1]) == "Volume1 and Volume2 stay offline"
+    assert volumes_go_offline(cluster, [0]) == "Volume1 stays offline"
+    assert volumes_go_offline(cluster, [0, 1]) == "Volume1 and Volume2 stay offline"
 
 
 @pytest.mark.parametrize(
@@ -391,10 +375,16 @@ def test_pairs_are_in_doubt_unless_their_vms_surely_fit_on_the_others() -> None:
 # One more VM
 
 
+@pytest.fixture(params=[200, 0], ids=["each failure", "filtered"])
+def _with_and_without_filter(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(one_more_vm, "_MAX_VMS_UNFILTERED", request.param)
+
+
 def two_nodes(*vms: VirtualMachine) -> NMinus1Check:
     return NMinus1Check(cluster_of(*vms, nodes=2))
 
 
+@pytest.mark.usefixtures("_with_and_without_filter")
 def test_new_vm_takes_away_n_minus_1_when_it_no_longer_fits_or_takes_the_room_of_others() -> None:
     check = two_nodes(vm_on(NODE1, 0, 20))
     assert [check.lost_by(vm_on(NODE1, 1, size), NODE2, leaves=False) for size in (9, 10, 11)] == [(), (), (0, 1)]
@@ -405,6 +395,7 @@ def test_new_vm_takes_away_n_minus_1_when_it_no_longer_fits_or_takes_the_room_of
         assert check.lost_by(vm_on(NODE1, 1, 1, highly_available=False, **changes), NODE2, leaves=False) == ()
 
 
+@pytest.mark.usefixtures("_with_and_without_filter")
 def test_new_vm_takes_processors_too() -> None:
     busy = (vm_on(NODE2, number, 1, vcpus=4, highly_available=False) for number in range(1, 32))
     cluster = change_nodes(cluster_of(vm_on(NODE1), *busy, nodes=2, release="2008 R2 SP1"), NODE2, memory_bytes=TIB)
@@ -412,6 +403,7 @@ def test_new_vm_takes_processors_too() -> None:
     assert [check.lost_by(vm_on(NODE1, 40, vcpus=count), NODE2, leaves=False) for count in (2, 3)] == [(), (NODE1,)]
 
 
+@pytest.mark.usefixtures("_with_and_without_filter")
 def test_vm_counts_once_if_it_moves_or_starts_and_twice_if_it_is_copied() -> None:
     vm = vm_on(NODE1, 0, 20)
     assert two_nodes(vm).lost_by(vm, NODE2, leaves=True) == ()
@@ -429,26 +421,20 @@ def test_failure_that_was_not_sustained_before_is_no_news_and_stopping_vms_is() 
     assert NODE1 in check.lost_by(vm_on(NODE1, 1, 8, **LOW), NODE2, leaves=False)
 
 
-def test_change_is_unknown_in_doubt_and_after_too_many_questions(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_change_is_unknown_in_doubt_and_beyond_the_limit_of_one_target(monkeypatch: pytest.MonkeyPatch) -> None:
     check, small = two_nodes(vm_on(NODE1, notes=UNKNOWN_MEMORY_NOTE)), vm_on(NODE1, 1)
-    assert check.changed_by(small, NODE2, leaves=False) == {NODE2: "unknown"}
+    assert check.changed_by(small, NODE2, leaves=False) == {NODE1: "unknown", NODE2: "unknown"}
     assert check.lost_by(small, NODE2, leaves=False) == ()
-    monkeypatch.setattr(n_minus_1, "MAX_LOOKED_AT", 3)
+    monkeypatch.setattr(one_more_vm, "MAX_LOOKED_AT", 2)
+    monkeypatch.setattr(one_more_vm, "_MAX_VMS_UNFILTERED", 0)
     check, large = two_nodes(vm_on(NODE1, 0, 20)), vm_on(NODE1, 1, 11)
-    answers = [list(check.changed_by(vm, NODE2, leaves=False).values()) for vm in (small, large, large, large, small)]
-    assert answers == [[], ["no", "no"], ["no", "unknown"], ["unknown", "unknown"], []]
+    answers = [list(check.changed_by(vm, NODE2, leaves=False).values()) for vm in (small, large, large, small)]
+    assert answers == [[], ["no", "unknown"], ["no", "unknown"], []]
 
 
-def test_placements_add_up_over_the_questions_of_one_check(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(n_minus_1, "MAX_PLACED", 3)
-    check, exact = two_nodes(vm_on(NODE1, 0, 20)), vm_on(NODE1, 1, 10)
-    assert [check.changed_by(exact, NODE2, leaves=False) for _ in range(2)] == [{}, {NODE2: "unknown"}]
-
-
-def test_failure_that_is_known_to_be_lost_uses_up_no_question(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(n_minus_1, "MAX_LOOKED_AT", 1)
+def test_failure_that_was_not_sustained_before_is_no_change() -> None:
     check = two_nodes(vm_on(NODE1, 0, possible_owners=(NODE1,)))
-    assert [check.changed_by(vm_on(NODE1, 1), NODE2, leaves=False) for _ in range(2)] == [{}, {}]
+    assert check.changed_by(vm_on(NODE1, 1), NODE2, leaves=False) == {}
 
 
 def test_vm_on_a_failed_node_and_a_lost_san_is_not_placed() -> None:

@@ -17,9 +17,8 @@ from hvgui.engine import run
 from hvgui.engine.cluster_service.retries import FailoverExpires
 from hvgui.engine.saving import saved_world
 from hvgui.engine.state.world import Recorder
-from hvgui.requests.failover_rules.n_minus_1 import LossResult
 from hvgui.requests.nodes.failures import CrashNode, PowerOnNode
-from hvgui.requests.verdicts.assessment import assess, n_minus_1_of, worsened
+from hvgui.requests.verdicts.assessment import assess, worsened
 from small_cluster import small_record, small_vm
 
 
@@ -44,7 +43,7 @@ def test_surviving_by_stopping_vms_is_a_warning() -> None:
     (statement,) = found.about(Aspect.N_MINUS_1)
     assert (found.n_minus_1, statement.rating) == ("yes", Rating.WARNING)
     assert statement.title == "VMs are stopped if NODE1 fails"
-    assert "1 VM of lower priority is saved" in statement.sentence
+    assert "VM01 is saved to make room" in statement.sentence
 
 
 def test_having_to_stop_vms_is_worse_than_before_and_better_than_leaving_them_offline() -> None:
@@ -72,13 +71,6 @@ def test_node_is_low_on_memory_or_overloaded_only_above_the_limits() -> None:
 
 def test_n_minus_1_is_unknown_while_a_vm_waits_for_a_node() -> None:
     assert assess(cluster_of(small_vm(0, 0, VmState.CRITICAL))).n_minus_1 == "unknown"
-
-
-def test_failure_that_is_not_sustained_outweighs_one_that_is_unknown() -> None:
-    results = {"A": LossResult("unknown", "it isn't known"), "B": LossResult("no", "the cluster loses quorum")}
-    answer, statement = n_minus_1_of(results)
-    assert (answer, statement.title) == ("no", "No N-1 capacity if B fails")
-    assert n_minus_1_of({"A": results["A"], "C": LossResult("yes")})[0] == "unknown"
 
 
 def test_vm_that_has_used_up_its_failovers_takes_away_n_minus_1_until_its_period_ends() -> None:

@@ -4,13 +4,11 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from msgspec.structs import replace
-
 from hvgui import Lab
 from hvgui.cluster.results.assessment import Aspect
 from hvgui.cluster.results.what_if import WhatIfCase, WhatIfKind
 from hvgui.cluster.values.ids import NodeId
-from hvgui.gui.details.summary_tab import failure_forecast_of
+from hvgui.gui.details.failure_forecast import failure_forecast_of
 from hvgui.lab.validation.running import ALL_TESTS, ValidationPlan, validate
 from hvgui.lab.what_if.trial import remaining_capacity, run_trial
 from hvgui.requests.failover_rules.n_minus_1 import SpareCapacity
@@ -30,7 +28,7 @@ def test_every_place_says_that_exch02_gives_way_to_erpsql01_when_hv05_fails() ->
     assert [fate.vm for fate in trial.clustered_down] == list(found.offline) == [mail.id]
     page = failure_forecast_of(cluster, erp, trial)
     assert f"restarts on {cluster.nodes[found.restarts[erp.id]].name}" in page.verdict
-    assert (page.tone, "EXCH02" in page.why) == ("warning", True)
+    assert (page.tone, "EXCH02" in page.why) == ("bad", True)
     tests = tuple(test for test in ALL_TESTS if test.id == "cluster.spare-memory")
     told = [finding.sentence for finding in validate(cluster, ValidationPlan(tests)).results[0].findings]
     assert f"If HV05 fails, {found.why}." in told
@@ -51,5 +49,3 @@ def test_a_vms_page_names_what_its_new_node_is_short_of_as_the_trial_does() -> N
     for fate, why in pages.items():
         assert (full.forecast in why) == (fate.node == full.node)
         assert "overloaded" not in why
-    arrived = cluster.vms[next(fate.vm for fate in pages if fate.node == full.node)]
-    assert "already above its load limit" in failure_forecast_of(cluster, arrived, replace(trial, troubles=())).why

@@ -27,7 +27,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.failover import AffinityKind, AffinityRule, AffinityRules
 from hvgui.cluster.records.nodes import DrainState, NodeState, ServiceState
 from hvgui.cluster.records.quorum import QuorumModel, QuorumSettings
-from hvgui.cluster.records.sources import InputSources
+from hvgui.cluster.records.sources import Input, InputSources, Origin, SharedOrigin, Source
 from hvgui.cluster.records.storage import StoragePath, VolumeState
 from hvgui.cluster.records.storage_pool import DriveState, Repair, Resiliency
 from hvgui.cluster.records.tasks import MigrationResult, TaskKind
@@ -48,9 +48,8 @@ from hvgui.cluster.results.assessment import UNKNOWN_MEMORY_NOTE, Aspect, Assess
 from hvgui.cluster.rules.pool_capacity import capacity
 from hvgui.cluster.rules.pool_health import follow_pool
 from hvgui.cluster.values.units import GIB
-from hvgui.requests.failover_rules.n_minus_1 import LossResult
-from hvgui.requests.verdicts import assessment
-from hvgui.requests.verdicts.assessment import assess, n_minus_1_of, place_statements, worsened
+from hvgui.requests.verdicts import assessment, failures
+from hvgui.requests.verdicts.assessment import assess, worsened
 from hvgui.requests.verdicts.network_statements import without_network
 from hvgui.requests.verdicts.node_statements import cpu_shares_of, memory_overload, usual_cpu_shares
 from hvgui.requests.verdicts.vm_statements import lost_clients
@@ -59,7 +58,7 @@ from small_cluster import CLIENTS, MIGRATION
 
 GOOD, UNKNOWN, IN_PROGRESS, WARNING, BAD = Rating
 DOWN = NodeState.DOWN
-IMPORTED = InputSources(origins=(None,))
+IMPORTED = InputSources(origins=(SharedOrigin(Input.RELEASE, Origin(Source.READ), (), ()),))
 """That it has any origin makes the loads of a cluster count."""
 DYNAMIC = GuestMemory(MemorySettings(4 * GIB, GIB, 8 * GIB, dynamic=True))
 ON_BOTH = (NetworkAdapter("First", "", CLIENTS), NetworkAdapter("Second", "", MIGRATION))
@@ -493,64 +492,16 @@ def test_nothing_good_is_said_of_a_pool_that_is_offline_or_assumed_or_without_qu
 
 # Failures
 
-YES, NO = LossResult("yes"), LossResult("no", "it stops")
-SLOW, OPEN = LossResult("no", "it crawls", lacks="memory"), LossResult("unknown", "it depends")
 
-
-def test_n_minus_1_names_the_worst_failure_first() -> None:
-    tenses = (f"The cluster {verb} no N-1 capacity: if B fails, it crawls." for verb in ("has", "will have"))
-    title = "No N-1 capacity if B fails: too little memory"
-    expected = Statement(Aspect.N_MINUS_1, WARNING, title, *tenses, amount=1)
-    assert n_minus_1_of({"A": YES, "B": SLOW}, "a doubt") == ("no", expected)
-    answer, found = n_minus_1_of({"A": SLOW, "B": NO, "C": NO})
-    assert (answer, found.title, found.amount) == ("no", "No N-1 capacity", 3)
-    assert found.sentence.endswith("if B fails, it stops. It can't sustain the failure of C or A either.")
-    assert n_minus_1_of({"A": NO, "B": NO})[1].sentence.endswith("the failure of B either.")
-
-
-def test_n_minus_1_is_yes_only_without_any_doubt() -> None:
-    def unknown(why: str) -> tuple[str, Statement]:
-        title = "N-1 capacity is unknown"
-        return "unknown", Statement(Aspect.N_MINUS_1, UNKNOWN, title, f"{title}: {why}.")
-
-    sentence = "If any one node fails, the cluster keeps quorum and the other nodes can host its clustered VMs."
-    assert n_minus_1_of({"A": YES}) == ("yes", Statement(Aspect.N_MINUS_1, GOOD, "Any one node can fail", sentence))
-    assert n_minus_1_of({"A": YES, "B": OPEN}) == unknown("if B fails, it depends. What if simulates it")
-    assert n_minus_1_of({"A": YES}, "X") == unknown("X. Enter the memory in the VM's settings, and remove its note")
+def test_nothing_is_promised_without_nodes_with_waiting_vms_or_with_a_gap() -> None:
+    stopped = assess(change_nodes(cluster_of(), 0, 1, 2, state=DOWN))
+    assert (stopped.n_minus_1, titles(stopped.about(Aspect.N_MINUS_1))) == ("no", ["No N-1 capacity"])
     for cluster, why in (
-        (change_nodes(cluster_of(), 0, 1, 2, state=DOWN), "no node is up"),
-        (change_nodes(cluster_of(vm_on(NODE1)), 0, state=DOWN), "clustered VMs are waiting for a node"),
+        (change_nodes(cluster_of(vm_on(NODE1), nodes=5), 0, state=DOWN), "clustered VMs are waiting for a node"),
         (cluster_of(vm_on(NODE1, notes=UNKNOWN_MEMORY_NOTE)), "the imported table doesn't specify the memory of VM00"),
     ):
         assert assess(cluster).n_minus_1 == "unknown"
         assert about(cluster, Aspect.N_MINUS_1)[0].sentence.startswith(f"N-1 capacity is unknown: {why}")
-
-
-def test_failure_that_stops_the_most_vms_is_named() -> None:
-    one_vm, two_vms = LossResult("yes", stopped={1: 0}), LossResult("yes", stopped={1: 0, 2: 0})
-    words = "If B fails, its VMs restart, but {} saved to make room, and {} on another node."
-    answer, found = n_minus_1_of({"A": YES, "B": one_vm})
-    assert (answer, found.title, found.amount) == ("yes", "VMs are stopped if B fails", 0.75)
-    assert found.sentence == words.format("1 VM of lower priority is", "resumes")
-    found = n_minus_1_of({"A": one_vm, "B": two_vms, "C": one_vm})[1]
-    assert found.title == "VMs are stopped if a node fails"
-    assert found.sentence == words.format("2 VMs of lower priority are", "resume")
-
-
-def test_statements_on_places() -> None:
-    def unknown(what: str) -> list[Statement]:
-        sentence = f"It isn't known {what}."
-        return [Statement(Aspect.SITES, UNKNOWN, "Loss of a rack is unknown", sentence, subject="rack")]
-
-    words = "The cluster {} sustain the loss of the rack B or C: without B, it stops."
-    texts = ("Not protected against the loss of a rack", words.format("can't"), words.format("won't be able to"))
-    results = [("A", OPEN), ("B", NO), ("C", SLOW)]
-    assert [*place_statements("rack", results, "X")] == [Statement(Aspect.SITES, WARNING, *texts, "rack", 2)]
-    in_doubt = unknown("whether the cluster can sustain the loss of a rack: X")
-    assert [*place_statements("rack", results[:1], "X")] == in_doubt
-    open_end = unknown("what the loss of the rack A does: it depends. What if simulates it")
-    assert [*place_statements("rack", [("Z", YES), ("A", OPEN)])] == open_end
-    assert [*place_statements("rack", [("A", YES)])] == []
 
 
 def test_place_takes_its_nodes_its_sans_and_the_witness_with_it() -> None:
@@ -576,14 +527,17 @@ def test_place_takes_its_nodes_its_sans_and_the_witness_with_it() -> None:
 def test_survivor_above_its_limit_is_a_warning() -> None:
     cluster = cluster_of(busy(NODE1, 0, 8), busy(NODE2, 1, 7), vm_on(NODE3, 2, 30, vcpus=0), sources=IMPORTED)
     change_nodes(cluster, NODE1, NODE2, memory_bytes=64 * GIB)
-    words = "If NODE1 fails, its VMs {}restart, but NODE2 {} 94 % of its processors at their usual load, above the"
-    tenses = (f"{words.format(*verbs)} limit of 85 %." for verbs in (("", "needs"), ("will ", "will need")))
+    load = "NODE2 needs 94 % of its processors at their usual load, above the limit of 85 %."
+    tenses = (
+        f"If NODE1 fails, its VMs restart, but {load}",
+        f"The cluster will have N-1 capacity only at a price: if NODE1 fails, {load}",
+    )
     expected = Statement(Aspect.N_MINUS_1, WARNING, "Overloaded if a node fails", *tenses, amount=15 / 16 / 4)
     assert (assess(cluster).n_minus_1, about(cluster, Aspect.N_MINUS_1)) == ("yes", [expected])
     change(cluster, cluster.load_watch, processors_limit=15 / 16)
     assert titles(about(cluster, Aspect.N_MINUS_1)) == ["Any one node can fail"]
     change(cluster, busy(NODE2, 1, 9, highly_available=False))
-    assert titles(about(cluster, Aspect.N_MINUS_1)) == ["Overloaded if NODE1 fails"]
+    assert titles(about(cluster, Aspect.N_MINUS_1)) == ["Unclustered VMs stop if a node fails"]
 
 
 def test_worst_overload_is_named_and_counts_less_than_a_lost_node() -> None:
@@ -597,10 +551,10 @@ def test_worst_overload_is_named_and_counts_less_than_a_lost_node() -> None:
 
 
 def test_vms_beyond_a_limit_count_as_spread_evenly(monkeypatch: pytest.MonkeyPatch) -> None:
-    """The failure of NODE1 overloads a node, but only if its VM isn't divided."""
-    cluster = cluster_of(busy(NODE1, 0, 14), busy(NODE2, 1, 1, highly_available=False), sources=IMPORTED)
-    for limit, title in ((1, "Overloaded if NODE1 fails"), (0, "Any one node can fail")):
-        monkeypatch.setattr(assessment, "_PLACED_FOR_OVERLOAD", limit)
+    """The failure of NODE1 overloads a node, but not if both of its VMs have their average load."""
+    cluster = cluster_of(busy(NODE1, 0, 14), busy(NODE1, 1, 1), sources=IMPORTED)
+    for limit, title in ((2, "Overloaded if NODE1 fails"), (1, "Any one node can fail")):
+        monkeypatch.setattr(failures, "MAX_PLACED_FOR_PRICE", limit)
         assert titles(about(cluster, Aspect.N_MINUS_1)) == [title]
 
 
@@ -619,17 +573,16 @@ def test_basis_of_a_plain_cluster() -> None:
     never = ("applications in the guests", "disk and network load")
     found = assess(cluster_of(vm_on(NODE1), vm_on(NODE1, 1, state=VmState.OFF, highly_available=False)))
     assert found.assumed == ("guests have their average load", "VMs that are off stay off")
-    assert found.not_checked == (*never, "overload after a further failure")
+    assert found.not_checked == (*never, assessment.FURTHER_LOW_MEMORY)
     found = assess(cluster_of(), {}, failures=False)
     assert found.n_minus_1 == "unknown"
     assert (found.assumed, found.not_checked) == (("guests keep their current load",), (*never, "N-1 capacity"))
-    found = assess(cluster_of(vm_on(NODE1, highly_available=False), sources=IMPORTED))
-    assert found.not_checked[2:] == ("failover of VMs that aren't clustered", assessment.FURTHER_LOW_MEMORY)
 
 
 def assumed(cluster: Cluster) -> list[str]:
     """Return the assumptions that not every cluster has."""
-    return [text for text in assess(cluster).assumed[1:] if text != "VMs that are off stay off"]
+    usual = ("VMs that are off stay off", "the inventory doesn't specify the quorum settings")
+    return [text for text in assess(cluster).assumed[1:] if not text.endswith(usual)]
 
 
 def test_assumptions_about_vms() -> None:
@@ -643,8 +596,7 @@ def test_assumptions_about_vms() -> None:
         "the load of VM00 has no peak, because it wasn't measured for a day"
     ]
     assert assumed(cluster_of(vm_on(NODE1, notes=UNKNOWN_MEMORY_NOTE))) == [
-        "VMs need no more memory than they have in the lab, although the imported table doesn't specify the memory "
-        "of VM00"
+        "the values in the lab are right, although the imported table doesn't specify the memory of VM00"
     ]
 
 

@@ -15,7 +15,7 @@ from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.values.ids import NodeId, VolumeId
 from hvgui.cluster.values.units import in_seconds
 from hvgui.exchange.building.samples import sample
-from hvgui.gui.details.summary_tab import FailureForecast
+from hvgui.gui.details.failure_forecast import FailureForecast
 from hvgui.gui.features.balancing.optimize.window import PlanWindow
 from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
 from hvgui.gui.shell.application import Application

@@ -52,7 +52,7 @@ _SOON_MS, _LATER_MS = 100, 2000
 _WHY_WIDTH = 340
 _SWATCH = 20
 
-_ORDER = (Rating.BAD, Rating.WARNING, Rating.IN_PROGRESS, Rating.GOOD, Rating.UNKNOWN)
+_ORDER = (Rating.BAD, Rating.WARNING, Rating.IN_PROGRESS, Rating.UNKNOWN, Rating.GOOD)
 """The end of the line may be collapsed, so good news must never come before bad news."""
 _FIRST_OF_EQUALS = (Aspect.POOL, Aspect.QUORUM, Aspect.POOL_HEALTH, Aspect.UNAVAILABLE, Aspect.N_MINUS_1)
 _FIRST_OF_GOOD = (Aspect.N_MINUS_1, Aspect.QUORUM)
@@ -412,7 +412,7 @@ def _place(one: Statement) -> tuple[int, int]:
 
 def _verdict(cluster: Cluster, one: Statement, whole: Assessment) -> ClusterVerdict:
     text, why, ref = one.title, one.sentence, Ref(Kind.CLUSTER)
-    if one.node is not None:
+    if one.node is not None and one.aspect is not Aspect.QUORUM:
         ref, node = node_ref(one.node), as_shown(cluster, cluster.nodes[one.node])
         if one.aspect is Aspect.NODE_STATE and one.rating.is_trouble:
             # Use the same wording as its card.

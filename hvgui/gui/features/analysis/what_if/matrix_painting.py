@@ -23,6 +23,7 @@ _GROUNDS = {
     Grade.BACK: 0.34,
     Grade.NOTICED: 0.22,
     Grade.FALLS_SHORT: 0.42,
+    Grade.UNKNOWN: 0.30,
     Grade.DOWN: 0.40,
     Grade.NO_QUORUM: 1.0,
     Grade.REFUSED: 0.20,
@@ -126,6 +127,14 @@ def _crossed_ring(painter: QPainter, middle: QPointF, half: float) -> None:
     _cross(painter, middle, half * 0.75)
 
 
+def _question_mark(painter: QPainter, middle: QPointF, half: float) -> None:
+    radius = half * 0.42
+    bow = QRectF(middle.x() - radius, middle.y() - half * 0.85, 2 * radius, 2 * radius)
+    painter.drawArc(bow, -90 * 16, 270 * 16)
+    painter.drawLine(QPointF(middle.x(), bow.bottom()), QPointF(middle.x(), middle.y() + half * 0.25))
+    painter.drawPoint(QPointF(middle.x(), middle.y() + half * 0.8))
+
+
 def _slash(painter: QPainter, middle: QPointF, half: float) -> None:
     reach = half * 0.72
     painter.drawLine(QPointF(middle.x() - reach, middle.y() + reach), QPointF(middle.x() + reach, middle.y() - reach))
@@ -137,6 +146,7 @@ _MARKS: dict[Grade | None, Callable[[QPainter, QPointF, float], None]] = {
     Grade.BACK: _open_ring,
     Grade.NOTICED: _triangle,
     Grade.FALLS_SHORT: _exclamation,
+    Grade.UNKNOWN: _question_mark,
     Grade.DOWN: _cross,
     Grade.NO_QUORUM: _crossed_ring,
     Grade.REFUSED: _slash,

@@ -260,7 +260,7 @@ class GradeLegend(QWidget):
         return [
             (grade, f"{tr(look.title)} ({self._counts[grade]:,})" if self._counts else tr(look.title))
             for grade, look in LOOKS.items()
-            if grade is not Grade.REFUSED or self._counts[grade]
+            if grade not in (Grade.UNKNOWN, Grade.REFUSED) or self._counts[grade]
         ]
 
     def sizeHint(self) -> QSize:

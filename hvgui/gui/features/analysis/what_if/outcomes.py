@@ -8,16 +8,21 @@ from dataclasses import dataclass
 from math import inf
 
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.results.verdict import (
+    ReasonCode,
+    VerdictValue,
+)
 from hvgui.cluster.results.what_if import VmFate, WhatIfCase, WhatIfKind, WhatIfOutcome
 from hvgui.cluster.rules.pool_health import drive_name
 from hvgui.cluster.values.names import list_names
-from hvgui.cluster.values.units import format_seconds
+from hvgui.cluster.values.units import format_percent, format_seconds
 from hvgui.exchange.reports.what_if_report import pool_sentences
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.tables.table_model import Column, Number, TableKind
 from hvgui.requests.checks.pool_checks import rounded
 from hvgui.requests.core.problems import capitalized
 from hvgui.requests.core.request import node_name, vm_name
+from hvgui.requests.failover_rules.reason_text import reason_clause
 
 _PLACES = {
     WhatIfKind.SITE: "The site {name} fails",
@@ -35,9 +40,10 @@ class Grade(enum.IntEnum):
     BACK = 1
     NOTICED = 2
     FALLS_SHORT = 3
-    DOWN = 4
-    NO_QUORUM = 5
-    REFUSED = 6
+    UNKNOWN = 4
+    DOWN = 5
+    NO_QUORUM = 6
+    REFUSED = 7
 
 
 @dataclass(frozen=True)
@@ -55,7 +61,7 @@ LOOKS = {
         "No effect", "All virtual machines keep running without interruption.", "circle-check", "good"
     ),
     Grade.BACK: GradeStyle(
-        "Restarted", "Virtual machines restart after a downtime. The lab has no clients for them.", "rotate", "good"
+        "Restarted", "Virtual machines restart after a downtime, and their clients reconnect.", "rotate", "good"
     ),
     Grade.NOTICED: GradeStyle(
         "Clients affected",
@@ -70,9 +76,12 @@ LOOKS = {
         "hand-stop",
         "warning",
     ),
+    Grade.UNKNOWN: GradeStyle(
+        "Unknown", "It ends well in the lab, but depends on facts that weren't read.", "help", "muted"
+    ),
     Grade.DOWN: GradeStyle(
-        "VMs stay offline",
-        "Some virtual machines don't restart automatically, or volumes go offline.",
+        "Not sustained",
+        "Clustered virtual machines don't run again, volumes go offline, or the other nodes can't carry the load.",
         "circle-x",
         "bad",
     ),
@@ -81,6 +90,7 @@ LOOKS = {
     ),
     Grade.REFUSED: GradeStyle("Not possible", "The lab doesn't allow this scenario.", "circle", "muted"),
 }
+_GRADES = {VerdictValue.AT_A_PRICE: Grade.FALLS_SHORT, VerdictValue.UNKNOWN: Grade.UNKNOWN, VerdictValue.NO: Grade.DOWN}
 
 
 def grade_of(outcome: WhatIfOutcome) -> Grade:
@@ -89,6 +99,13 @@ def grade_of(outcome: WhatIfOutcome) -> Grade:
         return Grade.REFUSED
     if not outcome.has_quorum:
         return Grade.NO_QUORUM
+    if outcome.verdict is not None:
+        return _GRADES.get(outcome.verdict.value) or (Grade.BACK if outcome.fates else Grade.ALL_UP)
+    return _grade_without_verdict(outcome)
+
+
+def _grade_without_verdict(outcome: WhatIfOutcome) -> Grade:
+    """Return the grade of a drain, of a higher load, or of the failure of a drive."""
     if outcome.stays_down or outcome.offline_volumes:
         return Grade.DOWN
     if outcome.left_behind or outcome.troubles or outcome.cut_off or not outcome.has_room_for_repair:
@@ -126,7 +143,7 @@ def outcome_text(outcome: WhatIfOutcome, cluster: Cluster) -> str:
     grade = grade_of(outcome)
     said = [_first_text(outcome, grade), *pool_sentences(outcome, cluster)]
     back = sum(fate.down_seconds is not None and not fate.why for fate in outcome.fates)
-    if grade in (Grade.DOWN, Grade.NO_QUORUM) and back:
+    if outcome.stays_down and back:
         said.append(counted(back, "{count} other has restarted.", "{count} others have restarted."))
     stored = sum(fate.is_storage_lost for fate in outcome.fates)
     if stored:
@@ -137,6 +154,8 @@ def outcome_text(outcome: WhatIfOutcome, cluster: Cluster) -> str:
                 "{count} virtual machines are stored there and nowhere else.",
             )
         )
+    if outcome.verdict and (unread := outcome.verdict.reason(ReasonCode.NOT_READ)):
+        said.append(tr("That isn't certain, because {why}.", why=reason_clause(cluster, unread)))
     # Beside VMs that stay offline, the names of overloaded nodes are enough.
     troubles = () if outcome.stays_down else outcome.troubles[:_MAX_TROUBLES]
     said += [one.forecast for one in troubles]
@@ -151,8 +170,10 @@ def _first_text(outcome: WhatIfOutcome, grade: Grade) -> str:
         return outcome.refused
     if grade is Grade.NO_QUORUM:
         return f"{tr('The cluster loses quorum.')} {_stay_down(outcome)}"
-    if grade is Grade.DOWN:
-        return _stay_down(outcome) if outcome.stays_down else tr("All virtual machines run.")
+    if outcome.stays_down:
+        return _stay_down(outcome)
+    if outcome.offline_volumes:
+        return tr("All virtual machines run.")
     return _short_text(outcome) if outcome.left_behind else _good_text(outcome, _grade_of_vms(outcome))
 
 
@@ -204,18 +225,18 @@ def _short_text(outcome: WhatIfOutcome) -> str:
 
 def short_text(outcome: WhatIfOutcome) -> str:
     """Return a value for a cell of the picture: affected VMs, the longest downtime, or the time of a repair."""
-    grade = grade_of(outcome)
-    if grade in (Grade.DOWN, Grade.NO_QUORUM):
+    if outcome.stays_down or outcome.offline_volumes or not outcome.has_quorum:
         return f"{len(outcome.stays_down):,}" if outcome.stays_down or not outcome.has_quorum else tr("Volumes")
+    if outcome.verdict and (load := outcome.verdict.reason(ReasonCode.PROCESSORS_SHORT, ReasonCode.OVERLOADED)):
+        return format_percent(load.share)
     if not outcome.has_room_for_repair:
         return tr("No room")
     if outcome.repair_seconds is not None:
         return format_seconds(rounded(outcome.repair_seconds))
     if outcome.left_behind:
         return f"{len(outcome.left_behind):,}"
-    if outcome.fates and _grade_of_vms(outcome) is not Grade.ALL_UP:
-        return format_seconds(outcome.longest_down_seconds)
-    return ""
+    is_interrupted = outcome.fates and _grade_of_vms(outcome) is not Grade.ALL_UP
+    return format_seconds(outcome.longest_down_seconds) if is_interrupted else ""
 
 
 @dataclass(frozen=True)

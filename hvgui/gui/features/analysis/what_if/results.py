@@ -16,6 +16,9 @@ from PySide6.QtWidgets import (
 )
 
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.results.verdict import (
+    VerdictValue,
+)
 from hvgui.cluster.results.what_if import WhatIfKind, WhatIfOutcome, WhatIfReport
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.gui.cards.before_after import BeforeAfter, ClusterChange
@@ -32,42 +35,35 @@ if TYPE_CHECKING:
 
 
 def verdict_of(report: WhatIfReport) -> tuple[str, str]:
-    """Return the result in a few words with its tone. It's only good if nothing needs attention."""
-    if report.doubt:
-        return tr("N-1 capacity is unknown"), "warning" if report.has_trouble else "muted"
-    words, tone = _of_losses(report)
-    if tone == "good" and report.has_trouble:
-        return tr("{verdict}, with warnings", verdict=words), "warning"
-    return words, tone
+    """Return the result in a few words with its tone: the verdict on one node, if that was simulated."""
+    stated = report.node_failure
+    if stated is None or not report.has_single_failures:
+        return _of_larger_failures(report)
+    if stated.value is VerdictValue.NO:
+        return tr("No N-1 capacity"), stated.rating.value
+    if stated.value is VerdictValue.UNKNOWN:
+        return tr("N-1 capacity is unknown"), stated.rating.value
+    if stated.value is VerdictValue.AT_A_PRICE:
+        return tr("N-1 capacity at a price"), stated.rating.value
+    pairs = [outcome.verdict for outcome in report.outcomes if outcome.verdict and not outcome.case.kind.is_place]
+    if report.survives >= 2 and not any(verdict.reasons for verdict in pairs):
+        return tr("N-{count} capacity available", count=report.survives), stated.rating.value
+    return tr("N-1 capacity available"), stated.rating.value
 
 
-def _of_losses(report: WhatIfReport) -> tuple[str, str]:
-    losses = [one for one in report.outcomes if one.case.kind is WhatIfKind.CRASH]
-    failed = [one for one in losses if not one.is_survived]
-    if report.survives >= 2:
-        return tr("N-{count} capacity available", count=report.survives), "good"
-    if report.survives == 1:
-        if report.is_short_at_peak or any(len(one.case.nodes) == 2 for one in failed):
-            return tr("N-1 capacity available, but not N-2"), "warning"
-        return tr("N-1 capacity available"), "good"
-    if report.is_short_at_peak or any(len(one.case.nodes) == 1 for one in failed):
-        return tr("No N-1 capacity"), "bad"
-    if failed:
-        return tr("No N-2 capacity"), "warning"
-    return _of_places(report)
-
-
-def _of_places(report: WhatIfReport) -> tuple[str, str]:
+def _of_larger_failures(report: WhatIfReport) -> tuple[str, str]:
     """Return the result if no failure of single nodes was simulated."""
-    places = [one.is_survived for one in report.outcomes if one.case.kind.is_place]
-    drives = [one.is_survived for one in report.outcomes if one.case.kind is WhatIfKind.DRIVE]
-    if not all(drives):
+    verdicts = [outcome.verdict for outcome in report.outcomes if outcome.verdict is not None]
+    places = {verdict.value for verdict in verdicts if verdict.failure.place}
+    if any(verdict.value is VerdictValue.NO for verdict in verdicts if not verdict.failure.place):
+        return tr("No N-2 capacity"), "warning"
+    if not all(outcome.is_survived for outcome in report.outcomes if outcome.case.kind is WhatIfKind.DRIVE):
         return tr("Not protected against a drive failure"), "bad"
-    if not places:
+    if VerdictValue.NO in places:
+        return tr("Not protected against the loss of a site or rack"), "warning"
+    if not places or VerdictValue.UNKNOWN in places:
         return tr("N-1 capacity not determined"), "muted"
-    if all(places):
-        return tr("Protected against the loss of any site or rack"), "good"
-    return tr("Not protected against the loss of a site or rack"), "bad"
+    return tr("Protected against the loss of any site or rack"), "good" if places == {VerdictValue.YES} else "warning"
 
 
 class CasePage(QWidget):

@@ -4,10 +4,16 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
+from msgspec.structs import replace
+
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.assessment import Aspect, Rating
 from hvgui.cluster.results.brief import Brief, Detail, Remark, brief_of, rests_on, sentences_of
+from hvgui.cluster.results.verdict import (
+    VerdictValue,
+)
 from hvgui.cluster.results.what_if import WhatIfKind, WhatIfOutcome, WhatIfReport
+from hvgui.cluster.rules.gaps import gap_remedy
 from hvgui.cluster.values.units import format_seconds
 from hvgui.exchange.reports.what_if_report import repair_text
 from hvgui.gui.features.analysis.what_if.outcomes import case_text
@@ -15,7 +21,12 @@ from hvgui.gui.features.analysis.what_if.results import verdict_of
 from hvgui.gui.model.labels.sources import with_guesses
 from hvgui.gui.style.translate import counted, tr
 from hvgui.requests.core.problems import vm_names
-from hvgui.requests.failover_rules.n_minus_1 import volumes_go_offline
+from hvgui.requests.failover_rules.reason_text import volumes_go_offline
+from hvgui.requests.verdicts.failure_text import (
+    failure_sentence,
+    if_they_fail,
+)
+from hvgui.requests.verdicts.failures import worst_of
 
 _MAX_ALONE = 3
 """Failures of one node or drive that get a finding each. Of every other kind, the worst stands for all."""
@@ -29,7 +40,7 @@ def analysis_brief(report: WhatIfReport, cluster: Cluster, whole: int) -> Brief:
     remarks = [
         *_canceled(report, whole),
         *_failures([outcome for outcome in failed if _is_alone(outcome)], cluster, Rating.BAD, _MAX_ALONE),
-        *_short_at_peak(report),
+        *_beyond_the_trials(report, cluster),
         *_unclustered(report, cluster),
         *_failures([outcome for outcome in failed if outcome.case.kind.is_place], cluster, Rating.WARNING),
         *_without_repair(report),
@@ -41,19 +52,21 @@ def analysis_brief(report: WhatIfReport, cluster: Cluster, whole: int) -> Brief:
         remarks += _failures(double, cluster, Rating.WARNING)
     details = (Detail("Why?", sentences_of(report.conclusion)), rests_on(report.assessment))
     brief = brief_of(_sentence(report, verdict, example, cluster), Rating(tone), remarks, details)
-    return with_guesses(brief, cluster)
+    # The remarks have their own colors. That of the sentence is the verdict's, as in every other place.
+    brief = with_guesses(brief, cluster)
+    return replace(brief, rating=Rating(tone)) if report.has_single_failures else brief
 
 
 def main_outcome(report: WhatIfReport) -> WhatIfOutcome | None:
     """Return the scenario that the sentence is about: the worst of the smallest failures that aren't sustained."""
+    if (stated := report.node_failure) and report.has_single_failures and stated.reasons:
+        return report.of_nodes(WhatIfKind.CRASH, stated.worst.nodes)
     failed = [outcome for outcome in _worst_first(report) if not outcome.is_survived]
     crashes = [outcome for outcome in failed if outcome.case.kind is WhatIfKind.CRASH]
     if not any(outcome.case.kind is WhatIfKind.CRASH for outcome in report.outcomes):
         return next(iter(failed), None)
-    found = next(iter(crashes), None)
     # A larger failure doesn't explain a verdict that is about a smaller one.
-    is_about_fewer = bool(report.doubt) or report.is_short_at_peak or report.survives >= 2
-    return None if found is None or (is_about_fewer and len(found.case.nodes) > 1) else found
+    return None if report.has_single_failures else next(iter(crashes), None)
 
 
 def _worst_first(report: WhatIfReport) -> list[WhatIfOutcome]:
@@ -70,12 +83,13 @@ def _is_alone(outcome: WhatIfOutcome) -> bool:
 
 
 def _sentence(report: WhatIfReport, verdict: str, example: WhatIfOutcome | None, cluster: Cluster) -> str:
-    if report.doubt:
-        return f"{verdict}: {report.doubt}."
-    if example is not None:
+    stated = report.node_failure if report.has_single_failures else None
+    if stated is not None and stated.value is VerdictValue.UNKNOWN:
+        return f"{verdict}: {stated.reasons[0].text}."
+    if example is not None and not example.is_survived:
         return tr("{verdict}: if {case}.", verdict=verdict, case=_case_and_damage(example, cluster))
-    if report.is_short_at_peak:
-        return tr("{verdict}: the VMs restart, but the remaining nodes can't carry their usual peak.", verdict=verdict)
+    if stated is not None and stated.reasons:
+        return f"{verdict}: {if_they_fail(cluster, stated.worst)}, {stated.reasons[0].text}."
     crashes = (found for found in report.outcomes if found.case.kind is WhatIfKind.CRASH)
     sustained = [found for found in crashes if len(found.case.nodes) <= report.survives]
     longest_seconds = max((found.longest_down_seconds for found in sustained), default=0.0)
@@ -121,10 +135,17 @@ def _canceled(report: WhatIfReport, whole: int) -> Iterator[Remark]:
         yield Remark(Rating.WARNING, tr(words, tried=f"{len(report.outcomes):,}", whole=f"{whole:,}"))
 
 
-def _short_at_peak(report: WhatIfReport) -> Iterator[Remark]:
-    if report.is_short_at_peak:
-        found = (sentence for sentence in sentences_of(report.conclusion) if "can't sustain" in sentence)
-        yield Remark(Rating.WARNING if report.survives else Rating.BAD, next(found, report.conclusion))
+def _beyond_the_trials(report: WhatIfReport, cluster: Cluster) -> Iterator[Remark]:
+    """Return what settles an unknown verdict, or why the load allows no further node to fail."""
+    outcomes = (outcome for outcome in report.outcomes if outcome.is_survived and not outcome.is_sustained)
+    verdicts = [outcome.verdict for outcome in outcomes if outcome.verdict and not outcome.case.kind.is_place]
+    if not verdicts:
+        return
+    worst = worst_of(verdicts)
+    if (gap := worst.reasons[0].gap) is not None:
+        yield Remark(Rating.UNKNOWN, gap_remedy(cluster, gap))
+    elif len(worst.failure.nodes) > 1:
+        yield Remark(Rating.WARNING, failure_sentence(cluster, worst))
 
 
 def _unclustered(report: WhatIfReport, cluster: Cluster) -> Iterator[Remark]:

@@ -224,7 +224,7 @@ class WhatIfWindow(SecondaryWindow):
 
     def _show_progress(self, tried: int) -> None:
         whole, rest = self.bar.maximum(), self.run.rest_seconds
-        bad = sum(row.grade in (Grade.DOWN, Grade.NO_QUORUM) for row in self.table.all_rows)
+        bad = sum(bool(row.down) or row.grade is Grade.NO_QUORUM for row in self.table.all_rows)
         said = tr("{tried} of {whole} simulated", tried=f"{tried:,}", whole=f"{whole:,}")
         if rest is not None:
             said = tr("{said}, {time} remaining", said=said, time=rough_duration(rest))

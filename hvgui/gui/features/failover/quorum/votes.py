@@ -5,10 +5,13 @@ from __future__ import annotations
 from dataclasses import dataclass, replace
 
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.gaps import Question, Topic
 from hvgui.cluster.records.nodes import Node, NodeState
 from hvgui.cluster.records.quorum import QuorumModel, losses_in_turn, recommended_model, survivable_losses
 from hvgui.cluster.records.storage import LunUse
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.connectivity import is_alive
+from hvgui.cluster.rules.gaps import doubts
 from hvgui.cluster.rules.quorum import (
     QuorumStatus,
     is_share_served,
@@ -26,6 +29,7 @@ from hvgui.gui.model.labels.states import first_names
 from hvgui.gui.model.objects import Kind, Ref, node_ref
 from hvgui.gui.model.tree import name_key
 from hvgui.gui.style.translate import counted, tr
+from hvgui.requests.verdicts.node_statements import quorum_statement
 
 _REMARKS = {
     QuorumModel.NODE_AND_DISK: "Every node must have access to the disk.",
@@ -75,7 +79,13 @@ def count_votes(cluster: Cluster, now: QuorumStatus) -> VoteCount:
     ballots = [_of_node(cluster, now, node) for node in nodes]
     if now.model.has_witness:
         ballots.append(_of_witness(cluster, now))
-    return VoteCount(now, tuple(ballots), quorum_status_text(cluster, now), quorum_status_tone(now))
+        if any(gap.topic in (Topic.QUORUM, Topic.WITNESS_STATE) for gap in doubts(cluster, Question.QUORUM)):
+            ballots[-1] = replace(ballots[-1], state=tr("Assumed"), drawing=("help", "muted"))
+    stated, sentence = quorum_statement(cluster), quorum_status_text(cluster, now)
+    # The count alone would look better than it is.
+    if stated.rating is Rating.UNKNOWN or stated.node is not None:
+        sentence = stated.sentence
+    return VoteCount(now, tuple(ballots), sentence, stated.rating.value)
 
 
 def _of_node(cluster: Cluster, now: QuorumStatus, node: Node) -> Ballot:
@@ -166,13 +176,6 @@ def quorum_status_text(cluster: Cluster, now: QuorumStatus) -> str:
 
 def _waiting(cluster: Cluster) -> list[NodeId]:
     return [node.id for node in cluster.nodes.values() if node.is_member and node.state is NodeState.ISOLATED]
-
-
-def quorum_status_tone(now: QuorumStatus) -> str:
-    """Return `good`, `warning` if one more loss would stop the cluster, or `bad` if it has stopped."""
-    if not now.active:
-        return "bad"
-    return "warning" if now.forced or now.tally.spare == 0 else "good"
 
 
 def vote_of(cluster: Cluster, node: NodeId) -> str:

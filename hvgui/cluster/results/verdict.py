@@ -1,0 +1,210 @@
+"""The verdict on a failure: one of four values, with reasons that are codes with their objects and numbers.
+
+`FailureVerdicts` decides, and `state_each_node` words the result. Every place that says whether a node can fail shows
+these records, and has no rule, color or number of its own.
+"""
+
+from __future__ import annotations
+
+import enum
+from typing import Literal
+
+import msgspec
+
+from hvgui.cluster.records.gaps import FactGap
+from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.values.ids import LunId, NodeId, SanId, VmId, WordedState
+
+Answer = Literal["yes", "no", "unknown"]
+
+
+class VerdictValue(WordedState):
+    """Whether a cluster sustains a failure, from the best to the worst."""
+
+    YES = "yes"
+    AT_A_PRICE = "yes at a price"
+    UNKNOWN = "unknown"
+    NO = "no"
+
+    @property
+    def rank(self) -> int:
+        """Return 0 for yes, and higher numbers for worse values. What isn't known may be worse than any price."""
+        return _VALUE_RANKS[self]
+
+    @property
+    def rating(self) -> Rating:
+        """Return its color."""
+        return (Rating.GOOD, Rating.WARNING, Rating.UNKNOWN, Rating.BAD)[self.rank]
+
+    @property
+    def answer(self) -> Answer:
+        """Return it without the price, as the key `n_minus_1` has it."""
+        return _ANSWERS[self.rank]
+
+
+_VALUE_RANKS = {value: rank for rank, value in enumerate(VerdictValue)}
+_ANSWERS: tuple[Answer, ...] = ("yes", "yes", "unknown", "no")
+
+
+class ReasonCode(enum.Enum):
+    """Why a verdict isn't a plain yes. The worst come first."""
+
+    NO_NODE_UP = "no-node-up"
+    QUORUM_LOST = "quorum-lost"
+    VOLUMES_OFFLINE = "volumes-offline"
+    STORAGE_LOST = "storage-lost"
+    NO_OTHER_NODE = "no-other-node"
+    NO_MEMORY = "no-memory"
+    NO_HOST = "no-host"
+    SAVED_FOR_GOOD = "saved-for-good"
+    NO_AUTO_START = "no-auto-start"
+    NO_FAILOVER_LEFT = "no-failover-left"
+    NO_NETWORK = "no-network"
+    PROCESSORS_SHORT = "processors-short"
+    MEMORY_SHORT = "memory-short"
+
+    NOT_READ = "not-read"
+    UNSETTLED = "unsettled"
+    NOT_SIMULATED = "not-simulated"
+    TOO_MANY_VMS = "too-many-vms"
+    TIMING = "timing"
+    POWER_SAVING = "power-saving"
+
+    VMS_STOPPED = "vms-stopped"
+    NOT_CLUSTERED = "not-clustered"
+    OVERLOADED = "overloaded"
+    LOW_ON_MEMORY = "low-on-memory"
+    RULE_BROKEN = "rule-broken"
+
+    @property
+    def order(self) -> int:
+        """Return 0 for the worst."""
+        return _CODE_ORDER[self]
+
+    @property
+    def verdict(self) -> VerdictValue:
+        """Return the best value that a verdict with this reason can have."""
+        if self.order < ReasonCode.NOT_READ.order:
+            return VerdictValue.NO
+        return VerdictValue.UNKNOWN if self.order < ReasonCode.VMS_STOPPED.order else VerdictValue.AT_A_PRICE
+
+
+_CODE_ORDER = {code: order for order, code in enumerate(ReasonCode)}
+OF_LOAD = frozenset(
+    {ReasonCode.PROCESSORS_SHORT, ReasonCode.MEMORY_SHORT, ReasonCode.OVERLOADED, ReasonCode.LOW_ON_MEMORY}
+)
+"""The reasons that come after all VMs have restarted, from what they want at their peak."""
+OF_MEMORY_LOAD = frozenset({ReasonCode.MEMORY_SHORT, ReasonCode.LOW_ON_MEMORY})
+OF_RULE_ALONE = frozenset({ReasonCode.TOO_MANY_VMS, ReasonCode.TIMING, ReasonCode.POWER_SAVING})
+"""The reasons for an unknown verdict that a simulation of the failure settles."""
+
+
+class Reason(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
+    """One reason. Its code decides which of the other fields it has."""
+
+    code: ReasonCode
+    vms: tuple[VmId, ...] = ()
+    """Those that are affected."""
+    for_vms: tuple[VmId, ...] = ()
+    """Those for which they are saved."""
+    nodes: tuple[NodeId, ...] = ()
+    """Those that are overloaded, or on which a VM has no network or breaks a rule."""
+    luns: tuple[LunId, ...] = ()
+    name: str = ""
+    """That of the network, the affinity rule or the anti-affinity class."""
+    share: float = 0.0
+    """What the VMs want of the processors of `nodes`. It can be more than 1."""
+    lacking_bytes: int = 0
+    peak_ns: int | None = None
+    """The moment of the week at which the load is highest. None: it's steady, or only one hour was asked for."""
+    is_of_one_hour: bool = False
+    gap: FactGap | None = None
+
+
+class Failure(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
+    """What fails at the same moment."""
+
+    nodes: tuple[NodeId, ...] = ()
+    sans: tuple[SanId, ...] = ()
+    witness: bool = False
+    """Whether the file share witness fails too."""
+    place: str = ""
+    """The name of the site, rack or chassis that all of this is in, if it fails as a whole."""
+    place_kind: str = ""
+    """`site`, `rack` or `chassis`."""
+
+
+class FailureVerdict(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
+    """What one failure does."""
+
+    failure: Failure
+    reasons: tuple[Reason, ...] = ()
+    """The worst first."""
+    offline: tuple[VmId, ...] = ()
+    """The clustered VMs that stay offline, if each one was followed. Totals can say no without naming them."""
+
+    @property
+    def value(self) -> VerdictValue:
+        """Return whether the cluster sustains it."""
+        return self.reasons[0].code.verdict if self.reasons else VerdictValue.YES
+
+    @property
+    def rating(self) -> Rating:
+        """Return its color."""
+        return self.value.rating
+
+    @property
+    def badness(self) -> tuple[int, float]:
+        """Return the key by which the worst of several verdicts is the greatest."""
+        if not self.reasons:
+            return -len(ReasonCode), 0.0
+        worst = self.reasons[0]
+        return -worst.code.order, worst.share or worst.lacking_bytes or len(worst.vms)
+
+    def reason(self, *codes: ReasonCode) -> Reason | None:
+        """Return its worst reason with one of these codes, if it has any."""
+        return next((reason for reason in self.reasons if reason.code in codes), None)
+
+
+class StatedReason(msgspec.Struct, frozen=True, gc=False):
+    """A reason with names, and in words."""
+
+    code: str
+    objects: tuple[str, ...]
+    text: str
+    """A clause that follows `If NODE1 fails, `."""
+
+
+class StatedVerdict(msgspec.Struct, frozen=True):
+    """The verdict on the worst of some failures, such as that of each node, as all places show it."""
+
+    value: VerdictValue
+    rating: Rating
+    title: str
+    """A few words that stand alone: `Overloaded if HOST1 fails`."""
+    answer: str
+    """A few words that answer `If a node fails`: `A node is overloaded`."""
+    sentence: str
+    reasons: tuple[StatedReason, ...] = ()
+    """Those of the worst failure."""
+    worst: Failure = Failure()
+    failing: tuple[str, ...] = ()
+    """The names of what fails in the worst failure. Empty for a plain yes."""
+    harmless: int = 0
+    """How many of the failures get a plain yes."""
+    judged: int = 0
+    load_share: float | None = None
+    """What the VMs want of the processors that are overloaded by the worst failure. None: none are."""
+
+    def for_programs(self) -> dict[str, object]:
+        """Return the verdict as it appears in JSON."""
+        return {
+            "value": self.value.value,
+            "rating": self.rating.name.lower(),
+            "sentence": self.sentence,
+            "failing": self.failing,
+            "reasons": [msgspec.structs.asdict(reason) for reason in self.reasons],
+            "harmless": self.harmless,
+            "judged": self.judged,
+            "load_share": self.load_share,
+        }

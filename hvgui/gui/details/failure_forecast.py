@@ -1,0 +1,224 @@
+"""The card on the page of a VM or a node that says what the failure of that node would do."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from concurrent.futures import Future
+from functools import partial
+from typing import NamedTuple
+
+from PySide6.QtCore import QEvent, Qt
+from PySide6.QtGui import QHideEvent
+from PySide6.QtWidgets import QFrame, QLabel, QWidget
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.labels import label
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.results.assessment import Aspect
+from hvgui.cluster.results.verdict import (
+    Failure,
+    FailureVerdict,
+    VerdictValue,
+)
+from hvgui.cluster.results.what_if import WhatIfCase, WhatIfKind, WhatIfOutcome
+from hvgui.cluster.rules.gaps import gap_remedy
+from hvgui.cluster.values.ids import NodeId
+from hvgui.cluster.values.units import format_seconds, nanoseconds
+from hvgui.gui.model.cluster_view import ClusterView
+from hvgui.gui.model.labels.vms import node_name
+from hvgui.gui.model.objects import Kind, Ref
+from hvgui.gui.model.standing_question import StandingQuestion
+from hvgui.gui.style.icons import pixmap
+from hvgui.gui.style.translate import counted, tr
+from hvgui.gui.widgets.controls import WrappedLabel, hbox, vbox
+from hvgui.lab.what_if.trial_verdicts import verdict_of_trial
+from hvgui.requests.failover_rules.reason_text import reason_clause
+from hvgui.requests.verdicts.failure_text import (
+    state_failure,
+)
+from hvgui.requests.verdicts.failures import FailureVerdicts
+
+_MAX_REASONS = 2
+_REST_MS = 500
+"""Delay before a trial, so that none starts for VMs that the user only passes with the arrow keys."""
+_OLD_NS, _OLD_REAL_SECONDS = nanoseconds(60.0), 10.0
+"""Loads drift, so a forecast is renewed when it is this old in both simulated and real time."""
+_ICONS = {"good": "circle-check", "warning": "alert-triangle", "bad": "circle-x", "muted": "info-circle"}
+
+
+class FailureText(NamedTuple):
+    """A verdict and what explains it. `tone` is `good`, `warning`, `bad`, or `muted` if there is no result."""
+
+    tone: str
+    verdict: str
+    why: str
+
+
+def node_forecast_of(cluster: Cluster, outcome: WhatIfOutcome) -> FailureText:
+    """Describe what the failure of a node does."""
+    verdict = _verdict_of(cluster, outcome)
+    stated = state_failure(cluster, verdict)
+    why = [stated.sentence if verdict.reasons else ""]
+    if verdict.reasons and (gap := verdict.reasons[0].gap):
+        why.append(gap_remedy(cluster, gap))
+    elif verdict.value.answer == "yes" and outcome.longest_down_seconds:
+        span = format_seconds(max(1, round(outcome.longest_down_seconds)))
+        why.append(tr("Its clustered VMs run again within {span}.", span=span))
+    why.append(tr("Simulated on a copy of the lab."))
+    return FailureText(stated.rating.value, stated.title, " ".join(filter(None, why)))
+
+
+def failure_forecast_of(cluster: Cluster, vm: VirtualMachine, outcome: WhatIfOutcome) -> FailureText:
+    """Describe what the failure of its node does to a VM. The color is that of the verdict on the node."""
+    node, verdict = node_name(cluster, vm.owner), _verdict_of(cluster, outcome)
+    fate = next((fate for fate in outcome.fates if fate.vm == vm.id), None)
+    if fate is None:
+        return _unknown(node, outcome.refused or tr("The simulation has no result for {name}.", name=vm.name))
+    if not fate.is_clustered:
+        why = tr("{name} isn't highly available, so it waits for {node}.", name=vm.name, node=node)
+        return FailureText(verdict.rating.value, tr("If {node} fails: stays offline", node=node), why)
+    if verdict.value is VerdictValue.UNKNOWN:
+        in_trial = (
+            "It stays offline in a trial, but {why}." if fate.node is None else "It restarts in a trial, but {why}."
+        )
+        return _unknown(node, tr(in_trial, why=reason_clause(cluster, verdict.reasons[0])))
+    if fate.down_seconds is None or fate.node is None:
+        why = fate.why if outcome.has_quorum else tr("The cluster loses quorum.")
+        return FailureText(verdict.rating.value, tr("If {node} fails: stays offline", node=node), why)
+    target, span = node_name(cluster, fate.node), format_seconds(max(1, round(fate.down_seconds)))
+    lost = counted(fate.connections_lost, "{count} connection is lost.", "{count} connections are lost.")
+    clauses = [reason_clause(cluster, reason) for reason in verdict.reasons[:_MAX_REASONS]]
+    why_parts = (
+        tr("It has no network there.") if fate.is_cut_off else "",
+        tr("Afterward, {clauses}.", clauses=", and ".join(clauses)) if clauses else "",
+        _low_on_memory(fate.node, outcome),
+        lost if fate.connections_lost else "",
+        tr("Simulated on a copy of the lab."),
+    )
+    title = tr("If {node} fails: restarts on {target} in {span}", node=node, target=target, span=span)
+    return FailureText(verdict.rating.value, title, " ".join(filter(None, why_parts)))
+
+
+def _verdict_of(cluster: Cluster, outcome: WhatIfOutcome) -> FailureVerdict:
+    if outcome.verdict is not None:
+        return outcome.verdict
+    verdicts = FailureVerdicts(cluster)
+    return verdict_of_trial(verdicts, outcome, verdicts.loss_of(Failure(outcome.case.nodes)))
+
+
+def _low_on_memory(node: NodeId, outcome: WhatIfOutcome) -> str:
+    troubles = (trouble for trouble in outcome.troubles if trouble.node == node and trouble.aspect is Aspect.MEMORY)
+    return " ".join(trouble.forecast for trouble in troubles)
+
+
+def _unknown(node: str, why: str) -> FailureText:
+    return FailureText("muted", tr("If {node} fails: unknown", node=node), why)
+
+
+class FailureForecast(QFrame):
+    """One trial serves a node and all its VMs. Its result is dropped as soon as a request is made, or a node or VM
+    changes its state."""
+
+    def __init__(self, cluster_view: ClusterView, parent: QWidget | None = None) -> None:
+        super().__init__(parent)
+        self.setObjectName("failure forecast")
+        self.setProperty("role", "card")
+        self._view = cluster_view
+        self._ref: Ref | None = None
+        self._node = NodeId(0)
+        self._result: WhatIfOutcome | str | None = None
+        """The outcome, why there is none, or None while it is awaited."""
+        self.said = FailureText("muted", "", "")
+        self._sign = QLabel(self)
+        self._verdict, self._why = WrappedLabel(role="section", name="verdict"), WrappedLabel(role="muted", name="why")
+        row = hbox(self._sign, (vbox(self._verdict, self._why, spacing=2), 1), spacing=12, margins=(12, 8, 12, 8))
+        row.setAlignment(self._sign, Qt.AlignmentFlag.AlignVCenter)
+        self.setLayout(row)
+        self._question = StandingQuestion(
+            "ask about a failure", cluster_view.bridge, self, self._ask, rest_ms=_REST_MS, depends_on=self._states
+        )
+        self._question.outdated.connect(self._forget)
+        self._question.answered.connect(self._show_result)
+        self._question.failed.connect(self._show_failure)
+
+    def show_ref(self, ref: Ref | None) -> None:
+        """Show the forecast of a VM or a node as the lab is now. Any other object hides it."""
+        self._ref, cluster = ref, self._view.cluster
+        vm = cluster.vms.get(ref.vm) if ref is not None and ref.kind is Kind.VM else None
+        node = cluster.nodes.get(ref.node) if ref is not None and ref.kind is Kind.NODE else None
+        self.setVisible(vm is not None or (node is not None and node.is_up))
+        if vm is not None and not vm.state.holds_memory:
+            self._question.watch(is_wanted=False)
+            why = tr(
+                "A forecast for the failure of {node} is shown while the VM runs.", node=node_name(cluster, vm.owner)
+            )
+            self._show(FailureText("muted", tr("{name} is {state}", name=vm.name, state=label(vm.state)), why))
+        elif vm is not None:
+            self._show_trial(vm.owner, partial(failure_forecast_of, cluster, vm))
+        elif node is not None and node.is_up:
+            self._show_trial(node.id, partial(node_forecast_of, cluster))
+
+    def _show_trial(self, node: NodeId, describe: Callable[[WhatIfOutcome], FailureText]) -> None:
+        self._renew(node)
+        name = node_name(self._view.cluster, node)
+        if self._result is None:
+            waiting = tr("Simulating on a copy of the lab.")
+            self._show(FailureText("muted", tr("If {node} fails: ...", node=name), waiting))
+        elif isinstance(self._result, str):
+            self._show(_unknown(name, self._result))
+        else:
+            self._show(describe(self._result))
+
+    def hideEvent(self, event: QHideEvent) -> None:
+        """Stop a trial whose result wouldn't be shown."""
+        super().hideEvent(event)
+        if not event.spontaneous():
+            self._question.watch(is_wanted=False)
+
+    def changeEvent(self, event: QEvent) -> None:
+        """Draw the icon in the colors of a new scheme."""
+        super().changeEvent(event)
+        if event.type() is QEvent.Type.PaletteChange and self.layout() is not None:
+            self._draw()
+
+    def _renew(self, node: NodeId) -> None:
+        self._node = node
+        self._question.look_for_change()
+        self._question.watch(is_wanted=True)
+        if not self._question.is_busy and abs(self._view.bridge.time_ns - self._question.asked_ns) > _OLD_NS:
+            self._question.refresh_in(1000 * _OLD_REAL_SECONDS)
+
+    def _states(self) -> object:
+        cluster = self._view.cluster
+        return (
+            self._node,
+            [(node.state, node.service) for node in cluster.nodes.values()],
+            [(vm.owner, vm.state) for vm in cluster.vms.values()],
+            (list(cluster.links.values()), list(cluster.paths.values()), list(cluster.luns.values())),
+            list(cluster.sans.values()),
+        )
+
+    def _forget(self) -> None:
+        had_result, self._result = self._result is not None, None
+        if had_result and self.isVisible():
+            self.show_ref(self._ref)
+
+    def _ask(self) -> Future[WhatIfOutcome]:
+        return self._view.bridge.session.try_case(WhatIfCase(WhatIfKind.CRASH, (self._node,)))
+
+    def _show_result(self, result: WhatIfOutcome | str) -> None:
+        self._result = result
+        self.show_ref(self._ref)
+
+    def _show_failure(self, why: str) -> None:
+        self._show_result(tr("No answer: {why}.", why=why))
+
+    def _show(self, said: FailureText) -> None:
+        if said != self.said:
+            self.said = said
+            self._verdict.setText(said.verdict)
+            self._why.setText(said.why)
+            self._draw()
+
+    def _draw(self) -> None:
+        self._sign.setPixmap(pixmap(_ICONS[self.said.tone], self.said.tone, 24))

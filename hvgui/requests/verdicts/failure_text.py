@@ -1,0 +1,245 @@
+"""Words the verdicts on failures: the title, the few words and the sentence that every place shows."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.results.assessment import Aspect, Statement
+from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.results.verdict import (
+    OF_RULE_ALONE,
+    Failure,
+    FailureVerdict,
+    Reason,
+    ReasonCode,
+    StatedReason,
+    StatedVerdict,
+    VerdictValue,
+)
+from hvgui.cluster.rules.gaps import gap_remedy
+from hvgui.cluster.values.ids import VmId
+from hvgui.cluster.values.names import list_names, plural
+from hvgui.requests.core.problems import vm_names
+from hvgui.requests.failover_rules.reason_text import reason_clause
+from hvgui.requests.failover_rules.usual_peak import without_week
+from hvgui.requests.verdicts.failures import worst_of
+
+_ANSWERS = {
+    ReasonCode.NO_NODE_UP: "No node is up",
+    ReasonCode.QUORUM_LOST: "The cluster stops",
+    ReasonCode.VOLUMES_OFFLINE: "Volumes go offline",
+    ReasonCode.NO_NETWORK: "VMs lose their network",
+    ReasonCode.PROCESSORS_SHORT: "The rest is overloaded",
+    ReasonCode.MEMORY_SHORT: "The rest is overloaded",
+    ReasonCode.OVERLOADED: "A node is overloaded",
+    ReasonCode.LOW_ON_MEMORY: "The rest is low on memory",
+    ReasonCode.RULE_BROKEN: "A rule is broken",
+}
+_PRICES = {
+    ReasonCode.VMS_STOPPED: "VMs are stopped",
+    ReasonCode.NOT_CLUSTERED: "Unclustered VMs stop",
+    ReasonCode.OVERLOADED: "Overloaded",
+    ReasonCode.LOW_ON_MEMORY: "Low on memory",
+    ReasonCode.RULE_BROKEN: "A rule is broken",
+}
+_LACKS = {ReasonCode.PROCESSORS_SHORT: ": too few processors", ReasonCode.MEMORY_SHORT: ": too little memory"}
+_AMOUNTS = {
+    ReasonCode.VMS_STOPPED: 0.75,
+    ReasonCode.NOT_CLUSTERED: 0.6,
+    ReasonCode.LOW_ON_MEMORY: 0.2,
+    ReasonCode.RULE_BROKEN: 0.1,
+}
+"""Each is less than one node that can't fail at all, so that losing N-1 capacity counts as worse."""
+
+
+def state_each_node(cluster: Cluster, verdicts: Sequence[FailureVerdict]) -> StatedVerdict:
+    """Return whether any one node can fail, from the verdict on each."""
+    worst = worst_of(verdicts)
+    if not worst.reasons:
+        return _stated(cluster, verdicts, *_any_node_can_fail(cluster))
+    reason, alike = worst.reasons[0], [verdict for verdict in verdicts if verdict.value is worst.value]
+    if worst.value is VerdictValue.UNKNOWN:
+        return _stated(
+            cluster, verdicts, "N-1 capacity is unknown", f"N-1 capacity is unknown: {_doubt(cluster, worst)}"
+        )
+    if_it_fails = if_they_fail(cluster, worst.failure)
+    if worst.value is VerdictValue.AT_A_PRICE:
+        title = f"{_PRICES[reason.code]} {if_it_fails if len(alike) == 1 else 'if a node fails'}"
+        return _stated(cluster, verdicts, title, failure_sentence(cluster, worst))
+    title = f"No N-1 capacity {if_it_fails}" if len(alike) == 1 and worst.failure.nodes else "No N-1 capacity"
+    sentence = f"The cluster has no N-1 capacity: {_consequence(cluster, worst)}."
+    if others := [name for verdict in alike if verdict is not worst for name in _names(cluster, verdict.failure)]:
+        sentence += f" It can't sustain the failure of {list_names(others, word='or')} either."
+    return _stated(cluster, verdicts, title + _LACKS.get(reason.code, ""), sentence)
+
+
+def state_failure(cluster: Cluster, verdict: FailureVerdict) -> StatedVerdict:
+    """Return what one failure does."""
+    answer = _answer(cluster, [verdict])
+    title = f"I{if_they_fail(cluster, verdict.failure)[1:]}: {_after_colon(verdict, answer)}"
+    return _stated(cluster, [verdict], title, failure_sentence(cluster, verdict))
+
+
+def state_each_place(cluster: Cluster, verdicts: Sequence[FailureVerdict]) -> StatedVerdict:
+    """Return whether any one site can fail, from the verdict on each. The same goes for racks and chassis."""
+    worst = worst_of(verdicts)
+    kind = worst.failure.place_kind
+    if worst.value is VerdictValue.NO:
+        names = list_names([verdict.failure.place for verdict in verdicts if verdict.value is worst.value], word="or")
+        title = f"Not protected against the loss of a {kind}"
+        sentence = f"The cluster can't sustain the loss of the {kind} {names}: {_without_place(cluster, worst)}."
+        # Few clusters are built to lose a site or a rack, so not being able to is only a warning.
+        return replace(_stated(cluster, verdicts, title, sentence), rating=Rating.WARNING)
+    if worst.value is VerdictValue.UNKNOWN:
+        title = f"Loss of a {kind} is unknown"
+        sentence = f"It isn't known whether the cluster can sustain the loss of a {kind}: {_doubt(cluster, worst)}"
+    elif worst.reasons:
+        title, sentence = f"{_PRICES[worst.reasons[0].code]} if a {kind} fails", failure_sentence(cluster, worst)
+    else:
+        title, sentence = f"Any one {kind} can fail", f"The cluster can sustain the loss of any {kind}."
+    return _stated(cluster, verdicts, title, sentence)
+
+
+def failure_sentence(cluster: Cluster, verdict: FailureVerdict) -> str:
+    """Return what one failure does, with its worst reason."""
+    condition = if_they_fail(cluster, verdict.failure)
+    if verdict.value is VerdictValue.UNKNOWN:
+        return f"It isn't known what happens {condition}: {reason_clause(cluster, verdict.reasons[0])}."
+    if not verdict.reasons:
+        return f"I{condition[1:]}, the cluster keeps quorum and the other nodes can host the VMs."
+    if verdict.value is VerdictValue.NO or verdict.reasons[0].code is ReasonCode.NOT_CLUSTERED:
+        return f"I{condition[1:]}, {reason_clause(cluster, verdict.reasons[0])}."
+    its = "their" if len(_names(cluster, verdict.failure)) > 1 else "its"
+    return f"I{condition[1:]}, {its} VMs restart, but {reason_clause(cluster, verdict.reasons[0])}."
+
+
+def if_they_fail(cluster: Cluster, failure: Failure) -> str:
+    """Return `if NODE1 and NODE2 fail`, or `if the site North fails`."""
+    if failure.place:
+        return f"if the {failure.place_kind} {failure.place} fails"
+    names = _names(cluster, failure) or ("a node",)
+    return f"if {list_names(names)} {plural(len(names), 'fails', 'fail')}"
+
+
+def node_statement(cluster: Cluster, verdicts: Sequence[FailureVerdict]) -> Statement:
+    """Return whether any one node can fail, as a statement of the assessment."""
+    worst, stated = worst_of(verdicts), state_each_node(cluster, verdicts)
+    forecast, amount = "", 0.0
+    if worst.value is VerdictValue.NO:
+        forecast = f"The cluster will have no N-1 capacity: {_consequence(cluster, worst)}."
+        amount = sum(verdict.value is VerdictValue.NO for verdict in verdicts)
+    elif worst.value is VerdictValue.AT_A_PRICE:
+        forecast = f"The cluster will have N-1 capacity only at a price: {_consequence(cluster, worst)}."
+        amount = _AMOUNTS.get(worst.reasons[0].code, min(worst.reasons[0].share, 2.0) / 4.0)
+    return Statement(Aspect.N_MINUS_1, stated.rating, stated.title, stated.sentence, forecast, amount=amount)
+
+
+def place_statement(cluster: Cluster, verdicts: Sequence[FailureVerdict]) -> Statement | None:
+    """Return the statement on the places of one kind. None: the clustered VMs restart after the loss of each."""
+    worst, stated = worst_of(verdicts), state_each_place(cluster, verdicts)
+    if worst.value.answer == "yes":
+        return None
+    kind, forecast = worst.failure.place_kind, ""
+    lost = [verdict.failure.place for verdict in verdicts if verdict.value is VerdictValue.NO]
+    if lost:
+        loss = f"the loss of the {kind} {list_names(lost, word='or')}"
+        forecast = f"The cluster won't be able to sustain {loss}: {_without_place(cluster, worst)}."
+    return Statement(Aspect.SITES, stated.rating, stated.title, stated.sentence, forecast, kind, len(lost))
+
+
+def _stated(cluster: Cluster, verdicts: Sequence[FailureVerdict], title: str, sentence: str) -> StatedVerdict:
+    worst = worst_of(verdicts)
+    load = worst.reason(ReasonCode.PROCESSORS_SHORT, ReasonCode.OVERLOADED)
+    return StatedVerdict(
+        value=worst.value,
+        rating=worst.rating,
+        title=title,
+        answer=_answer(cluster, verdicts),
+        sentence=sentence,
+        reasons=tuple(_stated_reason(cluster, reason) for reason in worst.reasons),
+        worst=worst.failure,
+        failing=_names(cluster, worst.failure) if worst.reasons else (),
+        harmless=sum(not verdict.reasons for verdict in verdicts),
+        judged=len(verdicts),
+        load_share=load.share if load and worst.value is not VerdictValue.UNKNOWN else None,
+    )
+
+
+def _stated_reason(cluster: Cluster, reason: Reason) -> StatedReason:
+    nodes, vms = (reason.gap.nodes, reason.gap.vms) if reason.gap else (reason.nodes, reason.vms)
+    objects = (
+        *(cluster.nodes[node].name for node in nodes if node in cluster.nodes),
+        *(cluster.vms[vm].name for vm in vms if vm in cluster.vms),
+        *(cluster.luns[lun].name for lun in reason.luns),
+    )
+    return StatedReason(reason.code.value, objects, reason_clause(cluster, reason))
+
+
+def _any_node_can_fail(cluster: Cluster) -> tuple[str, str]:
+    """Return the title and the sentence, with their condition if the peaks of most VMs aren't known."""
+    sentence = "If any one node fails, the cluster keeps quorum and the other nodes can host its clustered VMs."
+    if 2 * len(without_week(cluster)) <= sum(bool(vm.assigned_bytes) for vm in cluster.vms.values()):
+        return "Any one node can fail", sentence
+    return "Any one node can fail at this load", f"{sentence} The peak load wasn't measured, and may be too high."
+
+
+def _answer(cluster: Cluster, verdicts: Sequence[FailureVerdict]) -> str:
+    worst = worst_of(verdicts)
+    if not worst.reasons:
+        return "All VMs restart"
+    reason = worst.reasons[0]
+    if worst.value is VerdictValue.UNKNOWN:
+        return "Unknown"
+    if reason.code in _ANSWERS:
+        return _ANSWERS[reason.code]
+    if reason.code is ReasonCode.VMS_STOPPED:
+        return f"{_some_vms(cluster, reason.vms)} must give way"
+    return _who_stays_offline(cluster, worst.offline or reason.vms, verdicts)
+
+
+def _who_stays_offline(cluster: Cluster, offline: Sequence[VmId], verdicts: Sequence[FailureVerdict]) -> str:
+    if not offline:
+        return "VMs stay offline"
+    # The worst failure alone would hide the VMs that another one leaves offline.
+    every = sorted({*offline, *(vm for verdict in verdicts for vm in verdict.offline)})
+    if len(every) > len(offline):
+        return f"{_some_vms(cluster, every)} can stay offline"
+    return f"{_some_vms(cluster, offline)} {plural(len(offline), 'stays', 'stay')} offline"
+
+
+def _after_colon(verdict: FailureVerdict, answer: str) -> str:
+    """Return the few words in lower case, unless they begin with names."""
+    has_names = verdict.value is not VerdictValue.UNKNOWN and any(r.code not in _ANSWERS for r in verdict.reasons[:1])
+    return answer if has_names or answer[1].isupper() else answer[0].lower() + answer[1:]
+
+
+def _some_vms(cluster: Cluster, vms: Sequence[VmId]) -> str:
+    return vm_names(cluster, vms) if len(vms) <= 2 else f"{len(vms):,} VMs"
+
+
+def _names(cluster: Cluster, failure: Failure) -> tuple[str, ...]:
+    if failure.place:
+        return (failure.place,)
+    return (*(cluster.nodes[node].name for node in failure.nodes), *(cluster.sans[san].name for san in failure.sans))
+
+
+def _consequence(cluster: Cluster, verdict: FailureVerdict) -> str:
+    clause = reason_clause(cluster, verdict.reasons[0])
+    return f"{if_they_fail(cluster, verdict.failure)}, {clause}" if _names(cluster, verdict.failure) else clause
+
+
+def _without_place(cluster: Cluster, verdict: FailureVerdict) -> str:
+    return f"without {verdict.failure.place}, {reason_clause(cluster, verdict.reasons[0])}"
+
+
+def _doubt(cluster: Cluster, verdict: FailureVerdict) -> str:
+    """Return why a verdict is unknown, and what settles it. This begins as a clause, and ends with a full stop."""
+    reason = verdict.reasons[0]
+    if reason.gap is not None:
+        return f"{reason_clause(cluster, reason)}. {gap_remedy(cluster, reason.gap)}"
+    if reason.code in OF_RULE_ALONE:
+        return f"{_consequence(cluster, verdict)}. What if simulates it."
+    return f"{reason_clause(cluster, reason)}."

@@ -1,0 +1,279 @@
+"""The one entry point for "what if these fail?".
+
+A verdict puts together four things: whether the VMs restart (`SpareCapacity`, or a simulation of the failure), what
+they want at their usual peak (`UsualPeak`), what else the failure costs, and which facts weren't read. Each answer
+depends only on the cluster and the question, never on what was asked before.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from functools import cached_property
+from itertools import combinations, islice
+
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.gaps import FactGap, Question, Topic
+from hvgui.cluster.records.quorum import QuorumModel
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.results.verdict import Failure, FailureVerdict, Reason, ReasonCode, VerdictValue
+from hvgui.cluster.rules.gaps import doubts
+from hvgui.cluster.rules.pool_health import survives_any_two
+from hvgui.cluster.rules.quorum import (
+    FaultDomain,
+    has_witness,
+    nodes_in,
+    places,
+    quorum_status,
+    quorum_status_among,
+    sans_in,
+    tally_of,
+)
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.requests.failover_rules.n_minus_1 import MAX_PLACED, LossResult, SpareCapacity, offline_then
+from hvgui.requests.failover_rules.usual_peak import UsualPeak, has_real_loads
+from hvgui.requests.verdicts.vm_statements import broken_classes, rule_breakers
+
+MAX_PLACED_FOR_PRICE = 2_000
+"""Up to so many VMs in a cluster, each is placed to see which node it overloads or which rule it breaks. In a
+larger cluster the load is estimated, unless the failure was followed VM by VM anyway."""
+MAX_PAIRS = 150
+"""Pairs of nodes that are judged one by one. If more are in doubt, two nodes aren't promised."""
+_PLACED_FOR_PAIRS = 500
+
+_OF_WITNESS = (Topic.QUORUM, Topic.WITNESS_STATE)
+_OF_OWN_FAILOVER = (Topic.VM_DISKS, Topic.UNSHARED_DISKS, Topic.POSSIBLE_OWNERS)
+"""Gaps on some VMs that only matter if their own node fails."""
+OF_ROOM = (Topic.NODE, Topic.NODES, Topic.NODE_MEMORY, Topic.NODE_PROCESSORS)
+"""Gaps that leave open how much the nodes have."""
+_MAY_BE_TOO_BAD: dict[ReasonCode, tuple[Topic, ...]] = {
+    ReasonCode.QUORUM_LOST: (Topic.NODES, Topic.QUORUM),
+    ReasonCode.VOLUMES_OFFLINE: (Topic.NODES, Topic.QUORUM),
+    ReasonCode.NO_OTHER_NODE: (Topic.NODES,),
+    ReasonCode.NO_MEMORY: OF_ROOM,
+    ReasonCode.NO_HOST: (*OF_ROOM, Topic.VOLUMES),
+    ReasonCode.SAVED_FOR_GOOD: OF_ROOM,
+    ReasonCode.PROCESSORS_SHORT: OF_ROOM,
+    ReasonCode.MEMORY_SHORT: OF_ROOM,
+}
+"""A no that may only come from a value that the import had to assume is no better founded than a yes."""
+
+
+class FailureVerdicts:
+    """Judges failures for one state of a cluster. Migrations and restarts in progress count as complete."""
+
+    def __init__(self, cluster: Cluster, time_ns: int | None = None, spare: SpareCapacity | None = None) -> None:
+        """`time_ns`: the VMs have their load of that hour, instead of that of the usual peak. `spare`: that of this
+        cluster, if the caller has it."""
+        self.spare = spare or SpareCapacity(cluster)
+        self.cluster = self.spare.cluster
+        self.up = tuple(node.id for node in self.cluster.nodes.values() if node.is_up)
+        self.peak = UsualPeak(self.cluster, time_ns)
+
+    def after_change(self, cluster: Cluster, nodes: Collection[NodeId]) -> FailureVerdicts:
+        """Return the verdicts for a copy of `cluster` that only differs in the running VMs of these nodes."""
+        changed = FailureVerdicts(cluster, spare=self.spare.after_moves(cluster))
+        changed.peak, changed.is_unsettled = self.peak.after_change(cluster, nodes), self.is_unsettled
+        return changed
+
+    @cached_property
+    def is_unsettled(self) -> bool:
+        """Return whether the cluster is still reacting to an earlier failure."""
+        return self.spare.is_unsettled
+
+    # Questions
+
+    def of(self, failure: Failure, loss: LossResult | None = None) -> FailureVerdict:
+        """Return the verdict on a failure. `loss`: what becomes of the VMs, if the caller has followed them."""
+        if loss is None:
+            loss = self.loss_of(failure)
+        reasons = [loss.reason] if loss.reason else []
+        shortage = None if loss.answer == "no" else self.peak.shortage(failure.nodes)
+        # Loads that are made up can warn, but they can't be the reason for a no.
+        if shortage is not None and has_real_loads(self.cluster):
+            reasons.append(shortage)
+        elif loss.answer == "yes":
+            reasons += self._prices(failure, loss)
+            if shortage is not None and shortage.code is ReasonCode.MEMORY_SHORT:
+                reasons.append(replace(shortage, code=ReasonCode.LOW_ON_MEMORY))
+        gaps = self.doubts_on(failure)
+        topics = {gap.topic for gap in gaps}
+        reasons = [reason for reason in reasons if topics.isdisjoint(_MAY_BE_TOO_BAD.get(reason.code, ()))]
+        reasons += (Reason(ReasonCode.NOT_READ, gap=gap) for gap in gaps)
+        verdict = FailureVerdict(failure, tuple(sorted(reasons, key=lambda reason: reason.code.order)))
+        return replace(verdict, offline=tuple(loss.offline)) if verdict.value is VerdictValue.NO else verdict
+
+    def of_each(self, failures: Iterable[Failure], max_effort: int = MAX_PLACED) -> Iterator[FailureVerdict]:
+        """Yield the verdict on each failure. Together they place no more than `max_effort` VMs."""
+        for failure in failures:
+            loss = self.loss_of(failure, max_effort)
+            max_effort -= loss.effort
+            yield self.of(failure, loss)
+
+    @cached_property
+    def of_each_node(self) -> tuple[FailureVerdict, ...]:
+        """Return the verdict on each node that is up. The worst of them says whether any one node can fail."""
+        if not self.up:
+            return (FailureVerdict(Failure(), (Reason(ReasonCode.NO_NODE_UP),)),)
+        return tuple(self.of_each(Failure((node,)) for node in self.up))
+
+    def of_each_place(self) -> dict[str, list[FailureVerdict]]:
+        """Return the verdicts on the sites, on the racks and on the chassis, by their kind."""
+        by_kind: dict[str, list[FailureVerdict]] = {}
+        for verdict in self.of_each(place_failures(self.cluster)):
+            by_kind.setdefault(verdict.failure.place_kind, []).append(verdict)
+        return by_kind
+
+    def of_harmful_pair(self) -> FailureVerdict | None:
+        """Return the verdict on two nodes whose failure stops VMs or needs more than the others have, or may.
+
+        None: any two can fail. Unlike for one node, this doesn't look for single overloaded nodes and broken rules.
+        """
+        pairs, max_effort, unknown = self._doubtful_pairs(), _PLACED_FOR_PAIRS, None
+        for failure in map(Failure, islice(pairs, MAX_PAIRS)):
+            loss = self.loss_of(failure, max_effort)
+            max_effort -= loss.effort
+            if loss.answer == "no" or loss.stopped:
+                return self.of(failure, loss)
+            if unknown is None and (loss.answer == "unknown" or self.doubts_on(failure)):
+                unknown = self.of(failure, loss)
+        if (short := self.peak.shortage_of_any(2)) and (
+            verdict := self.of(Failure(short[0]), LossResult("yes"))
+        ).reasons:
+            return verdict
+        if unknown is None and (untried := next(pairs, None)):
+            return FailureVerdict(Failure(untried), (Reason(ReasonCode.TOO_MANY_VMS),))
+        return unknown
+
+    def _doubtful_pairs(self) -> Iterator[tuple[NodeId, NodeId]]:
+        """Return the pairs whose failure isn't certain to be sustained, those with the most memory in use first."""
+        cluster, quorum = self.cluster, quorum_status(self.cluster)
+        # The witness may be lost together with two nodes.
+        has_votes = len(quorum.active) == len(self.up) and quorum.tally.spare >= 2 + quorum.has_witness
+        is_safe = has_votes and not self._gaps and (not cluster.pool.exists or survives_any_two(cluster))
+        pairs = self.spare.pairs_in_doubt(self.up) if is_safe else combinations(self.up, 2)
+        return iter(sorted(pairs, key=lambda pair: -sum(map(cluster.assigned_bytes_on, pair))))
+
+    def loss_of(self, failure: Failure, max_effort: int = MAX_PLACED) -> LossResult:
+        """Return whether the VMs restart after a failure, if that takes placing no more than `max_effort` of them."""
+        if not self.is_unsettled:
+            return self.spare.without(failure.nodes, failure.sans, witness=failure.witness, max_effort=max_effort)
+        # Where the VMs end up doesn't matter to quorum and storage.
+        lost = self.spare.without_quorum_or_storage(failure.nodes, failure.sans, witness=failure.witness)
+        return lost or self.spare.result_for(Reason(ReasonCode.UNSETTLED))
+
+    # Prices
+
+    def _prices(self, failure: Failure, loss: LossResult) -> Iterator[Reason]:
+        """Yield what it costs although all clustered VMs run again."""
+        if loss.stopped:
+            yield Reason(ReasonCode.VMS_STOPPED, tuple(loss.stopped), tuple(dict.fromkeys(loss.stopped.values())))
+        hit = [vm for vm in self._vms_on(failure.nodes) if vm.assigned_bytes]
+        if alone := tuple(vm.id for vm in hit if not vm.highly_available):
+            yield Reason(ReasonCode.NOT_CLUSTERED, alone)
+        may_overload = self.peak.overload_at_most(failure.nodes) > self.cluster.load_watch.processors_limit
+        may_break_rules = any(vm.anti_affinity or self.cluster.affinity.naming(vm.id) for vm in hit)
+        if not (may_overload or may_break_rules):
+            return
+        placed = self.placement(failure, loss)
+        if may_overload and (overload := self.overload(failure, placed)):
+            yield overload
+        if may_break_rules and placed is not None:
+            yield from self._broken_rules(failure, placed)
+
+    def placement(self, failure: Failure, loss: LossResult) -> Mapping[VmId, NodeId] | None:
+        """Return where the VMs restart. None: there are too many to work that out only for the price."""
+        if loss.restarts:
+            return loss.restarts
+        return self.spare.placement(*failure.nodes) if len(self.cluster.vms) <= MAX_PLACED_FOR_PRICE else None
+
+    def overload(self, failure: Failure, placed: Mapping[VmId, NodeId] | None) -> Reason | None:
+        """Return the busiest of the nodes that take over, if it's above the limit."""
+        busiest = self.peak.busiest(failure.nodes, placed)
+        return busiest if busiest and busiest.share > self.cluster.load_watch.processors_limit else None
+
+    def _broken_rules(self, failure: Failure, placed: Mapping[VmId, NodeId]) -> Iterator[Reason]:
+        """Yield the classes and rules that the restarts break, unless too few nodes are left to keep them."""
+        after = self.cluster.fork()
+        for vm in self._vms_on(failure.nodes):
+            if vm.id in placed and (vm.anti_affinity or after.affinity.naming(vm.id)):
+                after.put(replace(vm, owner=placed[vm.id]))
+        hosts_left = len(set(self.spare.hosts).difference(failure.nodes))
+        for name, by_node in broken_classes(after).items():
+            if sum(map(len, by_node.values())) > hosts_left:
+                continue
+            for node, vms in by_node.items():
+                if len({self.cluster.vms[vm].owner for vm in vms}) > 1:
+                    yield Reason(ReasonCode.RULE_BROKEN, tuple(vms), nodes=(node,), name=name)
+        for rule in after.affinity.in_force:
+            is_avoidable = not rule.kind.keeps_apart or len(rule.vms) <= hosts_left
+            vms = [vm.id for vm in rule_breakers(after, rule)[0]]
+            if is_avoidable and vms and not rule_breakers(self.cluster, rule)[0]:
+                yield Reason(ReasonCode.RULE_BROKEN, tuple(vms), name=rule.name)
+
+    def _vms_on(self, nodes: Sequence[NodeId]) -> list[VirtualMachine]:
+        return [self.cluster.vms[vm] for node in nodes for vm in sorted(self.cluster.vms_on(node))]
+
+    # Doubt
+
+    @cached_property
+    def _gaps(self) -> tuple[FactGap, ...]:
+        return doubts(self.cluster, Question.FAILOVER, Question.QUORUM, Question.STORAGE)
+
+    def doubts_on(self, failure: Failure) -> tuple[FactGap, ...]:
+        """Return the facts that weren't read, and whose worst value could change the verdict on a failure."""
+        of_place = doubts(self.cluster, Question.SITE) if failure.place else ()
+        return tuple(gap for gap in dict.fromkeys((*self._gaps, *of_place)) if self._matters(gap, failure))
+
+    def doubts_on_nodes(self) -> tuple[FactGap, ...]:
+        """Return the same for the failure of any one node."""
+        return tuple(dict.fromkeys(gap for node in self.up for gap in self.doubts_on(Failure((node,)))))
+
+    def doubts_on_drains(self) -> tuple[FactGap, ...]:
+        """Return the same for draining and restarting the nodes one after the other."""
+        return tuple(dict.fromkeys((*doubts(self.cluster, Question.DRAIN), *self.doubts_on_nodes())))
+
+    def _matters(self, gap: FactGap, failure: Failure) -> bool:
+        if gap.topic in _OF_WITNESS:
+            return not self._holds_without_witness(failure)
+        if gap.topic in _OF_OWN_FAILOVER and gap.vms:
+            return any(vm.id in gap.vms and vm.assigned_bytes for vm in self._vms_on(failure.nodes))
+        return True
+
+    def _holds_without_witness(self, failure: Failure) -> bool:
+        """Return whether the cluster and its pool keep quorum even if the witness doesn't exist, or has failed."""
+        cluster, left = self.cluster, [node for node in self.up if node not in failure.nodes]
+        # Before dynamic witness, one that has failed keeps its vote, which is worse than having none.
+        if not (cluster.profile.failures.dynamic_witness or tally_of(cluster, left, with_witness=False).has_quorum):
+            return False
+        bare = self._without_witness
+        return bool(quorum_status_among(bare, left).active) and not offline_then(bare, failure.nodes)
+
+    @cached_property
+    def _without_witness(self) -> Cluster:
+        bare = self.cluster.fork()
+        bare.put(replace(bare.quorum, model=QuorumModel.NODE_MAJORITY))
+        return bare
+
+
+def worst_of(verdicts: Iterable[FailureVerdict]) -> FailureVerdict:
+    """Return the verdict that stands for several. There has to be at least one."""
+    return max(verdicts, key=lambda verdict: verdict.badness)
+
+
+def place_failure(cluster: Cluster, place: FaultDomain) -> Failure:
+    """Return what fails with a site, a rack or a chassis."""
+    return Failure(
+        tuple(node for node in nodes_in(cluster, place) if cluster.nodes[node].is_up),
+        tuple(san for san in sans_in(cluster, place) if cluster.sans[san].up),
+        has_witness(cluster, place) and cluster.quorum.share_up,
+        place.name,
+        place.kind,
+    )
+
+
+def place_failures(cluster: Cluster) -> list[Failure]:
+    """Return the failure of each site, rack and chassis in which a node, a SAN or the witness is up."""
+    failures = (place_failure(cluster, place) for place in places(cluster))
+    return [failure for failure in failures if failure.nodes or failure.sans or failure.witness]

@@ -1,0 +1,125 @@
+"""The verdict on the failure of each node if one VM ran on another node, or one more VM ran. The stars rest on it.
+
+The verdicts are those of `FailureVerdicts` for the cluster with the VM there. In a large cluster, judging every pair of
+target and failing node would take too long, so sums first filter out the failures for which the VM changes nothing.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+
+import numpy as np
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import SHADOW_BYTES_A_VM, Cluster
+from hvgui.cluster.records.vms import Priority, VirtualMachine, VmState
+from hvgui.cluster.results.verdict import Answer, Failure, FailureVerdict, Reason, ReasonCode
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.requests.failover_rules.n_minus_1 import MAX_PLACED, SpareCapacity, surely_fit
+from hvgui.requests.verdicts.failures import FailureVerdicts
+
+MAX_LOOKED_AT = 200
+"""Failures that are judged for all targets of one VM together. Each target gets an equal share, and more are unknown,
+which keeps it quick."""
+_MAX_VMS_UNFILTERED = 200
+
+
+class NMinus1Check:
+    """Determines how placing a VM would change the verdicts. No answer depends on those before it."""
+
+    def __init__(self, cluster: Cluster, now: SpareCapacity | None = None) -> None:
+        """`now`: the spare capacity of this cluster, if the caller has it."""
+        self._now = FailureVerdicts(cluster, spare=now)
+        self._before: dict[NodeId, FailureVerdict] = {}
+        self._steps = self._prepare()
+
+    def preparing(self) -> Iterator[None]:
+        """Judge the cluster as it is, one node per step. The first question does what is left of that."""
+        for _ in self._steps:
+            yield
+
+    def _prepare(self) -> Iterator[None]:
+        now, spare = self._now, self._now.spare
+        for node in now.up:
+            spare.needs_after_failure(node)
+            now.peak.demand_on(node)
+            yield
+        for verdict in now.of_each(Failure((node,)) for node in now.up):
+            self._before[verdict.failure.nodes[0]] = verdict
+            yield
+        self._needs = [spare.needs_after_failure(node) for node in now.up]
+        self._largest = np.array([needs.max(axis=0, initial=1.0) for needs, _ in self._needs]).reshape(-1, 3)
+        self._counts = np.array([len(needs) for needs, _ in self._needs])
+        takers = [spare.takers(node, able) for node, (_, able) in zip(now.up, self._needs, strict=True)]
+        self._able = np.array(takers, dtype=np.bool_).reshape(len(now.up), len(spare.hosts))
+
+    def lost_by(self, vm: VirtualMachine, to: NodeId, *, leaves: bool) -> tuple[NodeId, ...]:
+        """Return the nodes whose failure the cluster could no longer sustain, or only by stopping other VMs, if the VM
+        ran on that node.
+
+        `leaves`: the VM runs on its current owner and frees its memory there.
+        """
+        return tuple(node for node, answer in self.changed_by(vm, to, leaves=leaves).items() if answer == "no")
+
+    def changed_by(self, vm: VirtualMachine, to: NodeId, *, leaves: bool) -> dict[NodeId, Answer]:
+        """Return the nodes of `lost_by` marked `no`, and those that might belong there marked `unknown`."""
+        return self.changes_in(self.verdicts_with(vm, to, leaves=leaves)[1])
+
+    def changes_in(self, verdicts: Sequence[FailureVerdict]) -> dict[NodeId, Answer]:
+        """Return `changed_by` for the result of `verdicts_with`."""
+        answers = {node: _without_stopping(verdict) for verdict in verdicts for node in verdict.failure.nodes}
+        worse = (node for node, answer in answers.items() if answer != "yes")
+        return {node: answers[node] for node in worse if _without_stopping(self._before[node]) != "no"}
+
+    def verdicts_with(self, vm: VirtualMachine, to: NodeId, *, leaves: bool) -> tuple[Cluster, list[FailureVerdict]]:
+        """Return a copy of the cluster in which the VM runs on a node, and the verdict on each node in that copy."""
+        for _ in self._steps:
+            pass
+        after = self._with(vm, to, leaves=leaves)
+        if not after.up:
+            return after.cluster, list(after.of_each_node)
+        is_large = len(after.cluster.vms) > _MAX_VMS_UNFILTERED
+        nodes = self._doubtful(vm, to, after, leaves=leaves) if is_large else list(after.up)
+        targets = len(after.up) if is_large else 1
+        failures, judged = [Failure((node,)) for node in nodes], MAX_LOOKED_AT // targets
+        verdicts = [
+            *after.of_each(failures[:judged], MAX_PLACED // targets),
+            *(FailureVerdict(failure, (Reason(ReasonCode.TOO_MANY_VMS),)) for failure in failures[judged:]),
+        ]
+        return after.cluster, list((self._before | dict(zip(nodes, verdicts, strict=True))).values())
+
+    def _doubtful(self, vm: VirtualMachine, to: NodeId, after: FailureVerdicts, *, leaves: bool) -> list[NodeId]:
+        """Return the nodes whose failure was sustained, and may no longer be. What the VM frees isn't counted."""
+        now, up = self._now.spare, self._now.up
+        room = now.room.copy()
+        if to in now.hosts:
+            room[now.hosts.index(to)] -= (vm.memory_bytes + SHADOW_BYTES_A_VM, vm.vcpus, 1)
+        pieces = np.floor(np.maximum(room, 0.0) / self._largest[:, np.newaxis]).min(axis=2)
+        is_sure = (pieces * self._able).sum(axis=1) >= self._counts
+        # Moving a clustered VM doesn't change what all of them want together.
+        short = None if leaves and vm.highly_available else after.peak.shortage_of_any(1)
+        doubtful = list(short[0]) if short else []
+        for row, node in enumerate(up):
+            needs, able = self._needs[row]
+            if node == to:
+                own, accepted = now.needs_of((vm,))
+                fits = surely_fit(np.vstack((needs, own)), room[now.takers(node, able & accepted)])
+                fits = fits and vm.highly_available and vm.priority is not Priority.NO_AUTO_START
+            else:
+                fits = is_sure[row] or surely_fit(needs, room[self._able[row]])
+            if not fits:
+                doubtful.append(node)
+        return [node for node in dict.fromkeys(doubtful) if self._before[node].value.answer != "no"]
+
+    def _with(self, vm: VirtualMachine, to: NodeId, *, leaves: bool) -> FailureVerdicts:
+        after = self._now.cluster.fork()
+        known = after.vms.get(vm.id)
+        is_known = known is not None and known.name == vm.name and (leaves or not known.state.holds_memory)
+        vm_id = vm.id if is_known else VmId(max(after.vms, default=0) + 1)
+        after.put(replace(vm, id=vm_id, owner=to, state=VmState.RUNNING, assigned_bytes=vm.memory_bytes))
+        return self._now.after_change(after, (to,) if known is None else (to, known.owner))
+
+
+def _without_stopping(verdict: FailureVerdict) -> Answer:
+    is_stopping = verdict.reason(ReasonCode.VMS_STOPPED) is not None
+    return "no" if is_stopping and verdict.value.answer == "yes" else verdict.value.answer

@@ -1,0 +1,50 @@
+"""Does every place show the same verdict, color and load? Does any answer better when less is known?
+
+Run by hand: `python tests/bench/every_place_agrees.py`, also with `--clusters 2000`, `--less 20` and `--first 0`. Each
+cluster is drawn from its number: the even ones are inventories, and the odd ones tight labs. The first `--less`
+inventories are also imported once for each query of the collector that can fail, and without each essential part.
+"""
+
+from __future__ import annotations
+
+import argparse
+import sys
+import tempfile
+import time
+from collections import Counter
+from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "harness"))
+
+from measuring import say
+
+from every_place import better_with_less, disagreements, drawn_inventory, lab_of, quick_places
+from hvgui import Lab
+from tight_clusters import tight_cluster
+
+
+def main() -> int:
+    """Compare them all. Return 1 if a place differs."""
+    options = argparse.ArgumentParser(description=__doc__)
+    options.add_argument("--clusters", type=int, default=2000)
+    options.add_argument("--less", type=int, default=20)
+    options.add_argument("--first", type=int, default=0)
+    asked = options.parse_args()
+    began, wrong, colors = time.process_time(), 0, Counter[str]()
+    with tempfile.TemporaryDirectory() as name:
+        for seed in range(asked.first, asked.first + asked.clusters):
+            lab = Lab(tight_cluster(seed)) if seed % 2 else lab_of(drawn_inventory(seed), Path(name))
+            colors[quick_places(lab)["the overview"].color.name.lower()] += 1
+            faults = list(disagreements(lab))
+            if seed % 2 == 0 and seed - asked.first < 2 * asked.less:
+                faults += better_with_less(drawn_inventory(seed), Path(name), in_depth=True)
+            wrong += bool(faults)
+            for fault in faults:
+                say(f"cluster {seed}: {fault}")
+    say(", ".join(f"{color}: {count:,}" for color, count in colors.most_common()))
+    say(f"{asked.clusters:,} clusters in {time.process_time() - began:.0f} s of processor time, {wrong} disagree")
+    return int(wrong > 0)
+
+
+if __name__ == "__main__":
+    sys.exit(main())
