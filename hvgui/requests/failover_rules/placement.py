@@ -107,7 +107,8 @@ class _Search:
         rooms = self._rooms
         if node in self._absent:
             return NodeRefusal(RefusalCode.NO_HEARTBEATS)
-        if (why := rooms.why_unwilling(node)) and all(vm.owner != node for vm in self._group):
+        may_be_home = node == self._group[0].owner and self._cluster.nodes[node].is_up
+        if (why := rooms.why_unwilling(node)) and not may_be_home:
             return why  # `refusal_given` would say the same, after the node's memory was added up.
         lacks_bytes = self._wanted_bytes - rooms.free_bytes(node)
         could_give_bytes = rooms.reclaimable_bytes(node) if lacks_bytes > 0 else 0

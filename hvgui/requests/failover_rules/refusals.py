@@ -94,7 +94,7 @@ def why_not_taking(node: Node, *, at_home: bool) -> NodeRefusal | None:
 
 def ties_of(cluster: Cluster, group: Sequence[VirtualMachine]) -> Ties:
     """Return the VMs that share a LUN with the group and are running or on their way, with their nodes."""
-    if not any(own_luns(cluster, vm) for vm in group):
+    if len(group) == 1 and not own_luns(cluster, group[0]):
         return ()
     ids = {vm.id for vm in group}
     others: dict[VmId, VirtualMachine] = {}
