@@ -86,7 +86,7 @@ def test_trial_skips_the_isolation_and_ends_as_without_shortcuts(gigabytes: int)
     plain_steps: list[None] = []
     outcome = run_trial(new_world(record, seed=2), crash(N1), lambda: steps.append(None))
     assert outcome == run_trial(new_world(record, seed=2, shortcuts=False), crash(N1), lambda: plain_steps.append(None))
-    assert len(plain_steps) - len(steps) > 200
+    assert 200 < len(plain_steps) - len(steps) < 250, "only the wait for the lost node may be skipped"
 
 
 def test_vm_without_room_stays_down_with_a_reason() -> None:
