@@ -1,6 +1,6 @@
 """What-if analysis: chooses the cases, runs them in one or many processes, and summarizes the results.
 
-The world is always passed as a saved state, so that the results are the same wherever they are calculated.
+Other processes get the world as a saved state, which continues exactly as the world itself does.
 """
 
 from __future__ import annotations
@@ -34,11 +34,11 @@ from hvgui.cluster.rules.gaps import doubts
 from hvgui.cluster.rules.pool_health import has_data, pool_quorum, present_outage
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import list_names
+from hvgui.engine.metrics import node_cpu_shares
 from hvgui.engine.saving import saved_world
 from hvgui.engine.state.world import World
 from hvgui.exchange.reports.what_if_report import failed_names, repair_text, trial_warnings
-from hvgui.lab.forecasts.consequences import assess_world
-from hvgui.lab.what_if.trial import remaining_capacity, run_trials
+from hvgui.lab.what_if.trial import remaining_capacity, run_trial, run_trials
 from hvgui.lab.what_if.trial_verdicts import with_verdict
 from hvgui.requests.core.problems import vm_names
 from hvgui.requests.failover_rules.reason_text import reason_clause
@@ -47,6 +47,7 @@ from hvgui.requests.verdicts.failure_text import (
     failure_sentence,
 )
 from hvgui.requests.verdicts.failures import FailureVerdicts, place_failures, worst_of
+from hvgui.requests.verdicts.node_statements import CpuShares
 
 MORE_LOAD = 1.1
 _PLACES = (
@@ -147,25 +148,22 @@ def run_study(
 
     If workers fail, the executor's exception is raised.
     """
-    data = saved_world.snapshot(world)
     told = watch or (lambda _done, _whole: True)
-    chunks = [tuple(cases[first : first + CHUNK]) for first in range(0, len(cases), CHUNK)]
     if executor is None:
-        outcomes = _inline(data, chunks, told, len(cases))
+        outcomes = _inline(world, cases, told)
     else:
-        outcomes = _mapped(data, chunks, executor, told, len(cases))
-    return report_of(
-        world.cluster, world.now_ns, outcomes, len(cases), remaining_capacity(world.cluster, like), assess_world(world)
-    )
+        chunks = [tuple(cases[first : first + CHUNK]) for first in range(0, len(cases), CHUNK)]
+        outcomes = _mapped(saved_world.snapshot(world), chunks, executor, told, len(cases))
+    room = remaining_capacity(world.cluster, like)
+    return report_of(world.cluster, world.now_ns, outcomes, len(cases), room, cpu_shares=node_cpu_shares(world))
 
 
-def _inline(data: bytes, chunks: Sequence[tuple[WhatIfCase, ...]], watch: Watcher, whole: int) -> list[WhatIfOutcome]:
+def _inline(world: World, cases: Sequence[WhatIfCase], watch: Watcher) -> list[WhatIfOutcome]:
     outcomes: list[WhatIfOutcome] = []
-    for chunk in chunks:
-        for case in chunk:
-            outcomes += run_trials(data, (case,))
-            if not watch(len(outcomes), whole):
-                return outcomes
+    for case in cases:
+        outcomes.append(run_trial(world, case))
+        if not watch(len(outcomes), len(cases)):
+            break
     return outcomes
 
 
@@ -194,12 +192,16 @@ def report_of(
     whole: int,
     room: RoomLeft | None,
     present: Assessment | None = None,
+    *,
+    cpu_shares: CpuShares | None = None,
 ) -> WhatIfReport:
     """Return the report of several cases. `whole`: how many there should have been. `present`: the assessment
-    of the cluster with its present load."""
+    of the cluster, if the caller has one. Otherwise it's made with `cpu_shares`."""
     verdicts = FailureVerdicts(cluster)
     outcomes = [with_verdict(verdicts, outcome) for outcome in outcomes]
-    assessment = with_trials(cluster, assess(cluster, verdicts=verdicts) if present is None else present, outcomes)
+    if present is None:
+        present = assess(cluster, cpu_shares, verdicts=verdicts, of_nodes=_of_simulated_nodes(verdicts, outcomes))
+    assessment = with_trials(cluster, present, outcomes)
     survives = tolerated_failures(outcomes, len(verdicts.up))
     limit = _worst_failure(outcomes, survives + 1)
     reason = limit.reasons[0] if limit and limit.reasons else None
@@ -349,11 +351,9 @@ def failure_matrix(report: WhatIfReport, nodes: Sequence[NodeId]) -> list[list[i
 def with_trials(cluster: Cluster, present: Assessment, outcomes: Sequence[WhatIfOutcome]) -> Assessment:
     """Return the assessment with the verdicts on the simulated failures instead of its own."""
     verdicts = FailureVerdicts(cluster)
-    judged = (with_verdict(verdicts, outcome).verdict for outcome in outcomes)
-    simulated = {verdict.failure: verdict for verdict in judged if verdict is not None}
-    alone = [Failure((node,)) for node in verdicts.up]
-    if alone and all(failure in simulated for failure in alone):
-        of_nodes = [simulated[failure] for failure in alone]
+    judged = [with_verdict(verdicts, outcome) for outcome in outcomes]
+    simulated = _by_failure(judged)
+    if of_nodes := _of_simulated_nodes(verdicts, judged):
         present = replace(
             present, not_checked=tuple(text for text in present.not_checked if text != FURTHER_LOW_MEMORY)
         )
@@ -363,6 +363,16 @@ def with_trials(cluster: Cluster, present: Assessment, outcomes: Sequence[WhatIf
     places = [simulated.get(lost) or verdicts.of(lost) for lost in place_failures(cluster) if lost.place_kind in kinds]
     by_kind = ([verdict for verdict in places if verdict.failure.place_kind == kind] for kind in sorted(kinds))
     return with_verdicts(cluster, present, of_nodes, filter(None, by_kind))
+
+
+def _by_failure(outcomes: Sequence[WhatIfOutcome]) -> dict[Failure, FailureVerdict]:
+    return {outcome.verdict.failure: outcome.verdict for outcome in outcomes if outcome.verdict is not None}
+
+
+def _of_simulated_nodes(verdicts: FailureVerdicts, outcomes: Sequence[WhatIfOutcome]) -> list[FailureVerdict]:
+    """Return the verdict on each node that is up. Empty: not all of their failures were simulated."""
+    simulated, alone = _by_failure(outcomes), [Failure((node,)) for node in verdicts.up]
+    return [simulated[failure] for failure in alone] if all(failure in simulated for failure in alone) else []
 
 
 def present_warnings(present: Assessment) -> Iterator[str]:

@@ -19,9 +19,9 @@ from typing import Any, cast
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.what_if import RoomLeft, WhatIfCase, WhatIfOutcome, WhatIfReport
 from hvgui.cluster.values.ids import VmId
+from hvgui.engine.metrics import node_cpu_shares
 from hvgui.engine.saving import saved_world
 from hvgui.engine.state.world import World
-from hvgui.lab.forecasts.consequences import assess_world
 from hvgui.lab.messages.errors import LabError, fail_future, resolve_future
 from hvgui.lab.what_if.analysis import report_of
 from hvgui.lab.what_if.trial import remaining_capacity, run_trial
@@ -112,7 +112,8 @@ class Study:
     def end(self, world: World) -> None:
         """Answer with the results so far."""
         outcomes = [self._outcomes[number] for number in sorted(self._outcomes)]
-        report = report_of(world.cluster, world.now_ns, outcomes, len(self.cases), self._room, assess_world(world))
+        shares = node_cpu_shares(world)
+        report = report_of(world.cluster, world.now_ns, outcomes, len(self.cases), self._room, cpu_shares=shares)
         resolve_future(self.answer, report)
 
 

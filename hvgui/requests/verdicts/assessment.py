@@ -53,10 +53,11 @@ def assess(
     *,
     failures: bool = True,
     verdicts: FailureVerdicts | None = None,
+    of_nodes: Sequence[FailureVerdict] = (),
 ) -> Assessment:
     """Return the assessment of a cluster, which isn't changed. Without `cpu_shares`, the guests have their average
     load. `failures`: also check what the loss of a node or a site would do, which needs all VMs and more time.
-    `verdicts`: those of this cluster, if the caller has them."""
+    `verdicts`: those of this cluster, and `of_nodes`: those on each of its nodes, if the caller has them."""
     shares = usual_cpu_shares(cluster) if cpu_shares is None else cpu_shares
     members = (node for node in cluster.nodes.values() if node.is_member)
     statements = [
@@ -85,7 +86,7 @@ def assess(
         return assessment
     verdicts = verdicts or FailureVerdicts(cluster)
     of_places = verdicts.of_each_place().values() if verdicts.up and not verdicts.is_unsettled else ()
-    return with_verdicts(cluster, assessment, verdicts.of_each_node, of_places)
+    return with_verdicts(cluster, assessment, of_nodes or verdicts.of_each_node, of_places)
 
 
 def with_verdicts(
