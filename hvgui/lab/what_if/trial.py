@@ -37,6 +37,7 @@ from hvgui.requests.core.problems import blockers
 from hvgui.requests.core.request import Request
 from hvgui.requests.failover.quorum import FailWitnessShare
 from hvgui.requests.failover_rules.n_minus_1 import offline_then
+from hvgui.requests.failover_rules.preemption import gains_from_released_memory
 from hvgui.requests.nodes.failures import CrashNode
 from hvgui.requests.nodes.pause_and_drain import DrainNode
 from hvgui.requests.nodes.random_failures import StopChaos
@@ -179,7 +180,9 @@ class _Losses(Silent):
         is_releasing = self._is_releasing(world)
         if world.now_ns - self._began_ns < MIN_SECONDS * NANOSECONDS or world.silent_nodes:
             return
-        self.is_over = not is_releasing and not _is_failing_over(world)
+        self.is_over = not _is_failing_over(world)
+        if self.is_over and is_releasing:
+            self.is_over = not gains_from_released_memory(world.cluster, world.without_host)
         # A VM may be waiting for the memory of a VM that is paused without its disks and will fail.
         if self.is_over and world.waiting_for_disk and (self._sans or _offline(world.cluster)):
             # Checked only once, because thousands of VMs may wait for half an hour.
@@ -193,10 +196,10 @@ class _Losses(Silent):
         return not (are_noted and self._preempted.issuperset(world.preempted))
 
     def _is_releasing(self, world: World) -> bool:
-        """Return whether waiting VMs may yet get memory that guests release. From 2012 on, it's reclaimed at once."""
+        """Return whether guests are still releasing memory while VMs wait."""
         cluster = world.cluster
         features = cluster.profile.features
-        if not world.failed_vms or features.makes_room or not features.dynamic_memory:
+        if not features.dynamic_memory or not (world.without_host if features.makes_room else world.failed_vms):
             return False
         assigned_bytes = sum(map(cluster.assigned_bytes_on, cluster.nodes))
         if assigned_bytes < self._assigned_bytes or any(

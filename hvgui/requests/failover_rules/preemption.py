@@ -170,6 +170,18 @@ class RoomMaking(ABC):
         return [vm for vm in there if vm.state is running and vm.highly_available and vm.task is None]
 
 
+def gains_from_released_memory(cluster: Cluster, waiting: Iterable[VmId]) -> bool:
+    """Return whether one of the waiting VMs may yet start if guests release Dynamic Memory of their own accord.
+
+    From 2012 on, a start takes that memory at once. But preemption only counts memory that is free.
+    """
+    if not cluster.profile.features.makes_room:
+        return True
+    highest = max((cluster.vms[vm].priority for vm in waiting), default=Priority.NO_AUTO_START)
+    below = (vm for vm in cluster.vms.values() if vm.priority < highest)
+    return cluster.profile.failures.preempts and any(vm.is_running and vm.highly_available for vm in below)
+
+
 def _can_be_saved(cluster: Cluster, vm: VirtualMachine) -> bool:
     """Return whether `SaveVm` would be accepted for a running VM."""
     is_free = held_by(cluster, vm) is None and cluster.nodes[vm.owner].is_up

@@ -42,7 +42,7 @@ from hvgui.requests.failover_rules.placement import (
     place_resting,
     reason_for,
 )
-from hvgui.requests.failover_rules.preemption import RoomMaking, RoomOutcome
+from hvgui.requests.failover_rules.preemption import RoomMaking, RoomOutcome, gains_from_released_memory
 from hvgui.requests.failover_rules.reasons import OfflineCode, WhyOffline
 from hvgui.requests.failover_rules.refusals import lacking_bytes
 from hvgui.requests.failover_rules.rooms import Rooms
@@ -166,7 +166,7 @@ class _FailoverOnCopy:
     def _next_seconds(self) -> float | None:
         """Return when something happens next, or None. Dynamic Memory may make room for a waiting VM in any second."""
         due = [self._agenda[0][0]] if self._agenda else []
-        if self._waiting and self._adjusting and (due or not self._cluster.profile.features.makes_room):
+        if self._waiting and self._adjusting and (due or gains_from_released_memory(self._cluster, self._waiting)):
             due.append(self._now_seconds + 1.0)
         return min(due, default=None)
 

@@ -11,9 +11,11 @@ from failover_labs import PATIENT, vm_locations
 from hvgui.cluster.records.vm_settings import GuestMemory, Load, LoadCurve, MemorySettings
 from hvgui.cluster.records.vms import FailoverPolicy, Priority, VmState
 from hvgui.cluster.releases.profiles import PROFILES
+from hvgui.cluster.results.what_if import WhatIfCase, WhatIfKind
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import GIB
 from hvgui.engine.saving.saved_world import restore, snapshot
+from hvgui.lab.what_if.trial import run_trial
 from hvgui.requests.core.request import Request
 from hvgui.requests.failover.failover_policy import SetGroupSet, SetOwners
 from hvgui.requests.failover_rules.reasons import OfflineCode
@@ -222,10 +224,13 @@ def test_rule_and_failover_preempt_once_a_restarted_vm_has_released_memory() -> 
     """Saving VM02 only helps VM01 when the guest of VM00 has shrunk from 14 to 5 GB."""
     memory = GuestMemory(MemorySettings(14 * GIB, 2 * GIB, 14 * GIB, dynamic=True))
     shrinking = replace(guest(0, 0, 14), memory=memory, load=Load(memory=LoadCurve(level=0.3)), priority=Priority.HIGH)
-    large, low = replace(guest(1, 0, 16), priority=Priority.MEDIUM), replace(guest(2, 1, 15), priority=Priority.LOW)
-    lab = Lab(lab_record(shrinking, large, low, profile=PROFILES["2012 R2"]))
+    large, low = replace(guest(1, 0, 16), priority=Priority.MEDIUM), replace(guest(2, 1, 13), priority=Priority.LOW)
+    lab = Lab(
+        lab_record(shrinking, large, low, replace(guest(3, 1, 2), priority=Priority.HIGH), profile=PROFILES["2012 R2"])
+    )
     predicted = restarts_after(lab.world.cluster, (NODE1,))
+    assert [fate.vm for fate in run_trial(lab.world, WhatIfCase(WhatIfKind.CRASH, (NODE1,))).clustered_down] == [2]
     lab.ask(CrashNode(NODE1))
     lab.until(1_200.0)
-    assert [state for _, state in vm_locations(lab)] == [RUNNING, RUNNING, SAVED]
+    assert [state for _, state in vm_locations(lab)] == [RUNNING, RUNNING, SAVED, RUNNING]
     assert (predicted.nodes, predicted.stopped) == ({0: NODE2, 1: NODE2}, {2: 1})
