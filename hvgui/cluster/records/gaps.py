@@ -148,6 +148,11 @@ class BadState(enum.Enum):
     VIRTUAL_DISK = "virtual disk"
     REPAIR = "repair"
 
+    @property
+    def is_of_pool(self) -> bool:
+        """Return whether it shows that the real pool is worse than the lab's."""
+        return self in (BadState.POOL, BadState.VIRTUAL_DISK, BadState.REPAIR)
+
 
 class ReportedFault(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     """Something that was wrong when the cluster was read, and works in the lab."""

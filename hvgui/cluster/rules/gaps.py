@@ -82,10 +82,11 @@ def _recorded(cluster: Cluster) -> FactGaps:
 
 
 def _all_gaps(cluster: Cluster) -> Iterator[FactGap]:
-    recorded = _recorded(cluster).gaps
-    yield from recorded
+    recorded = _recorded(cluster)
+    yield from recorded.gaps
     yield from _noted_gaps(cluster)
-    if cluster.pool_doubt and not any(gap.topic is Topic.POOL for gap in recorded):
+    is_doubted = cluster.pool_doubt or any(fault.kind.is_of_pool for fault in recorded.faults)
+    if is_doubted and not any(gap.topic is Topic.POOL for gap in recorded.gaps):
         yield FactGap(Topic.POOL, GapCause.MISSING)
 
 
@@ -154,6 +155,8 @@ def gap_clause(cluster: Cluster, gap: FactGap) -> str:
         return clauses[gap.topic]
     if gap.topic is Topic.POOL and cluster.pool_doubt:
         return "the storage pool is assumed" if cluster.pool.exists else "the storage pool isn't simulated"
+    if gap.topic is Topic.POOL and any(fault.kind.is_of_pool for fault in cluster.gaps.faults):
+        return "the storage pool's drives don't explain its state"
     if gap.cause is GapCause.FAILED:
         return f"{gap_phrase(cluster, gap)} couldn't be read"
     source = "imported table" if _is_of_table(cluster, gap) else "inventory"

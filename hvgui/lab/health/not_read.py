@@ -52,13 +52,14 @@ def not_read_findings(evidence: HealthEvidence) -> Iterator[HealthFinding]:
     cluster = evidence.cluster
     gaps = [gap for gap in open_gaps(cluster) if gap.cause is not GapCause.NOT_ASKED]
     on_unread_nodes = {vm for gap in gaps if gap.topic is Topic.NODE for vm in gap.vms}
+    has_pool_finding = cluster.pool_doubt or any(fault.kind.is_of_pool for fault in cluster.gaps.faults)
     for gap in gaps:
         if gap.topic is Topic.UNSHARED_DISKS and gap.vms:
             yield from _pass_through_findings(cluster, gap)
         elif gap.topic is Topic.VM_MEMORY and gap.vms:
             if vms := tuple(vm for vm in gap.vms if vm not in on_unread_nodes):
                 yield _finding(cluster, replace(gap, vms=vms))
-        elif not (gap.topic is Topic.POOL and cluster.pool_doubt):  # An assumed pool is among the pool's findings.
+        elif not (gap.topic is Topic.POOL and has_pool_finding):
             yield _finding(cluster, gap)
 
 

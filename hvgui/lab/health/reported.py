@@ -100,7 +100,6 @@ _WORDING = {
     ),
 }
 _OF_RUNNING_VMS = (BadState.GUEST_SILENT, BadState.GUEST_APPLICATION, BadState.ADAPTER_DISCONNECTED)
-_OF_THE_POOL = (BadState.POOL, BadState.VIRTUAL_DISK, BadState.REPAIR)
 _UNUSABLE = ("Unhealthy", "Read-only", "No Redundancy", "Detached")
 """States of a pool or a virtual disk that waiting doesn't end."""
 
@@ -127,6 +126,6 @@ def reported_findings(cluster: Cluster) -> Iterator[HealthFinding]:
 def _object_of(cluster: Cluster, fault: ReportedFault) -> HealthObject:
     if fault.vm is not None:
         return of_vm(cluster.vms[fault.vm])
-    if fault.kind in _OF_THE_POOL and cluster.has_pool:
+    if fault.kind.is_of_pool and cluster.has_pool:
         return of_pool(cluster)
     return next((of_node(node) for node in cluster.nodes.values() if node.name == fault.name), of_cluster(cluster))

@@ -204,7 +204,7 @@ def test_gaps_and_faults_survive_writing_and_anonymizing(is_written: bool, tmp_p
     assert not any(name in anonymous for name in (b"Kessel", b"Rolle", b"HV2", b"secret"))
     for copy in (*copies, cluster_of(json.loads(anonymous), tmp_path)):
         assert len(told(copy)) > 5
-        assert told(copy) == told(cluster)
+        assert set(told(copy)) == set(told(cluster))
         assert open_faults(copy) == open_faults(cluster) != ()
 
 

@@ -115,6 +115,12 @@ def test_bad_states_are_bad_in_the_lab(folder: Path) -> None:
         assert [lun.name for lun in cluster.luns.values() if not lun.up] == ["Raw"]
 
 
+def test_pool_whose_drives_do_not_explain_its_state_is_in_doubt(folder: Path) -> None:
+    cluster = cluster_of(with_value("storagePool.OperationalStatus", "Read-only"), folder)
+    assert doubts(cluster, Question.STORAGE)
+    assert troubles(cluster) - troubles_anyway(folder) == {"pool-state"}
+
+
 def with_witness(kind: str, nodes: int = 2) -> Json:
     """Return a cluster on a SAN, as a collector wrote it that didn't ask for the state of the witness."""
     inventory = sound_inventory()
