@@ -71,8 +71,13 @@ class QuietSeconds:
     def skip(self, world: FastWorld, latest_ns: int, sink: Sink, *, may_be_stopped: bool) -> int:
         """Jump over the quiet seconds, and return the next second that has to be calculated, by `latest_ns`."""
         following, latest = world.guests.tick + 1, latest_ns // NANOSECONDS
-        # Tasks depend on the guests' work and traffic in every second.
-        if world.procedures or latest == following or world.undelivered_events or world.pending.has_consequences:
+        if latest == following or world.undelivered_events or world.pending.has_consequences:
+            return following
+        # Most tasks depend on the guests' work and traffic in every second, and most sinks show their progress.
+        if world.procedures and not (
+            getattr(sink, "ignores_progress", False)
+            and all(procedure.only_waits for procedure in world.procedures.values())
+        ):
             return following
         if every := _watched_every_seconds(sink, may_be_stopped=may_be_stopped):
             at_once = min(getattr(sink, "samples_at_once", 0), skipped_metrics.most_samples(world))

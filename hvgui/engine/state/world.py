@@ -266,6 +266,7 @@ class Sink(Protocol):
 
     A sink that doesn't need every second has an attribute `every_seconds`: `tick` is then called at least at the
     multiples of this number (0: at none), and at the last whole second before each event and before time stops.
+    It's also called in every second of a task, unless the sink has `ignores_progress` and the task only waits.
     One that only reads performance data can also be a `shortcuts.quiet_seconds.SampleSink`.
     """
 

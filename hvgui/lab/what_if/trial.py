@@ -146,6 +146,8 @@ def _with_network(fate: VmFate, before: Cluster, outages: NetworkOutages) -> VmF
 class _Losses(Silent):
     """Tracks which VMs fail and which recover."""
 
+    ignores_progress = True
+
     def __init__(self, world: World, case: WhatIfCase) -> None:
         self.since: dict[VmId, int] = {}
         self.back: dict[VmId, int] = {}
@@ -161,8 +163,11 @@ class _Losses(Silent):
 
     @property
     def every_seconds(self) -> int:
-        """Let the engine skip the minutes in which the cluster only waits for an isolated node. See `Sink`."""
-        return 0 if _has_isolated_node(self._world.cluster) and not self._has_new_losses(self._world) else 1
+        """Let the engine skip the seconds in which the cluster waits for an isolated node, or VMs boot. See `Sink`."""
+        cluster = self._world.cluster
+        # Before 2012, `_is_releasing` has to see the memory of every second.
+        goes_on = _has_isolated_node(cluster) or (bool(cluster.tasks) and cluster.profile.features.makes_room)
+        return 0 if goes_on and not self._has_new_losses(self._world) else 1
 
     def task_ended(self, task: Task) -> None:
         if task.kind is TaskKind.FAILOVER and task.state is TaskState.SUCCEEDED and task.ended_ns is not None:

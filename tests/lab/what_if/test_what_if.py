@@ -79,14 +79,15 @@ def test_a_crash_is_followed_until_every_set_has_started() -> None:
 
 
 @pytest.mark.parametrize("gigabytes", [4, 20], ids=["restarts", "finds no node"])
-def test_trial_skips_the_isolation_and_ends_as_without_shortcuts(gigabytes: int) -> None:
+def test_trial_skips_waiting_and_ends_as_without_shortcuts(gigabytes: int) -> None:
     vms = tuple(small_vm(number, number, gigabytes=gigabytes) for number in range(3))
     record = small_record(vms, 3, PROFILES["2016"])
     steps: list[None] = []
     plain_steps: list[None] = []
     outcome = run_trial(new_world(record, seed=2), crash(N1), lambda: steps.append(None))
     assert outcome == run_trial(new_world(record, seed=2, shortcuts=False), crash(N1), lambda: plain_steps.append(None))
-    assert 200 < len(plain_steps) - len(steps) < 250, "only the wait for the lost node may be skipped"
+    assert len(steps) < 30 < 250 < len(plain_steps)
+    assert len(steps) > 12, "the seconds before the node is missed, and those after the last restart, aren't skipped"
 
 
 def test_vm_without_room_stays_down_with_a_reason() -> None:
