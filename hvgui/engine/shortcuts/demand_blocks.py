@@ -1,6 +1,6 @@
 """Calculates the guests' demands for many seconds at once, because numpy takes almost as long for one second.
 
-Caches: the load curves of all VMs, and one block of seconds for each resource.
+Caches: the load curves of all VMs, one block of seconds for each resource, and the last few blocks of any world.
 Stale when: `Cluster.load_changes` has moved on. A block also holds for one seed only.
 Compared with `Guests.wanted_now` in: tests/engine/shortcuts/test_fast_world.py.
 """
@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from copy import copy
 from dataclasses import dataclass
-from functools import cached_property
+from functools import cached_property, lru_cache
 
 import numpy as np
 
@@ -125,8 +125,14 @@ class DemandBlocks:
         return block.values[block.ticks.index(tick) :]
 
     def _calculate(self, curves: Curves, ticks: range, seed: int) -> DemandBlock:
-        block = self._blocks[curves] = DemandBlock(seed, ticks, read_only(demand_in(curves, ticks, seed)))
+        block = self._blocks[curves] = DemandBlock(seed, ticks, recent_demands(curves, ticks, seed))
         return block
+
+
+@lru_cache(maxsize=4)
+def recent_demands(curves: Curves, ticks: range, seed: int) -> Column:
+    """Return `demand_in`, read-only. The copies of a world share their curves, and mostly ask for the same seconds."""
+    return read_only(demand_in(curves, ticks, seed))
 
 
 def _are_of(curves: Curves, vms: Rows) -> bool:

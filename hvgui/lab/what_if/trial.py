@@ -43,7 +43,7 @@ from hvgui.requests.nodes.pause_and_drain import DrainNode
 from hvgui.requests.nodes.random_failures import StopChaos
 from hvgui.requests.storage.pool import FailDrive
 from hvgui.requests.storage.sans import FailSan
-from hvgui.requests.verdicts.assessment import assess, worsened
+from hvgui.requests.verdicts.assessment import assess, only_worse
 from hvgui.requests.verdicts.failures import FailureVerdicts
 from hvgui.requests.verdicts.vm_room import MAX_COUNTED, RoomCounter, most_common_vm
 from hvgui.requests.vms.memory_and_processors import SetLoad
@@ -117,9 +117,9 @@ def _follow(world: World, seconds: float, sink: Silent, pause: Pause, is_over: C
 
 def _assessed(outcome: WhatIfOutcome, before: Cluster, after: World) -> WhatIfOutcome:
     """Return an outcome with the state that it leaves. Its fates already cover VMs, clients and quorum."""
-    shares = node_cpu_shares(after)
-    worse = worsened(before, after.cluster, shares, failures=False)
-    overloads = assess(after.cluster, shares, failures=False).about(Aspect.MEMORY, Aspect.PROCESSORS)
+    now = assess(after.cluster, node_cpu_shares(after), failures=False)
+    worse = only_worse(now, before, after.cluster, failures=False)
+    overloads = now.about(Aspect.MEMORY, Aspect.PROCESSORS)
     outages = NetworkOutages(before)
     return replace(
         outcome,

@@ -275,7 +275,8 @@ class SpareCapacity:
             return _SUSTAINED
         # A VM with Dynamic Memory that has restarted can give memory to the next one, down to its minimum.
         least_bytes = sum(vm.memory.settings.least_bytes for vm in vms)
-        if least_bytes > sum(self.room[row, 0] + self._spare_bytes_on(self.hosts[row]) for row in others):
+        lacks_bytes = least_bytes - self.room[others, 0].sum()
+        if lacks_bytes > 0 and lacks_bytes > sum(self._spare_bytes_on(self.hosts[row]) for row in others):
             return self.result_for(Reason(ReasonCode.NO_MEMORY))
         return None
 

@@ -153,7 +153,11 @@ def worsened(
     `cpu_shares`: those of `after`. Processors only count where a node has a higher load, because loads also vary on
     their own.
     """
-    now = assess(after, cpu_shares, failures=failures)
+    return only_worse(assess(after, cpu_shares, failures=failures), before, after, failures=failures)
+
+
+def only_worse(now: Assessment, before: Cluster, after: Cluster, *, failures: bool) -> Assessment:
+    """Return what `worsened` does, for a caller that already has `now`, the assessment of `after`."""
     if failures and now.n_minus_1 == "unknown":
         now = replace(now, not_checked=(*now.not_checked, "N-1 capacity, which is unknown"))
     found = [statement for statement in now.troubles if statement.forecast]
