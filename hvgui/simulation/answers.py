@@ -9,7 +9,7 @@ import msgspec
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.assessment import Assessment
 from hvgui.cluster.results.balance_plan import BalancePlan
-from hvgui.cluster.results.validation import ValidationReport
+from hvgui.cluster.results.validation import ValidationReport, ValidationResult, Verdict
 from hvgui.cluster.results.what_if import WhatIfOutcome, WhatIfReport
 from hvgui.cluster.values.units import format_seconds
 from hvgui.exchange.reports.what_if_report import case_title
@@ -128,5 +128,13 @@ def balance_summary(cluster: Cluster, plan: BalancePlan) -> PrintedAnswer:
 
 def validation_summary(report: ValidationReport) -> PrintedAnswer:
     """A row for each test."""
-    rows = tuple((one.category.value, one.title, one.verdict.value) for one in report.results)
+    rows = tuple((result.category.value, result.title, _result_text(result)) for result in report.results)
     return PrintedAnswer(report.conclusion, ("Category", "Test", "Result"), rows)
+
+
+def _result_text(result: ValidationResult) -> str:
+    """Return the verdict. For a test that wasn't checked, its first reason follows."""
+    reasons = [
+        finding.sentence for finding in result.findings if finding.verdict is result.verdict is Verdict.NOT_CHECKED
+    ]
+    return ": ".join((result.verdict.value, *reasons[:1]))

@@ -10,6 +10,7 @@ from collections.abc import Sequence
 from typing import Any
 
 import msgspec
+from msgspec.structs import astuple
 
 from hvgui.cluster.records.events import NO_DETAILS, Event, EventDetails
 from hvgui.lab.file.schema import Cell, checksum
@@ -24,16 +25,11 @@ _DETAILS = msgspec.json.Decoder(EventDetails)
 
 def row_of(branch: int, event: Event) -> tuple[Cell, ...]:
     """Return the row of an event."""
-    details = event.details
-    text = "" if details is NO_DETAILS else _as_text(details)
-    level = int(event.level)
-    return sealed(
-        (branch, event.serial, event.time_ns, level, event.code, event.message, event.vm, event.node, event.task, text)
-    )
-
-
-def _as_text(details: EventDetails | None) -> str | None:
-    return None if details is None else msgspec.json.encode(details).decode()
+    serial, time_ns, level, code, message, vm, node, task, details = astuple(event)
+    cells = (branch, serial, time_ns, int(level), code, message, vm, node, task)
+    if details is NO_DETAILS:  # Most events of a storm
+        return (*cells, "", checksum(cells))
+    return sealed((*cells, None if details is None else msgspec.json.encode(details).decode()))
 
 
 def sealed(cells: Sequence[Cell]) -> tuple[Cell, ...]:

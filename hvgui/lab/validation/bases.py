@@ -179,7 +179,7 @@ _VOTERS = (*NODES, *QUORUM, read_if_asked(Topic.WITNESS_STATE, Topic.CLUSTER_DIS
 FROM_ASSUMPTION: dict[str, Bases] = {
     **dict.fromkeys(("single-network", "single-storage-network", "single-path", "no-common-network"), _CABLING),
     **dict.fromkeys(("missing-adapter", "unused-network", "missing-cable"), _CABLING),
-    **dict.fromkeys(("no-witness", "no-spare-vote", "witness-missing"), _VOTERS),
+    **dict.fromkeys(("no-witness", "no-spare-vote", "witness-missing", "votes"), _VOTERS),
     **dict.fromkeys(("pool-disk-witness", "witness-inaccessible"), QUORUM),
     **dict.fromkeys(("uneven-drives", "pool-reserve", "pool-not-read"), POOL),
     **dict.fromkeys(("single-node", "one-owner", "on-impossible-owner", "volume-impaired"), NODES),
@@ -190,4 +190,4 @@ FROM_ASSUMPTION: dict[str, Bases] = {
     "local-disk": (*VM_DISKS, read(Topic.CLUSTER_DISKS, Topic.ROLES)),
     "vm-network-missing": (*NETWORKS, read(Topic.ROLES)),
 }
-"""Codes of trouble that an assumed value can cause. It isn't reported while that value is unknown."""
+"""Codes of findings that an assumed value can cause. They are left out while that value is unknown."""

@@ -292,9 +292,9 @@ def _objects(records: Iterable[Examined]) -> tuple[ValidatedObject, ...]:
     return tuple(ValidatedObject(_KINDS[type(record)], record.name, record.id) for record in records)
 
 
-def info_finding(about: str, sentence: str) -> ValidationFinding:
+def info_finding(about: str, sentence: str, *, code: str = "") -> ValidationFinding:
     """Return a finding for information."""
-    return ValidationFinding(Verdict.SUCCESS, about, sentence)
+    return ValidationFinding(Verdict.SUCCESS, about, sentence, code=code)
 
 
 def names_text(names: Iterable[str], most: int = 4) -> str:

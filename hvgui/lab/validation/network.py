@@ -241,6 +241,10 @@ def _communication(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     No path is a failure; a single path or lost heartbeats, a warning.
     """
     cluster = subject.cluster
+    for network in cluster.networks.values():
+        if network.is_reported_partitioned:
+            text = f"{network.name} was partitioned when the cluster was read."
+            yield warning_finding(network.name, text, "Check its switches and cables.", code="reported", of=(network,))
     for one, other in subject.each(combinations(subject.nodes, 2)):
         ways = [network.name for network in subject.networks if are_joined(cluster, network.id, one.id, other.id)]
         ends = f"{one.name} and {other.name}"

@@ -131,6 +131,17 @@ def test_simulated_trouble_is_reported(sound: Json, tmp_path: Path, wrong: Misco
     assert [finding.about for finding in result_of(cluster, test).findings if finding.verdict in TROUBLE] == [node.name]
 
 
+@pytest.mark.parametrize(
+    ("section", "state", "test"),
+    [("groups", "Failed", "cluster.resource-status"), ("networks", "Partitioned", "network.communication")],
+)
+def test_bad_state_is_reported_although_it_isnt_simulated(
+    sound: Json, tmp_path: Path, section: str, state: str, test: str
+) -> None:
+    next(entry for entry in reversed(sound[section]) if entry["State"] in ("Online", "Up"))["State"] = state
+    assert trouble_codes(result_of(imported(sound, tmp_path), test)) == {"reported"}
+
+
 def test_table_says_nothing_about_the_setup(tmp_path: Path) -> None:
     (tmp_path / "vms.csv").write_text("Name,Memory GB,vCPUs\nAPP1,8,2\nAPP2,8,2\n", encoding="utf-8")
     assert cli.main(["inventory", str(tmp_path / "vms.csv"), "-o", str(tmp_path / "table.hvlab")]) == 0
