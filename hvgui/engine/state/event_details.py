@@ -18,7 +18,7 @@ from hvgui.cluster.rules.pool_health import health
 from hvgui.cluster.rules.quorum import FaultDomain, places
 from hvgui.cluster.rules.storage_access import disk_access
 from hvgui.cluster.rules.thin_volumes import room_bytes
-from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, SanId
+from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, SanId, VolumeId
 from hvgui.requests.core.request import Request
 
 
@@ -91,12 +91,20 @@ def about_lost_disks(cluster: Cluster, vm: VirtualMachine, node: NodeId) -> Even
 
 def about_paused_vm(cluster: Cluster, vm: VirtualMachine, least_free_bytes: int) -> EventDetails:
     """Return the details of an event about a VM whose disks are lost, or have too little room."""
-    if len(vm.disks) == 1:  # The usual case in a storm needs no search.
-        return about_disks(cluster, vm.disks, with_sans=True)
+    volumes = {disk.volume for disk in vm.disks}
+    if len(volumes) == 1 and (volume := volumes.pop()) is not None:
+        lun = cluster.volumes[volume].lun
+        return _about_volume(volume, lun, cluster.luns[lun].san)
     lost = about_lost_disks(cluster, vm, vm.owner)
     if lost is not NO_DETAILS:
         return lost
     return about_disks(cluster, [disk for disk in vm.disks if _has_less_room(cluster, disk, least_free_bytes)])
+
+
+@cache
+def _about_volume(volume: VolumeId, lun: LunId, san: SanId) -> EventDetails:
+    """When a volume fails, thousands of events share these details."""
+    return EventDetails((volume,), (lun,), (san,))
 
 
 def _has_less_room(cluster: Cluster, disk: VirtualDisk, least_bytes: int) -> bool:

@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.events import Level
+from hvgui.cluster.records.events import NO_DETAILS, Level
 from hvgui.cluster.records.snapshots import taken_up_again
 from hvgui.cluster.records.storage import Lun, Volume
 from hvgui.cluster.records.tasks import MigrationResult, Phase, Task, TaskKind, TaskState
@@ -528,7 +528,7 @@ def _count(world: World, volume_id: VolumeId | None, more_bytes: int, *, may_hel
     is_awaited = may_help and more_bytes < 0 and bool(world.without_host)
     if is_awaited or (before < CRITICAL_FREE_BYTES) != (after < CRITICAL_FREE_BYTES):
         world.pending.storage_changed(volume.lun)
-    warn_if_low(world, volume.lun, volume.name, volume.size_bytes, before, after)
+    warn_if_low(world, volume.name, volume.size_bytes, before, after, volume.lun)
     return min(more_bytes, before - after)
 
 
@@ -542,10 +542,12 @@ def _watch_lun(world: World, lun_id: LunId | None, more_bytes: int, *, may_help:
     if is_awaited or min(after, after + more_bytes) < CRITICAL_FREE_BYTES:
         world.pending.storage_changed(lun.id)
     if after > 0:  # On a full LUN the file hasn't grown by that much.
-        warn_if_low(world, lun.id, lun.name, lun.size_bytes, after + more_bytes, after)
+        warn_if_low(world, lun.name, lun.size_bytes, after + more_bytes, after, lun.id)
 
 
-def warn_if_low(world: World, lun: LunId, name: str, size_bytes: int, before_bytes: int, after_bytes: int) -> None:
+def warn_if_low(
+    world: World, name: str, size_bytes: int, before_bytes: int, after_bytes: int, lun: LunId | None = None
+) -> None:
     """Report once that a volume or LUN is almost full."""
     low = LOW_SHARE * size_bytes
     if before_bytes >= low > after_bytes:
@@ -556,6 +558,5 @@ def warn_if_low(world: World, lun: LunId, name: str, size_bytes: int, before_byt
                 f"Virtual machines whose disks grow there are paused when less than "
                 f"{format_bytes(CRITICAL_FREE_BYTES)} is free."
             )
-        world.log_event(
-            "storage-low", f"{text} {then} Free some space.", Level.WARNING, details=about_luns(world.cluster, lun)
-        )
+        details = NO_DETAILS if lun is None else about_luns(world.cluster, lun)
+        world.log_event("storage-low", f"{text} {then} Free some space.", Level.WARNING, details=details)

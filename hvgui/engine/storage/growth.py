@@ -146,7 +146,7 @@ def occupy(world: World, volume_id: VolumeId, more_bytes: int) -> None:
     if (before < CRITICAL_FREE_BYTES) != (after < CRITICAL_FREE_BYTES) or more_bytes < 0:
         # A VM may be waiting for the space.
         world.pending.storage_changed(volume.lun)
-    warn_if_low(world, volume.lun, volume.name, volume.size_bytes, before, after)
+    warn_if_low(world, volume.name, volume.size_bytes, before, after, volume.lun)
 
 
 def _watch_lun(world: World, lun_id: LunId, grown_bytes: int) -> None:
@@ -154,7 +154,7 @@ def _watch_lun(world: World, lun_id: LunId, grown_bytes: int) -> None:
     free = lun.size_bytes - world.cluster.lun_used_bytes(lun_id)
     if free < CRITICAL_FREE_BYTES:
         world.pending.storage_changed(lun_id)
-    warn_if_low(world, lun.id, lun.name, lun.size_bytes, free + grown_bytes, free)
+    warn_if_low(world, lun.name, lun.size_bytes, free + grown_bytes, free, lun.id)
 
 
 def reserve_relocation(world: World, going: Relocation, sign: int = 1) -> None:

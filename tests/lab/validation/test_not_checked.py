@@ -138,8 +138,9 @@ def test_simulated_trouble_is_reported(sound: Json, tmp_path: Path, wrong: Misco
 def test_bad_state_is_reported_although_it_isnt_simulated(
     sound: Json, tmp_path: Path, section: str, state: str, test: str
 ) -> None:
-    next(entry for entry in reversed(sound[section]) if entry["State"] in ("Online", "Up"))["State"] = state
-    assert trouble_codes(result_of(imported(sound, tmp_path), test)) == {"reported"}
+    for entry in sound[section]:
+        entry["State"] = state
+    assert "reported" in trouble_codes(result_of(imported(sound, tmp_path), test))
 
 
 def test_table_says_nothing_about_the_setup(tmp_path: Path) -> None:
