@@ -147,7 +147,10 @@ def _add_old_members(module: ModuleType) -> None:
 
 
 class WatchedModule(ModuleType):
-    """Has a function or class adapted when code outside hvgui takes it from its module. The call would be too late."""
+    """Has a function or class adapted when code outside hvgui takes it from its module. The call would be too late.
+
+    Reading `module.name` is slower for such a module, so one that the engine uses like that must keep its arguments.
+    """
 
     def __getattribute__(self, name: str) -> Any:
         if name in _OTHER_ARGUMENTS.get(self, ()):
