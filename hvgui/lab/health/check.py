@@ -17,10 +17,10 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
-from hvgui.cluster.records.gaps import Question
+from hvgui.cluster.records.gaps import Question, Topic
 from hvgui.cluster.records.readings import Reading
 from hvgui.cluster.results.what_if import WhatIfCase, WhatIfKind
-from hvgui.cluster.rules.gaps import doubts
+from hvgui.cluster.rules.gaps import doubts, gap_phrase, open_gaps
 from hvgui.cluster.values.ids import VmId
 from hvgui.engine.new_world import new_world
 from hvgui.engine.saving import saved_world
@@ -238,8 +238,11 @@ def _coverage(evidence: HealthEvidence) -> tuple[tuple[str, ...], tuple[str, ...
     has_growth = all(volume_trend(cluster.readings, volume.name) for volume in cluster.volumes.values())
     either = {PATCH_NIGHT: evidence.night is not None}
     either |= {"how fast volumes fill": has_growth} if cluster.volumes else {}
-    checked = [*_ALWAYS_CHECKED, *["the drives and the reserve of the pool"] * cluster.pool.exists]
+    checked = list(_ALWAYS_CHECKED)
+    if cluster.pool.exists:
+        checked.append("the drives and the reserve of the pool")
     not_checked = [phrase for phrase in evidence.assessment.not_checked if phrase not in done]
+    not_checked += [gap_phrase(cluster, gap) for gap in open_gaps(cluster) if gap.topic is Topic.UPDATES]
     not_checked += ["backups", "redundant cables, switches and storage controllers"]
     if is_imported(cluster):
         not_checked.append("firewalls, drivers and the other tests of Validate that have no data")

@@ -32,7 +32,7 @@ WORDING: dict[str, dict[str, CauseWording]] = {
         ),
         "single-network": CauseWording(
             "add a second",
-            "{about} is the only network for cluster communication",
+            "{about} has only one network for cluster communication",
             "If it fails, the nodes can't communicate.",
             Urgency.ON_FAILURE,
         ),

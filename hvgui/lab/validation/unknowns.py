@@ -6,12 +6,12 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from typing import NamedTuple
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.gaps import FactGap, GapCause, Question, Topic
+from hvgui.cluster.records.gaps import FactGap, GapCause, Topic
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.storage import Volume
 from hvgui.cluster.results.validation import NOT_COLLECTED, NOT_READ, ValidatedObject, ValidationFinding, Verdict
-from hvgui.cluster.rules.gaps import doubts, gap_clause, gap_remedy, open_gaps
+from hvgui.cluster.rules.gaps import gap_clause, gap_remedy, open_gaps
 from hvgui.cluster.rules.sources import Subject, origin_of
 from hvgui.cluster.values.names import list_names
 from hvgui.requests.core.problems import capitalized
@@ -74,11 +74,6 @@ def read(*topics: Topic) -> Basis:
 def read_if_asked(*topics: Topic) -> Basis:
     """Return the basis for facts that only count as lacking if their query failed, or if they are essential."""
     return lambda cluster: [fact for fact in read(*topics)(cluster) if fact.is_doubt]
-
-
-def answer_to(question: Question) -> Basis:
-    """Return the basis for a verdict, which stands unless an essential fact is missing."""
-    return lambda cluster: [_of_gap(cluster, gap) for gap in doubts(cluster, question)]
 
 
 def node_failures(cluster: Cluster) -> list[UnknownFact]:

@@ -182,7 +182,7 @@ def _spare_memory(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
         if reason.code is ReasonCode.NO_MEMORY and short:
             sentence = f"{sentence.removesuffix('.')} for {names_text(subject.cluster.vms[vm].name for vm in short)}."
         remedy = _MORE_MEMORY if loss.lacks_memory else "Use What if to see each virtual machine."
-        yield warning_finding(node.name, sentence, remedy)
+        yield warning_finding(node.name, sentence, remedy, code=reason.code.value, of=(node,))
 
 
 def _hosts(subject: ValidatedCluster) -> Iterator[ValidationFinding]:

@@ -21,7 +21,7 @@ from hvgui.cluster.results.assessment import (
     most_serious_first,
 )
 from hvgui.cluster.results.verdict import FailureVerdict
-from hvgui.cluster.rules.gaps import doubts, gap_clause, gap_phrase, open_gaps
+from hvgui.cluster.rules.gaps import QUESTIONS, doubts, gap_clause, gap_phrase, open_gaps
 from hvgui.cluster.rules.quorum import (
     has_witness_without_site,
 )
@@ -70,7 +70,7 @@ def assess(
         *pool_statements(cluster),
     ]
     assumed = [OF_AVERAGE_LOAD if cpu_shares is None else "guests keep their current load", *_assumed(cluster)]
-    unasked = (gap for gap in open_gaps(cluster) if gap.cause is GapCause.NOT_ASKED)
+    unasked = (gap for gap in open_gaps(cluster) if gap.cause is GapCause.NOT_ASKED and QUESTIONS[gap.topic])
     not_checked = [*_NEVER_CHECKED, *dict.fromkeys(gap_phrase(cluster, gap) for gap in unasked)]
     if failures:
         statements += pool_failures(cluster)

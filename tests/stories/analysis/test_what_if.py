@@ -98,7 +98,7 @@ def test_drives_of_a_pool_fail_and_their_cells_show_the_repair(qtbot: QtBot, fur
     assert "is healthy again after an estimated" in window.page.words.whole_text()
     assert window.page.picture.cards.placed.cards[1].card.state == "Drive failed"
     qtbot.keyClick(picture, Qt.Key.Key_Down)
-    assert window.page.title.text() == "NODE2 and drive 1 of NODE1 fail: VMs stay offline"
+    assert window.page.title.text() == "NODE2 and drive 1 of NODE1 fail: Not sustained"
     assert "Volume1 and Volume2 go offline." in window.page.words.whole_text()
     window.answer.findings.more.click()
     window.answer.details.links[0].click()
@@ -115,14 +115,13 @@ def test_all_cases_are_tried_and_a_cell_leads_to_the_vm(qtbot: QtBot, furnished:
     assert window.estimate.text() == "10 scenarios, a few seconds."
     assert "No scenarios have been simulated yet" in window.saving.view.toolTip()
     _try(qtbot, window)
-    assert window.answer.text.startswith(
-        "N-1 capacity available, but not N-2: if HV01 and HV02 fail, the cluster stops"
-    )
+    assert window.answer.text.startswith("N-1 capacity at a price: if HV01 fails, DC01 and DC02 run together")
+    assert "If HV01 and HV02 fail, the cluster stops" in window.answer.text
     assert window.answer.banner.property("tone") == "warning"
     assert window.moment.whole_text().startswith("Based on the state at 00:00:0")
     assert window.bar.value() == window.table.rowCount() == 10
     assert "stays down" not in window.page.title.text()
-    assert window.page.title.text().endswith("Quorum lost"), "the worst is chosen"
+    assert window.page.title.text() == "HV01 fails: Needs attention", "the failure that the sentence names is chosen"
     picture = window.matrix.picture
     at = picture.places.place(0, 0).center().toPoint()
     assert picture.text_of(picture.item_at(at.toPointF())).startswith("HV01 fails: Needs attention.")

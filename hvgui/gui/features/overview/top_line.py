@@ -19,6 +19,7 @@ from hvgui.cluster.records.storage import Volume
 from hvgui.cluster.records.vms import Priority, VirtualMachine
 from hvgui.cluster.results.assessment import Aspect, Assessment, Rating, Statement
 from hvgui.cluster.results.metrics import MetricsSample
+from hvgui.cluster.results.verdict import OF_RULE_ALONE, ReasonCode
 from hvgui.gui.cards.card_style import (
     CATEGORIES,
     FIRST_CATEGORY,
@@ -142,7 +143,9 @@ class VerdictLine(QWidget):
         self._add_findings()
 
     def _add_findings(self) -> None:
-        self.verdicts = with_findings(self._assessed, self._view.health.report)
+        self.verdicts = with_findings(
+            self._assessed, self._view.health.report, is_current=not self._view.health.is_outdated
+        )
         if self.isVisible():
             self.redraw()
 
@@ -207,7 +210,9 @@ class VerdictLine(QWidget):
             menu.addAction(why)
             menu.addSeparator()
             show = tr("Show {name}", name=ref_name(self._view.cluster, verdict.ref))
-            title = {"what if": tr("What if..."), "quorum": tr("Show quorum")}.get(verdict.tab, show)
+            title = {"what if": tr("What if..."), "quorum": tr("Show quorum"), "health": tr("Show Health")}.get(
+                verdict.tab, show
+            )
             menu.addAction(escape_mnemonic(title)).setData(verdict)
         menu.triggered.connect(self._follow)
         menu.popup(button.mapToGlobal(button.rect().bottomLeft()))
@@ -340,17 +345,24 @@ class ClusterVerdict:
     """The key of the finding on the Health tab, if it has one."""
     aspect: Aspect | None = None
     """None: it is a finding."""
+    needs_simulation: bool = False
+    """Whether it's only unknown until Health has simulated the failures."""
 
 
-def with_findings(assessed: Sequence[ClusterVerdict], report: HealthReport | None) -> tuple[ClusterVerdict, ...]:
+def with_findings(
+    assessed: Sequence[ClusterVerdict], report: HealthReport | None, *, is_current: bool = False
+) -> tuple[ClusterVerdict, ...]:
     """Return the serious findings of Health, with good news and with the verdicts on this very moment.
 
     Those follow the clock more closely than a health check. They stand for their findings, and lead to them.
+    `is_current`: nothing has changed since the report, so its simulations can settle a verdict.
     """
     if report is None:
         return tuple(assessed)
     findings = {finding.key: finding for finding in report.findings}
     verdicts = []
+    if is_current:
+        assessed = [_settled(verdict, report) for verdict in assessed]
     for verdict in assessed:
         own = next((finding for finding in findings.values() if _stands_for(verdict, finding)), None)
         if own is not None and verdict.aspect in _OF_THE_MOMENT:
@@ -362,7 +374,26 @@ def with_findings(assessed: Sequence[ClusterVerdict], report: HealthReport | Non
         for finding in findings.values()
         if finding.severity.rating.is_trouble and not finding.is_accepted
     ]
-    return tuple(sorted((*verdicts, *found), key=lambda verdict: _ORDER.index(Rating(verdict.tone))))
+    line = (*_about_real_cluster(report), *verdicts, *found)
+    return tuple(sorted(line, key=lambda verdict: _ORDER.index(Rating(verdict.tone))))
+
+
+def _settled(verdict: ClusterVerdict, report: HealthReport) -> ClusterVerdict:
+    simulated = report.node_failure
+    if not verdict.needs_simulation or simulated is None:
+        return verdict
+    return replace(verdict, tone=simulated.rating.value, text=simulated.title, why=simulated.sentence)
+
+
+def _about_real_cluster(report: HealthReport) -> tuple[ClusterVerdict, ...]:
+    """Return the reminder that the real cluster is worse than the lab, if it is."""
+    serious = [finding for finding in report.only_in_lab if finding.severity.rating.is_trouble]
+    if not serious:
+        return ()
+    text = counted(
+        len(serious), "The real cluster has {count} more finding", "The real cluster has {count} more findings"
+    )
+    return (ClusterVerdict(serious[0].severity.rating.value, text, report.about_real_cluster, tab="health"),)
 
 
 def _of_finding(finding: HealthFinding) -> ClusterVerdict:
@@ -426,7 +457,10 @@ def _verdict(cluster: Cluster, one: Statement, whole: Assessment) -> ClusterVerd
         ref = Ref(Kind.SERVICES)
     elif one.aspect is Aspect.N_MINUS_1:
         why = f"{why} {whole.basis}"
-    return ClusterVerdict(one.rating.value, text, why, ref, _TABS.get(one.aspect, ""), aspect=one.aspect)
+    reasons = whole.node_failure.reasons if whole.node_failure and one.aspect is Aspect.N_MINUS_1 else ()
+    is_open = bool(reasons) and ReasonCode(reasons[0].code) in OF_RULE_ALONE
+    tab = _TABS.get(one.aspect, "")
+    return ClusterVerdict(one.rating.value, text, why, ref, tab, aspect=one.aspect, needs_simulation=is_open)
 
 
 class TileColoring(enum.Enum):

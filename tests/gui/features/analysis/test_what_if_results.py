@@ -15,6 +15,7 @@ from pytestqt.qtbot import QtBot
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import Changes
 from hvgui.cluster.records.nodes import NodeState
+from hvgui.cluster.results.verdict import FailureVerdict, Reason, ReasonCode
 from hvgui.cluster.results.what_if import VmFate, WhatIfCase, WhatIfKind, WhatIfOutcome, WhatIfReport
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.engine.new_world import new_world
@@ -198,16 +199,17 @@ def test_verdict_text_and_tones() -> None:
         return verdict_of(run_study(world, cases_of(world.cluster, most, drains=False, load=False)))
 
     assert verdict(3, 3, 1) == ("N-1 capacity available", "good")
-    assert verdict(3, 3, 2) == ("N-1 capacity available, but not N-2", "warning")
+    assert verdict(3, 3, 2) == ("N-1 capacity available, but not N-2", "good")
     assert verdict(5, 5, 2) == ("N-2 capacity available", "good")
     assert verdict(9, 3, 1) == ("No N-1 capacity", "bad")
     assert verdict(1, 1, 2) == ("No N-1 capacity", "bad")
     site = WhatIfOutcome(WhatIfCase(WhatIfKind.SITE, (N1,), place="North"))
+    site = replace(site, verdict=FailureVerdict(site.case.failure))
     assert (
         verdict_of(WhatIfReport("C", 0, (site,), True, None, 0, ""))[0]
         == "Protected against the loss of any site or rack"
     )
-    lost = replace(site, fates=(LOST,))
+    lost = replace(site, verdict=FailureVerdict(site.case.failure, (Reason(ReasonCode.NO_MEMORY),)))
     assert verdict_of(WhatIfReport("C", 0, (site, lost), True, None, 0, ""))[0].startswith(
         "Not protected against the loss"
     )
@@ -323,7 +325,7 @@ def test_the_table_fills_in_and_stays_in_order(qtbot: QtBot) -> None:
     table.put(tried_row(table.known[number], crashed(fate), cluster) for number, fate in ((4, LOST), (2, BACK)))
     assert [row.number for row in table.rows[:2]] == [4, 2]
     assert table.index_of(2).row() == 1
-    assert table.data(table.index(0, outcome)) == "VMs stay offline"
+    assert table.data(table.index(0, outcome)) == "Not sustained"
     assert kept.isValid()
     table.sort(-1)
     assert tester.model() is table

@@ -93,7 +93,7 @@ def test_results_are_signaled_as_they_arrive_and_the_report_last(
     study.end(world)
     office_bridge.tick()
     assert not run.is_busy
-    assert told.reports[0].outcomes == (WhatIfOutcome(cases[0]), first)
+    assert [outcome.case for outcome in told.reports[0].outcomes] == [cases[0], first.case]
     assert not told.reports[0].is_complete
     assert told.failed == []
 

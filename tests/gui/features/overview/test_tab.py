@@ -10,17 +10,20 @@ from PySide6.QtWidgets import QApplication, QMenu
 from pytestqt.qtbot import QtBot
 
 from card_actions import point_of, tiles_of
+from hvgui import Lab
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
 from hvgui.cluster.values.units import GIB
+from hvgui.engine.new_world import new_world
 from hvgui.gui.cards.card_style import FIRST_CATEGORY, NO_SHADE
 from hvgui.gui.features.overview.lab_cards import plan_drop
 from hvgui.gui.features.overview.tab import OverviewTab
-from hvgui.gui.features.overview.top_line import TileColoring, assess, shades_of
+from hvgui.gui.features.overview.top_line import TileColoring, assess, shades_of, with_findings
 from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
 from hvgui.gui.shell.main_window import MainWindow
+from hvgui.lab.health.check import check_health, first_look
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.quick_migration import MoveVm
 from scripted_session import live_task, sample
@@ -93,13 +96,28 @@ def test_capacity_is_affirmed_only_if_other_nodes_can_host_all_vms_of_any_node()
     assert capacity(fits) == ("good", "Any one node can fail")
     # The others have 36 GB free, but not in one piece.
     split = _cluster(small_vm(0, 0, gigabytes=20), small_vm(1, 1, gigabytes=12), small_vm(2, 2, gigabytes=12))
-    assert capacity(split) == ("warning", "No N-1 capacity if NODE1 fails")
+    assert capacity(split) == ("bad", "No N-1 capacity if NODE1 fails")
     migrating = fits.fork()
     migrating.put(replace(live_task(), reserved_bytes=20 * GIB))
     assert "NODE1" not in assess(migrating, None)[0].why
     fits.put(replace(fits.nodes[NodeId(0)], state=NodeState.DOWN))
-    assert capacity(fits) == ("muted", "N-1 capacity is unknown")
-    assert capacity(_cluster(small_vm(), nodes=1))[0] == "warning"
+    assert capacity(fits) == ("bad", "No N-1 capacity"), "wherever its VM ends up, the next failure costs quorum"
+    assert capacity(_cluster(small_vm(), nodes=1))[0] == "bad"
+
+
+def test_current_health_check_settles_what_only_a_simulation_can_tell(monkeypatch: pytest.MonkeyPatch) -> None:
+    cluster = _cluster(small_vm(0, 0, gigabytes=20), small_vm(1, 1, gigabytes=12), small_vm(2, 2, gigabytes=12))
+    report = check_health(new_world(cluster.record()))
+    monkeypatch.setattr("hvgui.requests.failover_rules.n_minus_1.MAX_PLACED", 0)
+    lines = (with_findings(assess(cluster, None), report, is_current=is_current) for is_current in (False, True))
+    assert [one.tone for line in lines for one in line if one.tab == "what if"] == ["muted", "bad"]
+
+
+def test_line_says_that_a_finding_is_gone_only_in_the_lab() -> None:
+    lab = Lab.load("inherited-cluster")
+    lab.fix("local-iso:payroll")
+    first = with_findings((), first_look(lab.world.cluster))[0]
+    assert (first.tone, first.text, first.tab) == ("bad", "The real cluster has 1 more finding", "health")
 
 
 def test_the_most_serious_verdict_comes_first_and_good_news_last() -> None:

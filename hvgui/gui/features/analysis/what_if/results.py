@@ -45,10 +45,15 @@ def verdict_of(report: WhatIfReport) -> tuple[str, str]:
         return tr("N-1 capacity is unknown"), stated.rating.value
     if stated.value is VerdictValue.AT_A_PRICE:
         return tr("N-1 capacity at a price"), stated.rating.value
-    pairs = [outcome.verdict for outcome in report.outcomes if outcome.verdict and not outcome.case.kind.is_place]
-    if report.survives >= 2 and not any(verdict.reasons for verdict in pairs):
-        return tr("N-{count} capacity available", count=report.survives), stated.rating.value
-    return tr("N-1 capacity available"), stated.rating.value
+    return _how_many_can_fail(report), stated.rating.value
+
+
+def _how_many_can_fail(report: WhatIfReport) -> str:
+    """Return the few words for a cluster in which any one node can fail."""
+    values = {outcome.verdict.value for outcome in report.outcomes if outcome.verdict and not outcome.case.place}
+    if report.survives >= 2 and values == {VerdictValue.YES}:
+        return tr("N-{count} capacity available", count=report.survives)
+    return tr("N-1 capacity available, but not N-2") if VerdictValue.NO in values else tr("N-1 capacity available")
 
 
 def _of_larger_failures(report: WhatIfReport) -> tuple[str, str]:

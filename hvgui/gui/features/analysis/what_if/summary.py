@@ -54,7 +54,8 @@ def analysis_brief(report: WhatIfReport, cluster: Cluster, whole: int) -> Brief:
     brief = brief_of(_sentence(report, verdict, example, cluster), Rating(tone), remarks, details)
     # The remarks have their own colors. That of the sentence is the verdict's, as in every other place.
     brief = with_guesses(brief, cluster)
-    return replace(brief, rating=Rating(tone)) if report.has_single_failures else brief
+    is_open = not report.is_complete and Rating(tone) is Rating.GOOD
+    return replace(brief, rating=Rating(tone)) if report.has_single_failures and not is_open else brief
 
 
 def main_outcome(report: WhatIfReport) -> WhatIfOutcome | None:
