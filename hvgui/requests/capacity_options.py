@@ -7,9 +7,9 @@ from typing import Literal
 
 import msgspec
 
-from hvgui.cluster.results.assessment import Rating
 from hvgui.cluster.results.capacity import CapacityResource, CoreLicenses, LimitedBy, NewVmSize, Runway, VmRoom
 from hvgui.cluster.results.maintenance_plan import format_minutes
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.requests.core.request import Request
 

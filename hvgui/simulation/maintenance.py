@@ -18,7 +18,6 @@ from hvgui.cluster.records.settings import Unmovable
 from hvgui.cluster.records.storage_pool import RepairSpeed
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.releases.profiles import Transport
-from hvgui.cluster.results.assessment import Answer, Rating
 from hvgui.cluster.results.maintenance_plan import (
     MaintenanceChoices,
     MaintenanceForecast,
@@ -30,6 +29,8 @@ from hvgui.cluster.results.maintenance_plan import (
     format_minutes,
 )
 from hvgui.cluster.results.night_comparison import NightComparison
+from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.results.verdict import Answer
 from hvgui.cluster.rules.patch_times import MIN_RESTART_SECONDS
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import list_names

@@ -6,7 +6,6 @@ from collections.abc import Sequence
 
 from msgspec.structs import replace
 
-from hvgui.cluster.results.assessment import Rating
 from hvgui.cluster.results.maintenance_plan import (
     CanLose,
     FullestNode,
@@ -20,6 +19,7 @@ from hvgui.cluster.results.maintenance_plan import (
     Stage,
     StepSpan,
 )
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.calendar import MINUTE_NS
 
 START_NS = 22 * 60 * MINUTE_NS

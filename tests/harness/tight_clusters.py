@@ -16,7 +16,8 @@ from hvgui.cluster.records.quorum import QuorumModel, QuorumSettings
 from hvgui.cluster.records.vm_settings import GuestMemory, MemorySettings
 from hvgui.cluster.records.vms import Priority, VirtualMachine, VmState
 from hvgui.cluster.releases.profiles import PROFILES
-from hvgui.cluster.results.assessment import Aspect, Rating
+from hvgui.cluster.results.assessment import Aspect
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.verdict import OF_LOAD, ReasonCode
 from hvgui.cluster.results.what_if import WhatIfCase, WhatIfKind
 from hvgui.cluster.values.ids import NodeId

@@ -11,9 +11,8 @@ from collections.abc import Iterable
 
 import msgspec
 
-from hvgui.cluster.results.rating import Rating as Rating  # noqa: PLC0414
-from hvgui.cluster.results.verdict import Answer as Answer  # noqa: PLC0414
-from hvgui.cluster.results.verdict import StatedVerdict
+from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.results.verdict import Answer, StatedVerdict
 from hvgui.cluster.values.ids import NetworkId, NodeId, VmId, VolumeId
 
 UNKNOWN_MEMORY_NOTE = "The imported table doesn't specify this VM's memory."

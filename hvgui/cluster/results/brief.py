@@ -8,7 +8,8 @@ from collections.abc import Iterable
 
 import msgspec
 
-from hvgui.cluster.results.assessment import Aspect, Assessment, Rating, Statement
+from hvgui.cluster.results.assessment import Aspect, Assessment, Statement
+from hvgui.cluster.results.rating import Rating
 
 RESTS_ON = "What this rests on"
 _SENTENCE_END = re.compile(r"(?<=[.!?]) (?=[A-Z0-9])")

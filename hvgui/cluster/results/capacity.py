@@ -9,8 +9,8 @@ from typing import Literal, NamedTuple
 
 import msgspec
 
-from hvgui.cluster.results.assessment import Rating
 from hvgui.cluster.results.brief import Brief
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.verdict import (
     StatedVerdict,
 )

@@ -15,7 +15,8 @@ from hvgui.cluster.records.past_nights import NightStep as NightStep  # noqa: PL
 from hvgui.cluster.records.settings import Unmovable
 from hvgui.cluster.records.storage_pool import RepairSpeed
 from hvgui.cluster.releases.profiles import Transport
-from hvgui.cluster.results.assessment import Answer, Rating
+from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.results.verdict import Answer
 from hvgui.cluster.values.calendar import MINUTE_NS, Calendar
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import format_seconds, in_seconds

@@ -22,9 +22,10 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.balancing import ABOVE_AVERAGE, LIMITS, BalancerMode, Policy, WatchMode
-from hvgui.cluster.results.assessment import Aspect, Assessment, Rating, Statement
+from hvgui.cluster.results.assessment import Aspect, Assessment, Statement
 from hvgui.cluster.results.balance_plan import BalancePlan, LeftOut, NodeBalance, PlannedMove
 from hvgui.cluster.results.metrics import Column
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.verdict import (
     ReasonCode,
     VerdictValue,

@@ -14,7 +14,6 @@ from typing import Literal, NamedTuple
 
 from msgspec.structs import replace
 
-from hvgui.cluster.results.assessment import Rating
 from hvgui.cluster.results.maintenance_plan import (
     CanLose,
     FullestNode,
@@ -26,6 +25,7 @@ from hvgui.cluster.results.maintenance_plan import (
     StepSpan,
     format_minutes,
 )
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.calendar import DAY_NS, MINUTE_NS, format_time_of_day
 from hvgui.cluster.values.units import format_seconds, in_seconds, one_line
 

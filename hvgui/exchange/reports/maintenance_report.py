@@ -14,7 +14,6 @@ from hvgui.cluster.records.balancing import BalancerMode
 from hvgui.cluster.records.settings import Unmovable
 from hvgui.cluster.records.vm_settings import MoveType
 from hvgui.cluster.releases.profiles import Transport
-from hvgui.cluster.results.assessment import Rating
 from hvgui.cluster.results.brief import sentences_of
 from hvgui.cluster.results.maintenance_plan import (
     Downtime,
@@ -27,6 +26,7 @@ from hvgui.cluster.results.maintenance_plan import (
     format_minutes,
 )
 from hvgui.cluster.results.night_comparison import NightComparison
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.live_migration import (
     live_migration_default,
     move_type_threshold,

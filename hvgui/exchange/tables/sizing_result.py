@@ -9,7 +9,8 @@ import msgspec
 import numpy as np
 
 from hvgui.cluster.records.balancing import LoadWatch
-from hvgui.cluster.results.assessment import Aspect, Assessment, Rating, Statement
+from hvgui.cluster.results.assessment import Aspect, Assessment, Statement
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.verdict import StatedVerdict, VerdictValue
 from hvgui.cluster.rules.host_reserve import HOST_RESERVE_FORMULA
 from hvgui.cluster.values.units import format_bytes

@@ -12,7 +12,7 @@ from hvgui.cluster.records.storage import Volume, VolumeState
 from hvgui.cluster.records.storage_pool import Health
 from hvgui.cluster.records.tasks import Phase, Task, TaskKind, TaskState
 from hvgui.cluster.records.vms import VirtualMachine, VmState
-from hvgui.cluster.results.assessment import Rating
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.pool_health import health, present_outage
 from hvgui.cluster.rules.storage_access import Access, needed_disks, volume_access, volume_state
 from hvgui.cluster.values.ids import LunId, SanId, VolumeId

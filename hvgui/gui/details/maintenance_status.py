@@ -10,8 +10,9 @@ from hvgui.cluster.records.nodes import DrainState, Node, NodeState
 from hvgui.cluster.records.settings import PlanStep
 from hvgui.cluster.records.tasks import Task, TaskState
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.results.assessment import Aspect, Rating
+from hvgui.cluster.results.assessment import Aspect
 from hvgui.cluster.results.brief import Remark
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import format_seconds, nanoseconds
 from hvgui.gui.details.pool_status import pool_status

@@ -8,7 +8,7 @@ from dataclasses import dataclass, field, replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import Node, NodeState, ServiceState
 from hvgui.cluster.records.vms import VirtualMachine, VmState
-from hvgui.cluster.results.assessment import Rating
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.quorum import stays_until_ns
 from hvgui.cluster.rules.storage_access import Access, disk_access, has_failed, needed_disks
 from hvgui.cluster.values.ids import NodeId, VmId

@@ -6,8 +6,9 @@ import math
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 
-from hvgui.cluster.results.assessment import Aspect, Rating
+from hvgui.cluster.results.assessment import Aspect
 from hvgui.cluster.results.brief import Remark, varied
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_clock, format_seconds, in_seconds

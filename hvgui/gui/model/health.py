@@ -16,7 +16,7 @@ from msgspec.structs import replace
 from PySide6.QtCore import QObject, Signal
 
 from hvgui.cluster.records.accepted_risks import AcceptedRisks
-from hvgui.cluster.results.assessment import Rating
+from hvgui.cluster.results.rating import Rating
 from hvgui.gui.model.standing_question import StandingQuestion
 from hvgui.gui.style.translate import tr
 from hvgui.requests.health.report import HealthFinding, HealthReport

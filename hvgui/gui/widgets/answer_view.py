@@ -9,8 +9,8 @@ from PySide6.QtCore import QCoreApplication, QEvent, QObject, Qt
 from PySide6.QtGui import QResizeEvent
 from PySide6.QtWidgets import QFrame, QPushButton, QScrollArea, QWidget
 
-from hvgui.cluster.results.assessment import Rating
 from hvgui.cluster.results.brief import Brief, Detail
+from hvgui.cluster.results.rating import Rating
 from hvgui.gui.style.plain_text import escape_mnemonic
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import WrappedLabel, hbox, link_button, spring, vbox

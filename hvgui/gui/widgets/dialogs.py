@@ -10,8 +10,8 @@ from PySide6.QtGui import QPalette
 from PySide6.QtWidgets import QDialog, QFrame, QPushButton, QWidget
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.results.assessment import Rating
 from hvgui.cluster.results.brief import Brief, Remark, brief_of
+from hvgui.cluster.results.rating import Rating
 from hvgui.gui.commands.command import Command, CommandPlan
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.model.labels.quorum import consequences, counts_votes

@@ -11,8 +11,8 @@ from PySide6.QtCore import QEvent, Qt, Signal
 from PySide6.QtGui import QColor, QPainter, QPaintEvent
 from PySide6.QtWidgets import QLabel, QPushButton, QWidget
 
-from hvgui.cluster.results.assessment import Rating
 from hvgui.cluster.results.brief import Remark
+from hvgui.cluster.results.rating import Rating
 from hvgui.gui.model.scheduling import Slices
 from hvgui.gui.style.icons import pixmap
 from hvgui.gui.style.plain_text import escape_mnemonic

@@ -10,8 +10,8 @@ from typing import TYPE_CHECKING
 from PySide6.QtCore import QObject, Signal
 from PySide6.QtWidgets import QWidget
 
-from hvgui.cluster.results.assessment import Rating
 from hvgui.cluster.results.brief import Brief, Detail, Remark, brief_of
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.ids import NodeId
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.model.labels.sources import with_guesses

@@ -8,7 +8,6 @@ from collections.abc import Callable, Iterator, Sequence
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.results.assessment import Rating
 from hvgui.cluster.results.brief import RESTS_ON, Brief, Detail, Remark, brief_of
 from hvgui.cluster.results.capacity import (
     SOON_DAYS,
@@ -22,6 +21,7 @@ from hvgui.cluster.results.capacity import (
     SpareFor,
     VmRoom,
 )
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.verdict import (
     ReasonCode,
     StatedVerdict,

@@ -8,8 +8,9 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import VirtualMachine, VmState
-from hvgui.cluster.results.assessment import Aspect, Assessment, Rating
+from hvgui.cluster.results.assessment import Aspect, Assessment
 from hvgui.cluster.results.brief import Brief, Detail, Remark, brief_of, forecast_remarks, rests_on
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.verdict import (
     OF_LOAD,
     OF_RULE_ALONE,

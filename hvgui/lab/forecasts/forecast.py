@@ -25,8 +25,9 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.tasks import Task, TaskKind, TaskState
-from hvgui.cluster.results.assessment import Aspect, Assessment, Rating
+from hvgui.cluster.results.assessment import Aspect, Assessment
 from hvgui.cluster.results.brief import Brief
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.verdict import (
     Failure,
 )

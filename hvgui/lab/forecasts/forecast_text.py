@@ -6,8 +6,9 @@ import re
 from collections.abc import Callable
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.results.assessment import Assessment, Rating
+from hvgui.cluster.results.assessment import Assessment
 from hvgui.cluster.results.brief import Brief, brief_of, forecast_remarks, rests_on
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.units import format_bytes, format_seconds
 from hvgui.lab.forecasts.nodes import RATINGS, affects_whole_cluster
 from hvgui.lab.forecasts.vms import snapshot_forecast_text

@@ -17,8 +17,8 @@ from hvgui.cluster.records.settings import PlanState
 from hvgui.cluster.records.tasks import Task, TaskKind, TaskState
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.releases.profiles import DrainedDrives
-from hvgui.cluster.results.assessment import Rating
 from hvgui.cluster.results.brief import Remark, brief_of, forecast_remarks, rests_on
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.gaps import doubts, gap_clause
 from hvgui.cluster.rules.quorum import sans_of
 from hvgui.cluster.values.ids import NodeId, TaskId, VmId

@@ -8,8 +8,8 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import FactGap, Question
-from hvgui.cluster.results.assessment import Rating
 from hvgui.cluster.results.maintenance_plan import FindingKind
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.verdict import (
     OF_RULE_ALONE,
     ReasonCode,

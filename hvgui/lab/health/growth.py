@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from hvgui.cluster.records.gaps import Question
-from hvgui.cluster.results.assessment import Rating
 from hvgui.cluster.results.capacity import SOON_DAYS, CapacityReport
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.gaps import doubts, gap_clause
 from hvgui.cluster.values.calendar import span_text
 from hvgui.lab.health.evidence import HealthEvidence

@@ -8,7 +8,8 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage_pool import Drive, DriveState, Health, Resiliency
-from hvgui.cluster.results.assessment import Aspect, Rating
+from hvgui.cluster.results.assessment import Aspect
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.pool_capacity import capacity, has_room_for_repair
 from hvgui.cluster.rules.pool_health import drive_name, drive_warning, health, offline_without
 from hvgui.cluster.rules.thin_volumes import is_above_alert

@@ -12,7 +12,8 @@ from hvgui.cluster.records.network import Network
 from hvgui.cluster.records.nodes import DrainState, Node, NodeState
 from hvgui.cluster.records.storage import Lun, VolumeState
 from hvgui.cluster.records.vms import VmState
-from hvgui.cluster.results.assessment import Aspect, Rating, Statement
+from hvgui.cluster.results.assessment import Aspect, Statement
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.quorum import model_of, shown_quorum_status, witness_lun
 from hvgui.cluster.rules.storage_access import volume_state
 from hvgui.cluster.rules.versions import system_of

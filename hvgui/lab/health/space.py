@@ -16,7 +16,7 @@ from hvgui.cluster.records.storage import DiskKind, Volume, VolumeState
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vms import VirtualMachine, memory_file_bytes, memory_file_volume
 from hvgui.cluster.releases.profiles import in_terms_of
-from hvgui.cluster.results.assessment import Rating
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.pool_health import present_outage
 from hvgui.cluster.rules.thin_volumes import is_limited_by_pool, room_bytes
 from hvgui.cluster.values.calendar import DAY_NS, span_text

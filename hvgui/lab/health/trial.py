@@ -6,7 +6,8 @@ from collections.abc import Callable, Sequence
 from functools import partial
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.results.assessment import Aspect, Rating
+from hvgui.cluster.results.assessment import Aspect
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.calendar import DAY_NS, span_text
 from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
 from hvgui.cluster.values.units import format_bytes, in_seconds

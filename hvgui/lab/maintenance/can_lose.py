@@ -12,8 +12,8 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.events import Event
 from hvgui.cluster.records.failover import isolation_seconds
-from hvgui.cluster.results.assessment import Rating
 from hvgui.cluster.results.maintenance_plan import CanLose
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.verdict import (
     Failure,
     FailureVerdict,

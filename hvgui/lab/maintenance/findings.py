@@ -18,7 +18,7 @@ from hvgui.cluster.records.settings import Unmovable
 from hvgui.cluster.records.tasks import Task
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.releases.profiles import DrainedDrives
-from hvgui.cluster.results.assessment import Aspect, Rating
+from hvgui.cluster.results.assessment import Aspect
 from hvgui.cluster.results.maintenance_plan import (
     WEAK_DRIVES,
     Downtime,
@@ -30,6 +30,7 @@ from hvgui.cluster.results.maintenance_plan import (
     WayOut,
     format_minutes,
 )
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.gaps import gap_clause, gap_remedy
 from hvgui.cluster.rules.pool_health import drive_warning
 from hvgui.cluster.values.ids import NodeId, VmId

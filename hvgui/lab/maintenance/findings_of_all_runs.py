@@ -7,7 +7,6 @@ from collections.abc import Iterable, Iterator, Sequence
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.results.assessment import Rating
 from hvgui.cluster.results.maintenance_plan import (
     RUNS,
     FindingKind,
@@ -20,6 +19,7 @@ from hvgui.cluster.results.maintenance_plan import (
     format_minutes,
     worst_first,
 )
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.pool_capacity import ASSUMED_IOPS, without_disk_load
 from hvgui.cluster.values.calendar import DAY_NS, MINUTE_NS, Calendar
 from hvgui.cluster.values.names import list_names

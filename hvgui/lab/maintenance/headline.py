@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.results.assessment import Aspect, Rating
+from hvgui.cluster.results.assessment import Aspect
 from hvgui.cluster.results.maintenance_plan import (
     WEAK_DRIVES,
     FindingKind,
@@ -14,6 +14,7 @@ from hvgui.cluster.results.maintenance_plan import (
     NightFinding,
     format_minutes,
 )
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.gaps import gap_clause
 from hvgui.lab.maintenance.findings import SHORT_DOWNTIME_SECONDS, downtime_seconds
 from hvgui.lab.maintenance.findings_of_all_runs import PAUSES, REPAIR_ESTIMATE

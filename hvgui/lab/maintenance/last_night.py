@@ -14,10 +14,10 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.past_nights import NOT_COLLECTED, NightStep, PastNight, PastStep
-from hvgui.cluster.results.assessment import Rating
 from hvgui.cluster.results.brief import RESTS_ON, Brief, Detail, Remark, sentences_of
 from hvgui.cluster.results.maintenance_plan import MaintenanceChoices, Night, format_minutes
 from hvgui.cluster.results.night_comparison import ComparedNode, NightComparison
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.patch_times import install_time, restart_time
 from hvgui.cluster.values.calendar import format_date
 from hvgui.cluster.values.names import list_names

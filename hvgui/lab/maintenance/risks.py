@@ -15,7 +15,6 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.settings import MaintenancePlan, PlanState
 from hvgui.cluster.records.vms import Priority, VmState
-from hvgui.cluster.results.assessment import Rating
 from hvgui.cluster.results.maintenance_plan import (
     CanLose,
     FindingKind,
@@ -28,6 +27,7 @@ from hvgui.cluster.results.maintenance_plan import (
     format_minutes,
     worst_first,
 )
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.verdict import (
     OF_LOAD,
     Failure,

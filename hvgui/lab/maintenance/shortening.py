@@ -15,7 +15,6 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage_pool import RepairSpeed
 from hvgui.cluster.releases.profiles import Transport, capabilities
-from hvgui.cluster.results.assessment import Rating
 from hvgui.cluster.results.maintenance_plan import (
     CanLose,
     FindingKind,
@@ -28,6 +27,7 @@ from hvgui.cluster.results.maintenance_plan import (
     WayOut,
     format_minutes,
 )
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.live_migration import transport_of
 from hvgui.cluster.rules.pool_capacity import REPAIR_SPEED_FROM
 from hvgui.cluster.values.calendar import MINUTE_NS

@@ -9,8 +9,8 @@ import numpy as np
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.results.assessment import Rating
 from hvgui.cluster.results.maintenance_plan import FindingKind, MaintenanceForecast, NightFinding, OtherRun, WayOut
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.calendar import DAY_NS, MINUTE_NS
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.engine.physics.guest_load import Curves, Use

@@ -5,7 +5,8 @@ from __future__ import annotations
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.results.assessment import Aspect, Rating, Statement
+from hvgui.cluster.results.assessment import Aspect, Statement
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.verdict import (
     OF_LOAD,
     OF_MEMORY_LOAD,

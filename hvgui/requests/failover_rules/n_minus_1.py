@@ -20,8 +20,7 @@ from hvgui.cluster.records.storage import VirtualDisk, VolumeState
 from hvgui.cluster.records.storage_pool import DriveKey
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vms import Priority, VirtualMachine, VmState
-from hvgui.cluster.results.assessment import Answer
-from hvgui.cluster.results.verdict import Reason, ReasonCode
+from hvgui.cluster.results.verdict import Answer, Reason, ReasonCode
 from hvgui.cluster.rules.connectivity import is_alive
 from hvgui.cluster.rules.pool_health import online_volumes, present_outage
 from hvgui.cluster.rules.quorum import quorum_status_among, with_assigned_votes, witness_node

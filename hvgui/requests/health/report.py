@@ -11,7 +11,7 @@ from typing import Literal
 
 import msgspec
 
-from hvgui.cluster.results.assessment import Rating
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.verdict import (
     StatedVerdict,
 )

@@ -13,13 +13,8 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import GapCause, Question
 from hvgui.cluster.releases.profiles import DrainedDrives
-from hvgui.cluster.results.assessment import (
-    Aspect,
-    Assessment,
-    Rating,
-    Statement,
-    most_serious_first,
-)
+from hvgui.cluster.results.assessment import Aspect, Assessment, Statement, most_serious_first
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.verdict import FailureVerdict
 from hvgui.cluster.rules.gaps import QUESTIONS, doubts, gap_clause, gap_phrase, open_gaps
 from hvgui.cluster.rules.quorum import (

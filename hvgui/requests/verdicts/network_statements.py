@@ -5,11 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.results.assessment import (
-    Aspect,
-    Rating,
-    Statement,
-)
+from hvgui.cluster.results.assessment import Aspect, Statement
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.switches import NetworkOutages
 from hvgui.cluster.values.names import plural
 from hvgui.requests.core.problems import vm_names

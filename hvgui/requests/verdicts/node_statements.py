@@ -10,12 +10,9 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.labels import label
 from hvgui.cluster.records.gaps import Question
 from hvgui.cluster.records.nodes import DrainState, Node, NodeState, ServiceState
-from hvgui.cluster.results.assessment import (
-    Aspect,
-    Rating,
-    Statement,
-)
+from hvgui.cluster.results.assessment import Aspect, Statement
 from hvgui.cluster.results.metrics import MetricsSample
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.gaps import doubts, gap_clause, gap_remedy
 from hvgui.cluster.rules.quorum import (
     shown_quorum_status,

@@ -7,11 +7,8 @@ from math import inf
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage_pool import DriveState, Health
-from hvgui.cluster.results.assessment import (
-    Aspect,
-    Rating,
-    Statement,
-)
+from hvgui.cluster.results.assessment import Aspect, Statement
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.pool_capacity import has_room_for_repair, unallocated_bytes
 from hvgui.cluster.rules.pool_health import (
     Loss,

@@ -8,11 +8,8 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import Volume, VolumeState
-from hvgui.cluster.results.assessment import (
-    Aspect,
-    Rating,
-    Statement,
-)
+from hvgui.cluster.results.assessment import Aspect, Statement
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.storage_access import volume_state
 from hvgui.cluster.values.units import format_bytes, format_percent
 

@@ -9,11 +9,8 @@ from hvgui.cluster.records.failover import AffinityRule
 from hvgui.cluster.records.storage import Volume
 from hvgui.cluster.records.tasks import Task, TaskKind
 from hvgui.cluster.records.vms import VirtualMachine, VmState
-from hvgui.cluster.results.assessment import (
-    Aspect,
-    Rating,
-    Statement,
-)
+from hvgui.cluster.results.assessment import Aspect, Statement
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.quorum import (
     fault_domains,
 )

@@ -11,7 +11,7 @@ from ailing_cluster import ailing_inventory
 from html_page import HtmlPage
 from hvgui import Lab
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.results.assessment import Rating
+from hvgui.cluster.results.rating import Rating
 from hvgui.exchange.reports.health_report import health_html
 from hvgui.lab.health.check import first_look
 from hvgui.requests.health.report import (

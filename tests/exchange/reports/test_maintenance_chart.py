@@ -8,7 +8,6 @@ from itertools import combinations, pairwise
 import pytest
 from msgspec.structs import replace
 
-from hvgui.cluster.results.assessment import Rating
 from hvgui.cluster.results.maintenance_plan import (
     CanLose,
     FullestNode,
@@ -18,6 +17,7 @@ from hvgui.cluster.results.maintenance_plan import (
     NodeResult,
     OtherRun,
 )
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.calendar import MINUTE_NS
 from hvgui.exchange.reports.maintenance_chart import (
     ChartBox,

@@ -9,7 +9,6 @@ from msgspec.structs import replace
 
 from html_page import HtmlPage
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.results.assessment import Rating
 from hvgui.cluster.results.maintenance_plan import (
     Downtime,
     FindingKind,
@@ -23,6 +22,7 @@ from hvgui.cluster.results.maintenance_plan import (
     VmNight,
     WayOut,
 )
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.calendar import MINUTE_NS
 from hvgui.engine.new_world import new_world
 from hvgui.exchange.reports.maintenance_report import maintenance_report, real_rows

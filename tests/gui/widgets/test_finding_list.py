@@ -7,7 +7,7 @@ from typing import NamedTuple
 from PySide6.QtWidgets import QWidget
 from pytestqt.qtbot import QtBot
 
-from hvgui.cluster.results.assessment import Rating
+from hvgui.cluster.results.rating import Rating
 from hvgui.gui.widgets.finding_list import FindingLine, FindingRow
 
 

@@ -10,8 +10,8 @@ import pytest
 from capacity_promises import TODAY, forecast_and_truth
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.readings import Readings, daily_series
-from hvgui.cluster.results.assessment import Rating
 from hvgui.cluster.results.capacity import CapacityResource, growth_factor
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.trend import trend_of
 from hvgui.cluster.values.calendar import MONTH_DAYS
 from hvgui.cluster.values.units import GIB

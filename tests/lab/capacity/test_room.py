@@ -14,8 +14,8 @@ from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.vms import Priority, VirtualMachine
 from hvgui.cluster.releases.processors import Processor
 from hvgui.cluster.releases.profiles import PROFILES
-from hvgui.cluster.results.assessment import Rating
 from hvgui.cluster.results.capacity import CapacityQuestion, LimitedBy, NewVmSize, SpareFor
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.licenses import core_licenses, licensed_cores
 from hvgui.cluster.rules.pool_capacity import capacity
 from hvgui.cluster.values.ids import NodeId, VmId

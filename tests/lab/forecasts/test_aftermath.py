@@ -11,8 +11,9 @@ from engine_world import guest, lab_record
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.vms import Priority
 from hvgui.cluster.releases.profiles import PROFILES
-from hvgui.cluster.results.assessment import UNREPORTED_MEMORY_NOTE, Aspect, Rating, Statement
+from hvgui.cluster.results.assessment import UNREPORTED_MEMORY_NOTE, Aspect, Statement
 from hvgui.cluster.results.brief import Brief, Remark, brief_of, varied
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.ids import NodeId
 from hvgui.engine.new_world import new_world
 from hvgui.lab.forecasts.forecast import forecast

@@ -20,8 +20,9 @@ from hvgui.cluster.records.storage import POOL_NOT_SIMULATED
 from hvgui.cluster.records.vm_settings import Clients, NetworkAdapter
 from hvgui.cluster.records.vms import Priority
 from hvgui.cluster.releases.profiles import profile_named
-from hvgui.cluster.results.assessment import Aspect, Assessment, Rating
+from hvgui.cluster.results.assessment import Aspect, Assessment
 from hvgui.cluster.results.balance_plan import BalancePlan
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.ids import NetworkId, NodeId, VmId
 from hvgui.cluster.values.units import GIB
 from hvgui.engine.balancing.planner import Wish

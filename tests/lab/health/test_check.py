@@ -11,7 +11,7 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.storage_pool import Resiliency
-from hvgui.cluster.results.assessment import Rating
+from hvgui.cluster.results.rating import Rating
 from hvgui.engine import run
 from hvgui.engine.new_world import new_world
 from hvgui.engine.saving import saved_world

@@ -11,7 +11,7 @@ import pytest
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.results.assessment import Rating
+from hvgui.cluster.results.rating import Rating
 from hvgui.engine.new_world import new_world
 from hvgui.lab.health.check import check_health, first_look
 from hvgui.lab.importing.inventory import import_inventory

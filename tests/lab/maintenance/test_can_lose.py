@@ -13,8 +13,9 @@ from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.storage_pool import Resiliency
 from hvgui.cluster.releases.profiles import PROFILES
-from hvgui.cluster.results.assessment import UNKNOWN_MEMORY_NOTE, Rating
+from hvgui.cluster.results.assessment import UNKNOWN_MEMORY_NOTE
 from hvgui.cluster.results.maintenance_plan import CanLose, MaintenanceChoices, NightStep
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.calendar import MINUTE_NS
 from hvgui.cluster.values.ids import NodeId
 from hvgui.engine import run

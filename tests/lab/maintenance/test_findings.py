@@ -30,7 +30,7 @@ from hvgui.cluster.records.vm_settings import (
 )
 from hvgui.cluster.records.vms import Priority, VirtualMachine, VmState
 from hvgui.cluster.releases.profiles import PROFILES
-from hvgui.cluster.results.assessment import UNKNOWN_MEMORY_NOTE, Rating
+from hvgui.cluster.results.assessment import UNKNOWN_MEMORY_NOTE
 from hvgui.cluster.results.maintenance_plan import (
     FindingKind,
     MaintenanceChoices,
@@ -40,6 +40,7 @@ from hvgui.cluster.results.maintenance_plan import (
     OtherRun,
     Stage,
 )
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.calendar import MINUTE_NS
 from hvgui.cluster.values.ids import LunId, NodeId, VmId, VolumeId
 from hvgui.cluster.values.units import GIB

@@ -11,8 +11,8 @@ import pytest
 from hvgui import Lab
 from hvgui.cli import main
 from hvgui.cluster.records.past_nights import NightStep
-from hvgui.cluster.results.assessment import Rating
 from hvgui.cluster.results.maintenance_plan import MaintenanceChoices
+from hvgui.cluster.results.rating import Rating
 from hvgui.exchange.reports.last_night_chart import last_night_chart
 from hvgui.exchange.reports.maintenance_chart import ChartCaption
 from hvgui.exchange.reports.maintenance_report import text_width

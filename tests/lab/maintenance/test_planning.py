@@ -15,8 +15,8 @@ import pytest
 from engine_world import guest
 from hvgui.cluster.records.settings import PlanState
 from hvgui.cluster.releases.profiles import PROFILES, Transport
-from hvgui.cluster.results.assessment import Rating
 from hvgui.cluster.results.maintenance_plan import RUNS, MaintenanceChoices, MaintenanceForecast, NightStep, Stage
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.calendar import MINUTE_NS
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.engine import run

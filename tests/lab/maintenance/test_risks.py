@@ -11,7 +11,7 @@ from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.storage_pool import Resiliency
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.releases.profiles import PROFILES
-from hvgui.cluster.results.assessment import UNKNOWN_MEMORY_NOTE, Rating
+from hvgui.cluster.results.assessment import UNKNOWN_MEMORY_NOTE
 from hvgui.cluster.results.maintenance_plan import (
     FindingKind,
     MaintenanceChoices,
@@ -20,6 +20,7 @@ from hvgui.cluster.results.maintenance_plan import (
     Stage,
     WayOut,
 )
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.calendar import MINUTE_NS
 from hvgui.cluster.values.ids import NodeId
 from hvgui.engine.new_world import new_world

@@ -13,7 +13,8 @@ from hvgui import Lab, cli
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.quorum import QuorumModel, QuorumSettings
 from hvgui.cluster.records.storage_pool import Resiliency
-from hvgui.cluster.results.assessment import Aspect, Rating, Statement
+from hvgui.cluster.results.assessment import Aspect, Statement
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.what_if import WhatIfKind
 from hvgui.exchange.reports.what_if_report import what_if_html
 from hvgui.lab.forecasts.comparisons import compared_releases

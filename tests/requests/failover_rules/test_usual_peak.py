@@ -9,7 +9,8 @@ import pytest
 from hvgui import Lab
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vm_settings import CurveKind, LoadCurve
-from hvgui.cluster.results.assessment import Aspect, Rating
+from hvgui.cluster.results.assessment import Aspect
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.units import GIB, NANOSECONDS
 from hvgui.engine.physics.guest_load import Curves, Use
 from hvgui.lab.maintenance.can_lose import tolerance

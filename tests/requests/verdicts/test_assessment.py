@@ -10,7 +10,8 @@ from hvgui import Lab
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import Priority, VirtualMachine, VmState
 from hvgui.cluster.releases.profiles import PROFILES
-from hvgui.cluster.results.assessment import Aspect, Rating
+from hvgui.cluster.results.assessment import Aspect
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.engine import run

@@ -44,7 +44,8 @@ from hvgui.cluster.records.vm_settings import (
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.releases.processors import Processor
 from hvgui.cluster.releases.profiles import PROFILES
-from hvgui.cluster.results.assessment import UNKNOWN_MEMORY_NOTE, Aspect, Assessment, Rating, Statement
+from hvgui.cluster.results.assessment import UNKNOWN_MEMORY_NOTE, Aspect, Assessment, Statement
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.pool_capacity import capacity
 from hvgui.cluster.rules.pool_health import follow_pool
 from hvgui.cluster.values.units import GIB

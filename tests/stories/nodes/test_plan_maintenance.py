@@ -15,8 +15,8 @@ from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.settings import PlanState
 from hvgui.cluster.records.vms import Priority
 from hvgui.cluster.releases.profiles import PROFILES
-from hvgui.cluster.results.assessment import Rating
 from hvgui.cluster.results.maintenance_plan import FindingKind, MaintenanceChoices, MaintenanceForecast, Stage, WayOut
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.calendar import DAY_NS, MINUTE_NS
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.exchange.reports.runbook_report import is_another_page

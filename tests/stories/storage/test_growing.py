@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from hvgui.cluster.records.storage import DiskKind
-from hvgui.cluster.results.assessment import Rating
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.units import GIB, TIB
 from hvgui.exchange.building.samples import sample
 from hvgui.gui.features.storage.disks.expand_disk_dialog import ExpandDiskDialog

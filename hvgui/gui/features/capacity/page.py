@@ -12,9 +12,9 @@ from PySide6.QtCore import Qt, QTimer
 from PySide6.QtGui import QHideEvent, QResizeEvent, QShowEvent
 from PySide6.QtWidgets import QComboBox, QFrame, QScrollArea, QWidget
 
-from hvgui.cluster.results.assessment import Rating
 from hvgui.cluster.results.brief import Brief, Detail, sentences_of
 from hvgui.cluster.results.capacity import CapacityReport, LimitedBy, SpareFor
+from hvgui.cluster.results.rating import Rating
 from hvgui.exchange.files.atomic_write import write_text_atomically
 from hvgui.gui.commands.opens import import_named
 from hvgui.gui.features.capacity.answers import CapacityAnswers

@@ -8,7 +8,7 @@ from PySide6.QtCore import QSize, Qt, Signal
 from PySide6.QtGui import QKeyEvent, QPaintEvent
 from PySide6.QtWidgets import QAbstractButton, QSizePolicy, QWidget
 
-from hvgui.cluster.results.assessment import Rating
+from hvgui.cluster.results.rating import Rating
 from hvgui.gui.cards.panels import ICON_PIXELS, TOP, ToneIcon, paint_panel
 from hvgui.gui.style.accessibility import keep_space
 from hvgui.gui.style.translate import tr

@@ -9,7 +9,7 @@ from PySide6.QtCore import QPoint, Qt, QTimer, Signal
 from PySide6.QtGui import QAccessible
 from PySide6.QtWidgets import QFrame, QPushButton, QScrollArea, QWidget
 
-from hvgui.cluster.results.assessment import Rating
+from hvgui.cluster.results.rating import Rating
 from hvgui.gui.cards.panels import TOP, Panel, PanelRow, ShareBar, ToneIcon
 from hvgui.gui.features.health.finding_row import HealthRow, RowState
 from hvgui.gui.features.health.fixes import LabFixes, MadeFix, trial_of

@@ -14,8 +14,9 @@ from PySide6.QtWidgets import QCheckBox, QWidget
 from hvgui.cluster.records.events import Event
 from hvgui.cluster.records.tasks import Phase, Task, TaskKind, TaskState
 from hvgui.cluster.releases.profiles import Transport
-from hvgui.cluster.results.assessment import Assessment, Rating
+from hvgui.cluster.results.assessment import Assessment
 from hvgui.cluster.results.brief import Brief, Detail, Remark, brief_of, rests_on
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.calibration import accuracy_line
 from hvgui.cluster.rules.live_migration import transport_of
 from hvgui.cluster.values.ids import NodeId, VmId

@@ -6,9 +6,9 @@ from collections.abc import Callable, Iterable, Sequence
 
 from hvgui.cluster.records.tasks import MigrationResult, Task, TaskKind, TaskState
 from hvgui.cluster.releases.profiles import Transport
-from hvgui.cluster.results.assessment import Rating
 from hvgui.cluster.results.brief import Brief, Remark, brief_of
 from hvgui.cluster.results.metrics import MigrationProgress, SpeedLimit
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import format_bytes, format_rate, format_seconds, in_seconds
 from hvgui.gui.features.migration.results import MigrationRun, middle_of, tone_of, whole_seconds

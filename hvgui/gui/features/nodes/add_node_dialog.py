@@ -11,8 +11,8 @@ from PySide6.QtWidgets import QWidget
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.network import GIGABIT
 from hvgui.cluster.releases.processors import PROCESSOR_MODELS, Processor
-from hvgui.cluster.results.assessment import Rating
 from hvgui.cluster.results.brief import Brief, Detail, Remark, brief_of
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.validation import ValidationReport, Verdict
 from hvgui.cluster.values.ids import NetworkId, NodeId, SanId
 from hvgui.cluster.values.units import format_rate

@@ -5,8 +5,8 @@ from __future__ import annotations
 from PySide6.QtWidgets import QTreeWidgetItem, QWidget
 
 from hvgui.cluster.records.tasks import Task, TaskState
-from hvgui.cluster.results.assessment import Rating
 from hvgui.cluster.results.brief import Remark
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import format_seconds, in_seconds
 from hvgui.gui.commands.context import CommandContext

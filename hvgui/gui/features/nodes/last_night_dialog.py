@@ -8,8 +8,8 @@ from typing import TYPE_CHECKING
 from PySide6.QtCore import QSize
 from PySide6.QtWidgets import QProgressBar, QWidget
 
-from hvgui.cluster.results.assessment import Rating
 from hvgui.cluster.results.night_comparison import NightComparison
+from hvgui.cluster.results.rating import Rating
 from hvgui.gui.features.nodes.maintenance_chart import MaintenanceChart
 from hvgui.gui.style.application_style import fit_on_screen
 from hvgui.gui.style.translate import tr

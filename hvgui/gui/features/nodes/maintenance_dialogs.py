@@ -14,7 +14,6 @@ from PySide6.QtWidgets import QApplication, QFrame, QTreeWidget, QTreeWidgetItem
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.settings import MaintenancePlan, NodeOutcome, NodeTurn, PlanState, PlanStep
 from hvgui.cluster.records.tasks import Task
-from hvgui.cluster.results.assessment import Rating
 from hvgui.cluster.results.brief import Brief, Remark, brief_of
 from hvgui.cluster.results.maintenance_plan import (
     FindingKind,
@@ -24,6 +23,7 @@ from hvgui.cluster.results.maintenance_plan import (
     Stage,
     format_minutes,
 )
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_seconds, in_seconds

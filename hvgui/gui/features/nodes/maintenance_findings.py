@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from hvgui.cluster.results.assessment import Rating
 from hvgui.cluster.results.maintenance_plan import MaintenanceForecast, Stage
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.names import list_names
 from hvgui.gui.features.nodes.maintenance_fixes import ways_with_fixes
 from hvgui.gui.style.translate import tr

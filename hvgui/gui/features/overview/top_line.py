@@ -17,8 +17,9 @@ from PySide6.QtWidgets import QLabel, QMenu, QSizePolicy, QToolButton, QWidget, 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import Volume
 from hvgui.cluster.records.vms import Priority, VirtualMachine
-from hvgui.cluster.results.assessment import Aspect, Assessment, Rating, Statement
+from hvgui.cluster.results.assessment import Aspect, Assessment, Statement
 from hvgui.cluster.results.metrics import MetricsSample
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.verdict import OF_RULE_ALONE, ReasonCode
 from hvgui.gui.cards.card_style import (
     CATEGORIES,

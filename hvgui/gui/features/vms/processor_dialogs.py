@@ -10,8 +10,8 @@ from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.releases.processors import PROCESSOR_MODELS, Processor, ProcessorModel
-from hvgui.cluster.results.assessment import Rating
 from hvgui.cluster.results.brief import Detail, Remark, brief_of, sentences_of
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.what_if import SideBySide, SideFigures, SideQuestion, SideSubject
 from hvgui.cluster.rules.guests import system_of
 from hvgui.cluster.values.ids import NodeId, VmId

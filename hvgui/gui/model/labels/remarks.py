@@ -4,8 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from hvgui.cluster.results.assessment import Assessment, Rating
+from hvgui.cluster.results.assessment import Assessment
 from hvgui.cluster.results.brief import Remark, forecast_remarks
+from hvgui.cluster.results.rating import Rating
 from hvgui.requests.core.problems import Problem, Severity
 
 _OF_CLASSES = ("anti-affinity", "kept-apart")

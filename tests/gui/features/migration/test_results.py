@@ -6,7 +6,8 @@ import msgspec
 import pytest
 
 from hvgui.cluster.records.tasks import MigrationResult, TaskKind, TaskState
-from hvgui.cluster.results.assessment import Aspect, Assessment, Rating, Statement
+from hvgui.cluster.results.assessment import Aspect, Assessment, Statement
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.units import format_seconds
 from hvgui.gui.features.migration.results import (
     centered_on,

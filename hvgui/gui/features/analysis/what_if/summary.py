@@ -7,8 +7,9 @@ from collections.abc import Iterator, Sequence
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.results.assessment import Aspect, Rating
+from hvgui.cluster.results.assessment import Aspect
 from hvgui.cluster.results.brief import Brief, Detail, Remark, brief_of, rests_on, sentences_of
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.verdict import (
     VerdictValue,
 )

@@ -8,7 +8,7 @@ from PySide6.QtCore import Qt
 from PySide6.QtGui import QKeyEvent
 from PySide6.QtWidgets import QHBoxLayout, QProgressBar, QPushButton, QScrollArea, QSplitter, QTabWidget, QWidget
 
-from hvgui.cluster.results.assessment import Rating
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.what_if import WhatIfKind, WhatIfOutcome, WhatIfReport
 from hvgui.cluster.values.units import format_clock
 from hvgui.gui.features.analysis.what_if.export import AnalysisExport

@@ -8,9 +8,9 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.balancing import Policy
 from hvgui.cluster.records.tasks import TaskState
 from hvgui.cluster.records.vms import VmState
-from hvgui.cluster.results.assessment import Rating
 from hvgui.cluster.results.balance_plan import BalancePlan, LeftOut, NodeBalance, PlannedMove
 from hvgui.cluster.results.brief import Brief, Detail, Remark, brief_of, forecast_remarks, rests_on, sentences_of
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_bytes, format_seconds, in_seconds
 from hvgui.gui.features.balancing.optimize.plan_run import MoveRun, PlanRun, PlanStatus, told

@@ -16,7 +16,7 @@ from PySide6.QtWidgets import (
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.balancing import Policy
-from hvgui.cluster.results.assessment import Rating
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import format_clock
 from hvgui.gui.commands.context import CommandContext

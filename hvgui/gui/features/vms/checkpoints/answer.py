@@ -11,8 +11,8 @@ from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.records.snapshots import by_id, descendants, taken_text
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.results.assessment import Rating
 from hvgui.cluster.results.brief import Brief, Remark, brief_of, sentences_of
+from hvgui.cluster.results.rating import Rating
 from hvgui.gui.cards.card_style import CENTER, CardStyle, box, write
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.style.accessibility import set_accessible_role

@@ -22,8 +22,8 @@ from PySide6.QtGui import (
 from PySide6.QtWidgets import QMenu, QSizePolicy, QStackedWidget, QTabBar, QToolTip, QWidget
 
 from hvgui.cluster.records.vms import VirtualMachine, has_sid, sid_of
-from hvgui.cluster.results.assessment import Rating
 from hvgui.cluster.results.brief import Brief
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
 from hvgui.cluster.values.units import in_seconds
 from hvgui.gui.commands.context import CommandContext

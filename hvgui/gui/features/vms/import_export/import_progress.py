@@ -13,8 +13,8 @@ from PySide6.QtWidgets import QTreeWidget, QTreeWidgetItem, QWidget
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.tasks import Task, TaskKind, TaskState
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.results.assessment import Rating
 from hvgui.cluster.results.brief import Brief, Detail, Remark, brief_of, rests_on
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.ids import LunId
 from hvgui.cluster.values.units import format_bytes, format_seconds, in_seconds
 from hvgui.gui.features.vms.import_export.import_plan import CopyDraft, CopyPlan, PlannedCopy, are_linux
