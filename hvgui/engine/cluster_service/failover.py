@@ -108,9 +108,12 @@ class _PlacementRound:
             vm = cluster.vms.get(vm_id)
             if vm is None or not vm.is_awaited:
                 world.failed_vms.pop(vm_id, None)
-            elif chances is not None and not chances.has_chance(vm):
-                continue
-            elif vm_id in handled or vm.task is not None or _is_left_to_its_owner(world, vm):
+            elif (
+                (chances is not None and not chances.has_chance(vm))
+                or vm_id in handled
+                or vm.task is not None
+                or _is_left_to_its_owner(world, vm)
+            ):
                 continue
             elif vm.highly_available and not has_quorum:
                 mark_waiting(world, vm, str(WhyOffline(OfflineCode.NO_QUORUM, vm.name)))
