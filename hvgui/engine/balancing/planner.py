@@ -22,6 +22,7 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.balancing import ABOVE_AVERAGE, LIMITS, BalancerMode, Policy, WatchMode
+from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.results.assessment import Aspect, Assessment, Statement
 from hvgui.cluster.results.balance_plan import BalancePlan, LeftOut, NodeBalance, PlannedMove
 from hvgui.cluster.results.metrics import Column
@@ -40,7 +41,7 @@ from hvgui.engine.balancing.search import BalancingMove, ChangingOwners, Descent
 from hvgui.engine.balancing.spare_guard import NMinus1Capacity
 from hvgui.engine.physics.migration_time import guests_of, predicted
 from hvgui.requests.core.problems import vm_names
-from hvgui.requests.verdicts.assessment import assess, with_statements
+from hvgui.requests.verdicts.assessment import as_side_effect, assess, with_statements
 from hvgui.requests.verdicts.failures import FailureVerdicts
 
 ProgressCallback = Callable[[float], None]
@@ -340,6 +341,12 @@ def _assessed(
 ) -> Assessment:
     """Return the remaining placement problems after the plan."""
     moved = _moved(cluster, moves)
+    # Like the search, the verdict doesn't count on a node that is being emptied.
+    idle = (cluster.nodes[node] for node, serves in zip(after.of.node_ids, after.of.serves, strict=True) if not serves)
+    emptied = [node for node in idle if node.takes_vms]
+    for node in emptied:
+        moved.put(replace(node, state=NodeState.PAUSED))
+        assumed += (f"{node.name} takes no VMs if another node fails",)
     found = assess(
         moved, dict(zip(after.of.node_ids, after.share[BalancedColumns.PROCESSOR_LOAD].tolist(), strict=True))
     )
@@ -347,6 +354,8 @@ def _assessed(
         statement if moves else replace(statement, forecast=statement.sentence)
         for statement in found.about(*_PLANNED_FOR)
     ]
+    if emptied:
+        statements = [as_side_effect(one) if one.rating is Rating.BAD else one for one in statements]
     found = replace(found, statements=tuple(statements), assumed=(*found.assumed, *assumed))
     return with_statements(found, undone(cluster, after))
 

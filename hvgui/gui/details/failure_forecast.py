@@ -88,9 +88,11 @@ def failure_forecast_of(cluster: Cluster, vm: VirtualMachine, outcome: WhatIfOut
     target, span = node_name(cluster, fate.node), format_seconds(max(1, round(fate.down_seconds)))
     lost = counted(fate.connections_lost, "{count} connection is lost.", "{count} connections are lost.")
     clauses = [reason_clause(cluster, reason) for reason in verdict.reasons[:_MAX_REASONS]]
+    is_lost = verdict.value is VerdictValue.NO
+    others = "The cluster as a whole can't sustain this: {clauses}." if is_lost else "Afterward, {clauses}."
     why_parts = (
         tr("It has no network there.") if fate.is_cut_off else "",
-        tr("Afterward, {clauses}.", clauses=", and ".join(clauses)) if clauses else "",
+        tr(others, clauses=", and ".join(clauses)) if clauses else "",
         _low_on_memory(fate.node, outcome),
         lost if fate.connections_lost else "",
         tr("Simulated on a copy of the lab."),

@@ -183,11 +183,11 @@ def only_worse(now: Assessment, before: Cluster, after: Cluster, *, failures: bo
     implied = [Aspect.N_MINUS_1, Aspect.SITES] if Aspect.QUORUM in aspects else []
     if Aspect.N_MINUS_1 in aspects and now.n_minus_1 == "no":
         implied.append(Aspect.SITES)
-    return replace(now, statements=most_serious_first(map(_as_side_effect, worse))).without(*implied)
+    return replace(now, statements=most_serious_first(map(as_side_effect, worse))).without(*implied)
 
 
-def _as_side_effect(statement: Statement) -> Statement:
-    """A change that costs N-1 capacity takes nothing down itself, as every drain of one of two nodes shows."""
+def as_side_effect(statement: Statement) -> Statement:
+    """Return lost N-1 capacity as a warning: like a drain of one of two nodes, the change takes nothing down."""
     return replace(statement, rating=Rating.WARNING) if statement.aspect is Aspect.N_MINUS_1 else statement
 
 

@@ -346,6 +346,13 @@ def test_plan_says_why_each_vm_stays_on_a_node_that_was_to_be_emptied() -> None:
     assert [one.reason for one in full.left_out] == ["no node that could host it has enough memory left"]
 
 
+def test_plan_does_not_count_on_the_node_that_it_empties_in_a_failure() -> None:
+    plan = plan_balance(Lab.sample("small-business-2").world, Wish(emptied=frozenset({NodeId(2)})))
+    assert [row.covered_after for row in plan.nodes] == [False, False, True]
+    assert plan.assessment.n_minus_1 == "no"
+    assert "HV03 takes no VMs if another node fails" in plan.assessment.assumed
+
+
 def test_n_minus_1_is_unknown_rather_than_slow(monkeypatch: pytest.MonkeyPatch) -> None:
     lab = Lab(_small((0, 20), (1, 12), (2, 12)))
     assert lab.assess().n_minus_1 == "no"
