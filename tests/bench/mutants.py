@@ -49,6 +49,7 @@ class Subject(NamedTuple):
 _VERDICTS = (
     "assessment",
     "failures",
+    "one_more_vm",
     *(f"{subject}_statements" for subject in ("node", "vm", "network", "storage", "pool")),
 )
 SUBJECTS = {

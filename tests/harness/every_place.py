@@ -223,7 +223,7 @@ def _of_each_node(lab: Lab, report: WhatIfReport) -> Iterator[str]:
     cluster = lab.world.cluster
     test = ValidationPlan((BY_ID["cluster.spare-memory"],))
     (validated,) = validate(cluster, test).results
-    warned = {finding.about for finding in validated.findings if finding.verdict is Verdict.WARNING}
+    found = {finding.about: finding.verdict for finding in validated.findings if finding.remedy}
     for outcome in (outcome for outcome in report.outcomes if outcome.case.kind is WhatIfKind.CRASH):
         verdict, node = outcome.verdict, cluster.nodes[outcome.case.nodes[0]]
         assert verdict is not None
@@ -241,16 +241,16 @@ def _of_each_node(lab: Lab, report: WhatIfReport) -> Iterator[str]:
         load = shown(page.tone, page.why).load
         if load and shown(asked.rating, asked.text).load != load:
             yield f"{node.name}: its page has {load} %, and its confirmation says {asked.text}"
-        if _is_wrong_in_validate(verdict, validated.verdict, is_warned=node.name in warned):
+        if _is_wrong_in_validate(verdict, validated.verdict, found.get(node.name)):
             yield f"{node.name}: Validate gives {validated.verdict}, and its verdict {verdict.value}"
-        if verdict.reason(ReasonCode.QUORUM_LOST) and count_votes(cluster, shown_quorum_status(cluster)).tone == "good":
-            yield f"{node.name}: the Quorum tab is green, although its failure stops the cluster"
+        if verdict.reason(ReasonCode.QUORUM_LOST) and count_votes(cluster, shown_quorum_status(cluster)).tone != "bad":
+            yield f"{node.name}: the Quorum tab isn't red, although its failure stops the cluster"
 
 
-def _is_wrong_in_validate(verdict: FailureVerdict, result: Verdict, *, is_warned: bool) -> bool:
+def _is_wrong_in_validate(verdict: FailureVerdict, result: Verdict, found: Verdict | None) -> bool:
     if verdict.value is VerdictValue.UNKNOWN:
         return result is Verdict.SUCCESS
-    return is_warned != bool(verdict.reasons)
+    return found is not {VerdictValue.NO: Verdict.FAILED, VerdictValue.AT_A_PRICE: Verdict.WARNING}.get(verdict.value)
 
 
 def _of_stars(lab: Lab) -> Iterator[str]:

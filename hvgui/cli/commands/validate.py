@@ -11,6 +11,7 @@ from pathlib import Path
 import msgspec
 
 from hvgui.cli.files import check_output
+from hvgui.cli.only_in_lab import only_in_lab_lines
 from hvgui.cli.terminal import (
     EXIT_CODES,
     FAILURE,
@@ -108,7 +109,7 @@ def run_validate(options: argparse.Namespace) -> int:
             }
         )
     else:
-        print_lines(_text_lines(report))
+        print_lines([*_text_lines(report), *only_in_lab_lines(source.cluster)])
     if options.html is not None and not options.json:
         print_line(f"The report was saved as {options.html}.")
     return FAILURE if options.strict and (report.counts[Verdict.FAILED] or report.is_in_doubt) else SUCCESS

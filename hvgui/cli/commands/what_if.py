@@ -10,6 +10,7 @@ from pathlib import Path
 import msgspec
 
 from hvgui.cli.files import check_output
+from hvgui.cli.only_in_lab import only_in_lab_lines
 from hvgui.cli.terminal import (
     EXIT_CODES,
     FAILURE,
@@ -117,7 +118,7 @@ def run_what_if(options: argparse.Namespace) -> int:
     if options.json:
         print_json(_json_value(report, cluster))
     else:
-        print_lines(_text_lines(report, cluster))
+        print_lines([*_text_lines(report, cluster), *only_in_lab_lines(cluster)])
         if options.html is not None:
             print_line(f"The report was saved as {options.html}.")
     return FAILURE if options.strict and report.survives < options.nodes else SUCCESS

@@ -86,6 +86,8 @@ class QuorumSettings(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     """Nodes with the latest copy of the cluster's configuration, if some were absent. Empty: all."""
     witness_site: str = ""
     """The site that the file share witness fails with. Empty: it survives the loss of any site."""
+    yields_vote: NodeId | None = None
+    """The node that had given up its vote when the real cluster was read. None: see `dynamic_votes`."""
 
 
 class Tally(msgspec.Struct, frozen=True, gc=False):
@@ -161,14 +163,15 @@ def dynamic_votes(
     has_witness: bool,
     others_down: bool = False,
     preferred: Container[NodeId] = (),
+    yielding: NodeId | None = None,
 ) -> tuple[frozenset[NodeId], bool]:
     """Return which nodes get a vote with dynamic quorum, and whether the witness does, so that the number of votes is
     odd.
 
-    With an even number of nodes, a witness votes. Without a witness, one node's vote is withdrawn: that of the node
-    with the highest number, as `LowerQuorumPriorityNodeID` would say, choosing a node that isn't `preferred` if there
-    is one. The last node of several (`others_down`) needs the witness, because alone it could never know whether the
-    others form a cluster too.
+    With an even number of nodes, a witness votes. Without a witness, one node's vote is withdrawn: that of
+    `yielding`, or else of the node with the highest number, as `LowerQuorumPriorityNodeID` would say, choosing a node
+    that isn't `preferred` if there is one. The last node of several (`others_down`) needs the witness, because alone it
+    could never know whether the others form a cluster too.
     """
     nodes = sorted(members)
     if others_down and len(nodes) == 1:
@@ -177,7 +180,7 @@ def dynamic_votes(
         return frozenset(nodes), False
     if has_witness:
         return frozenset(nodes), True
-    withdrawn = max(nodes, key=lambda node: (node not in preferred, node))
+    withdrawn = max(nodes, key=lambda node: (node == yielding, node not in preferred, node))
     return frozenset(nodes) - {withdrawn}, False
 
 

@@ -177,6 +177,8 @@ def gap_remedy(cluster: Cluster, gap: FactGap) -> str:
         return _REMEDIES[gap.topic]
     if _is_of_table(cluster, gap):
         return "Enter the memory in the VM's settings, and remove its note."
+    if gap.topic is Topic.UNKNOWN_QUERY and gap.notes:
+        return f"{gap.notes[0].removesuffix('.')}. {_READ_AGAIN}."
     read = "Read the cluster with the current collector" if gap.cause is GapCause.NOT_ASKED else _READ_AGAIN
     entry = TOPICS[gap.topic].entry
     can_be_entered = bool(gap.nodes or gap.vms or gap.volumes) or TOPICS[gap.topic].about is About.CLUSTER

@@ -314,6 +314,7 @@ def _votes_among(cluster: Cluster, among: Collection[NodeId]) -> tuple[frozenset
         has_witness=has_witness,
         others_down=cluster.profile.failures.dynamic_witness and len(able) < len(everybody),
         preferred=[node for node in able if site and cluster.nodes[node].site == site],
+        yielding=cluster.quorum.yields_vote,
     )
 
 

@@ -73,6 +73,7 @@ from hvgui.exchange.inventory.sections.quorum import (
     with_failed_witness,
     with_preferred_site,
     with_votes,
+    with_yielded_vote,
     witness_state,
 )
 from hvgui.exchange.inventory.sections.storage import InventoryStorage, with_storage_speed
@@ -284,7 +285,7 @@ def _cluster(root: PsObject, measured: Measurements, findings: Findings) -> tupl
     if witness is WitnessState.FAILED:
         findings.warn("quorum", "The witness isn't online. It has failed in the lab too.")
         record = with_failed_witness(record, root)
-    return record, ImportedParts(root, nodes, storage, machines, witness)
+    return with_yielded_vote(record), ImportedParts(root, nodes, storage, machines, witness)
 
 
 def _assigned(vms: list[VirtualMachine]) -> dict[NodeId, int]:

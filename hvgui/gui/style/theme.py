@@ -190,6 +190,7 @@ QFrame[role="band"][tone="accent"] { border-color: $accent; }
 QFrame[role="band"][tone="good"] { border-color: $good; }
 QFrame[role="band"][tone="muted"] { border-color: $muted; }
 QFrame[role="object band"] { background: $blue_band; border: 1px solid $accent; border-radius: 6px; }
+QFrame[role="object band"][unknown="true"] { background: $raised; border-color: $muted; }
 QFrame[role="object band"][tone="good"] { background: $green_band; border-color: $good; }
 QFrame[role="object band"][tone="warning"] { background: $amber_band; border-color: $warning; }
 QFrame[role="object band"][tone="bad"] { background: $red_band; border-color: $bad; }

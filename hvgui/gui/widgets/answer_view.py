@@ -135,7 +135,7 @@ class AnswerView(QWidget):
     def show_brief(self, brief: Brief) -> None:
         """Show another answer."""
         self.brief = brief
-        self.banner.show_message(brief.sentence, brief.rating.value)
+        self.banner.show_message(brief.sentence, brief.rating.value, is_answer=bool(brief.details))
         self.banner.setVisible(bool(brief.sentence))
         self._findings_area.setVisible(bool(brief.remarks))
         self.findings.show_lines(lines_of(brief.remarks), is_new=True)

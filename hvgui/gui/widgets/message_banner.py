@@ -32,10 +32,15 @@ class MessageBanner(QFrame):
         parts = (spring(), row, spring()) if role == "object band" else (row,)
         self.setLayout(vbox(*parts, margins=(10, 6, 10, 6), spacing=0))
 
-    def show_message(self, words: str, tone: str = "muted", basis: str = "") -> None:
+    def show_message(self, words: str, tone: str = "muted", basis: str = "", *, is_answer: bool = False) -> None:
         """Set the text and its tone: `good`, `warning`, `bad`, `accent` (a plain fact) or `muted` (not known).
-        `basis`: what a verdict assumed and didn't check, for the tooltip."""
+        `basis`: what a verdict assumed and didn't check, for the tooltip. `is_answer`: a muted text isn't one that
+        waits for a result."""
         self.setToolTip(basis)
+        is_unknown = is_answer and tone == "muted"
+        if is_unknown != bool(self.property("unknown")):
+            self.setProperty("unknown", is_unknown)
+            self.setProperty("tone", "")  # so that the style is applied again
         if words == self.words.text() and self.property("tone") == tone:
             return
         self.words.setText(words)
@@ -44,7 +49,7 @@ class MessageBanner(QFrame):
 
     def _draw_sign(self) -> None:
         if tone := self.property("tone"):
-            self._sign.setPixmap(pixmap(_SIGNS[tone], tone, _SIGN_PIXELS))
+            self._sign.setPixmap(pixmap("help" if self.property("unknown") else _SIGNS[tone], tone, _SIGN_PIXELS))
 
     def changeEvent(self, event: QEvent) -> None:
         """Redraw the icon when the color scheme changes."""

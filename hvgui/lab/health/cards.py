@@ -7,7 +7,7 @@ from collections.abc import Collection, Iterator, Sequence
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.gaps import FactGap, Question
+from hvgui.cluster.records.gaps import FactGap, Question, Topic
 from hvgui.cluster.results.maintenance_plan import FindingKind
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.verdict import (
@@ -89,6 +89,9 @@ def _storage_card(evidence: HealthEvidence) -> HealthCard:
         for san in cluster.sans.values()
     }
     name = max(using, key=lambda name: len(using[name]), default="")
+    unread = [gap for gap in doubts(cluster, Question.SPACE) if gap.topic in (Topic.NODE, Topic.VMS, Topic.VM_DISKS)]
+    if unread and not using.get(name):
+        return HealthCard("storage", question, Rating.UNKNOWN, "Unknown", capitalized(gap_clause(cluster, unread[0])))
     if not using.get(name):
         return HealthCard("storage", question, Rating.UNKNOWN, "No VM uses shared storage")
     answer = f"{some_vms(cluster, using[name])} {plural(len(using[name]), 'stops', 'stop')}"

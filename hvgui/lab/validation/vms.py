@@ -8,6 +8,7 @@ from hvgui.cluster.results.validation import Category, ValidationFinding
 from hvgui.cluster.results.verdict import (
     Failure,
     ReasonCode,
+    VerdictValue,
 )
 from hvgui.cluster.rules.switches import every_switch, vms_on_switch
 from hvgui.cluster.values.ids import NetworkId, NodeId
@@ -182,7 +183,8 @@ def _spare_memory(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
         if reason.code is ReasonCode.NO_MEMORY and short:
             sentence = f"{sentence.removesuffix('.')} for {names_text(subject.cluster.vms[vm].name for vm in short)}."
         remedy = _MORE_MEMORY if loss.lacks_memory else "Use What if to see each virtual machine."
-        yield warning_finding(node.name, sentence, remedy, code=reason.code.value, of=(node,))
+        say = failure_finding if verdict.value is VerdictValue.NO else warning_finding
+        yield say(node.name, sentence, remedy, code=reason.code.value, of=(node,))
 
 
 def _hosts(subject: ValidatedCluster) -> Iterator[ValidationFinding]:

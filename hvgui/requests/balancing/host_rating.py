@@ -22,9 +22,11 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.balancing import Policy
+from hvgui.cluster.records.gaps import FactGap, Question, Topic
 from hvgui.cluster.records.nodes import Node, NodeState
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.verdict import StatedVerdict
+from hvgui.cluster.rules.gaps import doubts, gap_clause, gap_remedy
 from hvgui.cluster.rules.switches import NetworkOutages, macs_left
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import format_bytes, format_rate
@@ -40,6 +42,7 @@ from hvgui.requests.verdicts.one_more_vm import NMinus1Check
 
 _NOBODY = VmId(-1)
 _NETWORK_DOWN = "network-down"
+_OF_ROOM = (Topic.NODE, Topic.NODE_MEMORY, Topic.NODE_PROCESSORS, Topic.VMS)
 PlacementQuestion = Callable[[NodeId], Request]
 """The request that would take the VM to a node."""
 
@@ -75,6 +78,12 @@ class HostRatings:
     @cached_property
     def _cover(self) -> NMinus1Check:
         return NMinus1Check(self._cluster)
+
+    @cached_property
+    def _unread(self) -> dict[NodeId, FactGap]:
+        """The nodes whose room is only assumed."""
+        gaps = (gap for gap in doubts(self._cluster, Question.FAILOVER) if gap.topic in _OF_ROOM)
+        return {node: replace(gap, nodes=(node,)) for gap in gaps for node in gap.nodes}
 
     @property
     def macs(self) -> dict[NodeId, int]:
@@ -135,6 +144,8 @@ class HostRatings:
             stars = stars_of(left, self.policy) - APART_STARS * hosts_anti_affined(self._cluster, machine, node)
             if self._outages.network(machine, node):
                 stars = -math.inf
+            elif node in self._unread:
+                stars = min(stars, MIN_STARS)
             return -stars, -left if self.policy is Policy.SPREAD else left, node
 
         return sorted(self._cluster.nodes, key=rank)
@@ -165,6 +176,9 @@ class HostRatings:
             stars -= COVER_STARS
             names = ", ".join(node_name(cluster, one) for one in uncovered[:3])
             explanation += f", but the other nodes could no longer host all virtual machines of {names} if it failed"
+        if gap := self._unread.get(node):
+            stars, explanation = MIN_STARS, f"It isn't known what would be left, because {gap_clause(cluster, gap)}"
+            problems = (*problems, warning("not-read", f"{explanation}.", gap_remedy(cluster, gap)))
         if cause := self._outages.cause(machine, node):
             stars, explanation = MIN_STARS, f"{cause}, so the virtual machine would have no connection to it"
             if not any(one.code == _NETWORK_DOWN for one in problems):

@@ -12,6 +12,7 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import GapCause, Question
+from hvgui.cluster.records.sources import Input, Source
 from hvgui.cluster.releases.profiles import DrainedDrives
 from hvgui.cluster.results.assessment import Aspect, Assessment, Statement, most_serious_first
 from hvgui.cluster.results.rating import Rating
@@ -20,6 +21,7 @@ from hvgui.cluster.rules.gaps import QUESTIONS, doubts, gap_clause, gap_phrase, 
 from hvgui.cluster.rules.quorum import (
     has_witness_without_site,
 )
+from hvgui.cluster.rules.sources import origin_of
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.names import list_names
 from hvgui.requests.core.problems import vm_names
@@ -136,6 +138,9 @@ def _assumed_for_failures(cluster: Cluster) -> Iterator[str]:
         yield "a failure comes in the busiest hour of a usual week"
         if any(vm.memory.settings.dynamic for vm in cluster.vms.values()):
             yield "guests with Dynamic Memory then give up their buffer, which they don't for a drain"
+    origins = {vm: origin_of(cluster, Input.CPU_LOAD, cluster.vms[vm]) for vm in steady}
+    if unread := [vm for vm, origin in origins.items() if origin is not None and origin.source is Source.ASSUMED]:
+        yield f"the load of {vm_names(cluster, unread)} is a typical one, because it wasn't read"
     if steady:
         yield f"the load of {vm_names(cluster, steady)} has no peak, because it wasn't measured for a day"
 

@@ -11,7 +11,10 @@ from every_place import better_with_less, disagreements, drawn_inventory, lab_of
 from hvgui import Lab
 from hvgui.cli import main
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.values.ids import NodeId
 from hvgui.exchange.building.sample_catalog import names_with_editions
+from hvgui.requests.balancing.host_rating import rate_targets
+from hvgui.requests.verdicts.failures import FailureVerdicts
 from long_form import IS_LONG, short_or_long
 from tight_clusters import tight_cluster
 
@@ -64,6 +67,46 @@ def test_commands_give_the_same_verdict_and_exit_code(
         verdicts.append(json.loads(capsys.readouterr().out)["node_failure"])
     assert verdicts[0]["value"] == value
     assert verdicts[0] == verdicts[1] == verdicts[2]
+
+
+@pytest.mark.parametrize("without", [0, 1])
+def test_only_the_node_that_was_read_without_a_vote_can_fail(without: int, tmp_path: Path) -> None:
+    inventory = _two_nodes(State="Failed")
+    inventory["cluster"]["WitnessDynamicWeight"] = 0
+    for number, node in enumerate(inventory["nodes"]):
+        node["DynamicWeight"] = int(number != without)
+    lab = lab_of(inventory, tmp_path)
+    answers = [verdict.value.answer for verdict in FailureVerdicts(lab.world.cluster).of_each_node]
+    assert answers == ["yes" if number == without else "no" for number in range(2)]
+    assert list(disagreements(lab)) == []
+
+
+def test_node_whose_memory_was_not_read_is_the_last_choice_for_a_migration(tmp_path: Path) -> None:
+    inventory = drawn_inventory(0, node_count=3, flaws=())
+    del inventory["hosts"][1]["ComputerSystem"]["TotalPhysicalMemory"]
+    cluster = lab_of(inventory, tmp_path).world.cluster
+    best, last = rate_targets(cluster, next(iter(cluster.vms_on(NodeId(0)))))
+    assert (cluster.nodes[last.node].name, last.stars < 1 < best.stars) == ("N2", True)
+    assert "the memory of N2" in last.explanation
+
+
+def test_answer_says_that_no_load_was_read(tmp_path: Path) -> None:
+    inventory = _two_nodes()
+    assert "wasn't read" not in lab_of(inventory, tmp_path).assess().basis
+    del inventory["vms"][0]["CpuPercent"]
+    assert "the load of VMN1A is a typical one, because it wasn't read" in lab_of(inventory, tmp_path).assess().basis
+
+
+def test_commands_say_that_a_fix_is_only_in_the_lab(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+    inventory, path = _two_nodes(), tmp_path / "fixed.hvlab"
+    inventory["resources"][0]["PossibleOwners"] = ["N1"]
+    lab = lab_of(inventory, tmp_path)
+    lab.ask("set-owners", vm="VMN1A", possible_owners=["N1", "N2"])
+    lab.save(path)
+    for command in (["whatif", "--crashes-only", "--workers", "0"], ["validate"], ["capacity"]):
+        for named, is_said in ((path, True), (tmp_path / "drawn.json", False)):
+            assert main([*command, str(named)]) == 0
+            assert ("only in the lab, not in the real cluster" in capsys.readouterr().out) is is_said
 
 
 @pytest.mark.parametrize("flaw", short_or_long(["pinned"], ["pinned", "witness", "large"]))

@@ -10,7 +10,7 @@ from msgspec.structs import replace
 from hvgui.cluster.labels import label
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.nodes import Node
-from hvgui.cluster.records.quorum import QuorumModel, QuorumSettings
+from hvgui.cluster.records.quorum import QuorumModel, QuorumSettings, dynamic_votes
 from hvgui.cluster.records.storage import Lun, LunUse
 from hvgui.cluster.releases.profiles import Profile
 from hvgui.exchange.findings import Findings
@@ -162,6 +162,19 @@ def with_votes(nodes: list[Node], root: PsObject, profile: Profile) -> list[Node
     """Return the nodes with their votes. Dynamic quorum or an administrator may have removed some."""
     listed = {one.text("Name", "NodeName").split(".", maxsplit=1)[0].lower(): one for one in root.objects("nodes")}
     return [_with_vote(node, listed.get(node.name.lower()), profile) for node in nodes]
+
+
+def with_yielded_vote(record: ClusterRecord) -> ClusterRecord:
+    """Return the cluster with the node that dynamic quorum has really taken the vote from, if the lab would choose
+    another. Of two nodes without a witness, only that one can fail."""
+    able = [node for node in record.nodes if node.is_up and node.may_vote]
+    without = [node.id for node in able if not node.has_vote]
+    if len(without) != 1 or len(able) % 2 or not record.profile.features.dynamic_quorum:
+        return record
+    site = record.quorum.preferred_site
+    preferred = [node.id for node in able if site and node.site == site]
+    voting, _ = dynamic_votes((node.id for node in able), has_witness=False, preferred=preferred)
+    return replace(record, quorum=replace(record.quorum, yields_vote=without[0])) if without[0] in voting else record
 
 
 def _with_vote(node: Node, one: PsObject | None, profile: Profile) -> Node:

@@ -392,7 +392,7 @@ def _about_real_cluster(report: HealthReport) -> tuple[ClusterVerdict, ...]:
     if not serious:
         return ()
     text = counted(
-        len(serious), "The real cluster has {count} more finding", "The real cluster has {count} more findings"
+        len(serious), "{count} finding only in the real cluster", "{count} findings only in the real cluster"
     )
     return (ClusterVerdict(serious[0].severity.rating.value, text, report.about_real_cluster, tab="health"),)
 

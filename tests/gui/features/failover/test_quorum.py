@@ -76,7 +76,7 @@ def test_the_votes_of_a_cluster_with_a_disk_witness() -> None:
     _down(cluster, 1)
     count = count_votes(cluster, quorum_status(cluster))
     assert [one.counts for one in count.ballots] == [True, False, True]
-    assert (count.tone, count.ballots[1].vote_text) == ("warning", "1 vote, unavailable")
+    assert (count.tone, count.ballots[1].vote_text) == ("bad", "1 vote, unavailable")
     cluster.put(replace(cluster.luns[LunId(1)], up=False))
     count = count_votes(cluster, quorum_status(cluster))
     assert (count.tone, count.ballots[2].state) == ("bad", "Failed")

@@ -117,7 +117,7 @@ def test_line_says_that_a_finding_is_gone_only_in_the_lab() -> None:
     lab = Lab.load("inherited-cluster")
     lab.fix("local-iso:payroll")
     first = with_findings((), first_look(lab.world.cluster))[0]
-    assert (first.tone, first.text, first.tab) == ("bad", "The real cluster has 2 more findings", "health")
+    assert (first.tone, first.text, first.tab) == ("bad", "2 findings only in the real cluster", "health")
 
 
 def test_the_most_serious_verdict_comes_first_and_good_news_last() -> None:

@@ -29,6 +29,7 @@ from hvgui.gui.model.labels.states import first_names
 from hvgui.gui.model.objects import Kind, Ref, node_ref
 from hvgui.gui.model.tree import name_key
 from hvgui.gui.style.translate import counted, tr
+from hvgui.requests.failover_rules.n_minus_1 import SpareCapacity
 from hvgui.requests.verdicts.node_statements import quorum_statement
 
 _REMARKS = {
@@ -85,7 +86,13 @@ def count_votes(cluster: Cluster, now: QuorumStatus) -> VoteCount:
     # The count alone would look better than it is.
     if stated.rating is Rating.UNKNOWN or stated.node is not None:
         sentence = stated.sentence
-    return VoteCount(now, tuple(ballots), sentence, stated.rating.value)
+    is_at_risk = stated.rating is Rating.WARNING and not now.forced and _stops_with_one_node(cluster, now)
+    return VoteCount(now, tuple(ballots), sentence, (Rating.BAD if is_at_risk else stated.rating).value)
+
+
+def _stops_with_one_node(cluster: Cluster, now: QuorumStatus) -> bool:
+    spare = SpareCapacity(cluster)
+    return not all(spare.keeps_quorum((node,)) for node in now.active)
 
 
 def _of_node(cluster: Cluster, now: QuorumStatus, node: Node) -> Ballot:
