@@ -107,6 +107,7 @@ HANDLED_IN = {
     "minimum_features": "clone",
     "move_type": "keep clone",
     "is_replica": "",
+    "protection": "export",
 }
 """For each property, the places that handle it. Only a person can decide that, so it isn't derived from the record."""
 

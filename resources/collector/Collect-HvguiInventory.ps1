@@ -45,7 +45,7 @@
     How long to measure the load, up to 3600 seconds. With 0, it isn't measured.
 
 .PARAMETER WithoutHistory
-    Omits the performance history, the past live migrations and the past patch nights.
+    Omits the performance history, and the past live migrations, patch nights and failed checkpoints.
 
 .EXAMPLE
     .\Collect-HvguiInventory.ps1
@@ -655,9 +655,84 @@ function Get-ServiceTable {
 
 function Get-CheckpointTable {
     param($Checkpoint, $Images, $Sizes)
-    $table = Get-Fields $Checkpoint @('Name', 'Id', 'ParentSnapshotId', 'CreationTime', 'State', 'ProcessorCount')
+    $table = Get-Fields $Checkpoint @('Name', 'Id', 'ParentSnapshotId', 'CreationTime', 'State', 'ProcessorCount', 'SnapshotType')
     $table['HardDrives'] = @($Checkpoint.HardDrives | Where-Object { $_ } | ForEach-Object { Get-DriveTable $_ $Images $Sizes })
     return $table
+}
+
+# Adds the files that a differencing disk builds on, nearest first. $Images keeps those that several disks share.
+function Add-DiskChain {
+    param([string] $Node, [string] $VmName, $Table, $Images)
+    $parents = New-Object System.Collections.ArrayList
+    $path = [string] $Table['ParentPath']
+    while ($path -and $parents -notcontains $path -and $parents.Count -lt 1000) {
+        [void] $parents.Add($path)
+        $key = $path.ToLowerInvariant()
+        try {
+            if ($null -eq $Images[$key]) {
+                $Images[$key] = Get-FirstOf @(Get-VHD -ComputerName $Node -Path $path)
+            }
+        }
+        catch {
+            # A file on a share, without rights or in use (0x80070020) may well be there.
+            if ($path -like '\\*' -or (Get-Reason $_.Exception) -or $_.Exception.Message -match '80070020|in use') {
+                Add-Failure ($Node + ': ' + $VmName + ': parent disks') $_.Exception
+                return
+            }
+            $Table['MissingParent'] = $path
+        }
+        $path = [string] $Images[$key].ParentPath
+    }
+    if ($parents.Count -gt 0) {
+        $Table['ParentPaths'] = $parents.ToArray()
+    }
+}
+
+function Get-ReplicationTable {
+    param($Replication)
+    $table = Get-Fields $Replication @('LastReplicationTime', 'ReplicationFrequencySec', 'PrimaryServerName', 'ReplicaServerName')
+    if ([string] $Replication.AuthenticationType -eq 'Certificate') {
+        $table['CertificateThumbprint'] = [string] $Replication.CertificateThumbprint
+    }
+    $table['ReplicatedDisks'] = @($Replication.ReplicatedDisks | Where-Object { $_ } | ForEach-Object {
+        Get-Fields $_ @('ControllerType', 'ControllerNumber', 'ControllerLocation')
+    })
+    return $table
+}
+
+# When each VM was last backed up, by its ID. Only WMI has that, as a text such as 20260314093000.000000+060.
+function Get-BackupTimes {
+    param([string] $Node)
+    $times = @{}
+    $systems = Invoke-Question ($Node + ': last backups') { Get-Instances $Node 'Msvm_ComputerSystem' '' 'root\virtualization\v2' }
+    foreach ($system in $systems) {
+        if ([string] $system.LastSuccessfulBackupTime -match '^(2\d{13})\.\d{6}([+-]\d{3})$') {
+            $time = [datetime]::ParseExact($Matches[1], 'yyyyMMddHHmmss', $Invariant).AddMinutes(0 - [int] $Matches[2])
+            $times[[string] $system.Name] = [datetime]::SpecifyKind($time, 'Utc')
+        }
+    }
+    return $times
+}
+
+# Adds Hyper-V Replica, the last backup and the chains of its disks to the table of a VM.
+function Add-Protection {
+    param([string] $Node, $Vm, $Table, $Images, $BackupTimes)
+    $fields = Get-Fields $Vm @('ReplicationState', 'ReplicationHealth')
+    foreach ($key in @($fields.Keys)) {
+        $Table[$key] = $fields[$key]
+    }
+    if (@('Primary', 'Replica', 'ExtendedReplica') -contains [string] $Vm.ReplicationMode) {
+        $relations = Invoke-Question ($Node + ': ' + $Vm.Name + ': Get-VMReplication') {
+            # A replica that is replicated further has a second relationship.
+            Get-VMReplication -VM $Vm | Sort-Object -Property ReplicationRelationshipType | ForEach-Object { Get-ReplicationTable $_ }
+        }
+        $Table['Replication'] = Get-FirstOf $relations
+    }
+    $Table['LastSuccessfulBackupTime'] = $BackupTimes[[string] $Vm.Id]
+    $Table['OperationalStatus'] = Get-NamesOf $Vm.OperationalStatus
+    foreach ($drive in $Table['HardDrives']) {
+        Add-DiskChain $Node $Vm.Name $drive $Images
+    }
 }
 
 function Get-VmTables {
@@ -689,6 +764,7 @@ function Get-VmTables {
     $every = @($drives.Values | ForEach-Object { $_ })
     $frozen = @($checkpoints.Values | ForEach-Object { $_ } | ForEach-Object { $_.HardDrives })
     $images = Get-Images $Node ($every + $frozen)
+    $backupTimes = Get-BackupTimes $Node
     $sizes = @{}
     if (@($every | Where-Object { $null -ne $_.DiskNumber }).Count -gt 0) {
         $sizes = Get-DiskSizes $Node
@@ -721,6 +797,7 @@ function Get-VmTables {
         $table['DvdDrives'] = @(Get-OfVm $discs $vm | ForEach-Object { $_ } | ForEach-Object { Get-Fields $_ @('Path') })
         $table['IntegrationServices'] = @(Get-OfVm $services $vm | ForEach-Object { $_ } | ForEach-Object { Get-ServiceTable $_ })
         $table['Checkpoints'] = @(Get-OfVm $checkpoints $vm | ForEach-Object { $_ } | ForEach-Object { Get-CheckpointTable $_ $images $sizes })
+        Add-Protection $Node $vm $table $images $backupTimes
         $table['NetworkAdapters'] = @(Get-OfVm $adapters $vm | ForEach-Object { $_ } | ForEach-Object { Get-VmAdapterTable $_ })
         $table['AssignedDevices'] = @(Get-OfVm $devices $vm | ForEach-Object { $_ } | ForEach-Object { Get-DeviceTable $_ $codes })
         $table['AssignableDevices'] = $table['AssignedDevices'].Count
@@ -943,6 +1020,7 @@ function Get-WmiVmTable {
     $table['Checkpoints'] = Invoke-Question ($place + ': checkpoints') { Get-WmiCheckpointTables $Provider $every }
     if ($null -ne $Vm.ReplicationMode) {
         $table['ReplicationMode'] = [int] $Vm.ReplicationMode
+        $table['ReplicationHealth'] = [int] $Vm.ReplicationHealth
     }
     return $table
 }
@@ -1117,6 +1195,60 @@ function Get-MigrationEvents {
         @{ Entries = @($entries) }
     }
     Invoke-OnNode $Node $onNode @{}
+}
+
+# Returns one result, whose Entries are the checkpoints of the last 30 days that failed halfway.
+function Get-CheckpointEvents {
+    param([string] $Node)
+    $onNode = {
+        $ErrorActionPreference = 'Stop'
+        $invariant = [System.Globalization.CultureInfo]::InvariantCulture
+        $filter = '*[System[(Level=1 or Level=2 or Level=3) and TimeCreated[timediff(@SystemTime) <= 2592000000]]]'
+        $entries = @()
+        foreach ($log in @('Microsoft-Windows-Hyper-V-Worker-Admin', 'Microsoft-Windows-Hyper-V-VMMS-Admin')) {
+            try {
+                $records = @(Get-WinEvent -LogName $log -FilterXPath $filter -MaxEvents 5000)
+            }
+            catch {
+                if ($_.FullyQualifiedErrorId -notlike 'NoMatchingEventsFound*') {
+                    throw
+                }
+                $records = @()
+            }
+            foreach ($record in $records) {
+                $text = [string] @($record.Properties | ForEach-Object { $_.Value })
+                if (($record.Id -eq 3216 -and $log -like '*Worker*') -or $text -match '0x80048102|0x800703EE') {
+                    $entries += @{
+                        Id = [int] $record.Id
+                        TimeCreated = $record.TimeCreated.ToUniversalTime().ToString('o', $invariant)
+                        VmIds = @([regex]::Matches($text, '[0-9A-Fa-f]{8}(-[0-9A-Fa-f]{4}){3}-[0-9A-Fa-f]{12}') | ForEach-Object { $_.Value })
+                    }
+                }
+            }
+        }
+        @{ Entries = $entries }
+    }
+    Invoke-OnNode $Node $onNode @{}
+}
+
+# Returns one result, whose Entries say whether the node has each of these certificates. No key is read.
+function Get-ReplicaCertificates {
+    param([string] $Node, [string] $Thumbprints)
+    $onNode = {
+        param($Request)
+        $ErrorActionPreference = 'Stop'
+        $store = @(Get-ChildItem -Path 'Cert:\LocalMachine\My')
+        $entries = foreach ($thumbprint in $Request['Thumbprints'].Split(',')) {
+            $entry = @{ ComputerName = $Request['Node']; Thumbprint = $thumbprint; IsPresent = $false }
+            foreach ($certificate in @($store | Where-Object { $_.Thumbprint -eq $thumbprint })) {
+                $entry['IsPresent'] = $true
+                $entry['NotAfter'] = $certificate.NotAfter.ToUniversalTime().ToString('o', [System.Globalization.CultureInfo]::InvariantCulture)
+            }
+            $entry
+        }
+        @{ Entries = @($entries) }
+    }
+    Invoke-OnNode $Node $onNode @{ Node = $Node; Thumbprints = $Thumbprints }
 }
 
 # Returns a result for each query, with its Log and the Entries or a Failure, and one with how far the Logs go back.
@@ -2040,6 +2172,40 @@ function Get-MigrationEventTables {
     }
 }
 
+# Only VMs that still run on the file of a checkpoint can be harmed. They may have moved since it failed.
+function Get-CheckpointEventTables {
+    param($Answered)
+    if (@($Answered | Where-Object { $_['Vms'] -match '\.avhdx?"' }).Count -eq 0) {
+        return
+    }
+    $tasks = @($Answered | ForEach-Object { New-Task $_['Node'] 'Get-CheckpointEvents' })
+    Wait-Tasks $tasks $NodeMinutes
+    foreach ($task in $tasks) {
+        if ($null -ne $task['Failure']) {
+            Add-PartFailure ($task['Node'] + ': checkpoint events') $task['Failure'] (Get-RemotingRemedy $task['Node'])
+        }
+        Get-EntryTables $task @('Id', 'TimeCreated', 'VmIds')
+    }
+}
+
+# Every node needs the certificates that replications sign in with.
+function Get-ReplicaCertificateTables {
+    param($Answered)
+    $replications = @($Answered | ForEach-Object { $_['VmTables'] } | ForEach-Object { $_['Replication'] } | Where-Object { $_ })
+    $thumbprints = @($replications | ForEach-Object { $_['CertificateThumbprint'] } | Where-Object { $_ } | Sort-Object -Unique)
+    if ($thumbprints.Count -eq 0) {
+        return
+    }
+    $tasks = @($Answered | ForEach-Object { New-Task $_['Node'] 'Get-ReplicaCertificates' @($thumbprints -join ',') })
+    Wait-Tasks $tasks $NodeMinutes
+    foreach ($task in $tasks) {
+        if ($null -ne $task['Failure']) {
+            Add-PartFailure ($task['Node'] + ': replica certificates') $task['Failure'] ('Allow PowerShell remoting on ' + $task['Node'] + ' (Enable-PSRemoting) for your account.')
+        }
+        Get-EntryTables $task @('ComputerName', 'Thumbprint', 'IsPresent', 'NotAfter')
+    }
+}
+
 # Returns the Events and the Logs of all nodes. A node that can't be reached has been reported with its live migrations.
 function Get-MaintenanceTables {
     param($Answered)
@@ -2375,7 +2541,9 @@ try {
     if ($SampleSeconds -gt 0 -and $HasWmi -and $answered.Count -gt 0) {
         $inventory['samples'] = Invoke-Question 'counters' { Get-SampleTables $answered }
     }
+    $inventory['replicaCertificates'] = Invoke-Question 'replica certificates' { Get-ReplicaCertificateTables $answered }
     if (-not $WithoutHistory -and $answered.Count -gt 0) {
+        $inventory['checkpointEvents'] = Invoke-Question 'checkpoint events' { Get-CheckpointEventTables $answered }
         $inventory['migrationEvents'] = Invoke-Question 'event logs' { Get-MigrationEventTables $answered }
         $nights = Get-FirstOf @(Invoke-Question 'patch nights' { Get-MaintenanceTables $answered } | ForEach-Object { $_ })
         if ($null -ne $nights) {

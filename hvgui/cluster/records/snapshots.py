@@ -25,6 +25,16 @@ class TakenOf(enum.Enum):
     OFF = "off"
 
 
+class CheckpointPurpose(enum.Enum):
+    """Who took a checkpoint of a real cluster. The values are those of SnapshotType."""
+
+    STANDARD = "Standard"
+    BACKUP = "Recovery"
+    """A backup program, which deletes it when it has finished."""
+    RECOVERY_POINT = "Replica"
+    """Hyper-V Replica, which merges it by itself."""
+
+
 class HeldSettings(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     """The VM's settings in a snapshot, besides processors and memory."""
 
@@ -66,6 +76,8 @@ class Snapshot(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     """Whether its merge is waiting for space and that has been reported."""
     created: str = ""
     """When it was taken on the real cluster, in ISO 8601. Empty: it was taken in the lab, or the date isn't known."""
+    purpose: CheckpointPurpose | None = None
+    """None: it was taken in the lab, or its type wasn't read."""
 
     @property
     def state_of(self) -> TakenOf:
@@ -95,6 +107,15 @@ def descendants(tree: Tree, snapshot: int) -> tuple[Snapshot, ...]:
     for one in found:
         found.extend(children(tree, one.id))
     return tuple(found)
+
+
+def checkpoints_below(tree: Tree, snapshot: int) -> Tree:
+    """Return a snapshot and all that it builds on, the nearest first. Empty for 0."""
+    known, chain = by_id(tree), []
+    while snapshot:
+        chain.append(known[snapshot])
+        snapshot = known[snapshot].parent
+    return tuple(chain)
 
 
 def shown(tree: Tree) -> Tree:

@@ -19,6 +19,7 @@ from collections.abc import Iterable
 
 import msgspec
 
+from hvgui.cluster.records.protection import NOT_READ, VmProtection
 from hvgui.cluster.records.snapshots import Snapshot
 from hvgui.cluster.records.storage import Controller, DiskKind, VirtualDisk
 from hvgui.cluster.records.vm_settings import (
@@ -218,6 +219,7 @@ class VirtualMachine(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     move_type: MoveType = MoveType.LIVE
     is_replica: bool = False
     """Hyper-V Replica keeps it as the copy of a VM elsewhere. It stays off, because failovers aren't simulated."""
+    protection: VmProtection = NOT_READ
 
     @property
     def can_run(self) -> bool:

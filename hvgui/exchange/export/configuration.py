@@ -10,6 +10,7 @@ import msgspec
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.protection import NOT_READ
 from hvgui.cluster.records.snapshots import Snapshot
 from hvgui.cluster.records.storage import Controller, DiskKind, VirtualDisk
 from hvgui.cluster.records.vm_settings import GuestMemory, NetworkAdapter
@@ -298,6 +299,7 @@ def without_cluster_references(vm: VirtualMachine) -> VirtualMachine:
         failed_ns=-1,
         starts_again=False,
         fails_back_to=None,
+        protection=NOT_READ,
     )
 
 

@@ -42,6 +42,7 @@ _LONGEST = 4_096
 _SECTIONS = ("cluster", "quorum", "nodes", "hosts", "groups", "resources", "sharedVolumes", "disks", "networks")
 _LAST_SECTIONS = ("networkInterfaces", "faultDomains", "storageSystems", "affinityRules", "groupSets", "vms")
 _POOL_SECTIONS = ("storagePool", "physicalDisks", "virtualDisks", "storageJobs")
+_PROTECTION = ("replicaCertificates", "checkpointEvents")
 _MEASUREMENTS = ("samples", "history", "migrationEvents", "maintenanceEvents", "eventLogs")
 _WRITTEN_BY_HVGUI = (OLD_MEANING, WRITTEN_BY_HVGUI)
 """These texts under `collector` are kept, because they tell the import what CPUUsage means."""
@@ -96,7 +97,7 @@ def anonymize_inventory(path: Path, key: NameKey | None = None) -> tuple[bytes, 
     offset = root.number("utcOffsetMinutes")
     if offset is not None:
         told["utcOffsetMinutes"] = round(offset)
-    for section in (*_SECTIONS, *_LAST_SECTIONS, *_POOL_SECTIONS, *_MEASUREMENTS, "gaps", "faults"):
+    for section in (*_SECTIONS, *_LAST_SECTIONS, *_POOL_SECTIONS, *_PROTECTION, *_MEASUREMENTS, "gaps", "faults"):
         value = root.raw(section)
         if value is not None:
             told[section] = _section(names, section, value)
@@ -476,6 +477,9 @@ _EVERYWHERE: dict[str, Rule] = {
     **dict.fromkeys(("domain",), _domain),
     **dict.fromkeys(("path", "parentpath", "friendlyvolumename", "volumename", "paths", "sharepath"), _path),
     **dict.fromkeys(("ipaddress", "address", "defaultipgateway"), ReplacedNames.address),
+    **dict.fromkeys(("parentpaths", "missingparent"), _path),
+    **dict.fromkeys(("primaryservername", "replicaservername"), _computer),
+    **dict.fromkeys(("certificatethumbprint", "thumbprint"), _named("certificate")),
     "subnet": ReplacedNames.subnet,
     "macaddress": ReplacedNames.mac,
     **dict.fromkeys(("migrationnetworkorder", "migrationexcludenetworks"), _guids),
@@ -526,6 +530,8 @@ _TECHNICAL = word_set(
     automaticcriticalerroractiontimeout checkpointtype startup minimum maximum buffer reserve relativeweight
     ruletype startupsetting startupdelaytrigger startupcount startupdelay isglobal
     assignabledevices gpupartitions partitioncount guestisdomaincontroller replicationmode iscoregroup
+    replicationstate replicationhealth lastreplicationtime replicationfrequencysec lastsuccessfulbackuptime
+    snapshottype hiddenlinks unlistedfiles ispresent notafter timecreated
     count compatibilityformigrationenabled compatibilityformigrationmode controllertype
     controllernumber controllerlocation disknumber
     supportpersistentreservations vhdformat vhdtype filesize enabled islegacy connected ticks totalseconds
@@ -571,6 +577,7 @@ _FRIENDLY_NAMES: dict[str, Rule] = {"storagepool": _named("pool"), "virtualdisks
 INNER = word_set(
     """
     computersystem operatingsystem updates processors adapters vmhost migrationnetworks gpus switches smbbandwidthlimits
+    replication replicateddisks
     sharedvolumeinfo partition memory processor harddrives harddiskdrives dvddrives networkadapters
     integrationservices vms virtualmachines dismounteddevices partitionablegpus assigneddevices checkpoints tiers
     """

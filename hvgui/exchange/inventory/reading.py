@@ -66,6 +66,7 @@ from hvgui.exchange.inventory.sections.nodes import (
     with_host_reserve,
 )
 from hvgui.exchange.inventory.sections.pool import with_inventory_pool
+from hvgui.exchange.inventory.sections.protection import InventoryProtection
 from hvgui.exchange.inventory.sections.quorum import (
     WitnessState,
     quorum_of,
@@ -247,6 +248,7 @@ def _cluster(root: PsObject, measured: Measurements, findings: Findings) -> tupl
     of_each_vm, of_cluster = ((), order) if profile.functional_level else (order, ())
     machines = InventoryVms(nodes, roles, devices, of_each_vm, profile, findings)
     vms = machines.build(vm_objects)
+    vms = InventoryProtection(root, nodes).added_to(vms, machines.listed)
     sans, luns = storage.placed(root)
     servers = [
         with_host_reserve(node, nodes.hosts.get(short_name(node.name)), measured.sample_of_node(node.name), findings)

@@ -49,6 +49,7 @@ from hvgui.exchange.inventory.sections.nodes import (
     storage_systems_table,
 )
 from hvgui.exchange.inventory.sections.pool import pool_sections
+from hvgui.exchange.inventory.sections.protection import chain_table, protection_sections, protection_table
 from hvgui.exchange.inventory.sections.vms import storage_pause_table, vm_settings_table
 from hvgui.requests.failover.failover_policy import MOVE_TYPES
 
@@ -130,6 +131,7 @@ def inventory_of(record: ClusterRecord, collected: datetime | None = None) -> di
         "groupSets": sets_table(record, names),
         "disks": _disks(record),
         **pool_sections(cluster),
+        **protection_sections(record.vms, moment),
         "networks": [
             {
                 "Name": network.name,
@@ -142,7 +144,10 @@ def inventory_of(record: ClusterRecord, collected: datetime | None = None) -> di
             for network in record.networks
         ],
         "networkInterfaces": [_interface(record, link) for link in record.links if cluster.nodes[link.node].is_member],
-        "vms": [_vm(record, vm) | {"NetworkAdapters": _vm_adapters(cluster, vm)} for vm in record.vms],
+        "vms": [
+            _vm(record, vm) | {"NetworkAdapters": _vm_adapters(cluster, vm)} | protection_table(vm, moment)
+            for vm in record.vms
+        ],
         **gap_sections(cluster),
     }
 
@@ -413,7 +418,7 @@ def _vm(record: ClusterRecord, vm: VirtualMachine) -> dict[str, Value]:
         **({"GuestIsDomainController": True} if vm.guest.is_domain_controller else {}),
         **({"ReplicationMode": "Replica"} if vm.is_replica else {}),
         **_checkpoints(vm),
-        "HardDrives": [_drive(disk) for disk in vm.disks],
+        "HardDrives": [_drive(disk) | chain_table(vm, disk) for disk in vm.disks],
     }
 
 
@@ -430,11 +435,14 @@ def _checkpoints(vm: VirtualMachine) -> dict[str, Value]:
             "CreationTime": one.created or None,
             "State": _VM_STATES[VmState.SAVED if one.memory_bytes else VmState.OFF],
             "ProcessorCount": one.vcpus,
+            **({} if one.purpose is None else {"SnapshotType": one.purpose.value}),
             "HardDrives": [_drive(disk) for disk in one.disks],
         }
         for one in shown(vm.snapshots)
     ]
-    return {"ParentSnapshotId": guid(vm.current_snapshot), "Checkpoints": listed} if listed else {}
+    return (
+        {"ParentSnapshotId": guid(vm.current_snapshot), "Checkpoints": listed} if listed or vm.protection.chains else {}
+    )
 
 
 def _of_2016(vm: VirtualMachine) -> dict[str, Value]:

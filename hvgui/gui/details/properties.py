@@ -34,6 +34,7 @@ from hvgui.gui.model.labels.failover import (
 )
 from hvgui.gui.model.labels.network import KIND_TEXTS, connection_text, link_state, role_of, switch_of, switch_rows
 from hvgui.gui.model.labels.nodes import misconfiguration_text, node_state, virtualization_text
+from hvgui.gui.model.labels.protection import protection_rows
 from hvgui.gui.model.labels.releases import gpu_text, release_rows
 from hvgui.gui.model.labels.sources import source_rows, sourced
 from hvgui.gui.model.labels.states import pattern_name
@@ -62,7 +63,7 @@ def properties(cluster_view: ClusterView, ref: Ref) -> tuple[Section, ...]:
 
 
 def _vm(cluster_view: ClusterView, vm: VirtualMachine) -> tuple[Section, ...]:
-    cluster = cluster_view.cluster
+    cluster, protection = cluster_view.cluster, protection_rows(vm)
     return (
         (tr("Failover"), (*failover_rows(cluster_view, vm), *site_rows(cluster, vm), *vm_resiliency_rows(cluster, vm))),
         (
@@ -76,6 +77,7 @@ def _vm(cluster_view: ClusterView, vm: VirtualMachine) -> tuple[Section, ...]:
                 (tr("Notes"), vm.notes or tr("None")),
             ),
         ),
+        *([(tr("Protection"), protection)] if protection else []),
         (tr("Memory"), (*_memory(cluster, vm), *_why_memory_stands(cluster_view, vm))),
         (tr("Processor and guest"), (*_guest(cluster, vm), *identity_rows(cluster, vm))),
         (tr("Integration"), integration_rows(vm)),

@@ -36,6 +36,7 @@ from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_bytes, format_percent
 from hvgui.lab.capacity.resources import ResourceFinder, first_to_run_out, today_in
 from hvgui.lab.capacity.right_sizing import right_sizing
+from hvgui.lab.capacity.waiting_replicas import replica_remarks
 from hvgui.lab.messages.errors import LabError
 from hvgui.requests.failover_rules.usual_peak import has_real_loads
 from hvgui.requests.verdicts.failure_text import (
@@ -107,7 +108,12 @@ def capacity_report(
     node_failure = state_each_node(verdicts.cluster, verdicts.of_each_node)
     verdict = _verdict_for(verdicts, question.spare_for, node_failure) if counter.cases else None
     answer = capacity_answer(counter, question, resources, runway, first)
-    answer = brief_of(answer.sentence, answer.rating, (*answer.remarks, *_reading_remarks(cluster)), details)
+    answer = brief_of(
+        answer.sentence,
+        answer.rating,
+        (*answer.remarks, *replica_remarks(cluster), *_reading_remarks(cluster)),
+        details,
+    )
     return CapacityReport(
         cluster=cluster.name,
         question=question,

@@ -28,6 +28,7 @@ from hvgui.engine.state.world import World
 from hvgui.lab.capacity.history import volume_trend
 from hvgui.lab.file.first_state import add_cluster_as_read
 from hvgui.lab.health.apart import apart_findings
+from hvgui.lab.health.backups import backup_coverage, backup_findings
 from hvgui.lab.health.bound_vms import bound_vm_findings
 from hvgui.lab.health.capacity import capacity_findings
 from hvgui.lab.health.cards import cards_of, night_findings
@@ -39,6 +40,7 @@ from hvgui.lab.health.parts import CRITICAL
 from hvgui.lab.health.pool_findings import pool_findings
 from hvgui.lab.health.present import present_findings, without_volume
 from hvgui.lab.health.quorum import quorum_findings
+from hvgui.lab.health.replication import replication_coverage, replication_findings
 from hvgui.lab.health.since import compared
 from hvgui.lab.health.space import space_findings
 from hvgui.lab.health.validated import validated_findings
@@ -155,6 +157,8 @@ def findings_of(evidence: HealthEvidence) -> list[HealthFinding]:
     findings = [
         *present_findings(evidence, explained),
         *space_findings(evidence),
+        *replication_findings(evidence.cluster),
+        *(backup_findings(evidence.cluster) if is_imported(evidence.cluster) else ()),
         *pool_findings(evidence),
         *quorum_findings(evidence),
         *bound,
@@ -243,7 +247,11 @@ def _coverage(evidence: HealthEvidence) -> tuple[tuple[str, ...], tuple[str, ...
         checked.append("the drives and the reserve of the pool")
     not_checked = [phrase for phrase in evidence.assessment.not_checked if phrase not in done]
     not_checked += [gap_phrase(cluster, gap) for gap in open_gaps(cluster) if gap.topic is Topic.UPDATES]
-    not_checked += ["backups", "redundant cables, switches and storage controllers"]
+    protection = (backup_coverage, replication_coverage) if is_imported(cluster) else (backup_coverage,)
+    for done_phrases, open_phrases in (coverage(cluster) for coverage in protection):
+        checked += done_phrases
+        not_checked += open_phrases
+    not_checked.append("redundant cables, switches and storage controllers")
     if is_imported(cluster):
         not_checked.append("firewalls, drivers and the other tests of Validate that have no data")
     for phrase, is_checked in either.items():

@@ -11,10 +11,11 @@ from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import format_seconds
 from hvgui.requests.core.request import Request
-from hvgui.requests.health.report import HealthFix, HealthObject, HealthSeverity
+from hvgui.requests.health.report import HealthFinding, HealthFix, HealthObject, HealthSeverity
 
 CRITICAL, WARNING, INFO = HealthSeverity.CRITICAL, HealthSeverity.WARNING, HealthSeverity.INFO
 _MINUTE_SECONDS, _HOUR_SECONDS = 60, 3600
+_MAX_ALIKE, _MAX_DETAILS = 3, 10
 
 
 def key_of(kind: str, name: str) -> str:
@@ -59,6 +60,28 @@ def offered(cluster: Cluster, label: str, advice: str, requests: Sequence[Reques
         if refusals := request.refusals(cluster):
             return HealthFix(f"{advice} {refusals[0].message}")
     return HealthFix(advice, label, tuple(requests), question) if requests else HealthFix(advice)
+
+
+def one_if_many(findings: Sequence[HealthFinding], title: str, consequence: str, advice: str) -> list[HealthFinding]:
+    """Return findings of one kind, each on a VM, as one if they would crowd the list. `title` has `{vms}`."""
+    if len(findings) <= _MAX_ALIKE:
+        return list(findings)
+    worst_first = sorted(findings, key=lambda finding: list(HealthSeverity).index(finding.severity))
+    worst, details = worst_first[0], [f"{finding.title}." for finding in worst_first[:_MAX_DETAILS]]
+    if len(findings) > _MAX_DETAILS:
+        details.append(f"There are {len(findings) - _MAX_DETAILS:,} more.")
+    together = HealthFinding(
+        worst.kind,
+        worst.severity,
+        title.format(vms=count_of(len(findings), "VM")),
+        consequence,
+        tuple(finding.objects[0] for finding in worst_first),
+        HealthFix(advice),
+        worst.urgency,
+        len(findings),
+        details=tuple(details),
+    )
+    return [together]
 
 
 def count_of(count: int, noun: str) -> str:

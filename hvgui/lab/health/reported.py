@@ -53,6 +53,13 @@ _WORDING = {
         "Its state, or that of a resource, was {state} when the cluster was read.",
         "Find the resource in Failover Cluster Manager, and bring it online.",
     ),
+    BadState.REPLICA_BROKER: _FaultWording(
+        "replica-broker",
+        "The Replica Broker {name} isn't online",
+        "It was {state} when the cluster was read. Replication stops, at the latest when a VM moves.",
+        "Bring the role online in Failover Cluster Manager. If that fails, check its computer account.",
+        Urgency.SOON,
+    ),
     BadState.CORE_GROUP: _FaultWording(
         "core-group",
         "The cluster's core resources aren't all online",

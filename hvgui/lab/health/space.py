@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+import re
 from collections.abc import Collection, Iterator, Sequence
 from contextlib import suppress
 from datetime import datetime
@@ -11,7 +12,7 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.snapshots import Snapshot, deleted, files, grown_bytes, shown
+from hvgui.cluster.records.snapshots import CheckpointPurpose, Snapshot, deleted, files, grown_bytes, shown
 from hvgui.cluster.records.storage import DiskKind, Volume, VolumeState
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vms import VirtualMachine, memory_file_bytes, memory_file_volume
@@ -46,6 +47,9 @@ from hvgui.requests.vms.snapshots import DeleteSnapshot, MergeSnapshots, merging
 
 OLD_DAYS, LARGE_BYTES = 7, 100 * GIB
 """Our own limits: a checkpoint is a finding from this age on, and a warning once it takes this much."""
+_BACKUP_DAYS = 1
+"""A backup that hasn't deleted its checkpoint by then didn't finish."""
+_BACKUP_NAME = re.compile("backup|recovery", re.IGNORECASE)
 CRITICAL_DAYS, WARNING_DAYS = 14, 60
 """Our own limits for how soon a volume is full."""
 _ROOMY = NEARLY_FULL - 0.02
@@ -82,7 +86,9 @@ class _Old(NamedTuple):
 def space_findings(evidence: HealthEvidence) -> Iterator[HealthFinding]:
     """Return the findings on volumes and checkpoints."""
     cluster = evidence.cluster
-    with_checkpoints = [vm for vm in cluster.vms.values() if vm.snapshots and vm.can_run]
+    with_checkpoints = [
+        vm for vm in cluster.vms.values() if vm.snapshots and vm.can_run and not vm.protection.is_fragile
+    ]
     olds = [old for vm in with_checkpoints if (old := _old_checkpoints(evidence, vm))]
     for volume in cluster.volumes.values():
         evidence.pause()
@@ -216,6 +222,8 @@ def _merge_fix(cluster: Cluster, olds: Sequence[_Old], moves: Sequence[MoveStora
     what = f"the old {in_terms_of(cluster.profile, plural(count, 'snapshot', 'snapshots'))} of {whose}"
     advice = f"{_move_text(cluster, moves)}, and merge {what}." if moves else f"Merge {what}."
     question = f"Delete {what}? You can't return to {plural(count, 'it', 'them')} afterward."
+    if any(_is_of_backup(checkpoint) for old in olds for checkpoint in old.checkpoints):
+        question += " Make sure that no backup is running."
     return offered(cluster, "Merge", advice, [*moves, *(request for old in olds for request in old.requests)], question)
 
 
@@ -252,7 +260,7 @@ def _moves_away(
         return []
     room = {other: free for other, free in _room(cluster).items() if other != volume.id}
     there = (cluster.vms[vm] for vm in cluster.vms_on_volume(volume.id) if vm not in staying)
-    sizes = {vm.id: _stored_bytes(cluster, vm, volume.id) for vm in there}
+    sizes = {vm.id: _stored_bytes(cluster, vm, volume.id) for vm in there if not vm.protection.is_fragile}
     largest_first = sorted(filter(sizes.__getitem__, sizes), key=lambda vm: -sizes[vm])
     moves: list[MoveStorage] = []
     while lacking_bytes > 0 and largest_first and room and len(moves) < _MAX_MOVES:
@@ -274,20 +282,44 @@ def _age_days(evidence: HealthEvidence, checkpoint: Snapshot) -> float | None:
     calendar = evidence.cluster.calendar
     now = calendar.moment(calendar.present_ns(evidence.time_ns))
     if checkpoint.created and now is not None:
-        with suppress(ValueError):
-            return (now - datetime.fromisoformat(checkpoint.created).replace(tzinfo=None)).days
+        with suppress(ValueError, OverflowError):
+            created, collected = datetime.fromisoformat(checkpoint.created), evidence.cluster.collected
+            # The collector writes dates in UTC, and the lab's clock shows the cluster's own time.
+            if created.tzinfo and collected and (zone := datetime.fromisoformat(collected).tzinfo):
+                created = created.astimezone(zone)
+            return (now - created.replace(tzinfo=None)).days
     # Those that the lab began with were taken at an unknown time before.
     return (evidence.time_ns - checkpoint.taken_ns) / DAY_NS if checkpoint.taken_ns else None
 
 
+def _is_of_backup(checkpoint: Snapshot) -> bool:
+    """Only the name can tell if an older collector didn't read the type."""
+    if checkpoint.purpose is None:
+        return bool(checkpoint.created and _BACKUP_NAME.search(checkpoint.name))
+    return checkpoint.purpose is CheckpointPurpose.BACKUP
+
+
+def _is_recovery_point(vm: VirtualMachine, checkpoint: Snapshot) -> bool:
+    if checkpoint.purpose is None:
+        replication = vm.protection.replication
+        return replication is not None and replication.is_copy and not checkpoint.taken_ns
+    return checkpoint.purpose is CheckpointPurpose.RECOVERY_POINT
+
+
 def _old_checkpoints(evidence: HealthEvidence, vm: VirtualMachine) -> _Old | None:
-    ages = {checkpoint.id: _age_days(evidence, checkpoint) for checkpoint in shown(vm.snapshots)}
+    checkpoints = [checkpoint for checkpoint in shown(vm.snapshots) if not _is_recovery_point(vm, checkpoint)]
+    ages = {checkpoint.id: _age_days(evidence, checkpoint) for checkpoint in checkpoints}
     sizes = {number: grown_bytes(vm.snapshots, number, vm.current_snapshot, vm.disks) for number in ages}
-    old = tuple(
-        checkpoint
-        for checkpoint in shown(vm.snapshots)
-        if (sizes[checkpoint.id] >= LARGE_BYTES if (age := ages[checkpoint.id]) is None else age >= OLD_DAYS)
-    )
+
+    def is_old(checkpoint: Snapshot) -> bool:
+        limit_days = _BACKUP_DAYS if checkpoint.purpose is CheckpointPurpose.BACKUP else OLD_DAYS
+        return sizes[checkpoint.id] >= LARGE_BYTES if (age := ages[checkpoint.id]) is None else age >= limit_days
+
+    # The younger checkpoints of a backup that keeps failing are leftovers too, except the one that it is using.
+    of_backups = [checkpoint for checkpoint in checkpoints if _is_of_backup(checkpoint)]
+    chain = {checkpoint.id for checkpoint in of_backups} if any(map(is_old, of_backups)) else set()
+    in_use = of_backups[-1].id if of_backups and vm.protection.is_backing_up else None
+    old = tuple(held for held in checkpoints if is_old(held) or (held.id in chain and held.id != in_use))
     if not old:
         return None
     mergings = [merging_of(vm, checkpoint) for checkpoint in old]
@@ -305,7 +337,10 @@ def _old_checkpoint(cluster: Cluster, old: _Old) -> HealthFinding:
     vm, count = old.vm, len(old.checkpoints)
     volume = None if old.volume is None else cluster.volumes[old.volume]
     word = in_terms_of(cluster.profile, "snapshot")
-    if count > 1:
+    of_backups = sum(checkpoint.purpose is CheckpointPurpose.BACKUP for checkpoint in old.checkpoints)
+    if of_backups == count:
+        title = f"{plural(count, 'A backup has', 'Backups have')} left {count_of(count, word)} on {vm.name}"
+    elif count > 1:
         title = f"{vm.name} has {count_of(count, f'old {word}')}"
     else:
         title = f"{vm.name} has a " + (f"{word} that is {span_text(old.days)} old" if old.days else f"large {word}")
@@ -336,7 +371,7 @@ def _old_checkpoint(cluster: Cluster, old: _Old) -> HealthFinding:
     checkpoints = (HealthObject("checkpoint", held.name, vm.id, held.id) for held in old.checkpoints)
     return HealthFinding(
         key_of("old-checkpoint", vm.name),
-        WARNING if is_stuck or old.size_bytes >= LARGE_BYTES else INFO,
+        WARNING if is_stuck or of_backups or old.size_bytes >= LARGE_BYTES else INFO,
         title,
         consequence,
         (*checkpoints, of_vm(vm), *((of_volume(volume),) if volume else ())),

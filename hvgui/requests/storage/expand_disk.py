@@ -11,6 +11,7 @@ from collections.abc import Iterator
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.protection import CHECKPOINT_FILES
 from hvgui.cluster.records.storage import (
     MAX_MBR_BYTES,
     Controller,
@@ -178,6 +179,9 @@ def _disk_problems(cluster: Cluster, vm: VirtualMachine, disk: VirtualDisk) -> I
     if vm.snapshots:
         text = f"{refusal} because {vm.name} has {in_terms_of(cluster.profile, 'snapshots')}."
         yield Problem("has-snapshots", text, "Delete them first, and wait until their files have been merged.")
+    elif disk.path.lower().endswith(CHECKPOINT_FILES):
+        text = f"{refusal} because it is the file of a checkpoint that Hyper-V doesn't list."
+        yield Problem("checkpoint-file", text, "Merge it into its parent first.")
     if disk.kind is DiskKind.DIFFERENCING and is_vhd(cluster, disk):
         yield Problem("differencing", f"{refusal} because it is a differencing VHD.", "Add another disk instead.")
     if sharers := others_with(cluster, disk, vm.id):

@@ -11,7 +11,17 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.labels import label
 from hvgui.cluster.records import storage
-from hvgui.cluster.records.snapshots import Snapshot, by_id, deleted, descendants, disks_above, files, mergeable, shown
+from hvgui.cluster.records.snapshots import (
+    CheckpointPurpose,
+    Snapshot,
+    by_id,
+    deleted,
+    descendants,
+    disks_above,
+    files,
+    mergeable,
+    shown,
+)
 from hvgui.cluster.records.storage import DiskKind, VirtualDisk
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vm_settings import CheckpointType
@@ -386,7 +396,17 @@ class DeleteSnapshot(OneSnapshot, frozen=True, tag="delete-snapshot"):
         return f"Delete {self.snapshot_text(cluster)}{what} of {vm_name(cluster, self.vm)}"
 
     def further_problems(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
-        yield from _in_reach(cluster, vm, by_id(vm.snapshots)[self.snapshot].disks)
+        checkpoint = by_id(vm.snapshots)[self.snapshot]
+        if vm.is_replica and checkpoint.purpose is CheckpointPurpose.RECOVERY_POINT:
+            text = f"Can't delete '{checkpoint.name}' because it is a recovery point of the replica {vm.name}."
+            yield Problem(
+                "recovery-point", text, "Keep fewer recovery points in the primary VM's replication settings."
+            )
+            return
+        yield from _in_reach(cluster, vm, checkpoint.disks)
+        if vm.protection.is_fragile:
+            text = f"The chain of the files of {vm.name} may be damaged, so merging them can lose data."
+            yield warning("damaged-chain", text, "Follow the advice in Health first.")
         if self.subtree:
             below = len(shown(descendants(vm.snapshots, self.snapshot)))
             yield warning(

@@ -112,6 +112,8 @@ function Get-VM($Name, $ComputerName) {
     New-Answer @{
         Name = 'WEB01'; Id = [guid] 'a1b2c3d4-0001-4000-8000-000000000001'; State = 'Running'; Uptime = [timespan] '1.02:03:04'; Generation = 2
         Version = [version] '9.0'; ProcessorCount = 4; MemoryStartup = 4GB; MemoryAssigned = 4GB; IsClustered = $true; CheckpointType = 'Production'
+        ReplicationMode = $(if ($env:OFFICE_MORE) { 'Primary' } else { 'None' }); OperationalStatus = @('Ok')
+        ReplicationState = $(if ($env:OFFICE_MORE) { 'Error' } else { 'Disabled' })
         Notes = "Anna's `"shop`"`n$([char] 0xFC)ber uns"
     }
     if ($env:OFFICE_MORE) {
@@ -131,8 +133,15 @@ function New-Drive([string] $File) { @{ ControllerType = 'SCSI'; ControllerNumbe
 function Get-VMSnapshot($VM) {
     $copy, $first = @($VM | Where-Object { $_.Name -eq 'COPY' }), [guid] 'c0000000-0001-4000-8000-000000000001'
     New-Part $copy @{ Name = 'Second'; Id = [guid] 'c0000000-0001-4000-8000-000000000002'; ParentSnapshotId = $first; State = 'Saved'; HardDrives = @(New-Answer (New-Drive 'copy_A.avhdx')) }
-    New-Part $copy @{ Name = 'First'; Id = $first; ParentSnapshotId = $null; State = 'Off'; HardDrives = @(New-Answer (New-Drive 'copy.vhdx')) }
+    New-Part $copy @{ Name = 'First'; Id = $first; SnapshotType = 'Replica'; ParentSnapshotId = $null; State = 'Off'; HardDrives = @(New-Answer (New-Drive 'copy.vhdx')) }
 }
+function Get-VMReplication($VM) {
+    New-Part $VM @{
+        AuthenticationType = 'Certificate'; CertificateThumbprint = 'AB12'; LastReplicationTime = [datetime]::Now.AddDays(-3)
+        ReplicationFrequencySec = 300; ReplicaServerName = 'dr.example'; ReplicatedDisks = @(New-Answer (New-Drive 'web.vhdx'))
+    }
+}
+function global:Get-ChildItem($Path) { if ($global:NodeHere -eq 'HV1') { New-Object PSObject -Property @{ Thumbprint = 'AB12'; NotAfter = [datetime] '2030-01-01' } } }
 function Get-VMHardDiskDrive($VM) {
     if (@($VM | Where-Object { $_.Name -eq 'BROKEN' })) { throw 'The configuration of BROKEN is damaged.' }
     New-Part @($VM | Where-Object { $_.Name -eq 'COPY' }) (New-Drive 'copy_B.avhdx')
@@ -146,6 +155,10 @@ function Get-VMHardDiskDrive($VM) {
 function Get-VHD($Path, $ComputerName) {
     foreach ($one in $Path) {
         if ($one -like '\\secret*' -or ($one -like '\\*' -and $ComputerName)) { if (@($Path).Count -eq 1) { throw 'Access is denied.' } }
+        elseif ($one -like '*copy_?.avhdx') {
+            $parent = if ($one -like '*_B.avhdx') { $one.Replace('_B', '_A') } else { 'C:\gone.vhdx' }
+            New-Answer @{ Path = $one; VhdType = 'Differencing'; Size = 60GB; FileSize = 1GB; ParentPath = $parent }
+        }
         elseif ($one -notlike '*gone*') { New-Answer @{ Path = $one.ToUpper(); VhdFormat = 'VHDX'; VhdType = 'Dynamic'; Size = 60GB; FileSize = 10GB; ParentPath = '' } }
         elseif (@($Path).Count -eq 1) { throw "$one was not found." }
     }
@@ -233,7 +246,10 @@ function Get-WmiObject {
         }
         'Msvm_VirtualSwitch' { New-Answer @{ Name = 's1'; ElementName = 'LAN' } }
         'Msvm_DiskDrive' { New-Answer @{ DeviceID = 'Microsoft:B\7'; DriveNumber = 7 } }
-        'Msvm_ComputerSystem' { New-Answer @{ Name = 'HV2'; ElementName = 'HV2' }; Get-OldVm }
+        'Msvm_ComputerSystem' {
+            if ($ComputerName -eq 'HV2') { New-Answer @{ Name = 'HV2'; ElementName = 'HV2' }; Get-OldVm }
+            else { New-Answer @{ Name = 'A1B2C3D4-0001-4000-8000-000000000001'; LastSuccessfulBackupTime = '20260314093000.000000+060' } }
+        }
         'Msvm_ImageManagementService' {
             $info = '<INSTANCE><PROPERTY NAME="Type"><VALUE>2</VALUE></PROPERTY><PROPERTY NAME="MaxInternalSize"><VALUE>42949672960</VALUE></PROPERTY><PROPERTY NAME="FileSize"><VALUE>42949673472</VALUE></PROPERTY></INSTANCE>'
             New-Answer @{ Text = $info } | Add-Member -MemberType ScriptMethod -Name GetVirtualHardDiskInfo -Value { param($path) New-Answer @{ Info = $this.Text } } -PassThru

@@ -14,6 +14,8 @@ from collected_inventories import without_a_row
 from collector_runs import COLLECTOR, STAND_INS, module, needs_powershell, run
 from hvgui.cluster.records.failover import AffinityKind, AffinityRule, GroupSet, StartupSetting
 from hvgui.cluster.records.nodes import InstallationOption
+from hvgui.cluster.records.protection import ReplicationState
+from hvgui.cluster.records.snapshots import CheckpointPurpose
 from hvgui.cluster.records.storage_pool import DriveState, RepairSpeed, Resiliency
 from hvgui.cluster.records.vm_settings import DeviceKind, HostDevice, IntegrationService
 from hvgui.cluster.values.ids import VolumeId
@@ -28,6 +30,7 @@ OTHERS = {
         "VM VMSeriesName ClusterNode ClusterNodeSeriesName Volume VolumeSeriesName ClusterSeriesName TimeFrame"
     ),
     "Get-Volume": "",
+    "Get-ChildItem": "Path",
     "Get-WinEvent": "LogName FilterXPath MaxEvents Oldest",
     "Get-Command": "Name ErrorAction",
     "Get-Module": "ListAvailable Name",
@@ -104,6 +107,7 @@ def test_collector_writes_the_format_that_the_import_reads() -> None:
         "groupSets",
         *("storagePool", "physicalDisks", "virtualDisks", "storageJobs"),
         *("utcOffsetMinutes", "samples", "history", "migrationEvents", "maintenanceEvents", "eventLogs"),
+        *("replicaCertificates", "checkpointEvents"),
         "hosts",
         "vms",
     }
@@ -227,6 +231,20 @@ def test_checkpoints_replicas_and_teams_are_read_in_any_language_despite_a_broke
         ("First", 0, False),
         ("Second", 1, True),
     ]
+    replication, chain = web.protection.replication, copy.protection.chains[0]
+    assert replication is not None
+    assert (replication.state, replication.partner, len(replication.unreplicated or ())) == (
+        ReplicationState.FAILED,
+        "dr.example",
+        4,
+    )
+    assert [(held.node_name, held.is_present) for held in replication.certificates][:2] == [
+        ("HV1", True),
+        ("HV2", False),
+    ]
+    assert json.loads(path.read_bytes())["vms"][0]["LastSuccessfulBackupTime"] == "2026-03-14T08:30:00Z"
+    assert without_a_row(json.loads(path.read_bytes())) == set()
+    assert (chain.missing_path, copy.snapshots[0].purpose) == ("C:\\gone.vhdx", CheckpointPurpose.RECOVERY_POINT)
     assert (copy.current_snapshot, copy.disks[0].parent) == (2, "C:\\ClusterStorage\\Volume1\\copy_A.avhdx")
     assert ([one.name for one in old.snapshots], old.current_snapshot) == (["Before SP1"], 1)
     assert (found.record.switches[0].team, found.record.links[0].adapter) == (("Port 1", "Port 2"), "LAN")

@@ -53,6 +53,8 @@ OF_QUESTION = {
     ),
     None: (
         *("repair speed (Get-StorageSubSystem)", ": computer", ": updates", ": names of adapters"),
+        *("Get-VMReplication", ": last backups", ": parent disks", "checkpoint events", ": checkpoint events"),
+        *("replica certificates", ": replica certificates"),
         *("Get-VMIntegrationService", "event logs", ": event log", "patch nights", ": patch nights"),
     ),
 }

@@ -64,7 +64,7 @@ def folder(tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 def test_every_state_in_the_table_has_bad_values() -> None:
     states = {path for path in properties() if path.endswith(("State", "Status", "Heartbeat"))}
-    others = {"vms.Checkpoints.State", "vms.EnabledState", "faults.State"}
+    others = {"vms.Checkpoints.State", "vms.EnabledState", "faults.State", "vms.OperationalStatus"}
     assert {path for path in states if not properties()[path].bad} == others
 
 
@@ -94,14 +94,14 @@ def test_core_group_that_is_not_online_gives_a_finding(state: str, folder: Path)
 def test_other_role_is_only_a_finding_if_it_has_failed(folder: Path) -> None:
     inventory = sound_inventory()
     inventory["groups"] += [
-        {"Name": "Broker", "GroupType": "VMReplicaBroker", "State": "Failed"},
+        {"Name": "Shares", "GroupType": "FileServer", "State": "Failed"},
         {"Name": "Old files", "GroupType": "FileServer", "State": "Offline"},
         {"Name": "Available Storage", "GroupType": "AvailableStorage", "State": "Offline"},
     ]
     inventory["disks"].append({"Name": "Spare", "State": "Offline", "OwnerGroup": "Available Storage"})
     inventory["disks"][-1].update(Size=GIB, OwnerNode="HV1")
     inventory["storageSystems"][0]["ClusterDisks"].append("Spare")
-    assert troubles(cluster_of(inventory, folder)) - troubles_anyway(folder) == {"role-state:broker"}
+    assert troubles(cluster_of(inventory, folder)) - troubles_anyway(folder) == {"role-state:shares"}
 
 
 def test_bad_states_are_bad_in_the_lab(folder: Path) -> None:

@@ -13,11 +13,12 @@ from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.rules.pool_health import health
 from hvgui.cluster.values.ids import NodeId
 from hvgui.exchange.inventory.accounting.parts import ImportedParts
-from hvgui.exchange.inventory.format.enumerations import LOST_HEARTBEAT
+from hvgui.exchange.inventory.format.enumerations import LOST_HEARTBEAT, REPLICA_BROKER
 from hvgui.exchange.inventory.format.powershell_json import PsObject
 from hvgui.exchange.inventory.format.properties import bad_states
 from hvgui.exchange.inventory.sections.nodes import has_failed_drain
 from hvgui.exchange.inventory.sections.pool import REPAIR_JOB
+from hvgui.exchange.inventory.sections.protection import is_among
 from hvgui.exchange.inventory.sections.quorum import WitnessState
 
 _LOST_DATA = ("Unhealthy", "No Redundancy", "Detached")
@@ -70,7 +71,10 @@ def _of_roles(cluster: Cluster, parts: ImportedParts) -> Iterator[ReportedFault]
             continue
         is_spare = group.text("GroupType").lower() in ("availablestorage", "2")
         is_bad = "Failed" in states or ("Offline" not in states and not is_spare)
-        if is_bad and group.text("Name").lower() not in told:
+        if is_among(group, "GroupType", REPLICA_BROKER):
+            if is_bad or not all(vm.protection.is_unreplicated for vm in cluster.vms.values()):
+                yield ReportedFault(BadState.REPLICA_BROKER, group.text("Name"), state=states[0])
+        elif is_bad and group.text("Name").lower() not in told:
             yield ReportedFault(BadState.ROLE, group.text("Name"), state=states[0])
 
 

@@ -12,7 +12,9 @@ from hvgui.cluster.records.balancing import BalancerLevel, BalancerMode
 from hvgui.cluster.records.failover import AffinityKind, ResiliencyLevel, StartupSetting
 from hvgui.cluster.records.network import NetworkRole, SwitchKind
 from hvgui.cluster.records.nodes import NodeState
+from hvgui.cluster.records.protection import ReplicationHealth, ReplicationRole, ReplicationState
 from hvgui.cluster.records.quorum import QuorumModel
+from hvgui.cluster.records.snapshots import CheckpointPurpose
 from hvgui.cluster.records.storage import Controller, DiskKind, VolumeState
 from hvgui.cluster.records.storage_pool import Media
 from hvgui.cluster.records.vm_settings import CheckpointType, StartAction, StopAction
@@ -177,6 +179,44 @@ IS_REPLICA = _table(
     ((2, "replica", 4, "extendedreplica"), True),
 )
 """Get-VM's ReplicationMode. A test replica is started like any VM."""
+NO_REPLICATION = _table(((0, "none", "disabled", "notapplicable"), True))
+"""ReplicationMode, ReplicationState and ReplicationHealth of a VM that isn't replicated."""
+REPLICATION_ROLES = _table(
+    ((1, "primary"), ReplicationRole.PRIMARY),
+    ((2, "replica"), ReplicationRole.REPLICA),
+    ((3, "testreplica"), ReplicationRole.TEST_REPLICA),
+    ((4, "extendedreplica"), ReplicationRole.EXTENDED_REPLICA),
+)
+REPLICATION_HEALTH = _table(
+    ((1, "normal"), ReplicationHealth.NORMAL),
+    ((2, "warning"), ReplicationHealth.WARNING),
+    ((3, "critical"), ReplicationHealth.CRITICAL),
+)
+REPLICATION_STATES = _table(
+    ((1, "readyforinitialreplication", 3, "waitingforinitialreplication"), ReplicationState.NOT_STARTED),
+    ((2, "initialreplicationinprogress"), ReplicationState.FIRST_COPY),
+    ((4, "replicating", 21, "firedrillinprogress"), ReplicationState.REPLICATING),
+    ((5, "preparedforfailover", 13, "recoveryinprogress"), ReplicationState.SWITCHING),
+    ((14, "failbackinprogress", 15, "failbackcomplete"), ReplicationState.SWITCHING),
+    ((16, "waitingforupdatecompletion", 18, "waitingforrepurposecompletion"), ReplicationState.SWITCHING),
+    ((19, "preparedforsyncreplication", 20, "preparedforgroupreversereplication"), ReplicationState.SWITCHING),
+    ((6, "failedoverwaitingcompletion", 7, "failedover"), ReplicationState.FAILED_OVER),
+    ((8, "suspended", 12, "resynchronizesuspended"), ReplicationState.PAUSED),
+    ((9, "error", 17, "updateerror"), ReplicationState.FAILED),
+    ((10, "waitingforstartresynchronize"), ReplicationState.NEEDS_RESYNC),
+    ((11, "resynchronizing"), ReplicationState.RESYNCING),
+)
+"""The numbers are those of the Hyper-V module. WMI has others."""
+CHECKPOINT_PURPOSES = _table(
+    ((0, "standard", 2, "planned", 5, "missing"), CheckpointPurpose.STANDARD),
+    ((1, "recovery"), CheckpointPurpose.BACKUP),
+    ((6, "replica", 7, "appconsistentreplica", 8, "syncedreplica"), CheckpointPurpose.RECOVERY_POINT),
+)
+BACKING_UP = _table(((32776, "backingupvirtualmachine"), True))
+CHANGING_FILES = BACKING_UP | _table(((32772, "mergingdisks", "creatingsnapshot", "deletingsnapshot"), True))
+"""A VM's OperationalStatus while its checkpoints and its files needn't match."""
+REPLICA_BROKER = _table(((115, "vmreplicabroker"), True))
+"""The GroupType of the Hyper-V Replica Broker."""
 
 AFFINITY_KINDS = _table(
     ((1, "samefaultdomain"), AffinityKind.SAME_FAULT_DOMAIN),

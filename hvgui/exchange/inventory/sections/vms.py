@@ -12,6 +12,7 @@ from msgspec.structs import replace
 from hvgui.cluster.labels import label
 from hvgui.cluster.records.events import Level
 from hvgui.cluster.records.nodes import NodeState
+from hvgui.cluster.records.protection import CHECKPOINT_FILES
 from hvgui.cluster.records.snapshots import Snapshot, TakenOf
 from hvgui.cluster.records.sources import Input, Origin, Source
 from hvgui.cluster.records.storage import Controller, DiskKind, VirtualDisk, base_disk, hot_bytes
@@ -37,6 +38,7 @@ from hvgui.exchange.building.cluster_builder import Platform
 from hvgui.exchange.building.workloads import KnownGuest, assumed_clients
 from hvgui.exchange.findings import Findings
 from hvgui.exchange.inventory.format.enumerations import (
+    CHECKPOINT_PURPOSES,
     CONTROLLERS,
     DISK_KINDS,
     IS_REPLICA,
@@ -639,6 +641,7 @@ def with_checkpoints(
             vm.processor_compatibility,
             taken_of=TakenOf.SAVED if has_memory else TakenOf.OFF,
             created=moment.isoformat() if (moment := held.moment("CreationTime")) else "",
+            purpose=held.one_of(CHECKPOINT_PURPOSES, "SnapshotType"),
         )
     findings.assumed(
         "Only processor settings are read from checkpoints. The VM's current settings were used for the rest.", vm.name
@@ -654,7 +657,7 @@ def with_checkpoints(
 
 
 def _is_of_checkpoint(disk: VirtualDisk) -> bool:
-    return disk.path.lower().endswith((".avhd", ".avhdx"))
+    return disk.path.lower().endswith(CHECKPOINT_FILES)
 
 
 def _parents_first(listed: list[PsObject]) -> dict[str, PsObject]:

@@ -1,0 +1,120 @@
+"""What protected a VM when its cluster was read: its replica, its last backup, and the chains of its disk files.
+
+None of this is simulated. Ages count back from the reading, and don't grow with the lab's clock.
+"""
+
+from __future__ import annotations
+
+import enum
+
+import msgspec
+
+from hvgui.cluster.records.storage import Slot
+
+CHECKPOINT_FILES = (".avhd", ".avhdx")
+"""How the files end that a VM writes to after a checkpoint."""
+
+
+class ReplicationRole(enum.Enum):
+    """Which end of Hyper-V Replica a VM is. The values are those of ReplicationMode."""
+
+    PRIMARY = "Primary"
+    REPLICA = "Replica"
+    TEST_REPLICA = "TestReplica"
+    EXTENDED_REPLICA = "ExtendedReplica"
+
+
+class ReplicationHealth(enum.Enum):
+    """How Hyper-V itself rates a replication."""
+
+    NORMAL = "Normal"
+    WARNING = "Warning"
+    CRITICAL = "Critical"
+
+
+class ReplicationState(enum.Enum):
+    """What a replication is doing. Each value is the first of the states of Windows that it stands for."""
+
+    NOT_STARTED = "ReadyForInitialReplication"
+    FIRST_COPY = "InitialReplicationInProgress"
+    REPLICATING = "Replicating"
+    SWITCHING = "PreparedForFailover"
+    """A failover, a failback or a change of its settings is in progress."""
+    FAILED_OVER = "FailedOver"
+    PAUSED = "Suspended"
+    FAILED = "Error"
+    NEEDS_RESYNC = "WaitingForStartResynchronize"
+    RESYNCING = "Resynchronizing"
+
+
+class CertificateCopy(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
+    """What one node has of the certificate that a replication signs in with."""
+
+    node_name: str
+    is_present: bool
+    valid_seconds: int | None = None
+    """Until it expires; negative if it has. None: that isn't known."""
+
+
+class Replication(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
+    """Hyper-V Replica for one VM. None stands for a value that wasn't read."""
+
+    role: ReplicationRole
+    state: ReplicationState | None = None
+    health: ReplicationHealth | None = None
+    age_seconds: int | None = None
+    """Since the last replication."""
+    frequency_seconds: int | None = None
+    partner: str = ""
+    """The server or broker at the other end."""
+    unreplicated: tuple[Slot, ...] | None = None
+    """The disks of a primary VM that its replica lacks."""
+    thumbprint: str = ""
+    """Of the certificate of a primary VM. Empty: it uses Kerberos, or that wasn't read."""
+    certificates: tuple[CertificateCopy, ...] = ()
+    """One for each node whose certificates were read."""
+
+    @property
+    def is_copy(self) -> bool:
+        """Return whether the VM receives the changes of another one."""
+        return self.role in (ReplicationRole.REPLICA, ReplicationRole.EXTENDED_REPLICA)
+
+
+class DiskChain(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
+    """The files below a disk that no checkpoint stands for, and that the lab therefore doesn't have."""
+
+    slot: Slot
+    hidden_links: int = 0
+    """How many differencing files these are."""
+    unlisted_files: int = 0
+    """How many of them a checkpoint has left."""
+    missing_path: str = ""
+    """A parent that couldn't be opened."""
+
+
+class VmProtection(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
+    """All that was read of a VM's protection."""
+
+    replication: Replication | None = None
+    is_unreplicated: bool = False
+    """Whether it is known to have no replication."""
+    backup_age_seconds: int | None = None
+    """Since the last backup that Hyper-V knows of. None: it knows of none, or that wasn't read."""
+    is_backing_up: bool = False
+    chains: tuple[DiskChain, ...] = ()
+    has_unread_chain: bool = False
+    """Whether the parents of a differencing disk weren't followed to their end."""
+    has_unread_checkpoints: bool = False
+    """Whether it runs on a checkpoint's file, and its checkpoints weren't read."""
+    has_unread_events: bool = False
+    """Whether it runs on a checkpoint's file, and the events that tell of failed checkpoints weren't read."""
+    failed_checkpoint_age_seconds: int | None = None
+    """Since a checkpoint failed halfway. None: none is known to have."""
+
+    @property
+    def is_fragile(self) -> bool:
+        """Return whether merging or moving the VM's files could lose data."""
+        return self.failed_checkpoint_age_seconds is not None or any(chain.missing_path for chain in self.chains)
+
+
+NOT_READ = VmProtection()

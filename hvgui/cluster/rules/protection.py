@@ -1,0 +1,61 @@
+"""Judges what was read of a VM's protection, and words it, so that Health and the VM's page say the same."""
+
+from __future__ import annotations
+
+from hvgui.cluster.records.protection import DiskChain, Replication, ReplicationHealth, ReplicationState
+from hvgui.cluster.records.storage import VirtualDisk
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.values.calendar import span_text
+from hvgui.cluster.values.names import plural
+
+MINUTE_SECONDS, HOUR_SECONDS, DAY_SECONDS = 60, 3_600, 86_400
+_LONGEST_CYCLE_SECONDS = 15 * MINUTE_SECONDS
+_CYCLES_OF_A_LAG = 4
+"""Three missed cycles, and the one that is due."""
+_WITHOUT_CYCLES = (ReplicationState.FIRST_COPY, ReplicationState.SWITCHING, ReplicationState.FAILED_OVER)
+
+STATE_CLAUSES = {
+    ReplicationState.NOT_STARTED: "has never started",
+    ReplicationState.FIRST_COPY: "is making the first copy",
+    ReplicationState.REPLICATING: "is running",
+    ReplicationState.SWITCHING: "is being switched over",
+    ReplicationState.FAILED_OVER: "has ended with a failover",
+    ReplicationState.PAUSED: "is paused",
+    ReplicationState.FAILED: "has failed",
+    ReplicationState.NEEDS_RESYNC: "needs a resynchronization",
+    ReplicationState.RESYNCING: "is resynchronizing",
+}
+"""Each follows `The replication`."""
+
+
+def age_text(seconds: int) -> str:
+    """Return `40 seconds`, `5 minutes`, `7 hours` or `3 days`."""
+    if seconds >= 2 * DAY_SECONDS:
+        return span_text(seconds // DAY_SECONDS)
+    units = (("hour", HOUR_SECONDS), ("minute", MINUTE_SECONDS))
+    unit, count = next(((name, seconds // size) for name, size in units if seconds >= size), ("second", seconds))
+    return f"{count} {plural(count, unit, f'{unit}s')}"
+
+
+def is_lagging(vm: VirtualMachine, replication: Replication) -> bool:
+    """Return whether a replica has missed several cycles. A single one is normal."""
+    if replication.age_seconds is None or replication.state in _WITHOUT_CYCLES:
+        return False
+    # A VM that is off changes nothing. Whether that of a replica is off, only the replication's health can tell.
+    is_sound = replication.health is ReplicationHealth.NORMAL
+    if is_sound and not replication.is_copy and not vm.state.holds_memory:
+        return False
+    cycle_seconds = replication.frequency_seconds or _LONGEST_CYCLE_SECONDS
+    return replication.age_seconds > max(_CYCLES_OF_A_LAG * cycle_seconds, _LONGEST_CYCLE_SECONDS)
+
+
+def unreplicated_disks(vm: VirtualMachine) -> list[VirtualDisk]:
+    """Return the disks that a VM's replica lacked when it was read, and that the VM still has."""
+    replication = vm.protection.replication
+    slots = () if replication is None else replication.unreplicated or ()
+    return [disk for disk in vm.disks if disk.slot in slots]
+
+
+def disk_chains(vm: VirtualMachine) -> list[tuple[VirtualDisk, DiskChain]]:
+    """Return the disks of a VM that have files below them which no checkpoint stands for."""
+    return [(disk, chain) for chain in vm.protection.chains for disk in vm.disks if disk.slot == chain.slot]

@@ -1,0 +1,196 @@
+"""Findings on Hyper-V Replica: replications that have stopped or lag, missing disks, certificates, and room."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.gaps import Question
+from hvgui.cluster.records.protection import Replication, ReplicationHealth, ReplicationRole, ReplicationState
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.rules.gaps import doubts
+from hvgui.cluster.rules.protection import DAY_SECONDS, STATE_CLAUSES, age_text, is_lagging, unreplicated_disks
+from hvgui.cluster.values.names import list_names, plural
+from hvgui.lab.capacity.waiting_replicas import waiting_replicas
+from hvgui.lab.health.parts import CRITICAL, INFO, WARNING, key_of, of_vm, one_if_many, some_vms
+from hvgui.requests.health.report import HealthFinding, HealthFix, Urgency
+
+_EXPIRES_SOON_SECONDS = 30 * DAY_SECONDS
+"""Our own limit."""
+_FIND_THE_CAUSE = "Find the cause under Replication > View Replication Health"
+_ADVICE_IF_STOPPED = {
+    ReplicationState.NOT_STARTED: "Start the first copy with Start-VMInitialReplication on the primary VM.",
+    ReplicationState.FAILED_OVER: "Complete the failover, and reverse the replication.",
+    ReplicationState.PAUSED: "Resume it with Resume-VMReplication.",
+    ReplicationState.FAILED: f"{_FIND_THE_CAUSE}, and resume it with Resume-VMReplication.",
+    ReplicationState.NEEDS_RESYNC: "Run Resume-VMReplication -Resynchronize on the primary VM.",
+}
+
+
+def _replicated(cluster: Cluster) -> list[tuple[VirtualMachine, Replication]]:
+    """A test replica is a copy to try out, and protects nothing."""
+    pairs = ((vm, vm.protection.replication) for vm in cluster.vms.values())
+    return [(vm, each) for vm, each in pairs if each is not None and each.role is not ReplicationRole.TEST_REPLICA]
+
+
+def replication_findings(cluster: Cluster) -> Iterator[HealthFinding]:
+    """Return the findings on the VMs that are replicated, and on the replicas that wait here."""
+    replicated = _replicated(cluster)
+    behind = [finding for vm, replication in replicated if (finding := _behind(vm, replication))]
+    yield from one_if_many(
+        behind,
+        "The replicas of {vms} aren't up to date",
+        "A disaster loses what has changed since. So many often have one cause, such as the link or the other site.",
+        f"{_FIND_THE_CAUSE}, and resume each replication.",
+    )
+    yield from one_if_many(
+        [_lacks_disks(vm) for vm, _ in replicated if unreplicated_disks(vm)],
+        "The replicas of {vms} lack disks",
+        "A disaster loses the data on these disks, although the replications look healthy.",
+        "Add the disks with Set-VMReplication -ReplicatedDisks, or accept the risk if they only hold paging files.",
+    )
+    users: dict[str, list[tuple[VirtualMachine, Replication]]] = {}
+    for vm, replication in replicated:
+        users.setdefault(replication.thumbprint.lower(), []).append((vm, replication))
+    for pairs in users.values():
+        yield from _certificate_findings(cluster, [vm for vm, _ in pairs], pairs[0][1])
+    yield from _without_room(cluster)
+
+
+def _behind(vm: VirtualMachine, replication: Replication) -> HealthFinding | None:
+    state, health, age_seconds = replication.state, replication.health, replication.age_seconds
+    lags = is_lagging(vm, replication)
+    is_stopped = state in _ADVICE_IF_STOPPED
+    if not (is_stopped or lags or health in (ReplicationHealth.WARNING, ReplicationHealth.CRITICAL)):
+        return None
+    rated = f"Hyper-V rates its health as {health.value}." if health else "Its health wasn't read."
+    cause = f"The replication {STATE_CLAUSES[state]}." if state and state is not ReplicationState.REPLICATING else rated
+    if lags and age_seconds is not None:
+        whose = f"The replica {vm.name}" if replication.is_copy else f"{vm.name}'s replica"
+        title, consequence = f"{whose} is {age_text(age_seconds)} old", f"{cause} A disaster loses all changes since."
+    elif state is not None and is_stopped:
+        title = f"The replication of {vm.name} {STATE_CLAUSES[state]}"
+        has_no_copy = state in (ReplicationState.NOT_STARTED, ReplicationState.FAILED_OVER)
+        consequence = "No replica could take over in a disaster." if has_no_copy else "Its replica gets no changes."
+    else:
+        title, consequence = f"The replication of {vm.name} isn't healthy", rated
+    is_long = lags and (age_seconds or 0) >= DAY_SECONDS and health is not ReplicationHealth.NORMAL
+    is_critical = is_long or state is ReplicationState.FAILED or health is ReplicationHealth.CRITICAL
+    # Hyper-V keeps warning of missed cycles after the replica has caught up.
+    has_caught_up = age_seconds is not None and not lags and not is_stopped
+    details = [f"The other end is {replication.partner}."] if replication.partner else []
+    if is_stopped and not replication.is_copy and state is not ReplicationState.FAILED_OVER:
+        details.append("Meanwhile, its change logs (.hrl files) can fill its volume.")
+    advice = f"{_FIND_THE_CAUSE}." if state is None else _ADVICE_IF_STOPPED.get(state, f"{_FIND_THE_CAUSE}.")
+    milder = INFO if has_caught_up else WARNING
+    return HealthFinding(
+        key_of("replication", vm.name),
+        CRITICAL if is_critical else milder,
+        title,
+        consequence,
+        (of_vm(vm),),
+        HealthFix(advice),
+        Urgency.ON_FAILURE,
+        1,
+        details=tuple(details),
+    )
+
+
+def _lacks_disks(vm: VirtualMachine) -> HealthFinding:
+    names = [disk.name for disk in unreplicated_disks(vm)]
+    them = plural(len(names), "it", "them")
+    return HealthFinding(
+        key_of("unreplicated-disk", vm.name),
+        WARNING,
+        f"{vm.name}'s replica lacks {list_names(names, 2)}",
+        f"A disaster loses the data on {them}. Disks that are added later aren't replicated by themselves.",
+        (of_vm(vm),),
+        HealthFix(f"Add {them} with Set-VMReplication -ReplicatedDisks, or accept the risk for a paging disk."),
+        Urgency.ON_FAILURE,
+        1,
+    )
+
+
+def _certificate_findings(
+    cluster: Cluster, vms: Sequence[VirtualMachine], replication: Replication
+) -> Iterator[HealthFinding]:
+    """`vms` all sign in with the certificate of this replication."""
+    whose, objects = some_vms(cluster, [vm.id for vm in vms]), tuple(map(of_vm, vms))
+    details = (f"Its thumbprint is {replication.thumbprint}.",)
+    needing = {name for vm in vms for name in _host_names(cluster, vm)}
+    copies = [copy for copy in replication.certificates if copy.node_name in needing]
+    if lacking := [copy.node_name for copy in copies if not copy.is_present]:
+        yield HealthFinding(
+            key_of("replica-certificate-missing", replication.thumbprint),
+            WARNING,
+            f"{list_names(lacking)} {plural(len(lacking), 'lacks', 'lack')} a certificate for Hyper-V Replica",
+            f"The replication of {whose} stops there, as after a failover or a drain.",
+            objects,
+            HealthFix("Import the certificate with its private key into the Personal store of each node."),
+            Urgency.ON_FAILURE,
+            len(vms),
+            details=details,
+        )
+    left_seconds = min((copy.valid_seconds for copy in copies if copy.valid_seconds is not None), default=None)
+    if left_seconds is not None and left_seconds <= _EXPIRES_SOON_SECONDS:
+        when = f"expires in {age_text(left_seconds)}" if left_seconds > 0 else "has expired"
+        yield HealthFinding(
+            key_of("replica-certificate-expires", replication.thumbprint),
+            WARNING,
+            f"A certificate for Hyper-V Replica {when}",
+            f"The replication of {whose} stops without a valid one.",
+            objects,
+            HealthFix("Install a new one on each node, and select it with Set-VMReplication -CertificateThumbprint."),
+            Urgency.SOON,
+            len(vms),
+            max(0, left_seconds) / DAY_SECONDS,
+            details,
+        )
+
+
+def _host_names(cluster: Cluster, vm: VirtualMachine) -> list[str]:
+    """Return the names of the nodes that a VM may come to run on."""
+    hosts = (vm.possible_owners or cluster.nodes) if vm.highly_available else (vm.owner,)
+    return [node.name for node in cluster.nodes.values() if node.id in hosts and node.is_member]
+
+
+def _without_room(cluster: Cluster) -> Iterator[HealthFinding]:
+    waiting = waiting_replicas(cluster)
+    if waiting.without_room and not doubts(cluster, Question.FAILOVER):
+        yield HealthFinding(
+            "replicas-dont-fit",
+            WARNING,
+            f"{waiting.who_cannot_start} in a disaster",
+            waiting.shortage,
+            tuple(map(of_vm, waiting.without_room)),
+            HealthFix("Add memory, or decide which VMs to shut down before the replicas start."),
+            Urgency.ON_FAILURE,
+            len(waiting.without_room),
+        )
+
+
+def replication_coverage(cluster: Cluster) -> tuple[list[str], list[str]]:
+    """Return what was checked of Hyper-V Replica in an imported cluster, and what wasn't."""
+    replicated = _replicated(cluster)
+    vms = [vm for vm in cluster.vms.values() if not vm.is_template]
+    unread = [vm for vm in vms if vm.protection.replication is None and not vm.protection.is_unreplicated]
+    unread += [vm for vm, replication in replicated if not _is_whole(cluster, vm, replication)]
+    not_checked = ["test failovers and the certificates of replica servers"] if replicated else []
+    if len(unread) == len(vms):
+        return [], ["Hyper-V Replica"]
+    if unread:
+        return [], [f"the replication of {list_names([vm.name for vm in unread])}", *not_checked]
+    return ["Hyper-V Replica"], not_checked
+
+
+def _is_whole(cluster: Cluster, vm: VirtualMachine, replication: Replication) -> bool:
+    """Return whether all was read that the findings on a replication rest on."""
+    has_no_age = replication.state in (ReplicationState.NOT_STARTED, ReplicationState.FIRST_COPY)
+    if replication.state is None or (replication.age_seconds is None and not has_no_age):
+        return False
+    if replication.is_copy:
+        return True
+    read = {copy.node_name for copy in replication.certificates}
+    return replication.unreplicated is not None and (
+        not replication.thumbprint or read.issuperset(_host_names(cluster, vm))
+    )
