@@ -16,7 +16,7 @@ from hvgui.exchange.files.text_encoding import DamagedTextError, as_utf8
 
 _HEAD_BYTES = 64 * 1024
 _TOML = re.compile(r"\s*(\[\[?[\w.-]+\]\]?\s*$|[\w.-]+\s*=\s*\S)")
-_JSON_VCPUS = re.compile(r'"(?:num_?cpus?|cpu_?count|v?cpus?|maxcpu)"\s*:\s*"?\d', re.IGNORECASE)
+_JSON_VCPUS = re.compile(r'"(?:num_?v?cpus?|num_?sockets|cpu_?count|v?cpus?|maxcpu)"\s*:\s*"?\d', re.IGNORECASE)
 """A key of the lists of VMs that PowerCLI, Virtual Machine Manager and others give."""
 _JSON_OF_HYPER_V = re.compile(
     r'"(?:ProcessorCount|MemoryStartup|format)"\s*:|\A\{\s*"(?:vms|nodes|hosts)"', re.IGNORECASE
@@ -199,7 +199,7 @@ def _by_text(path: Path, head: bytes) -> FileKind:
         raise UnknownFileError(f"{path.name} has an unknown format. Open a lab, an inventory or a table.")
     if text.startswith("<"):
         return _markup(path, text)
-    if text.startswith(("{", "[{", "[\n", "[\r", "[ ", "[]")):
+    if text.startswith(("{", "[{", "[\n", "[\r", "[ ", "[]")) or re.match(r"[\[\s]+\{", text):
         if is_proxmox_json(head):
             return FileKind.MACHINES
         return FileKind.TABLE if _JSON_VCPUS.search(text) and not _JSON_OF_HYPER_V.search(text) else FileKind.INVENTORY

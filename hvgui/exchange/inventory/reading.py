@@ -34,8 +34,8 @@ from hvgui.exchange.inventory.format.powershell_json import (
     InventoryError,
     PsObject,
     Value,
-    as_list,
     clean_text,
+    flat_list,
     objects_in,
     read_json_file,
 )
@@ -99,6 +99,12 @@ _OTHER_NAMES = {
 """Section names that other collectors use, which are the names of the cmdlets."""
 
 _SIGNS_OF_A_VM = ("memorystartup", "memoryassigned", "processorcount", "vmid", "state")
+_SIZES_OF_A_VM = _SIGNS_OF_A_VM[:3]
+_SIGNS_OF_OTHER_OBJECTS = (
+    *("switchname", "macaddress", "controllertype", "vhdformat", "resourcepoolname", "primarystatusdescription"),
+    *("resourcetype", "ownergroup", "grouptype", "sharedvolumeinfo", "addressmask", "primaryserver"),
+)
+"""Of adapters, drives, processors, integration services, the cluster's objects and replications."""
 _SIGNS_OF_A_NODE = ("nodeweight", "dynamicweight", "nodename", "nodeinstanceid", "drainstatus", "nodehighestversion")
 _MAX_LIMITS_NAMED = 20
 _USUAL_ORIGINS = {
@@ -153,15 +159,22 @@ def inventory_sections(value: Value, path: Path, findings: Findings) -> PsObject
         keys = {key.lower() for key in value}
         if keys & {"vms", "nodes", "hosts", "format"}:
             return _checked(PsObject(value, path.name, findings), path, findings)
-    objects = [one for one in as_list(value) if isinstance(one, dict)]
+    objects = [one for one in flat_list(value) if isinstance(one, dict)]
     if objects and all(_looks_like_node(one) for one in objects):
         findings.doubt(
             path.name,
             "This is the output of Get-ClusterNode, not an inventory. It contains nodes without VMs, memory or disks.",
         )
-        return PsObject({"nodes": as_list(value)}, path.name, findings)
-    vms = [one for one in objects if _looks_like_vm(one)]
-    if not vms:
+        return PsObject({"nodes": flat_list(value)}, path.name, findings)
+    parts = [one for one in objects if _is_other_than_vm(one)]
+    has_vms = any(_looks_like_vm(one) and not _is_other_than_vm(one) for one in objects)
+    if parts and not has_vms:
+        name = PsObject(parts[0], path.name, findings).text("Name", "VMName", longest=60)
+        raise InventoryError(
+            f"{path.name} lists devices, checkpoints or cluster resources such as '{name}', not VMs. Run "
+            "Collect-HvguiInventory.ps1 on the cluster, or export the output of Get-VM."
+        )
+    if not has_vms:
         raise InventoryError(
             f"{path.name} is a JSON file, but not an inventory. Run Collect-HvguiInventory.ps1 on the cluster, "
             "and open the file that it writes. Save any other list of VMs with Export-Csv."
@@ -170,7 +183,10 @@ def inventory_sections(value: Value, path: Path, findings: Findings) -> PsObject
         path.name,
         "This is the output of Get-VM, not an inventory. Nodes, networks and volumes were assumed.",
     )
-    return PsObject({"vms": as_list(value)}, path.name, findings)
+    if parts:
+        findings.loss(path.name, "Devices, checkpoints or cluster resources are listed too. They were left out.")
+    vms = [entry for entry in flat_list(value) if not (isinstance(entry, dict) and _is_other_than_vm(entry))]
+    return PsObject({"vms": vms}, path.name, findings)
 
 
 def _with_our_names(sections: dict[str, Value]) -> dict[str, Value]:
@@ -226,6 +242,15 @@ def _looks_like_node(one: dict[str, Value]) -> bool:
 def _looks_like_vm(one: dict[str, Value]) -> bool:
     keys = {key.lower() for key in one}
     return ("name" in keys or "vmname" in keys) and any(sign in keys for sign in _SIGNS_OF_A_VM)
+
+
+def _is_other_than_vm(values: dict[str, Value]) -> bool:
+    """Return whether an object only belongs to a VM, or to the cluster. Many of those have a VM's ID or a state."""
+    by_key = {key.lower(): value for key, value in values.items()}
+    name, vm_name = (clean_text(by_key.get(key)).casefold() for key in ("name", "vmname"))
+    if (name and vm_name and name != vm_name) or "snapshottype" in by_key:
+        return True
+    return by_key.keys().isdisjoint(_SIZES_OF_A_VM) and not by_key.keys().isdisjoint(_SIGNS_OF_OTHER_OBJECTS)
 
 
 def _cluster(root: PsObject, measured: Measurements, findings: Findings) -> tuple[ClusterRecord, ImportedParts]:

@@ -24,6 +24,7 @@ from hvgui.exchange.tables.table import (
     Verdict,
     cell_text,
     column_letters,
+    without_zero_decimals,
 )
 
 Sizes = tuple[int | None, ...]
@@ -161,7 +162,7 @@ class Cells:
         return [found[cell] for cell in column]
 
     def _count(self, cell: object) -> int:
-        worded = _WORDED_COUNT.fullmatch(cell_text(cell))
+        worded = _WORDED_COUNT.fullmatch(without_zero_decimals(cell_text(cell)))
         count = int(worded[1] or 1) * int(worded[2]) if worded else self._number(cell) or 0
         return math.ceil(count) if 1 <= count <= _MAX_VCPUS else 0
 

@@ -135,6 +135,9 @@ def guess_columns(headings: Sequence[str]) -> dict[ColumnMeaning, str]:
             # `Disks` and `Hard drives` count them, or list their names.
             fitting += [one for one in headings if _FORMS[field].fullmatch(_key(one)) and not _is_count(one, field)]
         fitting += [one for one in headings if _key(one) == _LAST_RESORT.get(field)]
+        if field is ColumnMeaning.VCPUS and any(_key(one).endswith("persocket") for one in headings):
+            # `other_columns` then offers to multiply them.
+            fitting += [one for one in headings if re.fullmatch("(?:num|numberof|v?cpu)?sockets", _key(one))]
         told = next((one for one in fitting if one not in found.values()), "")
         if told:
             found[field] = told

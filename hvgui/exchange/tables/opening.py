@@ -30,12 +30,12 @@ from hvgui.cluster.values.units import MIB, format_bytes
 from hvgui.exchange.files.csv_files import AmbiguousNumberError, NotCsvError, find_heading_row, first_full_row, read_csv
 from hvgui.exchange.files.text_encoding import DamagedTextError, as_utf8, detect_encoding
 from hvgui.exchange.findings import Findings
-from hvgui.exchange.inventory.format.powershell_json import InventoryError, read_json_file
 from hvgui.exchange.recognition import FileKind
 from hvgui.exchange.tables.any_table import best_of, load_rows
 from hvgui.exchange.tables.custom_columns import with_custom_columns
 from hvgui.exchange.tables.free_memory import check_free_memory, out_of_memory_as_sentence
-from hvgui.exchange.tables.headings import ColumnMeaning, guess_columns, is_list_of_vms, known_headings
+from hvgui.exchange.tables.headings import ColumnMeaning, guess_columns, known_headings
+from hvgui.exchange.tables.json_lists import JsonTable
 from hvgui.exchange.tables.questions import Answers, TableQuestions
 from hvgui.exchange.tables.row_kinds import hosts_instead_of_vms, is_export_of_hosts, is_sheet_of_hosts
 from hvgui.exchange.tables.rvtools import (
@@ -69,7 +69,7 @@ if TYPE_CHECKING:
 
 TABLES = (FileKind.TABLE, FileKind.RVTOOLS_FOLDER)
 """The kinds of files that this module reads."""
-_JSON = re.compile(rb"[\xef\xbb\xbf\xfe\xff\s]*\[?\s*\{")
+_JSON = re.compile(rb"[\xef\xbb\xbf\xfe\xff]*[\[\s]*\{")
 
 MAX_BYTES = 256 * MIB
 MAX_UNPACKED_BYTES = 1024 * MIB
@@ -101,8 +101,6 @@ _BYTES_TO_BEGIN, _BYTES_PER_CELL, _BYTES_PER_XML_BYTE, _BYTES_PER_XLS_BYTE = 16 
 _MAX_FILES = 200
 _FILLED_LINE = re.compile(r"[0-9A-Za-z]")
 
-_MAX_COLUMNS = 500
-_SIZE_KEY = re.compile("^(?:size|capacity)", re.IGNORECASE)
 _OF_AN_EXPORT = re.compile(r"(?:.*[-_. ])?(?:RVTools_)?(?:tab)?(?:d?v(?!Info)[A-Z]\w+|vmList)")
 """Sheets of RVTools and Nutanix Collector that list no further VMs."""
 
@@ -209,7 +207,7 @@ def _tables(path: Path) -> tuple[Tables, str]:
         return CsvTables(path), ""
     try:
         with path.open("rb") as file:
-            head = file.read(64)
+            head = file.read(1024)
     except OSError as error:
         raise TableError(f"Can't read {path}: {error.strerror or error}.") from None
     if head.startswith((b"PK\x03\x04", b"\xd0\xcf\x11\xe0")):
@@ -638,61 +636,3 @@ class _CsvFile:
             raise TableError(
                 f"{name}, line {error.line}: this isn't valid CSV ({error}). Export the file again."
             ) from None
-
-
-class JsonTable:
-    """Each object is a row, and each of its keys a column. An object that wraps lists has a table for each of them."""
-
-    def __init__(self, path: Path) -> None:
-        self.title = path.name
-        try:
-            value = read_json_file(path, Findings())
-        except InventoryError as error:
-            raise TableError(str(error)) from None
-        self._lists = dict(_lists_in(value, path.stem))
-        self.names = tuple(self._lists)
-
-    def table(self, name: str, known: Iterable[str]) -> SourceTable | None:
-        """See Tables.table."""
-        del known
-        objects = [dict(_cells(one)) for one in self._lists[name]]
-        headings = list(dict.fromkeys(key for one in objects for key in one))[:_MAX_COLUMNS]
-        return SourceTable(name, headings, [[one.get(key) for key in headings] for one in objects]) if objects else None
-
-
-_JsonObject = Mapping[str, object]
-
-
-def _objects_in(value: object) -> list[_JsonObject]:
-    return [one for one in value if isinstance(one, dict)] if isinstance(value, list) else []
-
-
-def _lists_in(value: object, name: str) -> Iterator[tuple[str, list[_JsonObject]]]:
-    """Return the lists of objects with their names. Hosts or sites that contain their VMs give these VMs, too."""
-    objects: list[_JsonObject] = [value] if isinstance(value, dict) else _objects_in(value)
-    inner: dict[str, list[_JsonObject]] = {}
-    for one in objects:
-        for key, own in one.items():
-            inner.setdefault(key, []).extend(_objects_in(own))
-    lists = {
-        key: own for key, own in inner.items() if own and is_list_of_vms(guess_columns(list(dict(_cells(own[0])))))
-    }
-    if not lists or is_list_of_vms(guess_columns(list(dict(_cells(objects[0]))))):
-        yield name, objects
-    yield from lists.items()
-
-
-def _cells(values: _JsonObject, prefix: str = "") -> Iterator[tuple[str, object]]:
-    """Return an object's cells by heading. An object in it, such as a host or an enum value, becomes its name, or else
-    further columns. A list becomes its items."""
-    for key, value in values.items():
-        if isinstance(value, dict):
-            name = next((value[own] for own in ("Name", "Value", "name") if isinstance(value.get(own), str)), None)
-            yield from _cells(value, f"{key} ") if name is None and not prefix else [(prefix + key, name)]
-        elif (objects := _objects_in(value)) and not prefix:
-            for own in dict.fromkeys(own for one in objects for own in one if _SIZE_KEY.search(own)):
-                yield f"{key} {own}", "; ".join(str(one.get(own) or 0) for one in objects)
-        elif isinstance(value, list):
-            yield prefix + key, "; ".join(str(one) for one in value if isinstance(one, str | int | float))
-        else:
-            yield prefix + key, value

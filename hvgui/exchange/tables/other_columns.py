@@ -22,6 +22,8 @@ from hvgui.exchange.tables.table import Verdict, unit_of
 
 UNUSED = "unused"
 _FACTOR = re.compile(r"socket|sockel|\b(?:per|pro|par)\b")
+_PER_PROCESSOR = re.compile(r"(?:core|kern|thread)[a-z]*?(?:per|pro|par|por|je|/)v?(?:cpu|proc|proz|core|kern)")
+"""In a heading without spaces. Unlike cores per socket, these aren't included in a number of virtual processors."""
 _PRESENT = re.compile(r"demand|assigned|current|bedarf|zugewiesen")
 _USAGE = re.compile(
     r"\buse|used|usage|consum|shared|committed|activ|actual|peak|avg|average|utili[sz]|belegt|genutzt|"
@@ -288,7 +290,8 @@ class OtherColumns:
         return [any(column[row] for column in columns) for row in range(len(self._cells.names))]
 
     def _processors(self, place: int, words: str) -> None:
-        if _NO_PROCESSORS.search(words):
+        is_per_processor = _PER_PROCESSOR.search(re.sub(r"[\s_-]", "", self._cells.table.headings[place].casefold()))
+        if _NO_PROCESSORS.search(words) and not is_per_processor:
             return
         heading = words_of(self._so_far.processors_heading)
         pairs = list(enumerate(zip(self._cells.counts(place), self._so_far.vcpus, strict=True)))
@@ -297,11 +300,12 @@ class OtherColumns:
         is_total = re.search(r"\bv ?cpu|total|virtual|logical|num|count|^cpus$", heading) or (
             "core" in words and "core" not in heading and not larger
         )
-        factors = [] if is_total else [row for row, (count, vcpus) in pairs if count > 1 and vcpus]
+        may_be_factor = not is_total or is_per_processor or "socket" in heading
+        factors = [row for row, (count, vcpus) in pairs if count > 1 and vcpus] if may_be_factor else []
         if _ADDITIONAL.search(words):
             if filled := [row for row, (count, _) in pairs if count]:
                 self._ask(place, "a number of processors to add", ("more processors",), N_MINUS_1, filled)
-        elif _FACTOR.search(words) and factors:
+        elif (is_per_processor or _FACTOR.search(words)) and factors:
             what = f"a factor by which to multiply '{self._so_far.processors_heading}'"
             self._ask(place, what, ("multiply",), N_MINUS_1, factors)
         elif larger and factors:

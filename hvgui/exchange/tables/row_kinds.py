@@ -94,6 +94,8 @@ def why_not_vms(table: SourceTable, name_heading: str, vms: Sequence[ListedVm]) 
         return f"they were exported as {kind}"
     if heading := host_heading(table):
         return f"it has the column '{heading}'"
+    if part := _name_of_a_part(table):
+        return f"they are parts of VMs, such as '{part}'"
     keys = (heading_key(unit_of(heading)[0]) for heading in table.headings)
     if any(map(_OF_VMS.fullmatch, keys)) or "VirtualMachine" in kind:
         return ""
@@ -101,9 +103,17 @@ def why_not_vms(table: SourceTable, name_heading: str, vms: Sequence[ListedVm]) 
         place = table.place(*headings)
         if place is not None and all(pattern.search(words_of(text_in(row, place))) for row in table.rows):
             return f"of its column '{table.headings[place]}'"
-    if any(_VIRTUAL.search(words_of(heading)) for heading in table.headings):
+    is_virtual = any(_VIRTUAL.search(words_of(heading)) for heading in table.headings)
+    return "" if is_virtual else _sign_of_hosts(table, name_heading, vms)
+
+
+def _name_of_a_part(table: SourceTable) -> str:
+    """Hyper-V gives adapters, drives and checkpoints a `VMName` beside their `Name`. A VM has the same in both."""
+    if not {"Name", "VMName"} <= set(table.headings):
         return ""
-    return _sign_of_hosts(table, name_heading, vms)
+    own, of_vm = table.headings.index("Name"), table.headings.index("VMName")
+    pairs = ((text_in(row, own), text_in(row, of_vm)) for row in table.rows)
+    return next((name for name, vm in pairs if name and vm and name.casefold() != vm.casefold()), "")
 
 
 def _sign_of_hosts(table: SourceTable, name_heading: str, vms: Sequence[ListedVm]) -> str:

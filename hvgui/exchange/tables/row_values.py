@@ -40,6 +40,7 @@ from hvgui.exchange.tables.table import (
     is_total,
     text_in,
     uses_memory,
+    without_zero_decimals,
 )
 
 Places = Mapping[ColumnMeaning, int]
@@ -110,6 +111,8 @@ class RowReader:
         names = [self._name(row) for row in self.rows]
         self.cells = Cells(table, self.rows, names, questions, self.findings)
         self.texts = {meaning: self.cells.texts(places.get(meaning)) for meaning in TEXT_COLUMNS}
+        for meaning in (ColumnMeaning.STATE, ColumnMeaning.GENERATION):
+            self.texts[meaning] = list(map(without_zero_decimals, self.texts[meaning]))
         ids = self.cells.texts(self.use(id_place(table.headings), "ID"))
         self.ids = [one if _REAL_ID.fullmatch(one) else "" for one in ids]
         self._power = next(

@@ -21,6 +21,7 @@ from hvgui.exchange.tables.cells import Cells
 from hvgui.exchange.tables.headings import ColumnMeaning, Mapped, guess_columns, is_list_of_vms, words_of
 from hvgui.exchange.tables.loads import load_columns, load_title, read_loads
 from hvgui.exchange.tables.other_columns import is_beyond_overhead
+from hvgui.exchange.tables.partial_lists import why_sheet_is_partial
 from hvgui.exchange.tables.questions import BOTH, STORAGE, TableQuestions, some_of, with_missing_values
 from hvgui.exchange.tables.row_kinds import host_heading, hosts_instead_of_vms, why_not_vms
 from hvgui.exchange.tables.table import (
@@ -166,7 +167,16 @@ class SheetReader:
                     rest.append((table, own))
         for table, own in rest:
             self._read_other(table, own)
+        for sheet in sheets:
+            self._ask_if_complete(sheet)
         return self._inventory()
+
+    def _ask_if_complete(self, sheet: SourceTable) -> None:
+        is_read = any(use.name == sheet.name and use.is_read for use in self._sheets)
+        if is_read and (why := why_sheet_is_partial(sheet, len(self._vms))):
+            asked = f"Does {self._title} list all VMs? Some may be missing, because {why}."
+            if self._questions.ask("all listed", asked, ("yes", "no"), "yes", BOTH).answer == "no":
+                raise TableError(f"{self._title} doesn't list all VMs. Export it again with all pages and no filter.")
 
     def _inventory(self) -> ListedInventory:
         if not self._vms:

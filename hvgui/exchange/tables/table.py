@@ -42,16 +42,22 @@ _FLAGS = dict.fromkeys(_YES.split(), True) | dict.fromkeys(_NO.split(), False)
 """Words for true and false. Excel writes them in the user's language."""
 _RUNNING = (
     "running poweredon poweron on an ein started starting active up online paused true yes läuft eingeschaltet "
-    "wirdausgeführt allumé allumée encendido encendida acceso"
+    "stopping saving pausing resuming wirdausgeführt allumé allumée encendido encendida acceso"
 )
 _OFF = (
     "poweredoff poweroff off aus stopped saved savedstate suspended stored shutdown shutoff halted notrunning offline "
+    "fastsaved hibernated shelved shelvedoffloaded terminated "
     "deallocated down false no ausgeschaltet gespeichert arrêté arrêtée éteint éteinte apagado apagada spento"
 )
 _POWER = dict.fromkeys(_RUNNING.split(), True) | dict.fromkeys(_OFF.split(), False)
 """A paused VM keeps its memory."""
+_AROUND_A_STATE = re.compile(r"^(?:vm|powerstate)|(?:critical|kritisch)$")
+"""As in Azure's `VM deallocated` and Hyper-V's `OffCritical`, which is off and has lost its storage."""
+_STATE_PARTS = re.compile(r"[(,;:]| [-/] ")
+_WHOLE_WITH_ZEROS = re.compile(r"(?<![\d.,])(\d+)[.,]00?(?![\d.,])")
+"""Three zeros may be thousands."""
 _POWER_NUMBERS = {
-    "state": {"2": True, "3": False, "6": False, "9": True},
+    "state": {"2": True, "3": False, "6": False, "9": True, "32768": True, "32769": False, "32779": False},
     "powerstate": {"0": False, "1": True, "2": False},
 }
 """By heading: Get-VM's Running, Off, Saved and Paused; PowerCLI's PoweredOff, PoweredOn and Suspended."""
@@ -144,6 +150,8 @@ class SourceTable:
         self._units = [unit_of(heading)[1] for heading in self.headings]
         self.used: set[int] = set()
         """The columns that `use` has found."""
+        self.why_partial = ""
+        """Why it may have only some of the VMs, as a clause, if its file shows that outside the cells."""
         self.know_without("")
 
     @property
@@ -336,10 +344,20 @@ def is_total(name: str) -> bool:
 
 def uses_memory(state: str, heading: str = "") -> bool | None:
     """Return whether a VM in this state uses memory. None: the state is unknown."""
-    key = heading_key(state)
+    key = heading_key(without_zero_decimals(state))
     if key in ("no", "false") and heading_key(heading) == "status":
         return None  # the status of anything, such as a backup
-    return _POWER.get(key, _POWER_NUMBERS.get(heading_key(heading), {}).get(key))
+    if key.isdecimal():
+        return _POWER_NUMBERS.get(heading_key(heading), {}).get(key)
+    parts = (_AROUND_A_STATE.sub("", heading_key(part)) for part in _STATE_PARTS.split(state))
+    first, *details = [_POWER.get(part) for part in parts if part] or [None]
+    # `Stopped (deallocated)` is off, but `Off (starts at night)` may need its memory.
+    return _POWER.get(key, first if first or all(detail is False for detail in details) else None)
+
+
+def without_zero_decimals(text: str) -> str:
+    """Return `3` for `3.0`, as some programs write every number."""
+    return _WHOLE_WITH_ZEROS.sub(r"\1", text) if "0" in text else text
 
 
 def cell_text(cell: object, longest: int = LONGEST_TEXT) -> str:
@@ -365,7 +383,7 @@ def text_in(row: Sequence[object], place: int | None) -> str:
 
 def flag_in(row: Sequence[object], place: int | None) -> bool | None:
     """Return the Boolean in a row's column, which many programs write as text, or None if it isn't one."""
-    return _FLAGS.get(text_in(row, place).casefold())
+    return _FLAGS.get(without_zero_decimals(text_in(row, place)).casefold())
 
 
 class ListedDisk(msgspec.Struct, frozen=True, gc=False):

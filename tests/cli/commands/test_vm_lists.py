@@ -43,6 +43,11 @@ def command(number: str, folder: Path, options: str = "") -> list[str]:
         ("12", "", {"memory": [16], "n_minus_1": "yes", "questions": []}),
         ("12", SMALL, {"host_reserve_bytes": [default_host_reserve_bytes(64 * GIB)] * 2, "host_reserve_assumed": True}),
         ("12", f"{SMALL} --host-reserve 50GB", {"n_minus_1": "no", "host_reserve_assumed": False}),
+        ("14", SMALL, ONE_WITHOUT_ROOM),
+        ("15", f"{SMALL} --vcpus-per-core 1", {"n_minus_1": "unknown", "open_questions": ["Cores per vCPU"]}),
+        ("16", SMALL, {"n_minus_1": "unknown", "open_questions": ["all listed"]}),
+        ("18", SMALL, {"n_minus_1": "yes", "left_out_off": ["finch", "heron"], "questions": []}),
+        ("19", SMALL, {**ONE_WITHOUT_ROOM, "vcpus": [2] * 3, "open_questions": []}),
     ],
 )
 def test_list_is_read_correctly(
@@ -64,6 +69,7 @@ def test_list_is_read_correctly(
         ("07", "", "07-get-vmhost.csv is a list of hosts, not of VMs."),
         ("08", "", "08-cluster.log is a log, not an inventory or a list of VMs."),
         ("13", "", "line 1, column 48: this isn't valid JSON"),
+        ("17", SMALL, "lists devices, checkpoints or cluster resources such as 'Network Adapter', not VMs."),
         ("02", "--sheet East", "The sheet 'East' wasn't found in 02-sheet-per-site.xlsx. Available: North, South."),
         ("12", f"{SMALL} --host-reserve 64GB", "Enter less memory for the host than a node has, which is 64 GB."),
     ],

@@ -467,6 +467,40 @@ def test_json_that_would_fill_the_memory_is_refused_before_it_is_decoded(
     )
 
 
+def test_values_of_the_history_have_their_own_limit(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(powershell_json, "MAX_VALUES", 100)
+    monkeypatch.setattr(powershell_json, "MAX_HISTORY_VALUES", 1_000)
+    vms = [{"Name": 'a \\" b \\', "State": 2}]
+    (tmp_path / "week.json").write_text(json.dumps({"vms": vms, "history": [{"Values": "1," * 900}]}))
+    assert len(read_inventory(tmp_path / "week.json").record.vms) == 1
+    endless = json.dumps({"vms": vms, "history": [{"Values": "1," * 1_001}]})
+    assert "more than 1,000 values" in refusal(endless.encode(), tmp_path)
+
+
+def test_whole_numbers_with_decimals_and_inner_lists_change_nothing(tmp_path: Path) -> None:
+    vm = {"Name": "a", "State": 3, "Generation": 2, "DynamicMemoryEnabled": 1, "MemoryStartup": 2**31}
+    (tmp_path / "vms.json").write_text(json.dumps({"vms": [vm, vm | {"Name": "b"}]}))
+    plain = read_inventory(tmp_path / "vms.json")
+    vm = json.loads(json.dumps(vm), parse_int=float)
+    (tmp_path / "vms.json").write_text(json.dumps({"vms": [[vm], {"value": [vm | {"Name": "b"}], "Count": 1}]}))
+    written = read_inventory(tmp_path / "vms.json")
+    assert (written.record.vms, written.findings) == (plain.record.vms, plain.findings)
+
+
+@pytest.mark.parametrize(
+    "listed",
+    [
+        {"Name": "Before update", "VMName": "a", "State": 3, "MemoryStartup": 2**31, "SnapshotType": 0},
+        {"VMName": "a", "VMId": "1", "ControllerType": 1, "Path": "C:\\a.vhdx"},
+        {"Name": "Cluster Disk 1", "State": "Online", "ResourceType": "Physical Disk"},
+    ],
+)
+def test_other_objects_are_not_taken_for_vms(listed: dict[str, object], tmp_path: Path) -> None:
+    assert "not VMs" in refusal(json.dumps([listed]).encode(), tmp_path)
+    (tmp_path / "mixed.json").write_text(json.dumps([listed, {"Name": "b", "VMName": "b", "State": 2}]))
+    assert [vm.name for vm in read_inventory(tmp_path / "mixed.json").record.vms] == ["b"]
+
+
 def test_folder_and_missing_file_are_refused(tmp_path: Path) -> None:
     with pytest.raises(InventoryError, match="is a folder"):
         read_inventory(tmp_path)

@@ -27,6 +27,8 @@ MAX_BYTES = 256 * MIB
 
 MAX_VALUES = 5_000_000
 """JSON with more brackets and commas than this is refused before decoding, because it would exhaust memory."""
+MAX_HISTORY_VALUES = 60_000_000
+"""The same for commas in texts. A series of the history is one text, and its values need much less memory."""
 
 Value = None | bool | int | float | str | list["Value"] | dict[str, "Value"]
 
@@ -52,13 +54,13 @@ def read_json_file(path: Path, findings: Findings) -> Value:
     """Return the JSON value in a file. Raises InventoryError."""
     data = _content(path)
     text = _as_utf8(data, path, findings)
-    if sum(text.count(mark) for mark in b"[{,") > MAX_VALUES:
+    if limit := _exceeded_limit(text):
         raise InventoryError(
-            f"{path.name} wasn't read because it contains more than {MAX_VALUES:,} values, which is too many "
+            f"{path.name} wasn't read because it contains more than {limit:,} values, which is too many "
             "for an inventory."
         )
     try:
-        value: Value = msgspec.json.decode(text)
+        value: Value = msgspec.json.Decoder(float_hook=_whole_if_possible).decode(text)
     except (msgspec.DecodeError, UnicodeDecodeError) as wrong:
         is_json = text.lstrip().startswith((b"{", b"[{")) or re.match(rb"\s*\[\s+\{", text)
         other = "" if is_json else unsupported_file_message(path, FileKind.INVENTORY)
@@ -66,6 +68,32 @@ def read_json_file(path: Path, findings: Findings) -> Value:
     except RecursionError:
         raise InventoryError(f"{path.name} wasn't read because it is nested too deeply for an inventory.") from None
     return value
+
+
+def _exceeded_limit(text: bytes) -> int:
+    """Return the limit on the number of values that JSON text exceeds, or 0."""
+    marks = _count_marks(text)
+    if marks <= MAX_VALUES:
+        return 0
+    unescaped = text.replace(b"\\\\", b"").replace(b'\\"', b"")
+    outside_texts = quotes = 0
+    for start in range(0, len(unescaped), MIB):
+        pieces = unescaped[start : start + MIB].split(b'"')
+        outside_texts += _count_marks(b"".join(pieces[quotes % 2 :: 2]))
+        quotes += len(pieces) - 1
+        if outside_texts > MAX_VALUES:
+            return MAX_VALUES
+    return MAX_HISTORY_VALUES if marks - outside_texts > MAX_HISTORY_VALUES else 0
+
+
+def _count_marks(text: bytes) -> int:
+    return sum(text.count(mark) for mark in b"[{,")
+
+
+def _whole_if_possible(text: str) -> int | float:
+    """Some programs write every number with decimals. 3.0 is then the state 3, and 1.0 is true."""
+    number = float(text)
+    return int(number) if number.is_integer() and abs(number) < 2**63 else number
 
 
 def _content(path: Path) -> bytes:
@@ -129,6 +157,19 @@ def as_list(value: Value) -> list[Value]:
     if value is None:
         return []
     return value if isinstance(value, list) else [value]
+
+
+def flat_list(value: Value) -> list[Value]:
+    """Return `as_list` with the entries of inner lists. A script makes those if it adds each host's VMs as one item."""
+    entries: list[Value] = []
+    waiting = as_list(value)[::-1]
+    while waiting:
+        entry = _unwrapped_list(waiting.pop())
+        if isinstance(entry, list):
+            waiting += reversed(entry)
+        else:
+            entries.append(entry)
+    return entries
 
 
 def _unwrapped_list(value: Value) -> Value:
@@ -298,7 +339,7 @@ class PsObject:
         if value is None or isinstance(value, bool):
             return value
         known = {"true": True, "1": True, "yes": True, "false": False, "0": False, "no": False}
-        answer = known.get(str(value).strip().lower())
+        answer = known.get(str(value).strip().lower().removesuffix(".0"))
         if answer is None:
             self._ignore(names, f"is '{clean_text(value, 40)}', which is neither true nor false. It was ignored.")
         return answer
@@ -366,7 +407,7 @@ class PsObject:
 
 def objects_in(value: Value, where: str, findings: Findings) -> Iterator[PsObject]:
     """Return the objects in a list. Other entries become findings."""
-    for row, entry in enumerate(as_list(value)):
+    for row, entry in enumerate(flat_list(value)):
         if isinstance(entry, dict):
             yield PsObject(entry, f"{where}[{row}]", findings)
         elif entry is not None:
