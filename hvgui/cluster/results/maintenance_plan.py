@@ -7,6 +7,7 @@ have no limits or sentences of their own. Moments are nanoseconds on the lab's c
 from __future__ import annotations
 
 import enum
+from collections.abc import Sequence
 
 import msgspec
 
@@ -314,8 +315,13 @@ class NightFinding(msgspec.Struct, frozen=True):
     gap: FactGap | None = None
     """The fact that wasn't read, if it's about one."""
 
+    def offering(self, ways_out: Sequence[WayOut], plan: MaintenanceChoices) -> NightFinding:
+        """Return it with these ways out. Those that leave out a node come last, since the cause remains."""
+        ways = sorted(ways_out, key=lambda way: not way.keeps_all_nodes_of(plan))
+        return msgspec.structs.replace(self, ways_out=tuple(ways))
+
     def advised(self) -> NightFinding:
-        """Return it with its advice at the end of the text. That is for a finding that no way out removes."""
+        """Return it with its advice at the end of the text. That is for a cause that no way out removes."""
         return msgspec.structs.replace(self, text=f"{self.text} {self.advice}".rstrip(), advice="")
 
 

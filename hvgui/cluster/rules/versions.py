@@ -15,6 +15,7 @@ from hvgui.cluster.releases.processors import common_features, seen_with_compati
 from hvgui.cluster.releases.profiles import PROFILES, Profile, capabilities
 from hvgui.cluster.rules.calibration import with_calibration
 from hvgui.cluster.values.ids import NodeId
+from hvgui.cluster.values.names import list_names
 
 RESIZED_MEMORY_VERSION = PRODUCTION_CHECKPOINTS_VERSION = 6.2
 LARGE_VM_VERSION = 8.0
@@ -49,6 +50,20 @@ def release_of(cluster: Cluster, node: NodeId) -> Profile:
 def system_of(cluster: Cluster, node: Node) -> str:
     """Return the operating system of a node, such as `Windows Server 2022`."""
     return node.installation.system or f"Windows Server {cluster.profile.title}"
+
+
+def oldest_release(cluster: Cluster) -> Profile:
+    """Return the oldest release of any node. The functional level stays below it until somebody updates that."""
+    own = (release_of(cluster, node.id) for node in cluster.nodes.values() if node.is_member)
+    return min(own, key=lambda profile: profile.functional_level, default=cluster.profile)
+
+
+def platform_title(cluster: Cluster) -> str:
+    """Return what follows `Windows Server` for all nodes: `2022`, or `2019 and 2022 (functional level of 2019)`."""
+    own = {release_of(cluster, node.id).title for node in cluster.nodes.values() if node.is_member}
+    if own <= {cluster.profile.title}:
+        return cluster.profile.title
+    return f"{list_names(sorted(own))} (functional level of {cluster.profile.title})"
 
 
 def is_in_upgrade(cluster: Cluster) -> bool:

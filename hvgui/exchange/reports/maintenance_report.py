@@ -33,6 +33,7 @@ from hvgui.cluster.rules.live_migration import (
     smb_limit_share,
     transport_of,
 )
+from hvgui.cluster.rules.versions import platform_title
 from hvgui.cluster.values.calendar import MINUTE_NS, format_date
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_seconds, in_seconds, nanoseconds
@@ -167,7 +168,7 @@ def _facts(forecast: MaintenanceForecast, cluster: Cluster, lab_name: str) -> It
         sum(node.is_member for node in cluster.nodes.values()),
         sum(vm.is_running for vm in cluster.vms.values()),
     )
-    yield "Cluster", f"{cluster.name}, Windows Server {cluster.profile.title}"
+    yield "Cluster", f"{cluster.name}, Windows Server {platform_title(cluster)}"
     yield "Size", f"{members:,} {'node' if members == 1 else 'nodes'}, {running:,} of {len(cluster.vms):,} VMs running"
     if lab_name:
         yield "Lab", lab_name

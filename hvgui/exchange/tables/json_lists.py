@@ -110,7 +110,7 @@ def _named_by_keys(parent: _JsonObject) -> list[Value]:
         return []
     if ColumnMeaning.NAME in meanings:
         return [*objects]
-    return [{"Name": key} | vm for key, vm in zip(parent, objects, strict=True)]
+    return [{"Name": key, **vm} for key, vm in zip(parent, objects, strict=True)]
 
 
 def _columns(objects: Sequence[_JsonObject]) -> list[tuple[str, list[object]]]:

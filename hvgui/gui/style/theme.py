@@ -156,6 +156,8 @@ QPushButton[role="source link"]:hover, QPushButton[role="source link"]:focus { b
 QFrame[role="strip"] { background: $blue_band; border: none; border-bottom: 1px solid $border; }
 QFrame[role="strip"] QPushButton, QPushButton[role="side"] { padding: 3px 14px; min-height: 0; }
 QLabel[role="strong"] { font-weight: 600; }
+QLabel[role="new"] { color: $accent; font-size: ${tag_points}pt; font-weight: 600; border: 1px solid $accent;
+    border-radius: 4px; padding: 0 3px; }
 QLabel[role="muted"] { color: $muted; }
 QLabel[role="small"] { color: $muted; font-size: ${tag_points}pt; }
 QLabel[role="heading"] { font-size: ${clock_points}pt; font-weight: 600; }

@@ -17,6 +17,7 @@ from hvgui.cluster.records.tasks import Task, TaskKind, TaskState
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.results.maintenance_plan import NightStep
 from hvgui.cluster.rules.pool_health import drive_warning
+from hvgui.cluster.rules.versions import platform_title
 from hvgui.cluster.values.calendar import MINUTE_NS, Calendar
 from hvgui.cluster.values.ids import NodeId, TaskId, VmId
 from hvgui.cluster.values.units import NANOSECONDS, format_clock, format_seconds, in_seconds, nanoseconds
@@ -289,7 +290,7 @@ def _assembled(
     return Runbook(
         title=cluster.name,
         cluster=cluster.name,
-        platform=before.profile.title,
+        platform=platform_title(before),
         has_modules=is_2012(before),
         needs_old_module=is_2012(before) and not is_2016(before),
         lab="",

@@ -163,9 +163,9 @@ def _never_restarted(evidence: HealthEvidence, vm: VirtualMachine) -> Iterator[H
         return
     cluster, is_manual = evidence.cluster, vm.priority is Priority.NO_AUTO_START
     policy = replace(vm.failover, most_failures=None) if vm.failover.most_failures == 0 else vm.failover
-    priority = Priority.LOW if is_manual else vm.priority
+    priority = Priority.MEDIUM if is_manual else vm.priority
     request = SetFailoverPolicy(vm.id, policy, vm.anti_affinity, vm.start_delay_seconds, priority)
-    advice = "Give it the priority Low." if is_manual else "Give it the usual failover policy."
+    advice = "Give it the priority Medium." if is_manual else "Give it the usual failover policy."
     yield HealthFinding(
         key_of("no-restart", vm.name),
         CRITICAL,

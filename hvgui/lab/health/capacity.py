@@ -95,7 +95,7 @@ def _if_it_fails(cluster: Cluster, node: NodeId, result: LossResult) -> str:
         if len(same) == len(offline) > 2:
             stays = "they stay offline" if len(same) == len(stopped) else f"{len(same):,} of them stay offline"
         elif same and len(offline) > 2:
-            stays += f", including {some_vms(cluster, same)}" + " of those" * (len(same) > 2)
+            stays += f", including {f'{len(same):,} VMs of those' if len(same) > 2 else some_vms(cluster, same)}"
         return f"{stops}, and {stays}." if offline else f"{stops}."
     return f"{start} {stays if offline else result.why}."
 

@@ -7,7 +7,7 @@ from collections.abc import Iterable, Sequence
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.storage import Volume
-from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.records.vms import Priority, VirtualMachine
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import format_seconds
 from hvgui.requests.core.request import Request
@@ -90,8 +90,12 @@ def count_of(count: int, noun: str) -> str:
 
 
 def some_vms(cluster: Cluster, vms: Sequence[VmId]) -> str:
-    """Return the names of one or two VMs, or else their number."""
-    return " and ".join(cluster.vms[vm].name for vm in vms) if 0 < len(vms) <= 2 else count_of(len(vms), "VM")
+    """Return the names of one or two VMs. More are counted, after the first one of high priority."""
+    if 0 < len(vms) <= 2:
+        return " and ".join(cluster.vms[vm].name for vm in vms)
+    if important := [cluster.vms[vm].name for vm in vms if cluster.vms[vm].priority is Priority.HIGH]:
+        return f"{min(important)} and {count_of(len(vms) - 1, 'more VM')}"
+    return count_of(len(vms), "VM")
 
 
 def about(seconds: float) -> str:

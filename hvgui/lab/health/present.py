@@ -10,12 +10,12 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.network import Network
 from hvgui.cluster.records.nodes import DrainState, Node, NodeState
-from hvgui.cluster.records.storage import Lun, VolumeState
+from hvgui.cluster.records.storage import Lun, Volume, VolumeState
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.results.assessment import Aspect, Statement
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.quorum import model_of, shown_quorum_status, witness_lun
-from hvgui.cluster.rules.storage_access import volume_state
+from hvgui.cluster.rules.storage_access import is_working, reaches_lun, volume_state
 from hvgui.cluster.rules.versions import system_of
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.names import list_names, plural
@@ -242,8 +242,7 @@ def _stated(evidence: HealthEvidence, found: Statement) -> Iterator[HealthFindin
         is_slower = volume_state(cluster, volume) is VolumeState.REDIRECTED
         consequence = f"The disk traffic of {using} goes through one node." if is_slower else f"{using} can't use it."
         if volume.state is VolumeState.REDIRECTED:
-            advice = "Turn off redirected access when it's no longer needed."
-            fix = offered(cluster, "Turn off", advice, [TurnOffRedirectedAccess(volume.id)])
+            fix = _end_of_redirection(cluster, volume)
         elif volume.state is not VolumeState.DIRECT:
             fix = HealthFix("Bring the volume online when the work on it is done.")
             vms = tuple(vm for vm in cluster.vms_on_volume(volume.id) if cluster.vms[vm].state.holds_memory)
@@ -266,6 +265,16 @@ def _stated(evidence: HealthEvidence, found: Statement) -> Iterator[HealthFindin
         Urgency.ON_FAILURE if found.aspect is Aspect.SITES else Urgency.NOW,
         len(found.vms),
     )
+
+
+def _end_of_redirection(cluster: Cluster, volume: Volume) -> HealthFix:
+    """Redirected access is often turned on to get around a broken path, so the paths come first."""
+    lun, then = cluster.luns[volume.lun], "Then turn off redirected access."
+    working = (node for node in cluster.nodes.values() if is_working(cluster, node.id))
+    if cut_off := [node.name for node in working if not reaches_lun(cluster, node.id, lun)]:
+        return HealthFix(f"Restore the paths from {list_names(cut_off)} to {lun.name}. {then}")
+    advice = f"Check each node's paths to the storage with Get-ClusterSharedVolumeState. {then}"
+    return offered(cluster, "Turn off", advice, [TurnOffRedirectedAccess(volume.id)])
 
 
 def _missing_updates(cluster: Cluster) -> Iterator[HealthFinding]:

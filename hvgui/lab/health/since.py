@@ -50,6 +50,8 @@ def compared(readings: Readings, earlier: Reading | None, findings: Sequence[Hea
         lines = [_findings_line(new, len(gone))]
     else:
         lines = [SinceLine("findings", "Findings can't be compared")]
+    # Volumes grow between any two readings. What somebody has changed is more likely to explain a new finding.
+    changes = tuple(sorted(changes, key=lambda change: change.fact == "used"))
     lines += _change_lines(changes) if changes else [SinceLine("other", "No changes")]
     title = f"Since {format_date(earlier.date.date())}" if earlier.date else "Since the first reading"
     titles = tuple(title for _, title in new.values())

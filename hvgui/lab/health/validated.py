@@ -8,6 +8,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.validation import ValidationFinding, Verdict
 from hvgui.lab.health.evidence import HealthEvidence
 from hvgui.lab.health.parts import INFO, WARNING, key_of, of_cluster
+from hvgui.lab.health.slow_links import SLOW_LINK_CODES, with_cost_of_slow_link
 from hvgui.lab.health.validated_wording import WORDING, CauseWording
 from hvgui.lab.validation.running import BY_ID, ValidationPlan, ValidationProgress, validate
 from hvgui.requests.health.report import HealthFinding, HealthFix, HealthObject, Urgency
@@ -38,7 +39,9 @@ def validated_findings(evidence: HealthEvidence, others: Sequence[HealthFinding]
         for key, troubles in by_key.items():
             troubles.sort(key=lambda trouble: trouble.verdict is not Verdict.FAILED)
             wording = wordings[troubles[0].code]
-            yield _finding(evidence.cluster, key_of("validate", f"{result.id} {key}"), wording, troubles)
+            finding = _finding(evidence.cluster, key_of("validate", f"{result.id} {key}"), wording, troubles)
+            is_slow_link = troubles[0].code in SLOW_LINK_CODES
+            yield with_cost_of_slow_link(evidence.cluster, finding, troubles) if is_slow_link else finding
 
 
 def _finding(cluster: Cluster, key: str, wording: CauseWording, troubles: list[ValidationFinding]) -> HealthFinding:

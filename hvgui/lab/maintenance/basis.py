@@ -10,6 +10,7 @@ from hvgui.cluster.records.storage_pool import ResyncFit
 from hvgui.cluster.results.maintenance_plan import MaintenanceChoices
 from hvgui.cluster.rules.patch_times import PatchTime, install_time, restart_time
 from hvgui.cluster.rules.pool_capacity import resync_per_written_byte
+from hvgui.cluster.rules.versions import oldest_release
 from hvgui.cluster.values.calendar import format_day
 from hvgui.cluster.values.units import format_bytes, format_seconds
 from hvgui.requests.nodes.maintenance import INSTALLATION_SECONDS
@@ -19,7 +20,7 @@ def usual_times(cluster: Cluster, *, is_upgrade: bool = False) -> tuple[PatchTim
     """Return the times to install and to restart of a plan in which none are entered."""
     nights = cluster.readings.nights
     upgrade = PatchTime(INSTALLATION_SECONDS, "", "an estimate for a clean installation")
-    return upgrade if is_upgrade else install_time(cluster.profile, nights), restart_time(nights)
+    return upgrade if is_upgrade else install_time(oldest_release(cluster), nights), restart_time(nights)
 
 
 def sources_of_plan(cluster: Cluster, choices: MaintenanceChoices) -> Iterator[str]:

@@ -54,7 +54,7 @@ from hvgui.lab.maintenance.watching import (
 from hvgui.lab.messages.incidents import is_noticed
 from hvgui.requests.checks.drain_checks import bound_vms
 from hvgui.requests.checks.maintenance_checks import interruption_text, interruptions
-from hvgui.requests.core.problems import capitalized, vm_names
+from hvgui.requests.core.problems import by_priority, capitalized, vm_names
 from hvgui.requests.core.request import node_name, node_names
 from hvgui.requests.verdicts.assessment import worsened
 from hvgui.requests.verdicts.failures import FailureVerdicts
@@ -214,7 +214,7 @@ class _FindingMaker(Candidates):
         vms = sorted({*self._threatened, *(self._protected & self._watch.interrupted())})
         if not vms:
             return
-        first = min(vms, key=lambda vm: cluster.vms[vm].name)
+        first = by_priority(cluster, vms)[0]
         name = cluster.vms[first].name
         text = f"{vm_names(cluster, vms)} must not be interrupted, but{' would be. For example,' * (len(vms) > 1)}"
         if self._threatened:
@@ -260,7 +260,7 @@ class _FindingMaker(Candidates):
         cluster, vms = self._cluster, sorted(stops)
         nodes = tuple(dict.fromkeys(stop.node for stop in stops.values()))
         times = [downtime for vm in vms for downtime in self._watch.downtimes[vm]]
-        is_one, first = len(vms) == 1, min(vms, key=lambda vm: cluster.vms[vm].name)
+        is_one, first = len(vms) == 1, by_priority(cluster, vms)[0]
         text, stay = f"{vm_names(cluster, vms)} {_CAUSES[cause][not is_one]}.", stops[first].stay
         if stay is not None:
             why = (
@@ -443,7 +443,7 @@ class _FindingMaker(Candidates):
         then = "It stays off until you turn it on again."
         off = WayOut("Turn off load balancing", replace(choices, turns_off_balancing=True), then)
         for code, vms in by_code.items():
-            first, is_one = min(vms, key=lambda vm: cluster.vms[vm].name), len(vms) == 1
+            first, is_one = by_priority(cluster, vms)[0], len(vms) == 1
             text = f"{vm_names(cluster, vms)} end on other nodes than before"
             if is_one:
                 now, before = (node_name(cluster, state.vms[first].owner) for state in (self._after, cluster))

@@ -19,6 +19,7 @@ from hvgui.cluster.results.maintenance_plan import MaintenanceChoices, Night, fo
 from hvgui.cluster.results.night_comparison import ComparedNode, NightComparison
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.patch_times import install_time, restart_time
+from hvgui.cluster.rules.versions import oldest_release
 from hvgui.cluster.values.calendar import format_date
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_bytes, format_seconds, in_seconds
@@ -195,7 +196,7 @@ def _lesson(cluster: Cluster, night: PastNight) -> Iterator[str]:
 def _basis(before: Cluster, night: PastNight) -> Iterator[str]:
     earlier = before.readings.nights
     yield f"The night began on {format_date(night.start.date())} at {night.start:%H:%M} (UTC{night.began[-6:]})."
-    for step, time in (("install", install_time(before.profile, earlier)), ("restart", restart_time(earlier))):
+    for step, time in (("install", install_time(oldest_release(before), earlier)), ("restart", restart_time(earlier))):
         yield f"hvgui expected every node to {step} in {format_seconds(time.seconds)}, {time.source}."
     if night.timings_before is None:
         yield "The speed of live migrations is that of the lab, which may be calibrated on that night too."

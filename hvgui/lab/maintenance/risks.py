@@ -377,8 +377,12 @@ def _with_remedies(
                 late = ", after the window ends" if end_ns > forecast.end_ns else ""
                 yield replace(way, effect=f"{way.effect} Done at {forecast.clock(end_ns)}{late}.".lstrip())
 
-    found = ((one, tuple(helping(one))) for one in findings)
-    return [replace(one, ways_out=(*ways, *one.ways_out)) if ways else one.advised() for one, ways in found]
+    def with_remedies(finding: NightFinding) -> NightFinding:
+        ways = tuple(helping(finding))
+        offering = finding.offering((*ways, *finding.ways_out), forecast.choices)
+        return offering if any(way.keeps_all_nodes_of(forecast.choices) for way in ways) else offering.advised()
+
+    return list(map(with_remedies, findings))
 
 
 def _risk(of: NodeRisk, kind: FindingKind) -> Risk:

@@ -78,16 +78,15 @@ def _if_no_run_shows(finding: NightFinding, way: WayOut, forecast: MaintenanceFo
 
 
 def _offering(finding: NightFinding, ways: tuple[WayOut, ...], forecast: MaintenanceForecast) -> NightFinding:
-    """Add the advice if no way out is left. It isn't meant for the consequences of a simulated failure."""
+    """Add the advice if no way out keeps all nodes. It isn't meant for the consequences of a simulated failure."""
     choices = forecast.choices
     if any(way.choices.ejects_isos and not choices.ejects_isos for way in ways):
         # Nobody leaves a node unpatched for a disc.
         ways = tuple(way for way in ways if way.keeps_all_nodes_of(choices))
-    finding = replace(finding, ways_out=ways)
-    if finding.kind in (FindingKind.OVERLOAD, FindingKind.RULE):
-        # A node that is left out only brings the same trouble on another night.
-        ways = tuple(way for way in ways if way.keeps_all_nodes_of(choices))
-    return finding.advised() if finding.rating.is_trouble and not (ways or choices.has_failure) else finding
+    finding = finding.offering(ways, choices)
+    # A node that is left out only brings the same trouble on another night.
+    is_solved = any(way.keeps_all_nodes_of(choices) for way in ways)
+    return finding.advised() if finding.rating.is_trouble and not (is_solved or choices.has_failure) else finding
 
 
 def _helps(finding: NightFinding, tried: Tried, forecast: MaintenanceForecast) -> bool:

@@ -326,12 +326,14 @@ def _speed(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
         speeds = Counter(link.bytes_per_second for link in links)
         if len(speeds) > 1 and not slow:
             shown = ", ".join(f"{count} at {format_link_speed(speed)}" for speed, count in sorted(speeds.items()))
+            slowest = [subject.cluster.nodes[link.node] for link in links if link.bytes_per_second == min(speeds)]
             yield warning_finding(
                 network.name,
-                f"The links to {network.name} have different speeds: {shown}.",
+                f"The links to {network.name} have different speeds: {shown}. "
+                f"It's slowest on {names_text(node.name for node in slowest)}.",
                 "Use the same speed for all links.",
                 code="uneven-links",
-                of=(network,),
+                of=(network, *slowest),
             )
 
 

@@ -21,6 +21,7 @@ from hvgui.cluster.results.validation import (
     ValidationResult,
     Verdict,
 )
+from hvgui.cluster.rules.versions import platform_title
 from hvgui.cluster.values.ids import LunId
 from hvgui.exchange.files.atomic_write import write_text_atomically
 from hvgui.exchange.reports.validation_report import validation_html_pieces
@@ -102,7 +103,7 @@ def validate(cluster: Cluster, plan: ValidationPlan, watcher: ValidationProgress
         results.extend(_result(test, Verdict.CANCELLED) for test in plan.tests[len(results) :])
     return ValidationReport(
         cluster.name,
-        cluster.profile.title,
+        platform_title(cluster),
         tuple(node.name for node in cluster.nodes.values()),
         started,
         time.monotonic() - began,

@@ -21,6 +21,7 @@ from hvgui.lab.validation.definitions import (
     needs_vms_and_nodes,
     warning_finding,
 )
+from hvgui.requests.core.problems import vm_names
 from hvgui.requests.verdicts.failure_text import (
     failure_sentence,
 )
@@ -181,7 +182,7 @@ def _spare_memory(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
         # Others stay offline for a cause that has its own test, such as a missing switch.
         short = [vm for vm, why in loss.reasons.items() if why.lacks_memory or vm in loss.stopped]
         if reason.code is ReasonCode.NO_MEMORY and short:
-            sentence = f"{sentence.removesuffix('.')} for {names_text(subject.cluster.vms[vm].name for vm in short)}."
+            sentence = f"{sentence.removesuffix('.')} for {vm_names(subject.cluster, list(short), 4)}."
         remedy = _MORE_MEMORY if loss.lacks_memory else "Use What if to see each virtual machine."
         say = failure_finding if verdict.value is VerdictValue.NO else warning_finding
         yield say(node.name, sentence, remedy, code=reason.code.value, of=(node,))

@@ -19,7 +19,7 @@ from hvgui.requests.checks.migration_checks import neighbours
 from hvgui.requests.checks.pool_checks import volume_names
 from hvgui.requests.checks.stays import MAX_NAMED, Stay, StayCode, stay_for
 from hvgui.requests.checks.witness_checks import MOVE_WITNESS, votes_lost_with_witness
-from hvgui.requests.core.problems import Problem
+from hvgui.requests.core.problems import Problem, by_priority
 from hvgui.requests.core.request import node_name
 
 FEWER_AT_ONCE = "Update fewer nodes at once."
@@ -114,7 +114,7 @@ def _interruption(cluster: Cluster, vm: VirtualMachine, *, restarts: bool) -> St
 def interruption_text(cluster: Cluster, found: Mapping[VmId, Stay]) -> str:
     """Return sentences that say why VMs that must not be interrupted would be, and what to do."""
     told, before = list[str](), None
-    for vm in (cluster.vms[one] for one in list(found)[:MAX_NAMED]):
+    for vm in (cluster.vms[one] for one in by_priority(cluster, found)[:MAX_NAMED]):
         stay, node = found[vm.id], node_name(cluster, vm.owner)
         if stay == before:
             told.append(f"The same applies to {vm.name} on {node}.")

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import enum
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 
 import msgspec
 
@@ -98,11 +98,21 @@ def name_or(record: VirtualMachine | Node | San | Lun | Volume | None, otherwise
 
 
 def vm_names(cluster: Cluster, vms: Sequence[VmId], most: int = 3) -> str:
-    """Return names as `A`, `A and B`, or `A, B, C and 5 more`."""
-    return list_names(sorted(cluster.vms[vm].name for vm in vms), most)
+    """Return names as `A`, `A and B`, or `A, B, C and 5 more`. If some are left out, the lowest priorities are."""
+    return list_names(_names_to_list(cluster, vms, most), most)
+
+
+def by_priority(cluster: Cluster, vms: Iterable[VmId]) -> list[VmId]:
+    """Return VMs with the highest priority first, and else by name."""
+    return sorted(vms, key=lambda vm: (-cluster.vms[vm].priority, cluster.vms[vm].name))
+
+
+def _names_to_list(cluster: Cluster, vms: Sequence[VmId], most: int) -> list[str]:
+    names = [cluster.vms[vm].name for vm in by_priority(cluster, vms)]
+    return names if len(names) > most else sorted(names)
 
 
 def member_names(cluster: Cluster, vms: Sequence[VmId], volumes: Sequence[VolumeId], most: int = 3) -> str:
     """Return the names of VMs and volumes as `A, B and the coordinator of Volume1`."""
-    names = sorted(cluster.vms[vm].name for vm in vms)
+    names = _names_to_list(cluster, vms, most)
     return list_names([*names, *(f"the coordinator of {volume_name(cluster, volume)}" for volume in volumes)], most)

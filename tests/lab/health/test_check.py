@@ -147,7 +147,8 @@ def test_since_tells_new_and_gone_findings_and_the_changes() -> None:
     assert "HV03 lacks the update KB5046615" in both.since.gone
     lines = [line.text for line in both.since.lines]
     assert lines[:2] == ["1 new finding, 2 gone", "6 VMs added, 1 removed"]
-    assert {"SQL02: 128 GB to 160 GB", "CSV1 is 900 GB fuller"} <= set(lines)
+    assert lines.index("SQL02: 128 GB to 160 GB") < lines.index("CSV1 is 900 GB fuller")
+    assert "fuller" in both.since.changes[-1]
 
 
 def test_progress_rises_and_its_exception_cancels() -> None:

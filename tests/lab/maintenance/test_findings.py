@@ -113,7 +113,7 @@ CASES: dict[str, tuple[Callable[[], ClusterRecord], dict[str, Any], FindingKind,
         lambda: cluster_of(bound(), guest(1, 1)),
         {},
         FindingKind.DOWNTIME,
-        r"VM00 can't leave NODE1 because NODE1 is its only possible owner\. It's off from 00:\d\d to 0\d:\d\d\.",
+        r"VM00 can't leave NODE1 because NODE1 is its only possible owner\. It's off from 00:\d\d to 0\d:\d\d\. Select",
         ["Leave out NODE1"],
     ),
     "GPU": (with_gpu, {}, FindingKind.DOWNTIME, "VM00 uses a GPU .* started on another one", ["Leave out NODE1"]),
@@ -185,28 +185,28 @@ CASES: dict[str, tuple[Callable[[], ClusterRecord], dict[str, Any], FindingKind,
         {"protected_vms": (0, 1)},
         FindingKind.PROTECTED,
         "VM00 must not be interrupted.*VM01",
-        ["Leave out 2 nodes", "Allow interrupting 2 VMs"],
+        ["Allow interrupting 2 VMs", "Leave out 2 nodes"],
     ),
     "protected GPU": (
         with_only_gpu,
         {"protected_vms": (0,)},
         FindingKind.PROTECTED,
         "VM00 must not be interrupted, but can't leave NODE1 .*GPU",
-        ["Leave out NODE1", "Allow interrupting VM00"],
+        ["Allow interrupting VM00", "Leave out NODE1"],
     ),
     "protected by tag": (
         lambda: cluster_of(replace(guest(0, 0), priority=Priority.LOW, tags=("production",)), guest(1, 1)),
         {"protected_tags": ("production",)},
         FindingKind.PROTECTED,
         "VM00 must not be interrupted",
-        ["Use live migration", "Leave out NODE1", "Allow interrupting VM00"],
+        ["Use live migration", "Allow interrupting VM00", "Leave out NODE1"],
     ),
     "protected with a long blackout": (
         lambda: busy(Clients(5)),
         {"protected_vms": (0,)},
         FindingKind.PROTECTED,
         "VM00 must not be interrupted, but its clients notice 2 blackouts",
-        ["Leave out NODE1", "Allow interrupting VM00"],
+        ["Allow interrupting VM00", "Leave out NODE1"],
     ),
     "long blackout": (
         lambda: busy(Clients(5)),
@@ -292,6 +292,13 @@ def test_finding_is_told_and_each_way_out_removes_it(case: str) -> None:
         other = planned(make(), way.choices)
         assert other.can_work, way.label
         assert not [one for one in of_kind(other, kind) if one.rating.is_trouble], way.label
+
+
+def test_downtime_of_many_vms_names_the_one_with_the_highest_priority() -> None:
+    vms = [replace(guest(number, 0), possible_owners=(NodeId(0),)) for number in range(5)]
+    forecast = planned(cluster_of(*vms[:4], replace(vms[4], priority=Priority.HIGH)), nodes=(0,))
+    (finding,) = of_kind(forecast, FindingKind.DOWNTIME)
+    assert re.match(r"VM04, VM00, VM01 and 2 more .* For example, VM04 can't leave", finding.text)
 
 
 def test_downtime_covers_the_restart_of_its_node() -> None:

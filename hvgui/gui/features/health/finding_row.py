@@ -60,8 +60,11 @@ class HealthRow(QWidget):
         keep_space(self.button)
         self.details: FindingDetails | None = None
         """Built when the row is first selected."""
+        self.new_mark = Label(tr("New"), self, role="new")
+        self.new_mark.setToolTip(tr("The reading before didn't have this finding."))
         words = vbox(self._title, self._consequence, spacing=4)
-        self._words = vbox(hbox((words, 1), (self.button, 0, TOP), spacing=_APART), spacing=4)
+        head = hbox((words, 1), (self.new_mark, 0, TOP), (self.button, 0, TOP), spacing=_APART)
+        self._words = vbox(head, spacing=4)
         self.setLayout(hbox((self._icon, 0, TOP), (self._words, 1), margins=(11, 9, 9, 8), spacing=_APART))
 
     @property
@@ -81,7 +84,9 @@ class HealthRow(QWidget):
         self._title.setText(finding.title)
         note = tr("Accepted: {note}", note=finding.accepted) if finding.accepted else tr("Accepted without a note.")
         self._consequence.setText(f"{finding.consequence}\n{note}" if finding.is_accepted else finding.consequence)
-        self.setAccessibleName(f"{tr(_SEVERITIES[finding.severity])}: {finding.title}")
+        self.new_mark.setVisible(finding.is_new)
+        weight = tr(_SEVERITIES[finding.severity])
+        self.setAccessibleName(f"{tr('{weight}, new', weight=weight) if finding.is_new else weight}: {finding.title}")
         self.setAccessibleDescription(self._consequence.text())
         # The list is one stop of the Tab key, followed by the buttons of its selected row.
         self.setFocusPolicy(Qt.FocusPolicy.StrongFocus if state.is_selected else Qt.FocusPolicy.ClickFocus)
