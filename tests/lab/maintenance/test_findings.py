@@ -476,7 +476,7 @@ def test_way_out_of_other_runs_has_to_help_with_every_seed(last_is_fine: bool) -
             jobs = rounds.send([result(job) for job in jobs])
     (finding,) = of_kind(end.value.value, FindingKind.OTHER_RUNS)
     assert [way.label for way in finding.ways_out] == ["Leave out NODE1"] * last_is_fine
-    assert ("To avoid it" in finding.text) != last_is_fine
+    assert "To avoid it" in finding.text
 
 
 @pytest.mark.parametrize("seed", range(4))

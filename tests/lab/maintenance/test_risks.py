@@ -99,9 +99,9 @@ def test_vm_that_cannot_move_stays_off_with_its_node() -> None:
     record = replace(record, vms=(*record.vms[:4], replace(record.vms[4], highly_available=False)))
     harmful, harmless = of_kind(planned(record), STAYS_DOWN)
     assert (harmful.rating, harmful.nodes, harmful.vms) == (Rating.WARNING, (4,), (4,))
-    assert harmful.text.endswith("VM04 stays off until it's back.")
+    assert harmful.text.endswith("VM04 stays off until it's back. To prevent it, remove what keeps it from moving.")
     assert harmless.text.endswith("All VMs keep running. The same applies to NODE2, NODE3 and NODE4.")
-    assert [one.label for one in harmful.ways_out] == ["Leave out NODE5", "Try it"]
+    assert [one.label for one in harmful.ways_out] == ["Try it", "Leave out NODE5"]
     tried = planned(record, way(harmful, "Try it").choices).night
     assert [vm.name for vm in tried.vms if vm.downtimes and vm.downtimes[-1].end_ns is None] == ["VM04"]
 
