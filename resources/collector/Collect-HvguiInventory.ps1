@@ -8,7 +8,7 @@
     virtual machines. It only reads, and writes nothing but the output file. Nodes are queried in parallel. Every query
     that fails is listed in the file under "problems", with a remedy, and everything else is still collected.
 
-    It also measures the load of the nodes and VMs for 10 seconds, and reads past live migrations and patch nights in
+    It also measures the load of the nodes and VMs for 10 seconds, and reads migrations, patch nights and errors in
     the event logs and, with Storage Spaces Direct from 2019 on, the performance history. The last two use PowerShell
     remoting. Run it within a day of a patch night, or at least within a week, to measure its storage repairs.
 
@@ -45,7 +45,7 @@
     How long to measure the load, up to 3600 seconds. With 0, it isn't measured.
 
 .PARAMETER WithoutHistory
-    Omits the performance history, and the past live migrations, patch nights and failed checkpoints.
+    Omits the performance history, and the past live migrations, patch nights, failed checkpoints and other errors.
 
 .EXAMPLE
     .\Collect-HvguiInventory.ps1
@@ -415,7 +415,8 @@ function Add-HyperVHost {
     $found = Invoke-Question ($Node + ': Get-VMHost') { Get-VMHost -ComputerName $Node }
     $Table['VMHost'] = Get-Fields (Get-FirstOf $found) @('LogicalProcessorCount', 'MemoryCapacity', 'NumaSpanningEnabled',
         'VirtualMachineMigrationEnabled', 'MaximumVirtualMachineMigrations', 'MaximumStorageMigrations',
-        'VirtualMachineMigrationPerformanceOption', 'VirtualMachineMigrationAuthenticationType', 'UseAnyNetworkForMigration')
+        'VirtualMachineMigrationPerformanceOption', 'VirtualMachineMigrationAuthenticationType', 'UseAnyNetworkForMigration',
+        'MacAddressMinimum')
     $Table['MigrationNetworks'] = Invoke-Question ($Node + ': Get-VMMigrationNetwork') {
         foreach ($network in @(Get-VMMigrationNetwork -ComputerName $Node)) {
             Get-Fields $network @('Subnet', 'Priority')
@@ -523,6 +524,97 @@ function Add-BandwidthLimits {
         [void] $tables.Add((Get-Fields $limit @('Category', 'BytesPerSecond')))
     }
     $Table['SmbBandwidthLimits'] = $tables.ToArray()
+}
+
+# ----- The condition of a node. What couldn't be read is left out, because an empty list would mean that all is well. --
+
+function Test-RegistryKey {
+    param($Registry, [string] $Key)
+    $result = $Registry.EnumKey([uint32] 2147483650, $Key).ReturnValue
+    # 2: it doesn't exist.
+    if (@(0, 2) -notcontains $result) {
+        throw (New-Object System.ComponentModel.Win32Exception ([int] $result))
+    }
+    return $result -eq 0
+}
+
+function Get-RestartTable {
+    param([string] $Node)
+    $registry = Get-WmiObject -List -Class StdRegProv -Namespace 'root\default' -ComputerName $Node
+    $windows, $policy = 'SOFTWARE\Microsoft\Windows\CurrentVersion\', 'SOFTWARE\Policies\Microsoft\Windows\WindowsUpdate\AU'
+    $table = New-Table
+    $table['RebootPending'] = Test-RegistryKey $registry ($windows + 'Component Based Servicing\RebootPending')
+    $table['RebootRequired'] = Test-RegistryKey $registry ($windows + 'WindowsUpdate\Auto Update\RebootRequired')
+    $table['AUOptions'] = $registry.GetDWORDValue([uint32] 2147483650, $policy, 'AUOptions').uValue
+    $table['NoAutoUpdate'] = $registry.GetDWORDValue([uint32] 2147483650, $policy, 'NoAutoUpdate').uValue
+    return $table
+}
+
+# How many seconds a node's time (20260314093000.000000+060) is outside of the span in which it was asked for.
+function Get-ClockOffset {
+    param([string] $Time, [datetime] $Asked, [datetime] $Answered)
+    if ($Time -notmatch '^(\d{14})\.\d+([+-]\d{3})$') {
+        return $null
+    }
+    $utc = [datetime]::ParseExact($Matches[1], 'yyyyMMddHHmmss', $Invariant).AddMinutes(0 - [int] $Matches[2])
+    return [long] ([math]::Max(0.0, ($utc - $Answered).TotalSeconds) + [math]::Min(0.0, ($utc - $Asked).TotalSeconds))
+}
+
+function Add-Answers {
+    param([string] $Place, $Table, [string] $Name, [scriptblock] $Question)
+    $before = $Problems.Count
+    $answers = Invoke-Question $Place $Question
+    if ($Problems.Count -eq $before) {
+        $Table[$Name] = $answers
+    }
+}
+
+# Without Microsoft's multipath driver, the class doesn't exist. That isn't a failure.
+function Add-MpioDisks {
+    param([string] $Node, $Table)
+    try {
+        $disks = @(Get-Instances $Node 'MPIO_DISK_INFO' '' 'root\wmi' | ForEach-Object { $_.DriveInfo } | Where-Object { $_ })
+        $Table['MpioDisks'] = @($disks | ForEach-Object { Get-Fields $_ @('SerialNumber', 'NumberPaths') })
+    }
+    catch {
+        if (Get-Reason $_.Exception) {
+            Add-Failure ($Node + ': SAN paths') $_.Exception
+        }
+    }
+}
+
+function Add-NodeCondition {
+    param([string] $Node, $System, $Table)
+    Add-Answers ($Node + ': pending restart') $Table 'Restart' { Get-RestartTable $Node }
+    Add-Answers ($Node + ': services') $Table 'Services' {
+        $filter = "Name='ClusSvc' OR Name='vmms' OR Name='LanmanServer' OR Name='LanmanWorkstation' OR Name='MSiSCSI'"
+        Get-Instances $Node 'Win32_Service' $filter | ForEach-Object { Get-Fields $_ @('Name', 'Started', 'StartMode') }
+    }
+    Add-Answers ($Node + ': system drive') $Table 'SystemVolume' {
+        Get-Instances $Node 'Win32_LogicalDisk' ("DeviceID='" + $System.SystemDrive + "'") | ForEach-Object { Get-Fields $_ @('FreeSpace') }
+    }
+    Add-Answers ($Node + ': firmware') $Table 'Bios' {
+        Get-Instances $Node 'Win32_BIOS' | ForEach-Object { Get-Fields $_ @('SMBIOSBIOSVersion') }
+    }
+    Add-MpioDisks $Node $Table
+    # The other classes came with 2012.
+    if ([string] $System.Version -like '6.1*') {
+        return
+    }
+    Add-Answers ($Node + ': state of adapters') $Table 'NetAdapters' {
+        Get-Instances $Node 'MSFT_NetAdapter' '' 'root\StandardCimv2' | ForEach-Object { Get-Fields $_ @('Name', 'MediaConnectState', 'MtuSize') }
+    }
+    Add-Answers ($Node + ': migration port') $Table 'MigrationPorts' {
+        Get-Instances $Node 'MSFT_NetTCPConnection' 'LocalPort=6600' 'root\StandardCimv2' | ForEach-Object { Get-Fields $_ @('LocalPort') }
+    }
+    if ($Table.Contains('Services')) {
+        $hasIscsi = @($Table['Services'] | Where-Object { $_['Name'] -eq 'MSiSCSI' -and $_['Started'] }).Count -gt 0
+        Add-Answers ($Node + ': iSCSI sessions') $Table 'IscsiSessions' {
+            if ($hasIscsi) {
+                Get-Instances $Node 'MSFT_iSCSISession' '' 'root\Microsoft\Windows\Storage' | ForEach-Object { Get-Fields $_ @('IsPersistent', 'NumberOfConnections') }
+            }
+        }
+    }
 }
 
 # ----- Virtual machines, with the Hyper-V module (2012 and later) -----------------------------------------------------
@@ -1045,12 +1137,18 @@ function Get-NodeAnswers {
     param([string] $Node, [bool] $WithoutNotes)
     # The node's own list, also where all nodes are queried in one session.
     $Problems = New-Object System.Collections.ArrayList
+    $asked = [datetime]::UtcNow
     $system = Get-FirstOf (Invoke-Question ($Node + ': Windows') { Get-Instances $Node 'Win32_OperatingSystem' })
     $version = ''
     if ($null -ne $system) {
         $version = [string] $system.Version
     }
+    $answered = [datetime]::UtcNow
     $table = Get-HostTable $Node $system
+    if ($null -ne $system) {
+        $table['ClockOffsetSeconds'] = Get-FirstOf (Invoke-Question ($Node + ': clock') { Get-ClockOffset $system.LocalDateTime $asked $answered })
+        Add-NodeCondition $Node $system $table
+    }
     $hasModule = [bool] (Get-FirstOf (Invoke-Question ($Node + ': Hyper-V module') { Import-HyperV $version }))
     if ($hasModule) {
         Add-HyperVHost $Node $table
@@ -1313,6 +1411,51 @@ function Get-MaintenanceEvents {
             }
         }
         @{ Logs = @($logs) }
+    }
+    Invoke-OnNode $Node $onNode @{}
+}
+
+# Returns one result, with the Entries or a Failure: the errors of the last week that Health looks for.
+function Get-ErrorEvents {
+    param([string] $Node)
+    $onNode = {
+        $ErrorActionPreference = 'Stop'
+        $invariant = [System.Globalization.CultureInfo]::InvariantCulture
+        $recent = 'TimeCreated[timediff(@SystemTime) <= 604800000]'
+        # Other providers use the same numbers. Storage drivers have many names, and the time service also logs 129.
+        $queries = @(
+            @{ Log = 'System'; Filter = "Provider[@Name='Microsoft-Windows-FailoverClustering'] and (EventID=5120 or EventID=5142 or EventID=1135)" },
+            @{ Log = 'System'; Filter = "Provider[@Name!='Microsoft-Windows-Time-Service'] and Level=3 and (EventID=129 or EventID=153)" },
+            @{ Log = 'System'; Filter = "Provider[@Name='Ntfs' or @Name='Microsoft-Windows-Ntfs'] and Level=2 and (EventID=55 or EventID=98)" },
+            @{ Log = 'Microsoft-Windows-Hyper-V-VMMS-Admin'; Filter = 'Level=2' }
+        )
+        $failure = $null
+        $entries = foreach ($query in $queries) {
+            try {
+                $records = @(Get-WinEvent -LogName $query['Log'] -FilterXPath ('*[System[' + $query['Filter'] + ' and ' + $recent + ']]') -MaxEvents 500)
+            }
+            catch {
+                if ($_.FullyQualifiedErrorId -like 'NoMatchingEventsFound*') {
+                    continue
+                }
+                $failure = $_.Exception.Message
+                break
+            }
+            foreach ($record in $records) {
+                $text = [string] @($record.Properties | ForEach-Object { [string] $_.Value })
+                $entry = @{ Id = [int] $record.Id; TimeCreated = $record.TimeCreated.ToUniversalTime().ToString('o', $invariant) }
+                if ($text -match 'c0130021|80070569') {
+                    $entry['Code'] = $Matches[0].ToLowerInvariant()
+                }
+                if ($record.Id -eq 21024 -and $text -match '[0-9A-F]{8}(-[0-9A-F]{4}){3}-[0-9A-F]{12}') {
+                    $entry['VmId'] = $Matches[0]
+                }
+                if ($query['Log'] -eq 'System' -or $entry.Count -gt 2) {
+                    $entry
+                }
+            }
+        }
+        @{ Entries = @($entries); Failure = $failure }
     }
     Invoke-OnNode $Node $onNode @{}
 }
@@ -1624,6 +1767,30 @@ function Get-DiskTables {
             $table['Size'] = $size
         }
         $table['Paths'] = $paths.ToArray()
+        $table
+    }
+}
+
+# How each node reaches each shared volume.
+function Get-VolumeStateTables {
+    param([string] $ClusterName)
+    foreach ($state in @(Get-ClusterSharedVolume -Cluster $ClusterName | Get-ClusterSharedVolumeState)) {
+        $table = Get-Fields $state @('Name', 'StateInfo', 'FileSystemRedirectedIOReason', 'BlockRedirectedIOReason')
+        $table['Node'] = Get-NameOf $state.Node
+        $table
+    }
+}
+
+# The names of the cluster and its roles. One that isn't online shows in the state of its group.
+function Get-NetworkNameTables {
+    param($Resources)
+    foreach ($resource in @($Resources | Where-Object { (Get-NameOf $_.ResourceType) -like '*Network Name' -and [string] $_.State -eq 'Online' })) {
+        $table = New-Table
+        foreach ($setting in @($resource | Get-ClusterParameter)) {
+            if (@('Name', 'StatusKerberos', 'StatusDNS') -contains $setting.Name) {
+                $table[$setting.Name] = $setting.Value
+            }
+        }
         $table
     }
 }
@@ -2230,6 +2397,33 @@ function Get-MaintenanceTables {
     }
 }
 
+# One table for each node whose logs could be read. Logs that couldn't be read before aren't reported again.
+function Get-ErrorLogTables {
+    param($Answered)
+    $reported = @($Problems | ForEach-Object { $_['where'] })
+    $tasks = @($Answered | Where-Object { $_['Version'] -notmatch '^6\.[12]\.' } | ForEach-Object { New-Task $_['Node'] 'Get-ErrorEvents' })
+    Write-Host ('  Reading recent errors (0 of {0} nodes)' -f $tasks.Count)
+    Wait-Tasks $tasks $NodeMinutes
+    foreach ($task in $tasks) {
+        $result = Get-FirstOf $task['Results'].ToArray()
+        if ($null -ne $result -and -not $result['Failure']) {
+            $table = New-Table
+            $table['ComputerName'] = $task['Node']
+            $table['Events'] = @(Get-EntryTables $task @('Id', 'TimeCreated', 'Code', 'VmId'))
+            $table
+        }
+        elseif ($reported -notcontains ($task['Node'] + ': event log')) {
+            $place = $task['Node'] + ': recent errors'
+            if ($null -ne $task['Failure']) {
+                Add-PartFailure $place $task['Failure'] (Get-RemotingRemedy $task['Node'])
+            }
+            elseif ($null -ne $result) {
+                Add-Problem $place $result['Failure'] ('Check that your account can open the logs System and Hyper-V-VMMS/Admin of ' + $task['Node'] + ' in Event Viewer.')
+            }
+        }
+    }
+}
+
 # The queries for a node and its VMs, the most important first.
 function Get-NodeQueries {
     param($VmTables)
@@ -2433,7 +2627,7 @@ try {
         'CrossSiteDelay', 'CrossSiteThreshold', 'RouteHistoryLength', 'ResiliencyLevel', 'ResiliencyDefaultPeriod',
         'QuarantineThreshold', 'QuarantineDuration', 'MaximumParallelMigrations', 'SetSMBBandwidthLimit',
         'SMBBandwidthLimitFactor', 'AutoBalancerMode', 'AutoBalancerLevel', 'PreferredSite', 'ClusterEnforcedAntiAffinity',
-        'DrainOnShutdown')
+        'DrainOnShutdown', 'AdministrativeAccessPoint')
 
     # Which networks live migration takes, as lists of ids with semicolons between them.
     $settings = Invoke-Question 'networks for live migration' {
@@ -2500,6 +2694,19 @@ try {
             Add-Problem 'Get-StoragePool' 'The cluster has several pools, and hvgui simulates only one. None was collected.'
         }
     }
+    if ($resources.Count -gt 0) {
+        Add-Answers 'network names' $inventory 'networkNames' { Get-NetworkNameTables $resources }
+    }
+    if ([int] $found.ClusterFunctionalLevel -ge 9 -and $sharedNames.Count -gt 0 -and $null -ne (Get-Command Get-ClusterSharedVolumeState -ErrorAction SilentlyContinue)) {
+        Add-Answers 'Get-ClusterSharedVolumeState' $inventory 'volumeStates' { Get-VolumeStateTables $clusterName }
+    }
+    if ($found.S2DEnabled -and [int] $found.ClusterFunctionalLevel -ge 10 -and $null -ne (Get-Command Get-HealthFault -ErrorAction SilentlyContinue)) {
+        Add-Answers 'Get-HealthFault' $inventory 'healthFaults' {
+            # It warns if there are no faults.
+            $WarningPreference = 'SilentlyContinue'
+            Get-HealthFault -CimSession $clusterName | Where-Object { $_ } | ForEach-Object { Get-Fields $_ @('FaultType', 'PerceivedSeverity', 'Reason') }
+        }
+    }
     $inventory['networks'] = Invoke-Question 'Get-ClusterNetwork' {
         foreach ($network in @(Get-ClusterNetwork -Cluster $clusterName)) {
             Get-Fields $network @('Name', 'Id', 'Role', 'Address', 'AddressMask', 'State', 'Metric', 'AutoMetric')
@@ -2550,6 +2757,7 @@ try {
             $inventory['maintenanceEvents'] = $nights['Events']
             $inventory['eventLogs'] = $nights['Logs']
         }
+        Add-Answers 'recent errors' $inventory 'errorLogs' { Get-ErrorLogTables $answered }
         # Only Storage Spaces Direct keeps a history, from 2019 on.
         if ($found.S2DEnabled -and [int] $found.ClusterFunctionalLevel -ge 10) {
             $inventory['history'] = Invoke-Question 'performance history' { Get-HistoryTables $answered $inventory['sharedVolumes'] }

@@ -84,6 +84,16 @@ def _emptying(where: str, *sections: str, asked: Callable[[Json], object] = lamb
     return fail
 
 
+def _leaving_out(where: str, section: str) -> Failure:
+    """A query for the whole cluster, whose section is only written if it succeeds."""
+
+    def fail(inventory: Json) -> list[str]:
+        inventory.pop(section, None)
+        return [where]
+
+    return fail
+
+
 def _of_each(where: str, path: str, *dropped: str, **emptied: object) -> Failure:
     """A query for each object at a path. `where` can name the object's properties."""
 
@@ -283,6 +293,20 @@ FAILURES: dict[str, Failure] = {
     ": updates": _of_hosts("updates", Updates=[]),
     ": processors": _of_hosts("processors", Processors=[]),
     ": adapters": _of_hosts("adapters", Adapters=[]),
+    ": clock": _of_hosts("clock", ClockOffsetSeconds=None),
+    ": pending restart": _of_hosts("pending restart", "Restart"),
+    ": services": _of_hosts("services", "Services", "IscsiSessions"),
+    ": system drive": _of_hosts("system drive", "SystemVolume"),
+    ": firmware": _of_hosts("firmware", "Bios"),
+    ": SAN paths": _of_hosts("SAN paths", "MpioDisks"),
+    ": iSCSI sessions": _of_hosts("iSCSI sessions", "IscsiSessions"),
+    ": state of adapters": _of_hosts("state of adapters", "NetAdapters"),
+    ": migration port": _of_hosts("migration port", "MigrationPorts"),
+    ": recent errors": _of_logs("recent errors", "errorLogs"),
+    "recent errors": _leaving_out("recent errors", "errorLogs"),
+    "network names": _leaving_out("network names", "networkNames"),
+    "Get-ClusterSharedVolumeState": _leaving_out("Get-ClusterSharedVolumeState", "volumeStates"),
+    "Get-HealthFault": _leaving_out("Get-HealthFault", "healthFaults"),
     ": Hyper-V module": _without_module,
     ": Get-VMHost": _of_hosts("Get-VMHost", VMHost={}),
     ": Get-VMMigrationNetwork": _of_hosts("Get-VMMigrationNetwork", MigrationNetworks=[]),

@@ -161,6 +161,8 @@ class Node(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     drained_vms: tuple[VmId, ...] = ()
     """The clustered VMs that it had when it was drained, until it's resumed: these can fail back. Some may have been
     deleted since."""
+    paths_per_lun: tuple[int, ...] = ()
+    """How many MPIO paths it had to each LUN when it was read, the fewest first. They are only shown."""
 
     @property
     def place(self) -> str:

@@ -38,6 +38,8 @@ class Guest(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     computer_name: str = ""
     """The guest's computer name. Empty: the same as the VM's name."""
     is_domain_controller: bool = False
+    is_no_controller: bool = False
+    """An inventory says that it isn't a domain controller, whatever its name suggests."""
 
 
 class Scheduling(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):

@@ -55,6 +55,8 @@ TOPICS: dict[Topic, TopicRules] = {
     Topic.SYSTEM_DRIVES: TopicRules(_NODES, (), "the system drive"),
     Topic.ARCHITECTURES: TopicRules(_NODES, (), "the architecture"),
     Topic.INSTALLATION_OPTIONS: TopicRules(_NODES, (), "the installation option"),
+    Topic.NODE_CONDITION: TopicRules(_NODES, (), "some health data"),
+    Topic.CLUSTER_CONDITION: TopicRules(_CLUSTER, (), "some health data of the cluster"),
     Topic.SETUP: TopicRules(_CLUSTER, (), "how the real cluster is set up"),
     Topic.VMS: TopicRules(_NODES, (*_MOVES, Question.SPACE), "the list of VMs"),
     Topic.VM_MEMORY: TopicRules(_VMS, _MOVES, "the memory", "enter it in the VM's settings", Input.VM_MEMORY),

@@ -65,6 +65,13 @@ class Access(enum.Enum):
         return self is not Access.NONE
 
 
+def luns_outside_pool(cluster: Cluster) -> set[LunId]:
+    """Return the LUNs that are on a SAN, and neither in a pool nor a file share."""
+    pools = {san.id for san in cluster.sans.values() if san.is_pool or cluster.pool.is_san(san.id)}
+    shares = {volume.lun for volume in cluster.volumes.values() if volume.share}
+    return {lun.id for lun in cluster.luns.values() if lun.san not in pools} - shares
+
+
 def path_is_up(cluster: Cluster, node: NodeId, san: SanId) -> bool:
     """Return whether the SAN and the node's path to it are up."""
     path, record = cluster.paths.get((node, san)), cluster.sans[san]

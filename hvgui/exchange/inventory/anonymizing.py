@@ -43,6 +43,7 @@ _SECTIONS = ("cluster", "quorum", "nodes", "hosts", "groups", "resources", "shar
 _LAST_SECTIONS = ("networkInterfaces", "faultDomains", "storageSystems", "affinityRules", "groupSets", "vms")
 _POOL_SECTIONS = ("storagePool", "physicalDisks", "virtualDisks", "storageJobs")
 _PROTECTION = ("replicaCertificates", "checkpointEvents")
+_CONDITIONS = ("volumeStates", "networkNames", "healthFaults", "errorLogs")
 _MEASUREMENTS = ("samples", "history", "migrationEvents", "maintenanceEvents", "eventLogs")
 _WRITTEN_BY_HVGUI = (OLD_MEANING, WRITTEN_BY_HVGUI)
 """These texts under `collector` are kept, because they tell the import what CPUUsage means."""
@@ -64,6 +65,7 @@ _HOST_ADAPTER = re.compile(r"vEthernet \((.+)\)", re.IGNORECASE)
 _PCI = re.compile(r"[\\?]{0,4}PCIP?[\\#]VEN_[0-9A-F]{4}&DEV_[0-9A-F]{4}", re.IGNORECASE)
 _PASSED_THROUGH = re.compile(r"Disk (\d+)\b", re.IGNORECASE)
 _GUID = re.compile(r"\{?[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}\}?", re.IGNORECASE)
+_FAULT_TYPE = re.compile(r"Microsoft\.Health\.(FaultType|EntityType)(\.[A-Za-z0-9]{1,60}){1,6}")
 _SECONDS = re.compile(r"\d{1,4}([.,]\d{1,9})?")
 _NOT_IN_NUMBERS = re.compile(r"[^\d,.eE+ -]|(?<![\d.])[eE]|\.\d*\.", re.ASCII)
 _SERIES = re.compile(
@@ -97,7 +99,8 @@ def anonymize_inventory(path: Path, key: NameKey | None = None) -> tuple[bytes, 
     offset = root.number("utcOffsetMinutes")
     if offset is not None:
         told["utcOffsetMinutes"] = round(offset)
-    for section in (*_SECTIONS, *_LAST_SECTIONS, *_POOL_SECTIONS, *_PROTECTION, *_MEASUREMENTS, "gaps", "faults"):
+    sections = (*_SECTIONS, *_LAST_SECTIONS, *_POOL_SECTIONS, *_PROTECTION, *_CONDITIONS, *_MEASUREMENTS)
+    for section in (*sections, "gaps", "faults"):
         value = root.raw(section)
         if value is not None:
             told[section] = _section(names, section, value)
@@ -370,6 +373,12 @@ _OTHER_WORDS = word_set(
     true false normal isolated quarantined draininprogress draincompleted drainfailed avoidplacement server
     servercore nanoserver hyper-vserver compression tcpip smb vhd vhdx vhdset 64-bit 32-bit site rack chassis
     node production productiononly standard pause virtualmachine filesharewitness cloudwitness physicaldisk
+    clussvc vmms lanmanserver lanmanworkstation msiscsi auto manual disabled ntfs refs csvfs csvfs_ntfs csvfs_refs
+    activedirectoryanddns dns connected disconnected information c0130021
+    paused unavailable direct filesystemredirected blockredirected notblockredirected notfilesystemredirected
+    nodiskconnectivity storagespacenotattached volumereplicationenabled userrequest incompatiblefilesystemfilter
+    incompatiblevolumefilter filesystemtiering bitlockerinitializing filesystemrefs backingupvirtualmachine
+    mergingdisks creatingsnapshot ok
     livemigration default servicepack1 servicepack2 guestserviceinterface minimumfeatureset commonclusterfeatureset
     nvme sas sata raid incomplete degraded detached noredundancy suboptimal read-only unspecified
     """
@@ -407,6 +416,11 @@ def _like(pattern: re.Pattern[str]) -> Rule:
 def _keep_code(_names: ReplacedNames, text: str) -> str | None:
     """Keep the words that hvgui has written for a gap or a fault."""
     return text if any(text == code.value for code in (*Topic, *GapCause, *BadState)) else None
+
+
+def _part(names: ReplacedNames, text: str) -> str:
+    """Keep a service or a type of fault, and replace any other name."""
+    return text if text.lower() in _OTHER_WORDS or _FAULT_TYPE.fullmatch(text) else names.name(text, "name")
 
 
 def _kind_of_role(names: ReplacedNames, text: str) -> str:
@@ -481,7 +495,9 @@ _EVERYWHERE: dict[str, Rule] = {
     **dict.fromkeys(("primaryservername", "replicaservername"), _computer),
     **dict.fromkeys(("certificatethumbprint", "thumbprint"), _named("certificate")),
     "subnet": ReplacedNames.subnet,
-    "macaddress": ReplacedNames.mac,
+    **dict.fromkeys(("macaddress", "macaddressminimum"), ReplacedNames.mac),
+    "smbiosbiosversion": _named("firmware"),
+    **dict.fromkeys(("faulttype", "part"), _part),
     **dict.fromkeys(("migrationnetworkorder", "migrationexcludenetworks"), _guids),
     **dict.fromkeys(("id", "vmid", "vmids", "parentsnapshotid"), _node_id),
     "volumes": _folder,
@@ -522,6 +538,9 @@ _TECHNICAL = word_set(
     freespace usedspace iswitness role metric automatic autometric type totalphysicalmemory numberofprocessors
     csdversion osarchitecture operatingsystemsku installationtype hotfixid numberofcores
     numberoflogicalprocessors secondleveladdresstranslationextensions speed logicalprocessorcount memorycapacity
+    clockoffsetseconds rebootpending rebootrequired auoptions noautoupdate started startmode numberpaths ispersistent
+    numberofconnections mediaconnectstate mtusize localport filesystem stateinfo filesystemredirectedioreason amount
+    blockredirectedioreason statuskerberos statusdns administrativeaccesspoint perceivedseverity code
     numaspanningenabled virtualmachinemigrationenabled maximumvirtualmachinemigrations maximumstoragemigrations
     virtualmachinemigrationperformanceoption useanynetworkformigration switchtype allowmanagementos
     embeddedteamingenabled vlanid category bytespersecond uptime generation processorcount cpuusage
@@ -552,6 +571,10 @@ _NAMES: dict[str, Rule] = {
     "gpus": _named("gpu"),
     "partitionablegpus": _pci_device,
     "switches": _named("network"),
+    "services": keep_windows_word,
+    "netadapters": _adapter,
+    "networknames": _named("name"),
+    "volumestates": _named("disk"),
     "groups": _named("role"),
     "resources": _named("resource"),
     "sharedvolumes": _named("disk"),
@@ -578,6 +601,7 @@ INNER = word_set(
     """
     computersystem operatingsystem updates processors adapters vmhost migrationnetworks gpus switches smbbandwidthlimits
     replication replicateddisks
+    restart services systemvolume bios mpiodisks iscsisessions netadapters migrationports events
     sharedvolumeinfo partition memory processor harddrives harddiskdrives dvddrives networkadapters
     integrationservices vms virtualmachines dismounteddevices partitionablegpus assigneddevices checkpoints tiers
     """
@@ -589,6 +613,8 @@ def rule_for(within: str, key: str) -> Rule | None:
     """Return the rule for a lowercase property of an object in `within`, or None if the property is left out."""
     if key in ("name", "vmname", "nodename"):
         return _NAMES.get(within)
+    if key == "id" and within == "events":
+        return keep_windows_word
     if key == "friendlyname":
         return _FRIENDLY_NAMES.get(within)
     if key == "manufacturer" and within == "processors":

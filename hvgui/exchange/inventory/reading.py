@@ -25,6 +25,7 @@ from hvgui.cluster.rules.sources import ASSUMED_MIGRATION_SPEED, READ, Subject, 
 from hvgui.cluster.values.ids import NetworkId, NodeId
 from hvgui.cluster.values.units import format_link_speed
 from hvgui.exchange.findings import Findings
+from hvgui.exchange.inventory.accounting.checks import possible_checks
 from hvgui.exchange.inventory.accounting.faults import reported_faults
 from hvgui.exchange.inventory.accounting.gaps import inventory_gaps, problem_finding
 from hvgui.exchange.inventory.accounting.parts import ImportedParts
@@ -77,6 +78,7 @@ from hvgui.exchange.inventory.sections.quorum import (
     with_yielded_vote,
     witness_state,
 )
+from hvgui.exchange.inventory.sections.san_paths import with_san_paths
 from hvgui.exchange.inventory.sections.storage import InventoryStorage, with_storage_speed
 from hvgui.exchange.inventory.sections.vms import InventoryDevices, InventoryVms
 from hvgui.requests.checks.migration_checks import usual_networks
@@ -143,7 +145,8 @@ def read_inventory(path: Path) -> ImportedInventory:
 
     record = msgspec.structs.replace(record, first_day=first_day, sources=sources_of(record, origin))
     cluster = Cluster(record)
-    not_known = FactGaps(inventory_gaps(cluster, parts, findings), reported_faults(cluster, parts), is_recorded=True)
+    lacking, faults = inventory_gaps(cluster, parts, findings), reported_faults(cluster, parts)
+    not_known = FactGaps(lacking, faults, is_recorded=True, checks=possible_checks(parts))
     found = findings.gathered()
     gaps = gaps_of(cluster, root, _vm_objects(root, findings))
     moment = "" if measured.collected is None else measured.collected.isoformat(timespec="seconds")
@@ -312,7 +315,8 @@ def _cluster(root: PsObject, measured: Measurements, findings: Findings) -> tupl
     if witness is WitnessState.FAILED:
         findings.warn("quorum", "The witness isn't online. It has failed in the lab too.")
         record = with_failed_witness(record, root)
-    return with_yielded_vote(record), ImportedParts(root, nodes, storage, machines, witness)
+    record = with_san_paths(record, root, nodes, storage.listed)
+    return with_yielded_vote(record), ImportedParts(root, nodes, storage, machines, witness, measured)
 
 
 def _assigned(vms: list[VirtualMachine]) -> dict[NodeId, int]:

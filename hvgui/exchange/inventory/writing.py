@@ -416,6 +416,7 @@ def _vm(record: ClusterRecord, vm: VirtualMachine) -> dict[str, Value]:
         **_of_2016(vm),
         **devices_table(vm),
         **({"GuestIsDomainController": True} if vm.guest.is_domain_controller else {}),
+        **({"GuestIsDomainController": False} if vm.guest.is_no_controller else {}),
         **({"ReplicationMode": "Replica"} if vm.is_replica else {}),
         **_checkpoints(vm),
         "HardDrives": [_drive(disk) | chain_table(vm, disk) for disk in vm.disks],

@@ -38,7 +38,7 @@ from hvgui.gui.model.labels.protection import protection_rows
 from hvgui.gui.model.labels.releases import gpu_text, release_rows
 from hvgui.gui.model.labels.sources import source_rows, sourced
 from hvgui.gui.model.labels.states import pattern_name
-from hvgui.gui.model.labels.storage import path_text
+from hvgui.gui.model.labels.storage import mpio_rows, path_text
 from hvgui.gui.model.labels.vms import identity_rows, node_name, uptime, vm_status
 from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.style.translate import tr
@@ -270,7 +270,10 @@ def _ties(cluster: Cluster, node: Node) -> tuple[Section, ...]:
         ),
         (
             tr("Storage" if cluster.pool.exists else "Storage paths"),
-            tuple((san.name, path_text(cluster, node.id, san)) for san in cluster.sans.values()),
+            (
+                *((san.name, path_text(cluster, node.id, san)) for san in cluster.sans.values()),
+                *mpio_rows(cluster, node),
+            ),
         ),
     )
 

@@ -30,22 +30,42 @@ def apart_findings(evidence: HealthEvidence) -> Iterator[HealthFinding]:
     yield from (_broken(evidence, found) for found in evidence.assessment.about(Aspect.RULES))
     if len(evidence.up) < 2:
         return
-    groups: dict[str, list[VirtualMachine]] = {}
-    for vm in cluster.vms.values():
-        if vm.is_running and (name := _group_of(vm)):
-            groups.setdefault(name, []).append(vm)
+    running = [vm for vm in cluster.vms.values() if vm.is_running]
+    controllers = _controllers(running)
+    groups: dict[str, list[VirtualMachine]] = {_CONTROLLERS: controllers}
+    for vm in running:
+        if (stem := _stem(vm)) and vm.priority > Priority.LOW and all(vm is not other for other in controllers):
+            groups.setdefault(stem, []).append(vm)
     for name, vms in groups.items():
         is_few = len(vms) <= _MAX_GUESSED or name == _CONTROLLERS
-        if len(vms) > 1 and is_few and len({vm.owner for vm in vms}) == 1 and not _is_ruled(cluster, vms):
+        if is_few and _share_a_node(vms) and not _is_ruled(cluster, vms):
             yield _together(evidence, name, vms)
 
 
-def _group_of(vm: VirtualMachine) -> str:
-    """Return what a VM has in common with those that stand in for it. Empty: nothing suggests that there are any."""
+def _stem(vm: VirtualMachine) -> str:
+    """Return a VM's name without its number. Empty: it has none."""
     numbered = _NUMBERED.fullmatch(vm.name.partition(".")[0].casefold())
-    if vm.guest.is_domain_controller or (numbered and _CONTROLLER.search(numbered[1])):
-        return _CONTROLLERS
-    return numbered[1] if numbered and vm.priority > Priority.LOW else ""
+    return numbered[1] if numbered else ""
+
+
+def _share_a_node(vms: Sequence[VirtualMachine]) -> bool:
+    return len(vms) > 1 and len({vm.owner for vm in vms}) == 1
+
+
+def _controllers(running: Sequence[VirtualMachine]) -> list[VirtualMachine]:
+    """Return the domain controllers. Names only count while fewer than two are known, and never against a fact."""
+    known = [vm for vm in running if vm.guest.is_domain_controller]
+    if len(known) > 1:
+        return known
+    by_stem: dict[str, list[VirtualMachine]] = {}
+    for vm in running:
+        if vm.guest.is_domain_controller or (_CONTROLLER.search(_stem(vm)) and not vm.guest.is_no_controller):
+            by_stem.setdefault(_stem(vm), []).append(vm)
+    guessed = [vm for vms in by_stem.values() for vm in vms]
+    if _share_a_node(guessed):
+        return guessed
+    # APP-DC1 may only be in data center 1, so it doesn't make up for DC1 and DC2 on one node.
+    return next(filter(_share_a_node, by_stem.values()), guessed)
 
 
 def _is_ruled(cluster: Cluster, vms: Sequence[VirtualMachine]) -> bool:

@@ -17,21 +17,22 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
-from hvgui.cluster.records.gaps import Question, Topic
+from hvgui.cluster.records.gaps import Question
 from hvgui.cluster.records.readings import Reading
 from hvgui.cluster.results.what_if import WhatIfCase, WhatIfKind
-from hvgui.cluster.rules.gaps import doubts, gap_phrase, open_gaps
+from hvgui.cluster.rules.gaps import doubts
 from hvgui.cluster.values.ids import VmId
 from hvgui.engine.new_world import new_world
 from hvgui.engine.saving import saved_world
 from hvgui.engine.state.world import World
-from hvgui.lab.capacity.history import volume_trend
 from hvgui.lab.file.first_state import add_cluster_as_read
 from hvgui.lab.health.apart import apart_findings
-from hvgui.lab.health.backups import backup_coverage, backup_findings
+from hvgui.lab.health.backups import backup_findings
 from hvgui.lab.health.bound_vms import bound_vm_findings
 from hvgui.lab.health.capacity import capacity_findings
 from hvgui.lab.health.cards import cards_of, night_findings
+from hvgui.lab.health.conditions import condition_findings, symptom_keys
+from hvgui.lab.health.coverage import coverage
 from hvgui.lab.health.evidence import HealthEvidence
 from hvgui.lab.health.growth import growth_findings
 from hvgui.lab.health.not_read import not_read_findings
@@ -40,7 +41,8 @@ from hvgui.lab.health.parts import CRITICAL
 from hvgui.lab.health.pool_findings import pool_findings
 from hvgui.lab.health.present import present_findings, without_volume
 from hvgui.lab.health.quorum import quorum_findings
-from hvgui.lab.health.replication import replication_coverage, replication_findings
+from hvgui.lab.health.replication import replication_findings
+from hvgui.lab.health.settings import setting_findings
 from hvgui.lab.health.since import compared
 from hvgui.lab.health.space import space_findings
 from hvgui.lab.health.validated import validated_findings
@@ -49,8 +51,7 @@ from hvgui.lab.messages.errors import LabError
 from hvgui.lab.validation.unknowns import is_imported
 from hvgui.lab.what_if.analysis import drive_cases
 from hvgui.lab.what_if.trial import run_trial
-from hvgui.requests.health.report import PATCH_NIGHT, HealthFinding, HealthReport, HealthSeverity
-from hvgui.requests.verdicts.assessment import FURTHER_LOW_MEMORY
+from hvgui.requests.health.report import HealthFinding, HealthReport, HealthSeverity
 
 Progress = Callable[[float], None]
 """Gets the share that is done. It may raise an exception to cancel."""
@@ -64,14 +65,6 @@ _PART_OF = {
     "not-read:quorum": "no-witness",
 }
 """Findings that have the same cause as another one, if that is there."""
-_ALWAYS_CHECKED = (
-    "the failure of each node",
-    "quorum and witness",
-    "free space and checkpoints",
-    "VMs that can't move, aren't clustered or belong apart",
-    "updates, processors and virtual switches of the nodes",
-    "the tests of Validate that take no disk offline",
-)
 
 
 def first_look(cluster: Cluster, time_ns: int = 0, since: Reading | None = None) -> HealthReport:
@@ -161,14 +154,18 @@ def findings_of(evidence: HealthEvidence) -> list[HealthFinding]:
         *(backup_findings(evidence.cluster) if is_imported(evidence.cluster) else ()),
         *pool_findings(evidence),
         *quorum_findings(evidence),
+        *setting_findings(evidence.cluster),
+        *condition_findings(evidence.cluster),
         *bound,
         *capacity_findings(evidence, explained),
         *growth_findings(evidence),
         *apart_findings(evidence),
         *not_read_findings(evidence),
     ]
-    keys = {finding.key for finding in findings}
-    findings = [finding for finding in findings if _PART_OF.get(finding.key) not in keys]
+    keys, symptoms = {finding.key for finding in findings}, symptom_keys(evidence.cluster)
+    findings = [
+        finding for finding in findings if _PART_OF.get(finding.key) not in keys and finding.key not in symptoms
+    ]
     findings += [*night_findings(evidence, findings), *validated_findings(evidence, findings)]
     return sorted(_with_unique_keys(findings), key=_rank)
 
@@ -217,7 +214,7 @@ def _report(
         risk = cluster.accepted_risks.of(finding.key)
         holds = cluster.accepted_risks.covers(finding.key, finding.severity.value)
         findings[row] = replace(finding, accepted=risk.note if risk and holds else None, is_new=finding.key in new_keys)
-    checked, not_checked = _coverage(evidence)
+    checked, not_checked = coverage(evidence)
     return HealthReport(
         cluster.name,
         evidence.time_ns,
@@ -233,27 +230,3 @@ def _report(
         evidence.node_failure,
         bool(doubts(cluster, *Question)),
     )
-
-
-def _coverage(evidence: HealthEvidence) -> tuple[tuple[str, ...], tuple[str, ...]]:
-    """Return what was checked, and what wasn't."""
-    cluster = evidence.cluster
-    done = (FURTHER_LOW_MEMORY,) if evidence.is_complete else ()
-    has_growth = all(volume_trend(cluster.readings, volume.name) for volume in cluster.volumes.values())
-    either = {PATCH_NIGHT: evidence.night is not None}
-    either |= {"how fast volumes fill": has_growth} if cluster.volumes else {}
-    checked = list(_ALWAYS_CHECKED)
-    if cluster.pool.exists:
-        checked.append("the drives and the reserve of the pool")
-    not_checked = [phrase for phrase in evidence.assessment.not_checked if phrase not in done]
-    not_checked += [gap_phrase(cluster, gap) for gap in open_gaps(cluster) if gap.topic is Topic.UPDATES]
-    protection = (backup_coverage, replication_coverage) if is_imported(cluster) else (backup_coverage,)
-    for done_phrases, open_phrases in (coverage(cluster) for coverage in protection):
-        checked += done_phrases
-        not_checked += open_phrases
-    not_checked.append("redundant cables, switches and storage controllers")
-    if is_imported(cluster):
-        not_checked.append("firewalls, drivers and the other tests of Validate that have no data")
-    for phrase, is_checked in either.items():
-        (checked if is_checked else not_checked).append(phrase)
-    return tuple(checked), tuple(not_checked)

@@ -112,8 +112,10 @@ _UNUSABLE = ("Unhealthy", "Read-only", "No Redundancy", "Detached")
 
 
 def reported_findings(cluster: Cluster) -> Iterator[HealthFinding]:
-    """Return a finding for each bad state."""
+    """Return a finding for each of these bad states. `conditions.py` has those that objects can share."""
     for fault in open_faults(cluster):
+        if fault.kind not in _WORDING:
+            continue
         vm, wording = None if fault.vm is None else cluster.vms[fault.vm], _WORDING[fault.kind]
         if vm is not None and fault.kind in _OF_RUNNING_VMS and not vm.is_running:
             continue

@@ -1,5 +1,6 @@
 # Stand-ins for the FailoverClusters and Hyper-V modules and for WMI: what the collector asks, answered as a small cluster
 # would. HV1 runs Windows Server 2019; HV2 runs 2008 R2, which only WMI tells of; HV3 is down; HV4 lets nobody in.
+# With $env:OFFICE_NEGLECTED, HV1 has many dormant conditions.
 
 function New-Answer([hashtable] $Properties) { New-Object PSObject -Property $Properties }
 
@@ -26,6 +27,7 @@ function Get-ClusterParameter {
     process {
         if ($InputObject.Guid) { New-Answer @{ Name = 'VmId'; Value = $InputObject.Guid } }
         elseif ($InputObject.Name -eq 'Cluster Disk 2') { New-Answer @{ Name = 'VirtualDiskName'; Value = 'Archive' } }
+        elseif ($InputObject.Name -eq 'Cluster Name') { @{ Name = 'OFFICE'; StatusKerberos = 1326; StatusDNS = 0; ResourceData = 'secret' }.GetEnumerator() }
         elseif ($Name -eq 'SharePath') { New-Answer @{ Name = 'SharePath'; Value = '\\files\witness' } }
         else { New-Answer @{ Name = 'MoveTypeThreshold'; Value = 2000 } }
     }
@@ -41,6 +43,7 @@ function Get-ClusterQuorum($Cluster) {
 function Get-ClusterResource($Name, $Cluster) {
     $kind = New-Answer @{ Name = 'Virtual Machine' }
     New-Answer @{ Name = 'SCVMM WEB01'; State = 'Online'; ResourceType = $kind; OwnerGroup = 'SCVMM WEB01 Resources'; OwnerNode = 'HV1'; Guid = 'a1b2c3d4-0001-4000-8000-000000000001' }
+    New-Answer @{ Name = 'Cluster Name'; State = 'Online'; ResourceType = 'Network Name'; OwnerGroup = 'Cluster Group'; OwnerNode = 'HV1' }
     $disk = New-Answer @{ Name = 'Physical Disk' }
     New-Answer @{ Name = 'Cluster Disk 2'; State = 'Online'; ResourceType = $disk; OwnerGroup = 'f0f0f0f0-0001-4000-8000-00000000000a'; OwnerNode = 'HV2' }
     New-Answer @{ Name = 'Virtual Machine OLD01'; State = 'Online'; ResourceType = $kind; OwnerGroup = 'OLD01'; OwnerNode = 'HV2'; Guid = 'a1b2c3d4-0001-4000-8000-000000000002' }
@@ -53,6 +56,14 @@ function Get-ClusterGroup($Name, $Cluster) {
 function Get-ClusterSharedVolume($Name, $Cluster) {
     $partition = New-Answer @{ Name = '\\?\Volume{aaaaaaaa-2222-3333-4444-555555555555}\'; Size = 1TB; FreeSpace = 512GB; UsedSpace = 512GB }
     New-Answer @{ Name = 'Cluster Disk 2'; State = 'Online'; OwnerNode = 'HV2'; SharedVolumeInfo = @(New-Answer @{ FriendlyVolumeName = 'C:\ClusterStorage\Volume1'; Partition = $partition }) }
+}
+function Get-ClusterSharedVolumeState {
+    foreach ($volume in $input) {
+        foreach ($node in 'HV1', 'HV2') {
+            $reason = if ($env:OFFICE_NEGLECTED -and $node -eq 'HV1') { 'NoDiskConnectivity' } else { 'NotBlockRedirected' }
+            New-Answer @{ Name = $volume.Name; Node = $node; StateInfo = 'Direct'; FileSystemRedirectedIOReason = 'NotFileSystemRedirected'; BlockRedirectedIOReason = $reason }
+        }
+    }
 }
 function Get-ClusterGroupSet($CimSession) {
     New-Answer @{ Name = 'Base'; GroupNames = @('OLD01'); ProviderNames = @(); StartupDelayTrigger = 1; StartupCount = [uint32]::MaxValue; StartupDelay = 20; IsGlobal = $false }
@@ -72,6 +83,10 @@ function Get-StoragePool($CimSession) {
     New-Answer @{ FriendlyName = 'Primordial'; IsPrimordial = $true; IsClustered = $true }
     New-Answer @{ FriendlyName = 'Scratch'; IsPrimordial = $false; IsClustered = $false }
     New-Answer @{ FriendlyName = 'S2D on OFFICE'; IsPrimordial = $false; IsClustered = $true; Size = 48TB; HealthStatus = 'Warning' }
+}
+function Get-HealthFault($CimSession) {
+    if ($env:OFFICE_POOL) { New-Answer @{ FaultType = 'Microsoft.Health.FaultType.StorageEnclosure.FanError'; PerceivedSeverity = 'Minor'; Reason = 'A fan has failed.' } }
+    else { Write-Warning 'There are no faults.' }
 }
 function Get-StorageSubSystem($CimSession) { New-Answer @{ VirtualDiskRepairQueueDepth = 8 } }
 function Get-PhysicalDisk($CimSession) {
@@ -202,7 +217,16 @@ function Invoke-Command($ComputerName, $ScriptBlock, $ArgumentList) {
 function Write-NoEvents($Cmdlet) {
     $Cmdlet.ThrowTerminatingError([System.Management.Automation.ErrorRecord]::new([exception] 'Es wurden keine Ereignisse gefunden.', 'NoMatchingEventsFound', 'ObjectNotFound', $null))
 }
-function Get-WinEvent { [CmdletBinding()] param($LogName, $FilterXPath, $MaxEvents) Write-NoEvents $PSCmdlet }
+function Get-WinEvent {
+    [CmdletBinding()] param($LogName, $FilterXPath, $MaxEvents)
+    if (-not $env:OFFICE_NEGLECTED -or $NodeHere -ne 'HV1' -or $FilterXPath -notmatch 'timediff') { Write-NoEvents $PSCmdlet }
+    $logged = if ($LogName -ne 'System') { '21024;WEB01;A1B2C3D4-0001-4000-8000-000000000001', '19050;WEB01' }
+    elseif ($FilterXPath -match 'EventID=5120') { '5120;Volume1;STATUS_CLUSTER_CSV_AUTO_PAUSE_ERROR(c0130021)' }
+    foreach ($line in $logged) {
+        $id, $values = $line.Split(';')
+        New-Answer @{ Id = [int] $id; TimeCreated = [datetime]::Now; Properties = @($values | ForEach-Object { New-Answer @{ Value = $_ } }) }
+    }
+}
 
 # ----- WMI, which tells of every node and of the VM on HV2
 
@@ -230,19 +254,36 @@ function Get-OldVm {
 function Get-WmiObject {
     param([switch] $List, [string] $Class, [string] $Namespace, [string] $ComputerName, [string] $Filter, [string] $Authentication)
     if ($Namespace -eq 'root\virtualization' -and $ComputerName -ne 'HV2') { throw 'Invalid namespace' }
+    $isNeglected = [int] ($env:OFFICE_NEGLECTED -and $ComputerName -eq 'HV1')
     switch ($Class) {
-        'Win32_OperatingSystem' { New-Answer @{ Version = $(if ($ComputerName -eq 'HV2') { '6.1.7601' } elseif ($env:OFFICE_WINDOWS) { $env:OFFICE_WINDOWS } else { '10.0.17763' }); Caption = 'Microsoft Windows Server'; SystemDrive = 'C:'; OperatingSystemSKU = 8 } }
+        'Win32_OperatingSystem' { New-Answer @{ Version = $(if ($ComputerName -eq 'HV2') { '6.1.7601' } elseif ($env:OFFICE_WINDOWS) { $env:OFFICE_WINDOWS } else { '10.0.17763' }); Caption = 'Microsoft Windows Server'; SystemDrive = 'C:'; OperatingSystemSKU = 8
+                LocalDateTime = $(if ($env:OFFICE_NEGLECTED) { [datetime]::UtcNow.AddMinutes(7 * $isNeglected - 300).ToString('yyyyMMddHHmmss') + '.000000-300' }) } }
         'Win32_ComputerSystem' { New-Answer @{ Manufacturer = 'Contoso'; Model = 'R7'; Domain = 'office.example'; TotalPhysicalMemory = 64GB } }
         'Win32_Processor' { New-Answer @{ Name = 'Intel(R) Xeon(R) Gold 6230 CPU @ 2.10GHz'; Manufacturer = 'GenuineIntel'; NumberOfCores = 20; NumberOfLogicalProcessors = 40; SecondLevelAddressTranslationExtensions = $false } }
         'Win32_QuickFixEngineering' { New-Answer @{ HotFixID = 'KB1' } }
         'Win32_PnPEntity' { New-Answer @{ DeviceID = 'PCIP\VEN_144D&DEV_A820\4&1&0&0010'; CompatibleID = @('PCIP\VEN_144D&CC_010802', 'PCIP\CC_0108') } }
         'Win32_VideoController' { New-Answer @{ Name = 'NVIDIA A2'; PNPDeviceID = 'PCI\VEN_10DE&DEV_25B6\4&2&0&0000' } }
         'Win32_DiskDrive' { New-Answer @{ Index = 5; Size = 50GB }; New-Answer @{ Index = 7; Size = 70GB } }
-        'MSFT_NetAdapter' { New-Answer @{ Name = 'Port 1'; InterfaceDescription = 'Intel X710' }; New-Answer @{ Name = 'Port 2'; InterfaceDescription = 'Intel X710 #2' } }
+        'MSFT_NetAdapter' {
+            New-Answer @{ Name = 'Port 1'; InterfaceDescription = 'Intel X710'; MediaConnectState = 1; MtuSize = 1500 }
+            New-Answer @{ Name = 'Port 2'; InterfaceDescription = 'Intel X710 #2'; MediaConnectState = 1 + $isNeglected; MtuSize = 1500 }
+        }
+        'Win32_Service' { 'ClusSvc', 'vmms', 'MSiSCSI' | ForEach-Object { New-Answer @{ Name = $_; Started = $true; StartMode = $(if ($isNeglected -and $_ -eq 'MSiSCSI') { 'Manual' } else { 'Auto' }) } } }
+        'Win32_LogicalDisk' { New-Answer @{ FreeSpace = $(if ($isNeglected) { 2GB } else { 80GB }) } }
+        'Win32_BIOS' { New-Answer @{ SMBIOSBIOSVersion = '2.19.1' } }
+        'MSFT_NetTCPConnection' { New-Answer @{ LocalPort = 6600 } }
+        'MSFT_iSCSISession' { New-Answer @{ IsPersistent = -not $isNeglected; NumberOfConnections = 1 } }
+        'MPIO_DISK_INFO' {
+            if ($ComputerName -eq 'HV2') { throw 'Invalid class' }
+            New-Answer @{ DriveInfo = @(New-Answer @{ SerialNumber = '600A0B80'; NumberPaths = 4 - 3 * $isNeglected }) }
+        }
         'Win32_NetworkAdapter' { New-Answer @{ DeviceID = 1; Speed = 10000000000; NetConnectionID = 'LAN' } }
         'Win32_NetworkAdapterConfiguration' { New-Answer @{ Index = 1; Description = 'Intel X710'; IPAddress = @('10.0.0.1'); DefaultIPGateway = @('10.0.0.254') } }
         'StdRegProv' {
-            New-Object PSObject | Add-Member -MemberType ScriptMethod -Name GetStringValue -Value { param($hive, $key, $name) New-Answer @{ sValue = 'Server Core' } } -PassThru
+            $registry = New-Answer @{ IsWaiting = $isNeglected }
+            $registry | Add-Member -MemberType ScriptMethod -Name EnumKey -Value { param($hive, $key) New-Answer @{ ReturnValue = $(if ($this.IsWaiting -and $key -like '*\RebootRequired') { 0 } else { 2 }) } }
+            $registry | Add-Member -MemberType ScriptMethod -Name GetDWORDValue -Value { param($hive, $key, $name) New-Answer @{ uValue = $null } }
+            $registry | Add-Member -MemberType ScriptMethod -Name GetStringValue -Value { param($hive, $key, $name) New-Answer @{ sValue = 'Server Core' } } -PassThru
         }
         'Msvm_VirtualSwitch' { New-Answer @{ Name = 's1'; ElementName = 'LAN' } }
         'Msvm_DiskDrive' { New-Answer @{ DeviceID = 'Microsoft:B\7'; DriveNumber = 7 } }

@@ -266,6 +266,28 @@ def test_pool_is_read_with_its_drives_tiers_and_jobs(tmp_path: Path) -> None:
     assert (volume.resiliency, volume.mirror_share) == (Resiliency.MIRROR_PARITY, 0.25)
     assert [(one.node, one.drive, one.is_rebuild) for one in volume.repairs] == [(2, 0, False), (1, 4, True)]
     assert sum(one.left_bytes for one in volume.repairs) == 60 * GIB
+    assert ("StorageEnclosure.FanError", "A fan has failed.") in [(one.part, one.state) for one in record.gaps.faults]
+
+
+@needs_powershell
+def test_dormant_conditions_of_a_node_are_collected(tmp_path: Path) -> None:
+    path = tmp_path / "neglected.json"
+    command = f". '{STAND_INS}'; & '{COLLECTOR}' -Cluster OFFICE -OutFile '{path}' -SampleSeconds 0"
+    assert run(command, OFFICE_NEGLECTED="yes").stderr == ""
+    inventory = json.loads(path.read_bytes())
+    assert (without_a_row(inventory), len(inventory["problems"])) == (set(), 5)
+    assert [host["ClockOffsetSeconds"] for host in inventory["hosts"]] == pytest.approx([420, 0, 0], abs=30)
+    events = [(event["Id"], event.get("Code"), event.get("VmId")) for event in inventory["errorLogs"][0]["Events"]]
+    assert events == [(5120, "c0130021", None), (21024, None, "A1B2C3D4-0001-4000-8000-000000000001")]
+    record = read_inventory(path).record
+    assert [node.paths_per_lun for node in record.nodes] == [(1,), (), (), (4,)]
+    assert {(fault.kind.value, fault.name, fault.part) for fault in record.gaps.faults if fault.vm is None} == {
+        *((kind, "HV1", "") for kind in ("restart pending", "clock", "system drive full", "iscsi not persistent")),
+        ("service not automatic", "HV1", "MSiSCSI"),
+        ("adapter down", "HV1", "Port 2"),
+        ("volume not connected", "HV1", "Volume1"),
+        ("name sign in", "", "OFFICE"),
+    }
 
 
 @needs_powershell

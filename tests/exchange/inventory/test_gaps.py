@@ -52,6 +52,9 @@ OF_QUESTION = {
         "performance history of volumes",
     ),
     None: (
+        *(": clock", ": pending restart", ": services", ": system drive", ": firmware", ": SAN paths"),
+        *(": iSCSI sessions", ": state of adapters", ": migration port", ": recent errors", "recent errors"),
+        *("network names", "Get-ClusterSharedVolumeState", "Get-HealthFault"),
         *("repair speed (Get-StorageSubSystem)", ": computer", ": updates", ": names of adapters"),
         *("Get-VMReplication", ": last backups", ": parent disks", "checkpoint events", ": checkpoint events"),
         *("replica certificates", ": replica certificates"),

@@ -15,7 +15,7 @@ from less_knowledge import FAILURES
 SCRIPT = COLLECTOR.read_text(encoding="utf-8")
 OF_THE_COLLECTOR = {path for path, row in properties().items() if not row.by_hand}
 _PLACES = (
-    r"(?:Invoke-Question|Add-Problem|Add-Failure|Add-PartFailure|Get-ByObject|Get-ByVm \$Node) (\([^()]*\)|'[^']*')",
+    r"(?:Invoke-Question|Add-(?:Answers|Problem|(?:Part)?Failure)|Get-ByObject|Get-ByVm \$Node) (\([^()]*\)|'[^']*')",
     r"\$place = (.*'.*)",
     r"; Part = ('[^']*')",
 )
@@ -27,6 +27,7 @@ def written_names() -> set[str]:
     lists = re.findall(r"(?:Get-Fields|Get-EntryTables|\$names =|\$layout =)[^\n]*?@\(('[^)]*)\)", SCRIPT)
     lists += re.findall(r"@\(([^)]*)\) -contains \$setting", SCRIPT)
     assigned = re.findall(r"(?i)\$(?:table|fields|part|inventory)(?:\['\w+'\])*\['(\w+)'\] =", SCRIPT)
+    assigned += re.findall(r"Add-Answers .* \$\w+ '(\w+)' \{", SCRIPT)
     return {*assigned, *(name for names in lists for name in re.findall(r"'(\w+)'", names))}
 
 

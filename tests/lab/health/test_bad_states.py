@@ -65,6 +65,7 @@ def folder(tmp_path_factory: pytest.TempPathFactory) -> Path:
 def test_every_state_in_the_table_has_bad_values() -> None:
     states = {path for path in properties() if path.endswith(("State", "Status", "Heartbeat"))}
     others = {"vms.Checkpoints.State", "vms.EnabledState", "faults.State", "vms.OperationalStatus"}
+    others.add("hosts.NetAdapters.MediaConnectState")
     assert {path for path in states if not properties()[path].bad} == others
 
 

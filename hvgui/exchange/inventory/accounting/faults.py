@@ -12,7 +12,11 @@ from hvgui.cluster.records.storage_pool import DriveState, Health
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.rules.pool_health import health
 from hvgui.cluster.values.ids import NodeId
+from hvgui.exchange.inventory.accounting.logged_faults import logged_faults
+from hvgui.exchange.inventory.accounting.node_faults import node_faults
 from hvgui.exchange.inventory.accounting.parts import ImportedParts
+from hvgui.exchange.inventory.accounting.storage_faults import health_service_faults, storage_faults
+from hvgui.exchange.inventory.accounting.vm_faults import vm_faults
 from hvgui.exchange.inventory.format.enumerations import LOST_HEARTBEAT, REPLICA_BROKER
 from hvgui.exchange.inventory.format.powershell_json import PsObject
 from hvgui.exchange.inventory.format.properties import bad_states
@@ -34,8 +38,12 @@ def reported_faults(cluster: Cluster, parts: ImportedParts) -> tuple[ReportedFau
         *_of_vms(cluster, parts),
         *_of_pool(cluster, parts.root),
         *_written(cluster, parts.root),
+        *node_faults(cluster, parts),
+        *storage_faults(cluster, parts),
+        *vm_faults(cluster, parts),
     )
-    return tuple({(fault.kind, fault.name, fault.vm): fault for fault in faults}.values())
+    faults += (*logged_faults(cluster, parts, faults), *health_service_faults(cluster, parts, faults))
+    return tuple({(fault.kind, fault.name, fault.vm, fault.part): fault for fault in faults}.values())
 
 
 def _of_cluster(parts: ImportedParts) -> Iterator[ReportedFault]:
@@ -125,4 +133,5 @@ def _written(cluster: Cluster, root: PsObject) -> Iterator[ReportedFault]:
     kinds, vms = {kind.value: kind for kind in BadState}, {vm.guid: vm.id for vm in cluster.vms.values()}
     for entry in root.quiet_objects("faults"):
         if kind := kinds.get(entry.text("Kind")):
-            yield ReportedFault(kind, entry.text("Name"), vms.get(entry.text("VmId").lower()), entry.text("State"))
+            vm, amount = vms.get(entry.text("VmId").lower()), entry.size("Amount") or 0
+            yield ReportedFault(kind, entry.text("Name"), vm, entry.text("State"), entry.text("Part"), amount)

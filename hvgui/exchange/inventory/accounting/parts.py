@@ -7,6 +7,7 @@ from functools import cached_property
 
 from hvgui.cluster.values.ids import VmId
 from hvgui.exchange.inventory.format.powershell_json import PsObject
+from hvgui.exchange.inventory.history.measurements import Measurements
 from hvgui.exchange.inventory.sections.nodes import InventoryNodes
 from hvgui.exchange.inventory.sections.quorum import WitnessState, cluster_group
 from hvgui.exchange.inventory.sections.storage import InventoryStorage
@@ -26,12 +27,18 @@ class ImportedParts:
     vms: InventoryVms
     witness: WitnessState | None
     """None: the cluster has no witness, or its quorum isn't known."""
+    measured: Measurements
 
     def by_node(self, section: str) -> dict[int, PsObject]:
         """Return the entries of `nodes` or `hosts` by the ID of their node."""
         names = ("Name", "NodeName") if section == "nodes" else ("ComputerName", "Name", "PSComputerName")
         entries = ((self.nodes.find(entry.text(*names)), entry) for entry in self.root.quiet_objects(section))
         return {node: entry for node, entry in entries if node is not None}
+
+    @cached_property
+    def quiet_hosts(self) -> dict[int, PsObject]:
+        """Return the entries of `hosts` in the order of their nodes."""
+        return dict(sorted(self.by_node("hosts").items()))
 
     @cached_property
     def groups(self) -> list[PsObject]:

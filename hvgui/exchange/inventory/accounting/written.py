@@ -30,6 +30,8 @@ def gap_sections(cluster: Cluster) -> dict[str, Value]:
             "Name": fault.name,
             "VmId": None if fault.vm is None else cluster.vms[fault.vm].guid,
             "State": fault.state,
+            "Part": fault.part,
+            "Amount": fault.amount,
         }
         for fault in open_faults(cluster)
     ]

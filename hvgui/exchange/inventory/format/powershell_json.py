@@ -372,6 +372,10 @@ class PsObject:
         """Like `objects`, for a second look at them: nothing that is read from these becomes a finding."""
         return objects_in(self.raw(name), f"{self.where}.{name}", Findings())
 
+    def quietly(self) -> PsObject:
+        """Return the object for a second look: nothing that is read from it becomes a finding."""
+        return PsObject(self._values, self.where, Findings())
+
     def child(self, *names: str) -> PsObject:
         """A property as an object; an empty one where it is missing."""
         value = self.raw(*names)

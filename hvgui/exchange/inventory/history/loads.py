@@ -107,6 +107,17 @@ def with_loads(
     return loaded
 
 
+def weekly_demand(vm: VirtualMachine, measured: Measurements) -> Week | None:
+    """Return the bytes that a guest wants in each hour of the week, if the history has its memory pressure."""
+    assigned, pressure = measured.week("VM.Memory.Assigned", vm.guid), measured.week("VM.Memory.Pressure", vm.guid)
+    if pressure is None or not pressure.values.any() or (assigned is None and vm.memory.settings.dynamic):
+        return None
+    # Microsoft documents the pressure as a ratio, and its counter is in percent.
+    whole = 1.0 if pressure.values.max() < _LEAST_PRESSURE_PERCENT else 100.0
+    bytes_per_unit = (vm.memory_bytes if assigned is None else assigned.values) / whole
+    return Week(pressure.values * bytes_per_unit, pressure.measured_hours)
+
+
 class _Guest:
     """What an inventory knows about the load of one VM."""
 
@@ -181,11 +192,9 @@ class _Guest:
     def _demand_bytes(self) -> _Level:
         """Return the memory that the guest wants. Windows gives 0 if the guest doesn't tell it."""
         vm, settings = self.vm, self.vm.memory.settings
-        assigned, pressure = self._week("VM.Memory.Assigned"), self._week("VM.Memory.Pressure")
-        if pressure is not None and pressure.values.any() and (assigned is not None or not settings.dynamic):
-            # Microsoft documents the pressure as a ratio, and its counter is in percent.
-            whole = 1.0 if pressure.values.max() < _LEAST_PRESSURE_PERCENT else 100.0
-            return _weekly(pressure, (vm.memory_bytes if assigned is None else assigned.values) / whole)
+        if (week := weekly_demand(vm, self._measured)) is not None:
+            return _weekly(week, 1.0)
+        assigned = self._week("VM.Memory.Assigned")
         # Dynamic Memory gives a guest its demand and its buffer.
         without_buffer = 100.0 / (100.0 + settings.buffer_percent)
         from_assigned = Origin(Source.ESTIMATED, "its assigned memory without the buffer")

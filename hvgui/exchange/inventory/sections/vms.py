@@ -255,9 +255,10 @@ class InventoryVms:
         return True
 
     def _guest(self, entry: PsObject, state: VmState) -> Guest:
-        is_controller = bool(entry.flag("GuestIsDomainController"))
+        is_controller = entry.flag("GuestIsDomainController")
         system = entry.text("GuestSystem") or self._system
-        return Guest(system, self._has_components(entry, state), is_domain_controller=is_controller)
+        guest = Guest(system, self._has_components(entry, state), is_domain_controller=bool(is_controller))
+        return replace(guest, is_no_controller=is_controller is False)
 
     def _from_role(self, vm: VmId, role: Role, taken: set[str]) -> VirtualMachine:
         """Create a VM that only the cluster lists, because its node didn't respond."""
@@ -593,7 +594,7 @@ class InventoryDevices:
         mac = "-".join(digits[at : at + 2] for at in range(0, 12, 2))
         other = self._macs.setdefault(mac, adapter.where)
         if other != adapter.where:
-            self._findings.doubt(vm, f"Its MAC address {mac} is already used by another adapter and was left out.")
+            self._findings.note(vm, f"Its MAC address {mac} is already used by another adapter and was left out.")
             return ""
         return mac
 

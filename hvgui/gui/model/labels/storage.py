@@ -2,7 +2,10 @@
 
 from __future__ import annotations
 
+from collections import Counter
+
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.storage import Lun, LunUse, San, VirtualDisk, Volume, VolumeState
 from hvgui.cluster.records.storage_pool import Health
 from hvgui.cluster.rules.pool_health import health
@@ -11,6 +14,7 @@ from hvgui.cluster.rules.storage_access import (
     disk_access,
     is_working,
     lun_is_online,
+    luns_outside_pool,
     path_bytes_per_second,
     path_is_up,
     volume_state,
@@ -19,7 +23,7 @@ from hvgui.cluster.values.ids import NodeId, VolumeId
 from hvgui.cluster.values.units import format_link_speed
 from hvgui.gui.model.labels.pool_states import health_text, node_drives_text
 from hvgui.gui.model.labels.vms import node_name
-from hvgui.gui.style.translate import tr
+from hvgui.gui.style.translate import counted, tr
 from hvgui.requests.checks.disk_plan import lun_root
 
 VOLUME_STATES = {
@@ -93,6 +97,21 @@ def path_text(cluster: Cluster, node: NodeId, san: San) -> str:
     if not path_is_up(cluster, node, san.id):
         return tr("Path has failed")
     return format_link_speed(path_bytes_per_second(cluster, node, san.id))
+
+
+def mpio_rows(cluster: Cluster, node: Node) -> tuple[tuple[str, str], ...]:
+    """Return the row with the number of a node's paths to its LUNs, if the cluster was read and has a SAN."""
+    if not cluster.gaps.is_recorded or not luns_outside_pool(cluster):
+        return ()
+    groups = (
+        tr(
+            "{paths} to {luns}",
+            paths=counted(paths, "{count} path", "{count} paths"),
+            luns=counted(luns, "{count} LUN", "{count} LUNs"),
+        )
+        for paths, luns in Counter(node.paths_per_lun).items()
+    )
+    return ((tr("MPIO paths"), ", ".join(groups) or tr("Not read")),)
 
 
 def lun_path(cluster: Cluster, lun: Lun) -> str:

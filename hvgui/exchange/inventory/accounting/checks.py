@@ -1,0 +1,41 @@
+"""Finds the checks of Health for which an inventory has the facts."""
+
+from __future__ import annotations
+
+from hvgui.cluster.records.gaps import Check
+from hvgui.exchange.inventory.accounting.parts import ImportedParts
+from hvgui.exchange.inventory.format.properties import entries_at
+from hvgui.exchange.inventory.sections.san_paths import paths_by_lun
+
+_OF_HOSTS = {
+    Check.RESTARTS: "Restart.RebootPending",
+    Check.SERVICES: "Services.Started",
+    Check.CLOCKS: "ClockOffsetSeconds",
+    Check.SYSTEM_DRIVES: "SystemVolume.FreeSpace",
+    Check.FIRMWARE: "Bios.SMBIOSBIOSVersion",
+    Check.ADAPTERS: "NetAdapters.MediaConnectState",
+    Check.MIGRATION_PORTS: "MigrationPorts",
+    Check.MAC_RANGES: "VMHost.MacAddressMinimum",
+    Check.ISCSI: "IscsiSessions",
+}
+"""The property that each host needs."""
+
+
+def possible_checks(parts: ImportedParts) -> tuple[Check, ...]:
+    """Return the checks that no node which answered lacks the facts for."""
+    root, hosts = parts.root, parts.quiet_hosts
+
+    def all_hosts_have(path: str) -> bool:
+        owner, _, name = path.rpartition(".")
+        return bool(hosts) and all(any(entry.has(name) for entry in entries_at(host, owner)) for host in hosts.values())
+
+    with_log = {parts.nodes.find(log.text("ComputerName")) for log in root.quiet_objects("errorLogs")}
+    is_possible = {check: all_hosts_have(path) for check, path in _OF_HOSTS.items()} | {
+        Check.SAN_PATHS: bool(hosts) and all(map(paths_by_lun, hosts.values())),
+        Check.ERRORS: bool(hosts) and with_log.issuperset(hosts),
+        Check.NETWORK_NAMES: any(name.has("StatusKerberos") for name in root.quiet_objects("networkNames")),
+        Check.VM_OPERATIONS: all(vm.raw("OperationalStatus") for vm in parts.vms.listed.values()),
+        Check.VOLUME_ACCESS: bool(root.raw("volumeStates")),
+        Check.HEALTH_SERVICE: root.has("healthFaults"),
+    }
+    return tuple(check for check in Check if is_possible[check])

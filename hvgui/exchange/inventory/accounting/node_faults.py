@@ -1,0 +1,161 @@
+"""Finds the bad states of the nodes' Windows, adapters and names."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Hashable, Iterator, Mapping
+from statistics import median
+from typing import TypeVar
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.gaps import BadState, ReportedFault
+from hvgui.cluster.records.nodes import Node
+from hvgui.cluster.values.ids import NodeId
+from hvgui.cluster.values.units import GIB
+from hvgui.exchange.inventory.accounting.parts import ImportedParts
+from hvgui.exchange.inventory.format.powershell_json import PsObject
+
+T = TypeVar("T", bound=Hashable)
+Hosts = list[tuple[Node, PsObject]]
+
+_INSTALLS_ON_SCHEDULE = 4
+_MAX_CLOCK_DIFFERENCE_SECONDS = 60
+"""Kerberos allows five minutes by default."""
+_LONGEST_SECONDS = 10**10
+_MIN_FREE_BYTES, _MIN_FREE_BYTES_OF_AZURE_LOCAL = 10 * GIB, 30 * GIB
+"""The first is our own limit. Azure Local demands the second for its updates."""
+_MIGRATION_PORT = 6600
+
+
+def node_faults(cluster: Cluster, parts: ImportedParts) -> Iterator[ReportedFault]:
+    """Yield the bad states of the nodes that answered, and of the cluster's names."""
+    hosts = [(cluster.nodes[NodeId(number)], host) for number, host in parts.quiet_hosts.items()]
+    uses_iscsi = any(host.raw("IscsiSessions") for _, host in hosts)
+    for node, host in hosts:
+        yield from _restarts(node, host)
+        yield from _services(node, host, uses_iscsi=uses_iscsi)
+        yield from _system_drive(node, host)
+        yield from _lost_adapters(cluster, node, host)
+    yield from _clocks(hosts)
+    yield from _firmware(hosts)
+    yield from _packet_sizes(cluster, hosts)
+    yield from _migration_listeners(hosts)
+    yield from _mac_ranges(hosts)
+    yield from _network_names(parts.root)
+
+
+def _restarts(node: Node, host: PsObject) -> Iterator[ReportedFault]:
+    restart = host.child("Restart")
+    if restart.flag("RebootPending") or restart.flag("RebootRequired"):
+        yield ReportedFault(BadState.RESTART_PENDING, node.name)
+    if restart.count("AUOptions") == _INSTALLS_ON_SCHEDULE and not restart.flag("NoAutoUpdate"):
+        yield ReportedFault(BadState.RESTART_SCHEDULED, node.name)
+
+
+def _services(node: Node, host: PsObject, *, uses_iscsi: bool) -> Iterator[ReportedFault]:
+    for service in host.quiet_objects("Services"):
+        name, mode = service.text("Name"), service.text("StartMode")
+        if name.lower() == "msiscsi" and not uses_iscsi:
+            continue
+        # The state of the node already tells that its Cluster service has stopped.
+        is_told = name.lower() == "clussvc" and not node.is_up
+        if service.flag("Started") is False and not is_told:
+            yield ReportedFault(BadState.SERVICE_STOPPED, node.name, part=name)
+        elif mode.lower() in ("manual", "disabled"):
+            yield ReportedFault(BadState.SERVICE_NOT_AUTOMATIC, node.name, part=name)
+
+
+def _system_drive(node: Node, host: PsObject) -> Iterator[ReportedFault]:
+    free_bytes = host.child("SystemVolume").size("FreeSpace")
+    is_azure_local = "azure" in host.child("OperatingSystem").text("Caption").lower()
+    if free_bytes is not None and free_bytes < (_MIN_FREE_BYTES_OF_AZURE_LOCAL if is_azure_local else _MIN_FREE_BYTES):
+        yield ReportedFault(BadState.SYSTEM_DRIVE_FULL, node.name, amount=free_bytes)
+
+
+def _lost_adapters(cluster: Cluster, node: Node, host: PsObject) -> Iterator[ReportedFault]:
+    """A switch that has lost all its adapters only counts if VMs use it, and no cluster network shows the loss."""
+    states = {adapter.text("Name"): adapter.text("MediaConnectState") for adapter in host.quiet_objects("NetAdapters")}
+    down = {name for name, state in states.items() if state.lower() not in ("", "1", "connected")}
+    for switch in host.quiet_objects("Switches") if down else ():
+        members, name = switch.names("NetAdapterNames"), switch.text("Name")
+        if down.issuperset(members):
+            networks = (network.id for network in cluster.networks.values() if network.name == name)
+            uses = {(name, None), *(("", network) for network in networks)}
+            adapters = (adapter for vm in cluster.vms.values() for adapter in vm.adapters)
+            is_used = any(adapter.switch == name or (adapter.switch, adapter.network) in uses for adapter in adapters)
+            if not is_used or any(link.node == node.id and not link.up for link in cluster.links.values()):
+                continue
+        lost = [member for member in members if member in down]
+        for member in lost:
+            yield ReportedFault(BadState.ADAPTER_DOWN, node.name, part=member, amount=len(members) - len(lost))
+
+
+def _clocks(hosts: Hosts) -> Iterator[ReportedFault]:
+    """The collector's own clock may be wrong too. It only decides between two nodes that disagree."""
+    read = ((node.name, host.number("ClockOffsetSeconds")) for node, host in hosts)
+    offsets = {name: seconds for name, seconds in read if seconds is not None and abs(seconds) < _LONGEST_SECONDS}
+    if not offsets or max(offsets.values()) - min(offsets.values()) < _MAX_CLOCK_DIFFERENCE_SECONDS:
+        return
+    middle = median(offsets.values())
+    usual = min(offsets.values(), key=lambda seconds: (abs(seconds - middle), abs(seconds)))
+    for name, seconds in offsets.items():
+        if abs(seconds - usual) >= _MAX_CLOCK_DIFFERENCE_SECONDS / 2:
+            yield ReportedFault(BadState.CLOCK, name, amount=round(abs(seconds - usual)))
+
+
+def _unusual(values: Mapping[str, T]) -> list[str]:
+    """Return the nodes whose value isn't the most common one."""
+    usual = Counter(values.values()).most_common(1)[0][0]
+    return [name for name, value in values.items() if value != usual]
+
+
+def _firmware(hosts: Hosts) -> Iterator[ReportedFault]:
+    by_hardware: dict[tuple[str, str], dict[str, str]] = {}
+    for node, host in hosts:
+        if version := host.child("Bios").text("SMBIOSBIOSVersion"):
+            by_hardware.setdefault((node.model, node.processor.model), {})[node.name] = version
+    for versions in by_hardware.values():
+        yield from (ReportedFault(BadState.FIRMWARE, name) for name in _unusual(versions))
+
+
+def _packet_sizes(cluster: Cluster, hosts: Hosts) -> Iterator[ReportedFault]:
+    sizes = {
+        (node.id, adapter.text("Name")): adapter.count("MtuSize")
+        for node, host in hosts
+        for adapter in host.quiet_objects("NetAdapters")
+    }
+    by_network: dict[str, dict[str, int]] = {}
+    for link in cluster.links.values():
+        if size := sizes.get((link.node, link.adapter)):
+            by_network.setdefault(cluster.networks[link.network].name, {})[cluster.nodes[link.node].name] = size
+    for network, by_node in by_network.items():
+        yield from (ReportedFault(BadState.PACKET_SIZE, name, part=network) for name in _unusual(by_node))
+
+
+def _migration_listeners(hosts: Hosts) -> Iterator[ReportedFault]:
+    """A stopped service or a setting that is off has its own finding."""
+    listens = {
+        node.name: any(port.count("LocalPort") == _MIGRATION_PORT for port in host.quiet_objects("MigrationPorts"))
+        for node, host in hosts
+        if host.has("MigrationPorts")
+        and node.is_up
+        and host.child("VMHost").flag("VirtualMachineMigrationEnabled") is not False
+        and not any(fault.kind is BadState.SERVICE_STOPPED for fault in _services(node, host, uses_iscsi=False))
+    }
+    if any(listens.values()):
+        yield from (ReportedFault(BadState.NO_MIGRATION_LISTENER, name) for name in listens if not listens[name])
+
+
+def _mac_ranges(hosts: Hosts) -> Iterator[ReportedFault]:
+    starts = {node.name: host.child("VMHost").text("MacAddressMinimum").upper() for node, host in hosts}
+    counts = Counter(filter(None, starts.values()))
+    yield from (ReportedFault(BadState.MAC_RANGE, name) for name, start in starts.items() if counts[start] > 1)
+
+
+def _network_names(root: PsObject) -> Iterator[ReportedFault]:
+    has_accounts = root.child("cluster").text("AdministrativeAccessPoint").lower() in ("", "1", "activedirectoryanddns")
+    for name in root.quiet_objects("networkNames") if has_accounts else ():
+        if name.number("StatusKerberos"):
+            yield ReportedFault(BadState.NAME_SIGN_IN, part=name.text("Name"))
+        elif name.number("StatusDNS"):
+            yield ReportedFault(BadState.NAME_NOT_IN_DNS, part=name.text("Name"))

@@ -1,0 +1,122 @@
+"""Finds the bad states of paths to the SAN and of shared volumes, and the faults of the Health Service."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterator, Sequence
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.gaps import BadState, ReportedFault
+from hvgui.cluster.records.storage import VolumeState
+from hvgui.cluster.records.storage_pool import DriveState, Health
+from hvgui.cluster.rules.pool_capacity import has_room_for_repair
+from hvgui.cluster.rules.pool_health import health
+from hvgui.cluster.rules.storage_access import luns_outside_pool
+from hvgui.cluster.values.ids import NodeId
+from hvgui.exchange.inventory.accounting.parts import ImportedParts
+from hvgui.exchange.inventory.format.properties import entries_at
+from hvgui.exchange.inventory.sections.quorum import WitnessState
+from hvgui.exchange.inventory.sections.san_paths import paths_by_lun, volume_accesses
+from hvgui.requests.verdicts.storage_statements import fullness
+
+_MAX_CONNECTIONS = 1_000
+
+
+def storage_faults(cluster: Cluster, parts: ImportedParts) -> list[ReportedFault]:
+    """Return the bad states of volumes and paths. A node's lost paths are told once, by their surest sign."""
+    faults = list(_of_volumes(cluster, parts))
+    if luns_outside_pool(cluster):
+        told = {fault.name for fault in faults if fault.kind is BadState.VOLUME_NOT_CONNECTED}
+        faults += [fault for fault in _of_paths(cluster, parts) if fault.name not in told]
+        told |= {fault.name for fault in faults if fault.kind is BadState.SAN_PATHS_LOST}
+        faults += _of_iscsi(cluster, parts, told)
+    return faults
+
+
+def _of_volumes(cluster: Cluster, parts: ImportedParts) -> Iterator[ReportedFault]:
+    on_san, listed = luns_outside_pool(cluster), parts.storage.listed
+    for number, entry in listed.items():
+        volume = cluster.volumes[number]
+        systems = [part.text("FileSystem").lower() for part in entries_at(entry, "SharedVolumeInfo.Partition")]
+        position = [other for other in listed if listed[other] is entry].index(number)
+        if volume.lun in on_san and "refs" in "".join(systems[position : position + 1]):
+            yield ReportedFault(BadState.REFS_ON_SAN, part=volume.name)
+    for access in volume_accesses(parts.root, parts.nodes, listed):
+        volume, node = cluster.volumes[access.volume], cluster.nodes[access.node]
+        if not node.is_up or volume.state not in (VolumeState.DIRECT, VolumeState.REDIRECTED):
+            continue
+        if access.is_refs and volume.lun in on_san:
+            yield ReportedFault(BadState.REFS_ON_SAN, part=volume.name)
+        if access.lacks_connection and volume.lun in on_san:
+            yield ReportedFault(BadState.VOLUME_NOT_CONNECTED, node.name, part=volume.name)
+        elif access.is_paused:
+            yield ReportedFault(BadState.VOLUME_PAUSED, node.name, part=volume.name)
+        if access.is_filtered:
+            yield ReportedFault(BadState.VOLUME_FILTERED, node.name, part=volume.name)
+
+
+def _of_paths(cluster: Cluster, parts: ImportedParts) -> Iterator[ReportedFault]:
+    """A disk that only one of several nodes has is its own, such as the one that it starts from."""
+    read = ((cluster.nodes[NodeId(number)].name, paths_by_lun(host)) for number, host in parts.quiet_hosts.items())
+    by_node = {name: paths for name, paths in read if paths}
+    seen_by = Counter(serial for paths in by_node.values() for serial in paths)
+    shared = [serial for serial, nodes in seen_by.items() if nodes > 1 or len(by_node) == 1]
+    most = {serial: max(paths.get(serial, 0) for paths in by_node.values()) for serial in shared}
+    for name, paths in by_node.items():
+        if fewer := [paths[serial] for serial in shared if serial in paths and paths[serial] < most[serial]]:
+            yield ReportedFault(BadState.SAN_PATHS_LOST, name, amount=min(fewer))
+        if any(most[serial] == 1 for serial in shared if serial in paths):
+            yield ReportedFault(BadState.SAN_SINGLE_PATH, name)
+
+
+def _of_iscsi(cluster: Cluster, parts: ImportedParts, told: set[str]) -> Iterator[ReportedFault]:
+    connections: dict[str, int] = {}
+    for number, host in parts.quiet_hosts.items():
+        name, sessions = cluster.nodes[NodeId(number)].name, list(host.quiet_objects("IscsiSessions"))
+        if any(session.flag("IsPersistent") is False for session in sessions):
+            yield ReportedFault(BadState.ISCSI_NOT_PERSISTENT, name)
+        # Without any session, a node has a stopped service, no connection to its volumes, or Fibre Channel.
+        if sessions:
+            counts = (session.count("NumberOfConnections", most=_MAX_CONNECTIONS) for session in sessions)
+            connections[name] = sum(1 if count is None else count for count in counts)
+    for name, count in connections.items():
+        if count < max(connections.values()) and name not in told:
+            yield ReportedFault(BadState.ISCSI_CONNECTIONS_LOST, name, amount=count)
+
+
+def health_service_faults(
+    cluster: Cluster, parts: ImportedParts, others: Sequence[ReportedFault]
+) -> Iterator[ReportedFault]:
+    """Yield the faults of the Health Service whose cause neither the lab nor another fault shows."""
+    entries = list(parts.root.quiet_objects("healthFaults"))
+    told = _types_told(cluster, parts, {fault.kind for fault in others}) if entries else []
+    for entry in entries:
+        kind = entry.text("FaultType")
+        is_information = entry.text("PerceivedSeverity").lower() in ("information", "2")
+        if not is_information and not any(words in kind.lower() for words in told):
+            short = kind.rpartition("FaultType.")[2] or "Unknown"
+            yield ReportedFault(BadState.HEALTH_SERVICE, state=entry.text("Reason", longest=400), part=short)
+
+
+def _types_told(cluster: Cluster, parts: ImportedParts, kinds: set[BadState]) -> list[str]:
+    """Return parts of the names of fault types, in lower case, for which Health has a finding of its own."""
+    pool = cluster.pool
+    has_bad_drive = any(drive.state is not DriveState.OK or drive.warning for drive in pool.drives)
+    is_degraded = pool.exists and any(state is not Health.HEALTHY for state in health(cluster).values())
+    lacks_node = any(not node.is_up for node in cluster.nodes.values())
+    lacks_link = BadState.ADAPTER_DOWN in kinds or any(not link.up for link in cluster.links.values())
+    is_told = {
+        "physicaldisk.failedmedia": has_bad_drive,
+        "physicaldisk.lostcommunication": has_bad_drive or lacks_node,
+        "physicaldisk.predictivefailure": has_bad_drive,
+        "physicaldisk.unresponsive": has_bad_drive,
+        "virtualdisks.": is_degraded or BadState.VIRTUAL_DISK in kinds,
+        "volume.capacity": any(fullness(volume).is_trouble for volume in cluster.volumes.values()),
+        "insufficientreserve": pool.exists and not has_room_for_repair(pool, one_more=True),
+        "server.down": lacks_node,
+        "server.isolated": lacks_node,
+        "server.quarantined": lacks_node,
+        "networkadapter.disconnected": lacks_link,
+        "witness": parts.witness is WitnessState.FAILED,
+    }
+    return [words for words in is_told if is_told[words]]

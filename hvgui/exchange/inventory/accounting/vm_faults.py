@@ -1,0 +1,66 @@
+"""Finds the VMs that share a MAC address, are busy with an operation, or want more memory than they can get."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.gaps import BadState, ReportedFault
+from hvgui.cluster.records.network import SwitchKind
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.values.ids import VmId
+from hvgui.exchange.inventory.accounting.parts import ImportedParts
+from hvgui.exchange.inventory.format.enumerations import SWITCH_KINDS
+from hvgui.exchange.inventory.history.loads import weekly_demand
+
+_OPERATIONS = {"backingupvirtualmachine", "32776", "mergingdisks", "32772", "creatingsnapshot"}
+_SHORT_OF_MEMORY = 1.1
+"""A guest is short of memory if it usually wants this many times the most that it can get."""
+_MAC_DIGITS = 12
+
+
+def vm_faults(cluster: Cluster, parts: ImportedParts) -> Iterator[ReportedFault]:
+    """Yield those bad states."""
+    yield from _duplicate_macs(cluster, parts)
+    for number, entry in parts.vms.listed.items():
+        vm = cluster.vms[number]
+        if not _OPERATIONS.isdisjoint(map(str.lower, entry.names("OperationalStatus"))):
+            yield ReportedFault(BadState.VM_BUSY, vm=vm.id)
+        if (
+            vm.is_running
+            and (demand_bytes := _demand_bytes(vm, parts)) > _SHORT_OF_MEMORY * vm.memory.settings.most_bytes
+        ):
+            yield ReportedFault(BadState.VM_SHORT_OF_MEMORY, vm=vm.id, amount=demand_bytes)
+
+
+def _demand_bytes(vm: VirtualMachine, parts: ImportedParts) -> int:
+    """The lab's own load won't do, because with static memory it ends at what the VM has."""
+    if (week := weekly_demand(vm, parts.measured)) is not None:
+        return round(float(week.values.mean()))
+    return parts.vms.listed[vm.id].quietly().memory("MemoryDemand") or 0
+
+
+def _duplicate_macs(cluster: Cluster, parts: ImportedParts) -> Iterator[ReportedFault]:
+    """An address may repeat in another VLAN, or behind a switch that doesn't leave its node."""
+    inner_switches = {
+        (node, switch.text("Name").lower())
+        for node, host in parts.quiet_hosts.items()
+        for switch in host.quiet_objects("Switches")
+        if switch.one_of(SWITCH_KINDS, "SwitchType") in (SwitchKind.INTERNAL, SwitchKind.PRIVATE)
+    }
+    users: dict[tuple[str, int, object], set[VmId]] = {}
+    for number, entry in parts.vms.listed.items():
+        vm = cluster.vms[number]
+        for adapter in entry.quiet_objects("NetworkAdapters"):
+            digits, switch = re.sub("[^0-9A-F]", "", adapter.text("MacAddress").upper()), adapter.text("SwitchName")
+            # A VM that is off can get another dynamic address when it starts.
+            keeps_it = vm.is_running or (adapter.flag("DynamicMacAddressEnabled") is False and not vm.is_replica)
+            if len(digits) == _MAC_DIGITS and digits.strip("0") and switch and keeps_it:
+                place = (vm.owner, switch.lower())
+                segment = place if place in inner_switches else None
+                users.setdefault((digits, adapter.count("VlanId") or 0, segment), set()).add(vm.id)
+    for (digits, _, _), vms in users.items():
+        if len(vms) > 1:
+            mac = "-".join(re.findall("..", digits))
+            yield from (ReportedFault(BadState.MAC_DUPLICATE, vm=vm, part=mac) for vm in sorted(vms))

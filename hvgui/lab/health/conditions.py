@@ -1,0 +1,104 @@
+"""Findings on the dormant conditions that were read from a cluster. Objects with the same cause share a finding."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.gaps import BadState, ReportedFault
+from hvgui.cluster.records.storage import VolumeState
+from hvgui.cluster.rules.gaps import open_faults
+from hvgui.cluster.rules.storage_access import volume_state
+from hvgui.cluster.values.names import list_names, plural
+from hvgui.cluster.values.units import GIB, format_bytes, format_seconds
+from hvgui.lab.health.condition_wording import CONDITIONS, SERVICES, Each
+from hvgui.lab.health.parts import CRITICAL, count_of, key_of, of_cluster, of_node, of_vms, of_volume
+from hvgui.requests.health.report import HealthFinding, HealthFix, HealthSeverity
+
+_EXHAUSTED_BYTES = GIB
+_MAX_DETAILS = 20
+_OF_VOLUMES = (BadState.VOLUME_NOT_CONNECTED, BadState.VOLUME_PAUSED, BadState.VOLUME_FILTERED, BadState.REFS_ON_SAN)
+
+
+def condition_findings(cluster: Cluster) -> Iterator[HealthFinding]:
+    """Return one finding for each cause."""
+    causes: dict[tuple[BadState, str], list[ReportedFault]] = {}
+    for fault in open_faults(cluster):
+        if fault.kind in CONDITIONS and _still_applies(cluster, fault):
+            names = {Each.NODE: fault.name, Each.PART: fault.part, Each.CLUSTER: ""}
+            causes.setdefault((fault.kind, names[CONDITIONS[fault.kind].each].casefold()), []).append(fault)
+    for (kind, name), faults in causes.items():
+        if kind is not BadState.MAC_DUPLICATE or len(faults) > 1:
+            yield _finding(cluster, name, faults)
+
+
+def symptom_keys(cluster: Cluster) -> set[str]:
+    """Return the keys of the findings on volumes that are only redirected because a node isn't connected to them."""
+    names = {fault.part for fault in open_faults(cluster) if fault.kind is BadState.VOLUME_NOT_CONNECTED}
+    return {
+        key_of("storage", volume.name)
+        for volume in cluster.volumes.values()
+        if volume.name in names
+        and volume.state is VolumeState.DIRECT
+        and cluster.luns[volume.lun].paths is not None
+        and volume_state(cluster, volume) is VolumeState.REDIRECTED
+    }
+
+
+def _still_applies(cluster: Cluster, fault: ReportedFault) -> bool:
+    """Return whether the lab still has its node and volume, and hasn't given its VM enough memory."""
+    if fault.kind is BadState.VM_SHORT_OF_MEMORY and fault.vm is not None:
+        return cluster.vms[fault.vm].memory.settings.most_bytes < fault.amount
+    if fault.kind in _OF_VOLUMES and all(volume.name != fault.part for volume in cluster.volumes.values()):
+        return False
+    return not fault.name or any(node.name == fault.name and node.is_member for node in cluster.nodes.values())
+
+
+def _finding(cluster: Cluster, name: str, faults: Sequence[ReportedFault]) -> HealthFinding:
+    first, wording = faults[0], CONDITIONS[faults[0].kind]
+    names, parts = {fault.name for fault in faults}, list(dict.fromkeys(fault.part for fault in faults))
+    nodes = [of_node(node) for node in cluster.nodes.values() if node.name in names]
+    vms = of_vms(cluster, (fault.vm for fault in faults if fault.vm is not None))
+    volumes = [of_volume(volume) for volume in cluster.volumes.values() if volume.name in parts]
+    who = [thing.name for thing in (*nodes, *vms)]
+    words = {
+        "who": list_names(who),
+        "has": plural(len(who), "has", "have"),
+        "is": plural(len(who), "is", "are"),
+        "parts": list_names([SERVICES.get(part.lower(), part) for part in parts]),
+        "reason": first.state or "The inventory doesn't give its reason.",
+        "bytes": format_bytes(first.amount),
+        "duration": format_seconds(max(fault.amount for fault in faults)),
+        "paths": count_of(first.amount, "path"),
+        "connections": count_of(first.amount, "connection"),
+        "adapters": count_of(min(fault.amount for fault in faults), "working adapter"),
+    }
+    key = first.kind.value.replace(" ", "-")
+    return HealthFinding(
+        key_of(key, name) if name else key,
+        _severity(first),
+        wording.title.format_map(words),
+        wording.consequence.format_map(words),
+        (*nodes, *vms, *(volumes if first.kind in _OF_VOLUMES else ())) or (of_cluster(cluster),),
+        HealthFix(wording.advice.format_map(words)),
+        wording.urgency,
+        len(vms),
+        details=_details(cluster, faults),
+        explains=wording.explains,
+    )
+
+
+def _severity(fault: ReportedFault) -> HealthSeverity:
+    if fault.kind is BadState.SYSTEM_DRIVE_FULL and fault.amount < _EXHAUSTED_BYTES:
+        return CRITICAL
+    return CONDITIONS[fault.kind].severity
+
+
+def _details(cluster: Cluster, faults: Sequence[ReportedFault]) -> tuple[str, ...]:
+    if faults[0].kind is not BadState.VM_SHORT_OF_MEMORY:
+        return ()
+    vms = ((cluster.vms[fault.vm], fault.amount) for fault in faults if fault.vm is not None)
+    return tuple(
+        f"{vm.name} wants {format_bytes(demand_bytes)} and can get {format_bytes(vm.memory.settings.most_bytes)}."
+        for vm, demand_bytes in vms
+    )[:_MAX_DETAILS]

@@ -1,0 +1,59 @@
+"""Findings on settings of an imported cluster that work until something else goes wrong."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.quorum import QuorumModel, usual_heartbeat
+from hvgui.lab.health.parts import WARNING, of_cluster, offered
+from hvgui.requests.failover.quorum import SetHeartbeat
+from hvgui.requests.health.report import HealthFinding, HealthFix, Urgency
+
+
+def setting_findings(cluster: Cluster) -> Iterator[HealthFinding]:
+    """Return the findings on the witness share and the heartbeats."""
+    if cluster.gaps.is_recorded:
+        yield from _witness_in_dfs(cluster)
+        yield from _strict_heartbeats(cluster)
+
+
+def _witness_in_dfs(cluster: Cluster) -> Iterator[HealthFinding]:
+    share = cluster.quorum.witness_share
+    server = share.lstrip("\\").partition("\\")[0].casefold()
+    if cluster.quorum.model is QuorumModel.NODE_AND_SHARE and server and server == cluster.domain.casefold():
+        yield HealthFinding(
+            "witness-in-dfs",
+            WARNING,
+            "The witness share seems to be in a DFS namespace",
+            "If the cluster splits, each half can lock its own copy of the share, and both run the VMs.",
+            (of_cluster(cluster),),
+            HealthFix("Use a share that names one server, or a cloud witness."),
+            Urgency.ON_FAILURE,
+            details=(f"{share} begins with the name of the domain.",),
+        )
+
+
+def _strict_heartbeats(cluster: Cluster) -> Iterator[HealthFinding]:
+    beat, usual = cluster.heartbeat, usual_heartbeat(cluster.profile)
+    seconds, usual_seconds = (settings.delay_seconds() * settings.threshold() for settings in (beat, usual))
+    if seconds >= usual_seconds:
+        return
+    relaxed = replace(
+        beat,
+        same_subnet_delay_ms=usual.same_subnet_delay_ms,
+        same_subnet_threshold=usual.same_subnet_threshold,
+        cross_subnet_threshold=max(beat.cross_subnet_threshold, usual.cross_subnet_threshold),
+    )
+    advice = f"Allow {usual_seconds:g} s, the default of this release."
+    yield HealthFinding(
+        "strict-heartbeats",
+        WARNING,
+        f"A node is removed after only {seconds:g} s without heartbeats",
+        "A short stall of the network takes it out of the cluster, and repeated ones can quarantine it.",
+        (of_cluster(cluster),),
+        offered(cluster, "Use default", advice, [SetHeartbeat(relaxed)]),
+        Urgency.ON_FAILURE,
+    )
