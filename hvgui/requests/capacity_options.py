@@ -46,6 +46,10 @@ class DrivesOption(msgspec.Struct, frozen=True):
     """0: the fewest that last."""
 
 
+class StorageOption(msgspec.Struct, frozen=True):
+    """Extend the volumes on a SAN until each of them lasts."""
+
+
 class ReplacementOption(msgspec.Struct, frozen=True):
     """Replace all nodes with another model."""
 
@@ -67,13 +71,13 @@ class NewVmsOption(msgspec.Struct, frozen=True):
     """None: today."""
 
 
-OptionWish = ShrinkOption | MemoryOption | NodesOption | DrivesOption | ReplacementOption | NewVmsOption
+OptionWish = ShrinkOption | MemoryOption | NodesOption | DrivesOption | StorageOption | ReplacementOption | NewVmsOption
 
 
 class CapacityOption(msgspec.Struct, frozen=True):
     """A row of the options: a change, and the cluster after it."""
 
-    kind: Literal["as-it-is", "shrink", "memory", "nodes", "drives", "replacement", "new-vms"]
+    kind: Literal["as-it-is", "shrink", "memory", "nodes", "drives", "storage", "replacement", "new-vms"]
     title: str
     """`768 GB in HV01, HV02 and HV03`."""
     wish: OptionWish | None

@@ -32,6 +32,7 @@ from hvgui.exchange.reports.capacity_report import capacity_html
 from hvgui.lab.batch.earlier_reading import add_earlier
 from hvgui.lab.capacity.options import capacity_options
 from hvgui.lab.capacity.report import CapacityError, capacity_report
+from hvgui.lab.health.accepted_causes import with_accepted_causes
 from hvgui.lab.messages.errors import LabError
 from hvgui.requests.capacity_options import OPTION_HEADINGS, CapacityOption, OptionWish
 from hvgui.simulation.arguments import as_name, as_path, as_size, as_string, as_whole, wrong_argument
@@ -56,7 +57,7 @@ class LabRoom(msgspec.Struct, frozen=True):
     disk_bytes: int = 0
     why: str = ""
     obstacles: tuple[str, ...] = ()
-    """What else keeps the cluster from sustaining the failure today."""
+    """What else keeps the cluster from sustaining the failure today, other than accepted risks."""
     vms_once_fixed: int = 0
     doubts: tuple[str, ...] = ()
     """What isn't known, and could make the number smaller."""
@@ -235,6 +236,7 @@ def capacity_of(
     for path in history:
         on_progress(0.0)
         add_earlier(copy.cluster, path)
+    question = with_accepted_causes(copy.cluster, copy.now_ns, question, lambda: on_progress(0.0))
     try:
         record = capacity_report(copy.cluster, copy.now_ns, question, lambda: on_progress(0.0))
         return LabCapacity(record, capacity_options(copy, record.question, wishes, on_progress))

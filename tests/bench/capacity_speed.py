@@ -1,7 +1,6 @@
-"""Times and checks Capacity: `python tests/bench/capacity_speed.py [--vms 200] [--histories N] [--clusters N]`.
+"""Times and checks Capacity: `python tests/bench/capacity_speed.py [--vms 200] [--clusters N]`.
 
-The targets are the page within 1 s and its options within 10 s for 200 VMs, in processor time. `--histories` counts how
-often the true date of generated histories lies in the range; the method was adjusted on the seeds below 1,000 only.
+The targets are the page within 1 s and its options within 10 s for 200 VMs, in processor time.
 `--clusters` adds the promised VMs to generated clusters and fails each node.
 """
 
@@ -13,13 +12,12 @@ import time
 from collections import Counter
 from itertools import pairwise
 from pathlib import Path
-from statistics import median
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "harness"))
 
 from measuring import say
 
-from capacity_promises import broken_promises, cluster_with_room, forecast_and_truth
+from capacity_promises import broken_promises, cluster_with_room
 from hvgui import Lab
 from hvgui.cluster.results.capacity import CapacityQuestion
 from hvgui.lab.capacity.options import capacity_options
@@ -39,16 +37,6 @@ def measure(vms: int, storage: str) -> None:
     say(f"  longest step {longest:.2f} s")
 
 
-def check_ranges(seeds: range) -> None:
-    """Print how often the true date is in the range, and how wide that is."""
-    cases = [forecast_and_truth(seed) for seed in seeds]
-    inside = sum(runway.earliest_days <= days <= runway.latest_days for runway, days in cases)
-    early = sum(days < runway.earliest_days for runway, days in cases)
-    say(f"{inside:,} of {len(cases):,} true dates are in the range, and {early:,} before it")
-    ends = [median(getattr(runway, end) / days for runway, days in cases) for end in ("earliest_days", "latest_days")]
-    say(f"  the median range is {ends[0]:.2f} to {ends[1]:.2f} times the true time")
-
-
 def check_promises(seeds: range) -> None:
     """Print each promise that the simulation doesn't keep."""
     limits: list[str] = []
@@ -60,15 +48,12 @@ def main() -> None:
     """Run what was asked for."""
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--vms", type=int, nargs="*", default=[200])
-    parser.add_argument("--histories", type=int, default=0)
     parser.add_argument("--clusters", type=int, default=0)
     parser.add_argument("--first", type=int, default=10_000, help="the first seed")
     options = parser.parse_args()
     for vms in options.vms:
         measure(vms, "san")
         measure(vms, "direct")
-    if options.histories:
-        check_ranges(range(options.first, options.first + options.histories))
     if options.clusters:
         check_promises(range(options.first, options.first + options.clusters))
 

@@ -36,7 +36,7 @@ def add_capacity_arguments(parser: argparse.ArgumentParser) -> None:
               options: list of kind, title, until, earliest, latest, is_known, limited_by, room,
                 patch_night_seconds, core_licenses, refused, notes
               oversized: list of vm, name, vcpus, enough_vcpus, memory_bytes, enough_memory_bytes, needs_restart,
-                is_idle
+                is_idle, peak_memory_bytes, busy_vcpus (as measured, or null)
               licenses: datacenter, standard, by_vm
 
             Nothing is changed in a lab.

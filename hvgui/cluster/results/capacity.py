@@ -11,6 +11,7 @@ import msgspec
 
 from hvgui.cluster.results.brief import Brief
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.results.use_trend import UseTrend
 from hvgui.cluster.results.verdict import (
     StatedVerdict,
 )
@@ -83,6 +84,17 @@ class NewVmSize(msgspec.Struct, frozen=True, gc=False):
         return f"{format_bytes(self.memory_bytes)}, {processors}{disks}"
 
 
+class AcceptedCauses(msgspec.Struct, frozen=True):
+    """The obstacles to a failover that were accepted as risks in Health. They don't make the room 0."""
+
+    offline_vms: frozenset[VmId] = frozenset()
+    """Those that may stay offline."""
+    large_vms: frozenset[VmId] = frozenset()
+    """Those that fit on no other node."""
+    quorum: bool = False
+    """Whether one node's failure may stop the cluster or its pool."""
+
+
 class CapacityQuestion(msgspec.Struct, frozen=True):
     """What the user can choose."""
 
@@ -95,6 +107,7 @@ class CapacityQuestion(msgspec.Struct, frozen=True):
     """How long the cluster should last."""
     today: date | None = None
     """None: the lab's date, or the computer's if the lab has none."""
+    accepted: AcceptedCauses = AcceptedCauses()
 
 
 class VmPlace(NamedTuple):
@@ -131,6 +144,8 @@ class VmRoom(msgspec.Struct, frozen=True):
     """Clauses on what could make the number smaller: `the processor load of 12 VMs wasn't measured for a week`."""
     places: tuple[VmPlace, ...] = ()
     """Where each of the `in_all` VMs goes. Any smaller number takes the first places."""
+    has_accepted_risk: bool = False
+    """Whether an obstacle was left out because it was accepted."""
 
     @property
     def kind(self) -> str:
@@ -153,35 +168,6 @@ _LIMIT_TEXTS = {
     LimitedBy.STORAGE: "storage is the limit",
     LimitedBy.OTHER: "another limit applies",
 }
-
-
-class UseTrend(msgspec.Struct, frozen=True, gc=False):
-    """A straight line with its range, in the unit of a resource."""
-
-    per_day: float
-    slowest_per_day: float
-    fastest_per_day: float
-    margin: float
-    """How far one day's use may be from the line."""
-    span_days: float
-    jumps: int = 0
-    """How many were left out."""
-    source: str = "history"
-
-    @property
-    def basis(self) -> str:
-        """Return `392 days of history, without 1 jump`."""
-        jumps = f", without {self.jumps} {'jump' if self.jumps == 1 else 'jumps'}" if self.jumps else ""
-        return f"{self.span_days:,.0f} days of {self.source}{jumps}"
-
-    def times(self, factor: float) -> UseTrend:
-        """Return the same trend in another unit."""
-        names = ("per_day", "slowest_per_day", "fastest_per_day", "margin")
-        return msgspec.structs.replace(self, **{name: getattr(self, name) * factor for name in names})
-
-    def days_until_used(self, free: float) -> float | None:
-        """Return how long so much lasts. None: the use doesn't grow."""
-        return max(0.0, free) / self.per_day if self.per_day > 0 else None
 
 
 def growth_factor(percent_a_year: float, years: float) -> float:
@@ -336,6 +322,21 @@ class CapacityResource(msgspec.Struct, frozen=True):
         """Return whether anything tells how fast it grows."""
         return self.trend is not None or self.growth_percent is not None
 
+    @property
+    def days_if_rise_goes_on(self) -> float:
+        """Return how long it lasts at the pace of a rise that hasn't ended. Infinite: there is none."""
+        rise = self.trend.rise if self.trend is not None and self.is_limit_known else None
+        return math.inf if rise is None else rise.days_for(self.limit - self.used)
+
+    @property
+    def rise_text(self) -> str:
+        """Return `V1 has grown by 2.73 TB in the last 10 days`. Empty: it has no rise that hasn't ended."""
+        if self.trend is None or (rise := self.trend.rise) is None:
+            return ""
+        name = self.name if self.kind == "volume" else f"The use of {self.name}".replace("cpu", "CPU")
+        name = "The use of the pool" if self.kind == "pool" else name
+        return f"{name} has grown by {self.format(rise.per_day * rise.days)} in the last {rise.days:,.0f} days"
+
     def expected(self, day: date) -> ExpectedUse:
         """Return its use on a day from today on. It stays as it is if its growth isn't known."""
         days, trend = (day - self.today).days, self.trend
@@ -343,8 +344,7 @@ class CapacityResource(msgspec.Struct, frozen=True):
         if self.growth_percent is not None or trend is None:
             value = used + self.used * (growth_factor(self.growth_percent or 0.0, days / YEAR_DAYS) - 1)
             return ExpectedUse(day, value, value, value)
-        low, high = trend.slowest_per_day * days - trend.margin, trend.fastest_per_day * days + trend.margin
-        return ExpectedUse(day, *(max(0.0, used + more) for more in (trend.per_day * days, low, high)))
+        return ExpectedUse(day, *(max(0.0, used + more) for more in (trend.gain(days), *trend.gain_range(days))))
 
     def line(self, last: date, steps: int = 48) -> tuple[ExpectedUse, ...]:
         """Return the points to draw from today to the last day. Empty: there is nothing to tell."""
@@ -376,9 +376,9 @@ class CapacityResource(msgspec.Struct, frozen=True):
         if self.growth_percent is not None or self.trend is None:
             rate = log1p((self.growth_percent or 0.0) / 100)
             return [YEAR_DAYS * log1p(free / self.used) / rate if rate > 0 < self.used else math.inf] * 3
-        trend = self.trend
-        cases = ((0.0, trend.per_day), (-trend.margin, trend.fastest_per_day), (trend.margin, trend.slowest_per_day))
-        return [max(0.0, free + margin) / per_day if per_day > 0 else math.inf for margin, per_day in cases]
+        likely, (least, most) = self.trend.days_until_used(free), self.trend.days_range(free)
+        likely = math.inf if likely is None else likely
+        return [likely, min(least, likely), max(most, likely)]
 
 
 class CapacityCard(msgspec.Struct, frozen=True):
@@ -408,6 +408,10 @@ class OversizedVm(msgspec.Struct, frozen=True, gc=False):
     enough_memory_bytes: int
     needs_restart: bool
     is_idle: bool
+    peak_memory_bytes: int | None = None
+    """The demand in its busiest hour. None: that wasn't measured."""
+    busy_vcpus: float | None = None
+    """How many were busy, at the 95th percentile. None: that wasn't measured."""
 
     @property
     def can_shrink(self) -> bool:

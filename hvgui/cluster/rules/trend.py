@@ -1,80 +1,159 @@
-"""Finds the trend in the use of a resource: a straight line by least squares, with a range, and without jumps.
+"""Finds the trend in the use of a resource: a straight line by least squares, without jumps, and its range.
 
 A jump is a change far larger than the usual ones, such as a migration project or a cleanup. If there are many, they
-are how the use grows. All limits here are our own, and were chosen on generated histories.
+are how the use grows. The range covers the noise, and also the other courses that fit the values: that jumps come
+again, and those of `trend_shapes`. All limits here are our own, and were chosen on generated histories.
 """
 
 from __future__ import annotations
 
+import math
 from collections.abc import Sequence
 from itertools import groupby
 
 import numpy as np
-from numpy.typing import NDArray
+from msgspec.structs import replace
 
-from hvgui.cluster.results.capacity import UseTrend
+from hvgui.cluster.results.use_trend import UseRise, UseTeeth, UseTrend
+from hvgui.cluster.rules.trend_shapes import (
+    JUMP_DEVIATIONS,
+    LEAST_JUMP_SHARE,
+    LONGEST_JUMP_DAYS,
+    RECURRING,
+    OpenRise,
+    Sawtooth,
+    Values,
+    deviation_of,
+    off_line,
+    open_rise,
+    sawtooth,
+    slope_of,
+    steepest_curve,
+)
 
 MIN_DAYS = 7
 """A shorter time says too little."""
 _LONGEST_DAYS, _RECENT_DAYS, _WEEKLY_FROM_DAYS = 400, 91, 56
 _MIN_POINTS_FOR_JUMPS = 4
-_JUMP_DEVIATIONS, _EDGE_DEVIATIONS, _LEAST_JUMP_SHARE = 4.5, 2.0, 0.005
-_RECURRING, _DOMINANT = 3, 4.0
-"""So many jumps in one direction belong to the trend, except for one that is so many times as large as is usual."""
-_LONGEST_JUMP_DAYS = 42
-_RANGE_ERRORS, _LEAST_RANGE, _RANGE_OF_FEW = 2.0, 0.1, 0.5
-_DEVIATION_PER_MEDIAN = 1.4826
-"""Turns the median distance from the median into a standard deviation, if values are normally distributed."""
+_EDGE_DEVIATIONS = 2.0
+_DOMINANT = 4.0
+"""Among recurring jumps, one that is so many times as large as is usual doesn't belong to the trend."""
+_RANGE_ERRORS, _LEAST_RANGE, _RANGE_OF_FEW, _RANGE_OF_RISE = 2.0, 0.1, 0.5, 0.2
+_RANGE_OF_STEPS, _STEPS_AT_ONCE, _LEAST_STEP_SHARE = 1.5, 1.75, 1.5
 _ROUNDING_SHARE = 1e-6
 """Series are stored as 32-bit floats."""
-
-_Values = NDArray[np.float64]
 
 
 def trend_of(points: Sequence[tuple[float, float]], source: str = "history") -> UseTrend | None:
     """Return the trend of (day, use) pairs in ascending order of their days. None: they cover too little time."""
+    points = list(dict(points).items())
     last_year = [point for point in points if point[0] > points[-1][0] - _LONGEST_DAYS]
     points = last_year if len(last_year) >= _MIN_POINTS_FOR_JUMPS else points[-_MIN_POINTS_FOR_JUMPS:]
     if not points or points[-1][0] - points[0][0] < MIN_DAYS:
         return None
-    all_days, all_used = np.array(points, dtype=np.float64).T
-    all_days, span_days = all_days - all_days[-1], float(all_days[-1] - all_days[0])
+    days, used = np.array(points, dtype=np.float64).T
+    days = days - days[-1]
+    teeth, rising = sawtooth(days, used), open_rise(days, used)
+    if teeth is not None and teeth.is_overdue and rising is None:
+        first = int(teeth.peaks[-1]) + 1
+        per_day = slope_of(days[first:], used[first:]) if first < len(days) - 1 else 0.0
+        rising = (
+            OpenRise(UseRise(per_day, float(-days[first]), True), first, 0.0) if per_day > teeth.per_day / 2 else None
+        )
+    trend = _line(days, used) if teeth is None or teeth.is_overdue else _line_of_peaks(days, used, teeth)
+    # Each tooth is a rise, but one that the next cleanup ends.
+    if rising is not None and (trend.teeth is None or rising.rise.per_day > 2 * trend.teeth.per_day):
+        trend = _with_rise(trend, days, used, rising)
+    return replace(trend, span_days=float(-days[0]), source=source)
+
+
+def _line(all_days: Values, all_used: Values) -> UseTrend:
+    """Return the straight line, with a range that covers more jumps and growth that speeds up."""
+    span_days = float(all_days[-1] - all_days[0])
     # Weekly means have no weekly rhythm, and less noise.
-    days, used, scatter = _means(all_days, all_used, 7 if span_days >= _WEEKLY_FROM_DAYS else 1)
-    jumps = _jumps(days, used)
+    days, used, scatter = _means(all_days - all_days[-1], all_used, 7 if span_days >= _WEEKLY_FROM_DAYS else 1)
+    if len(days) < 2:
+        days, used = all_days, all_used
+    jumps, step_sizes = _jumps(days, used)
     steady = used - np.concatenate(([0.0], np.cumsum(sum(jumps, np.zeros(len(days) - 1)))))
-    per_day, error = _slope(days, steady), _error(days, steady)
+    per_day, error = slope_of(days, steady), _error(days, steady)
     slopes = [per_day]
     recent = days > -_RECENT_DAYS
     if span_days >= 2 * _RECENT_DAYS and min(recent.sum(), (~recent).sum()) >= _MIN_POINTS_FOR_JUMPS:
-        lately, lately_error = _slope(days[recent], steady[recent]), _error(days[recent], steady[recent])
+        lately, lately_error = slope_of(days[recent], steady[recent]), _error(days[recent], steady[recent])
         if abs(lately - per_day) > lately_error + _LEAST_RANGE * abs(per_day):
             per_day, error = lately, lately_error
         slopes.append(lately)
     if len(jumps) > 1:
-        slopes.append(_slope(days, used))
-    # A rise that has gone on for several steps and hasn't ended may be the new pace.
-    slopes += [per_day + jump[-2:].sum() / (days[-1] - days[-3]) for jump in jumps if jump[-2:].min() > 0 < jump[-3]]
+        slopes.append(slope_of(days, used))
+    # Beside much steady growth, a jump or two are exceptions. Otherwise they may be how it grows.
+    if len(step_sizes) < RECURRING and sum(step_sizes) < _LEAST_STEP_SHARE * slopes[0] * span_days:
+        step_sizes = []
+    if step_sizes:
+        # The history may have had fewer than usual by chance.
+        left_out = sum(max(0.0, float(jump.sum())) for jump in jumps)
+        by_chance = _RANGE_OF_STEPS * math.sqrt(sum(size * size for size in step_sizes))
+        slopes.append(max(slopes[0], per_day) + (left_out + by_chance) / span_days)
     least = _LEAST_RANGE if len(days) >= _MIN_POINTS_FOR_JUMPS else _RANGE_OF_FEW
     spread = max(_RANGE_ERRORS * error, least * abs(per_day))
     noise = float(np.std(np.diff(steady) - per_day * np.diff(days)))
     tiny = _ROUNDING_SHARE * float(np.abs(used).max()) / span_days
     slowest, fastest = min(per_day - spread, *slopes), max(per_day + spread, *slopes)
     per_day, slowest, fastest = (0.0 if abs(value) <= tiny else float(value) for value in (per_day, slowest, fastest))
-    return UseTrend(per_day, slowest, fastest, max(noise, _RANGE_ERRORS * scatter), span_days, len(jumps), source)
+    margin = max(noise, _RANGE_ERRORS * scatter)
+    leap = float(np.median(step_sizes)) * min(len(step_sizes), _STEPS_AT_ONCE) if step_sizes else 0.0
+    if not jumps:
+        leap = max(leap, _below_peaks(all_days, all_used) - margin)
+    curve = steepest_curve(days, steady + (used[-1] - steady[-1])) if per_day > 0 else None
+    return UseTrend(per_day, slowest, fastest, margin, span_days, len(jumps), leap=leap, curve=curve)
 
 
-def _between(days: _Values, known_days: _Values, known: _Values) -> _Values:
+def _below_peaks(days: Values, used: Values) -> float:
+    """Return how far the last value is below the usual peaks around the line."""
+    off = off_line(days, used)
+    below = float(np.sort(off)[19 * len(off) // 20] - off[-1])
+    return below if below > _ROUNDING_SHARE * abs(used[-1]) else 0.0
+
+
+def _line_of_peaks(days: Values, used: Values, teeth: Sawtooth) -> UseTrend:
+    """Return the trend of a sawtooth, whose peaks reach the limit first."""
+    peak_days, peaks = days[teeth.peaks], used[teeth.peaks]
+    # Peaks are higher after a long wait, so the values after the cleanups tell the pace better.
+    per_day = (slope_of(peak_days, peaks) + slope_of(days, used)) / 2
+    per_day = 0.0 if abs(per_day * days[0]) <= _ROUNDING_SHARE * abs(used[-1]) else min(per_day, teeth.per_day)
+    peaks_today = peaks - per_day * peak_days
+    scatter = float(np.std(peaks_today))
+    spread = max(_RANGE_ERRORS * scatter / float(peak_days[-1] - peak_days[0]), _LEAST_RANGE * abs(per_day))
+    below_peaks = max(0.0, float(peaks_today.mean() - used[-1]))
+    leap = max(0.0, float(peaks_today.max() - used[-1])) + scatter + teeth.per_day
+    climb = UseTeeth(teeth.per_day, below_peaks)
+    return UseTrend(per_day, per_day - spread, per_day + spread, scatter, 0.0, leap=leap, teeth=climb)
+
+
+def _with_rise(trend: UseTrend, days: Values, used: Values, rising: OpenRise) -> UseTrend:
+    """Return a trend whose range goes from a rise that ends today to one that goes on."""
+    rise, before = rising.rise, slice(rising.first + 1)
+    fastest = rise.per_day + max(_RANGE_ERRORS * rising.error_per_day, _RANGE_OF_RISE * rise.per_day)
+    if not rise.is_pace:
+        return replace(trend, fastest_per_day=max(fastest, trend.fastest_per_day), rise=rise)
+    earlier = _line(days[before], used[before])
+    slowest = min(earlier.slowest_per_day, (1 - _RANGE_OF_RISE) * rise.per_day)
+    # A steep curve looks like a rise at its end.
+    curve = trend.curve if rise.days > LONGEST_JUMP_DAYS else None
+    return UseTrend(rise.per_day, slowest, fastest, earlier.margin, 0.0, curve=curve, rise=rise)
+
+
+def _between(days: Values, known_days: Values, known: Values) -> Values:
     """Interpolate linearly. The last bit of numpy's own function depends on the system."""
     if len(known) == 1:
         return np.full(len(days), known[0])
     left = np.clip(np.searchsorted(known_days, days) - 1, 0, len(known) - 2)
     share = np.clip((days - known_days[left]) / (known_days[left + 1] - known_days[left]), 0.0, 1.0)
-    values: _Values = known[left] + share * (known[left + 1] - known[left])
+    values: Values = known[left] + share * (known[left + 1] - known[left])
     return values
 
 
-def _means(days: _Values, used: _Values, width_days: int) -> tuple[_Values, _Values, float]:
+def _means(days: Values, used: Values, width_days: int) -> tuple[Values, Values, float]:
     """Return the mean day and use of each period, counted back from the last day, and the scatter within periods."""
     if width_days > 1 and len(days) > -days[0] / 2:
         # A part of a week would bring the rhythm back.
@@ -82,42 +161,37 @@ def _means(days: _Values, used: _Values, width_days: int) -> tuple[_Values, _Val
         days, used = days[whole], used[whole]
     _, period, counts = np.unique(np.ceil(days / width_days), return_inverse=True, return_counts=True)
     mean_days, mean_used = np.bincount(period, days) / counts, np.bincount(period, used) / counts
-    scatter = _DEVIATION_PER_MEDIAN * np.median(np.abs(used - _between(days, mean_days, mean_used)))
-    return mean_days, mean_used, float(scatter)
+    scatter = deviation_of(used - _between(days, mean_days, mean_used))
+    return mean_days, mean_used, scatter
 
 
-def _slope(days: _Values, used: _Values) -> float:
-    centered = days - days.mean()
-    return float((centered * (used - used.mean())).sum() / (centered * centered).sum())
-
-
-def _error(days: _Values, used: _Values) -> float:
+def _error(days: Values, used: Values) -> float:
     """Return the standard error of the slope if changes stay, as new VMs and files do. Mere noise errs less."""
     steps, span_days = np.diff(days), days[-1] - days[0]
     off = np.diff(used) - (used[-1] - used[0]) / span_days * steps
     return float(np.sqrt((off * off).sum() * len(steps) / max(1, len(steps) - 1)) / span_days)
 
 
-def _jumps(days: _Values, used: _Values) -> list[_Values]:
-    """Return for each jump how much it adds to each step between two points."""
+def _jumps(days: Values, used: Values) -> tuple[list[Values], list[float]]:
+    """Return what each jump that is no part of the trend adds between two values, and the sizes of all jumps up."""
     if len(days) < _MIN_POINTS_FOR_JUMPS:
-        return []
+        return [], []
     steps, changes = np.diff(days), np.diff(used)
     usual = np.median(changes / steps) * steps
     off = changes - usual
-    deviation = _DEVIATION_PER_MEDIAN * np.median(np.abs(off))
-    least = np.maximum(2 * np.abs(usual), max(_JUMP_DEVIATIONS * deviation, _LEAST_JUMP_SHARE * abs(used[-1])))
+    deviation = deviation_of(off)
+    least = np.maximum(2 * np.abs(usual), max(JUMP_DEVIATIONS * deviation, LEAST_JUMP_SHARE * abs(used[-1])))
     directions = np.sign(off) * (np.abs(off) > np.maximum(_EDGE_DEVIATIONS * deviation, 0.1 * least))
-    found = []
+    jumps = []
     for direction, group in groupby(range(len(off)), key=directions.item):
         rows = list(group)
-        is_brief = len(rows) == 1 or steps[rows].sum() <= _LONGEST_JUMP_DAYS
+        is_brief = len(rows) == 1 or steps[rows].sum() <= LONGEST_JUMP_DAYS
         if direction and is_brief and (np.abs(off[rows]) > least[rows]).any():
             jump = np.zeros(len(off))
             jump[rows] = off[rows]
-            found.append(jump)
-    ups, downs = [jump for jump in found if jump.sum() > 0], [jump for jump in found if jump.sum() < 0]
-    if len(ups) >= _RECURRING:
-        usual_size = np.median([jump.sum() for jump in ups])
-        return [jump for jump in found if abs(jump.sum()) > _DOMINANT * usual_size]
-    return ups if len(downs) >= _RECURRING else found
+            jumps.append(jump)
+    ups, downs = [jump for jump in jumps if jump.sum() > 0], [jump for jump in jumps if jump.sum() < 0]
+    sizes = [float(jump.sum()) for jump in ups]
+    if len(ups) >= RECURRING:
+        return [jump for jump in jumps if abs(jump.sum()) > _DOMINANT * np.median(sizes)], sizes
+    return ups if len(downs) >= RECURRING else jumps, sizes

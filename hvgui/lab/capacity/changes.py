@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
+import math
 import re
 import uuid
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from itertools import count as numbers
 from itertools import cycle, islice
 from typing import NamedTuple
@@ -13,13 +14,14 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import Node, NodeState
+from hvgui.cluster.records.storage import Volume
 from hvgui.cluster.records.storage_pool import Drive
 from hvgui.cluster.records.vms import LONGEST_COMPUTER_NAME, VirtualMachine, is_computer_name
 from hvgui.cluster.releases.processors import PROCESSOR_MODELS
 from hvgui.cluster.results.capacity import OversizedVm, VmRoom
-from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
 from hvgui.cluster.values.names import list_names
-from hvgui.cluster.values.units import MIB, format_bytes
+from hvgui.cluster.values.units import GIB, MIB, TIB, format_bytes
 from hvgui.lab.capacity.right_sizing import freed_text, shrink_requests
 from hvgui.requests.capacity_options import ReplacementOption
 from hvgui.requests.checks.disk_plan import MIN_BYTES
@@ -29,7 +31,10 @@ from hvgui.requests.nodes.membership import AddNode, EvictNode
 from hvgui.requests.nodes.pause_and_drain import DrainNode, PauseNode
 from hvgui.requests.nodes.servers import NewServer, RemoveServer
 from hvgui.requests.nodes.servicing import AddNodeMemory
+from hvgui.requests.storage.extend_volume import ExtendVolume
 from hvgui.requests.storage.pool import AddDrives
+from hvgui.requests.storage.shared_volumes import MAX_LUN_BYTES
+from hvgui.requests.verdicts.vm_room import is_size_known
 from hvgui.requests.vms.create_and_delete import NewVm
 from hvgui.requests.vms.memory_and_processors import SetLoad
 
@@ -154,6 +159,27 @@ def more_drives(cluster: Cluster, per_node: int) -> CapacityChange:
     title = f"{per_node} more {drive.size_bytes / 1e12:g} TB {drive.media.value}{'s' * (per_node > 1)} in each node"
     notes = ("Check that the servers have the bays for them.", "New VMs can use the space once a volume is extended.")
     return CapacityChange(title, ((AddDrives(per_node),),), notes)
+
+
+def volumes_on_san(cluster: Cluster) -> list[Volume]:
+    """Return the volumes outside the pool that have a known size and can be extended now."""
+    known = (volume for volume in cluster.volumes.values() if is_size_known(cluster, volume))
+    outside = (volume for volume in known if not cluster.sans[cluster.luns[volume.lun].san].is_pool)
+    return [volume for volume in outside if not ExtendVolume(volume.id, volume.size_bytes + GIB).refusals(cluster)]
+
+
+def more_storage(cluster: Cluster, wanted_bytes: Mapping[VolumeId, float]) -> CapacityChange:
+    """Extend volumes on a SAN to round sizes of at least so much."""
+    requests, more_bytes = [], 0
+    for volume_id, least_bytes in wanted_bytes.items():
+        volume, step_bytes = cluster.volumes[volume_id], 512 * GIB if least_bytes > 2 * TIB else 100 * GIB
+        largest_bytes = volume.size_bytes + MAX_LUN_BYTES - cluster.luns[volume.lun].size_bytes
+        size_bytes = min(math.ceil(max(least_bytes, volume.size_bytes + GIB) / step_bytes) * step_bytes, largest_bytes)
+        requests.append(ExtendVolume(volume_id, size_bytes))
+        more_bytes += size_bytes - volume.size_bytes
+    names = list_names([cluster.volumes[volume_id].name for volume_id in wanted_bytes])
+    note = "hvgui doesn't know whether the SAN has that much free."
+    return CapacityChange(f"{format_bytes(more_bytes)} more storage for {names}", (tuple(requests),), (note,))
 
 
 def new_vms(cluster: Cluster, model: VirtualMachine, room: VmRoom, count: int) -> tuple[Request, ...]:

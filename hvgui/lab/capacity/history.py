@@ -7,15 +7,19 @@ from collections.abc import Callable, Collection, Mapping
 from datetime import date, timedelta
 from typing import NamedTuple
 
+from msgspec.structs import replace
+
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.readings import Reading, Readings
-from hvgui.cluster.results.capacity import UseTrend
+from hvgui.cluster.results.use_trend import UseTrend
 from hvgui.cluster.rules.trend import trend_of
 
 _DAY_SECONDS = 86_400
 _LEVEL_DAYS, _MIN_WEEKS = 14, 4
-_INCOMPLETE = 1.1
-"""A history that is this many times too low lacks nodes."""
+_GAP_DAYS, _STALE_DAYS = 3, 30
+"""A reading so long after the end of the history continues it. Where none can, so old a history tells nothing."""
+_LEAST_SCALE = 0.9
+"""If the VMs have even less than the history says, some were turned off, and the step in the chart is real."""
 
 
 class PastUse(NamedTuple):
@@ -36,15 +40,30 @@ class PastUse(NamedTuple):
         return sum(last) / max(1, len(last))
 
 
-def _of_history(by_day: Mapping[date, float]) -> PastUse:
+def _of_history(by_day: Mapping[date, float], source: str = "history") -> PastUse:
     days = tuple(sorted(by_day.items()))
-    return PastUse(days, trend_of([(day.toordinal(), value) for day, value in days]))
+    return PastUse(days, trend_of([(day.toordinal(), value) for day, value in days], source))
 
 
 def _of_readings(readings: Readings, value: Callable[[Reading], float | None], source: str = "readings") -> PastUse:
     known = [(reading.date, found) for reading in readings.by_date if reading.date and (found := value(reading))]
     points = [(moment.timestamp() / _DAY_SECONDS, float(found)) for moment, found in known]
     return PastUse(tuple((moment.date(), float(found)) for moment, found in known), trend_of(points, source))
+
+
+def _days_behind(by_day: Mapping[date, float], readings: Readings) -> int:
+    """Return how long before the last reading a history ends."""
+    last_read = max((reading.date.date() for reading in readings.by_date if reading.date), default=None)
+    return (last_read - max(by_day)).days if by_day and last_read else 0
+
+
+def _continued(by_day: Mapping[date, float], readings: Readings, value: Callable[[Reading], float]) -> PastUse:
+    """Return a history with the readings after its end, because its collection may have stopped long ago."""
+    if _days_behind(by_day, readings) < _GAP_DAYS:
+        return _of_history(by_day)
+    end = max(by_day)
+    later = {day: used for day, used in _of_readings(readings, value).days if (day - end).days >= _GAP_DAYS}
+    return _of_history({**by_day, **later}, "history and readings" if later else "history")
 
 
 def _better(history: PastUse, read: Callable[[], PastUse]) -> PastUse:
@@ -73,10 +92,31 @@ def _is_whole(reading: Reading) -> bool:
 
 def memory_history(readings: Readings) -> PastUse:
     """Return the memory of the running VMs."""
-    history, own = _of_history(_of_nodes(readings, "clusternode.memory.usage.guest", {})), readings.own
-    if own is not None and own.totals.assigned_bytes > _INCOMPLETE * history.level > 0:
-        history = history.times(own.totals.assigned_bytes / history.level)
-    return _better(history, lambda: _of_readings(readings, lambda read: _is_whole(read) * read.totals.assigned_bytes))
+
+    def assigned_bytes(reading: Reading) -> float:
+        return reading.totals.assigned_bytes if _is_whole(reading) else 0.0
+
+    by_day, own = _of_nodes(readings, "clusternode.memory.usage.guest", {}), readings.own
+    scale = _scale_to(own, by_day) if own is not None else 1.0
+    history = _continued({day: scale * used for day, used in by_day.items()}, readings, assigned_bytes)
+    if history.trend is not None and scale != 1:
+        source = f"{history.trend.source}, whose daily averages are scaled to the memory at the reading"
+        history = history._replace(trend=replace(history.trend, source=source))
+    return _better(history, lambda: _of_readings(readings, assigned_bytes))
+
+
+def _scale_to(reading: Reading, by_day: Mapping[date, float]) -> float:
+    """Return the factor that makes a history of memory end at a reading's amount, so that both are one quantity.
+
+    The history has averages of whole days, and may lack nodes. A reading is usually made during working hours.
+    """
+    day_read = reading.date.date() if reading.date else max(by_day, default=date.min)
+    week = [used for day, used in by_day.items() if 0 <= (day_read - day).days <= 7 and used > 0]
+    if not week:
+        return 1.0
+    assigned_bytes = reading.totals.assigned_bytes
+    scale = assigned_bytes / min(max(assigned_bytes, min(week)), max(week))
+    return scale if scale >= _LEAST_SCALE and abs(scale - 1) > 0.01 else 1.0
 
 
 def vcpu_history(readings: Readings) -> PastUse:
@@ -91,6 +131,7 @@ def cpu_history(cluster: Cluster, peak: float) -> PastUse:
     """
     logical = {node.name.lower(): float(node.processor.logical) for node in cluster.nodes.values()}
     by_day = _of_nodes(cluster.readings, "clusternode.cpu.usage", logical, max(logical.values(), default=1.0))
+    by_day = by_day if _days_behind(by_day, cluster.readings) < _STALE_DAYS else {}
     past = _better(_of_history(_by_week(by_day)), lambda: vcpu_history(cluster.readings))
     return past.times(peak / past.level) if past.level > 0 else PastUse()
 
@@ -121,7 +162,8 @@ def _is_named(name: str, names: Collection[str]) -> bool:
 
 def volume_history(readings: Readings, volumes: Collection[str]) -> PastUse:
     """Return the used space of some volumes together."""
-    each = [by_day for volume in volumes if (by_day := _used_by_day(readings, volume))]
+    with_history = {volume: by_day for volume in volumes if (by_day := _used_by_day(readings, volume))}
+    each = list(with_history.values())
     # Before its first day, a volume didn't exist. A gap after that leaves the sum unknown.
     firsts = [min(by_day) for by_day in each]
     total = {
@@ -133,10 +175,12 @@ def volume_history(readings: Readings, volumes: Collection[str]) -> PastUse:
     def used_bytes(reading: Reading) -> float:
         return sum(size.used_bytes for size in reading.volumes if _is_named(size.name, volumes))
 
-    history = _of_history(total)
+    def used_bytes_with_history(reading: Reading) -> float:
+        return sum(size.used_bytes for size in reading.volumes if _is_named(size.name, with_history))
+
     if len(each) < len(volumes) and (read := _of_readings(readings, used_bytes)).trend is not None:
         return read
-    return _better(history, lambda: _of_readings(readings, used_bytes))
+    return _better(_continued(total, readings, used_bytes_with_history), lambda: _of_readings(readings, used_bytes))
 
 
 def allocation_history(readings: Readings) -> PastUse:

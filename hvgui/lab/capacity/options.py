@@ -38,12 +38,15 @@ from hvgui.requests.capacity_options import (
     OptionWish,
     ReplacementOption,
     ShrinkOption,
+    StorageOption,
 )
 from hvgui.requests.core.request import Request
 from hvgui.requests.nodes.random_failures import StopChaos
+from hvgui.requests.verdicts.storage_statements import NEARLY_FULL
 
 _MEMORY_SIZES_GIB = (16, 24, 32, 48, 64, 96, 128, 192, 256, 384, 512, 768, 1024, 1536, 2048, 3072, 4096, 6144, 8192)
 _MAX_DRIVES_PER_NODE, _MAX_NEW_VMS = 24, 8_000
+_USUAL_EXTENSION, _RISE_DAYS = 1.25, 90
 LONGEST_STAGE_NS = 7 * DAY_NS
 _OF_NODES = ("memory", "cpu", "virtual processors")
 
@@ -75,9 +78,14 @@ def apply_stages(world: World, stages: Iterable[Sequence[Request]], pause: Calla
 
 def usual_wishes(cluster: Cluster) -> list[OptionWish]:
     """Return the options that hvgui proposes by itself."""
-    has_oversized = any(vm.can_shrink for vm in right_sizing(cluster).vms)
-    has_drives = cluster.pool.exists and not cluster.pool.assumed
-    return [*[ShrinkOption()] * has_oversized, MemoryOption(), NodesOption(), *[DrivesOption()] * has_drives]
+    wishes: dict[OptionWish, bool] = {
+        ShrinkOption(): any(vm.can_shrink for vm in right_sizing(cluster).vms),
+        MemoryOption(): True,
+        NodesOption(): True,
+        DrivesOption(): cluster.pool.exists and not cluster.pool.assumed,
+        StorageOption(): bool(changes.volumes_on_san(cluster)),
+    }
+    return [wish for wish, applies in wishes.items() if applies]
 
 
 def capacity_options(
@@ -149,6 +157,8 @@ class _Trials:
             return self._new_vms(wish)
         if isinstance(wish, DrivesOption):
             return self._drives(wish)
+        if isinstance(wish, StorageOption):
+            return self._storage(wish)
         if isinstance(wish, ShrinkOption):
             return self._shrink(wish)
         return self._memory(wish) if isinstance(wish, MemoryOption) else self._nodes(wish)
@@ -158,12 +168,12 @@ class _Trials:
     def _judged(self, row: CapacityOption, cluster: Cluster) -> CapacityOption:
         counter, like = self._finder.counter_for(cluster, self._pause), self._question.like
         room = None if like is None else counter.room_for(like)
-        row = replace(row, room=room, licenses=core_licenses(cluster), notes=(*row.notes, *counter.obstacles[:1]))
+        row = replace(row, room=room, licenses=core_licenses(cluster), notes=(*row.notes, *counter.open_obstacles[:1]))
         return self._with_resources(row, self._finder.all_of(counter))
 
     def _with_resources(self, row: CapacityOption, resources: Sequence[CapacityResource]) -> CapacityOption:
         runway, first = first_to_run_out(resources, self._today)
-        if row.room is not None and row.room.obstacles:
+        if row.room is not None and (row.room.obstacles or row.room.has_accepted_risk):
             runway = replace(runway, is_trusted=False)
         rating, limited_by = runway.rating(self._question.months), None if first is None else first.limited_by
         return replace(row, resources=tuple(resources), runway=runway, rating=rating, limited_by=limited_by)
@@ -284,6 +294,26 @@ class _Trials:
             if self._lasts(self._finder.of_storage(grown), ("pool",)):
                 break
         return self._smallest(row, [changes.more_drives(self._cluster, count)], ("pool",))
+
+    def _storage(self, wish: StorageOption) -> CapacityOption:
+        row = CapacityOption("storage", "More storage", wish, self._unknown)
+        volumes = changes.volumes_on_san(self._cluster)
+        if not volumes:
+            return replace(row, refused="The cluster has no volume on a SAN that can be extended now.")
+        resources = {resource.name: resource for resource in self.as_it_is.resources if resource.kind == "volume"}
+        wanted = {volume.id: self._use_at_end(resources[volume.name]) / NEARLY_FULL for volume in volumes}
+        short = {volume.id: wanted[volume.id] for volume in volumes if wanted[volume.id] > volume.size_bytes}
+        if not short:
+            fullest = max(volumes, key=lambda volume: wanted[volume.id] / max(1, volume.size_bytes))
+            short = {fullest.id: _USUAL_EXTENSION * fullest.size_bytes}
+        return self._smallest(row, [changes.more_storage(self._cluster, short)], ("storage",))
+
+    def _use_at_end(self, volume: CapacityResource) -> float:
+        """Return the most that a volume is likely to hold. Nobody would buy storage for years of a sudden rise."""
+        days = int(self._question.months * MONTH_DAYS)
+        if volume.growth_percent is None and volume.trend is not None and volume.trend.rise is not None:
+            days = min(days, _RISE_DAYS)
+        return max(volume.used, volume.expected(self._today + timedelta(days)).value)
 
     def _new_vms(self, wish: NewVmsOption) -> CapacityOption:
         day, like = max(self._today, wish.day or self._today), self._question.like if wish.like is None else wish.like

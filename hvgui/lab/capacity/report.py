@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Callable, Iterator, Sequence
+from functools import partial
 
 from msgspec.structs import replace
 
@@ -31,6 +32,7 @@ from hvgui.cluster.rules.gaps import gap_remedy
 from hvgui.cluster.rules.host_reserve import HOST_RESERVE_FORMULA
 from hvgui.cluster.rules.licenses import core_licenses
 from hvgui.cluster.rules.sources import has_assumed_reserve
+from hvgui.cluster.values.calendar import span_text
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_bytes, format_percent
@@ -114,11 +116,13 @@ def capacity_report(
         (*answer.remarks, *replica_remarks(cluster), *_reading_remarks(cluster)),
         details,
     )
+    if verdict is not None:
+        answer = _with_verdict(answer, verdict, counter, resources, question.months)
     return CapacityReport(
         cluster=cluster.name,
         question=question,
         today=today,
-        answer=answer if verdict is None else _with_verdict(answer, verdict, counter, resources, question.months),
+        answer=_with_nearest_date(answer, resources, runway, question),
         runway=runway,
         limited_by=None if first is None else first.limited_by,
         cards=_cards(resources, question, verdict),
@@ -164,6 +168,39 @@ def _with_verdict(
     return Brief(sentence, Rating.BAD if is_urgent else verdict.rating, tuple(remarks), answer.details)
 
 
+def _with_nearest_date(
+    answer: Brief, resources: Sequence[CapacityResource], runway: Runway, question: CapacityQuestion
+) -> Brief:
+    """Return the answer with the storage that is full first at its beginning. No failover changes that date."""
+    nearest = _soonest(resources, "pool", "storage", "volume")
+    if nearest is None or nearest.runway.until is None:
+        return answer
+    days, is_in_time = nearest.runway.days, nearest.runway.lasts(question.months)
+    if nearest.kind != "volume" and answer.sentence.startswith(_assuming(question, nearest.label, runway)):
+        return answer
+    when = nearest.runway.text if nearest.kind == "volume" else _with_range(nearest.runway)
+    full = f"{_full(nearest, when)}."
+    if days <= runway.days and not (is_in_time and runway.until is None):
+        return replace(answer, sentence=f"{_assuming(question, full, nearest.runway)} {answer.sentence}")
+    # What has run out already comes first, but doesn't hide what is next.
+    return replace(answer, sentence=f"{answer.sentence} {full}") if runway.is_over and not is_in_time else answer
+
+
+def _assuming(question: CapacityQuestion, sentence: str, runway: Runway) -> str:
+    if question.growth_percent is None or runway.is_over:
+        return sentence
+    return f"At {question.growth_percent:g} % growth a year, {_lowered(sentence)}"
+
+
+def _soonest(resources: Sequence[CapacityResource], *kinds: str) -> CapacityResource | None:
+    """Return what runs out first. A single volume only counts if it has a date before that of all together."""
+    of_kinds = [resource for resource in resources if resource.kind in kinds]
+    dated = (resource for resource in of_kinds if resource.kind != "volume" or resource.runway.until)
+    return min(
+        dated, key=lambda resource: (resource.runway.days, resource.kind == "volume", -resource.share), default=None
+    )
+
+
 def _is_used_up(resource: CapacityResource) -> bool:
     return not resource.is_stored and resource.runway.is_over
 
@@ -186,7 +223,8 @@ def room_sentence(room: VmRoom | None, spare_for: SpareFor) -> str:
     if not count:
         return room.why if room.why in room.obstacles else f"{fit}. {room.why}"
     limit = replace(room, obstacles=(), limited_by=room.limit_once_fixed).limit_text
-    sentence = f"{'Up to ' * bool(room.doubts)}{fit}: {limit}"
+    fit += ", apart from the accepted risk" if room.has_accepted_risk else ""
+    sentence = f"Up to {fit}: {limit}" if room.doubts else f"{fit}: {limit}"
     sentence += f", but {' and '.join(room.doubts)}." if room.doubts else "."
     if room.obstacles:
         fixed = "that is" if len(room.obstacles) == 1 else "all obstacles are"
@@ -218,26 +256,28 @@ def capacity_answer(
 ) -> Brief:
     """Return the sentence on what runs out first, with its remarks."""
     if not counter.cases:
-        return Brief(counter.obstacles[0], Rating.WARNING)
+        return brief_of(counter.obstacles[0], Rating.WARNING, _volume_remarks(resources, runway, question))
     sentence, rating = _sentence(question, runway, first), runway.rating(question.months)
     together = [resource for resource in resources if resource.kind != "volume"]
     unknown = [_inside(resource) for resource in together if not resource.runway.is_known]
     unread = set(map(counter.doubt_sentence, counter.gaps))
-    remarks = [Remark(Rating.UNKNOWN if text in unread else Rating.WARNING, text) for text in counter.obstacles]
+    remarks = [Remark(Rating.UNKNOWN if text in unread else Rating.WARNING, text) for text in counter.open_obstacles]
+    accepted = (text for text in counter.obstacles if text not in counter.open_obstacles)
+    remarks += [Remark(Rating.WARNING, f"{text} That risk was accepted.") for text in accepted]
     is_blocked = bool(counter.obstacles) and not runway.is_over
     if is_blocked and first is not None and runway.until is not None:
         sentence = f"The capacity lasts until {_with_range(runway)}, limited by {_inside(first)}."
-    if question.growth_percent is not None and not runway.is_over:
-        sentence = f"At {question.growth_percent:g} % growth a year, {_lowered(sentence)}"
+    sentence = _assuming(question, sentence, runway)
     if is_blocked:
-        then = f"After a fix, {_lowered(sentence)}" if runway.is_known else sentence
+        condition = "After a fix" if counter.open_obstacles else "Apart from the accepted risk"
+        then = f"{condition}, {_lowered(sentence)}" if runway.is_known else sentence
         sentence = f"The cluster can't safely lose {question.spare_for.loss} today. {then}"
-    volumes = volumes_full_before(resources, runway, question.months)
-    remarks += [Remark(volume.runway.rating(question.months), full_volume_text(volume)) for volume in volumes]
-    if volumes and volumes[0].runway.days < runway.days:
-        sentence = sentence if counter.obstacles else f"{_full(volumes[0], volumes[0].runway.text)}. {sentence}"
+    if is_blocked and first is not None and first.is_stored and runway.until is not None:
+        # The date of storage leads, and doesn't wait for a fix.
+        sentence = f"The cluster can't safely lose {question.spare_for.loss} today."
     elif unknown and runway.is_known and not runway.is_over:
         sentence = f"{sentence[:-1]}, but the date for {list_names(unknown)} is unknown."
+    remarks += _volume_remarks(resources, runway, question)
     if any(not resource.has_growth for resource in together):
         remarks.append(
             Remark(Rating.UNKNOWN, f"There is too little history to tell how fast the use grows. {MORE_HISTORY}")
@@ -245,6 +285,17 @@ def capacity_answer(
     doubts = dict.fromkeys(resource.doubt for resource in together if resource.doubt and not counter.gaps)
     remarks += [Remark(Rating.UNKNOWN, f"{doubt[0].upper()}{doubt[1:]}.") for doubt in doubts]
     return brief_of(sentence, rating, remarks)
+
+
+def _volume_remarks(
+    resources: Sequence[CapacityResource], runway: Runway, question: CapacityQuestion
+) -> Iterator[Remark]:
+    """Return the volumes that are full too soon, or would be if a rise went on."""
+    full = volumes_full_before(resources, runway, question.months)
+    yield from (Remark(volume.runway.rating(question.months), full_volume_text(volume)) for volume in full)
+    for volume in resources:
+        if volume.kind == "volume" and (days := volume.days_if_rise_goes_on) <= SOON_DAYS < volume.runway.days:
+            yield Remark(Rating.WARNING, f"{volume.rise_text}. If that goes on, it's full in about {span_text(days)}.")
 
 
 def volumes_full_before(resources: Sequence[CapacityResource], runway: Runway, months: int) -> list[CapacityResource]:
@@ -257,11 +308,15 @@ def volumes_full_before(resources: Sequence[CapacityResource], runway: Runway, m
 
 def full_volume_text(volume: CapacityResource) -> str:
     """Return when a volume is full, and what to do."""
-    return f"{_full(volume, _with_range(volume.runway))}. Extend it, or move VMs to another volume."
+    full = _full(volume, _with_range(volume.runway))
+    if volume.rise_text and volume.growth_percent is None:
+        return f"{full}. {volume.rise_text}: find out why."
+    return f"{full}. Extend it, or move VMs to another volume."
 
 
-def _full(volume: CapacityResource, when: str) -> str:
-    return f"The volume {volume.name} {'is full' if volume.runway.is_over else f'will be full by {when}'}"
+def _full(stored: CapacityResource, when: str) -> str:
+    name = f"The volume {stored.name}" if stored.kind == "volume" else stored.label
+    return f"{name} {'is full' if stored.runway.is_over else f'will be full by {when}'}"
 
 
 def _lowered(sentence: str) -> str:
@@ -299,20 +354,21 @@ def _reading_remarks(cluster: Cluster) -> Iterator[Remark]:
 def _cards(
     resources: Sequence[CapacityResource], question: CapacityQuestion, verdict: StatedVerdict | None
 ) -> tuple[CapacityCard, ...]:
-    def soonest(*kinds: str) -> CapacityResource | None:
-        found = (resource for resource in resources if resource.kind in kinds)
-        return min(found, key=lambda resource: (resource.runway.days, -resource.share), default=None)
-
+    soonest = partial(_soonest, resources)
     volumes = [resource for resource in resources if resource.kind == "volume" and resource.is_limit_known]
     fullest = f". The fullest volume: {100 * max(volume.share for volume in volumes):.0f} %" if volumes else ""
+    stored, together = soonest("pool", "storage", "volume"), soonest("pool", "storage")
+    if stored is not None and together is not None and stored.kind == "volume":
+        whole = together.label if together.kind == "pool" else "All volumes"
+        fullest = f" on {stored.name}. {whole}: {together.runway.text}"
     spare = f" {question.spare_for.phrase}"
     cards = (
         (CapacityCard("memory", "Memory", Rating.UNKNOWN, "", 0.0, "", soonest("memory")), spare),
         (CapacityCard("cpu", "CPU", Rating.UNKNOWN, "", 0.0, "", soonest("cpu", "virtual processors")), spare),
-        (CapacityCard("storage", "Storage", Rating.UNKNOWN, "", 0.0, "", soonest("pool", "storage")), fullest),
+        (CapacityCard("storage", "Storage", Rating.UNKNOWN, "", 0.0, "", stored), fullest),
     )
     memory, cpu, storage = (_filled(card, ending, question.months) for card, ending in cards)
-    if any(volume.share >= NEARLY_FULL or volume.runway.days <= SOON_DAYS for volume in volumes):
+    if any(volume.share >= NEARLY_FULL or volume.days_if_rise_goes_on <= SOON_DAYS for volume in volumes):
         storage = replace(storage, rating=max(storage.rating, Rating.WARNING, key=lambda rating: rating.rank))
     if verdict is not None and verdict.value is VerdictValue.AT_A_PRICE:
         memory, cpu = _card_at_a_price(memory), _with_overload(_card_at_a_price(cpu), verdict)
@@ -358,9 +414,12 @@ def _oversized_lines(sizing: RightSizing) -> Iterator[str]:
     yield sizing.sentence
     for vm in sizing.vms[:_MAX_LISTED]:
         memory = f"{format_bytes(vm.enough_memory_bytes)} instead of {format_bytes(vm.memory_bytes)}"
+        memory += f" (it used up to {format_bytes(vm.peak_memory_bytes or 0)})"
+        processors = f"{vm.enough_vcpus} virtual processors instead of {vm.vcpus}"
+        processors += f" (it kept up to {vm.busy_vcpus or 0:.1f} busy in 95 % of the hours)"
         parts = (
             (memory, vm.enough_memory_bytes < vm.memory_bytes),
-            (f"{vm.enough_vcpus} virtual processors instead of {vm.vcpus}", vm.enough_vcpus < vm.vcpus),
+            (processors, vm.enough_vcpus < vm.vcpus),
             ("needs a restart", vm.needs_restart),
             ("idle all week", vm.is_idle),
         )
@@ -373,7 +432,7 @@ def _basis(
     if question.growth_percent is not None:
         yield f"Assumed: everything grows by {question.growth_percent:g} % a year, as you entered."
     for resource in resources if question.growth_percent is None else ():
-        if resource.kind != "volume" and (trend := resource.trend) is not None:
+        if (trend := resource.trend) is not None and (resource.kind != "volume" or trend.rise or trend.teeth):
             a_year = f"{'+' if trend.per_day >= 0 else '-'}{resource.format(math.fabs(365 * trend.per_day))} a year"
             yield f"{resource.label}: {a_year}, estimated from {trend.basis}."
     if room is not None:

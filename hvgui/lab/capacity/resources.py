@@ -36,7 +36,7 @@ class ResourceFinder:
 
     def counter_for(self, cluster: Cluster, pause: Callable[[], None]) -> RoomCounter:
         """Return what counts the room in the cluster, or in a changed copy."""
-        return RoomCounter(self._held.with_files(cluster), self._question.spare_for, pause)
+        return RoomCounter(self._held.with_files(cluster), self._question.spare_for, pause, self._question.accepted)
 
     def all_of(self, counter: RoomCounter) -> tuple[CapacityResource, ...]:
         """Return memory, processors, all storage together, and each volume."""

@@ -1,8 +1,8 @@
 """Finds oversized and idle VMs, from a measured week only.
 
 The rule is a cautious estimate: processors from the 95th percentile times 1.3, rounded up to an even number; memory
-from the highest demand times 1.2; never less than half; and no advice on the memory of databases, which fill what
-they get.
+from the highest demand times 1.2; never less than half; no small savings; and no advice on the memory of databases,
+which fill what they get.
 """
 
 from __future__ import annotations
@@ -25,6 +25,8 @@ from hvgui.requests.vms.corrections import CorrectVmSize
 from hvgui.requests.vms.memory_and_processors import SetLoad, SetMemory
 
 CPU_COMFORT, MEMORY_COMFORT = 1.3, 1.2
+_LEAST_SAVED_BYTES, _LEAST_SAVED_SHARE = 2 * GIB, 0.2
+"""Less isn't worth a change, and often a restart."""
 _IDLE_CPU_SHARE, _IDLE_IOPS, _IDLE_NETWORK_BYTES_PER_SECOND = 0.03, 10.0, 10_000.0
 """Our own limits for the busiest hour of an idle VM."""
 _DATABASE = re.compile(r"sql|ora(?![a-z])|oracle|db|database|exch|mbx|postgres|pg\d|maria|mongo|hana|redis|elastic")
@@ -58,7 +60,11 @@ def _enough_bytes(vm: VirtualMachine, week: Sequence[float]) -> int:
     if not week or _DATABASE.search(f"{vm.name} {vm.role} {vm.notes}".casefold()):
         return settings.least_bytes
     needed_bytes = max(MEMORY_COMFORT * max(week) * settings.startup_bytes, settings.least_bytes / 2)
-    return min(settings.least_bytes, GIB * math.ceil(needed_bytes / GIB))
+    enough_bytes = GIB * math.ceil(needed_bytes / GIB)
+    is_worth_it = settings.least_bytes - enough_bytes >= max(
+        _LEAST_SAVED_BYTES, _LEAST_SAVED_SHARE * settings.least_bytes
+    )
+    return enough_bytes if is_worth_it else settings.least_bytes
 
 
 def _is_idle(cluster: Cluster, vm: VirtualMachine) -> bool:
@@ -90,7 +96,9 @@ def right_sizing(cluster: Cluster) -> RightSizing:
         restarts = vcpus < vm.vcpus or (size_bytes < has_bytes and bool(_set_memory(vm, size_bytes).refusals(cluster)))
         advice = OversizedVm(vm.id, vm.name, vm.vcpus, vcpus, has_bytes, size_bytes, restarts, _is_idle(cluster, vm))
         if advice.can_shrink or advice.is_idle:
-            found.append(advice)
+            peak_bytes = round(max(demand) * vm.memory.settings.startup_bytes) if demand else None
+            busy_vcpus = round(vm.vcpus * percentile_95(cpu), 2) if cpu else None
+            found.append(replace(advice, peak_memory_bytes=peak_bytes, busy_vcpus=busy_vcpus))
     found.sort(key=lambda vm: (vm.enough_memory_bytes - vm.memory_bytes, vm.enough_vcpus - vm.vcpus, vm.name))
     sizing = RightSizing(
         tuple(found),

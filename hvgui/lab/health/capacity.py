@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Mapping, Sequence
+from itertools import chain, islice
+from typing import NamedTuple
 
 from msgspec.structs import replace
 
@@ -24,13 +26,18 @@ from hvgui.lab.health.evidence import COST_OF_HOMELESS, HealthEvidence
 from hvgui.lab.health.parts import CRITICAL, INFO, WARNING, key_of, of_node, of_vm, of_vms, offered, some_vms
 from hvgui.requests.failover_rules.n_minus_1 import LossResult, SpareCapacity, offline_then
 from hvgui.requests.failover_rules.reason_text import reason_clause
-from hvgui.requests.failover_rules.usual_peak import has_real_loads
+from hvgui.requests.failover_rules.usual_peak import UsualPeak, has_real_loads
 from hvgui.requests.health.report import HealthFinding, HealthFix, HealthSeverity, Urgency
 from hvgui.requests.nodes.servicing import AddNodeMemory
+from hvgui.requests.verdicts.failures import MAX_PLACED_FOR_PRICE
 
 _MAX_LARGE = 3
 """With more VMs of a node that fit nowhere, the cluster is simply too full."""
 _STEPS_GIB = (8, 16, 32, 64, 128, 192, 256, 384, 512, 768, 1024, 1536, 2048, 3072, 4096)
+_MORE_STEPS = 4
+"""How many larger amounts are tried once the VMs restart. If none is comfortable, the smallest is advised."""
+_MEMORY = 1
+"""Its row in what `UsualPeak` returns."""
 _MAX_TRIED = 20_000
 """VMs that are placed one by one in search of a fix."""
 _MORE_MEMORY = "Add memory or a node, or give VMs less memory."
@@ -172,9 +179,40 @@ def _add_memory(
     choices: Sequence[Sequence[NodeId]],
     explained: Collection[VmId],
 ) -> HealthFix:
-    """Return the least memory with which these nodes can fail. Each choice has nodes that all get the same amount."""
+    """Return the least memory with which these nodes can fail, without the next finding being one on low memory.
+
+    Each choice has nodes that all get the same amount.
+    """
+    cluster = evidence.spare.cluster
+    sustaining = _sustaining_amounts(evidence, failing, choices if evidence.is_complete else (), explained)
+    smallest = next(sustaining, None)
+    if smallest is None:
+        return HealthFix(_MORE_MEMORY)
+    amounts = chain((smallest,), islice(sustaining, _MORE_STEPS))
+    enough = (amount for amount in amounts if not any(_is_low_on_memory(amount, node) for node in failing))
+    more_bytes, requests, _ = next(enough, smallest)
+    names = list_names([cluster.nodes[request.node].name for request in requests])
+    advice = f"Add {format_bytes(more_bytes)} of memory to {plural(len(requests), names, f'each of {names}')}."
+    return offered(evidence.cluster, "Add memory", advice, requests)
+
+
+class _MoreMemory(NamedTuple):
+    """Some nodes with the same amount of memory added."""
+
+    more_bytes: int
+    requests: Sequence[AddNodeMemory]
+    after: SpareCapacity
+
+
+def _sustaining_amounts(
+    evidence: HealthEvidence,
+    failing: Collection[NodeId],
+    choices: Sequence[Sequence[NodeId]],
+    explained: Collection[VmId],
+) -> Iterator[_MoreMemory]:
+    """Yield the amounts with which all VMs restart, the smallest of the first choice first."""
     cluster, to_try = evidence.spare.cluster, _MAX_TRIED
-    for nodes in choices if evidence.is_complete else ():
+    for nodes in choices:
         smallest_bytes = min(cluster.nodes[node].memory_bytes for node in nodes)
         for more_bytes in (gib * GIB for gib in _STEPS_GIB if 8 * gib * GIB >= smallest_bytes):
             requests = [AddNodeMemory(node, cluster.nodes[node].memory_bytes + more_bytes) for node in nodes]
@@ -195,10 +233,24 @@ def _add_memory(
                 if not after.is_harmless:
                     break
             else:
-                names = list_names([cluster.nodes[node].name for node in nodes])
-                advice = f"Add {format_bytes(more_bytes)} of memory to {'each of ' * (len(nodes) > 1)}{names}."
-                return offered(evidence.cluster, "Add memory", advice, requests)
-    return HealthFix(_MORE_MEMORY)
+                yield _MoreMemory(more_bytes, requests, spare)
+
+
+def _is_low_on_memory(amount: _MoreMemory, failing: NodeId) -> bool:
+    """Return whether a failure leaves the other nodes together, or one that got more, above the limit for memory."""
+    cluster = amount.after.cluster
+    limit = cluster.load_watch.memory_limit
+    wanted, capacity = UsualPeak(cluster).pooled((failing,))
+    if wanted[_MEMORY].max() > limit * capacity[_MEMORY]:
+        return True
+    if len(cluster.vms) > MAX_PLACED_FOR_PRICE:
+        return False
+    used_bytes = {request.node: cluster.assigned_bytes_on(request.node) for request in amount.requests}
+    for vm, node in amount.after.in_detail((failing,)).restarts.items():
+        if node in used_bytes:
+            used_bytes[node] += max(cluster.vms[vm].assigned_bytes, cluster.vms[vm].memory.settings.startup_bytes)
+    left = (node for node in used_bytes if node != failing)
+    return any(used_bytes[node] > limit * cluster.nodes[node].memory_for_vms_bytes for node in left)
 
 
 def _unknown(cluster: Cluster, unknown: Mapping[NodeId, LossResult]) -> HealthFinding:

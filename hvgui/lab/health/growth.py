@@ -5,13 +5,14 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from hvgui.cluster.records.gaps import Question
-from hvgui.cluster.results.capacity import SOON_DAYS, CapacityReport
+from hvgui.cluster.results.capacity import SOON_DAYS, CapacityReport, CapacityResource
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.results.verdict import VerdictValue
 from hvgui.cluster.rules.gaps import doubts, gap_clause
 from hvgui.cluster.values.calendar import span_text
 from hvgui.lab.health.evidence import HealthEvidence
 from hvgui.lab.health.parts import WARNING, of_cluster
-from hvgui.lab.health.space import CRITICAL_DAYS
+from hvgui.lab.health.space import CRITICAL_DAYS, RISE_WARNING_DAYS
 from hvgui.requests.core.problems import capitalized
 from hvgui.requests.health.report import HealthCard, HealthFinding, HealthFix, Urgency
 
@@ -31,13 +32,21 @@ def growth_card(evidence: HealthEvidence) -> HealthCard:
         return HealthCard("growth", _QUESTION, Rating.UNKNOWN, "Unknown", "There is too little history")
     first = min(known, key=lambda resource: resource.runway.days)
     runway, months = first.runway, report.question.months
+    rising = min(known, key=lambda resource: resource.days_if_rise_goes_on)
+    if rising.days_if_rise_goes_on <= SOON_DAYS < runway.days:
+        return HealthCard("growth", _QUESTION, Rating.WARNING, f"{rising.label}: rising fast", rising.rise_text)
     if runway.until is None:
         return HealthCard("growth", _QUESTION, report.runway.rating(months), report.runway.text, _obstacle(report))
+    return _card_with_date(report, first)
+
+
+def _card_with_date(report: CapacityReport, first: CapacityResource) -> HealthCard:
+    runway, months = first.runway, report.question.months
     if runway.is_over:
         return HealthCard("growth", _QUESTION, Rating.BAD, f"{first.label}: used up")
     rating = report.runway.rating(months) if runway.lasts(months) else runway.rating(months)
     rating = Rating.WARNING if rating is Rating.BAD and runway.days > CRITICAL_DAYS else rating
-    detail = runway.range_text if first.kind == "volume" else _obstacle(report) or runway.range_text
+    detail = runway.range_text if first.is_stored else _obstacle(report) or runway.range_text
     return HealthCard("growth", _QUESTION, rating, f"{first.label}: until {runway.text}", detail)
 
 
@@ -46,23 +55,36 @@ def _obstacle(report: CapacityReport) -> str:
 
 
 def growth_findings(evidence: HealthEvidence) -> Iterator[HealthFinding]:
-    """Return what will soon run out. What has already, and single volumes, have findings of their own."""
+    """Return what will soon run out, or is rising fast. What has run out, and volumes, have findings of their own."""
     report = evidence.capacity
-    for resource in report.resources if report is not None and not _obstacle(report) else ():
-        runway = resource.runway
-        if resource.kind in ("volume", "storage") or resource.trend is None or not 0 < runway.days <= SOON_DAYS:
+    if report is None:
+        return
+    for resource in report.resources:
+        runway, trend = resource.runway, resource.trend
+        if resource.kind in ("volume", "storage") or trend is None or runway.is_over:
             continue
-        effect = (
-            "no volume can be extended" if resource.kind == "pool" else "the cluster can no longer lose any one node"
-        )
+        if runway.days <= SOON_DAYS:
+            days, title, when = runway.days, f"{resource.label} will run out by {runway.text}", "In"
+        elif trend.rise is not None and trend.rise.is_pace and resource.days_if_rise_goes_on <= RISE_WARNING_DAYS:
+            days, title, when = resource.days_if_rise_goes_on, resource.rise_text, "At that pace, in"
+        else:
+            continue
         yield HealthFinding(
             f"runs-out:{resource.kind}",
             WARNING,
-            f"{resource.label} will run out by {runway.text}",
-            f"In about {span_text(runway.days)}, {effect}.",
+            title,
+            f"{when} about {span_text(days)}, {_effect(resource, report)}.",
             (of_cluster(evidence.cluster),),
             HealthFix("Compare the options in Capacity."),
             Urgency.SOON,
-            days_left=runway.days,
-            details=(f"That is an estimate from {resource.trend.basis}.",),
+            days_left=days,
+            details=(f"That is an estimate from {trend.basis}.",),
         )
+
+
+def _effect(resource: CapacityResource, report: CapacityReport) -> str:
+    if resource.kind == "pool":
+        return "no volume can be extended"
+    if report.node_failure is not None and report.node_failure.value is VerdictValue.NO:
+        return "the other nodes no longer have room for the VMs of one that fails"
+    return "the cluster can no longer lose any one node"

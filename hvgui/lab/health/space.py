@@ -18,6 +18,7 @@ from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vms import VirtualMachine, memory_file_bytes, memory_file_volume
 from hvgui.cluster.releases.profiles import in_terms_of
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.results.use_trend import UseRise
 from hvgui.cluster.rules.pool_health import present_outage
 from hvgui.cluster.rules.thin_volumes import is_limited_by_pool, room_bytes
 from hvgui.cluster.values.calendar import DAY_NS, span_text
@@ -52,6 +53,9 @@ _BACKUP_DAYS = 1
 _BACKUP_NAME = re.compile("backup|recovery", re.IGNORECASE)
 CRITICAL_DAYS, WARNING_DAYS = 14, 60
 """Our own limits for how soon a volume is full."""
+RISE_WARNING_DAYS, RISE_DAYS = 180, 730
+"""A rise that hasn't ended is a warning, or a note, if it would use up what is left in so many days."""
+_FIND_CAUSE = "Find out what is growing there, such as a checkpoint, a log or a copy job."
 _ROOMY = NEARLY_FULL - 0.02
 """How full a fix leaves a volume at most."""
 _EXTENDED_FULL = 0.75
@@ -119,7 +123,7 @@ def _full_volume(cluster: Cluster, volume: Volume, olds: Sequence[_Old]) -> Heal
     free_bytes = max(0, room_bytes(cluster, volume))
     days = growth.days_until_used(free_bytes) if growth else None
     if not rating.is_trouble and (days is None or days > WARNING_DAYS):
-        return None
+        return _rising_volume(volume, growth.rise, free_bytes) if growth and growth.rise else None
     vms = [cluster.vms[vm] for vm in cluster.vms_on_volume(volume.id)]
     growing = [vm for vm in vms if vm.state.holds_memory and _grows_on(vm, volume)]
     paused = [vm.id for vm in vms if vm.lacks_room]
@@ -139,7 +143,13 @@ def _full_volume(cluster: Cluster, volume: Volume, olds: Sequence[_Old]) -> Heal
     if growth is None:
         details.append("Its growth isn't known. A second reading, a week or more later, shows it.")
     elif days is not None:
-        details.append(f"It grows by {format_bytes(growth.per_day)} a day, estimated from {growth.basis}.")
+        per_day = growth.per_day if growth.teeth is None else growth.teeth.per_day
+        pace = f"{format_bytes(per_day)} a day{'' if growth.teeth is None else ' between cleanups'}"
+        details.append(f"It grows by {pace}, estimated from {growth.basis}.")
+    title = f"{volume.name} is {100 * volume.used_bytes / max(1, volume.size_bytes):.0f} % full"
+    if growth is not None and growth.rise is not None:
+        title += f", and {_gain_text(growth.rise)}"
+        details.append(_FIND_CAUSE)
     if olds:
         size, whose = format_bytes(sum(old.size_bytes for old in olds)), some_vms(cluster, [old.vm.id for old in olds])
         details.append(f"{in_terms_of(cluster.profile, 'Old snapshots')} of {whose} take {size}.")
@@ -147,14 +157,36 @@ def _full_volume(cluster: Cluster, volume: Volume, olds: Sequence[_Old]) -> Heal
     return HealthFinding(
         key_of("volume-full", volume.name),
         CRITICAL if is_critical else WARNING,
-        f"{volume.name} is {100 * volume.used_bytes / max(1, volume.size_bytes):.0f} % full",
+        title,
         consequence,
         (of_volume(volume),),
-        _free_space(cluster, volume, olds, round(growth.per_day * (WARNING_DAYS + 1)) if growth else 0),
+        _free_space(cluster, volume, olds, round(growth.gain(WARNING_DAYS + 1)) if growth else 0),
         Urgency.NOW if paused else Urgency.SOON,
         len(growing),
         days,
         tuple(details),
+    )
+
+
+def _gain_text(rise: UseRise) -> str:
+    return f"has grown by {format_bytes(rise.per_day * rise.days)} in {rise.days:,.0f} days"
+
+
+def _rising_volume(volume: Volume, rise: UseRise, free_bytes: int) -> HealthFinding | None:
+    """Return the finding on a rise that hasn't ended, but doesn't surely fill the volume soon."""
+    days = rise.days_for(free_bytes)
+    if days > (RISE_DAYS if rise.is_pace else WARNING_DAYS):
+        return None
+    return HealthFinding(
+        key_of("volume-rising", volume.name),
+        WARNING if days <= RISE_WARNING_DAYS else INFO,
+        f"{volume.name} {_gain_text(rise)}",
+        f"If that goes on, it's full in about {span_text(days)}.",
+        (of_volume(volume),),
+        HealthFix(_FIND_CAUSE),
+        Urgency.SOON if days <= RISE_WARNING_DAYS else Urgency.SOMEDAY,
+        days_left=days,
+        details=(f"{format_bytes(free_bytes)} of {format_bytes(volume.size_bytes)} are free.",),
     )
 
 
@@ -239,7 +271,7 @@ def _room(cluster: Cluster) -> dict[VolumeId, int]:
     for volume in cluster.volumes.values():
         if volume.state is VolumeState.DIRECT and cluster.luns[volume.lun].up:
             growth = volume_trend(cluster.readings, volume.name)
-            growth_bytes = growth.per_day * (WARNING_DAYS + 1) if growth else 0.0
+            growth_bytes = growth.gain(WARNING_DAYS + 1) if growth else 0.0
             kept_bytes = round(max((1 - _ROOMY) * volume.size_bytes, growth_bytes))
             room[volume.id] = room_bytes(cluster, volume) - kept_bytes
     return room

@@ -31,7 +31,6 @@ from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.engine.balancing.planner import Wish
 from hvgui.engine.saving import saved_world
 from hvgui.engine.state.world import World
-from hvgui.lab.capacity.workers import capacity_from_state, options_from_state
 from hvgui.lab.forecasts.balancing import LoadBasis, plan_balance_from_state
 from hvgui.lab.forecasts.comparisons import releases_from, side_by_side_from
 from hvgui.lab.forecasts.forecast_pool import ForecastPool, Work
@@ -44,6 +43,7 @@ from hvgui.lab.maintenance.background import PlanInProgress, PlanRunner
 from hvgui.lab.maintenance.last_night import compare_from_state
 from hvgui.lab.messages.errors import LabError, fail_future, resolve_future
 from hvgui.lab.messages.frames import Milestones
+from hvgui.lab.running.capacity_workers import capacity_from_state, options_from_state
 from hvgui.lab.what_if.background import Study, StudyRunner
 from hvgui.lab.what_if.trial import remaining_capacity_from_state, run_trial_from_state
 from hvgui.lab.workers.pacing import DutyCycle

@@ -22,7 +22,7 @@ from hvgui.cluster.records.sources import Input, Source
 from hvgui.cluster.records.storage import DiskKind, Volume, VolumeState
 from hvgui.cluster.records.vm_settings import HOUR_SECONDS, CurveKind, GuestMemory, Load, LoadCurve, MemorySettings
 from hvgui.cluster.records.vms import Priority, VirtualMachine, VmState, memory_file_bytes
-from hvgui.cluster.results.capacity import LimitedBy, NewVmSize, SpareFor, VmPlace, VmRoom
+from hvgui.cluster.results.capacity import AcceptedCauses, LimitedBy, NewVmSize, SpareFor, VmPlace, VmRoom
 from hvgui.cluster.results.verdict import (
     Failure,
     Reason,
@@ -36,7 +36,7 @@ from hvgui.cluster.values.ids import NodeId, SanId, VmId, VolumeId
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import GIB, MIB, format_bytes
 from hvgui.requests.checks.start_checks import min_vcpus, sizes_of
-from hvgui.requests.failover_rules.n_minus_1 import SpareCapacity
+from hvgui.requests.failover_rules.n_minus_1 import LossResult, SpareCapacity
 from hvgui.requests.failover_rules.usual_peak import UsualPeak, without_week
 from hvgui.requests.verdicts.failures import FailureVerdicts
 from hvgui.requests.verdicts.storage_statements import FULL
@@ -57,6 +57,13 @@ class SpareCase(NamedTuple):
     sans: tuple[SanId, ...] = ()
     witness: bool = False
     site: str = ""
+
+
+class _Obstacle(NamedTuple):
+    """Something other than capacity that keeps the cluster from sustaining a failure."""
+
+    sentence: str
+    is_accepted: bool = False
 
 
 class _Count(NamedTuple):
@@ -145,50 +152,73 @@ class RoomCounter:
     """Answers the questions on room for one state of a cluster and one kind of failure."""
 
     def __init__(
-        self, cluster: Cluster, spare_for: SpareFor = SpareFor.NODE, pause: Callable[[], None] = lambda: None
+        self,
+        cluster: Cluster,
+        spare_for: SpareFor = SpareFor.NODE,
+        pause: Callable[[], None] = lambda: None,
+        accepted: AcceptedCauses = AcceptedCauses(),  # noqa: B008  it's frozen
     ) -> None:
         """`pause` is called during long work, and may raise an exception to cancel."""
-        self.spare_for, self._pause = spare_for, pause
+        self.spare_for, self._pause, self._accepted = spare_for, pause, accepted
         verdicts = FailureVerdicts(cluster)
         self._given = self.cluster = verdicts.cluster
         self.cases = spare_cases(self.cluster, spare_for)
         failures = (Failure(case.nodes, case.sans, case.witness, case.site) for case in self.cases)
         self.gaps = tuple(dict.fromkeys(gap for failure in failures for gap in verdicts.doubts_on(failure)))
         """The facts that weren't read, and on which it depends whether the failure is sustained."""
-        obstacles = [*map(self.doubt_sentence, self.gaps), *self._remove_obstacles()]
+        obstacles = [*(_Obstacle(self.doubt_sentence(gap)) for gap in self.gaps), *self._remove_obstacles()]
         self._spare = SpareCapacity(self.cluster)
         self.shortfall = self._first_failure(self._spare)
         """The failure for which the cluster lacks capacity even without the obstacles, if there is one."""
         too_large = self._make_room_for_large_vm()
-        self.needs_moves = bool(too_large)
-        self.obstacles = tuple(dict.fromkeys(filter(None, (*obstacles, too_large))))
+        self.needs_moves = too_large is not None
+        obstacles += [] if too_large is None else [too_large]
+        self.obstacles = tuple(dict.fromkeys(obstacle.sentence for obstacle in obstacles))
         """What keeps the cluster from sustaining the failure although it has the capacity. `cluster` is without it."""
+        self.open_obstacles = tuple(dict.fromkeys(text for text, is_accepted in obstacles if not is_accepted))
+        """Those that weren't accepted as risks."""
         self.peak = UsualPeak(self.cluster)
 
     def doubt_sentence(self, gap: FactGap) -> str:
         """Return the obstacle that a fact wasn't read."""
         return f"It isn't known whether the cluster can lose {self.spare_for.loss}: {gap_clause(self._given, gap)}."
 
-    def _remove_obstacles(self) -> Iterator[str]:
+    def _remove_obstacles(self) -> Iterator[_Obstacle]:
         """Name what fails however large the nodes are, and free the VMs of `cluster` from it."""
         given = self._given
         if not self.cases:
             too_few = "sites" if self.spare_for is SpareFor.SITE else "available nodes"
-            yield f"The cluster has too few {too_few} to lose {self.spare_for.loss}."
-        roomy, told = SpareCapacity(_with_plenty(given, of_processors=True)), set[Reason | None]()
+            yield _Obstacle(f"The cluster has too few {too_few} to lose {self.spare_for.loss}.")
+        roomy, told = SpareCapacity(_with_plenty(given, of_processors=True)), set[tuple[Reason | None, bool]]()
         if roomy.is_unsettled:
-            yield "Some VMs are waiting for a node."
+            yield _Obstacle("Some VMs are waiting for a node.")
         self.cluster = given.fork()
         for case in self.cases:
             self._pause()
             result = roomy.without(case.nodes, case.sans, witness=case.witness)
             if result.answer == "yes":
                 continue
-            if result.reason not in told:
-                told.add(result.reason)
-                yield f"{case.condition}, {result.why}."
+            is_accepted = self._is_accepted(roomy, case, result)
+            if (result.reason, is_accepted) not in told:
+                told.add((result.reason, is_accepted))
+                yield _Obstacle(f"{case.condition}, {result.why}.", is_accepted)
             if roomy.capacity_without(case.nodes).answer != "yes":
                 self._untie(roomy, case)
+
+    def _is_accepted(self, roomy: SpareCapacity, case: SpareCase, result: LossResult) -> bool:
+        """Return whether accepted risks explain everything that goes wrong in a failure."""
+        accepted = self._accepted
+        if result.answer != "no" or result.reason is None or not (accepted.offline_vms or accepted.quorum):
+            return False
+        if roomy.without_quorum_or_storage(case.nodes, case.sans, witness=case.witness) is not None:
+            # Health's findings are on the failure of one node.
+            if not accepted.quorum or self.spare_for is not SpareFor.NODE:
+                return False
+            result = roomy.capacity_without(case.nodes)
+        else:
+            result = roomy.in_detail(case.nodes, case.sans, witness=case.witness)
+        vms = {*result.offline, *(result.reason.vms if result.reason else ())}
+        return result.answer == "yes" or (bool(vms) and vms <= accepted.offline_vms)
 
     def _untie(self, roomy: SpareCapacity, case: SpareCase) -> None:
         there = [vm for node in case.nodes for vm in roomy.failing_over_from(node)]
@@ -208,15 +238,15 @@ class RoomCounter:
         others = [host for host in self._spare.hosts if vm and host != vm.owner]
         return (vm, max(others, key=self.cluster.free_bytes_on)) if vm and others else None
 
-    def _make_room_for_large_vm(self) -> str:
+    def _make_room_for_large_vm(self) -> _Obstacle | None:
         """If all that is short is a node with room for one large VM, move others off a node, and say so."""
         case, spare = self.shortfall, self._spare
         if case is None or len(case.nodes) > 1 or (found := self._largest_vm(case.nodes)) is None:
-            return ""
+            return None
         (large, node), moved, count = found, self.cluster.fork(), 0
         size_bytes = large.memory.settings.startup_bytes
         if moved.free_bytes_on(node) >= size_bytes:
-            return ""
+            return None
         for vm in sorted(spare.failing_over_from(node), key=lambda vm: -vm.assigned_bytes)[:_MAX_MOVES]:
             # On the large VM's own node, it would need room after the same failure.
             takers = set(compress(spare.hosts, spare.takers(node, spare.hosts_of(vm)))) - {large.owner}
@@ -228,10 +258,11 @@ class RoomCounter:
             if moved.free_bytes_on(node) > size_bytes and self._first_failure(after := SpareCapacity(moved)) is None:
                 break
         else:
-            return ""
+            return None
         self.cluster, self._spare, self.shortfall = moved, after, None
         vms = f"{count:,} {'VM is' if count == 1 else 'VMs are'}"
-        return f"{large.name} fits on no other node until {vms} moved off {moved.nodes[node].name}."
+        sentence = f"{large.name} fits on no other node until {vms} moved off {moved.nodes[node].name}."
+        return _Obstacle(sentence, large.id in self._accepted.large_vms)
 
     # The N-1 rule
 
@@ -406,15 +437,15 @@ class RoomCounter:
             elif more.vms > found.vms:
                 found = found._replace(why=f"{found.why} {more.vms:,} fit if they leave {kept}.")
         waiting = "VMs that are waiting for a node aren't counted" if self._spare.is_unsettled else ""
-        is_blocked = bool(self.obstacles) and (found.vms > 0 or not self.cases)
+        is_blocked = bool(self.open_obstacles) and (found.vms > 0 or not self.cases)
         return VmRoom(
             like=None if isinstance(like, NewVmSize) else like,
             name="" if isinstance(like, NewVmSize) else cluster.vms[like].name,
             size=size,
-            vms=0 if self.obstacles else found.vms,
+            vms=0 if self.open_obstacles else found.vms,
             limited_by=LimitedBy.OTHER if is_blocked else found.limit,
             why=found.why,
-            obstacles=self.obstacles,
+            obstacles=self.open_obstacles,
             vms_once_fixed=found.vms,
             limit_once_fixed=found.limit,
             is_exceeded=self.shortfall is not None or any(self.peak.shortage(case.nodes) for case in self.cases),
@@ -423,6 +454,7 @@ class RoomCounter:
             why_in_all=in_all.why,
             doubts=tuple(filter(None, (load_doubt(self._given), storage_doubt(self._given), waiting))),
             places=tuple(map(VmPlace, nodes[: in_all.vms], volumes)),
+            has_accepted_risk=self.obstacles != self.open_obstacles,
         )
 
     def _kept_room(self) -> str:

@@ -34,7 +34,7 @@ def test_json_has_dates_only_with_a_history(capsys: Capture) -> None:
     memory = found["resources"][0]
     assert (memory["name"], date.fromisoformat(memory["until"])) == ("memory", date(2026, 7, 3))
     assert memory["earliest"] < memory["until"] < memory["latest"]
-    assert [option["kind"] for option in found["options"]] == ["as-it-is", "memory", "nodes"]
+    assert [option["kind"] for option in found["options"]] == ["as-it-is", "memory", "nodes", "storage"]
 
 
 def test_text_and_report_have_the_same_answer(capsys: Capture) -> None:

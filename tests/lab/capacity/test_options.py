@@ -12,6 +12,7 @@ from msgspec.structs import replace
 
 from capacity_promises import TODAY
 from hvgui import Lab
+from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.capacity import CapacityQuestion
 from hvgui.cluster.values.ids import VolumeId
 from hvgui.cluster.values.units import GIB
@@ -57,7 +58,7 @@ def test_only_a_measured_week_shrinks_a_vm_and_never_a_database(world: World) ->
 def test_each_row_is_what_the_lab_shows_after_its_requests(world: World) -> None:
     before = world.cluster.record()
     options = capacity_options(world, QUESTION, [ReplacementOption("xeon-gold-6430", 512 * GIB)])
-    assert [option.kind for option in options] == ["as-it-is", "shrink", "memory", "nodes", "replacement"]
+    assert [option.kind for option in options] == ["as-it-is", "shrink", "memory", "nodes", "storage", "replacement"]
     assert (pickle.loads(pickle.dumps(options)), world.cluster.record()) == (options, before)  # noqa: S301
     for option in options:
         tried = world.fork()
@@ -78,7 +79,7 @@ def test_memory_that_vms_give_back_in_the_lab_is_no_capacity(tmp_path: Path) -> 
     dynamic = {"DynamicMemoryEnabled": True, "MemoryMinimum": GIB, "MemoryMaximum": 64 * GIB, "MemoryDemand": 8 * GIB}
     vms = [vm(number, f"N{number % 2 + 1}", gib=64, **dynamic) for number in range(4)]
     world = Lab(imported(inventory(*vms), tmp_path).record).world
-    as_it_is, *_, nodes = capacity_options(world, QUESTION)
+    as_it_is, *_, nodes, _ = capacity_options(world, QUESTION)
     assert apply_stages(world, nodes.stages) == ""
     run.advance_to(world, world.now_ns + 600 * 10**9, Silent())
     assert sum(machine.assigned_bytes for machine in world.cluster.vms.values()) < 128 * GIB
@@ -92,14 +93,15 @@ def test_row_names_a_volume_that_is_full_before_its_date(world: World) -> None:
     (volume,) = world.cluster.volumes.values()
     world.cluster.put(replace(volume, used_bytes=volume.size_bytes * 6 // 10))
     world.cluster.put(replace(volume, id=VolumeId(volume.id + 1), name="Empty", used_bytes=0, size_bytes=10**14))
-    as_it_is, _, memory, _ = capacity_options(world, QUESTION)
+    as_it_is, _, memory, *_ = capacity_options(world, QUESTION)
     assert (as_it_is.runway.lasts(12), as_it_is.notes, memory.runway.lasts(24)) == (False, (), True)
     assert memory.notes[0].startswith(f"The volume {volume.name} will be full by")
 
 
 def test_proposals_are_the_smallest_that_last(world: World) -> None:
     wishes = [MemoryOption(768 * GIB), NodesOption(1), DrivesOption()]
-    _, _, memory, nodes, less_memory, one_node, drives = capacity_options(world, replace(QUESTION, months=26), wishes)
+    options = capacity_options(world, replace(QUESTION, months=26), wishes)
+    _, _, memory, nodes, _, less_memory, one_node, drives = options
     assert (memory.title, nodes.title) == ("1.5 TB in each node", "2 more nodes like N2")
     assert [row.runway.lasts(26) for row in (memory, nodes, less_memory, one_node)] == [True, True, False, False]
     assert (nodes.licenses.datacenter, "no pool" in drives.refused) == (128, True)
@@ -126,3 +128,20 @@ def test_drives_are_added_until_the_pool_lasts() -> None:
 def test_wrong_wish_gets_a_sentence(world: World) -> None:
     with pytest.raises(CapacityError, match="isn't in the catalog"):
         capacity_options(world, QUESTION, [ReplacementOption("abacus", GIB)])
+
+
+def test_san_gets_the_storage_that_each_volume_needs(world: World) -> None:
+    question = replace(QUESTION, growth_percent=200)
+    as_it_is, *_, storage = capacity_options(world, question)
+    lasts = [row.resources[-1].runway.lasts(24) for row in (as_it_is, storage)]
+    assert (storage.title, lasts) == ("2.69 TB more storage for Volume1", [False, True])
+
+
+@pytest.mark.parametrize(("pressure", "advised_gib"), [(70, None), (60, 6)])
+def test_small_saving_is_left_out_and_the_measured_use_is_shown(
+    pressure: int, advised_gib: int | None, tmp_path: Path
+) -> None:
+    read = inventory(vm(0), history=[week("VM.Memory.Pressure", 0, _always(pressure))])
+    report = capacity_report(Cluster(imported(read, tmp_path).record))
+    shown = [] if advised_gib is None else [f"VM0: {advised_gib} GB instead of 8 GB (it used up to 4.8 GB)"]
+    assert [line.partition(",")[0].rstrip(".") for line in report.answer.details[0].lines[1:]] == shown

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from concurrent.futures import Future
 from functools import partial
 from itertools import pairwise
@@ -13,7 +14,7 @@ from PySide6.QtGui import QHideEvent, QResizeEvent, QShowEvent
 from PySide6.QtWidgets import QComboBox, QFrame, QScrollArea, QWidget
 
 from hvgui.cluster.results.brief import Brief, Detail, sentences_of
-from hvgui.cluster.results.capacity import CapacityReport, LimitedBy, SpareFor
+from hvgui.cluster.results.capacity import CapacityReport, SpareFor
 from hvgui.cluster.results.rating import Rating
 from hvgui.exchange.files.atomic_write import write_text_atomically
 from hvgui.gui.commands.opens import import_named
@@ -44,7 +45,6 @@ _LAID_OUT_MS = 300
 _CARD_LETTERS = (36, 52)
 """The narrowest and the widest column of cards, in letters, so that it grows with the font."""
 _CARDS = {"memory": "Memory", "cpu": "CPU", "storage": "Storage"}
-_CARD_OF_LIMIT = {LimitedBy.CPU: "cpu", LimitedBy.VCPUS: "cpu", LimitedBy.STORAGE: "storage"}
 
 
 class CapacityPage(QScrollArea):
@@ -128,7 +128,7 @@ class CapacityPage(QScrollArea):
         self.room.show_room(report, self._bridge.cluster)
         lacks_history = any(MORE_HISTORY in remark.text for remark in report.answer.remarks)
         self.add_readings.setVisible(lacks_history and self._bridge.cluster.readings.own is not None)
-        first = _CARD_OF_LIMIT.get(report.limited_by or LimitedBy.MEMORY, "memory")
+        first = min(report.cards, key=lambda card: card.resource.runway.days if card.resource else math.inf).key
         for button, card in zip(self.cards, report.cards, strict=True):
             button.show_card(card)
             if card.key == first and not self._is_card_chosen:
@@ -201,6 +201,9 @@ class CapacityPage(QScrollArea):
         if option is None or not option.stages:
             return
         self.applying = option.title
+        if self.answers.report is not None:
+            # The option may change which size is the most common, and the room would then be that of other VMs.
+            self.answers.question = replace(self.answers.question, like=self.answers.report.question.like)
         self.options.table.setFocus()
         self.answers.watch(is_wanted=False)
         self._bridge.follow(self._bridge.session.submit_stages(option.stages), self._take_receipt)

@@ -1,0 +1,126 @@
+"""How the use of a resource goes on: most likely, at the slowest and at the fastest."""
+
+from __future__ import annotations
+
+import math
+
+import msgspec
+from msgspec.structs import replace
+
+from hvgui.cluster.values.names import plural
+from hvgui.cluster.values.portable_math import expm1, log1p
+
+_LARGEST_EXPONENT = 50.0
+
+
+class UseCurve(msgspec.Struct, frozen=True, gc=False):
+    """Growth that speeds up, as compound interest does."""
+
+    per_day: float
+    """Today's pace."""
+    share_per_day: float
+    """By how much the pace itself grows."""
+
+    def gain(self, days: float) -> float:
+        """Return what it adds in so many days."""
+        return self.per_day * expm1(min(_LARGEST_EXPONENT, self.share_per_day * days)) / self.share_per_day
+
+    def days_for(self, free: float) -> float:
+        """Return how long so much lasts."""
+        return log1p(max(0.0, free) * self.share_per_day / self.per_day) / self.share_per_day
+
+
+class UseTeeth(msgspec.Struct, frozen=True, gc=False):
+    """Use that climbs, and is cleaned up again and again. Its trend is that of the peaks."""
+
+    per_day: float
+    """The pace between two cleanups."""
+    below_peaks: float
+    """How far today's use is below the trend."""
+
+
+class UseRise(msgspec.Struct, frozen=True, gc=False):
+    """Growth far faster than before, which went on up to the last value."""
+
+    per_day: float
+    days: float
+    is_pace: bool
+    """Whether the trend continues it. False: so few values show it that it may have been one jump."""
+
+    def days_for(self, free: float) -> float:
+        """Return how long so much lasts if it goes on."""
+        return _days_at(free, self.per_day)
+
+
+def _days_at(free: float, per_day: float) -> float:
+    return max(0.0, free) / per_day if per_day > 0 else math.inf
+
+
+class UseTrend(msgspec.Struct, frozen=True, gc=False):
+    """A straight line, with a range that also covers the other courses that fit. Amounts are in a resource's unit."""
+
+    per_day: float
+    slowest_per_day: float
+    fastest_per_day: float
+    margin: float
+    """How far one day's use may be from the line."""
+    span_days: float
+    jumps: int = 0
+    """How many were left out of the line."""
+    source: str = "history"
+    leap: float = 0.0
+    """What may come on top of the fastest line at any time: the next step, or the next peak."""
+    curve: UseCurve | None = None
+    teeth: UseTeeth | None = None
+    rise: UseRise | None = None
+
+    @property
+    def basis(self) -> str:
+        """Return `392 days of history, without 1 jump`."""
+        span = f"{self.span_days:,.0f} days of {self.source}"
+        if self.rise is not None and self.rise.is_pace:
+            return f"the rise in the last {self.rise.days:,.0f} of {span}"
+        span = span if self.teeth is None else f"the peaks in {span}"
+        return f"{span}, without {self.jumps} {plural(self.jumps, 'jump', 'jumps')}" if self.jumps else span
+
+    def times(self, factor: float) -> UseTrend:
+        """Return the same trend in another unit."""
+        names = ("per_day", "slowest_per_day", "fastest_per_day", "margin", "leap")
+        curve, teeth, rise = self.curve, self.teeth, self.rise
+        return replace(
+            self,
+            **{name: getattr(self, name) * factor for name in names},
+            curve=replace(curve, per_day=curve.per_day * factor) if curve and factor else None,
+            teeth=teeth and UseTeeth(teeth.per_day * factor, teeth.below_peaks * factor),
+            rise=rise and replace(rise, per_day=rise.per_day * factor),
+        )
+
+    def gain(self, days: float) -> float:
+        """Return what is most likely added in so many days."""
+        if self.teeth is None:
+            return self.per_day * days
+        return min(self.teeth.per_day * days, self.teeth.below_peaks + self.per_day * days)
+
+    def gain_range(self, days: float) -> tuple[float, float]:
+        """Return the least and the most that is added in so many days."""
+        most = self.fastest_per_day * days + max(self.margin, self.leap)
+        most = most if self.curve is None else max(most, self.curve.gain(days) + self.margin)
+        return self.slowest_per_day * days - self.margin, most
+
+    def days_until_used(self, free: float) -> float | None:
+        """Return how long so much most likely lasts. None: the use doesn't grow that far."""
+        days = _days_at(free, self.per_day)
+        if self.teeth is not None:
+            beyond_peaks = free - self.teeth.below_peaks
+            days = max(
+                _days_at(free, self.teeth.per_day), _days_at(beyond_peaks, self.per_day) if beyond_peaks > 0 else 0
+            )
+        return days if days < math.inf else None
+
+    def days_range(self, free: float) -> tuple[float, float]:
+        """Return how long so much lasts at least and at most."""
+        beyond_leap = free - max(self.margin, self.leap)
+        # Noise alone fills nothing, but a peak does.
+        least = 0.0 if self.leap > max(free, self.margin) else _days_at(beyond_leap, self.fastest_per_day)
+        least = least if self.curve is None else min(least, self.curve.days_for(free - self.margin))
+        return least, _days_at(free + self.margin, self.slowest_per_day)

@@ -1,0 +1,176 @@
+"""Recognizes the courses of use that aren't a straight line: a rise that hasn't ended, a sawtooth, and a curve.
+
+Days count back from the last value, which is day 0. All limits are our own, and were chosen on generated histories.
+"""
+
+from __future__ import annotations
+
+import math
+from typing import NamedTuple
+
+import numpy as np
+from numpy.typing import NDArray
+
+from hvgui.cluster.results.use_trend import UseCurve, UseRise
+from hvgui.cluster.values.portable_math import expm1
+
+Values = NDArray[np.float64]
+
+JUMP_DEVIATIONS, LEAST_JUMP_SHARE, LONGEST_JUMP_DAYS = 4.5, 0.005, 42
+RECURRING = 3
+"""So many jumps in one direction are how the use goes."""
+_DEVIATION_PER_MEDIAN = 1.4826
+"""Turns the median distance from the median into a standard deviation, if values are normally distributed."""
+_RISE_LENGTHS = (1, 2, 3, 4, 5, 6, 7, 8, 10, 12, 14, 17, 21, 25, 30, 35, 42, 50, 60, 75, 90)
+"""In values, which are days in a performance history."""
+_RISE_DEVIATIONS, _LEAST_RISE_SHARE, _RISE_PACES = 4.0, 0.01, 2.0
+_FEW_VALUES = 5
+"""So few values before a rise say so little about what is usual that it must stand out twice as much."""
+_LARGEST_STEP_SHARE, _ENDED_SHARE, _TAILS = 0.6, 0.3, (3, 7, 14)
+_OVERDUE = 1.6
+"""A cleanup no longer comes after this many times the longest wait for one."""
+_CURVE_ERRORS, _CURVE_SAFETY, _STEEPEST_CURVE, _MIN_POINTS_FOR_CURVE = 2.5, 1.06, 3.0, 6
+
+
+def deviation_of(distances: Values) -> float:
+    """Return the standard deviation that some distances from the middle have without their outliers."""
+    return _DEVIATION_PER_MEDIAN * float(np.median(np.abs(distances)))
+
+
+def slope_of(days: Values, used: Values) -> float:
+    """Return the slope by least squares."""
+    centered = days - days.mean()
+    return float((centered * (used - used.mean())).sum() / (centered * centered).sum())
+
+
+def off_line(days: Values, used: Values) -> Values:
+    """Return how far each value is above the line by least squares."""
+    distances: Values = used - used.mean() - slope_of(days, used) * (days - days.mean())
+    return distances
+
+
+# A rise that hasn't ended
+
+
+class OpenRise(NamedTuple):
+    """A rise, and where it begins among the values."""
+
+    rise: UseRise
+    first: int
+    error_per_day: float
+
+
+def open_rise(days: Values, used: Values) -> OpenRise | None:
+    """Return the last stretch of days, if the use has grown far faster than before all through it."""
+    scored = (_scored_rise(days, used, len(days) - 1 - length) for length in _RISE_LENGTHS if length < len(days) - 2)
+    return max(filter(None, scored), key=lambda pair: pair[0], default=(0.0, None))[1]
+
+
+def _scored_rise(days: Values, used: Values, first: int) -> tuple[float, OpenRise] | None:
+    """Return the rise from a value on, if it is one. The score is highest for the value at which it really began."""
+    length, rise_days, gain = len(days) - 1 - first, float(-days[first]), float(used[-1] - used[first])
+    if gain < _LEAST_RISE_SHARE * abs(used[-1]) or (length == 1 and rise_days < 7):
+        return None
+    earlier = days[: first + 1], used[: first + 1]
+    usual_per_day, deviation = _usual_gain(*earlier, length, length)
+    # A history has few long stretches, so the weeks also tell how far the use wanders.
+    deviation = max(deviation, _usual_gain(*earlier, min(length, 7), length)[1]) * (1 + _FEW_VALUES / first)
+    extra = gain - usual_per_day * rise_days
+    # A weekend or a cleanup just before makes any recovery look like a rise.
+    dip = float(used[: first + 1][days[: first + 1] > days[first] - 7].max() - used[first])
+    if extra - dip <= _RISE_DEVIATIONS * deviation or gain < _RISE_PACES * usual_per_day * rise_days:
+        return None
+    extras = np.diff(used[first:]) - usual_per_day * np.diff(days[first:])
+    shares_of_time = np.diff(days[first:]) / rise_days
+    earlier_paces = np.diff(used[: first + 1]) / np.diff(days[: first + 1])
+    noise = deviation_of((earlier_paces - np.median(earlier_paces)) * np.diff(days[: first + 1]))
+    is_one_jump = (extras > np.maximum(_LARGEST_STEP_SHARE, 1.3 * shares_of_time) * extra).any()
+    is_in_steps = np.median(extras / shares_of_time) < _ENDED_SHARE * extra - 2 * noise * math.sqrt(length)
+    # Between the cleanups of a sawtooth, each day adds more than a week does on average.
+    is_usual_climb = gain / rise_days < _RISE_PACES * (np.median(earlier_paces) - noise / math.sqrt(first))
+    if is_one_jump or is_in_steps or is_usual_climb:
+        return None
+    for tail in (tail for tail in (max(1, length // 2), *_TAILS) if tail < length):
+        expected, gained = extra * shares_of_time[-tail:].sum(), extras[-tail:].sum()
+        if gained < _ENDED_SHARE * expected and expected - gained > 3 * noise:
+            return None
+    is_pace = length >= RECURRING or rise_days > LONGEST_JUMP_DAYS
+    rise = UseRise(slope_of(days[first:], used[first:]), rise_days, is_pace)
+    # The stretch may begin too early, and a rise may speed up.
+    half = first + length // 2
+    error_per_day = max(noise / rise_days, (slope_of(days[half:], used[half:]) - rise.per_day) / 2)
+    return (extra / math.sqrt(length), OpenRise(rise, first, error_per_day)) if rise.per_day > 0 else None
+
+
+def _usual_gain(days: Values, used: Values, lag: int, length: int) -> tuple[float, float]:
+    """Return the usual pace over `lag` values, and how far the gain over `length` values then deviates from it."""
+    lag = min(lag, len(days) // 2)
+    lag_days, gains = days[lag:] - days[:-lag], used[lag:] - used[:-lag]
+    per_day = float(np.median(gains / lag_days))
+    off = gains - per_day * lag_days
+    # Growth in lumps has many days without any change, so its deviation says too little.
+    deviation = max(deviation_of(off), float(np.sort(off)[9 * len(off) // 10]) / 1.5)
+    return per_day, deviation * math.sqrt(length / lag)
+
+
+# A sawtooth
+
+
+class Sawtooth(NamedTuple):
+    """Use that climbs between cleanups."""
+
+    peaks: NDArray[np.intp]
+    """The places of the last values before the cleanups."""
+    per_day: float
+    """The pace between them."""
+    is_overdue: bool
+    """Whether the cleanups seem to have stopped."""
+
+
+def sawtooth(days: Values, used: Values) -> Sawtooth | None:
+    """Return the cleanups, if there are several and the use climbs back steadily after each."""
+    steps, changes = np.diff(days), np.diff(used)
+    usual_per_day = float(np.median(changes / steps))
+    deviation = deviation_of(changes - usual_per_day * steps)
+    is_drop = changes < -max(JUMP_DEVIATIONS * deviation, LEAST_JUMP_SHARE * abs(used[-1]))
+    peaks = np.flatnonzero(is_drop & ~np.concatenate(([False], is_drop[:-1])))
+    if len(peaks) < RECURRING:
+        return None
+    waits = np.diff(days[peaks])
+    # A dip, such as a weekend, is made up for at once.
+    if (usual_per_day - slope_of(days, used)) * waits.mean() < 0.5 * -changes[is_drop].sum() / len(peaks):
+        return None
+    per_day = float(changes[~is_drop].sum() / steps[~is_drop].sum())
+    return Sawtooth(peaks, per_day, bool(-days[peaks[-1]] > _OVERDUE * waits.max())) if per_day > 0 else None
+
+
+# A curve
+
+
+def steepest_curve(days: Values, used: Values) -> UseCurve | None:
+    """Return growth that speeds up, if the values show that, or can't rule out growth by a percentage."""
+    per_day, span_days = slope_of(days, used), float(days[-1] - days[0])
+    if per_day <= 0 or used.mean() <= 0:
+        return None
+    share_per_day = per_day / float(used.mean())
+    if len(days) >= _MIN_POINTS_FOR_CURVE:
+        speedup, error = _speedup(days, used)
+        if speedup > _CURVE_ERRORS * error:
+            share_per_day = max(share_per_day, (speedup + error) / per_day)
+        elif speedup + _CURVE_ERRORS * error < share_per_day * per_day:
+            return None
+    exponent = min(_STEEPEST_CURVE, share_per_day * span_days)
+    # The line has the mean pace of the whole time, and the curve goes on from its end.
+    return UseCurve(_CURVE_SAFETY * per_day * exponent / -expm1(-exponent), exponent / span_days)
+
+
+def _speedup(days: Values, used: Values) -> tuple[float, float]:
+    """Return by how much the pace grows each day, from a parabola by least squares, and the error of that."""
+    bend, off = off_line(days, days * days / 2), off_line(days, used)
+    speedup = float((bend * off).sum() / (bend * bend).sum())
+    rest = off - speedup * bend
+    squares = float((rest * rest).sum())
+    # Neighbors that err alike count as fewer values.
+    alike = min(0.9, max(0.0, float((rest[1:] * rest[:-1]).sum()) / squares)) if squares else 0.0
+    variance = squares / (len(days) - 3) / float((bend * bend).sum()) * (1 + alike) / (1 - alike)
+    return speedup, max(math.sqrt(variance), 1e-9 * abs(float(used[-1])) / float(days[0] * days[0]))
