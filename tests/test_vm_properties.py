@@ -108,6 +108,10 @@ HANDLED_IN = {
     "move_type": "keep clone",
     "is_replica": "",
     "protection": "export",
+    "more_dvds": "",
+    "local_files": "export",
+    "tpm_guardians": "",
+    "virtual_sans": "",
 }
 """For each property, the places that handle it. Only a person can decide that, so it isn't derived from the record."""
 

@@ -289,7 +289,18 @@ def _older_engine(message: str, remedy: str) -> Any:
     return now("requests.core.problems:Problem")("older-engine", message, remedy)
 
 
+def _dvd_of(vm: Any, owner: Any) -> Any:
+    """Return the first disc of an inventory's VM, as if the cluster had no disks but its shared volumes."""
+    findings = now("exchange.findings:Findings")()
+    root = now("exchange.inventory.format.powershell_json:PsObject")({}, "", findings)
+    nodes = now("exchange.inventory.sections.nodes:InventoryNodes")(root, [], findings)
+    storage = now("exchange.inventory.sections.storage:InventoryStorage")(root, nodes, findings)
+    return next(now("exchange.inventory.sections.host_needs:discs_of")(vm, owner, storage), None)
+
+
 CALLS: dict[str, Callable[..., Any]] = {
+    "exchange.inventory_vm_settings:dvd_of": _dvd_of,
+    "exchange.inventory.vms:dvd_of": _dvd_of,
     "requests.checks.assessment:n_minus_1_of": lambda results, doubt="": _statement_on("N_MINUS_1", results, doubt),
     "requests.checks.assessment:place_statements": _place_statements,
     "requests.checks.n_minus_1:memory_doubt": _memory_doubt,

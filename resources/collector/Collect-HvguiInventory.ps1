@@ -727,6 +727,89 @@ function Get-DriveTable {
     return $table
 }
 
+# Whether the ISO files of a node's VMs exist, by path. A remote session can't open a file share for this account.
+function Get-IsoFiles {
+    param([string] $Node, $Discs)
+    $paths = @($Discs | ForEach-Object { [string] $_.Path } | Where-Object { $_ -like '?:\*.iso' } | Sort-Object -Unique)
+    $exists = @{}
+    if ($paths.Count -gt 0) {
+        $onNode = { param($Request) foreach ($path in $Request['Paths']) { Test-Path -LiteralPath $path -ErrorAction Stop } }
+        $answers = Invoke-Question ($Node + ': ISO files') { Invoke-OnNode $Node $onNode @{ Paths = $paths } }
+        for ($row = 0; $row -lt $answers.Count; $row++) {
+            $exists[$paths[$row]] = [bool] $answers[$row]
+        }
+    }
+    return $exists
+}
+
+function Get-DvdTable {
+    param($Disc, $IsoFiles)
+    $table = Get-Fields $Disc @('Path')
+    if ($IsoFiles.ContainsKey([string] $Disc.Path)) {
+        $table['Exists'] = $IsoFiles[[string] $Disc.Path]
+    }
+    return $table
+}
+
+# Only the thumbprints of the certificates that unlock a virtual TPM are written: never its key protector, nor a key.
+function Add-VirtualTpm {
+    param([string] $Node, $Vm, $Table)
+    $security = Get-FirstOf (Invoke-Question ($Node + ': ' + $Vm.Name + ': Get-VMSecurity') { Get-VMSecurity -VM $Vm })
+    if ($null -eq $security) {
+        return
+    }
+    $Table['TpmEnabled'] = [bool] $security.TpmEnabled
+    if ($security.TpmEnabled) {
+        $Table['TpmGuardians'] = Invoke-Question ($Node + ': ' + $Vm.Name + ': Get-VMKeyProtector') {
+            $protector = ConvertTo-HgsKeyProtector -Bytes (Get-VMKeyProtector -VM $Vm)
+            foreach ($guardian in @(@($protector.Owner) + @($protector.Guardians) | Where-Object { $_ })) {
+                $fields = New-Table
+                $fields['EncryptionCertificate'] = [string] $guardian.EncryptionCertificate.Thumbprint
+                $fields['SigningCertificate'] = [string] $guardian.SigningCertificate.Thumbprint
+                $fields
+            }
+        }
+    }
+}
+
+# The thumbprints of the node's certificates for virtual TPMs, and its state if a Host Guardian Service has the keys.
+function Add-TpmCertificates {
+    param([string] $Node, $Table)
+    $onNode = {
+        $ErrorActionPreference = 'Stop'
+        $answer = @{ Thumbprints = @() }
+        # The store is only made with the node's first virtual TPM.
+        $store = 'Cert:\LocalMachine\Shielded VM Local Certificates'
+        if (Test-Path -LiteralPath $store) {
+            $answer['Thumbprints'] = @(Get-ChildItem -LiteralPath $store | Where-Object { $_.HasPrivateKey } | ForEach-Object { [string] $_.Thumbprint })
+        }
+        if (Get-Command -Name Get-HgsClientConfiguration -ErrorAction SilentlyContinue) {
+            $client = Get-HgsClientConfiguration
+            if ([string] $client.Mode -eq 'HostGuardianService') {
+                $answer['IsHostGuarded'] = [bool] $client.IsHostGuarded
+            }
+        }
+        $answer
+    }
+    $answer = Get-FirstOf (Invoke-Question ($Node + ': certificates for virtual TPMs') { Invoke-OnNode $Node $onNode @{} })
+    if ($null -ne $answer) {
+        $Table['TpmCertificates'] = @($answer['Thumbprints'])
+        if ($answer.ContainsKey('IsHostGuarded')) {
+            $Table['IsHostGuarded'] = $answer['IsHostGuarded']
+        }
+    }
+}
+
+function Add-VirtualSans {
+    param([string] $Node, $Table)
+    try {
+        $Table['VirtualSans'] = Get-NamesOf @(Get-VMSan -ComputerName $Node | Where-Object { $_.HBAs })
+    }
+    catch {
+        Add-Failure ($Node + ': Get-VMSan') $_.Exception
+    }
+}
+
 function Get-VmAdapterTable {
     param($Adapter)
     $table = Get-Fields $Adapter @('Name', 'SwitchName', 'MacAddress', 'IsLegacy', 'Connected', 'ClusterMonitored',
@@ -853,6 +936,12 @@ function Get-VmTables {
     if ($HasDevices -and (Get-Command -Name Get-VMGpuPartitionAdapter -ErrorAction SilentlyContinue)) {
         $partitions = Get-ByVm $Node 'Get-VMGpuPartitionAdapter' $vms
     }
+    $hasTpms = $HasDevices -and (Get-Command -Name Get-VMSecurity -ErrorAction SilentlyContinue)
+    $fibreChannel = $null
+    if (Get-Command -Name Get-VMFibreChannelHba -ErrorAction SilentlyContinue) {
+        $fibreChannel = Get-ByVm $Node 'Get-VMFibreChannelHba' $vms
+    }
+    $isoFiles = Get-IsoFiles $Node @($discs.Values | ForEach-Object { $_ })
     $every = @($drives.Values | ForEach-Object { $_ })
     $frozen = @($checkpoints.Values | ForEach-Object { $_ } | ForEach-Object { $_.HardDrives })
     $images = Get-Images $Node ($every + $frozen)
@@ -863,6 +952,7 @@ function Get-VmTables {
     }
     $names = @('Name', 'Id', 'State', 'Uptime', 'Generation', 'Version', 'ProcessorCount', 'CPUUsage', 'MemoryStartup',
         'MemoryAssigned', 'MemoryDemand', 'MemoryMinimum', 'MemoryMaximum', 'DynamicMemoryEnabled', 'CreationTime',
+        'ConfigurationLocation', 'SnapshotFileLocation', 'SmartPagingFilePath',
         'IsClustered', 'IntegrationServicesVersion', 'Heartbeat', 'AutomaticStartAction', 'AutomaticStartDelay',
         'AutomaticStopAction', 'AutomaticCriticalErrorAction', 'AutomaticCriticalErrorActionTimeout', 'CheckpointType',
         'ReplicationMode', 'ParentSnapshotId')
@@ -886,7 +976,16 @@ function Get-VmTables {
             $table['Processor']['CompatibilityForMigrationMode'] = [string] $table['Processor']['CompatibilityForMigrationMode']
         }
         $table['HardDrives'] = @(Get-OfVm $drives $vm | ForEach-Object { $_ } | ForEach-Object { Get-DriveTable $_ $images $sizes })
-        $table['DvdDrives'] = @(Get-OfVm $discs $vm | ForEach-Object { $_ } | ForEach-Object { Get-Fields $_ @('Path') })
+        $table['DvdDrives'] = @(Get-OfVm $discs $vm | ForEach-Object { $_ } | ForEach-Object { Get-DvdTable $_ $isoFiles })
+        if ($hasTpms -and $vm.Generation -eq 2) {
+            Add-VirtualTpm $Node $vm $table
+        }
+        elseif ($hasTpms) {
+            $table['TpmEnabled'] = $false
+        }
+        if ($null -ne $fibreChannel) {
+            $table['FibreChannelSans'] = @(Get-OfVm $fibreChannel $vm | ForEach-Object { $_ } | ForEach-Object { [string] $_.SanName })
+        }
         $table['IntegrationServices'] = @(Get-OfVm $services $vm | ForEach-Object { $_ } | ForEach-Object { Get-ServiceTable $_ })
         $table['Checkpoints'] = @(Get-OfVm $checkpoints $vm | ForEach-Object { $_ } | ForEach-Object { Get-CheckpointTable $_ $images $sizes })
         Add-Protection $Node $vm $table $images $backupTimes
@@ -1092,6 +1191,11 @@ function Get-WmiVmTable {
     if ([string] $settings.VirtualSystemSubType -like '*:2') {
         $table['Generation'] = 2
     }
+    if ($settings.ConfigurationDataRoot) {
+        $table['ConfigurationLocation'] = [string] $settings.ConfigurationDataRoot
+        $table['SnapshotFileLocation'] = [string] $settings.SnapshotDataRoot
+        $table['SmartPagingFilePath'] = [string] $settings.SwapFileDataRoot
+    }
     $processor = Get-FirstOf @(Get-Related $settings 'Msvm_ProcessorSettingData')
     $table['ProcessorCount'] = [int] $processor.VirtualQuantity
     $table['CompatibilityForMigrationEnabled'] = [bool] $processor.LimitProcessorFeatures
@@ -1157,6 +1261,12 @@ function Get-NodeAnswers {
         $hasDevices = ($version -notlike '6.*')
         if ($hasDevices) {
             Add-HostDevices $Node $version $table
+        }
+        if ($hasDevices -and (Get-Command -Name Get-VMSecurity -ErrorAction SilentlyContinue)) {
+            Add-TpmCertificates $Node $table
+        }
+        if (Get-Command -Name Get-VMSan -ErrorAction SilentlyContinue) {
+            Add-VirtualSans $Node $table
         }
         $vms = Invoke-Question ($Node + ': VMs') { Get-VmTables $Node $WithoutNotes $hasDevices }
     }
@@ -1681,7 +1791,13 @@ function Get-GroupTables {
 }
 
 function Get-ResourceTables {
-    param($VmResources)
+    param($VmResources, $Resources)
+    # A problem names the role, because the inventory doesn't list these resources.
+    $configurationOwners = @{}
+    foreach ($resource in @($Resources | Where-Object { (Get-NameOf $_.ResourceType) -eq 'Virtual Machine Configuration' })) {
+        $role = Get-NameOf $resource.OwnerGroup
+        $configurationOwners[$role] = Get-FirstOf (Invoke-Question ('configuration owners of ' + $role) { $resource | Get-ClusterOwnerNode })
+    }
     $ids = Get-ByObject 'VmId' $VmResources { $input | Get-ClusterParameter -Name VmId }
     $owners = Get-ByObject 'possible owners' $VmResources { $input | Get-ClusterOwnerNode }
     # 2008 R2 has no move type, and asking for it by name would fail there.
@@ -1701,6 +1817,9 @@ function Get-ResourceTables {
         $table['OwnerNode'] = Get-NameOf $resource.OwnerNode
         $table['VmId'] = [string] $ids[$resource.Name].Value
         $table['PossibleOwners'] = Get-NamesOf $owners[$resource.Name].OwnerNodes
+        if ($null -ne $configurationOwners[$table['OwnerGroup']]) {
+            $table['ConfigurationOwners'] = Get-NamesOf $configurationOwners[$table['OwnerGroup']].OwnerNodes
+        }
         $table
     }
 }
@@ -2673,7 +2792,7 @@ try {
     }
     $groups = Invoke-Question 'Get-ClusterGroup' { Get-ClusterGroup -Cluster $clusterName }
     $inventory['groups'] = Invoke-Question 'groups' { Get-GroupTables $groups $vmGroups }
-    $inventory['resources'] = Invoke-Question 'resources' { Get-ResourceTables $vmResources }
+    $inventory['resources'] = Invoke-Question 'resources' { Get-ResourceTables $vmResources $resources }
     $inventory['sharedVolumes'] = Invoke-Question 'Get-ClusterSharedVolume' { Get-SharedVolumeTables $clusterName $diskResources }
     $sharedNames = @($inventory['sharedVolumes'] | ForEach-Object { $_['Name'] })
     $inventory['disks'] = Invoke-Question 'cluster disks' { Get-DiskTables $diskResources $witness $sharedNames }

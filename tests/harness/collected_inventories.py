@@ -39,6 +39,10 @@ def sound_inventory() -> Json:
     inventory["hosts"][0]["DismountedDevices"] = [{"InstanceID": "PCIP\\VEN_10DE&DEV_25B6", "ClassCode": "0302"}]
     first["HardDrives"].append({"DiskNumber": 4, "ControllerType": "SCSI", "ControllerLocation": 9, "Size": GIB})
     first.update(DynamicMemoryEnabled=True, MemoryMinimum=GIB, MemoryMaximum=first["MemoryStartup"])
+    guardian = {"EncryptionCertificate": "E1" * 20, "SigningCertificate": "51" * 20}
+    first.update(TpmEnabled=True, TpmGuardians=[guardian], FibreChannelSans=["Fabric A"])
+    for host in inventory["hosts"]:
+        host.update(TpmCertificates=list(guardian.values()), VirtualSans=["Fabric A"])
     inventory["vms"][-1].update(AssignableDevices=1)
     for sample in inventory["samples"]:
         sample.pop("CpuPercent")  # The VMs with the same name weren't sampled, so it doesn't add up.

@@ -207,6 +207,7 @@ def _without_wmi(inventory: Json) -> list[str]:
 def _without_module(inventory: Json) -> list[str]:
     _drop(_entries(inventory, "vms"), "Processor", "DvdDrives", "IntegrationServices", "IsClustered", "Heartbeat")
     _drop(_entries(inventory, "vms"), "AssignedDevices", "AssignableDevices", "GpuPartitions", "CPUUsage")
+    _drop(_entries(inventory, "vms"), "TpmEnabled", "TpmGuardians", "FibreChannelSans")
     return _of_hosts("Hyper-V module", "VMHost", "MigrationNetworks", "Switches")(inventory)
 
 
@@ -256,6 +257,7 @@ FAILURES: dict[str, Failure] = {
     "groups": _emptying("groups", "groups"),
     "preferred owners of": _of_each("preferred owners of {Name}", "groups", PreferredOwners=[]),
     "possible owners of": _of_each("possible owners of Virtual Machine {Name}", "resources", PossibleOwners=[]),
+    "configuration owners of": _of_each("configuration owners of {OwnerGroup}", "resources", "ConfigurationOwners"),
     "VmId of": _of_each("VmId of Virtual Machine {Name}", "resources", VmId=""),
     "move types": _of_each("move types", "resources", "DefaultMoveType"),
     "property": _of_each("property Priority", "groups", Priority=None),
@@ -326,6 +328,12 @@ FAILURES: dict[str, Failure] = {
     "Get-VMProcessor": _of_vms("Get-VMProcessor", Processor={}),
     "Get-VMHardDiskDrive": _of_vms("Get-VMHardDiskDrive", HardDrives=[]),
     "Get-VMDvdDrive": _of_vms("Get-VMDvdDrive", DvdDrives=[]),
+    ": ISO files": _on_hosts("ISO files", "vms.DvdDrives", "Exists"),
+    "Get-VMSecurity": _of_vms("Get-VMSecurity", "TpmEnabled", "TpmGuardians"),
+    "Get-VMKeyProtector": _of_vms("Get-VMKeyProtector", TpmGuardians=[]),
+    ": certificates for virtual TPMs": _of_hosts("certificates for virtual TPMs", "TpmCertificates", "IsHostGuarded"),
+    "Get-VMFibreChannelHba": _of_vms("Get-VMFibreChannelHba", FibreChannelSans=[]),
+    ": Get-VMSan": _of_hosts("Get-VMSan", "VirtualSans"),
     "Get-VMIntegrationService": _of_vms("Get-VMIntegrationService", IntegrationServices=[]),
     "Get-VMNetworkAdapter": _of_vms("Get-VMNetworkAdapter", NetworkAdapters=[]),
     "Get-VMSnapshot": _of_vms("Get-VMSnapshot", Checkpoints=[]),

@@ -13,7 +13,7 @@ from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.failover import AffinityKind, AffinityRule, AffinityRules, GroupSet, GroupSets
 from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.quorum import QuorumModel, QuorumSettings
-from hvgui.cluster.records.vm_settings import GuestMemory, MemorySettings
+from hvgui.cluster.records.vm_settings import FileUse, GuestMemory, LocalFile, MemorySettings, TpmGuardian
 from hvgui.cluster.records.vms import Priority, VirtualMachine, VmState
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.results.assessment import Aspect
@@ -69,7 +69,28 @@ def tight_cluster(seed: int) -> ClusterRecord:
     if release >= "2016" and len(clustered) > 3 and dice.random() < 0.2:
         ids = tuple(vm.id for vm in dice.sample(clustered, 4))
         record = replace(record, group_sets=GroupSets((GroupSet("A", ids[:2]), GroupSet("B", ids[2:], ("A",)))))
-    return record
+    return _with_host_needs(dice, record) if release >= "2016" and dice.random() < 0.4 else record
+
+
+def _with_host_needs(dice: Random, record: ClusterRecord) -> ClusterRecord:
+    """Give some VMs a local configuration, a virtual TPM or a virtual SAN, and some other nodes what they need."""
+    names = [str(node.id) for node in record.nodes]
+    nodes = []
+    for node in record.nodes:
+        certificates, sans = (
+            tuple(name for name in names if name == str(node.id) or dice.random() < 0.6) for _ in range(2)
+        )
+        nodes.append(replace(node, tpm_certificates=certificates, virtual_sans=sans))
+    vms = [
+        replace(
+            vm,
+            tpm_guardians=(TpmGuardian(str(vm.owner), str(vm.owner)),) if dice.random() < 0.25 else (),
+            virtual_sans=(str(vm.owner),) if dice.random() < 0.1 else (),
+            local_files=(LocalFile(dice.choice(tuple(FileUse)), "D:\\VMs", vm.owner),) if dice.random() < 0.1 else (),
+        )
+        for vm in record.vms
+    ]
+    return replace(record, nodes=tuple(nodes), vms=tuple(vms))
 
 
 def _vm(dice: Random, vm: VirtualMachine, nodes: int, dynamic_share: float) -> VirtualMachine:

@@ -163,6 +163,10 @@ class Node(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     deleted since."""
     paths_per_lun: tuple[int, ...] = ()
     """How many MPIO paths it had to each LUN when it was read, the fewest first. They are only shown."""
+    tpm_certificates: tuple[str, ...] | None = None
+    """The thumbprints of the certificates for virtual TPMs whose private keys it has. None: any TPM works here."""
+    virtual_sans: tuple[str, ...] | None = None
+    """Its virtual Fibre Channel SANs that have a port. None: it has any that a VM needs."""
 
     @property
     def place(self) -> str:

@@ -59,11 +59,37 @@ class DvdImage(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     path: str
     node: NodeId | None = None
     """The node on whose own disk the file is; None: every node can access it."""
+    is_missing: bool = False
+    """Whether the file was gone when the cluster was read."""
 
     @property
     def file_name(self) -> str:
         """Return the file name without folders."""
         return self.path.rpartition("\\")[2]
+
+
+class FileUse(enum.Enum):
+    """What a VM keeps in a file or folder that isn't one of its disks."""
+
+    CONFIGURATION = "configuration"
+    PARENT_DISK = "parent disk"
+    CHECKPOINTS = "checkpoint folder"
+    SMART_PAGING = "Smart Paging folder"
+
+
+class LocalFile(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
+    """Such a file or folder on a node's own disk."""
+
+    use: FileUse
+    path: str
+    node: NodeId
+
+
+class TpmGuardian(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
+    """The thumbprints of two certificates that together unlock a virtual TPM. hvgui never has their keys."""
+
+    encryption: str
+    signing: str
 
 
 class StartDevice(enum.Enum):

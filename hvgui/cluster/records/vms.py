@@ -35,11 +35,13 @@ from hvgui.cluster.records.vm_settings import (
     HostDevice,
     IntegrationService,
     Load,
+    LocalFile,
     MoveType,
     NetworkAdapter,
     Scheduling,
     StartDevice,
     StopAction,
+    TpmGuardian,
 )
 from hvgui.cluster.releases.profiles import Profile
 from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, TaskId, VmId, VolumeId, WordedState
@@ -185,7 +187,7 @@ class VirtualMachine(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     """Its last adapter was removed. Otherwise a VM without adapters is one whose adapters aren't known: clients reach
     it by the first network that allows client access."""
     dvd: DvdImage | None = None
-    """None: the DVD drive is empty."""
+    """None: the DVD drive is empty. Of several discs, it is a local one if there is any: see `with_discs`."""
     services_off: tuple[IntegrationService, ...] = ()
     """Integration services that are turned off; all others are on."""
     automatic: AutomaticActions = AS_USUAL
@@ -220,6 +222,19 @@ class VirtualMachine(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     is_replica: bool = False
     """Hyper-V Replica keeps it as the copy of a VM elsewhere. It stays off, because failovers aren't simulated."""
     protection: VmProtection = NOT_READ
+    more_dvds: tuple[DvdImage, ...] = ()
+    """The discs in its other DVD drives."""
+    local_files: tuple[LocalFile, ...] = ()
+    """What it keeps on a node's own disk, besides disks and discs."""
+    tpm_guardians: tuple[TpmGuardian, ...] = ()
+    """A node needs the certificates of one of them. Empty: it has no virtual TPM, or they aren't known."""
+    virtual_sans: tuple[str, ...] = ()
+    """The virtual SANs that its Fibre Channel adapters are connected to."""
+
+    @property
+    def discs(self) -> tuple[DvdImage, ...]:
+        """Return the discs in all its DVD drives."""
+        return () if self.dvd is None else (self.dvd, *self.more_dvds)
 
     @property
     def can_run(self) -> bool:
@@ -252,6 +267,18 @@ class VirtualMachine(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     def memory_bytes(self) -> int:
         """Return the memory that the VM uses if it is running, or else needs to start."""
         return self.assigned_bytes or self.saved_bytes or self.memory.settings.startup_bytes
+
+
+def with_discs(vm: VirtualMachine, discs: Iterable[DvdImage]) -> VirtualMachine:
+    """Return the VM with these discs. Local ones come first, so that `dvd` alone tells where the VM can run."""
+    ordered = sorted(discs, key=lambda disc: (disc.node is None, not disc.is_missing))
+    return msgspec.structs.replace(vm, dvd=ordered[0] if ordered else None, more_dvds=tuple(ordered[1:]))
+
+
+def discs_to_eject(vm: VirtualMachine) -> tuple[DvdImage, ...]:
+    """Return the discs that ejecting takes out: all local ones, or else all missing ones, or else the first."""
+    local = tuple(disc for disc in vm.discs if disc.node is not None)
+    return local or tuple(disc for disc in vm.discs if disc.is_missing) or vm.discs[:1]
 
 
 def is_computer_name(text: str) -> bool:

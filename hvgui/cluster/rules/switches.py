@@ -118,6 +118,17 @@ def inner_switches(cluster: Cluster, vm: VirtualMachine) -> tuple[VirtualSwitch,
     return tuple({one.name: one for one in switches if one and one.kind is not SwitchKind.EXTERNAL}.values())
 
 
+def protected_inner_adapters(cluster: Cluster, vm: VirtualMachine) -> list[int]:
+    """Return the indexes of a clustered VM's protected adapters on internal and private switches.
+
+    The cluster takes their network for disconnected on the target, and fails a live migration (KB 4558514).
+    """
+    if not cluster.switches or not vm.highly_available or not protects_networks(cluster.profile):
+        return []
+    inner = {switch.name for switch in inner_switches(cluster, vm)}
+    return [index for index, adapter in enumerate(vm.adapters) if adapter.protected and adapter.switch in inner]
+
+
 def vms_on_switch(cluster: Cluster, name: str) -> tuple[VmId, ...]:
     """Return the VMs with an adapter that is connected to the switch of that name."""
     own = {network.id for network in cluster.networks.values() if network.name == name}

@@ -41,7 +41,7 @@ from hvgui.cluster.records.tasks import TaskState
 from hvgui.cluster.records.vm_settings import MoveType
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules.connectivity import taking_vms
-from hvgui.cluster.rules.switches import is_any_link_down, lost_networks
+from hvgui.cluster.rules.switches import is_any_link_down, lost_networks, protected_inner_adapters
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.engine.automation import drain_report
 from hvgui.engine.cluster_service import offline_vms
@@ -246,7 +246,8 @@ def _migration_types(cluster: Cluster, vm: VirtualMachine, drain: Drain) -> tupl
         return (LiveMigrate if is_live else QuickMigrate, MoveVm)
     if not is_live or vm.move_type is MoveType.QUICK or (is_maintenance and is_saved_by_drains(cluster, vm)):
         return (QuickMigrate,)
-    return (LiveMigrate, QuickMigrate)
+    # The cluster only learns of such an adapter when the migration fails, and then leaves the VM where it is.
+    return (LiveMigrate,) if is_maintenance and protected_inner_adapters(cluster, vm) else (LiveMigrate, QuickMigrate)
 
 
 def _migrates_live(cluster: Cluster, drain: Drain) -> bool:

@@ -29,6 +29,7 @@ from hvgui.cluster.rules.versions import binding_features, release_of, runs_vers
 from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, VmId, VolumeId
 from hvgui.engine.balancing.restart_needs import RestartNeeds
 from hvgui.engine.balancing.score import MEASURES, BalancedColumns, Loads
+from hvgui.requests.checks.host_needs import meets_needs, needs_key
 from hvgui.requests.checks.host_rules import affinity_conflict, has_gpus_for, is_held
 from hvgui.requests.checks.migration_checks import (
     live_migration_limit,
@@ -355,7 +356,8 @@ class Reach:
         ruled = self._in_domains(vm) if self._cluster.affinity.rules else None
         vcpus = vm.vcpus if vm.vcpus > self._fewest_processors else 0
         cut, avoided, offline = cuts = self._cut_off(vm) if self._outages.nodes else ((), (), ())
-        claims = (vm.possible_owners, wanted, vendor, seen, homes, switches, version, ruled, vm.devices, vcpus, cuts)
+        needs = needs_key(vm)
+        claims = (vm.possible_owners, wanted, vendor, seen, homes, switches, version, ruled, needs, vcpus, cuts)
         number = self._classes.get(claims)
         if number is None:
             number = self._classes[claims] = len(self._rows)
@@ -369,6 +371,8 @@ class Reach:
             if switches:
                 answers = [not lacking_switches(self._cluster, vm, node.id) for node in self._nodes]
                 row &= np.array(answers, dtype=np.bool_)
+            if needs is not None:
+                row &= np.array([meets_needs(self._cluster, vm, node.id) for node in self._nodes], dtype=np.bool_)
             if vm.devices:
                 row &= np.array([has_gpus_for(self._cluster, vm, node) for node in self._nodes], dtype=np.bool_)
             if version:

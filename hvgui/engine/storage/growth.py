@@ -23,7 +23,7 @@ from hvgui.engine.state import register
 from hvgui.engine.state.register import warn_if_low
 from hvgui.engine.state.volume_space import book
 from hvgui.requests.checks.storage_checks import CRITICAL_FREE_BYTES, GROWING, without_room
-from hvgui.requests.migration.storage_migration import Relocation
+from hvgui.requests.migration.storage_migration import Relocation, local_files_after
 
 if TYPE_CHECKING:
     from hvgui.engine.state.world import World
@@ -190,7 +190,8 @@ def relocated(world: World, vm: VirtualMachine, going: Relocation) -> VirtualMac
     snapshots = tuple(
         replace(snapshot, disks=tuple(moved(disk) for disk in snapshot.disks)) for snapshot in vm.snapshots
     )
-    return replace(vm, disks=tuple(moved(disk) for disk in vm.disks), snapshots=snapshots)
+    disks = tuple(moved(disk) for disk in vm.disks)
+    return replace(vm, disks=disks, snapshots=snapshots, local_files=local_files_after(vm, going))
 
 
 def update_lun_owners(world: World, before: VirtualMachine, vm: VirtualMachine) -> None:

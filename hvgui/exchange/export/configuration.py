@@ -300,6 +300,7 @@ def without_cluster_references(vm: VirtualMachine) -> VirtualMachine:
         starts_again=False,
         fails_back_to=None,
         protection=NOT_READ,
+        local_files=(),
     )
 
 

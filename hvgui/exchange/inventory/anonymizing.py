@@ -490,6 +490,10 @@ _EVERYWHERE: dict[str, Rule] = {
     ),
     **dict.fromkeys(("domain",), _domain),
     **dict.fromkeys(("path", "parentpath", "friendlyvolumename", "volumename", "paths", "sharepath"), _path),
+    **dict.fromkeys(("configurationlocation", "snapshotfilelocation", "smartpagingfilepath"), _path),
+    **dict.fromkeys(("encryptioncertificate", "signingcertificate", "tpmcertificates"), _named("certificate")),
+    **dict.fromkeys(("fibrechannelsans", "virtualsans"), _named("san")),
+    "configurationowners": _computer,
     **dict.fromkeys(("ipaddress", "address", "defaultipgateway"), ReplacedNames.address),
     **dict.fromkeys(("parentpaths", "missingparent"), _path),
     **dict.fromkeys(("primaryservername", "replicaservername"), _computer),
@@ -554,6 +558,7 @@ _TECHNICAL = word_set(
     count compatibilityformigrationenabled compatibilityformigrationmode controllertype
     controllernumber controllerlocation disknumber
     supportpersistentreservations vhdformat vhdtype filesize enabled islegacy connected ticks totalseconds
+    tpmenabled ishostguarded exists
     clustermonitored dynamicmacaddressenabled defaultmovetype
     allocatedsize healthstatus operationalstatus virtualdiskrepairqueuedepth isassumed slotnumber mediatype bustype
     usage footprintonpool provisioningtype resiliencysettingname numberofdatacopies physicaldiskredundancy
@@ -602,6 +607,7 @@ INNER = word_set(
     computersystem operatingsystem updates processors adapters vmhost migrationnetworks gpus switches smbbandwidthlimits
     replication replicateddisks
     restart services systemvolume bios mpiodisks iscsisessions netadapters migrationports events
+    tpmguardians
     sharedvolumeinfo partition memory processor harddrives harddiskdrives dvddrives networkadapters
     integrationservices vms virtualmachines dismounteddevices partitionablegpus assigneddevices checkpoints tiers
     """

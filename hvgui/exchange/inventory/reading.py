@@ -56,6 +56,7 @@ from hvgui.exchange.inventory.sections.failover import (
     with_rules,
     with_smb_limit,
 )
+from hvgui.exchange.inventory.sections.host_needs import with_host_offers
 from hvgui.exchange.inventory.sections.network import InventoryNetworks, InventorySwitches, with_host_networks
 from hvgui.exchange.inventory.sections.nodes import (
     InventoryNodes,
@@ -263,6 +264,7 @@ def _cluster(root: PsObject, measured: Measurements, findings: Findings) -> tupl
     nodes = InventoryNodes(root, vm_objects, findings)
     if not nodes.records:
         raise InventoryError("it contains neither nodes nor VMs. Run the collector on a node as an administrator.")
+    nodes.records[:] = [with_host_offers(node, nodes.hosts.get(short_name(node.name))) for node in nodes.records]
     about = root.child("cluster")
     profile = profile_of(about, nodes.versions(), _modern_files(vm_objects), findings)
     profile = with_dynamic_quorum(profile, about, findings)

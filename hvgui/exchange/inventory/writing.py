@@ -40,6 +40,7 @@ from hvgui.exchange.inventory.sections.failover import (
     settings_of_cluster,
     settings_of_host,
 )
+from hvgui.exchange.inventory.sections.host_needs import host_needs_table, host_offers_table, parent_table
 from hvgui.exchange.inventory.sections.network import host_networks_table
 from hvgui.exchange.inventory.sections.nodes import (
     devices_table,
@@ -234,6 +235,7 @@ def _host(record: ClusterRecord, node: Node) -> dict[str, Value]:
         "Adapters": [_adapter(record, link) for link in record.links if link.node == node.id],
         **({} if has_assumed_reserve(node) else {"HostReserve": node.root_reserve_bytes}),
         **gpus_table(node),
+        **host_offers_table(node),
         **host_networks_table(record, node),
     }
 
@@ -415,11 +417,12 @@ def _vm(record: ClusterRecord, vm: VirtualMachine) -> dict[str, Value]:
         **storage_pause_table(vm),
         **_of_2016(vm),
         **devices_table(vm),
+        **host_needs_table(vm),
         **({"GuestIsDomainController": True} if vm.guest.is_domain_controller else {}),
         **({"GuestIsDomainController": False} if vm.guest.is_no_controller else {}),
         **({"ReplicationMode": "Replica"} if vm.is_replica else {}),
         **_checkpoints(vm),
-        "HardDrives": [_drive(disk) | chain_table(vm, disk) for disk in vm.disks],
+        "HardDrives": [_drive(disk) | chain_table(vm, disk) | parent_table(vm, disk) for disk in vm.disks],
     }
 
 

@@ -326,6 +326,8 @@ def _disks(vm: VirtualMachine) -> Iterator[str]:
 
 def _disc(vm: VirtualMachine) -> list[str]:
     discs = each_of("$vm | Get-VMDvdDrive | Where-Object { $_.Path }", "$_.Path")
+    if vm.more_dvds:
+        return [value_is("The discs in the DVD drives", discs, [disc.path for disc in vm.discs], "-AnyOrder")]
     return [value_is("The disc in the DVD drive", discs, "" if vm.dvd is None else vm.dvd.path)]
 
 

@@ -16,7 +16,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import Node, NodeState
 from hvgui.cluster.records.storage import Volume
 from hvgui.cluster.records.storage_pool import Drive
-from hvgui.cluster.records.vms import LONGEST_COMPUTER_NAME, VirtualMachine, is_computer_name
+from hvgui.cluster.records.vms import LONGEST_COMPUTER_NAME, VirtualMachine, is_computer_name, with_discs
 from hvgui.cluster.releases.processors import PROCESSOR_MODELS
 from hvgui.cluster.results.capacity import OversizedVm, VmRoom
 from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
@@ -137,7 +137,8 @@ def without_old_nodes(cluster: Cluster, old: Collection[NodeId]) -> Cluster | No
     for vm in sorted(cluster.vms.values(), key=lambda vm: -vm.assigned_bytes):
         node = vm.owner if vm.owner in new else max(new, key=after.free_bytes_on)
         disks = tuple(disk for disk in vm.disks if disk.volume is not None)
-        after.put(replace(vm, owner=node, disks=disks, dvd=None, devices=(), possible_owners=None, preferred_owners=()))
+        untied = replace(with_discs(vm, ()), devices=(), local_files=(), tpm_guardians=(), virtual_sans=())
+        after.put(replace(untied, owner=node, disks=disks, possible_owners=None, preferred_owners=()))
     for volume in cluster.volumes.values():
         after.put(replace(volume, coordinator=new[0]))
     for server in (server for server in cluster.nodes.values() if server.id in old):

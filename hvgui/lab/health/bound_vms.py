@@ -8,15 +8,16 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.network import VirtualSwitch
-from hvgui.cluster.records.vm_settings import MoveType
+from hvgui.cluster.records.vm_settings import FileUse, HostDevice, LocalFile, MoveType
 from hvgui.cluster.records.vms import Priority, VirtualMachine
 from hvgui.cluster.rules.live_migration import move_type_threshold
 from hvgui.cluster.rules.quorum import members
-from hvgui.cluster.rules.switches import every_switch, lacking_switches, vms_on_switch
+from hvgui.cluster.rules.switches import every_switch, lacking_switches, protected_inner_adapters, vms_on_switch
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import list_names, plural
 from hvgui.cluster.values.units import in_seconds
 from hvgui.lab.health.evidence import HealthEvidence
+from hvgui.lab.health.host_needs import is_offline_for, lacking_on_nodes, missed_later
 from hvgui.lab.health.parts import (
     CRITICAL,
     INFO,
@@ -31,6 +32,7 @@ from hvgui.lab.health.parts import (
 )
 from hvgui.lab.health.space import roomiest_volume
 from hvgui.requests.checks.drain_checks import is_saved_by_drains
+from hvgui.requests.checks.host_needs import binding_device, binding_files
 from hvgui.requests.checks.host_rules import affinity_conflict
 from hvgui.requests.checks.migration_checks import processor_problems
 from hvgui.requests.checks.stays import Stay
@@ -43,6 +45,7 @@ from hvgui.requests.failover_rules.reasons import RefusalCode
 from hvgui.requests.health.report import HealthFinding, HealthFix, Urgency
 from hvgui.requests.migration.settings import SetMigrationSettings
 from hvgui.requests.migration.storage_migration import MoveStorage
+from hvgui.requests.network.adapters import SetAdapter
 from hvgui.requests.network.switches import AddSwitch
 from hvgui.requests.vms.settings import SetDvdDrive
 
@@ -51,16 +54,18 @@ def bound_vm_findings(evidence: HealthEvidence) -> list[HealthFinding]:
     """Return a finding for each cause that keeps VMs on their node."""
     cluster, nodes = evidence.cluster, members(evidence.cluster)
     if len(nodes) < 2:
-        return []
+        return list(missed_later(cluster, ()))
+    clustered = [vm for vm in cluster.vms.values() if vm.highly_available and vm.can_run and vm.owner in nodes]
     found: list[HealthFinding] = []
     for vm in cluster.vms.values():
         if vm.can_run and vm.owner in nodes:
             found += _of_clustered(evidence, vm, nodes) if vm.highly_available else _not_clustered(evidence, vm)
     for switch in every_switch(cluster):
         found += _missing_switch(evidence, switch, nodes)
+    found += lacking_on_nodes(evidence, clustered)
     told = {thing.id for finding in found for thing in finding.objects if thing.kind == "vm"}
     found += _held_otherwise(evidence, [vm for vm in evidence.bound if vm not in told], nodes)
-    return [*found, *_saved_by_drains(evidence)]
+    return [*found, *_saved_by_drains(evidence), *missed_later(cluster, clustered)]
 
 
 def migration_fixes(cluster: Cluster, vm: VirtualMachine, to: NodeId, problems: Sequence[Problem]) -> list[HealthFix]:
@@ -74,6 +79,11 @@ def migration_fixes(cluster: Cluster, vm: VirtualMachine, to: NodeId, problems: 
         fixes.append(_allow_all(cluster, vm))
     if "local-disk" in codes:
         fixes.append(_to_shared_storage(cluster, vm))
+    elif "local-file" in codes:
+        fixes.append(_move_file(cluster, vm, binding_files(vm)[0]))
+    if "protected-inner-switch" in codes:
+        requests = [SetAdapter(vm.id, index, protected=False) for index in protected_inner_adapters(cluster, vm)]
+        fixes.append(offered(cluster, "Turn off", "Turn off Protected network for that adapter.", requests))
     if "no-switch" in codes:
         lacking = lacking_switches(cluster, vm, to)
         fixes += (_add_switch(cluster, switch, [to]) for switch in every_switch(cluster) if switch.name in lacking)
@@ -93,6 +103,8 @@ def _allow_all(cluster: Cluster, vm: VirtualMachine) -> HealthFix:
 def _cluster_it(cluster: Cluster, vm: VirtualMachine) -> HealthFix:
     if any(disk.local_node is not None for disk in vm.disks):
         return _to_shared_storage(cluster, vm, " Then make it highly available.")
+    if files := binding_files(vm):
+        return _move_file(cluster, vm, files[0], " Then make it highly available.")
     eject: list[Request] = [SetDvdDrive(vm.id)] if vm.dvd is not None and vm.dvd.node is not None else []
     advice = "Eject its ISO, and make it highly available." if eject else "Make it highly available."
     return offered(cluster, "Cluster it", advice, [*eject, MakeHighlyAvailable(vm.id)])
@@ -135,6 +147,12 @@ def _of_clustered(evidence: HealthEvidence, vm: VirtualMachine, nodes: Sequence[
         yield _tied(evidence, vm, "local-iso", f"{vm.name} has an ISO from a local disk", fix)
     if any(disk.local_node is not None for disk in vm.disks):
         yield _tied(evidence, vm, "local-disk", f"{vm.name} is stored on a local disk", _to_shared_storage(cluster, vm))
+    elif vm.local_files and (files := binding_files(vm)):
+        title = f"The {files[0].use.value} of {vm.name} is on a local disk"
+        finding = _tied(evidence, vm, "local-file", title, _move_file(cluster, vm, files[0]))
+        yield replace(finding, details=tuple(f"{capitalized(file.use.value)}: {file.path}" for file in files))
+    if device := binding_device(cluster, vm):
+        yield _tied(evidence, vm, "bound-device", f"{vm.name} has a device that doesn't fail over", _free_of(device))
     if vm.possible_owners is not None and not any(node != vm.owner and node in nodes for node in vm.possible_owners):
         yield _tied(evidence, vm, "one-owner", f"{vm.name} has only one possible owner", _allow_all(cluster, vm))
     if vm.state.holds_memory and (vm.priority is Priority.NO_AUTO_START or vm.failover.most_failures == 0):
@@ -203,6 +221,17 @@ def _to_shared_storage(cluster: Cluster, vm: VirtualMachine, then: str = "") -> 
     )
 
 
+def _move_file(cluster: Cluster, vm: VirtualMachine, file: LocalFile, then: str = "") -> HealthFix:
+    if file.use is FileUse.PARENT_DISK:
+        return HealthFix(f"Shut it down, copy {file.path} to a shared volume, and set the new parent (Set-VHD).{then}")
+    return _to_shared_storage(cluster, vm, then)
+
+
+def _free_of(device: HostDevice) -> HealthFix:
+    upgrade = ", or upgrade the cluster to Windows Server 2025" if device.is_gpu else ""
+    return HealthFix(f"Shut it down and remove its {device.name}{upgrade}.")
+
+
 def _not_clustered(evidence: HealthEvidence, vm: VirtualMachine) -> Iterator[HealthFinding]:
     cluster, node = evidence.cluster, evidence.cluster.nodes[vm.owner]
     if not vm.state.holds_memory and not vm.is_awaited:
@@ -237,7 +266,7 @@ def _missing_switch(
         return
     using = [vm for vm in vms_on_switch(cluster, switch.name) if cluster.vms[vm].highly_available]
     names = list_names([node.name for node in lacking])
-    offline = [vm for vm in using if _lacks_switch_after_failure(evidence, cluster.vms[vm])]
+    offline = [vm for vm in using if is_offline_for(evidence, cluster.vms[vm], RefusalCode.NO_SWITCH)]
     if offline:
         owner = cluster.vms[offline[0]].owner
         there = [vm for vm in offline if cluster.vms[vm].owner == owner]
@@ -255,15 +284,6 @@ def _missing_switch(
         Urgency.ON_FAILURE,
         len(offline or using),
     )
-
-
-def _lacks_switch_after_failure(evidence: HealthEvidence, vm: VirtualMachine) -> bool:
-    result = evidence.losses.get(vm.owner)
-    why = result.reasons.get(vm.id) if result else None
-    if why is not None and RefusalCode.NO_SWITCH in why.refusals.codes:
-        return True
-    stay = evidence.bound.get(vm.id)
-    return stay is not None and "no-switch" in stay.problem_codes and evidence.stays_offline(vm)
 
 
 def _held_otherwise(evidence: HealthEvidence, vms: Sequence[VmId], nodes: Sequence[NodeId]) -> Iterator[HealthFinding]:

@@ -38,6 +38,7 @@ _NODE, _NIGHT = "If a node fails", "In a patch night"
 _INTERRUPTING = (
     *("local-iso", "local-disk", "one-owner", "not-clustered", "missing-switch", "processors", "cannot-move"),
     *("saved-by-drains", "vm-too-large", "vms-unavailable"),
+    *("local-file", "bound-device", "no-tpm-certificates", "no-virtual-san", "protected-inner-switch"),
 )
 """The kinds of findings that explain why their VMs are interrupted in a patch night."""
 

@@ -8,7 +8,9 @@ from typing import NamedTuple
 from hvgui.cluster.results.maintenance_plan import WEAK_DRIVES, FindingKind, MaintenanceChoices, NightFinding, WayOut
 from hvgui.requests.health.report import HealthFinding
 
-_HOLD_VMS = frozenset({"local-disk", "one-owner", "not-clustered", "missing-switch", "local-iso"})
+_HOLD_VMS = frozenset(
+    {"local-disk", "one-owner", "not-clustered", "missing-switch", "local-iso", "local-file", "protected-inner-switch"}
+)
 """The kinds of Health's findings that keep a VM on its node."""
 _OF_HELD_VMS = (FindingKind.DOWNTIME, FindingKind.PROTECTED, FindingKind.STOPS)
 

@@ -21,6 +21,7 @@ from hvgui.lab.validation.definitions import (
     needs_vms_and_nodes,
     warning_finding,
 )
+from hvgui.requests.checks.host_needs import binding_files
 from hvgui.requests.core.problems import vm_names
 from hvgui.requests.verdicts.failure_text import (
     failure_sentence,
@@ -82,6 +83,15 @@ def _storage(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
                 vm.name,
                 text,
                 "Move it to a Cluster Shared Volume, or remove the virtual machine from the cluster.",
+                code="local-disk",
+                of=(vm,),
+            )
+        elif files := binding_files(vm):
+            text = f"The {files[0].use.value} of {vm.name} is on a local disk of {subject.name(files[0].node)}, so no"
+            yield failure_finding(
+                vm.name,
+                f"{text} other node can run the virtual machine.",
+                f"Move {files[0].path} to a Cluster Shared Volume.",
                 code="local-disk",
                 of=(vm,),
             )

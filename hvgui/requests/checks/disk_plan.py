@@ -27,6 +27,7 @@ from hvgui.cluster.records.storage import (
     VirtualDisk,
     VolumeState,
 )
+from hvgui.cluster.records.vm_settings import FileUse, LocalFile
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules import guests
 from hvgui.cluster.rules.storage_access import disk_access, is_working, reaches_lun, shared_disk
@@ -189,6 +190,23 @@ class DiskPlan:
         placed = self._placed(disk, one.slot)
         if placed is not None:
             self.disks.append(placed)
+        if self.vm.highly_available and (disk.local_node is not None or self.local_parents(disk)):
+            file = disk.name if disk.local_node is not None else f"the parent of {disk.name}"
+            text = f"{self.vm.name} can't migrate or fail over while {file} is on a local disk of"
+            text = f"{text} {node_name(self.cluster, self.vm.owner)}."
+            self.problems.append(warning("local-disk", text, "Select a Cluster Shared Volume."))
+
+    def local_parents(self, disk: VirtualDisk) -> list[LocalFile]:
+        """Return the detached disks on the VM's node that a disk builds on."""
+        detached, node, parents = self.cluster.detached_disks, self.vm.owner, []
+        for _ in detached:  # No chain is longer, unless it refers to itself.
+            below = detached.get((node, disk.parent.lower())) or detached.get((None, disk.parent.lower()))
+            if not disk.parent or below is None:
+                break
+            disk = below.disk
+            if disk.local_node is not None:
+                parents.append(LocalFile(FileUse.PARENT_DISK, disk.path, node))
+        return parents
 
     def _placed(self, disk: VirtualDisk, slot: Slot | None) -> VirtualDisk | None:
         cluster, vm = self.cluster, self.vm

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
+from itertools import chain
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vm_settings import MoveType
@@ -10,6 +11,7 @@ from hvgui.cluster.records.vms import Priority, VirtualMachine, VmState
 from hvgui.cluster.rules.live_migration import move_type_threshold
 from hvgui.cluster.rules.quorum import members
 from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.requests.checks.host_needs import local_file_problems, need_problems, needs_key
 from hvgui.requests.checks.host_rules import (
     affinity_problems,
     gpu_problems,
@@ -19,6 +21,7 @@ from hvgui.requests.checks.host_rules import (
 )
 from hvgui.requests.checks.migration_checks import (
     group_problems,
+    inner_switch_problems,
     memory_problems,
     processor_problems,
     storage_problems,
@@ -99,7 +102,7 @@ def not_clustered(cluster: Cluster, node: NodeId) -> list[VmId]:
 def bound_vms(cluster: Cluster, node: NodeId) -> dict[VmId, Stay]:
     """Return the clustered VMs that no other node could host however much memory is free.
 
-    Reasons are possible owners, processors, virtual switches, affinity rules and the releases of the nodes.
+    Reasons are possible owners, processors, virtual switches, local files, affinity rules and the nodes' releases.
     This is fast, because checks call it repeatedly.
     """
     found: dict[VmId, Stay] = {}
@@ -117,7 +120,8 @@ def bound_vms(cluster: Cluster, node: NodeId) -> dict[VmId, Stay]:
             vm.processor_compatibility,
             switches,
             vm.dvd,
-            vm.devices,
+            needs_key(vm),
+            bool(_drain_switch_problems(cluster, vm)),
             vm.version,
             vm.vcpus,
             vm.id if is_hard and cluster.affinity.naming(vm.id) else None,
@@ -152,10 +156,13 @@ def _bound_by_others(cluster: Cluster, vm: VirtualMachine) -> Stay | None:
         lacking = (
             *switch_problems(cluster, vm, node),
             *dvd_problems(cluster, vm, node),
+            *local_file_problems(cluster, vm, node),
+            *need_problems(cluster, vm, node),
             *gpu_problems(cluster, vm, node),
             *size_problems(cluster, vm, node),
             *release_problems(cluster, vm, node),
             *_rule_problems(cluster, vm, node),
+            *_drain_switch_problems(cluster, vm),
         )
         processors = () if restarts_to_move(vm) else processor_problems(cluster, vm, node)
         problems = blockers((*processors, *lacking))
@@ -163,6 +170,12 @@ def _bound_by_others(cluster: Cluster, vm: VirtualMachine) -> Stay | None:
             return None
         obstacles.setdefault(problems[0].code, []).append(node)
     return refused_stay(cluster, vm, obstacles)
+
+
+def _drain_switch_problems(cluster: Cluster, vm: VirtualMachine) -> tuple[Problem, ...]:
+    """Return the adapter that fails a VM's live migration, unless a drain moves the VM in another way."""
+    problems = inner_switch_problems(cluster, vm)
+    return problems if problems and not (vm.devices or is_saved_by_drains(cluster, vm)) else ()
 
 
 def _rule_problems(cluster: Cluster, vm: VirtualMachine, node: NodeId) -> tuple[Problem, ...]:
@@ -183,7 +196,8 @@ def _in_the_way(cluster: Cluster, vm: VirtualMachine, node: NodeId) -> Problem |
     )
     if restarts_to_move(vm):
         checks = tuple(check for check in checks if check is not processor_problems)
-    return next((found[0] for check in checks if (found := blockers(tuple(check(cluster, vm, node))))), None)
+    firsts = (found[0] for check in checks if (found := blockers(tuple(check(cluster, vm, node)))))
+    return next(chain(firsts, _drain_switch_problems(cluster, vm)), None)
 
 
 def pool_problems(cluster: Cluster) -> tuple[Problem, ...]:

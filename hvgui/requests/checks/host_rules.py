@@ -17,8 +17,10 @@ from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vm_settings import DeviceKind, HostDevice, MemorySettings, MoveType
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.quorum import fault_domains
+from hvgui.cluster.rules.switches import protected_inner_adapters
 from hvgui.cluster.rules.versions import needs_slat, release_of, runs_version, version_of
 from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
+from hvgui.requests.checks.host_needs import has_needs, need_problems
 from hvgui.requests.core.problems import Problem, warning
 
 _PLACES = {
@@ -30,10 +32,11 @@ _PLACES = {
 
 
 def rule_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> Iterator[Problem]:
-    """Check whether the node's processor, its release, its devices and affinity rules allow the VM there."""
+    """Check whether the node's processor, its release, its equipment and affinity rules allow the VM there."""
     yield from size_problems(cluster, vm, to)
     yield from release_problems(cluster, vm, to)
-    if vm.devices:
+    if has_needs(vm):
+        yield from need_problems(cluster, vm, to)
         yield from gpu_problems(cluster, vm, to)
     if cluster.affinity.rules or cluster.affinity.enforces_classes:
         yield from affinity_problems(cluster, vm, to)
@@ -83,9 +86,9 @@ def restarts_to_move(vm: VirtualMachine) -> bool:
 
 
 def is_held(cluster: Cluster, vm: VirtualMachine) -> bool:
-    """Return whether load balancing must not move a VM, because it uses a device of its node, isn't to be live
-    migrated, or other VMs would have to follow."""
-    if vm.move_type is MoveType.QUICK:
+    """Return whether load balancing must not move a VM, because it uses a device of its node, can't or mustn't be
+    live migrated, or other VMs would have to follow."""
+    if vm.move_type is MoveType.QUICK or protected_inner_adapters(cluster, vm):
         return True
     if vm.devices and any(device_problems(cluster, vm)):
         return True

@@ -23,11 +23,12 @@ from hvgui.cluster.rules.storage_access import (
     reaches_lun,
     volume_access,
 )
-from hvgui.cluster.rules.switches import loses_networks
+from hvgui.cluster.rules.switches import loses_networks, protected_inner_adapters
 from hvgui.cluster.rules.switchless import seconds_to_find
 from hvgui.cluster.rules.versions import binding_features
 from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, VmId
 from hvgui.cluster.values.units import format_bytes, format_link_speed, format_seconds
+from hvgui.requests.checks.host_needs import local_file_problems, need_problems
 from hvgui.requests.checks.host_rules import (
     device_problems,
     ignored_problems,
@@ -182,8 +183,8 @@ def memory_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tuple[P
 
 
 def storage_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tuple[Problem, ...]:
-    """Check that the node can access every disk, and the image in the DVD drive."""
-    found = dvd_problems(cluster, vm, to)
+    """Check that the node can access every disk, the VM's other files, and the images in its DVD drives."""
+    found = dvd_problems(cluster, vm, to) + local_file_problems(cluster, vm, to)
     for disk in vm.disks:
         volume = None if disk.volume is None or disk.local_node is not None else cluster.volumes[disk.volume]
         if volume is None or volume.going is not None or not is_open_to_all(cluster, volume):
@@ -407,6 +408,18 @@ def protected_network_problems(
     return (found("network-down", text, "Restore the link, or select another node."),)
 
 
+def inner_switch_problems(cluster: Cluster, vm: VirtualMachine) -> tuple[Problem, ...]:
+    """Check that no protected adapter on an internal or private switch fails a live migration."""
+    adapters = protected_inner_adapters(cluster, vm)
+    if not adapters:
+        return ()
+    switch = vm.adapters[adapters[0]].switch
+    text = (
+        f"Can't live migrate {vm.name} because it has a protected adapter on {switch}, which isn't an external switch."
+    )
+    return (Problem("protected-inner-switch", text, "Turn off Protected network for that adapter."),)
+
+
 def overridden_limit(cluster: Cluster, node: NodeId) -> str:
     """Return a sentence if the cluster allows a node fewer live migrations than the host is set to. Empty: it
     doesn't."""
@@ -539,7 +552,13 @@ def _companion_problems(cluster: Cluster, other: VirtualMachine, to: NodeId) -> 
     if other.possible_owners is not None and to not in other.possible_owners:
         text = f"{node_name(cluster, to)} isn't a possible owner of {other.name}, which has to be moved as well."
         return (Problem("not-possible-owner", text, "Change its possible owners, or select another node."),)
-    lacking = blockers(switch_problems(cluster, other, to))
+    lacking = blockers(
+        (
+            *switch_problems(cluster, other, to),
+            *local_file_problems(cluster, other, to),
+            *need_problems(cluster, other, to),
+        )
+    )
     if lacking:
         return lacking
     if other.state is VmState.RUNNING:

@@ -21,6 +21,7 @@ from hvgui.cluster.rules.switches import inner_switches, lacking_switches
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import list_names, plural
 from hvgui.cluster.values.units import format_bytes
+from hvgui.requests.checks.host_needs import local_file_problems
 from hvgui.requests.checks.host_rules import rule_problems
 from hvgui.requests.checks.storage_checks import slow_storage_problems, start_room_problems
 from hvgui.requests.core.problems import Problem, warning
@@ -47,7 +48,7 @@ def start_problems(cluster: Cluster, vm: VirtualMachine) -> tuple[Problem, ...]:
         )
     found = (*_owners(vm, node), *_disks(cluster, vm), *_memory(cluster, vm, node), *_places(cluster, vm, node))
     here = (*switch_problems(cluster, vm, node.id), *dvd_problems(cluster, vm, node.id))
-    here = (*here, *rule_problems(cluster, vm, node.id))
+    here = (*here, *local_file_problems(cluster, vm, node.id), *rule_problems(cluster, vm, node.id))
     storage = (*start_room_problems(cluster, vm), *slow_storage_problems(cluster, vm))
     return (*virtualisation_problems(node, vm), *here, *found, *storage)
 

@@ -14,6 +14,7 @@ from hvgui.cluster.rules.switches import lacking_switches
 from hvgui.cluster.rules.versions import version_of
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import format_bytes
+from hvgui.requests.checks.host_needs import binding_files
 from hvgui.requests.checks.host_rules import affinity_conflict
 from hvgui.requests.core.request import node_name, node_names
 
@@ -76,6 +77,7 @@ _WORDS = {
 }
 """The reason and the remedy of each code that doesn't depend on the other nodes."""
 
+_INNER_SWITCH = "it has a protected adapter on an internal or private switch"
 _CLAUSES = {
     "paused": ("{nodes} is paused", "{nodes} are paused"),
     "node-down": ("{nodes} isn't available", "{nodes} aren't available"),
@@ -98,6 +100,14 @@ _CLAUSES = {
         "{nodes} can't access the disc in its DVD drive",
         "{nodes} can't access the disc in its DVD drive",
     ),
+    "local-file": ("{nodes} can't access all its files", "{nodes} can't access all its files"),
+    "no-tpm-certificates": (
+        "{nodes} lacks the certificates of its virtual TPM",
+        "{nodes} lack the certificates of its virtual TPM",
+    ),
+    "no-virtual-san": ("{nodes} doesn't have its virtual SAN", "{nodes} don't have its virtual SAN"),
+    "bound-device": ("{nodes} can't replace its assigned device", "{nodes} can't replace its assigned device"),
+    "protected-inner-switch": (_INNER_SWITCH, _INNER_SWITCH),
     "affinity": ("the affinity rule {rule} keeps it from {nodes}", "the affinity rule {rule} keeps it from {nodes}"),
     "anti-affinity-conflict": (
         "{nodes} hosts a VM of the same anti-affinity class",
@@ -119,6 +129,18 @@ _CLAUSES = {
 }
 """Clauses by problem code, for one node and for several."""
 _OTHERWISE = ("{nodes} can't host it", "{nodes} can't host it")
+_CHANGES_OF_VM = {
+    "local-dvd": "Eject the disc of {vm}.",
+    "bound-device": "Shut {vm} down.",
+    "protected-inner-switch": "Turn off Protected network for that adapter of {vm}.",
+}
+_HELP_ON_NODE = {
+    "no-tpm-certificates": "Import the certificates on {node}",
+    "no-virtual-san": "Create the virtual SAN on {node}",
+    "paused": "Resume {node}",
+    "memory": "Free memory on {node}",
+}
+"""Remedies by problem code, the quickest first."""
 
 
 def stay_for(cluster: Cluster, vm: VirtualMachine, code: StayCode) -> Stay:
@@ -159,8 +181,11 @@ def _change_of_vm(cluster: Cluster, vm: VirtualMachine, obstacles: Obstacles) ->
     """Return what to do to the VM itself, if that resolves the problem fastest."""
     if "processor-features" in obstacles or "processor-vendor" in obstacles:
         return _move_instead(cluster, vm, obstacles)
-    if "local-dvd" in obstacles:
-        return f"Eject the disc of {vm.name}."
+    if "local-file" in obstacles:
+        return f"Move the {binding_files(vm)[0].use.value} of {vm.name} to shared storage."
+    for code, change in _CHANGES_OF_VM.items():
+        if code in obstacles:
+            return change.format(vm=vm.name)
     if "vm-version" in obstacles and version_of(cluster, vm) < cluster.profile.vm_version:
         return f"Shut {vm.name} down, and update its configuration version."
     if obstacles.keys() == {"too-few-processors"}:
@@ -174,10 +199,9 @@ def _help_for(cluster: Cluster, vm: VirtualMachine, obstacles: Obstacles) -> str
         node = obstacles["no-switch"][0]
         switch = lacking_switches(cluster, vm, node)[0]
         return f"Add the virtual switch {switch} to {node_name(cluster, node)}"
-    if "paused" in obstacles:
-        return f"Resume {node_name(cluster, obstacles['paused'][0])}"
-    if "memory" in obstacles:
-        return f"Free memory on {node_name(cluster, obstacles['memory'][0])}"
+    for code, help_there in _HELP_ON_NODE.items():
+        if code in obstacles:
+            return help_there.format(node=node_name(cluster, obstacles[code][0]))
     if "reserves" in obstacles:
         return (
             f"Lower the processor reserves of {vm.name} or of the VMs on {node_name(cluster, obstacles['reserves'][0])}"

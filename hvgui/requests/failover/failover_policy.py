@@ -111,7 +111,10 @@ class SetOwners(_PolicyRequest, frozen=True, tag="set-owners"):
         clear = clear if vm is None or vm.preferred_owners else ""
         return steps(
             f"{get_role(cluster, self.vm)} | Set-ClusterOwnerNode -Owners {preferred}" if preferred else clear,
-            f"{get_vm_resource(cluster, self.vm)} | Set-ClusterOwnerNode -Owners {possible}",
+            # Only the nodes count that the resource of its configuration allows as well.
+            f"{get_role(cluster, self.vm)} | Get-ClusterResource"
+            " | Where-Object { $_.ResourceType.Name -like 'Virtual Machine*' }"
+            f" | Set-ClusterOwnerNode -Owners {possible}",
         )
 
 

@@ -5,10 +5,13 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import ClassVar
 
+from msgspec.structs import replace
+
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.quorum import quorum_status
+from hvgui.requests.checks.host_needs import binding_device, binding_files
 from hvgui.requests.core.powershell import get_vm, is_2012, quoted, steps
 from hvgui.requests.core.problems import Problem, warning
 from hvgui.requests.core.request import FreeVmRequest, node_name, vm_name
@@ -35,11 +38,17 @@ class MakeHighlyAvailable(FreeVmRequest, frozen=True, tag="make-highly-available
             remedy = "Remove the disk" if local.kind is DiskKind.PHYSICAL else "Move its storage to a shared volume"
             text = f"{refusal} {local.name} is on a local disk of {node_name(cluster, vm.owner)}."
             yield Problem("local-disk", text, f"{remedy} first.")
+        elif files := binding_files(vm):
+            text = f"{refusal} its {files[0].use.value} is on a local disk of {owner.name}."
+            yield Problem("local-file", text, f"Move {files[0].path} to a shared volume first.")
         elif vm.name.casefold() in roles:
             yield Problem("name-taken", f"{refusal} the cluster has a role of this name.", "Rename the VM first.")
         elif vm.dvd is not None and vm.dvd.node is not None:
             text = f"{vm.name} can't migrate or fail over while it uses an image on {owner.name}."
             yield warning("local-dvd", text, "Eject the disc.")
+        elif device := binding_device(cluster, replace(vm, highly_available=True)):
+            text = f"{vm.name} can't migrate or fail over while it has {device.name} of {owner.name}."
+            yield warning("bound-device", text, "Remove the device.")
 
     def powershell(self, cluster: Cluster) -> str:
         """See Request.powershell. The ID tells VMs of the same name apart."""

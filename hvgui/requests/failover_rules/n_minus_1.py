@@ -27,6 +27,7 @@ from hvgui.cluster.rules.quorum import quorum_status_among, with_assigned_votes,
 from hvgui.cluster.rules.storage_access import reaches_lun
 from hvgui.cluster.rules.switches import NetworkOutages
 from hvgui.cluster.values.ids import LunId, NodeId, SanId, VmId, VolumeId
+from hvgui.requests.checks.host_needs import meets_needs, needs_key
 from hvgui.requests.checks.start_checks import min_vcpus
 from hvgui.requests.checks.witness_checks import witness_fails_with
 from hvgui.requests.failover_rules.limits import has_no_failover_left
@@ -410,12 +411,17 @@ class SpareCapacity:
             vm.vcpus,
             vm.possible_owners,
             vm.dvd,
+            needs_key(vm),
             *[(adapter.switch, adapter.network) for adapter in vm.adapters],
         )
         mask = self._masks.get(key)
         if mask is None:
             bare = replace(vm, disks=(), assigned_bytes=0, state=VmState.CRITICAL)
-            mask = self._mask(key, lambda node: not refusal_of(cluster, (bare,), node, _PLENTY_BYTES))
+            mask = self._mask(
+                key,
+                # Whether a parent disk is needed depends on the disks, which the bare VM lacks.
+                lambda node: meets_needs(cluster, vm, node) and not refusal_of(cluster, (bare,), node, _PLENTY_BYTES),
+            )
         for disk in vm.disks:
             mask &= self._hosts_with(disk) if disk.volume is None else self._hosts_by_volume[disk.volume]
         return mask

@@ -41,6 +41,10 @@ class RefusalCode(enum.Enum):
     NO_SWITCH = "no-switch"
     NO_DISKS = "no-disks"
     NO_GPU = "no-gpu"
+    LOCAL_FILE = "local-file"
+    NO_TPM_CERTIFICATES = "no-tpm-certificates"
+    NO_VIRTUAL_SAN = "no-virtual-san"
+    BOUND_DEVICE = "bound-device"
 
 
 _REFUSAL_WORDS = {
@@ -66,6 +70,10 @@ _REFUSAL_WORDS = {
     RefusalCode.NO_SWITCH: "no virtual switch named {name}",
     RefusalCode.NO_DISKS: "no access to its disks",
     RefusalCode.NO_GPU: "no GPU available",
+    RefusalCode.LOCAL_FILE: "no access to its {name}",
+    RefusalCode.NO_TPM_CERTIFICATES: "no certificates for its virtual TPM",
+    RefusalCode.NO_VIRTUAL_SAN: "a virtual SAN is missing",
+    RefusalCode.BOUND_DEVICE: "its assigned device doesn't fail over",
 }
 
 
@@ -74,7 +82,7 @@ class NodeRefusal(msgspec.Struct, frozen=True, gc=False, cache_hash=True):
 
     code: RefusalCode
     name: str = ""
-    """The affinity rule, the virtual switch, or the VM that shares the LUN."""
+    """The affinity rule, the virtual switch, the kind of file, or the VM that shares the LUN."""
     state: NodeState = NodeState.UP
     wanted_bytes: int = 0
     has_reclaimed: bool = False

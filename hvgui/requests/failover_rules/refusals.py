@@ -13,6 +13,7 @@ from hvgui.cluster.rules.dynamic_memory import promised_bytes
 from hvgui.cluster.rules.storage_access import disk_access
 from hvgui.cluster.rules.switches import lacking_switches
 from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.requests.checks.host_needs import binding_files
 from hvgui.requests.checks.host_rules import affinity_conflict, gpu_problems, rule_problems
 from hvgui.requests.checks.migration_checks import neighbours, own_luns, processor_problems, storage_problems
 from hvgui.requests.checks.start_checks import coming_to, guests_on, joint_reserve_problems, more_vcpus_problems
@@ -24,6 +25,9 @@ _BY_PROBLEM_CODE = {
     "no-slat": RefusalCode.NO_SLAT,
     "vm-version": RefusalCode.VM_VERSION,
     "no-gpu": RefusalCode.NO_GPU,
+    "no-tpm-certificates": RefusalCode.NO_TPM_CERTIFICATES,
+    "no-virtual-san": RefusalCode.NO_VIRTUAL_SAN,
+    "bound-device": RefusalCode.BOUND_DEVICE,
     "too-few-processors": RefusalCode.TOO_FEW_PROCESSORS,
 }
 Ties = tuple[tuple[str, NodeId], ...]
@@ -60,6 +64,7 @@ def refusal_given(
         or _owner_refusal(group, node)
         or _shared_lun_refusal(ties, node)
         or _switch_refusal(cluster, group, node)
+        or _file_refusal(group, node)
         or _rule_refusal(cluster, group, node)
         or _capacity_refusal(cluster, group, node, could_give_bytes, lacks_bytes)
         or _disk_or_state_refusal(cluster, group, node)
@@ -159,6 +164,13 @@ def _switch_refusal(cluster: Cluster, group: Sequence[VirtualMachine], node: Nod
     for vm in group:
         if lacking := lacking_switches(cluster, vm, node):
             return NodeRefusal(RefusalCode.NO_SWITCH, lacking[0])
+    return None
+
+
+def _file_refusal(group: Sequence[VirtualMachine], node: NodeId) -> NodeRefusal | None:
+    for vm in group:
+        if vm.local_files and (far := [file for file in binding_files(vm) if file.node != node]):
+            return NodeRefusal(RefusalCode.LOCAL_FILE, far[0].use.value)
     return None
 
 

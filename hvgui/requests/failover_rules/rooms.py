@@ -21,6 +21,7 @@ from hvgui.cluster.records.storage import VirtualDisk
 from hvgui.cluster.records.vms import Priority, VirtualMachine, VmState
 from hvgui.cluster.rules.dynamic_memory import can_release_memory, reclaimable_bytes
 from hvgui.cluster.values.ids import LunId, NodeId, VolumeId
+from hvgui.requests.checks.host_needs import needs_key
 from hvgui.requests.checks.migration_checks import storage_problems
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.failover_rules.order import Sites, by_site_and_crowd, nodes_in_order
@@ -114,7 +115,7 @@ class PlainRooms:
         return False
 
     def _is_out_of_reach(self, vm: VirtualMachine, disk: VirtualDisk) -> bool:
-        cluster, with_this_disk = self._cluster, msgspec.structs.replace(vm, disks=(disk,), dvd=None)
+        cluster, with_this_disk = self._cluster, msgspec.structs.replace(vm, disks=(disk,), dvd=None, local_files=())
         working = (node.id for node in cluster.nodes.values() if node.is_up)
         lacks_access = (bool(blockers(storage_problems(cluster, with_this_disk, node))) for node in working)
         return next(lacks_access, False) and all(lacks_access)
@@ -226,7 +227,8 @@ class Rooms(PlainRooms):
         special_owner = vm.owner if owner.state is NodeState.PAUSED or not owner.is_member else None
         vcpus = vm.vcpus if vm.vcpus > self._fewest_processors else 0
         switches = [(adapter.switch, adapter.network) for adapter in vm.adapters]
-        return special_owner, vm.memory_bytes, vm.preferred_owners, vm.possible_owners, vm.version, vcpus, *switches
+        owners = vm.preferred_owners, vm.possible_owners
+        return special_owner, vm.memory_bytes, owners, vm.version, vcpus, needs_key(vm), *switches
 
     @cached_property
     def _fewest_processors(self) -> int:

@@ -10,6 +10,7 @@ from hvgui.requests.cancel import CancelRequest
 from hvgui.requests.checks.migration_checks import (
     alone_problems,
     concurrency_problems,
+    inner_switch_problems,
     mover_problems,
     network_problems,
     not_running_problems,
@@ -45,6 +46,7 @@ class LiveMigrate(Request, frozen=True, tag="live-migrate"):
             *not_running_problems(vm, "live migrate"),
             *running_move_problems(cluster, vm, self.to, ignores=self.ignore_affinity_rules),
             *alone_problems(cluster, vm),
+            *inner_switch_problems(cluster, vm),
             *network_problems(cluster, vm, self.to, self.network),
             *protected_network_problems(cluster, vm, self.to, is_live=True),
             *concurrency_problems(cluster, vm, self.to, may_queue=self.queue),

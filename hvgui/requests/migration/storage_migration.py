@@ -11,6 +11,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.labels import label
 from hvgui.cluster.records.storage import DiskKey, DiskKind, LunUse, VirtualDisk
 from hvgui.cluster.records.tasks import TaskKind
+from hvgui.cluster.records.vm_settings import FileUse, LocalFile
 from hvgui.cluster.records.vms import VirtualMachine, VmState, memory_file_bytes, memory_file_lun, memory_file_volume
 from hvgui.cluster.releases.profiles import capabilities
 from hvgui.cluster.rules.live_migration import storage_migration_limit
@@ -20,6 +21,7 @@ from hvgui.cluster.values.names import unique_name
 from hvgui.cluster.values.units import format_bytes
 from hvgui.requests.cancel import CancelRequest
 from hvgui.requests.checks.disk_plan import NewDisk, folder
+from hvgui.requests.checks.host_needs import local_file_problems
 from hvgui.requests.checks.host_rules import device_problems, other_gpu_problems
 from hvgui.requests.checks.migration_checks import (
     memory_problems,
@@ -129,12 +131,17 @@ class MoveStorage(FreeVmRequest, frozen=True, tag="move-storage"):
             yield Problem(
                 "no-home", f"No location is selected for the files of {vm.name}.", "Select a volume or a LUN."
             )
-        elif not self.takes_vm(vm) and all((one.volume, one.lun) == (self.volume, self.lun) for one in vm.disks):
+        elif not self.takes_vm(vm) and self._has_all_files(vm):
             text = f"The files of {vm.name} are already on {self._place(cluster)}."
             yield Problem("same-place", text, "Select another location.")
         elif not self._reaches(cluster, node):
             text = f"{node_name(cluster, node)} can't access {self._place(cluster)}."
             yield Problem("no-path", text, "Restore its path, or select another location.")
+
+    def _has_all_files(self, vm: VirtualMachine) -> bool:
+        if self.is_shared and any(file.use is not FileUse.PARENT_DISK for file in vm.local_files):
+            return False
+        return all((disk.volume, disk.lun) == (self.volume, self.lun) for disk in vm.disks)
 
     def _reaches(self, cluster: Cluster, node: NodeId) -> bool:
         if self.lun is not None and cluster.luns[self.lun].use is LunUse.AVAILABLE:
@@ -239,6 +246,8 @@ def _beside_its_files(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> Itera
         return
     yield from target_problems(cluster, vm, to)
     yield from network_problems(cluster, vm, to, None)
+    parents = tuple(file for file in vm.local_files if file.use is FileUse.PARENT_DISK)
+    yield from local_file_problems(cluster, replace(vm, local_files=parents), to)
     if not vm.is_running:
         return
     yield from device_problems(cluster, vm)
@@ -280,6 +289,17 @@ def relocation(cluster: Cluster, vm: VirtualMachine, wish: MoveStorage) -> Reloc
         ),
         sum(one.memory_bytes for one in vm.snapshots),
     )
+
+
+def local_files_after(vm: VirtualMachine, going: Relocation) -> tuple[LocalFile, ...]:
+    """Return what is on a node's own disk after a move. Folders go with the disks, and other parents stay."""
+    moved = {path for (_, path), _ in going.files}
+    parents = [file for file in vm.local_files if file.use is FileUse.PARENT_DISK and file.path.lower() not in moved]
+    _, first = going.files[0]
+    if first.local_node is None:
+        return tuple(parents)
+    uses = (file.use for file in vm.local_files if file.use is not FileUse.PARENT_DISK)
+    return (*(LocalFile(use, first.path.rpartition("\\")[0], first.local_node) for use in uses), *parents)
 
 
 def _files_there(cluster: Cluster, vm: VirtualMachine, wish: MoveStorage, local: NodeId | None) -> set[str]:

@@ -212,6 +212,8 @@ def connection_problems(cluster: Cluster, vm: VirtualMachine, name: str) -> Iter
         yield warning("switch-not-everywhere", text, "Add the switch there, or select another one.")
     if switch.kind is not SwitchKind.EXTERNAL:
         text = f"{name} is {label(switch.kind)}, so it connects {vm.name} only to virtual machines on the same node."
+        if protects_networks(cluster.profile):
+            text = f"{text} Live migrations fail unless Protected network is turned off."
         yield warning("switch-stays-inside", text, "Select an external switch if clients need access.")
 
 

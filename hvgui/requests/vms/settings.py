@@ -20,7 +20,7 @@ from hvgui.cluster.records.vm_settings import (
     StopAction,
     start_order_of,
 )
-from hvgui.cluster.records.vms import VirtualMachine, VmState, reserves_memory_file
+from hvgui.cluster.records.vms import VirtualMachine, VmState, discs_to_eject, reserves_memory_file
 from hvgui.cluster.releases.profiles import capabilities
 from hvgui.cluster.rules.guests import system_of
 from hvgui.cluster.rules.quorum import members
@@ -196,7 +196,10 @@ class SetDvdDrive(FreeVmRequest, frozen=True, tag="set-dvd-drive"):
     """Insert an ISO file into a VM's DVD drive, or eject it."""
 
     path: str = ""
-    """As the VM's node sees it: on its own disk, a Cluster Shared Volume or a share. Empty: eject."""
+    """As the VM's node sees it: on its own disk, a Cluster Shared Volume or a share. Empty: eject.
+
+    Of several discs, all local ones are ejected, or else all missing ones, or else the first.
+    """
 
     leaves_files: ClassVar[bool] = True
 
@@ -231,7 +234,11 @@ class SetDvdDrive(FreeVmRequest, frozen=True, tag="set-dvd-drive"):
     def powershell(self, cluster: Cluster) -> str:
         path = quoted(self.path) if self.path else "$null"
         by_hand = f"In its settings, insert {self.path} in the DVD drive." if self.path else "Eject its disc."
-        return on_vm(cluster, self.vm, f"Get-VMDvdDrive | Set-VMDvdDrive -Path {path}", by_hand)
+        drives, vm = ["Get-VMDvdDrive"], cluster.vms.get(self.vm)
+        if vm is not None and vm.more_dvds:
+            discs = vm.discs[:1] if self.path else discs_to_eject(vm)
+            drives = [f"Get-VMDvdDrive | Where-Object {{ $_.Path -eq {quoted(disc.path)} }}" for disc in discs]
+        return steps(*(on_vm(cluster, self.vm, f"{drive} | Set-VMDvdDrive -Path {path}", by_hand) for drive in drives))
 
 
 def image_problems(cluster: Cluster, path: str) -> Iterator[Problem]:

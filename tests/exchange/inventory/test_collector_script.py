@@ -30,7 +30,9 @@ OTHERS = {
         "VM VMSeriesName ClusterNode ClusterNodeSeriesName Volume VolumeSeriesName ClusterSeriesName TimeFrame"
     ),
     "Get-Volume": "",
-    "Get-ChildItem": "Path",
+    "ConvertTo-HgsKeyProtector": "Bytes",
+    "Get-HgsClientConfiguration": "",
+    "Get-ChildItem": "Path LiteralPath",
     "Get-WinEvent": "LogName FilterXPath MaxEvents Oldest",
     "Get-Command": "Name ErrorAction",
     "Get-Module": "ListAvailable Name",
@@ -57,6 +59,7 @@ def test_collector_is_read_only() -> None:
         "Where-Object",
         "ForEach-Object",
         "Test-Path",
+        "ConvertTo-HgsKeyProtector",
         "Sort-Object",
     }
     asking = {cmdlet for cmdlet in cmdlets if cmdlet.startswith("Get-")}
@@ -117,7 +120,7 @@ def test_every_function_is_defined_and_used() -> None:
     of_tasks = " ".join(re.findall(r"New-Task \S+ '([\w-]+)'", SCRIPT))
     for function in re.findall(r"(?m)^ *function ([\w-]+)", CODE):
         assert len(re.findall(rf"(?<![\w-]){function}(?![\w-])", f"{CODE} {of_tasks}")) >= 2, function
-    used = set(re.findall(r"\b((?:Invoke|Add|ConvertTo)-\w+)", CODE)) - {"Invoke-Command"}
+    used = set(re.findall(r"\b((?:Invoke|Add|ConvertTo)-\w+)", CODE)) - {"Invoke-Command", *OTHERS}
     assert used | set(of_tasks.split()) <= set(re.findall(r"(?m)^ *function ([\w-]+)", CODE))
 
 
@@ -158,6 +161,39 @@ def test_collector_reports_progress_by_node(collected: tuple[str, Path]) -> None
     ]
     assert lines[4].endswith("(4 nodes, 2 VMs, 5 failed queries)")
     assert not {"samples", "history", "migrationEvents"} & set(json.loads(collected[1].read_bytes()))
+
+
+WITH_TPM = """
+function Get-VMSecurity($VM) { New-Answer @{ TpmEnabled = $true } }
+function Get-VMKeyProtector($VM) { [byte[]] (115, 101, 99, 114, 101, 116) }
+function ConvertTo-HgsKeyProtector($Bytes) {
+    $owner = @{ EncryptionCertificate = @{ Thumbprint = 'E1' }; SigningCertificate = @{ Thumbprint = '51' } }
+    New-Answer @{ Owner = $owner; Guardians = @(); RawData = $Bytes }
+}
+function global:Test-Path($LiteralPath) { $LiteralPath -notlike '*gone.iso' -and $LiteralPath -notlike '*.json' }
+function global:Get-ChildItem { 'E1', '51', 'PUBLIC' | % { @{ Thumbprint = $_; HasPrivateKey = $_ -ne 'PUBLIC' } } }
+function Get-VMDvdDrive($VM) { 'D:\\gone.iso', 'D:\\there.iso', '\\\\a\\b\\c.iso' | % { New-Part $VM @{ Path = $_ } } }
+function Get-VMFibreChannelHba($VM) { New-Part $VM @{ SanName = 'A' } }
+function Get-VMSan { New-Answer @{ Name = 'A'; HBAs = @('port') }; New-Answer @{ Name = 'B'; HBAs = @() } }
+$resources = ${function:Get-ClusterResource}
+function Get-ClusterResource {
+    & $resources
+    New-Answer @{ Name = 'Settings'; ResourceType = 'Virtual Machine Configuration'; OwnerGroup = 'OLD01' }
+}
+"""
+
+
+@needs_powershell
+def test_collector_reads_what_a_vm_needs_of_a_node_and_no_key(tmp_path: Path) -> None:
+    path = tmp_path / "office.json"
+    run(f". '{STAND_INS}'; {WITH_TPM}; & '{COLLECTOR}' -Cluster OFFICE -OutFile '{path}' {QUICK}")
+    inventory: Any = json.loads(path.read_bytes())
+    vm, host = inventory["vms"][0], inventory["hosts"][0]
+    assert vm["TpmGuardians"] == [{"EncryptionCertificate": "E1", "SigningCertificate": "51"}]
+    assert (host["TpmCertificates"], host["VirtualSans"], vm["FibreChannelSans"]) == (["E1", "51"], ["A"], ["A"])
+    assert [drive.get("Exists") for drive in vm["DvdDrives"]] == [False, True, None]
+    assert [resource.get("ConfigurationOwners") for resource in inventory["resources"]] == [None, ["HV1", "HV2"]]
+    assert without_a_row(inventory) == set()
 
 
 @needs_powershell

@@ -56,8 +56,9 @@ OF_QUESTION = {
         *(": iSCSI sessions", ": state of adapters", ": migration port", ": recent errors", "recent errors"),
         *("network names", "Get-ClusterSharedVolumeState", "Get-HealthFault"),
         *("repair speed (Get-StorageSubSystem)", ": computer", ": updates", ": names of adapters"),
-        *("Get-VMReplication", ": last backups", ": parent disks", "checkpoint events", ": checkpoint events"),
+        *("Get-VMReplication", ": last backups", "checkpoint events", ": checkpoint events"),
         *("replica certificates", ": replica certificates"),
+        ": ISO files",
         *("Get-VMIntegrationService", "event logs", ": event log", "patch nights", ": patch nights"),
     ),
 }

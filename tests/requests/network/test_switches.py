@@ -85,11 +85,11 @@ def test_drain_preview_names_the_switch_that_blocks_a_vm() -> None:
     assert problem.remedy == "Add the virtual switch Clients to NODE2, or shut VM00 down."
 
 
-def test_moving_a_vm_on_a_private_switch_warns() -> None:
+def test_protected_adapter_on_a_private_switch_fails_a_live_migration() -> None:
     adapter = replace(guest().adapters[0], switch="Lab", network=None)
     cluster = cluster_of(VirtualSwitch("Lab", SwitchKind.PRIVATE), vm=replace(guest(), adapters=(adapter,)))
     codes = [problem.code for problem in LiveMigrate(VM, NODE2).check(cluster)]
-    assert codes == ["switch-stays-inside"]
+    assert codes == ["switch-stays-inside", "protected-inner-switch"]
 
 
 def test_new_switch_needs_a_free_name_and_a_free_adapter() -> None:

@@ -170,7 +170,7 @@ def attach(world: World, vm_id: VmId, plan: DiskPlan) -> None:
             cluster.remove_detached_disk(disk.key)
         if disk.kind is DiskKind.PHYSICAL and disk.lun is not None:
             cluster.put(replace(cluster.luns[disk.lun], use=LunUse.VM, owner=vm.owner, contents=None))
-        vm = replace(vm, disks=(*vm.disks, disk))
+        vm = replace(vm, disks=(*vm.disks, disk), local_files=(*vm.local_files, *plan.local_parents(disk)))
         if disk.key in made and disk.volume is not None:
             storage_growth.occupy(world, disk.volume, disk.file_bytes)
     names = list_names([disk.name for disk in plan.disks], commas_only=True)

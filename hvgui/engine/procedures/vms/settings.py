@@ -8,7 +8,7 @@ from msgspec.structs import replace
 
 from hvgui.cluster.labels import label
 from hvgui.cluster.records.vm_settings import AutomaticActions, DvdImage, Guest
-from hvgui.cluster.records.vms import computer_name_of
+from hvgui.cluster.records.vms import computer_name_of, discs_to_eject, with_discs
 from hvgui.engine.state import register
 from hvgui.engine.state.agenda import handles
 from hvgui.requests.vms.settings import (
@@ -82,7 +82,9 @@ def set_dvd_drive(world: World, request: SetDvdDrive) -> None:
     """Insert or eject a disc image."""
     vm, path = world.cluster.vms[request.vm], request.path
     image = DvdImage(path, home_of(world.cluster, vm, path)) if path else None
-    register.keep_vm(world, replace(vm, dvd=image))
+    ejected = discs_to_eject(vm)
+    discs = [disc for disc in vm.discs if disc not in ejected] if image is None else [image, *vm.more_dvds]
+    register.keep_vm(world, with_discs(vm, discs))
     # A VM that found no node for its disc may find one now.
     world.retry_failed_vms()
     if image is None:

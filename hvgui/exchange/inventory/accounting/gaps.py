@@ -37,6 +37,12 @@ _NODE_DETAILS = {
     Topic.SWITCHES: ("", ("Switches",)),
 }
 """The object within a host, and its properties. One of them is enough."""
+_NEEDED_BY: dict[Topic, Callable[[VirtualMachine], object]] = {
+    Topic.NODE_DEVICES: lambda vm: vm.devices,
+    Topic.TPM_CERTIFICATES: lambda vm: vm.tpm_guardians,
+    Topic.VIRTUAL_SANS: lambda vm: vm.virtual_sans,
+}
+"""The facts of nodes that only matter if a VM has such a part."""
 _INDEX = re.compile(r"\[\d+\]")
 _ENTRY = re.compile(r".*?\w\[\d+\]")
 
@@ -76,6 +82,7 @@ def inventory_gaps(cluster: Cluster, parts: ImportedParts, findings: Findings) -
     search.add_absent_node_details()
     search.add_unusable_values(findings.unreadable)
     search.add_missing_objects()
+    search.add_host_needs()
     search.add_witness()
     search.add_written_gaps()
     search.add_others(findings.other_gaps())
@@ -158,8 +165,8 @@ class _GapSearch:
     def _applies(self, topic: Topic, cause: GapCause) -> bool:
         """Return whether this cluster can lack facts of a topic at all."""
         cluster = self._cluster
-        if topic is Topic.NODE_DEVICES:
-            return any(vm.devices for vm in cluster.vms.values())
+        if topic in _NEEDED_BY:
+            return any(map(_NEEDED_BY[topic], cluster.vms.values()))
         if topic is Topic.QUORUM:
             return cluster.quorum.model is None
         if topic is Topic.WITNESS_STATE:
@@ -170,6 +177,8 @@ class _GapSearch:
         in_release = {
             Topic.AFFINITY_RULES: features.affinity_rules,
             Topic.GROUP_SETS: features.group_sets,
+            Topic.VIRTUAL_TPMS: features.group_sets,  # Both came with Windows Server 2016.
+            Topic.FIBRE_CHANNEL: features.drain,  # Both came with Windows Server 2012.
             Topic.FAULT_DOMAINS: cluster.profile.failures.preferred_site,
         }
         return in_release.get(topic, True)
@@ -317,6 +326,19 @@ class _GapSearch:
         for number, host in self._entries["hosts"].items():
             if bad_states(host.child("VMHost"), "hosts.VMHost.VirtualMachineMigrationEnabled"):
                 self._add(Topic.LIVE_MIGRATION, missing, _Scope(nodes=(number,)))
+
+    def add_host_needs(self) -> None:
+        """Add what is only missed if a VM needs it: guardians, certificates and virtual SANs."""
+        cluster, listed, missing = self._cluster, self._parts.vms.listed, GapCause.MISSING
+        clustered = [vm for vm in cluster.vms.values() if vm.highly_available and vm.id in listed]
+        if vms := [vm.id for vm in clustered if listed[vm.id].flag("TpmEnabled") and not vm.tpm_guardians]:
+            self._add(Topic.VIRTUAL_TPMS, missing, _Scope(vms=vms))
+        guarded = {node for node, host in self._entries["hosts"].items() if host.flag("IsHostGuarded")}
+        unread = [node.id for node in cluster.nodes.values() if node.tpm_certificates is None]
+        if nodes := [node for node in unread if node not in guarded]:
+            self._add(Topic.TPM_CERTIFICATES, missing, _Scope(nodes=nodes))
+        if nodes := [node.id for node in cluster.nodes.values() if node.virtual_sans is None]:
+            self._add(Topic.VIRTUAL_SANS, missing, _Scope(nodes=nodes))
 
     def add_witness(self) -> None:
         """Add the quorum, or the state of the witness, if the file doesn't tell."""

@@ -387,9 +387,9 @@ class PsObject:
         """Return the object with this property, if it lacks it."""
         return self if self.has(name) else PsObject({**self._values, name: value}, self.where, self._findings)
 
-    def names(self, *names: str) -> tuple[str, ...]:
+    def names(self, *names: str, longest: int = LONGEST_NAME) -> tuple[str, ...]:
         """A property as a list of names."""
-        texts = (clean_text(value) for value in as_list(self.raw(*names)))
+        texts = (clean_text(value, longest) for value in as_list(self.raw(*names)))
         return tuple(text for text in texts if text)
 
     def property_names(self) -> tuple[str, ...]:

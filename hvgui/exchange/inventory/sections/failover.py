@@ -86,6 +86,8 @@ class Role(msgspec.Struct):
     """False: the group's type isn't specified, so it might not be a VM."""
     matched: bool = False
     is_failed: bool = False
+    configuration_owners: tuple[str, ...] = ()
+    """The possible owners of its resource of the type Virtual Machine Configuration."""
 
 
 def guid_in(text: str) -> str:
@@ -193,6 +195,7 @@ class InventoryRoles:
             role = self._roles[group.lower()] = Role(group, resource.where, owner=resource.text("OwnerNode"))
         role.vm_guid = role.vm_guid or guid
         role.possible_owners = role.possible_owners or resource.names("PossibleOwners")
+        role.configuration_owners = role.configuration_owners or resource.names("ConfigurationOwners")
         if resource.number("DefaultMoveType") == MOVE_TYPES[MoveType.QUICK]:
             role.move_type = MoveType.QUICK
 

@@ -85,11 +85,23 @@ class InventoryStorage:
             return self._by_volume_path("\\".join(parts[:4]), owner, where, clustered)
         if key.startswith("\\\\") and len(parts) > 4 and parts[2] not in ("?", "."):
             return FileLocation(volume=self._share(parts[2], parts[3], where))
-        for length in range(min(len(parts) - 1, _DEEPEST_FOLDER), 0, -1):
-            lun = self._lun_at.get("\\".join(parts[:length]))
-            if lun is not None:
-                return FileLocation(lun=lun)
-        return self._local(path, owner, where, clustered)
+        lun = self._mounted_lun(parts)
+        return self._local(path, owner, where, clustered) if lun is None else FileLocation(lun=lun)
+
+    def is_local(self, path: str) -> bool:
+        """Return whether a file is on a node's own disk. Unlike `place_of`, this adds no volume and no finding."""
+        key = path.lower().replace("/", "\\")
+        if key.startswith("\\\\?\\volume{"):
+            start = "\\".join(key.split("\\")[:4])
+            return start not in self._volume_at and start not in self._lun_at
+        parts = key.removeprefix("\\\\?\\").split("\\")
+        is_on_share = parts[0] in ("", "unc")
+        is_on_volume = parts[1:2] == [_SHARED_FOLDER] and len(parts) > 3
+        return not is_on_share and not is_on_volume and self._mounted_lun(parts) is None
+
+    def _mounted_lun(self, parts: list[str]) -> LunId | None:
+        starts = ("\\".join(parts[:length]) for length in range(min(len(parts) - 1, _DEEPEST_FOLDER), 0, -1))
+        return next((self._lun_at[start] for start in starts if start in self._lun_at), None)
 
     def own_lun(self, name: str, size_bytes: int, owner: NodeId) -> LunId:
         """Return a new LUN for a pass-through disk."""

@@ -19,7 +19,6 @@ from hvgui.cluster.records.storage import Controller, DiskKind, VirtualDisk, bas
 from hvgui.cluster.records.vm_settings import (
     AS_USUAL,
     AutomaticActions,
-    DvdImage,
     Guest,
     GuestMemory,
     IntegrationService,
@@ -59,11 +58,11 @@ from hvgui.exchange.inventory.format.powershell_json import (
     as_scalar,
 )
 from hvgui.exchange.inventory.sections.failover import InventoryRoles, Role, checkpoints_of, guid_in, version_of
+from hvgui.exchange.inventory.sections.host_needs import with_host_needs
 from hvgui.exchange.inventory.sections.network import HIGHEST_VLAN, InventoryNetworks, InventorySwitches
 from hvgui.exchange.inventory.sections.nodes import InventoryNodes, devices_of
 from hvgui.exchange.inventory.sections.storage import FileLocation, InventoryStorage
 from hvgui.requests.failover.resiliency import LONGEST_PAUSE_SECONDS
-from hvgui.requests.vms import settings as vm_settings
 from hvgui.requests.vms.settings import LONGEST_DELAY_SECONDS, START_IN_POWERSHELL, STOP_IN_POWERSHELL
 
 MAX_VMS = 100_000
@@ -81,7 +80,6 @@ _MAC = re.compile(r"(?:[0-9A-F]{2}[-:. ]?){5}[0-9A-F]{2}", re.IGNORECASE)
 MAX_CHECKPOINTS = 200
 """Maximum per VM. Hyper-V supports 50."""
 
-_SHARED = ("\\\\", "c:\\clusterstorage\\")
 _BY_GUID = {service.guid: service for service in IntegrationService}
 _SERVICES: dict[str, IntegrationService | None] = {
     **{service.value.casefold(): service for service in IntegrationService},
@@ -208,7 +206,6 @@ class InventoryVms:
             highly_available=clustered,
             generation=2 if entry.count("Generation") == 2 else 1,
             notes=_notes(entry),
-            dvd=dvd_of(entry, owner),
             services_off=disabled_integration_services(entry, self._findings),
             automatic=automatic_actions_of(entry, clustered=clustered),
             version=version_of(entry, self._profile),
@@ -220,6 +217,7 @@ class InventoryVms:
             made, self.roles[vm] = _with_policies(made, role), role
         if not made.disks or self._devices.assumed_sizes > assumed_sizes:
             self._findings.came_from(Input.DISK_SIZES, vm, _UNSPECIFIED)
+        made = with_host_needs(made, entry, self._nodes.records[owner], self._devices.storage)
         self._note_differences(made, entry)
         if role is not None and role.is_failed and state in (VmState.OFF, VmState.CRITICAL):
             made = self._left_failed(made)
@@ -401,10 +399,15 @@ class InventoryVms:
         return not (state is VmState.RUNNING and version in ("", "0.0") and NO_HEARTBEAT.get(_heartbeat(entry), False))
 
     def _possible_owners(self, role: Role | None, name: str) -> tuple[NodeId, ...] | None:
-        if role is None or not role.possible_owners:
+        """Only the nodes count that both the VM's resource and that of its configuration allow."""
+        lists = () if role is None else (role.possible_owners, role.configuration_owners)
+        limits = [nodes for names in lists if (nodes := self._nodes.find_all(names, name))]
+        if role is None or not limits:
             return None
-        found = self._nodes.find_all(role.possible_owners, name)
-        return None if len(found) in (0, len(self._nodes.records)) else found
+        allowed = tuple(node for node in limits[0] if node in limits[-1])
+        if len(allowed) == len(self._nodes.records):
+            return None
+        return allowed or (self._nodes.find(role.owner) or NodeId(0),)
 
 
 def _passing(entry: PsObject) -> bool:
@@ -466,7 +469,7 @@ class InventoryDevices:
         findings: Findings,
         switches: InventorySwitches | None = None,
     ) -> None:
-        self._storage = storage
+        self.storage = storage
         self._networks = networks
         self._switches = switches
         self._findings = findings
@@ -505,7 +508,7 @@ class InventoryDevices:
 
     def has_cluster_disk(self, role: str) -> bool:
         """Return whether a role has a cluster disk, which fails over with it."""
-        return role.lower() in self._storage.roles_with_disks
+        return role.lower() in self.storage.roles_with_disks
 
     def _disk(
         self, drive: PsObject, vm: str, owner: NodeId, clustered: bool, taken: set[tuple[Controller, int, int]]
@@ -521,11 +524,11 @@ class InventoryDevices:
         if passed:
             name = f"Disk {drive.text('DiskNumber')} of {vm}" if drive.has("DiskNumber") else f"{path[:40]} of {vm}"
             self._findings.note(vm, f"{name} is a pass-through disk. A dedicated LUN was assumed.")
-            lun = self._storage.own_lun(name, size, owner)
+            lun = self.storage.own_lun(name, size, owner)
             return VirtualDisk(name, size, DiskKind.PHYSICAL, 0, "", controller, number, location, lun=lun)
-        place = self._storage.place_of(path, owner, vm, clustered=clustered)
+        place = self.storage.place_of(path, owner, vm, clustered=clustered)
         if place.lun is not None:
-            self._storage.in_use(place.lun)
+            self.storage.in_use(place.lun)
         kind = drive.one_of(DISK_KINDS, "VhdType") or self._kind_of(path)
         file_bytes = drive.size("FileSize")
         name = path.replace("/", "\\").rpartition("\\")[2] or drive.text("Name") or self._name_without_path(vm)
@@ -693,16 +696,17 @@ def _above(
 def automatic_actions_of(vm: PsObject, *, clustered: bool) -> AutomaticActions:
     """Return the VM's automatic actions.
 
-    Clustering turns off a VM's automatic start, so that value is meaningless then.
+    Clustering turns off a VM's automatic start, so that value is meaningless then. Its stop action still decides
+    whether it has a memory file.
     """
-    if clustered:
-        return AS_USUAL
-    found = AutomaticActions(
-        vm.one_of(START_ACTIONS, "AutomaticStartAction") or StartAction.IF_RUNNING,
-        float(vm.count("AutomaticStartDelay", most=int(LONGEST_DELAY_SECONDS)) or 0),
-        vm.one_of(STOP_ACTIONS, "AutomaticStopAction") or StopAction.SAVE,
-    )
-    return AS_USUAL if found == AS_USUAL else found
+    actions = AutomaticActions(stop=vm.one_of(STOP_ACTIONS, "AutomaticStopAction") or StopAction.SAVE)
+    if not clustered:
+        actions = replace(
+            actions,
+            start=vm.one_of(START_ACTIONS, "AutomaticStartAction") or StartAction.IF_RUNNING,
+            delay_seconds=float(vm.count("AutomaticStartDelay", most=int(LONGEST_DELAY_SECONDS)) or 0),
+        )
+    return AS_USUAL if actions == AS_USUAL else actions
 
 
 def storage_pause_of(vm: PsObject, profile: Profile) -> float | None:
@@ -721,15 +725,6 @@ def storage_pause_table(vm: VirtualMachine) -> dict[str, Value]:
     if seconds is None:
         return {}
     return {_ACTION: 1, _TIMEOUT: round(seconds / 60.0)} if seconds else {_ACTION: 0}
-
-
-def dvd_of(vm: PsObject, owner: NodeId) -> DvdImage | None:
-    """Return the image in its first DVD drive that has one."""
-    paths = (drive.text("Path", longest=vm_settings.LONGEST_PATH) for drive in vm.objects("DvdDrives"))
-    path = next((file for file in paths if file.casefold().endswith(".iso")), "")
-    if not path:
-        return None
-    return DvdImage(path, None if path.casefold().startswith(_SHARED) else owner)
 
 
 def disabled_integration_services(vm: PsObject, findings: Findings | None = None) -> tuple[IntegrationService, ...]:
@@ -752,7 +747,6 @@ def vm_settings_table(vm: VirtualMachine) -> dict[str, Value]:
         "AutomaticStartAction": START_IN_POWERSHELL[vm.automatic.start],
         "AutomaticStartDelay": round(vm.automatic.delay_seconds),
         "AutomaticStopAction": STOP_IN_POWERSHELL[vm.automatic.stop],
-        "DvdDrives": [{"Path": "" if vm.dvd is None else vm.dvd.path}],
         "IntegrationServices": [
             {"Name": service.value, "Enabled": service not in vm.services_off} for service in IntegrationService
         ],

@@ -24,7 +24,9 @@ from hvgui.requests.migration.quick_migration import MoveVm, QuickMigrate
 from hvgui.requests.migration.settings import SetMigrationSettings
 from hvgui.requests.migration.storage_migration import CancelStorageMigration, MoveStorage
 
-_FIXED_IN_DIALOG = frozenset({"local-dvd", "not-possible-owner", "local-disk", "no-switch"})
+_FIXED_IN_DIALOG = frozenset(
+    {"local-dvd", "not-possible-owner", "local-disk", "no-switch", "local-file", "protected-inner-switch"}
+)
 """Codes of the problems that the Migrate dialog has a button for, so they don't keep it from opening."""
 
 

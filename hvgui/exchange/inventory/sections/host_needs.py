@@ -1,0 +1,115 @@
+"""What ties a VM to some nodes: files beside its disks, DVD drives, its virtual TPM and virtual SANs."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from itertools import pairwise
+
+from msgspec.structs import replace
+
+from hvgui.cluster.records.nodes import Node
+from hvgui.cluster.records.storage import DiskKind, VirtualDisk
+from hvgui.cluster.records.vm_settings import DvdImage, FileUse, LocalFile, TpmGuardian
+from hvgui.cluster.records.vms import VirtualMachine, with_discs
+from hvgui.cluster.values.ids import NodeId
+from hvgui.exchange.inventory.format.powershell_json import PsObject, Value
+from hvgui.exchange.inventory.sections.storage import InventoryStorage
+from hvgui.requests.checks.host_needs import can_unlock_tpm
+from hvgui.requests.vms.settings import LONGEST_PATH
+
+_FOLDERS = {
+    FileUse.CONFIGURATION: "ConfigurationLocation",
+    FileUse.CHECKPOINTS: "SnapshotFileLocation",
+    FileUse.SMART_PAGING: "SmartPagingFilePath",
+}
+_OF_CHECKPOINTS = (".avhd", ".avhdx")
+
+
+def with_host_offers(node: Node, host: PsObject | None) -> Node:
+    """Return the node with its certificates and virtual SANs, as far as they were read."""
+    if host is None:
+        return node
+    # With a Host Guardian Service, the keys aren't on the node.
+    has_own_keys = host.has("TpmCertificates") and not host.has("IsHostGuarded")
+    certificates = tuple(sorted({thumbprint.upper() for thumbprint in host.names("TpmCertificates")}))
+    return replace(
+        node,
+        tpm_certificates=certificates if has_own_keys else None,
+        virtual_sans=host.names("VirtualSans") if host.has("VirtualSans") else None,
+    )
+
+
+def with_host_needs(vm: VirtualMachine, entry: PsObject, owner: Node, storage: InventoryStorage) -> VirtualMachine:
+    """Return the VM with its discs, its local files, its guardians and its virtual SANs."""
+    vm = replace(
+        vm,
+        local_files=tuple(dict.fromkeys(_local_files(vm, entry, storage))),
+        tpm_guardians=tuple(_guardians(entry)) if entry.flag("TpmEnabled") else (),
+        virtual_sans=tuple(dict.fromkeys(entry.names("FibreChannelSans"))),
+    )
+    if vm.state.holds_memory and not can_unlock_tpm(owner, vm):
+        # It runs nonetheless, so the certificates don't tell where else it would. That is a gap.
+        vm = replace(vm, tpm_guardians=())
+    return with_discs(vm, discs_of(entry, vm.owner, storage))
+
+
+def _local_files(vm: VirtualMachine, entry: PsObject, storage: InventoryStorage) -> Iterator[LocalFile]:
+    for use, name in _FOLDERS.items():
+        folder = entry.text(name, longest=LONGEST_PATH)
+        if folder and storage.is_local(folder.rstrip("\\/") + "\\"):
+            yield LocalFile(use, folder, vm.owner)
+    for holder in (entry, *entry.quiet_objects("Checkpoints")):
+        for drive in holder.objects("HardDrives", "HardDiskDrives"):
+            yield from (LocalFile(FileUse.PARENT_DISK, path, vm.owner) for path in _local_parents(drive, storage))
+
+
+def _local_parents(drive: PsObject, storage: InventoryStorage) -> Iterator[str]:
+    """A local checkpoint file and the disk below it are one local disk, which the VM has already."""
+    child = drive.text("Path", longest=LONGEST_PATH)
+    parents = drive.names("ParentPaths", longest=LONGEST_PATH) or drive.names("ParentPath", longest=LONGEST_PATH)
+    for upper, parent in pairwise((child, *parents)):
+        is_same_disk = upper.lower().endswith(_OF_CHECKPOINTS) and storage.is_local(upper)
+        if storage.is_local(parent) and not is_same_disk:
+            yield parent
+
+
+def _guardians(entry: PsObject) -> Iterator[TpmGuardian]:
+    for guardian in entry.objects("TpmGuardians"):
+        encryption, signing = guardian.text("EncryptionCertificate"), guardian.text("SigningCertificate")
+        if encryption and signing:
+            yield TpmGuardian(encryption.upper(), signing.upper())
+
+
+def discs_of(entry: PsObject, owner: NodeId, storage: InventoryStorage) -> Iterator[DvdImage]:
+    """Yield the discs in a VM's DVD drives. A path that is no image is a physical drive of the node."""
+    for drive in entry.objects("DvdDrives"):
+        if path := drive.text("Path", longest=LONGEST_PATH):
+            yield DvdImage(path, owner if storage.is_local(path) else None, drive.flag("Exists") is False)
+
+
+def host_offers_table(node: Node) -> dict[str, Value]:
+    """Return a node's certificates and virtual SANs in inventory format, without those that aren't known."""
+    lists = {"TpmCertificates": node.tpm_certificates, "VirtualSans": node.virtual_sans}
+    return {name: list(values) for name, values in lists.items() if values is not None}
+
+
+def host_needs_table(vm: VirtualMachine) -> dict[str, Value]:
+    """Return what `with_host_needs` reads, except for parent disks. A folder on shared storage is written as empty."""
+    folders = {file.use: file.path for file in vm.local_files}
+    discs: list[Value] = [{"Path": disc.path, **({"Exists": False} if disc.is_missing else {})} for disc in vm.discs]
+    return {
+        **{name: folders.get(use, "") for use, name in _FOLDERS.items()},
+        "DvdDrives": discs or [{"Path": ""}],
+        "TpmEnabled": bool(vm.tpm_guardians),
+        "TpmGuardians": [
+            {"EncryptionCertificate": guardian.encryption, "SigningCertificate": guardian.signing}
+            for guardian in vm.tpm_guardians
+        ],
+        "FibreChannelSans": list(vm.virtual_sans),
+    }
+
+
+def parent_table(vm: VirtualMachine, disk: VirtualDisk) -> dict[str, Value]:
+    """Return the VM's first local parent disk, for the entry of a differencing disk."""
+    parents = [file.path for file in vm.local_files if file.use is FileUse.PARENT_DISK]
+    return {"ParentPath": parents[0]} if parents and disk.kind is DiskKind.DIFFERENCING else {}

@@ -1,0 +1,230 @@
+"""Findings on what several VMs need and some nodes lack, and on files and room that they will miss later."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Sequence
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.nodes import Node
+from hvgui.cluster.records.storage import VirtualDisk
+from hvgui.cluster.records.vm_settings import FileUse
+from hvgui.cluster.records.vms import (
+    VirtualMachine,
+    discs_to_eject,
+    memory_file_lun,
+    memory_file_volume,
+    reserves_memory_file,
+)
+from hvgui.cluster.rules.switches import protected_inner_adapters
+from hvgui.cluster.values.names import list_names, plural
+from hvgui.cluster.values.units import format_bytes
+from hvgui.lab.health.evidence import HealthEvidence
+from hvgui.lab.health.parts import (
+    CRITICAL,
+    INFO,
+    WARNING,
+    key_of,
+    of_node,
+    of_vm,
+    of_vms,
+    of_volume,
+    offered,
+    some_vms,
+)
+from hvgui.requests.checks.host_needs import TPM_STORE, binding_files, can_unlock_tpm, lacking_sans
+from hvgui.requests.checks.storage_checks import place_of
+from hvgui.requests.failover_rules.reasons import RefusalCode
+from hvgui.requests.health.report import HealthFinding, HealthFix, Urgency
+from hvgui.requests.network.adapters import SetAdapter
+from hvgui.requests.verdicts.vm_room import is_size_known
+from hvgui.requests.vms.settings import SetDvdDrive
+
+_MAX_DETAILS = 20
+
+
+def lacking_on_nodes(evidence: HealthEvidence, clustered: Sequence[VirtualMachine]) -> Iterator[HealthFinding]:
+    """Return the findings on certificates and virtual SANs that nodes lack, and on adapters that fail migrations."""
+    yield from _lacking(
+        evidence,
+        [vm for vm in clustered if vm.tpm_guardians],
+        lambda node, vm: not can_unlock_tpm(node, vm),
+        RefusalCode.NO_TPM_CERTIFICATES,
+        "certificates for virtual TPMs",
+        f"Export the certificates in '{TPM_STORE}' with their private keys, and import them on every node. Keep a copy"
+        " elsewhere: without them, an encrypted guest needs its recovery key.",
+    )
+    yield from _lacking(
+        evidence,
+        [vm for vm in clustered if vm.virtual_sans],
+        lambda node, vm: bool(lacking_sans(node, vm)),
+        RefusalCode.NO_VIRTUAL_SAN,
+        "a virtual Fibre Channel SAN",
+        "Create virtual SANs of the same names on every node, each with a Fibre Channel port.",
+    )
+    yield from _protected_inner_adapters(evidence, clustered)
+
+
+def missed_later(cluster: Cluster, clustered: Sequence[VirtualMachine]) -> Iterator[HealthFinding]:
+    """Return the findings that keep no VM on its node today."""
+    yield from _missing_isos(cluster)
+    yield from _local_folders(cluster, clustered)
+    yield from _no_room_to_save(cluster)
+
+
+def is_offline_for(evidence: HealthEvidence, vm: VirtualMachine, code: RefusalCode) -> bool:
+    """Return whether a VM stays offline after its node has failed, with this refusal among the reasons."""
+    result = evidence.losses.get(vm.owner)
+    why = result.reasons.get(vm.id) if result else None
+    if why is not None and code in why.refusals.codes:
+        return True
+    stay = evidence.bound.get(vm.id)
+    return stay is not None and code.value in stay.problem_codes and evidence.stays_offline(vm)
+
+
+def _lacking(
+    evidence: HealthEvidence,
+    vms: Sequence[VirtualMachine],
+    lacks: Callable[[Node, VirtualMachine], bool],
+    code: RefusalCode,
+    what: str,
+    advice: str,
+) -> Iterator[HealthFinding]:
+    cluster = evidence.cluster
+    members = [node for node in cluster.nodes.values() if node.is_member]
+    nodes_by_need: dict[object, list[Node]] = {}
+    refused: dict[int, list[Node]] = {}
+    for vm in vms:
+        need = vm.tpm_guardians, vm.virtual_sans, vm.possible_owners
+        if need not in nodes_by_need:
+            owners = (node for node in members if vm.possible_owners is None or node.id in vm.possible_owners)
+            nodes_by_need[need] = [node for node in owners if lacks(node, vm)]
+        if nodes_by_need[need]:
+            refused[vm.id] = nodes_by_need[need]
+    held = [vm for vm in vms if vm.id in refused]
+    if not held:
+        return
+    lacking_ids = {node.id for nodes in nodes_by_need.values() for node in nodes}
+    nodes = [node for node in members if node.id in lacking_ids]
+    offline = [vm for vm in held if is_offline_for(evidence, vm, code)]
+    if offline:
+        there = [vm.id for vm in offline if vm.owner == offline[0].owner]
+        stay, owner = plural(len(there), "stays", "stay"), cluster.nodes[offline[0].owner]
+        consequence = f"{some_vms(cluster, there)} {stay} offline if {owner.name} fails."
+    else:
+        consequence = f"{some_vms(cluster, [vm.id for vm in held])} can't run on every node."
+    yield HealthFinding(
+        code.value,
+        CRITICAL if offline else WARNING,
+        f"{list_names([node.name for node in nodes])} {plural(len(nodes), 'lacks', 'lack')} {what}",
+        consequence,
+        (*map(of_vm, offline or held), *map(of_node, nodes)),
+        HealthFix(advice),
+        Urgency.ON_FAILURE,
+        len(offline or held),
+        details=tuple(
+            f"{vm.name} can't run on {list_names([node.name for node in refused[vm.id]])}."
+            for vm in held[:_MAX_DETAILS]
+        ),
+    )
+
+
+def _protected_inner_adapters(evidence: HealthEvidence, vms: Sequence[VirtualMachine]) -> Iterator[HealthFinding]:
+    cluster = evidence.cluster
+    by_switch: dict[str, list[SetAdapter]] = {}
+    for vm in vms:
+        for index in protected_inner_adapters(cluster, vm):
+            by_switch.setdefault(vm.adapters[index].switch or "", []).append(SetAdapter(vm.id, index, protected=False))
+    for switch, requests in by_switch.items():
+        held = list(dict.fromkeys(request.vm for request in requests))
+        yield HealthFinding(
+            key_of("protected-inner-switch", switch),
+            WARNING if any(cluster.vms[vm].state.holds_memory for vm in held) else INFO,
+            f"{some_vms(cluster, held)} {plural(len(held), 'has', 'have')} a protected adapter on {switch}",
+            f"That isn't an external switch, so {plural(len(held), 'its', 'their')} live migrations fail.",
+            of_vms(cluster, held),
+            offered(cluster, "Turn off", f"Turn off Protected network for the adapters on {switch}.", requests),
+            Urgency.IN_MAINTENANCE,
+            len(held),
+        )
+
+
+def _missing_isos(cluster: Cluster) -> Iterator[HealthFinding]:
+    by_path: dict[str, list[VirtualMachine]] = {}
+    for vm in cluster.vms.values():
+        for disc in vm.discs if vm.can_run else ():
+            if disc.is_missing:
+                by_path.setdefault(disc.file_name, []).append(vm)
+    for name, vms in by_path.items():
+        held = list(dict.fromkeys(vm.id for vm in vms))
+        # A VM's local discs are ejected first, and have a finding of their own.
+        ready = [vm for vm in held if name in (disc.file_name for disc in discs_to_eject(cluster.vms[vm]))]
+        yield HealthFinding(
+            key_of("missing-iso", name),
+            WARNING,
+            f"{name} in the DVD drive of {some_vms(cluster, held)} is gone",
+            "The next start can fail, also that after a failover.",
+            of_vms(cluster, held),
+            offered(cluster, "Eject", f"Eject {name}.", [SetDvdDrive(vm) for vm in ready]),
+            Urgency.ON_FAILURE,
+            len(held),
+        )
+
+
+def _local_folders(cluster: Cluster, clustered: Sequence[VirtualMachine]) -> Iterator[HealthFinding]:
+    """A VM that is bound by its disks or its configuration has a finding whose fix moves these folders too."""
+    with_files = (vm for vm in clustered if vm.local_files and not binding_files(vm))
+    free = [vm for vm in with_files if all(disk.local_node is None for disk in vm.disks)]
+    paging = [vm for vm in free if vm.memory.settings.least_bytes < vm.memory.settings.startup_bytes]
+    kinds = (
+        (FileUse.CHECKPOINTS, free, "local-checkpoint-folder", "With the next checkpoint, no other node can start"),
+        (FileUse.SMART_PAGING, paging, "local-paging-folder", "A node with little memory may fail to restart"),
+    )
+    for use, vms, key, consequence in kinds:
+        if held := [vm.id for vm in vms if any(file.use is use for file in vm.local_files)]:
+            yield HealthFinding(
+                key,
+                WARNING if use is FileUse.CHECKPOINTS else INFO,
+                f"The {use.value} of {some_vms(cluster, held)} is on a local disk",
+                f"{consequence} {plural(len(held), 'it', 'them')}.",
+                of_vms(cluster, held),
+                HealthFix("Move the folder to a shared volume."),
+                Urgency.SOMEDAY,
+                len(held),
+            )
+
+
+def _no_room_to_save(cluster: Cluster) -> Iterator[HealthFinding]:
+    by_home: dict[VirtualDisk, list[VirtualMachine]] = {}
+    for vm in cluster.vms.values():
+        if vm.is_running and not vm.devices and not reserves_memory_file(cluster.profile, vm):
+            by_home.setdefault(VirtualDisk("", 0, volume=memory_file_volume(vm), lun=memory_file_lun(vm)), []).append(
+                vm
+            )
+    for home, vms in by_home.items():
+        place, needed_bytes = place_of(cluster, home), sum(vm.memory_bytes for vm in vms)
+        if place is None or needed_bytes <= place[2] or not _is_space_known(cluster, home):
+            continue
+        name, _, free_bytes = place
+        too_large = [vm.id for vm in vms if vm.memory_bytes > free_bytes]
+        held = too_large or [vm.id for vm in vms]
+        if too_large:
+            consequence = f"Saving or quick migrating {plural(len(held), 'it', 'them')} fails."
+        else:
+            consequence = "Each fits, but shutting down the cluster by saving them all fails."
+        volumes = () if home.volume is None else (of_volume(cluster.volumes[home.volume]),)
+        yield HealthFinding(
+            key_of("no-room-to-save", name),
+            WARNING if too_large else INFO,
+            f"{name} has no room to save {some_vms(cluster, held)}",
+            consequence,
+            (*volumes, *of_vms(cluster, held)),
+            HealthFix(
+                f"Free {format_bytes(needed_bytes - free_bytes)} there, or shut VMs down instead of saving them."
+            ),
+            Urgency.IN_MAINTENANCE,
+            len(held),
+        )
+
+
+def _is_space_known(cluster: Cluster, home: VirtualDisk) -> bool:
+    return home.volume is None or is_size_known(cluster, cluster.volumes[home.volume])
