@@ -53,6 +53,8 @@ class Topic(enum.Enum):
     INSTALLATION_OPTIONS = "installation options"
     NODE_CONDITION = "node condition"
     """What only findings of Health need of a node: see `Check`."""
+    NODE_FAULT = "node fault"
+    """Whether VMs can run on a node despite a fault that isn't simulated."""
     CLUSTER_CONDITION = "cluster condition"
     """The same for the cluster's names, volumes and Health Service."""
     SETUP = "setup"
@@ -216,6 +218,14 @@ class ReportedFault(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     amount: int = 0
     """A count, bytes or seconds, depending on its kind."""
 
+    @property
+    def may_stop_vms(self) -> bool:
+        """Return whether VMs that come to its node may not work there."""
+        if self.kind is BadState.ADAPTER_DOWN:
+            return self.amount == 0
+        is_hyper_v_stopped = self.kind is BadState.SERVICE_STOPPED and self.part.lower() == "vmms"
+        return is_hyper_v_stopped or self.kind is BadState.VOLUME_PAUSED
+
 
 class Check(enum.Enum):
     """Something that Health can only check if the inventory has it, and that no verdict depends on."""
@@ -231,6 +241,7 @@ class Check(enum.Enum):
     ERRORS = "recent errors"
     NETWORK_NAMES = "network names"
     VM_OPERATIONS = "vm operations"
+    CHECKPOINTS = "checkpoints"
     SAN_PATHS = "san paths"
     ISCSI = "iscsi"
     VOLUME_ACCESS = "volume access"

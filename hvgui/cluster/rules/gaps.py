@@ -42,6 +42,7 @@ _REMEDIES = {
     Topic.UNSHARED_DISKS: "Add the disk to the cluster and to the VM's role, or copy it to a virtual hard disk.",
     Topic.TABLE_QUESTION: "Settle the question in the VM's notes, and remove that note.",
     Topic.LIVE_MIGRATION: "Turn on live migration in the node's Hyper-V settings, and read the cluster again.",
+    Topic.NODE_FAULT: "Fix the fault, and read the cluster again.",
     Topic.SETUP: "Validate the real cluster, or import its inventory.",
     Topic.POOL: "Read the cluster again with the current collector, once its pool is healthy.",
 }
@@ -85,6 +86,9 @@ def _all_gaps(cluster: Cluster) -> Iterator[FactGap]:
     recorded = _recorded(cluster)
     yield from recorded.gaps
     yield from _noted_gaps(cluster)
+    faulty = {fault.name for fault in recorded.faults if fault.may_stop_vms}
+    if faulty and (nodes := tuple(node.id for node in cluster.nodes.values() if node.name in faulty)):
+        yield FactGap(Topic.NODE_FAULT, GapCause.MISSING, nodes)
     is_doubted = cluster.pool_doubt or any(fault.kind.is_of_pool for fault in recorded.faults)
     if is_doubted and not any(gap.topic is Topic.POOL for gap in recorded.gaps):
         yield FactGap(Topic.POOL, GapCause.MISSING)
@@ -147,6 +151,7 @@ def gap_clause(cluster: Cluster, gap: FactGap) -> str:
     clauses = {
         Topic.NODE: f"{names or 'a node'} couldn't be read",
         Topic.TABLE_QUESTION: f"a question about the imported table is open (see the notes of {names})",
+        Topic.NODE_FAULT: f"VMs may not work on {names or 'a node'} because of a reported fault",
         Topic.SETUP: "the imported table doesn't say how the cluster is set up",
         Topic.UNSHARED_DISKS: f"other nodes may not have the pass-through disk of {names or 'a VM'}",
         Topic.LIVE_MIGRATION: f"live migration is turned off on {names or 'a node'}",

@@ -31,7 +31,7 @@ from hvgui.lab.health.backups import backup_findings
 from hvgui.lab.health.bound_vms import bound_vm_findings
 from hvgui.lab.health.capacity import capacity_findings
 from hvgui.lab.health.cards import cards_of, night_findings
-from hvgui.lab.health.conditions import condition_findings, symptom_keys
+from hvgui.lab.health.conditions import condition_findings, symptom_keys, vms_on_one_connection
 from hvgui.lab.health.coverage import coverage
 from hvgui.lab.health.evidence import HealthEvidence
 from hvgui.lab.health.growth import growth_findings
@@ -146,7 +146,7 @@ def findings_of(evidence: HealthEvidence) -> list[HealthFinding]:
     bound = bound_vm_findings(evidence)
     objects = (thing for finding in bound if finding.severity is CRITICAL for thing in finding.objects)
     explained = {VmId(thing.id) for thing in objects if thing.kind == "vm"}
-    explained |= without_volume(evidence.cluster)
+    explained |= without_volume(evidence.cluster) | vms_on_one_connection(evidence.cluster)
     findings = [
         *present_findings(evidence, explained),
         *space_findings(evidence),

@@ -6,14 +6,15 @@ from collections.abc import Iterator, Sequence
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import BadState, ReportedFault
-from hvgui.cluster.records.storage import VolumeState
+from hvgui.cluster.records.storage import Volume, VolumeState
 from hvgui.cluster.rules.gaps import open_faults
 from hvgui.cluster.rules.storage_access import volume_state
+from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.names import list_names, plural
 from hvgui.cluster.values.units import GIB, format_bytes, format_seconds
 from hvgui.lab.health.condition_wording import CONDITIONS, SERVICES, Each
 from hvgui.lab.health.parts import CRITICAL, count_of, key_of, of_cluster, of_node, of_vms, of_volume
-from hvgui.requests.health.report import HealthFinding, HealthFix, HealthSeverity
+from hvgui.requests.health.report import HealthFinding, HealthFix
 
 _EXHAUSTED_BYTES = GIB
 _MAX_DETAILS = 20
@@ -45,13 +46,36 @@ def symptom_keys(cluster: Cluster) -> set[str]:
     }
 
 
+def vms_on_one_connection(cluster: Cluster) -> set[VmId]:
+    """Return the VMs on volumes that only one node is connected to. That explains why they don't fail over."""
+    volumes = (_volume_of(cluster, fault) for fault in open_faults(cluster) if _leaves_one_connection(cluster, fault))
+    return {vm for volume in volumes if volume is not None for vm in cluster.vms_on_volume(volume.id)}
+
+
+def _volume_of(cluster: Cluster, fault: ReportedFault) -> Volume | None:
+    return next((volume for volume in cluster.volumes.values() if volume.name == fault.part), None)
+
+
+def _leaves_one_connection(cluster: Cluster, fault: ReportedFault) -> bool:
+    volume = _volume_of(cluster, fault) if fault.kind is BadState.VOLUME_NOT_CONNECTED else None
+    if volume is None or (connected := cluster.luns[volume.lun].paths) is None:
+        return False
+    return sum(cluster.nodes[node].is_up for node in connected) <= 1 and bool(cluster.vms_on_volume(volume.id))
+
+
 def _still_applies(cluster: Cluster, fault: ReportedFault) -> bool:
-    """Return whether the lab still has its node and volume, and hasn't given its VM enough memory."""
+    """Return whether the lab still has its node and volume, and hasn't removed its cause."""
     if fault.kind is BadState.VM_SHORT_OF_MEMORY and fault.vm is not None:
         return cluster.vms[fault.vm].memory.settings.most_bytes < fault.amount
-    if fault.kind in _OF_VOLUMES and all(volume.name != fault.part for volume in cluster.volumes.values()):
+    node = next((node for node in cluster.nodes.values() if node.name == fault.name and node.is_member), None)
+    if fault.name and node is None:
         return False
-    return not fault.name or any(node.name == fault.name and node.is_member for node in cluster.nodes.values())
+    if fault.kind not in _OF_VOLUMES:
+        return True
+    volume = _volume_of(cluster, fault)
+    if volume is not None and node is not None and fault.kind is BadState.VOLUME_NOT_CONNECTED:
+        return node.id not in (cluster.luns[volume.lun].paths or cluster.nodes)
+    return volume is not None
 
 
 def _finding(cluster: Cluster, name: str, faults: Sequence[ReportedFault]) -> HealthFinding:
@@ -76,7 +100,7 @@ def _finding(cluster: Cluster, name: str, faults: Sequence[ReportedFault]) -> He
     key = first.kind.value.replace(" ", "-")
     return HealthFinding(
         key_of(key, name) if name else key,
-        _severity(first),
+        CRITICAL if any(_is_critical(cluster, fault) for fault in faults) else wording.severity,
         wording.title.format_map(words),
         wording.consequence.format_map(words),
         (*nodes, *vms, *(volumes if first.kind in _OF_VOLUMES else ())) or (of_cluster(cluster),),
@@ -88,10 +112,11 @@ def _finding(cluster: Cluster, name: str, faults: Sequence[ReportedFault]) -> He
     )
 
 
-def _severity(fault: ReportedFault) -> HealthSeverity:
-    if fault.kind is BadState.SYSTEM_DRIVE_FULL and fault.amount < _EXHAUSTED_BYTES:
-        return CRITICAL
-    return CONDITIONS[fault.kind].severity
+def _is_critical(cluster: Cluster, fault: ReportedFault) -> bool:
+    """Return whether a node has run out of space, its VMs have no network, or one failure takes a volume offline."""
+    if fault.kind is BadState.SYSTEM_DRIVE_FULL:
+        return fault.amount < _EXHAUSTED_BYTES
+    return (fault.kind is BadState.ADAPTER_DOWN and fault.may_stop_vms) or _leaves_one_connection(cluster, fault)
 
 
 def _details(cluster: Cluster, faults: Sequence[ReportedFault]) -> tuple[str, ...]:

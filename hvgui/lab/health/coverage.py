@@ -40,7 +40,7 @@ _READ: tuple[tuple[str, dict[Check, str]], ...] = (
     (
         "{}",
         {
-            Check.ADAPTERS: "team members, packet sizes",
+            Check.ADAPTERS: "network adapters",
             Check.MIGRATION_PORTS: "migration ports",
             Check.MAC_RANGES: "MAC address ranges",
             Check.NETWORK_NAMES: "the cluster's names",
@@ -75,6 +75,10 @@ def coverage(evidence: HealthEvidence) -> tuple[tuple[str, ...], tuple[str, ...]
     cluster, gaps = evidence.cluster, open_gaps(evidence.cluster)
     lacking = {gap.topic for gap in gaps if not _is_only_of_shares(cluster, gap)}
     checked = [] if evidence.node_failure.value == "unknown" else ["the failure of each node"]
+    if Topic.SETUP in lacking:  # A table only lists VMs.
+        lacking |= {Topic.QUORUM, Topic.UPDATES, Topic.PROCESSOR_MODELS, Topic.SWITCHES, Topic.ROLES}
+    if cluster.gaps.is_recorded and Check.CHECKPOINTS not in cluster.gaps.checks:
+        lacking.add(Topic.CHECKPOINTS)
     for phrase, parts in _SIMULATED:
         checked += _joined(phrase, [part for part, topics in parts.items() if lacking.isdisjoint(topics)])
     checked.append("the tests of Validate that take no disk offline")
@@ -83,6 +87,8 @@ def coverage(evidence: HealthEvidence) -> tuple[tuple[str, ...], tuple[str, ...]
     done = (FURTHER_LOW_MEMORY,) if evidence.is_complete else ()
     not_checked = [phrase for phrase in evidence.assessment.not_checked if phrase not in done]
     not_checked += [gap_phrase(cluster, gap) for gap in gaps if gap.topic not in _NAMED_OTHERWISE]
+    if Topic.CHECKPOINTS in lacking and all(gap.topic is not Topic.CHECKPOINTS for gap in gaps):
+        not_checked.append("checkpoints")
     if is_imported(cluster):
         for phrase, checks in _READ:
             needed = [check for check in checks if _applies(cluster, check)]

@@ -59,7 +59,7 @@ def not_read_findings(evidence: HealthEvidence) -> Iterator[HealthFinding]:
         elif gap.topic is Topic.VM_MEMORY and gap.vms:
             if vms := tuple(vm for vm in gap.vms if vm not in on_unread_nodes):
                 yield _finding(cluster, replace(gap, vms=vms))
-        elif not (gap.topic is Topic.POOL and has_pool_finding):
+        elif gap.topic is not Topic.NODE_FAULT and not (gap.topic is Topic.POOL and has_pool_finding):
             yield _finding(cluster, gap)
 
 

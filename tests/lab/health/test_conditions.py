@@ -18,6 +18,7 @@ from hvgui.cluster.records.readings import Readings
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.exchange.inventory.anonymizing import anonymize_inventory
 from hvgui.exchange.inventory.writing import inventory_of
+from hvgui.gui.model.labels.storage import mpio_rows
 from hvgui.lab.health.check import findings_of, first_look
 from hvgui.lab.health.condition_wording import CONDITIONS
 from hvgui.lab.health.evidence import HealthEvidence
@@ -117,6 +118,7 @@ MIGRATED_LATER = setting(
 NO_CONNECTION = setting("volumeStates.0", StateInfo="BlockRedirected", BlockRedirectedIOReason="NoDiskConnectivity")
 LOST_PATHS = setting("hosts.0.MpioDisks.0", NumberPaths=2)
 LOST_SESSION = setting("hosts.0", IscsiSessions=[{"IsPersistent": True, "NumberOfConnections": 1}])
+NO_ADAPTER = setting("hosts.1.NetAdapters.*", MediaConnectState="Disconnected")
 VMMS_STOPPED = setting("hosts.0.Services.0", Started=False, StartMode="Disabled")
 WARNINGS: list[tuple[str, str, Change]] = [
     ("restart-pending", "HV1, HV2 and HV3 are", setting("hosts.*.Restart", RebootPending=True)),
@@ -133,7 +135,6 @@ WARNINGS: list[tuple[str, str, Change]] = [
     ("name-sign-in", "PLANT", setting("networkNames.0", StatusKerberos=1326, StatusDNS=9005)),
     ("name-not-in-dns", "PLANT", setting("networkNames.0", StatusDNS=9005)),
     ("adapter-down", "HV2 has lost the link of Port 2", setting("hosts.1.NetAdapters.1", MediaConnectState=2)),
-    ("adapter-down", "Port 1 and Port 2", setting("hosts.1.NetAdapters.*", MediaConnectState="Disconnected")),
     ("packet-size", "HV3 has", setting("hosts.2.NetAdapters.2", MtuSize=9000)),
     ("no-migration-listener", "HV1", setting("hosts.0", MigrationPorts=[])),
     ("mac-range", "HV1 and HV2", setting("hosts.1.VMHost", MacAddressMinimum="00155D0A0000")),
@@ -257,9 +258,30 @@ def test_fault_of_the_health_service_is_left_out_if_its_cause_has_a_finding(fold
     assert "health-service" not in [finding.kind for finding in new_findings(both(fault, drive), folder, has_pool=True)]
 
 
-def test_system_drive_without_space_is_critical(folder: Path) -> None:
-    (finding,) = new_findings(setting("hosts.0.SystemVolume", FreeSpace=0), folder)
+@pytest.mark.parametrize("change", [setting("hosts.0.SystemVolume", FreeSpace=0), NO_ADAPTER])
+def test_node_without_space_or_network_is_critical(change: Change, folder: Path) -> None:
+    (finding,) = new_findings(change, folder)
     assert finding.severity == "critical"
+
+
+@pytest.mark.parametrize(
+    ("change", "value"),
+    [
+        (NO_ADAPTER, "unknown"),
+        (VMMS_STOPPED, "unknown"),
+        (setting("volumeStates.0", StateInfo="Paused"), "unknown"),
+        (setting("hosts.1.NetAdapters.1", MediaConnectState=2), "yes"),
+    ],
+)
+def test_failover_is_unknown_if_vms_may_not_work_on_a_node(change: Change, value: str, folder: Path) -> None:
+    assert HealthEvidence(cluster_of(changed(change), folder)).node_failure.value == value
+
+
+def test_node_shows_its_paths(folder: Path) -> None:
+    disks = [{"SerialNumber": serial, "NumberPaths": paths} for serial, paths in (("A", 4), ("B", 1), ("C", 4))]
+    cluster = cluster_of(changed(both(setting("hosts.0", MpioDisks=disks), setting("hosts.1", MpioDisks=None))), folder)
+    shown = [mpio_rows(cluster, node)[0][1] for node in cluster.nodes.values()]
+    assert shown == ["1 path to 1 LUN, 4 paths to 2 LUNs", "Not read", "4 paths to 1 LUN"]
 
 
 def test_only_node_that_is_connected_to_a_volume_cannot_fail(folder: Path) -> None:
@@ -267,6 +289,8 @@ def test_only_node_that_is_connected_to_a_volume_cannot_fail(folder: Path) -> No
     for copy in (cluster, cluster_of(inventory_of(cluster.record()), folder)):
         verdict = HealthEvidence(copy).node_failure
         assert (verdict.value, verdict.failing) == ("no", ("HV2",))
+    critical = [finding.key for finding in findings(cluster) if finding.severity == "critical"]
+    assert critical == ["volume-not-connected:hv1", "volume-not-connected:hv3"]
 
 
 def test_conditions_survive_writing_and_anonymizing(folder: Path) -> None:
@@ -296,7 +320,7 @@ def test_finding_goes_with_its_cause_in_the_lab(folder: Path) -> None:
 
 
 def test_every_bad_state_has_a_finding(folder: Path) -> None:
-    cluster = cluster_of(sound(), folder)
+    cluster = cluster_of(changed(NO_CONNECTION), folder)
     faults = [ReportedFault(kind, "HV1", VmId(vm), part="Lager", amount=99 * GIB) for kind in BadState for vm in (0, 1)]
     cluster.put(FactGaps(faults=tuple(faults), is_recorded=True))
     assert len(
@@ -313,6 +337,7 @@ def test_every_bad_state_has_a_finding(folder: Path) -> None:
         ("access to volumes", setting("", volumeStates=None)),
         ("updates", setting("", problems=[{"where": "HV1: updates"}])),
         ("checkpoints", setting("", problems=[{"where": "HV1: Kessel: Get-VMSnapshot"}])),
+        ("checkpoints", setting("vms.*", Checkpoints=None)),
         ("quorum", setting("", quorum={})),
     ],
 )

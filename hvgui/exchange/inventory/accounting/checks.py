@@ -23,7 +23,7 @@ _OF_HOSTS = {
 
 def possible_checks(parts: ImportedParts) -> tuple[Check, ...]:
     """Return the checks that no node which answered lacks the facts for."""
-    root, hosts = parts.root, parts.quiet_hosts
+    root, hosts, vms = parts.root, parts.quiet_hosts, list(parts.vms.listed.values())
 
     def all_hosts_have(path: str) -> bool:
         owner, _, name = path.rpartition(".")
@@ -34,7 +34,8 @@ def possible_checks(parts: ImportedParts) -> tuple[Check, ...]:
         Check.SAN_PATHS: bool(hosts) and all(map(paths_by_lun, hosts.values())),
         Check.ERRORS: bool(hosts) and with_log.issuperset(hosts),
         Check.NETWORK_NAMES: any(name.has("StatusKerberos") for name in root.quiet_objects("networkNames")),
-        Check.VM_OPERATIONS: all(vm.raw("OperationalStatus") for vm in parts.vms.listed.values()),
+        Check.VM_OPERATIONS: all(vm.raw("OperationalStatus") for vm in vms),
+        Check.CHECKPOINTS: not vms or any(vm.has("Checkpoints") for vm in vms),
         Check.VOLUME_ACCESS: bool(root.raw("volumeStates")),
         Check.HEALTH_SERVICE: root.has("healthFaults"),
     }

@@ -31,11 +31,15 @@ def node_faults(cluster: Cluster, parts: ImportedParts) -> Iterator[ReportedFaul
     """Yield the bad states of the nodes that answered, and of the cluster's names."""
     hosts = [(cluster.nodes[NodeId(number)], host) for number, host in parts.quiet_hosts.items()]
     uses_iscsi = any(host.raw("IscsiSessions") for _, host in hosts)
+    vms = parts.vms.listed.values() if any(host.has("NetAdapters") for _, host in hosts) else ()
+    used_switches = {
+        adapter.text("SwitchName").lower() for vm in vms for adapter in vm.quiet_objects("NetworkAdapters")
+    }
     for node, host in hosts:
         yield from _restarts(node, host)
         yield from _services(node, host, uses_iscsi=uses_iscsi)
         yield from _system_drive(node, host)
-        yield from _lost_adapters(cluster, node, host)
+        yield from _lost_adapters(cluster, node, host, used_switches)
     yield from _clocks(hosts)
     yield from _firmware(hosts)
     yield from _packet_sizes(cluster, hosts)
@@ -72,19 +76,15 @@ def _system_drive(node: Node, host: PsObject) -> Iterator[ReportedFault]:
         yield ReportedFault(BadState.SYSTEM_DRIVE_FULL, node.name, amount=free_bytes)
 
 
-def _lost_adapters(cluster: Cluster, node: Node, host: PsObject) -> Iterator[ReportedFault]:
+def _lost_adapters(cluster: Cluster, node: Node, host: PsObject, used_switches: set[str]) -> Iterator[ReportedFault]:
     """A switch that has lost all its adapters only counts if VMs use it, and no cluster network shows the loss."""
     states = {adapter.text("Name"): adapter.text("MediaConnectState") for adapter in host.quiet_objects("NetAdapters")}
     down = {name for name, state in states.items() if state.lower() not in ("", "1", "connected")}
-    for switch in host.quiet_objects("Switches") if down else ():
+    has_lost_link = any(link.node == node.id and not link.up for link in cluster.links.values())
+    for switch in host.quiet_objects("Switches"):
         members, name = switch.names("NetAdapterNames"), switch.text("Name")
-        if down.issuperset(members):
-            networks = (network.id for network in cluster.networks.values() if network.name == name)
-            uses = {(name, None), *(("", network) for network in networks)}
-            adapters = (adapter for vm in cluster.vms.values() for adapter in vm.adapters)
-            is_used = any(adapter.switch == name or (adapter.switch, adapter.network) in uses for adapter in adapters)
-            if not is_used or any(link.node == node.id and not link.up for link in cluster.links.values()):
-                continue
+        if down.issuperset(members) and (has_lost_link or name.lower() not in used_switches):
+            continue
         lost = [member for member in members if member in down]
         for member in lost:
             yield ReportedFault(BadState.ADAPTER_DOWN, node.name, part=member, amount=len(members) - len(lost))
@@ -154,7 +154,9 @@ def _mac_ranges(hosts: Hosts) -> Iterator[ReportedFault]:
 
 def _network_names(root: PsObject) -> Iterator[ReportedFault]:
     has_accounts = root.child("cluster").text("AdministrativeAccessPoint").lower() in ("", "1", "activedirectoryanddns")
-    for name in root.quiet_objects("networkNames") if has_accounts else ():
+    if not has_accounts:
+        return
+    for name in root.quiet_objects("networkNames"):
         if name.number("StatusKerberos"):
             yield ReportedFault(BadState.NAME_SIGN_IN, part=name.text("Name"))
         elif name.number("StatusDNS"):

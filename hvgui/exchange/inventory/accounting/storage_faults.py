@@ -35,19 +35,20 @@ def storage_faults(cluster: Cluster, parts: ImportedParts) -> list[ReportedFault
 
 def _of_volumes(cluster: Cluster, parts: ImportedParts) -> Iterator[ReportedFault]:
     on_san, listed = luns_outside_pool(cluster), parts.storage.listed
+    volumes_seen = Counter[str]()  # A disk can have several volumes, in the order of its partitions.
     for number, entry in listed.items():
-        volume = cluster.volumes[number]
-        systems = [part.text("FileSystem").lower() for part in entries_at(entry, "SharedVolumeInfo.Partition")]
-        position = [other for other in listed if listed[other] is entry].index(number)
-        if volume.lun in on_san and "refs" in "".join(systems[position : position + 1]):
-            yield ReportedFault(BadState.REFS_ON_SAN, part=volume.name)
+        volume, position = cluster.volumes[number], volumes_seen[entry.where]
+        volumes_seen[entry.where] += 1
+        for info in entries_at(entry, "SharedVolumeInfo")[position : position + 1]:
+            if volume.lun in on_san and "refs" in info.child("Partition").text("FileSystem").lower():
+                yield ReportedFault(BadState.REFS_ON_SAN, part=volume.name)
     for access in volume_accesses(parts.root, parts.nodes, listed):
         volume, node = cluster.volumes[access.volume], cluster.nodes[access.node]
         if not node.is_up or volume.state not in (VolumeState.DIRECT, VolumeState.REDIRECTED):
             continue
         if access.is_refs and volume.lun in on_san:
             yield ReportedFault(BadState.REFS_ON_SAN, part=volume.name)
-        if access.lacks_connection and volume.lun in on_san:
+        if node.id not in (cluster.luns[volume.lun].paths or cluster.nodes):
             yield ReportedFault(BadState.VOLUME_NOT_CONNECTED, node.name, part=volume.name)
         elif access.is_paused:
             yield ReportedFault(BadState.VOLUME_PAUSED, node.name, part=volume.name)

@@ -22,7 +22,7 @@ def gap_sections(cluster: Cluster) -> dict[str, Value]:
             "Volumes": [cluster.volumes[volume].name for volume in gap.volumes],
         }
         for gap in open_gaps(cluster)
-        if gap.topic not in _IN_NOTES
+        if gap.topic not in _IN_NOTES and gap.topic is not Topic.NODE_FAULT  # That follows from `faults`.
     ]
     faults: list[Value] = [
         {
