@@ -138,6 +138,7 @@ QLabel[role="title"] { font-size: ${name_points}pt; font-weight: 600; }
 QLabel[role="program"] { font-size: ${program_points}pt; font-weight: 600; }
 QPushButton[role="link"] { background: transparent; color: $accent; border: 1px solid transparent; padding: 2px 0;
     min-width: 0; min-height: 18px; }
+QPushButton[role="link"]#alike { padding: 0; min-height: 0; }
 QPushButton[role="link"]:hover { text-decoration: underline; }
 QPushButton[role="link"]:focus { border-color: $accent; }
 QPushButton[role="link"][tone="good"] { color: $good; }

@@ -19,6 +19,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.gaps import Question
 from hvgui.cluster.records.readings import Reading
+from hvgui.cluster.records.vms import Priority
 from hvgui.cluster.results.what_if import WhatIfCase, WhatIfKind
 from hvgui.cluster.rules.gaps import doubts
 from hvgui.cluster.values.ids import VmId
@@ -167,7 +168,14 @@ def findings_of(evidence: HealthEvidence) -> list[HealthFinding]:
         finding for finding in findings if _PART_OF.get(finding.key) not in keys and finding.key not in symptoms
     ]
     findings += [*night_findings(evidence, findings), *validated_findings(evidence, findings)]
-    return sorted(_with_unique_keys(findings), key=_rank)
+    # Among findings of the same rank, the one about a VM of higher priority comes first.
+    by_priority = sorted(_with_unique_keys(findings), key=lambda finding: -_priority(evidence.cluster, finding))
+    return sorted(by_priority, key=_rank)
+
+
+def _priority(cluster: Cluster, finding: HealthFinding) -> Priority:
+    vms = (cluster.vms.get(VmId(thing.id)) for thing in finding.objects if thing.kind == "vm")
+    return max((vm.priority for vm in vms if vm is not None), default=Priority.MEDIUM)
 
 
 def _rank(finding: HealthFinding) -> tuple[bool, int, int, float, int]:

@@ -9,6 +9,7 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.network import SLOW_LINK, Link
 from hvgui.cluster.results.validation import ValidationFinding
+from hvgui.cluster.rules.storage_access import storage_networks
 from hvgui.cluster.values.names import list_names, plural
 from hvgui.cluster.values.units import format_bytes, format_link_speed
 from hvgui.lab.health.parts import WARNING, about, of_node
@@ -23,7 +24,7 @@ def with_cost_of_slow_link(
 ) -> HealthFinding:
     """Return the finding on Validate's troubles with the speed of links, told for the slowest ones."""
     slow = [link for trouble in troubles for link in _links_of(cluster, trouble)]
-    worst = min(slow, key=lambda link: link.bytes_per_second)
+    worst = min(slow, key=lambda link: (not _carries_migrations(cluster, link), link.bytes_per_second))
     network, speed = cluster.networks[worst.network], worst.bytes_per_second
     slowest = [link for link in slow if (link.network, link.bytes_per_second) == (network.id, speed)]
     fastest = max(SLOW_LINK, *(link.bytes_per_second for link in cluster.links.values() if link.network == network.id))
@@ -32,16 +33,19 @@ def with_cost_of_slow_link(
     title = f"{names} {plural(len(nodes), 'is', 'are')} connected to {network.name} at only {format_link_speed(speed)}"
     if others := len(slow) - len(slowest):
         title += f" (and {others:,} more)"
-    drain_cost = _drain_cost(cluster, max(slowest, key=lambda link: cluster.assigned_bytes_on(link.node)), fastest)
     factor = round(fastest / speed, 1)
-    usual_cost = f"Transfers over it take up to {factor:,g} times as long as at {format_link_speed(fastest)}."
+    cost = f"Transfers over it take up to {factor:,g} times as long as at {format_link_speed(fastest)}."
+    if migrating := [link for link in slowest if _carries_migrations(cluster, link)]:
+        cost = _drain_cost(cluster, max(migrating, key=lambda link: cluster.assigned_bytes_on(link.node)), fastest)
+    is_of_pool = cluster.pool.exists and any(link.network in storage_networks(cluster, link.node) for link in slow)
     return replace(
         finding,
-        severity=WARNING if drain_cost else finding.severity,
+        severity=WARNING if migrating or is_of_pool else finding.severity,
         title=title,
-        consequence=drain_cost or usual_cost,
+        consequence=f"{cost} The pool's writes and repairs are slower too." if is_of_pool else cost,
         objects=tuple(dict.fromkeys((*map(of_node, nodes), *finding.objects))),
         fix=HealthFix(f"Check the cable, the switch port and the adapter of {names}, or use a faster adapter."),
+        explains=("slow-storage-network",) if is_of_pool else (),
     )
 
 
@@ -50,13 +54,14 @@ def _links_of(cluster: Cluster, trouble: ValidationFinding) -> list[Link]:
     return [link for link in cluster.links.values() if {("node", link.node), ("network", link.network)} <= ends]
 
 
-def _drain_cost(cluster: Cluster, link: Link, fast_bytes_per_second: float) -> str:
-    """Return how long a node's memory takes over its link. Empty: its live migrations don't use the link."""
+def _carries_migrations(cluster: Cluster, link: Link) -> bool:
     vms = [cluster.vms[vm] for vm in cluster.vms_on(link.node) if cluster.vms[vm].is_running]
     targets = (node.id for node in cluster.nodes.values() if node.id != link.node and node.is_member)
     networks = (migration_network(cluster, vm, target) for target in targets for vm in vms[:1])
-    if not any(network is not None and network.id == link.network for network in networks):
-        return ""
+    return any(network is not None and network.id == link.network for network in networks)
+
+
+def _drain_cost(cluster: Cluster, link: Link, fast_bytes_per_second: float) -> str:
     size = cluster.assigned_bytes_on(link.node)
     return (
         f"To drain {cluster.nodes[link.node].name}, the link needs {about(size / link.bytes_per_second)} for "

@@ -40,8 +40,10 @@ def validated_findings(evidence: HealthEvidence, others: Sequence[HealthFinding]
             troubles.sort(key=lambda trouble: trouble.verdict is not Verdict.FAILED)
             wording = wordings[troubles[0].code]
             finding = _finding(evidence.cluster, key_of("validate", f"{result.id} {key}"), wording, troubles)
-            is_slow_link = troubles[0].code in SLOW_LINK_CODES
-            yield with_cost_of_slow_link(evidence.cluster, finding, troubles) if is_slow_link else finding
+            if troubles[0].code in SLOW_LINK_CODES:
+                finding = with_cost_of_slow_link(evidence.cluster, finding, troubles)
+            explained.update(finding.explains)
+            yield finding
 
 
 def _finding(cluster: Cluster, key: str, wording: CauseWording, troubles: list[ValidationFinding]) -> HealthFinding:

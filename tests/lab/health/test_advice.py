@@ -11,6 +11,7 @@ from hvgui.cluster.records.network import GIGABIT
 from hvgui.cluster.records.storage import VolumeState
 from hvgui.cluster.records.vms import Priority
 from hvgui.cluster.releases.profiles import PROFILES
+from hvgui.cluster.rules.storage_access import storage_networks
 from hvgui.cluster.values.ids import LunId, NodeId, VmId, VolumeId
 from hvgui.engine.new_world import new_world
 from hvgui.exchange.reports.health_report import health_html
@@ -23,6 +24,7 @@ from hvgui.requests.core.problems import vm_names
 from hvgui.requests.failover.failover_policy import SetFailoverPolicy
 from hvgui.requests.health.report import HealthFinding, HealthSeverity
 from made_up_night import made_up_night
+from pool_labs import pool_record
 from small_cluster import small_record, small_vm
 
 
@@ -74,6 +76,21 @@ def test_slow_link_names_its_node_and_its_cost() -> None:
         cost = "about 1 min for 8 GB of uncompressed memory, instead of about 7" if is_for_migration else "10 times"
         assert cost in finding.consequence
         assert finding.severity is (HealthSeverity.WARNING if is_for_migration else HealthSeverity.INFO)
+
+
+def test_slow_link_of_a_pool_is_one_finding() -> None:
+    cluster = Cluster(pool_record())
+    for network in storage_networks(cluster, NodeId(1)):
+        cluster.put(replace(cluster.links[NodeId(1), network], bytes_per_second=GIGABIT))
+    (finding,) = (finding for finding in first_look(cluster).findings if finding.kind == "validate")
+    assert finding.title.startswith(cluster.nodes[NodeId(1)].name) and "repairs are slower" in finding.consequence
+
+
+def test_same_fault_comes_first_on_the_vm_of_higher_priority() -> None:
+    cluster = five_vms(Priority.HIGH)
+    for vm in list(cluster.vms.values()):
+        cluster.put(replace(vm, possible_owners=(vm.owner,)))
+    assert first_look(cluster).findings[0].key == "one-owner:vm04"
 
 
 def test_runbook_and_reports_call_nodes_by_their_own_release() -> None:

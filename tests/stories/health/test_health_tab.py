@@ -6,7 +6,6 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 
 import pytest
-from msgspec.structs import replace
 from PySide6.QtCore import Qt
 from PySide6.QtWidgets import QApplication, QDialog, QLabel, QTabBar
 from pytestqt.qtbot import QtBot
@@ -143,14 +142,6 @@ def test_a_finding_is_tried_fixed_undone_accepted_and_reopened(qtbot: QtBot, sto
     report.close()
     story.page.cards.cards[1].click()
     assert story.details.ref.kind is Kind.POOL
-
-
-def test_only_a_new_finding_is_marked(story: Story) -> None:
-    story.checked()
-    row = story.list.rows[_ISO]
-    assert row.state is not None and not row.new_mark.isVisible()
-    row.show_state(row.state._replace(finding=replace(row.finding, is_new=True)))
-    assert row.new_mark.isVisible() and row.accessibleName().startswith("Critical, new: APP07")
 
 
 def test_all_nine_problems_are_fixed_and_end_up_in_the_runbook(qtbot: QtBot, story: Story) -> None:

@@ -38,6 +38,7 @@ _TRYING = "Trying it on a copy of the lab..."
 _LAID_OUT_MS = 40
 """Wrapped text needs a few turns of the event loop to find its height."""
 _PROGRESS_MS, _PROGRESS_WIDTH = 150, 70
+_Likeness = tuple[str, HealthSeverity]
 
 
 class FindingGroup(QWidget):
@@ -49,6 +50,9 @@ class FindingGroup(QWidget):
         """`titles`: those of its button for one finding and for several. An open group has no such button."""
         super().__init__(parent)
         self.findings: Sequence[HealthFinding] = ()
+        self.unfolded: set[_Likeness] = set()
+        """The findings of these likenesses all have rows."""
+        self._alike: dict[_Likeness, list[HealthFinding]] = {}
         self.limit, self._titles = _PAGE * is_open, titles
         self._head, self.fold = self._line(f"{name} findings", self._fold)
         self._foot, self.more = self._line(f"more {name} findings", self._show_more)
@@ -65,18 +69,50 @@ class FindingGroup(QWidget):
         line.setLayout(hbox(button, margins=(0, 1, 0, 0)))
         return line, button
 
+    def take(self, findings: Sequence[HealthFinding]) -> None:
+        """Take its findings. In a long list, the same fault on further VMs is folded, or it would bury the others."""
+        self.findings, self._alike = findings, {}
+        for finding in findings:
+            likeness = _likeness(finding) if len(findings) > _PAGE else (finding.key, finding.severity)
+            self._alike.setdefault(likeness, []).append(finding)
+
+    @property
+    def listed(self) -> list[HealthFinding]:
+        """The findings that aren't folded into another one."""
+        parts = (alike if likeness in self.unfolded else alike[:1] for likeness, alike in self._alike.items())
+        return [finding for part in parts for finding in part]
+
     @property
     def shown(self) -> Sequence[HealthFinding]:
         """The findings that have rows."""
-        return self.findings[: self.limit]
+        return self.listed[: self.limit]
+
+    def followers_of(self, finding: HealthFinding) -> Sequence[HealthFinding]:
+        """Return the findings that can be folded into this one."""
+        alike = self._alike.get(_likeness(finding), ())
+        return alike[1:] if alike and alike[0].key == finding.key else ()
+
+    def toggle_alike(self, finding: HealthFinding) -> None:
+        """Show or hide the findings that are like this one."""
+        self.unfolded ^= {_likeness(finding)}
+        if _likeness(finding) in self.unfolded:
+            self.limit += min(_PAGE, len(self.followers_of(finding)))
+        self.toggled.emit()
+
+    def reveal(self, finding: HealthFinding) -> None:
+        """Give one of its findings a row."""
+        if finding not in self.listed:
+            self.unfolded.add(_likeness(finding))
+        self.limit = max(_PAGE, self.limit, self.listed.index(finding) + 1)
 
     def hold(self, rows: Sequence[HealthRow]) -> None:
         """Arrange the rows of the findings that are shown."""
         for place, row in enumerate(rows):
             if self._column.indexOf(row) != place:
                 self._column.insertWidget(place, row)
+            row.show_followers(self.followers_of(row.finding), are_shown=_likeness(row.finding) in self.unfolded)
             row.show()
-        rest = len(self.findings) - len(rows)
+        rest = len(self.listed) - len(rows)
         self._head.setVisible(self._can_fold and bool(self.findings))
         self._foot.setVisible(bool(rows) and rest > 0)
         self.fold.setText("  " + counted(len(self.findings), *self._titles))
@@ -196,9 +232,10 @@ class FixFirstPanel(Panel):
 
     def _unfold(self, key: str) -> bool:
         for group in self.groups:
-            for place, finding in enumerate(group.findings):
+            for finding in group.findings:
                 if finding.key == key:
-                    group.limit, self.selected = max(_PAGE, place + 1), key
+                    group.reveal(finding)
+                    self.selected = key
                     self.refresh()
                     return True
         return False
@@ -208,7 +245,7 @@ class FixFirstPanel(Panel):
         report, made = self._monitor.report, self._fixes.in_effect
         findings = () if report is None else report.findings
         for number, group in enumerate(self.groups):
-            group.findings = [finding for finding in findings if _group_of(finding) == number]
+            group.take([finding for finding in findings if _group_of(finding) == number])
         shown = {finding.key: finding for group in self.groups for finding in group.shown}
         had_focus = any(row.isAncestorOf(self.window().focusWidget()) for row in self.rows.values())
         was_selected = self.selected
@@ -235,7 +272,11 @@ class FixFirstPanel(Panel):
         row = self.rows[finding.key] = HealthRow(finding, self.groups[_group_of(finding)])
         row.asked.connect(self.asked)
         row.stepped.connect(self._step)
+        row.followers_toggled.connect(self._toggle_alike)
         return row
+
+    def _toggle_alike(self, finding: HealthFinding) -> None:
+        self.groups[_group_of(finding)].toggle_alike(finding)
 
     def _state_of(self, finding: HealthFinding, made: MadeFix | None) -> RowState:
         state = RowState(finding, finding.key == self.selected, why_not=self.why_not)
@@ -302,6 +343,12 @@ class FixFirstPanel(Panel):
             # If it doesn't fit, its title matters more.
             for edge in (top + row.height(), top):
                 self._scroll.ensureVisible(0, edge, 0, 0)
+
+
+def _likeness(finding: HealthFinding) -> _Likeness:
+    """Return what the findings have in common that tell the same about different VMs."""
+    is_of_a_vm = finding.vms_affected == 1 and finding.objects[0].kind == "vm"
+    return finding.kind if is_of_a_vm else finding.key, finding.severity
 
 
 def _group_of(finding: HealthFinding) -> int:

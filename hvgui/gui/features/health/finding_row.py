@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from typing import NamedTuple
 
 from PySide6.QtCore import Qt, Signal
@@ -12,7 +13,7 @@ from hvgui.gui.cards.panels import TOP, ShareBar, ToneIcon
 from hvgui.gui.style.accessibility import keep_space, set_accessible_role
 from hvgui.gui.style.plain_text import escape_mnemonic
 from hvgui.gui.style.theme import colors, set_role, set_tone
-from hvgui.gui.style.translate import tr
+from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.controls import Label, WrappedLabel, hbox, link_button, push_button, spring, vbox
 from hvgui.lab.health.parts import about
 from hvgui.requests.health.report import FixFigure, FixTrial, HealthFinding, HealthSeverity
@@ -45,6 +46,8 @@ class HealthRow(QWidget):
     """Emitted with `select`, `fix`, `skip`, `show`, `accept` or `reopen`, and the finding."""
     stepped = Signal(int)
     """Emitted with the number of rows to go down."""
+    followers_toggled = Signal(object)
+    """Emitted with the finding, to show or hide those that are like it."""
 
     def __init__(self, finding: HealthFinding, parent: QWidget) -> None:
         super().__init__(parent)
@@ -62,15 +65,25 @@ class HealthRow(QWidget):
         """Built when the row is first selected."""
         self.new_mark = Label(tr("New"), self, role="new")
         self.new_mark.setToolTip(tr("The reading before didn't have this finding."))
-        words = vbox(self._title, self._consequence, spacing=4)
-        head = hbox((words, 1), (self.new_mark, 0, TOP), (self.button, 0, TOP), spacing=_APART)
-        self._words = vbox(head, spacing=4)
+        self.followers = link_button("", "alike", lambda: self.followers_toggled.emit(self.finding))
+        keep_space(self.followers)
+        title = hbox((self._title, 1), (self.new_mark, 0, TOP), spacing=_APART)
+        words = vbox(title, hbox((self._consequence, 1), (self.followers, 0, TOP), spacing=_APART), spacing=4)
+        self._words = vbox(hbox((words, 1), (self.button, 0, TOP), spacing=_APART), spacing=4)
         self.setLayout(hbox((self._icon, 0, TOP), (self._words, 1), margins=(11, 9, 9, 8), spacing=_APART))
 
     @property
     def tab_stops(self) -> tuple[QWidget, ...]:
         """Its parts in the order of the Tab key."""
-        return (self, self.button, *(() if self.details is None else self.details.links))
+        return (self, self.button, self.followers, *(() if self.details is None else self.details.links))
+
+    def show_followers(self, followers: Sequence[HealthFinding], *, are_shown: bool) -> None:
+        """Offer to show or hide the findings that are like its own."""
+        more = counted(len(followers), "{count} more like this", "{count} more like this")
+        if not self.finding.is_new and (new := sum(finding.is_new for finding in followers)):
+            more = tr("{more} ({count} new)", more=more, count=f"{new:,}")
+        self.followers.setText(tr("Hide the others") if are_shown else more)
+        self.followers.setVisible(bool(followers))
 
     def show_state(self, state: RowState) -> None:
         """Update the row, if anything differs."""
@@ -90,6 +103,7 @@ class HealthRow(QWidget):
         self.setAccessibleDescription(self._consequence.text())
         # The list is one stop of the Tab key, followed by the buttons of its selected row.
         self.setFocusPolicy(Qt.FocusPolicy.StrongFocus if state.is_selected else Qt.FocusPolicy.ClickFocus)
+        self.followers.setFocusPolicy(Qt.FocusPolicy.TabFocus if state.is_selected else Qt.FocusPolicy.NoFocus)
         self._dress_button(state)
         if state.is_selected and self.details is None:
             self.details = FindingDetails(self)
