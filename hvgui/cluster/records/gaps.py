@@ -83,6 +83,8 @@ class Topic(enum.Enum):
     CHECKPOINTS = "checkpoints"
     CHECKPOINT_EVENTS = "checkpoint events"
     DISK_CHAINS = "disk chains"
+    MISSING_PARENTS = "missing parents"
+    """Whether a running VM starts again, although a parent of its disk couldn't be opened."""
     BACKUPS = "backups"
     REPLICATION = "replication"
     REPLICA_CERTIFICATES = "replica certificates"

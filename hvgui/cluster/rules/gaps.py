@@ -40,6 +40,7 @@ _ALL_OF = {About.NODES: " of the nodes", About.VMS: " of the VMs", About.VOLUMES
 _READ_AGAIN = "Read the cluster again as an administrator of all nodes"
 _REMEDIES = {
     Topic.UNSHARED_DISKS: "Add the disk to the cluster and to the VM's role, or copy it to a virtual hard disk.",
+    Topic.MISSING_PARENTS: "Restore the parent disk, and read the cluster again.",
     Topic.TABLE_QUESTION: "Settle the question in the VM's notes, and remove that note.",
     Topic.LIVE_MIGRATION: "Turn on live migration in the node's Hyper-V settings, and read the cluster again.",
     Topic.NODE_FAULT: "Fix the fault, and read the cluster again.",
@@ -154,6 +155,7 @@ def gap_clause(cluster: Cluster, gap: FactGap) -> str:
         Topic.NODE_FAULT: f"VMs may not work on {names or 'a node'} because of a reported fault",
         Topic.SETUP: "the imported table doesn't say how the cluster is set up",
         Topic.UNSHARED_DISKS: f"other nodes may not have the pass-through disk of {names or 'a VM'}",
+        Topic.MISSING_PARENTS: f"a parent disk of {names or 'a VM'} can't be opened",
         Topic.LIVE_MIGRATION: f"live migration is turned off on {names or 'a node'}",
     }
     if gap.topic in clauses:

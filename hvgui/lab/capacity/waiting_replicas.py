@@ -82,4 +82,4 @@ def replica_remarks(cluster: Cluster) -> tuple[Remark, ...]:
     if waiting.without_room:
         return (Remark(Rating.WARNING, f"{waiting.who_cannot_start}. {waiting.shortage}"),)
     memory = f"{format_bytes(waiting.needed_bytes)} of the {format_bytes(waiting.free_bytes)} that are free"
-    return (Remark(Rating.IN_PROGRESS, f"{who} could start while no node fails, with {memory}."),)
+    return (Remark(Rating.GOOD, f"{who} could start while no node fails, with {memory}."),)

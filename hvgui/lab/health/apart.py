@@ -148,7 +148,7 @@ def _spread(cluster: Cluster, vms: Sequence[VirtualMachine]) -> list[LiveMigrate
     nodes = sorted((node for node in cluster.nodes if node not in used), key=lambda node: -cluster.free_bytes_on(node))
     moves: list[LiveMigrate] = []
     staying = set()
-    for vm in sorted(vms, key=lambda vm: vm.highly_available):
+    for vm in sorted(vms, key=lambda vm: (vm.highly_available, not vm.protection.is_fragile)):
         if vm.owner not in staying:
             staying.add(vm.owner)
             continue

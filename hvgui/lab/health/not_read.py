@@ -54,6 +54,8 @@ def not_read_findings(evidence: HealthEvidence) -> Iterator[HealthFinding]:
     on_unread_nodes = {vm for gap in gaps if gap.topic is Topic.NODE for vm in gap.vms}
     has_pool_finding = cluster.pool_doubt or any(fault.kind.is_of_pool for fault in cluster.gaps.faults)
     for gap in gaps:
+        if gap.topic is Topic.MISSING_PARENTS:
+            continue  # Each of these VMs has a finding on its chain.
         if gap.topic is Topic.UNSHARED_DISKS and gap.vms:
             yield from _pass_through_findings(cluster, gap)
         elif gap.topic is Topic.VM_MEMORY and gap.vms:

@@ -10,6 +10,8 @@ from hvgui.cluster.records.storage import Volume
 from hvgui.cluster.records.vms import Priority, VirtualMachine
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import format_seconds
+from hvgui.requests.checks.damaged_chains import DAMAGED_CHAIN
+from hvgui.requests.core.problems import Problem
 from hvgui.requests.core.request import Request
 from hvgui.requests.health.report import HealthFinding, HealthFix, HealthObject, HealthSeverity
 
@@ -55,11 +57,19 @@ def of_volume(volume: Volume) -> HealthObject:
 
 
 def offered(cluster: Cluster, label: str, advice: str, requests: Sequence[Request], question: str = "") -> HealthFix:
-    """Return a fix with its button, or only the advice and the reason if the lab would refuse a request now."""
+    """Return a fix with its button, or only the advice and the reason if a request would be refused or lose data."""
     for request in requests:
-        if refusals := request.refusals(cluster):
-            return HealthFix(f"{advice} {refusals[0].message}")
+        if reasons := request.refusals(cluster) or _dangers(cluster, request):
+            return HealthFix(f"{advice} {reasons[0].message}")
     return HealthFix(advice, label, tuple(requests), question) if requests else HealthFix(advice)
+
+
+def _dangers(cluster: Cluster, request: Request) -> tuple[Problem, ...]:
+    """Warnings can take long to find, so they are only asked for where a chain may be damaged."""
+    vm = cluster.vms.get(getattr(request, "vm", VmId(-1)))
+    if vm is None or not vm.protection.is_fragile:
+        return ()
+    return tuple(problem for problem in request.check(cluster) if problem.code == DAMAGED_CHAIN)
 
 
 def one_if_many(findings: Sequence[HealthFinding], title: str, consequence: str, advice: str) -> list[HealthFinding]:

@@ -55,7 +55,7 @@ _WORDING = {
     ),
     BadState.REPLICA_BROKER: _FaultWording(
         "replica-broker",
-        "The Replica Broker {name} isn't online",
+        "{name}, the Hyper-V Replica Broker, isn't online",
         "It was {state} when the cluster was read. Replication stops, at the latest when a VM moves.",
         "Bring the role online in Failover Cluster Manager. If that fails, check its computer account.",
         Urgency.SOON,

@@ -7,6 +7,7 @@ from hvgui.cluster.labels import label
 from hvgui.cluster.records.tasks import Task, TaskKind
 from hvgui.cluster.values.ids import NetworkId, NodeId, VmId
 from hvgui.requests.cancel import CancelRequest
+from hvgui.requests.checks.damaged_chains import damaged_chain_problems
 from hvgui.requests.checks.migration_checks import (
     alone_problems,
     concurrency_problems,
@@ -45,6 +46,7 @@ class LiveMigrate(Request, frozen=True, tag="live-migrate"):
         return (
             *not_running_problems(vm, "live migrate"),
             *running_move_problems(cluster, vm, self.to, ignores=self.ignore_affinity_rules),
+            *damaged_chain_problems(vm),
             *alone_problems(cluster, vm),
             *inner_switch_problems(cluster, vm),
             *network_problems(cluster, vm, self.to, self.network),

@@ -8,6 +8,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.labels import label
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.requests.checks.damaged_chains import damaged_chain_problems
 from hvgui.requests.checks.host_rules import without_affinity_rules
 from hvgui.requests.checks.migration_checks import (
     apart_problems,
@@ -53,6 +54,7 @@ class QuickMigrate(Request, frozen=True, tag="quick-migrate"):
             *found,
             *group_problems(cluster, vm, self.to),
             *save_room_problems(cluster, vm),
+            *damaged_chain_problems(vm),
             *protected_network_problems(cluster, vm, self.to),
         )
 
@@ -92,6 +94,7 @@ class MoveVm(Request, frozen=True, tag="move"):
             *(memory_problems(cluster, booted, self.to) if runs else ()),
             *storage_problems(cluster, vm, self.to),
             *group_problems(cluster, booted, self.to),
+            *damaged_chain_problems(vm),
             *(self._start_problems(cluster, vm) if self.then_start else ()),
             *apart_problems(cluster, vm, self.to),
             *protected_network_problems(cluster, vm, self.to),

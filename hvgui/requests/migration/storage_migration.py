@@ -20,6 +20,7 @@ from hvgui.cluster.values.ids import LunId, NodeId, VolumeId
 from hvgui.cluster.values.names import unique_name
 from hvgui.cluster.values.units import format_bytes
 from hvgui.requests.cancel import CancelRequest
+from hvgui.requests.checks.damaged_chains import damaged_chain_problems
 from hvgui.requests.checks.disk_plan import NewDisk, folder
 from hvgui.requests.checks.host_needs import local_file_problems
 from hvgui.requests.checks.host_rules import device_problems, other_gpu_problems
@@ -84,6 +85,7 @@ class MoveStorage(FreeVmRequest, frozen=True, tag="move-storage"):
         yield from found
         if found:
             return
+        yield from damaged_chain_problems(vm)
         yield from self._room(cluster, relocation(cluster, vm, self))
         if self.to is not None and self.takes_vm(vm):
             yield from _beside_its_files(cluster, vm, self.to)

@@ -31,6 +31,7 @@ from hvgui.cluster.rules.storage_access import disk_access
 from hvgui.cluster.values.ids import LunId, VmId, VolumeId
 from hvgui.cluster.values.units import format_bytes, format_clock
 from hvgui.requests.cancel import CancelRequest
+from hvgui.requests.checks.damaged_chains import damaged_chain_problems
 from hvgui.requests.checks.host_rules import restarts_to_move
 from hvgui.requests.checks.storage_checks import place_of
 from hvgui.requests.core.powershell import (
@@ -404,9 +405,7 @@ class DeleteSnapshot(OneSnapshot, frozen=True, tag="delete-snapshot"):
             )
             return
         yield from _in_reach(cluster, vm, checkpoint.disks)
-        if vm.protection.is_fragile:
-            text = f"The chain of the files of {vm.name} may be damaged, so merging them can lose data."
-            yield warning("damaged-chain", text, "Follow the advice in Health first.")
+        yield from damaged_chain_problems(vm)
         if self.subtree:
             below = len(shown(descendants(vm.snapshots, self.snapshot)))
             yield warning(

@@ -13,14 +13,18 @@ from collected_inventories import GIB, Json, cluster_of
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import Controller
 from hvgui.cluster.results.rating import Rating
-from hvgui.cluster.values.ids import VmId
+from hvgui.cluster.results.verdict import VerdictValue
+from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.exchange.inventory.anonymizing import anonymize_inventory
 from hvgui.exchange.inventory.writing import inventory_of
 from hvgui.gui.model.labels.protection import protection_rows
 from hvgui.lab.capacity.report import capacity_report
 from hvgui.lab.capacity.waiting_replicas import waiting_replicas
 from hvgui.lab.health.check import first_look
+from hvgui.lab.health.parts import offered
 from hvgui.requests.health.report import HealthFinding
+from hvgui.requests.migration.live_migration import LiveMigrate
+from hvgui.requests.migration.quick_migration import MoveVm, QuickMigrate
 from hvgui.requests.storage.expand_disk import ExpandDisk
 from hvgui.requests.vms.snapshots import DeleteSnapshot
 
@@ -167,7 +171,7 @@ CONDITIONS: dict[str, list[Change]] = {
     "warning: The replication of ERP has never started": [erp(ReplicationState="ReadyForInitialReplication")],
     "info: The replication of ERP isn't healthy": [erp(ReplicationHealth="Warning")],
     "warning: ERP's replica lacks logs.vhdx": [erp(HardDrives=[drive("ERP.vhdx"), drive("logs.vhdx", 1)])],
-    "warning: The Replica Broker Broker isn't online": [BROKER],
+    "warning: Broker, the Hyper-V Replica Broker, isn't online": [BROKER],
     "warning: OAK lacks a certificate for Hyper-V Replica": certificate(300, is_on_oak=False),
     "warning: A certificate for Hyper-V Replica expires in 12 days": certificate(12),
     "warning: A certificate for Hyper-V Replica has expired": certificate(-1),
@@ -269,10 +273,21 @@ def test_merge_takes_the_whole_chain_of_a_backup(
 def test_full_volume_is_not_freed_by_merging_a_failed_checkpoint(folder: Path) -> None:
     inventory = changed(checkpoints(30), failed_checkpoint(9))
     inventory["sharedVolumes"][0]["SharedVolumeInfo"][0]["Partition"]["FreeSpace"] = 20 * GIB
-    cluster = cluster_of(inventory, folder)
-    fixes = {finding.kind: finding.fix for finding in first_look(cluster).findings}
+    fixes = {finding.kind: finding.fix for finding in first_look(cluster_of(inventory, folder)).findings}
     assert fixes["volume-full"].label == "Extend"
-    assert "damaged-chain" in [problem.code for problem in DeleteSnapshot(ERP, 1).check(cluster)]
+
+
+def test_vm_with_a_failed_checkpoint_is_only_moved_or_merged_after_a_warning(folder: Path) -> None:
+    cluster, oak = cluster_of(changed(checkpoints(30), failed_checkpoint(9)), folder), NodeId(1)
+    for request in (DeleteSnapshot(ERP, 1), LiveMigrate(ERP, oak), QuickMigrate(ERP, oak), MoveVm(ERP, oak)):
+        assert "damaged-chain" in [problem.code for problem in request.check(cluster)]
+        assert not offered(cluster, "Fix", "Fix it.", [request]).requests
+
+
+def test_node_failure_is_unknown_if_a_running_vm_lacks_a_parent_disk(folder: Path) -> None:
+    broken = changed(checkpoints(1, kind="Standard"), first_drive(MissingParent=FOLDER + "ERP.vhdx"))
+    verdicts = [first_look(cluster_of(inventory, folder)).node_failure for inventory in (protected(), broken)]
+    assert [verdict and verdict.value for verdict in verdicts] == [VerdictValue.YES, VerdictValue.UNKNOWN]
 
 
 def test_recovery_point_is_not_deleted(folder: Path) -> None:
@@ -320,7 +335,7 @@ def test_capacity_says_whether_the_replicas_could_start(folder: Path) -> None:
         answer = capacity_report(cluster_of(changed(*replica(memory_gib)), folder)).answer
         return [(remark.rating, remark.text[:31]) for remark in answer.remarks if "replica" in remark.text]
 
-    assert remarks(40) == [(Rating.IN_PROGRESS, "The replica ERP could start whi")]
+    assert remarks(40) == [(Rating.GOOD, "The replica ERP could start whi")]
     # Both nodes together have that much.
     assert remarks(96) == [(Rating.WARNING, "The replica ERP couldn't start.")]
 
