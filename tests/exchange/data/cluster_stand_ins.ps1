@@ -219,6 +219,10 @@ function Write-NoEvents($Cmdlet) {
 }
 function Get-WinEvent {
     [CmdletBinding()] param($LogName, $FilterXPath, $MaxEvents)
+    if ($env:OFFICE_MORE -and $NodeHere -eq 'HV1' -and $LogName -like '*Worker*') {
+        $values = 'COPY', 'A1B2C3D4-0001-4000-8000-000000000004' | ForEach-Object { New-Answer @{ Value = $_ } }
+        return 3216, 3280 | ForEach-Object { New-Answer @{ Id = $_; TimeCreated = [datetime]::Now.AddDays(-2); Properties = $values } }
+    }
     if (-not $env:OFFICE_NEGLECTED -or $NodeHere -ne 'HV1' -or $FilterXPath -notmatch 'timediff') { Write-NoEvents $PSCmdlet }
     $logged = if ($LogName -ne 'System') { '21024;WEB01;A1B2C3D4-0001-4000-8000-000000000001', '19050;WEB01' }
     elseif ($FilterXPath -match 'EventID=5120') { '5120;Volume1;STATUS_CLUSTER_CSV_AUTO_PAUSE_ERROR(c0130021)' }

@@ -255,7 +255,9 @@ def test_output_describes_the_cluster(collected: tuple[str, Path]) -> None:
 @needs_powershell
 def test_checkpoints_replicas_and_teams_are_read_in_any_language_despite_a_broken_vm(tmp_path: Path) -> None:
     path = tmp_path / "more.json"
-    ended = run(f". '{STAND_INS}'; & '{COLLECTOR}' -Cluster OFFICE -OutFile '{path}' {QUICK}", OFFICE_MORE="yes")
+    ended = run(
+        f". '{STAND_INS}'; & '{COLLECTOR}' -Cluster OFFICE -OutFile '{path}' -SampleSeconds 0", OFFICE_MORE="yes"
+    )
     assert (ended.returncode, ended.stderr) == (0, "")
     found = read_inventory(path)
     web, broken, copy, old = found.record.vms
@@ -281,6 +283,8 @@ def test_checkpoints_replicas_and_teams_are_read_in_any_language_despite_a_broke
     assert json.loads(path.read_bytes())["vms"][0]["LastSuccessfulBackupTime"] == "2026-03-14T08:30:00Z"
     assert without_a_row(json.loads(path.read_bytes())) == set()
     assert (chain.missing_path, copy.snapshots[0].purpose) == ("C:\\gone.vhdx", CheckpointPurpose.RECOVERY_POINT)
+    assert [event["Id"] for event in json.loads(path.read_bytes())["checkpointEvents"]] == [3216]
+    assert [vm.protection.failed_checkpoint_age_seconds is None for vm in (web, copy)] == [True, False]
     assert (copy.current_snapshot, copy.disks[0].parent) == (2, "C:\\ClusterStorage\\Volume1\\copy_A.avhdx")
     assert ([one.name for one in old.snapshots], old.current_snapshot) == (["Before SP1"], 1)
     assert (found.record.switches[0].team, found.record.links[0].adapter) == (("Port 1", "Port 2"), "LAN")
