@@ -150,7 +150,9 @@ def usual_keys(folder: Path) -> set[str]:
 
 
 def findings(cluster: Cluster, usual_keys: set[str]) -> list[HealthFinding]:
-    return [finding for finding in first_look(cluster).findings if finding.key not in usual_keys]
+    """Return the new findings, without the note that a VM is busy with its backup or its merge."""
+    new = (finding for finding in first_look(cluster).findings if finding.key not in usual_keys)
+    return [finding for finding in new if finding.kind != "vm-busy"]
 
 
 def told(cluster: Cluster, usual_keys: set[str]) -> str:
