@@ -226,7 +226,7 @@ class GuideScene(Scene):
         window.registry.actions["cluster.capacity"].trigger()
         self._wait(lambda: bool(page.answers.options))
         page.options.wish = NodesOption()
-        page.refresh()
+        page.cards[0].click()
         self._settle(300)
         self._take("capacity", shown)
         window.resize(size)

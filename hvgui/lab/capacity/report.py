@@ -118,11 +118,13 @@ def capacity_report(
     )
     if verdict is not None:
         answer = _with_verdict(answer, verdict, counter, resources, question.months)
+    is_about_obstacle = bool(counter.gaps or not counter.cases or (counter.obstacles and not runway.is_over))
+    answer = _with_nearest_date(answer, resources, runway, question, None if is_about_obstacle else first)
     return CapacityReport(
         cluster=cluster.name,
         question=question,
         today=today,
-        answer=_with_nearest_date(answer, resources, runway, question),
+        answer=answer,
         runway=runway,
         limited_by=None if first is None else first.limited_by,
         cards=_cards(resources, question, verdict),
@@ -169,15 +171,20 @@ def _with_verdict(
 
 
 def _with_nearest_date(
-    answer: Brief, resources: Sequence[CapacityResource], runway: Runway, question: CapacityQuestion
+    answer: Brief,
+    resources: Sequence[CapacityResource],
+    runway: Runway,
+    question: CapacityQuestion,
+    leading: CapacityResource | None,
 ) -> Brief:
-    """Return the answer with the storage that is full first at its beginning. No failover changes that date."""
+    """Return the answer with the storage that is full first at its beginning. No failover changes that date.
+
+    `leading`: what the answer begins with so far.
+    """
     nearest = _soonest(resources, "pool", "storage", "volume")
-    if nearest is None or nearest.runway.until is None:
+    if nearest is None or nearest is leading or nearest.runway.until is None:
         return answer
     days, is_in_time = nearest.runway.days, nearest.runway.lasts(question.months)
-    if nearest.kind != "volume" and answer.sentence.startswith(_assuming(question, nearest.label, runway)):
-        return answer
     when = nearest.runway.text if nearest.kind == "volume" else _with_range(nearest.runway)
     full = f"{_full(nearest, when)}."
     if days <= runway.days and not (is_in_time and runway.until is None):
@@ -257,7 +264,9 @@ def capacity_answer(
     """Return the sentence on what runs out first, with its remarks."""
     if not counter.cases:
         return brief_of(counter.obstacles[0], Rating.WARNING, _volume_remarks(resources, runway, question))
-    sentence, rating = _sentence(question, runway, first), runway.rating(question.months)
+    nearest = _soonest(resources, "volume")
+    is_second = nearest is not None and nearest.runway.days < runway.days
+    sentence, rating = _sentence(question, runway, first, is_second=is_second), runway.rating(question.months)
     together = [resource for resource in resources if resource.kind != "volume"]
     unknown = [_inside(resource) for resource in together if not resource.runway.is_known]
     unread = set(map(counter.doubt_sentence, counter.gaps))
@@ -323,7 +332,8 @@ def _lowered(sentence: str) -> str:
     return sentence if sentence.startswith("CPU") else f"{sentence[0].lower()}{sentence[1:]}"
 
 
-def _sentence(question: CapacityQuestion, runway: Runway, first: CapacityResource | None) -> str:
+def _sentence(question: CapacityQuestion, runway: Runway, first: CapacityResource | None, *, is_second: bool) -> str:
+    """`is_second`: it follows the date of a single volume."""
     loss, asked = question.spare_for.loss, months_text(question.months)
     if not runway.is_known:
         return "It isn't known how long the capacity lasts."
@@ -336,7 +346,8 @@ def _sentence(question: CapacityQuestion, runway: Runway, first: CapacityResourc
     if runway.is_over:
         effect = "" if is_stored or not (first.is_exceeded or first.share > 1) else f": the cluster can't lose {loss}"
         return f"{first.label} {'have' if is_plural else 'has'} run out{effect}."
-    runs = f"{first.label} {'run' if is_plural else 'runs'} out first"
+    name = "Storage as a whole" if is_second and first.kind == "storage" else first.label
+    runs = f"{name} {'run' if is_plural else 'runs'} out {'later' if is_second else 'first'}"
     lasts = "it lasts" if is_stored else f"the cluster can lose {loss}"
     about = "" if runway.is_trusted else "about "
     return f"{runs}: {lasts} until {about}{_with_range(runway)}."
@@ -359,7 +370,7 @@ def _cards(
     fullest = f". The fullest volume: {100 * max(volume.share for volume in volumes):.0f} %" if volumes else ""
     stored, together = soonest("pool", "storage", "volume"), soonest("pool", "storage")
     if stored is not None and together is not None and stored.kind == "volume":
-        whole = together.label if together.kind == "pool" else "All volumes"
+        whole = together.label if together.kind == "pool" else "All"
         fullest = f" on {stored.name}. {whole}: {together.runway.text}"
     spare = f" {question.spare_for.phrase}"
     cards = (

@@ -134,6 +134,17 @@ def test_history_of_memory_ends_at_the_memory_of_the_reading(tmp_path: Path) -> 
     assert "scaled to the memory at the reading" in memory.trend.basis
 
 
+@pytest.mark.parametrize(
+    ("priority", "sentence"),
+    [(Priority.MEDIUM, "Storage runs out first: it lasts"), (Priority.NO_AUTO_START, "Storage will be full by")],
+)
+def test_date_of_all_storage_leads_once(priority: Priority, sentence: str, tmp_path: Path) -> None:
+    cluster = Cluster(imported(inventory(vm(0), vm(1, "N2")), tmp_path).record)
+    cluster.put(replace(cluster.vms[0], priority=priority))
+    told = capacity_report(cluster, 0, CapacityQuestion(growth_percent=300)).answer.sentence
+    assert (told.startswith(f"At 300 % growth a year, {sentence.lower()}"), told.count("2028")) == (True, 1)
+
+
 @pytest.mark.parametrize("state", ["sound", "obstacle", "no memory", "not read", "too few nodes"])
 def test_nearest_date_is_in_headline_card_and_report(state: str, tmp_path: Path) -> None:
     unread = {"quorum": {}} if state == "not read" else {}

@@ -50,6 +50,12 @@ def test_room_is_counted_once_every_obstacle_is_accepted(read: dict[str, Any], t
     assert after.answer.sentence.startswith("The cluster can't safely lose any one node today. Apart from the accepted")
 
 
+def test_every_option_counts_the_room_beside_an_accepted_risk(tmp_path: Path) -> None:
+    lab = Lab(imported(_without_auto_start(inventory(vm(0), vm(1, "N2"))), tmp_path).record)
+    lab.accept_risk("no-restart:vm0")
+    assert min(option.room.vms for option in lab.capacity().options) > 0
+
+
 def test_accepted_finding_on_the_same_vm_leaves_another_obstacle_open(tmp_path: Path) -> None:
     lab = Lab(imported(_without_auto_start(inventory(vm(0, **_LOCAL_DISK), vm(1, "N2"))), tmp_path).record)
     lab.accept_risk("no-restart:vm0")

@@ -16,6 +16,7 @@ from hvgui.gui.features.new_lab.readings import ReadingsPage
 from hvgui.gui.model.objects import Kind, vm_ref
 from hvgui.gui.shell.application import Application
 from hvgui.gui.shell.help.context_help import topic_of_page
+from hvgui.requests.capacity_options import NewVmsOption
 from measured_inventories import imported, inventory, vm
 from small_cluster import small_record, small_vm
 from user_actions import cluster_of, main_button, press, run_command, select_object, visible_page, visible_widget
@@ -96,6 +97,22 @@ def test_room_growth_options_and_a_replacement_that_is_undone(
     until(lambda: len(cards.cards) == 4)
     cards.cards[3].click()
     assert details.tabs.currentWidget() is details.capacity
+
+
+def test_trying_an_option_keeps_the_vm_that_the_room_is_counted_in(
+    qtbot: QtBot, furnished: Callable[[ClusterRecord], Application]
+) -> None:
+    app = furnished(small_record((small_vm(0, 0),), nodes=2))
+    assert app.window.panes is not None
+    run_command(app, "cluster.capacity")
+    page = app.window.panes.details.capacity.page
+    # The two new VMs will have the most common size.
+    page.options.wish = NewVmsOption(2, NewVmSize(GIB, 1, GIB))
+    page.answers.set_wishes((page.options.wish,))
+    qtbot.waitUntil(page.options.try_it.isEnabled)
+    press(qtbot, page, "try option")
+    qtbot.waitUntil(lambda: len(cluster_of(app).vms) == 3 and not page.applying and not page.answers.is_outdated)
+    assert page.room.vms.currentText() == "VM00"
 
 
 def test_too_little_history_leads_to_the_readings(

@@ -24,7 +24,7 @@ _SOLID, _DASHED = Qt.PenStyle.SolidLine, Qt.PenStyle.DashLine
 _MONTH_STEPS = (1, 2, 3, 6, 12, 24, 60, 120)
 _HIGHEST = 1.6
 """A steep trend leaves the chart at this multiple of the limit, so that it doesn't flatten everything else."""
-_STEPS = 48
+_STEPS, _CLOSE_UP_DAYS = 48, 90
 _PIXELS_PER_DAY = 2
 """With fewer, the weekends would blur the line, so it shows the peak of each week."""
 
@@ -51,9 +51,13 @@ class CapacityChart(PaintedChart):
         self.resource, self.option, self._empty, self._days = resource, option, empty, []
         if resource is not None:
             both = [resource] if option is None else [resource, option]
-            ahead = months * MONTH_DAYS
+            rise = resource.trend.rise if resource.trend and resource.growth_percent is None else None
+            # Among years, a sudden rise would be a vertical line.
+            is_close_up = rise is not None and rise.is_pace and resource.runway.days < _CLOSE_UP_DAYS
+            ahead = _CLOSE_UP_DAYS if is_close_up else months * MONTH_DAYS
+            behind = max(_CLOSE_UP_DAYS, 2 * rise.days) if rise and is_close_up else math.inf
             ahead = max([ahead, *(1.1 * one.runway.days for one in both if one.runway.days <= 2.5 * ahead)])
-            past = [day for day, _ in resource.history if day < resource.today]
+            past = [day for day, _ in resource.history if 0 < (resource.today - day).days <= behind]
             coming = {resource.today + timedelta(round(ahead * step / _STEPS)) for step in range(_STEPS + 1)}
             self._days = sorted({*past, *coming})
             self._scale(resource, both)
@@ -182,7 +186,7 @@ class CapacityChart(PaintedChart):
             yield date(month // 12, month % 12 + 1, 1)
 
     def _paint_use(self, painter: QPainter, resource: CapacityResource) -> None:
-        past = [(day, value) for day, value in resource.history if day < resource.today]
+        past = [(day, value) for day, value in resource.history if self._days[0] <= day < resource.today]
         if self._plot.width() < _PIXELS_PER_DAY * (self._days[-1] - self._days[0]).days:
             past = _weekly_peaks(past, resource.today)
         measured, line = self._points((*past, (resource.today, resource.used))), resource.line(self._days[-1])
