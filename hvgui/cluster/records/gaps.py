@@ -95,6 +95,8 @@ class Topic(enum.Enum):
     ROLES = "roles"
     """Which VMs are clustered, and their priorities."""
     POSSIBLE_OWNERS = "possible owners"
+    CONFIGURATION_OWNERS = "configuration owners"
+    """The possible owners of the resource of a VM's configuration."""
     PREFERRED_OWNERS = "preferred owners"
     MOVE_TYPES = "move types"
     AFFINITY_RULES = "affinity rules"

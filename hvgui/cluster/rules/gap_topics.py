@@ -87,6 +87,7 @@ TOPICS: dict[Topic, TopicRules] = {
     Topic.TABLE_QUESTION: TopicRules(_VMS, _MOVES, "the open question in the notes"),
     Topic.ROLES: TopicRules(_VMS, _MOVES, "the roles"),
     Topic.POSSIBLE_OWNERS: TopicRules(_VMS, _MOVES, "the possible owners", "set them in the lab"),
+    Topic.CONFIGURATION_OWNERS: TopicRules(_VMS, _MOVES, "the owners of the configuration resource"),
     Topic.PREFERRED_OWNERS: TopicRules(_VMS, _MOVES, "the preferred owners", "set them in the lab"),
     Topic.MOVE_TYPES: TopicRules(_VMS, _DRAIN, "the move types"),
     Topic.AFFINITY_RULES: TopicRules(_CLUSTER, _MOVES, "the affinity rules"),

@@ -300,6 +300,7 @@ def _resource(record: ClusterRecord, vm: VirtualMachine, role: str) -> dict[str,
         "State": 2 if vm.state.holds_memory else 3,
         "VmId": vm.guid,
         "PossibleOwners": [_name(record, node) for node in possible],
+        "ConfigurationOwners": [_name(record, node) for node in possible],
         **({} if vm.move_type is MoveType.LIVE else {"DefaultMoveType": MOVE_TYPES[vm.move_type]}),
     }
 

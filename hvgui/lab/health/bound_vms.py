@@ -224,7 +224,8 @@ def _to_shared_storage(cluster: Cluster, vm: VirtualMachine, then: str = "") -> 
 def _move_file(cluster: Cluster, vm: VirtualMachine, file: LocalFile, then: str = "") -> HealthFix:
     if file.use is FileUse.PARENT_DISK:
         return HealthFix(f"Shut it down, copy {file.path} to a shared volume, and set the new parent (Set-VHD).{then}")
-    return _to_shared_storage(cluster, vm, then)
+    fix = _to_shared_storage(cluster, vm, f" On the real cluster, its {file.use.value} alone has to move.{then}")
+    return fix if fix.requests else HealthFix(f"Move its {file.use.value} to a shared volume.{then}")
 
 
 def _free_of(device: HostDevice) -> HealthFix:

@@ -17,6 +17,7 @@ from hvgui.cluster.rules.switches import free_macs, switch_named
 from hvgui.cluster.rules.versions import MANY_ADAPTERS_VERSION, has_version, protects_networks
 from hvgui.cluster.values.ids import VmId
 from hvgui.requests.checks.host_rules import older_version
+from hvgui.requests.checks.migration_checks import inner_switch_problems
 from hvgui.requests.checks.new_vm_checks import no_mac
 from hvgui.requests.core.powershell import get_vm, in_hyper_v_manager, is_2012, on_vm, quoted, steps, truth
 from hvgui.requests.core.problems import Problem, warning
@@ -66,6 +67,14 @@ class SetAdapter(FreeVmRequest, frozen=True, tag="set-adapter"):
         if self.protected is not None and not protects_networks(cluster.profile):
             text = f"Windows Server {cluster.profile.title} doesn't have protected networks."
             yield Problem("no-protected-networks", text, "Use a cluster of Windows Server 2012 R2 or later.")
+        if self.protected and self.switch is None and not vm.adapters[self.adapter].protected:
+            with_it = replace(vm, adapters=(replace(vm.adapters[self.adapter], protected=True),))
+            for problem in inner_switch_problems(cluster, with_it):
+                yield warning(
+                    problem.code,
+                    f"Live migrations of {vm.name} will fail, because that switch isn't external.",
+                    problem.remedy,
+                )
         if self.static_mac not in (None, vm.adapters[self.adapter].static_mac) and vm.state not in _AT_REST:
             text = f"Can't change the MAC address of {vm.name} because it is {label(vm.state)}."
             yield Problem("vm-not-off", text, "Shut it down first.")

@@ -25,6 +25,7 @@ from hvgui.requests.failover_rules.reasons import RefusalCode
 from hvgui.requests.failover_rules.refusals import refusal_of
 from hvgui.requests.health.report import HealthFinding
 from hvgui.requests.migration.live_migration import LiveMigrate
+from hvgui.requests.network.adapters import SetAdapter
 from hvgui.requests.vms.settings import SetDvdDrive
 
 Change = Callable[[Json], object]
@@ -242,7 +243,7 @@ def test_need_that_cannot_be_judged_leaves_failovers_unknown(
 
 def test_file_of_an_earlier_collector_names_what_was_not_checked(tmp_path: Path) -> None:
     topics = {gap.topic for gap in open_gaps(cluster_of(inventory(), tmp_path))}
-    assert {Topic.VM_FOLDERS, Topic.VIRTUAL_TPMS, Topic.FIBRE_CHANNEL} <= topics
+    assert {Topic.VM_FOLDERS, Topic.VIRTUAL_TPMS, Topic.FIBRE_CHANNEL, Topic.CONFIGURATION_OWNERS} <= topics
 
 
 @pytest.mark.parametrize("tie", ["configuration", "TPM", "inner switch"])
@@ -298,6 +299,8 @@ def test_protected_adapter_on_an_inner_switch_stops_a_drain_but_no_failover(tmp_
     assert [vm.node.name for vm in drained.vms] == ["OAK", "ELM"]
     fix(lab, "protected-inner-switch")
     assert not LiveMigrate(BOOKS, OAK).refusals(lab.world.cluster)
+    again = SetAdapter(BOOKS, 1, protected=True).check(lab.world.cluster)
+    assert [problem.code for problem in again] == ["protected-inner-switch"]
 
 
 @pytest.mark.parametrize(("action", "is_refused"), [("ShutDown", True), ("TurnOff", True), ("Save", False)])
