@@ -108,7 +108,8 @@ def capacity_report(
     )
     verdicts = FailureVerdicts(cluster)
     node_failure = state_each_node(verdicts.cluster, verdicts.of_each_node)
-    verdict = _verdict_for(verdicts, question.spare_for, node_failure) if counter.cases else None
+    is_judged = bool(counter.cases) or node_failure.value is VerdictValue.UNKNOWN
+    verdict = _verdict_for(verdicts, question.spare_for, node_failure) if is_judged else None
     answer = capacity_answer(counter, question, resources, runway, first)
     answer = brief_of(
         answer.sentence,
@@ -161,6 +162,8 @@ def _with_verdict(
         sentence = counter.doubt_sentence(counter.gaps[0])
         remarks = [remark for remark in remarks if remark.text != sentence]
         remarks.insert(0, Remark(Rating.UNKNOWN, gap_remedy(counter.cluster, counter.gaps[0])))
+    elif not counter.cases:
+        sentence = verdict.sentence
     elif verdict.value is VerdictValue.AT_A_PRICE:
         sentence = _at_a_price(counter, resources) or sentence
         balanced = " The room is counted for balanced nodes." if verdict.load_share else ""

@@ -15,6 +15,7 @@ from hvgui.cluster.values.ids import NodeId
 from hvgui.exchange.building.sample_catalog import names_with_editions
 from hvgui.requests.balancing.host_rating import rate_targets
 from hvgui.requests.verdicts.failures import FailureVerdicts
+from less_knowledge import with_less_knowledge
 from long_form import IS_LONG, short_or_long
 from tight_clusters import tight_cluster
 
@@ -88,6 +89,11 @@ def test_node_whose_memory_was_not_read_is_the_last_choice_for_a_migration(tmp_p
     best, last = rate_targets(cluster, next(iter(cluster.vms_on(NodeId(0)))))
     assert (cluster.nodes[last.node].name, last.stars < 1 < best.stars) == ("N2", True)
     assert "the memory of N2" in last.explanation
+
+
+def test_places_agree_if_the_only_other_node_is_missing_from_the_list(tmp_path: Path) -> None:
+    less = dict(with_less_knowledge(drawn_inventory(2)))["without one node"]
+    assert list(disagreements(lab_of(less, tmp_path))) == []
 
 
 def test_answer_says_that_no_load_was_read(tmp_path: Path) -> None:

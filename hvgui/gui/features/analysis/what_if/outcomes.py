@@ -97,7 +97,7 @@ def grade_of(outcome: WhatIfOutcome) -> Grade:
     """Return the most serious outcome."""
     if outcome.refused:
         return Grade.REFUSED
-    if not outcome.has_quorum:
+    if not outcome.has_quorum and (outcome.verdict is None or outcome.verdict.value is VerdictValue.NO):
         return Grade.NO_QUORUM
     if outcome.verdict is not None:
         return _GRADES.get(outcome.verdict.value) or (Grade.BACK if outcome.fates else Grade.ALL_UP)
