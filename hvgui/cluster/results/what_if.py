@@ -118,6 +118,8 @@ class WhatIfOutcome(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     """DRIVE: an estimate of the time from the failure until all volumes are healthy. None: they stay degraded."""
     verdict: FailureVerdict | None = None
     """For the failure of nodes or of a place. It adds the usual peak, and what wasn't read."""
+    doubt: str = ""
+    """For the other cases: why a good result isn't certain, as a clause."""
 
     @property
     def stays_down(self) -> tuple[VmFate, ...]:

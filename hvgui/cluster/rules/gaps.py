@@ -152,7 +152,7 @@ def gap_clause(cluster: Cluster, gap: FactGap) -> str:
     clauses = {
         Topic.NODE: f"{names or 'a node'} couldn't be read",
         Topic.TABLE_QUESTION: f"a question about the imported table is open (see the notes of {names})",
-        Topic.NODE_FAULT: f"VMs may not work on {names or 'a node'} because of a reported fault",
+        Topic.NODE_FAULT: f"VMs may not work on {names or 'a node'} because a service, volume or switch was down",
         Topic.SETUP: "the imported table doesn't say how the cluster is set up",
         Topic.UNSHARED_DISKS: f"other nodes may not have the pass-through disk of {names or 'a VM'}",
         Topic.MISSING_PARENTS: f"a parent disk of {names or 'a VM'} can't be opened",

@@ -171,6 +171,7 @@ def _cells(outcome: WhatIfOutcome, cluster: Cluster) -> tuple[str, ...]:
 
 def _details(outcome: WhatIfOutcome, cluster: Cluster) -> list[str]:
     lines = [outcome.refused] if outcome.refused else pool_sentences(outcome, cluster)
+    lines += [f"The result isn't certain, because {outcome.doubt}."] if outcome.doubt else []
     told, more = fate_sentences(outcome, cluster, MAX_FATES)
     return [*lines, *told, *([f"and {more} more"] if more else ())]
 

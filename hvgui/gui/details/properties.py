@@ -168,7 +168,7 @@ def _network(cluster_view: ClusterView, vm: VirtualMachine) -> tuple[tuple[str, 
     adapters = [
         (
             adapter.name,
-            f"{adapter.mac}, "
+            (f"{adapter.mac}, " if adapter.mac else "")
             + connection_text(cluster_view.cluster, adapter)
             + (", " + tr("legacy") if adapter.legacy else ""),
         )

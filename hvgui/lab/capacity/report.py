@@ -290,9 +290,10 @@ def capacity_answer(
     elif unknown and runway.is_known and not runway.is_over:
         sentence = f"{sentence[:-1]}, but the date for {list_names(unknown)} is unknown."
     remarks += _volume_remarks(resources, runway, question)
-    if any(not resource.has_growth for resource in together):
+    if undated := [_inside(resource) for resource in together if not resource.has_growth]:
+        use = "the use" if len(undated) == len(together) else f"the use of {list_names(undated)}"
         remarks.append(
-            Remark(Rating.UNKNOWN, f"There is too little history to tell how fast the use grows. {MORE_HISTORY}")
+            Remark(Rating.UNKNOWN, f"There is too little history to tell how fast {use} grows. {MORE_HISTORY}")
         )
     doubts = dict.fromkeys(resource.doubt for resource in together if resource.doubt and not counter.gaps)
     remarks += [Remark(Rating.UNKNOWN, f"{doubt[0].upper()}{doubt[1:]}.") for doubt in doubts]

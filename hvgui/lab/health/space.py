@@ -400,6 +400,8 @@ def _old_checkpoint(cluster: Cluster, old: _Old) -> HealthFinding:
                 fix = HealthFix(advice, merge.label, (*larger.requests, *merge.requests), question)
     elif vm.state.holds_memory and not cluster.profile.features.live_merge:
         fix = replace(fix, advice=f"{fix.advice} The files are merged when {vm.name} is next off.")
+    if of_backups:
+        fix = replace(fix, advice=f"{fix.advice} First check that no backup of {vm.name} is running.")
     checkpoints = (HealthObject("checkpoint", held.name, vm.id, held.id) for held in old.checkpoints)
     return HealthFinding(
         key_of("old-checkpoint", vm.name),

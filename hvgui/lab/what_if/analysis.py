@@ -13,7 +13,6 @@ from concurrent.futures import Executor, Future, as_completed
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.gaps import Question
 from hvgui.cluster.records.storage_pool import Drive, DriveKey, DriveState
 from hvgui.cluster.results.assessment import Aspect, Assessment
 from hvgui.cluster.results.verdict import (
@@ -39,7 +38,7 @@ from hvgui.engine.saving import saved_world
 from hvgui.engine.state.world import World
 from hvgui.exchange.reports.what_if_report import failed_names, repair_text, trial_warnings
 from hvgui.lab.what_if.trial import remaining_capacity, run_trial, run_trials
-from hvgui.lab.what_if.trial_verdicts import with_verdict
+from hvgui.lab.what_if.trial_verdicts import QUESTIONS_OF_KINDS, with_verdict
 from hvgui.requests.core.problems import vm_names
 from hvgui.requests.failover_rules.reason_text import reason_clause
 from hvgui.requests.verdicts.assessment import FURTHER_LOW_MEMORY, assess, with_verdicts
@@ -56,10 +55,6 @@ _PLACES = (
     (WhatIfKind.CHASSIS, "chassis"),
 )
 _KINDS = {what: kind for kind, what in _PLACES}
-_QUESTIONS_OF_DRIVES = {
-    WhatIfKind.DRIVE: (Question.STORAGE,),
-    WhatIfKind.NODE_AND_DRIVE: (Question.STORAGE, Question.FAILOVER, Question.QUORUM),
-}
 _ASPECTS_OF_PRICES = {
     ReasonCode.OVERLOADED: Aspect.PROCESSORS,
     ReasonCode.PROCESSORS_SHORT: Aspect.PROCESSORS,
@@ -308,7 +303,7 @@ def _of_drives(cluster: Cluster, outcomes: Sequence[WhatIfOutcome]) -> str:
         if bad := [one for one in tried if not one.is_survived]:
             worst = max(bad, key=_badness)
             told += f" It can't sustain the failure of {failed_names(worst.case, cluster)}, which {_damage(worst)}."
-        elif tried and doubts(cluster, *_QUESTIONS_OF_DRIVES[kind]):
+        elif tried and doubts(cluster, *QUESTIONS_OF_KINDS[kind]):
             told += f" It may not sustain the failure of a {what}."
         elif tried:
             are_all = len(tried) == len(up_nodes(cluster))

@@ -5,6 +5,7 @@ from __future__ import annotations
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.gaps import Question
 from hvgui.cluster.results.assessment import Aspect, Statement
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.verdict import (
@@ -15,13 +16,21 @@ from hvgui.cluster.results.verdict import (
     Reason,
     ReasonCode,
 )
-from hvgui.cluster.results.what_if import VmFate, WhatIfOutcome
+from hvgui.cluster.results.what_if import VmFate, WhatIfKind, WhatIfOutcome
+from hvgui.cluster.rules.gaps import doubts, gap_clause
 from hvgui.cluster.rules.switches import NetworkOutages
 from hvgui.requests.core.problems import capitalized
 from hvgui.requests.failover_rules.n_minus_1 import LossResult
 from hvgui.requests.failover_rules.reason_text import reason_clause
 from hvgui.requests.verdicts.failures import FailureVerdicts
 
+QUESTIONS_OF_KINDS = {
+    WhatIfKind.DRAIN: (Question.DRAIN,),
+    WhatIfKind.LOAD: (Question.FAILOVER,),
+    WhatIfKind.DRIVE: (Question.STORAGE,),
+    WhatIfKind.NODE_AND_DRIVE: (Question.STORAGE, Question.FAILOVER, Question.QUORUM),
+}
+"""The cases without a verdict, and the questions whose gaps leave their result in doubt."""
 _MAX_VMS_PLACED_TWICE = 600
 """In a larger cluster, the rule doesn't work out again where the VMs of a trial restart. It rarely differs."""
 
@@ -32,7 +41,10 @@ def with_verdict(verdicts: FailureVerdicts, outcome: WhatIfOutcome) -> WhatIfOut
     The trial had the load of one moment. Where all VMs restart, the verdict's load at the usual peak replaces that.
     """
     failure = outcome.case.failure
-    if failure is None or outcome.verdict is not None:
+    if failure is None:
+        gaps = doubts(verdicts.cluster, *QUESTIONS_OF_KINDS.get(outcome.case.kind, ()))
+        return replace(outcome, doubt=gap_clause(verdicts.cluster, gaps[0])) if gaps else outcome
+    if outcome.verdict is not None:
         return outcome
     verdict = verdict_of_trial(verdicts, outcome, verdicts.loss_of(failure))
     if not outcome.is_survived:

@@ -11,8 +11,12 @@ from every_place import better_with_less, disagreements, drawn_inventory, lab_of
 from hvgui import Lab
 from hvgui.cli import main
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.results.what_if import WhatIfCase, WhatIfKind
 from hvgui.cluster.values.ids import NodeId
 from hvgui.exchange.building.sample_catalog import names_with_editions
+from hvgui.gui.features.analysis.what_if.outcomes import Grade, grade_of, outcome_text
+from hvgui.lab.what_if.trial import run_trial
+from hvgui.lab.what_if.trial_verdicts import with_verdict
 from hvgui.requests.balancing.host_rating import rate_targets
 from hvgui.requests.verdicts.failures import FailureVerdicts
 from less_knowledge import with_less_knowledge
@@ -94,6 +98,18 @@ def test_node_whose_memory_was_not_read_is_the_last_choice_for_a_migration(tmp_p
 def test_places_agree_if_the_only_other_node_is_missing_from_the_list(tmp_path: Path) -> None:
     less = dict(with_less_knowledge(drawn_inventory(2)))["without one node"]
     assert list(disagreements(lab_of(less, tmp_path))) == []
+
+
+@pytest.mark.parametrize("is_read", [True, False])
+def test_drain_and_higher_load_are_only_green_if_the_nodes_were_read(is_read: bool, tmp_path: Path) -> None:
+    inventory = drawn_inventory(0, node_count=3, flaws=())
+    if not is_read:
+        del inventory["hosts"][1]["ComputerSystem"]["TotalPhysicalMemory"]
+    world = lab_of(inventory, tmp_path).world
+    for case in (WhatIfCase(WhatIfKind.DRAIN, (NodeId(0),)), WhatIfCase(WhatIfKind.LOAD, load_factor=1.2)):
+        outcome = with_verdict(FailureVerdicts(world.cluster), run_trial(world, case))
+        assert (grade_of(outcome) is Grade.UNKNOWN) is not is_read
+        assert ("the memory of N2" in outcome_text(outcome, world.cluster)) is not is_read
 
 
 def test_answer_says_that_no_load_was_read(tmp_path: Path) -> None:

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from hvgui.cluster.records.protection import Replication, ReplicationRole, ReplicationState
 from hvgui.cluster.records.snapshots import CheckpointPurpose, shown
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.rules.protection import age_text, disk_chains, unreplicated_disks
+from hvgui.cluster.rules.protection import age_text, disk_chains, is_lagging, unreplicated_disks
 from hvgui.gui.style.translate import tr
 
 _Row = tuple[str, str]
@@ -55,7 +55,8 @@ def _replication_rows(vm: VirtualMachine, replication: Replication) -> Iterator[
     if replication.health is not None:
         yield tr("Replication health"), tr(replication.health.name.capitalize())
     if replication.age_seconds is not None:
-        yield tr("Last replicated"), _before_reading(replication.age_seconds)
+        age = _before_reading(replication.age_seconds)
+        yield tr("Last replicated"), tr("Overdue: {age}", age=age) if is_lagging(vm, replication) else age
     if replication.frequency_seconds is not None:
         yield tr("Frequency"), age_text(replication.frequency_seconds)
     if disks := unreplicated_disks(vm):

@@ -110,7 +110,7 @@ def _grade_without_verdict(outcome: WhatIfOutcome) -> Grade:
         return Grade.DOWN
     if outcome.left_behind or outcome.troubles or outcome.cut_off or not outcome.has_room_for_repair:
         return Grade.FALLS_SHORT
-    return _grade_of_vms(outcome)
+    return _GRADES[VerdictValue.UNKNOWN] if outcome.doubt else _grade_of_vms(outcome)
 
 
 def _grade_of_vms(outcome: WhatIfOutcome) -> Grade:
@@ -156,6 +156,8 @@ def outcome_text(outcome: WhatIfOutcome, cluster: Cluster) -> str:
         )
     if outcome.verdict and (unread := outcome.verdict.reason(ReasonCode.NOT_READ)):
         said.append(tr("That isn't certain, because {why}.", why=reason_clause(cluster, unread)))
+    if outcome.doubt:
+        said.append(tr("That isn't certain, because {why}.", why=outcome.doubt))
     # Beside VMs that stay offline, the names of overloaded nodes are enough.
     troubles = () if outcome.stays_down else outcome.troubles[:_MAX_TROUBLES]
     said += [one.forecast for one in troubles]
