@@ -52,6 +52,9 @@ START_NEW = "Get-VM -Id $new.Id -ComputerName $new.ComputerName | Start-VM"
 _SWITCH_NOT_FOUND = 33012
 """The message of Compare-VM for an adapter whose switch the host lacks. Import-VM refuses such a VM."""
 
+_DYNAMIC_MACS = (
+    "$new | Get-VMNetworkAdapter | ForEach-Object { Set-VMNetworkAdapter -VMNetworkAdapter $_ -DynamicMacAddress }"
+)
 _LAST_XML_VERSION = 5.0
 """VMs of later configuration versions have a .vmcx file."""
 
@@ -117,6 +120,8 @@ class ImportVm(Request, frozen=True, tag="import-vm"):
                 f"$new | Get-VMNetworkAdapter | Select-Object -Index {number} | {_connection(cluster, adapter)}"
                 for number, adapter in enumerate(machine.adapters)
             ),
+            # Import-VM keeps a static address, which the original still has.
+            _DYNAMIC_MACS if any(adapter.static_mac and not adapter.mac for adapter in machine.adapters) else "",
             settled(cluster, machine, moves_disks=self.copies),
             START_NEW if self.then_start else "",
         )
@@ -311,8 +316,7 @@ class CloneVm(FreeVmRequest, frozen=True, tag="clone-vm"):
             stop_if(with_path("$node", HAS_FILE, "$export", is_share=is_share), "The export wasn't deleted."),
             "if ($new.State -eq 'Saved') { $new | Remove-VMSavedState }  # the export of a running VM has its memory",
             without_checkpoints("$new"),
-            "$new | Get-VMNetworkAdapter"
-            " | ForEach-Object { Set-VMNetworkAdapter -VMNetworkAdapter $_ -DynamicMacAddress }",
+            _DYNAMIC_MACS,
             "$new | Get-VMDvdDrive | ForEach-Object { Set-VMDvdDrive -VMDvdDrive $_ -Path $null }" if vm.dvd else "",
             settled(cluster, copy),
             comment(f"Start {self.name}, run sysprep in it and let it shut down.") if self.generalised else "",

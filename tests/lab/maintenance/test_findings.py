@@ -80,7 +80,8 @@ def bound(number: int = 0, owner: int = 0) -> VirtualMachine:
 
 
 def with_gpu() -> ClusterRecord:
-    return cluster_of(replace(guest(0, 0), devices=(HostDevice(DeviceKind.ASSIGNED, "NVIDIA A2"),)), guest(1, 1))
+    vm = replace(guest(0, 0), devices=(HostDevice(DeviceKind.ASSIGNED, "NVIDIA A2"),))
+    return replace(cluster_of(vm, guest(1, 1)), profile=PROFILES["2025"])
 
 
 def with_only_gpu() -> ClusterRecord:

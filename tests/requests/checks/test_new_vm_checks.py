@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import uuid
 
+import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 from msgspec.structs import replace
@@ -13,6 +14,7 @@ from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.storage import DiskKind, VirtualDisk
 from hvgui.cluster.records.vm_settings import NetworkAdapter
 from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.rules.switches import free_macs, macs_left
 from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
 from hvgui.cluster.values.units import GIB
@@ -24,6 +26,7 @@ from small_cluster import CLIENTS
 from storage_labs import OWN, VOLUME1, VOLUME2, busy_guest, storage_record
 
 NODES = tuple(NodeId(one) for one in range(3))
+_MAC = "00-15-5D-7B-3C-10"
 
 
 def _machine(name: str, owner: int, home: VolumeId | None, gigabytes: int, guid: int) -> VirtualMachine:
@@ -150,3 +153,11 @@ def test_many_vms_are_spread_evenly_within_pool_limits(count: int) -> None:
         # Two guests of 2 GB run on the first node: the two others get two more before it.
         assert taken[NodeId(1)] - taken[NodeId(0)] in (0, 1, 2)
         assert abs(taken[NodeId(1)] - taken[NodeId(2)]) <= 1
+
+
+@pytest.mark.parametrize(("mac", "is_static", "is_set"), [("", True, True), ("", False, False), (_MAC, True, False)])
+def test_real_import_gives_up_the_static_address_that_the_lab_replaces(mac: str, is_static: bool, is_set: bool) -> None:
+    adapter = NetworkAdapter("Network Adapter", mac, CLIENTS, static_mac=is_static)
+    machine = replace(_machine("COPY", 0, VOLUME1, 1, 7), adapters=(adapter,))
+    cluster = Cluster(replace(storage_record(), profile=PROFILES["2022"]))
+    assert ("-DynamicMacAddress" in ImportVm(machine=machine).powershell(cluster)) is is_set
