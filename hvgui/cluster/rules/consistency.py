@@ -345,8 +345,10 @@ def _node_limits(node: Node, here: list[VirtualMachine], limits: Limits) -> Iter
 
 def vm_beyond_limits(vm: VirtualMachine, limits: Limits) -> Iterator[str]:
     """Return the values of one VM that exceed a platform's limits, as sentences."""
-    yield from _above(f"{vm.name}: virtual processors", vm.vcpus, limits.vcpus_of(vm.generation))
-    yield from _above(f"{vm.name}: network adapters", len(vm.adapters), limits.adapters_per_vm)
+    most_vcpus = limits.vcpus_of(vm.generation)
+    if vm.vcpus > most_vcpus or len(vm.adapters) > limits.adapters_per_vm:
+        yield from _above(f"{vm.name}: virtual processors", vm.vcpus, most_vcpus)
+        yield from _above(f"{vm.name}: network adapters", len(vm.adapters), limits.adapters_per_vm)
     settings = vm.memory.settings
     most_bytes = limits.memory_bytes_of(vm.generation)
     if max(settings.startup_bytes, settings.maximum_bytes) > most_bytes:

@@ -8,7 +8,7 @@ from hvgui.cluster.labels import label
 from hvgui.cluster.records.gaps import BadState
 from hvgui.cluster.records.nodes import NodeState, ServiceState
 from hvgui.cluster.records.quorum import QuorumModel
-from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.records.vms import Priority, VirtualMachine, VmState
 from hvgui.cluster.results.validation import Category, Listing, ValidationFinding
 from hvgui.cluster.rules.quorum import quorum_status, witness_lun
 from hvgui.cluster.rules.storage_access import lun_is_online, volume_state
@@ -30,8 +30,11 @@ _LOST = (VmState.CRITICAL, VmState.PAUSED_CRITICAL)
 
 
 def _groups(subject: ValidatedCluster) -> Listing:
+    states = {state: label(state) for state in VmState}
+    owners = {node: subject.name(node) for node in subject.cluster.nodes}
+    priorities = {priority: priority.name.replace("_", " ").lower() for priority in Priority}
     rows = tuple(
-        (vm.name, label(vm.state), subject.name(vm.owner), vm.priority.name.replace("_", " ").lower())
+        (vm.name, states[vm.state], owners[vm.owner], priorities[vm.priority])
         for vm in subject.each(subject.clustered_vms)
     )
     return Listing(("Virtual machine", "State", "Current owner", "Priority"), rows)

@@ -15,6 +15,7 @@ from hvgui.cluster.records.quorum import QuorumModel
 from hvgui.cluster.records.storage import DiskKind, Lun, San, Volume, VolumeState
 from hvgui.cluster.releases.profiles import in_terms_of
 from hvgui.cluster.results.validation import Category, Listing, ValidationFinding
+from hvgui.cluster.rules.connectivity import are_joined
 from hvgui.cluster.rules.misconfigurations import Misconfiguration
 from hvgui.cluster.rules.quorum import model_of, reaches_witness, witness_lun
 from hvgui.cluster.rules.storage_access import (
@@ -22,7 +23,6 @@ from hvgui.cluster.rules.storage_access import (
     lun_is_online,
     path_is_up,
     reaches_lun,
-    redirection_network,
     redirection_networks,
 )
 from hvgui.cluster.values.units import GIB, MIB, format_bytes, format_rate, format_seconds
@@ -512,8 +512,8 @@ def _volume_settings(subject: ValidatedCluster, volume: Volume) -> Iterator[Vali
 
 def _networks(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     """Check that every node has a network to every coordinator, which redirected I/O needs."""
-    name = subject.cluster.name
-    if not redirection_networks(subject.cluster):
+    name, networks = subject.cluster.name, redirection_networks(subject.cluster)
+    if not networks:
         text = "No network that allows cluster communication can be used for redirected access."
         yield failure_finding(
             name,
@@ -527,7 +527,8 @@ def _networks(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
         apart = [
             node.name
             for node in subject.nodes
-            if node.id != coordinator and redirection_network(subject.cluster, node.id, coordinator) is None
+            if node.id != coordinator
+            and not any(are_joined(subject.cluster, network, node.id, coordinator) for network in networks)
         ]
         if apart:
             there = subject.name(coordinator)

@@ -115,7 +115,7 @@ def _networks(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
         network: {node.id for node in subject.nodes if (node.id, network) not in cluster.links}
         for network in cluster.networks
     }
-    for vm in subject.each(subject.clustered_vms):
+    for vm in subject.each(subject.clustered_vms if any(missing.values()) else ()):
         for network in dict.fromkeys(adapter.network for adapter in vm.adapters if adapter.network is not None):
             lacking = [node for node in missing[network] if vm.possible_owners is None or node in vm.possible_owners]
             if lacking:

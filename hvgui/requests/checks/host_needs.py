@@ -21,6 +21,8 @@ TPM_STORE = "Shielded VM Local Certificates"
 
 def binding_files(vm: VirtualMachine) -> list[LocalFile]:
     """Return the local files without which the VM can't start. An empty folder isn't needed."""
+    if not vm.local_files:
+        return []
     is_needed = {
         FileUse.CONFIGURATION: True,
         FileUse.PARENT_DISK: any(disk.kind is DiskKind.DIFFERENCING for disk in vm.disks),

@@ -139,17 +139,14 @@ class UsualPeak:
     def busiest(self, lost: Collection[NodeId], placed: Mapping[VmId, NodeId] | None) -> Reason | None:
         """Return the busiest of the nodes that take over. `placed`: where the VMs restart. None: estimate that."""
         arriving = self._estimated(lost) if placed is None else self._arriving(placed)
-        shares = {
-            node: (self._of_hosts[row, _CPU] + arriving[node]) / self._capacity[row, _CPU]
-            for row, node in enumerate(self._hosts)
-            if node in arriving
-        }
-        if not shares:
+        rows = [row for row, node in enumerate(self._hosts) if node in arriving]
+        if not rows:
             return None
-        node = max(shares, key=lambda node: shares[node].max())
-        return self._at_peak(
-            Reason(ReasonCode.OVERLOADED, nodes=(node,), share=float(shares[node].max())), shares[node]
-        )
+        wanted = self._of_hosts[rows, _CPU] + np.array([arriving[self._hosts[row]] for row in rows])
+        shares = wanted / self._capacity[rows, _CPU, np.newaxis]
+        worst = int(shares.max(axis=1).argmax())
+        reason = Reason(ReasonCode.OVERLOADED, nodes=(self._hosts[rows[worst]],), share=float(shares[worst].max()))
+        return self._at_peak(reason, shares[worst])
 
     def _arriving(self, placed: Mapping[VmId, NodeId]) -> dict[NodeId, _Hours]:
         """Return the processors that the VMs want which restart on each node."""
