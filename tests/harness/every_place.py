@@ -223,7 +223,8 @@ def _of_each_node(lab: Lab, report: WhatIfReport) -> Iterator[str]:
     cluster = lab.world.cluster
     test = ValidationPlan((BY_ID["cluster.spare-memory"],))
     (validated,) = validate(cluster, test).results
-    found = {finding.about: finding.verdict for finding in validated.findings if finding.remedy}
+    faults = (finding for finding in validated.findings if finding.verdict in (Verdict.FAILED, Verdict.WARNING))
+    found = {finding.about: finding.verdict for finding in faults}
     for outcome in (outcome for outcome in report.outcomes if outcome.case.kind is WhatIfKind.CRASH):
         verdict, node = outcome.verdict, cluster.nodes[outcome.case.nodes[0]]
         assert verdict is not None

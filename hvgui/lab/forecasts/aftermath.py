@@ -88,7 +88,7 @@ def failure_brief(
         remarks.append(Remark(Rating.WARNING, f"To make room, {names} will be saved and restored on another node."))
     remarks += _unclustered(before, after, stay_offline)
     said = [Aspect.UNAVAILABLE] if found.has_quorum else [Aspect.UNAVAILABLE, Aspect.QUORUM]
-    if verdict is not None and not stay_offline:
+    if verdict is not None and not any(before.vms[vm].highly_available for vm in stay_offline):
         # The forecast has the load of this moment, which may be the quietest hour of the week.
         said.append(Aspect.PROCESSORS)
         if load := verdict.reason(*OF_LOAD):

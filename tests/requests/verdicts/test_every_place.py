@@ -112,6 +112,10 @@ def test_drain_and_higher_load_are_only_green_if_the_nodes_were_read(is_read: bo
         assert ("the memory of N2" in outcome_text(outcome, world.cluster)) is not is_read
 
 
+def test_places_give_the_same_load_beside_a_vm_that_is_not_clustered(tmp_path: Path) -> None:
+    assert list(disagreements(lab_of(drawn_inventory(458), tmp_path))) == []
+
+
 def test_answer_says_that_no_load_was_read(tmp_path: Path) -> None:
     inventory = _two_nodes()
     assert "wasn't read" not in lab_of(inventory, tmp_path).assess().basis
