@@ -17,10 +17,10 @@ from hvgui.cluster.rules.switches import every_switch, vms_on_switch
 from hvgui.cluster.values.ids import LunId, VolumeId
 from hvgui.gui.details.graphs_tab import GraphsTab, GraphTopic
 from hvgui.gui.details.lazy_tab import LazyTab
-from hvgui.gui.details.summary_tab import SummaryTab
 from hvgui.gui.features.capacity.tab import CapacityTab
 from hvgui.gui.features.health.tab import BadgeLook, HealthBadge, HealthTab, badge_of
 from hvgui.gui.features.history.event_log import EventArea
+from hvgui.gui.features.history.event_model import EventModel
 from hvgui.gui.features.storage.disks.tab import DisksTab
 from hvgui.gui.model.cluster_view import ClusterView, Refresh
 from hvgui.gui.model.health import Depth
@@ -62,6 +62,7 @@ from hvgui.requests.checks.storage_checks import vms_above
 
 if TYPE_CHECKING:
     from hvgui.gui.commands.context import CommandContext
+    from hvgui.gui.details.summary_tab import SummaryTab
     from hvgui.gui.features.balancing.tips_tab import TipsTab
     from hvgui.gui.features.failover.quorum.tab import QuorumTab
     from hvgui.gui.features.network.map_tab import NetworkMapTab
@@ -88,6 +89,10 @@ class DetailsPane(QWidget):
     tab_wanted = Signal(object, str)
     """See OverviewTab.tab_wanted."""
     what_if_wanted = Signal()
+    source_chosen = Signal(object)
+    """See SummaryTab.source_chosen."""
+    event_area_built = Signal(object)
+    """Emitted with the EventArea when the page of the events is first shown."""
 
     def __init__(self, context: CommandContext, cluster_view: ClusterView, parent: QWidget | None = None) -> None:
         from hvgui.gui.features.overview.tab import OverviewTab  # noqa: PLC0415  brings numpy along
@@ -119,8 +124,7 @@ class DetailsPane(QWidget):
         remember(f"details/tab/{Kind.CLUSTER.name}", self.overview.objectName())
         self.pool: PoolTab | None = None
         """Built when a pool is first shown."""
-        self.summary = SummaryTab(home)
-        self.summary.finding_wanted.connect(self.show_finding)
+        self._summary = LazyTab("summary", self._new_summary_tab, home)
         self._graphs: dict[GraphTopic, GraphsTab] = {}
         self._snapshots: SnapshotsTab | None = None
         self._map: NetworkMapTab | None = None
@@ -129,10 +133,10 @@ class DetailsPane(QWidget):
         self._tips = LazyTab("tips", self._new_tips_tab, home)
         self._forward_selection(self.overview)
         # It has to hear the events from the beginning.
-        self.event_area = EventArea(cluster_view.bridge, home)
-        for widget in (self.summary, self._quorum, self._tips, self.event_area):
+        self._event_model = EventModel(cluster_view.bridge, self)
+        self._events = LazyTab("events", self._new_event_area, home)
+        for widget in (self._summary, self._quorum, self._tips, self._events):
             widget.hide()
-        self.event_area.pane.opened.connect(self.opened)
         self.tabs.currentChanged.connect(self._tab_changed)
         cluster_view.refreshed.connect(self.follow)
 
@@ -140,6 +144,11 @@ class DetailsPane(QWidget):
     def ref(self) -> Ref:
         """The object that is shown."""
         return self._ref
+
+    @property
+    def summary(self) -> SummaryTab:
+        """The tab with an object's key values and properties."""
+        return self._summary.contents
 
     @property
     def shown_tab(self) -> QWidget | None:
@@ -188,7 +197,7 @@ class DetailsPane(QWidget):
         if not exists(self._cluster_view.cluster, self._ref):
             self.show_ref(Ref(Kind.CLUSTER))
             return
-        if self.summary.isVisible() and refresh:
+        if self._summary.isVisible() and refresh:
             self.summary.show_ref(self._cluster_view, self._ref)
         if self._map is not None and self._map.isVisible() and refresh:
             self._map.refresh()
@@ -207,6 +216,8 @@ class DetailsPane(QWidget):
         self.overview.redraw()
         self.health.redraw()
         self.capacity.redraw()
+        if self._events.is_built:
+            self._events.contents.dress()
         for tab in (self._snapshots, self._tips.contents if self._tips.is_built else None, self.pool):
             if tab is not None:
                 tab.redraw()
@@ -218,7 +229,9 @@ class DetailsPane(QWidget):
 
     def building_vm_tabs(self) -> Iterator[None]:
         """Build one tab of a VM's page per step. All together would hold the window at the first click on a VM."""
-        yield from importing("hvgui.gui.details.properties", "hvgui.gui.details.tiles")
+        yield from importing("hvgui.gui.details.summary_tab", "hvgui.gui.details.properties", "hvgui.gui.details.tiles")
+        self.summary.ensurePolished()
+        yield
         for build in (self._snapshots_tab, self._disks_tab, partial(self._table, VM_TABLE)):
             if self.tabs.indexOf(tab := build()) < 0:
                 tab.hide()
@@ -268,14 +281,14 @@ class DetailsPane(QWidget):
         if page.pool:
             yield self._pool_tab(), tr("Overview")
         if page.summary:
-            yield self.summary, tr("Summary")
+            yield self._summary, tr("Summary")
         for kind, _ in page.tables:
             yield self._table(kind), tr(kind.rows)
         yield from self._topic_tabs_of(page)
         for kind, _ in page.own_tables:
             yield self._disks_tab() if kind is DISK_TABLE else self._table(kind), tr(kind.rows)
         if page.properties:
-            yield self.summary, tr("Properties")
+            yield self._summary, tr("Properties")
 
     def _topic_tabs_of(self, page: ObjectTabs) -> Iterator[tuple[QWidget, str]]:
         if page.graphs:
@@ -293,7 +306,7 @@ class DetailsPane(QWidget):
         if page.tips:
             yield self._tips, tr("Balance")
         if page.events:
-            yield self.event_area, tr("Events")
+            yield self._events, tr("Events")
 
     def _show_badge(self) -> None:
         """Show the number of the most serious findings beside the title of the Health tab."""
@@ -351,6 +364,20 @@ class DetailsPane(QWidget):
         if topic not in self._graphs:
             self._graphs[topic] = GraphsTab(self._cluster_view.bridge, topic, self._home)
         return self._graphs[topic]
+
+    def _new_summary_tab(self, parent: QWidget) -> SummaryTab:
+        from hvgui.gui.details.summary_tab import SummaryTab  # noqa: PLC0415  a lab opens on its overview
+
+        tab = SummaryTab(parent)
+        tab.finding_wanted.connect(self.show_finding)
+        tab.source_chosen.connect(self.source_chosen)
+        return tab
+
+    def _new_event_area(self, parent: QWidget) -> EventArea:
+        area = EventArea(self._cluster_view.bridge, parent, self._event_model)
+        area.pane.opened.connect(self.opened)
+        self.event_area_built.emit(area)
+        return area
 
     def _new_quorum_tab(self, parent: QWidget) -> QuorumTab:
         from hvgui.gui.features.failover.quorum.tab import QuorumTab  # noqa: PLC0415  not before it is wanted
@@ -425,7 +452,7 @@ class DetailsPane(QWidget):
         self._cluster_view.health.watch(Depth.COMPLETE if current is self.health else has_badge)
         for one, view in self.tables.items():
             self._models[one].set_shown(view is (current.table if isinstance(current, DisksTab) else current))
-        if current is self.summary:
+        if current is self._summary:
             self.summary.show_ref(self._cluster_view, self._ref)
         elif self.pool is not None and current is self.pool:
             self.pool.refresh()

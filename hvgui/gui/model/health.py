@@ -99,7 +99,9 @@ class HealthMonitor(QObject):
         if depth is not self._depth:
             self._depth = depth
             self._look.watch(is_wanted=depth is not Depth.NONE)
-            self._look.hurry()
+            # The badge of a lab that is just opening can wait, so that its thread doesn't hold up the first frames.
+            if depth is Depth.COMPLETE or self._first is not None:
+                self._look.hurry()
             self._check_if_wanted()
 
     def follow(self, *, is_change: bool) -> None:

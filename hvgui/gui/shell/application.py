@@ -60,6 +60,7 @@ _PRELOADED_GRAPHS = (
     "hvgui.gui.features.vms.memory.node_memory",
 )
 _PRELOADED_QUESTIONS = (
+    "hvgui.lab.forecasts.preview",
     "hvgui.lab.capacity.report",
     "hvgui.lab.maintenance.night",
     "hvgui.lab.validation.running",
@@ -77,7 +78,6 @@ _PRELOADED_DIALOGS = (
     "hvgui.gui.vm_settings.memory_page",
     "hvgui.gui.vm_settings.boot_pages",
     "hvgui.gui.vm_settings.checkpoints_page",
-    "hvgui.gui.vm_settings.disks_page",
     "hvgui.gui.vm_settings.disks_page",
     "hvgui.gui.vm_settings.failover_page",
     "hvgui.gui.vm_settings.window",
@@ -119,7 +119,7 @@ _PRELOADED_TABS = (
     "hvgui.gui.features.network.map_tab",
     "hvgui.gui.features.health.what_if.panel",
 )
-_AFTER_START_MS = 250
+_AFTER_START_MS = 1_000
 _QT_NAMES_PER_STEP, _ICONS_PER_STEP = 30, 8
 _PRELOAD_REST_MS = 5
 

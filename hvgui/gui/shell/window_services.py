@@ -13,7 +13,6 @@ from PySide6.QtWidgets import QApplication, QDialog, QMessageBox, QWidget
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.exchange.building.sample_editions import newest_edition
-from hvgui.exchange.files.csv_files import write_csv
 from hvgui.gui.commands.command import Command
 from hvgui.gui.commands.opens import OpenMode, import_named, open_in_steps
 from hvgui.gui.model.objects import Ref
@@ -367,6 +366,8 @@ class WindowServices(QObject):
             ask_new_file(self._window, tr("Export list"), kinds, save, name="export list", proposed=name)
 
     def _save_list(self, rows: list[list[str]], path: str) -> None:
+        from hvgui.exchange.files.csv_files import write_csv  # noqa: PLC0415  not before it is wanted
+
         save_at(path, partial(write_csv, rows=rows), self._window.show_message)
 
     def _list_in_sight(self) -> TableView | None:

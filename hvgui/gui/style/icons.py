@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from functools import cache
+from functools import cache, lru_cache
 
 from PySide6.QtCore import QByteArray, QRectF, Qt
-from PySide6.QtGui import QGuiApplication, QIcon, QPainter, QPixmap
+from PySide6.QtGui import QColor, QGuiApplication, QIcon, QImage, QPainter, QPixmap
 from PySide6.QtSvg import QSvgRenderer
 
 from hvgui.gui.style.theme import colors
@@ -14,6 +14,7 @@ from hvgui.shipped import shipped_file
 _SIZES = (16, 32)
 """Rows, menus and buttons ask for the first. Qt reduces the second for whatever asks for more."""
 
+_FORMAT = QImage.Format.Format_ARGB32_Premultiplied
 _PROGRAM_ICON_SIZES = (16, 24, 32, 48, 64, 128)
 
 
@@ -35,6 +36,8 @@ def forget_icons(_screen: object = None) -> None:
     """Clear the icon cache, after the screens have changed and before the application exits."""
     _icon.cache_clear()
     _pixmap.cache_clear()
+    _shape.cache_clear()
+    _renderer.cache_clear()
     _ratios.cache_clear()
 
 
@@ -43,14 +46,9 @@ def _ratios() -> tuple[float, ...]:
     return tuple(sorted({screen.devicePixelRatio() for screen in QGuiApplication.screens()} or {1.0}))
 
 
-def _renderer(name: str, colour: str) -> QSvgRenderer:
-    drawing = shipped_file(f"icons/{name}.svg").read_text(encoding="utf-8")
-    return QSvgRenderer(QByteArray(drawing.replace("currentColor", colour).encode()))
-
-
 @cache
 def _pixmap(name: str, colour: str, size: int) -> QPixmap:
-    return _drawn(_renderer(name, colour), size, max(_ratios()))
+    return _tinted(name, colour, size, max(_ratios()))
 
 
 @cache
@@ -58,24 +56,41 @@ def _icon(name: str, colour: str, disabled: str) -> QIcon:
     made = QIcon()
     # Keep the icon unchanged in selected rows, because Qt's own tint would dull the state's color.
     for modes, tint in (((QIcon.Mode.Normal, QIcon.Mode.Selected), colour), ((QIcon.Mode.Disabled,), disabled)):
-        renderer = _renderer(name, tint)
         for size in _SIZES:
             for ratio in _ratios():
-                picture = _drawn(renderer, size, ratio)
+                picture = _tinted(name, tint, size, ratio)
                 for mode in modes:
                     made.addPixmap(picture, mode)
     return made
 
 
-def _drawn(renderer: QSvgRenderer, size: int, ratio: float) -> QPixmap:
-    pixels = round(size * ratio)
-    picture = QPixmap(pixels, pixels)
-    picture.fill(Qt.GlobalColor.transparent)
+def _tinted(name: str, colour: str, size: int, ratio: float) -> QPixmap:
+    shape = _shape(name, round(size * ratio))
+    picture = QImage(shape.size(), _FORMAT)
+    picture.fill(QColor(colour))
     painter = QPainter(picture)
-    renderer.render(painter, QRectF(0, 0, pixels, pixels))
+    painter.setCompositionMode(QPainter.CompositionMode.CompositionMode_DestinationIn)
+    painter.drawImage(0, 0, shape)
     painter.end()
     picture.setDevicePixelRatio(ratio)
-    return picture
+    return QPixmap.fromImage(picture)
+
+
+@cache
+def _shape(name: str, pixels: int) -> QImage:
+    """Return an icon's drawing. It has one color, so all tints can share it."""
+    shape = QImage(pixels, pixels, _FORMAT)
+    shape.fill(0)
+    painter = QPainter(shape)
+    _renderer(name).render(painter, QRectF(0, 0, pixels, pixels))
+    painter.end()
+    return shape
+
+
+@lru_cache(maxsize=1)
+def _renderer(name: str) -> QSvgRenderer:
+    drawing = shipped_file(f"icons/{name}.svg").read_bytes()
+    return QSvgRenderer(QByteArray(drawing.replace(b"currentColor", b"black")))
 
 
 def program_icon() -> QIcon:

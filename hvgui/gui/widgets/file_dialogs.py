@@ -14,7 +14,6 @@ from PySide6.QtCore import Qt
 from PySide6.QtWidgets import QFileDialog, QMessageBox, QWidget
 
 from hvgui.exchange.files import atomic_write
-from hvgui.exchange.files.csv_files import write_csv
 from hvgui.gui.style.screen_fit import keep_on_screen
 from hvgui.gui.style.settings import remember, remembered_text
 from hvgui.gui.style.translate import tr
@@ -157,6 +156,8 @@ def save_at(path: Path | str, write: Write, show_message: ShowMessage) -> None:
 
 def write_records(fields: Fields, world: Any, records: Iterable[Any], path: Path) -> None:
     """Write a CSV file with one row per record. Raises OSError."""
+    from hvgui.exchange.files.csv_files import write_csv  # noqa: PLC0415  not before it is wanted
+
     rows = ([field(world, one) for field in fields.values()] for one in records)
     write_csv(path, [tuple(fields), *rows])
 

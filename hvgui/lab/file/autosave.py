@@ -14,9 +14,10 @@ import sqlite3
 import time
 from collections import deque
 from collections.abc import Callable, Iterator
-from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
+
+import msgspec
 
 from hvgui.cluster.records.events import Event
 from hvgui.cluster.results.metrics import MetricsSample
@@ -50,8 +51,7 @@ _FAILURES = (sqlite3.Error, OSError, LabError, ValueError, TypeError, OverflowEr
 _log = logging.getLogger(__name__)
 
 
-@dataclass(frozen=True)
-class _Making:
+class _Making(msgspec.Struct, frozen=True):
     """A state that is being saved."""
 
     pieces: Iterator[bytes]
@@ -60,8 +60,7 @@ class _Making:
     work_seconds: float
 
 
-@dataclass
-class _Moment:
+class _Moment(msgspec.Struct):
     """The state before or after a request that hasn't been stored yet."""
 
     world: World
@@ -80,8 +79,7 @@ class _Rows:
         """The time of the last row. Negative if there is none."""
 
 
-@dataclass(frozen=True)
-class _Asked:
+class _Asked(msgspec.Struct, frozen=True):
     """A request that hasn't been saved yet."""
 
     time_ns: int

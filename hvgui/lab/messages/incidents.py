@@ -8,9 +8,9 @@ from __future__ import annotations
 
 import enum
 from collections.abc import Iterable, Mapping
-from dataclasses import dataclass, field
 from itertools import islice
 
+import msgspec
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
@@ -151,36 +151,34 @@ _MAX_TASKS = 1_000
 """How many finished tasks a saved state includes."""
 
 
-@dataclass(eq=False)
-class Incident:
+class Incident(msgspec.Struct, eq=False):
     """Something that has a cause, takes time and ends with a result."""
 
     first: Event
     """The event with which it began. Its serial is 0 if the lab began with the incident."""
 
 
-@dataclass(eq=False)
 class Outage(Incident):
     """One or more failures, and what became of the VMs."""
 
-    causes: list[Event] = field(default_factory=list)
+    causes: list[Event] = msgspec.field(default_factory=list)
     stirred_ns: int = 0
     """When something last failed, or the cluster last reacted."""
-    nodes: set[NodeId] = field(default_factory=set)
+    nodes: set[NodeId] = msgspec.field(default_factory=set)
     """Nodes that failed or were removed."""
-    absent: set[NodeId] = field(default_factory=set)
+    absent: set[NodeId] = msgspec.field(default_factory=set)
     """The nodes among them that haven't rejoined."""
     lost_quorum: bool = False
-    waiting: dict[VmId, int] = field(default_factory=dict)
+    waiting: dict[VmId, int] = msgspec.field(default_factory=dict)
     """VMs that haven't recovered yet, and since when."""
-    without_disks: dict[VmId, int] = field(default_factory=dict)
+    without_disks: dict[VmId, int] = msgspec.field(default_factory=dict)
     """VMs that weren't paused when they lost their disks, and when that was."""
-    restarted: dict[VmId, NodeId | None] = field(default_factory=dict)
-    downtime_ns: dict[VmId, int] = field(default_factory=dict)
+    restarted: dict[VmId, NodeId | None] = msgspec.field(default_factory=dict)
+    downtime_ns: dict[VmId, int] = msgspec.field(default_factory=dict)
     """How long each restarted VM was unavailable."""
-    resumed: dict[VmId, int] = field(default_factory=dict)
+    resumed: dict[VmId, int] = msgspec.field(default_factory=dict)
     """VMs that continued where they were paused, and their longest pause in ns."""
-    left_off: set[VmId] = field(default_factory=set)
+    left_off: set[VmId] = msgspec.field(default_factory=set)
     recovered_ns: int = 0
     """When the last VM was restarted or resumed."""
 
@@ -200,13 +198,12 @@ class Outage(Incident):
         return lost
 
 
-@dataclass(eq=False)
 class DrainIncident(Incident):
     """The drain of one node."""
 
     node: NodeId
     plan: Maintenance | None = None
-    moves: dict[VmId, Task] = field(default_factory=dict)
+    moves: dict[VmId, Task] = msgspec.field(default_factory=dict)
     """The migrations that have succeeded."""
     ending: Ending | None = None
     last: Event | None = None
@@ -220,12 +217,11 @@ class DrainIncident(Incident):
         return reason_of(self.first) is EventReason.POWER_OPTIMIZATION
 
 
-@dataclass(eq=False)
 class Maintenance(Incident):
     """A rolling maintenance or upgrade."""
 
-    drains: list[DrainIncident] = field(default_factory=list)
-    moves: dict[TaskId, Task] = field(default_factory=dict)
+    drains: list[DrainIncident] = msgspec.field(default_factory=list)
+    moves: dict[TaskId, Task] = msgspec.field(default_factory=dict)
     """All migrations that have succeeded meanwhile: those of its drains, of moving back, and of load balancing."""
     is_partial: bool = False
     """Whether some of its migrations ended too long before the lab was opened or the moment was shown."""

@@ -32,10 +32,8 @@ from hvgui.engine.balancing.planner import Wish
 from hvgui.engine.saving import saved_world
 from hvgui.engine.state.world import World
 from hvgui.lab.forecasts.balancing import LoadBasis, plan_balance_from_state
-from hvgui.lab.forecasts.comparisons import releases_from, side_by_side_from
 from hvgui.lab.forecasts.forecast_pool import ForecastPool, Work
 from hvgui.lab.forecasts.nodes import destinations_from_state, milestones_from
-from hvgui.lab.forecasts.preview import Preview, PreviewQuestion, preview_from
 from hvgui.lab.messages.errors import LabError, fail_future, resolve_future
 from hvgui.lab.messages.frames import Milestones
 from hvgui.lab.running import worker_calls
@@ -46,6 +44,7 @@ from hvgui.requests.capacity_options import CapacityOption, OptionWish
 from hvgui.requests.health.report import FixTrial, HealthFinding, HealthReport
 
 if TYPE_CHECKING:
+    from hvgui.lab.forecasts.preview import Preview, PreviewQuestion
     from hvgui.lab.maintenance.background import PlanInProgress, PlanRunner
     from hvgui.lab.what_if.background import Study, StudyRunner
 
@@ -178,17 +177,17 @@ class QuestionsOnCopies(ABC):
 
     def side_by_side(self, question: SideQuestion) -> Future[SideBySide]:
         """Compare the next half minute under two conditions, for example with and without SLAT."""
-        return self._long(self._pairs, partial(side_by_side_from, question=question))
+        return self._long(self._pairs, partial(worker_calls.side_by_side, question=question))
 
     def preview(self, question: PreviewQuestion) -> Future[Preview]:
         """Return the performance data that requests would lead to. Each open dialog has its own preview, so the caller
         cancels the one that it no longer needs."""
-        return self._long(LongQuestions(self._pool, self._reader), partial(preview_from, question=question))
+        return self._long(LongQuestions(self._pool, self._reader), partial(worker_calls.preview, question=question))
 
     def on_each_release(self, question: MishapQuestion) -> Future[tuple[ReleaseCourse, ...]]:
         """Return what a failure would do to the cluster on each release of Windows Server. A newer call cancels an
         older one."""
-        return self._long(self._releases, partial(releases_from, question=question))
+        return self._long(self._releases, partial(worker_calls.releases, question=question))
 
     @property
     def releases_fraction(self) -> float | None:

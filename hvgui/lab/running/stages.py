@@ -4,15 +4,15 @@ from __future__ import annotations
 
 from collections import deque
 from concurrent.futures import Future
-from dataclasses import dataclass
+
+import msgspec
 
 from hvgui.lab.messages.frames import Receipt
 from hvgui.requests.core.problems import Problem
 from hvgui.requests.core.request import Request
 
 
-@dataclass(eq=False)
-class StagesInProgress:
+class StagesInProgress(msgspec.Struct, eq=False):
     """It's also the undo step of all its requests."""
 
     waiting: deque[tuple[Request, ...]]

@@ -11,11 +11,11 @@ from __future__ import annotations
 import logging
 from collections.abc import Callable
 from concurrent.futures import Future
-from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, TypeVar
 
+import msgspec
 from msgspec.structs import replace
 
 from hvgui.cluster.records.events import Event
@@ -93,8 +93,7 @@ def restore_now(function: Callable[[RestorePoint, Path], _T], kept: RestorePoint
     return RemoteCalculation(done)
 
 
-@dataclass(frozen=True)
-class _Restore:
+class _Restore(msgspec.Struct, frozen=True):
     """Another moment that is being restored."""
 
     kept: RestorePoint
@@ -103,8 +102,7 @@ class _Restore:
     fail: Callable[[LabError], None]
 
 
-@dataclass(frozen=True)
-class _Arrival:
+class _Arrival(msgspec.Struct, frozen=True):
     """Another moment that has been restored."""
 
     world: World

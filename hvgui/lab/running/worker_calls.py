@@ -18,8 +18,17 @@ from hvgui.lab.workers.process_pool import ProgressCallback
 if TYPE_CHECKING:
     from hvgui.cluster.results.capacity import CapacityQuestion, CapacityReport
     from hvgui.cluster.results.night_comparison import NightComparison
-    from hvgui.cluster.results.what_if import RoomLeft, WhatIfCase, WhatIfOutcome
+    from hvgui.cluster.results.what_if import (
+        MishapQuestion,
+        ReleaseCourse,
+        RoomLeft,
+        SideBySide,
+        SideQuestion,
+        WhatIfCase,
+        WhatIfOutcome,
+    )
     from hvgui.cluster.values.ids import VmId
+    from hvgui.lab.forecasts.preview import Preview, PreviewQuestion
     from hvgui.requests.capacity_options import CapacityOption, OptionWish
     from hvgui.requests.health.report import FixTrial, HealthFinding, HealthReport
 
@@ -91,3 +100,24 @@ def room_left(data: bytes, on_progress: ProgressCallback, *, like: VmId | None) 
     from hvgui.lab.what_if.trial import remaining_capacity_from_state
 
     return remaining_capacity_from_state(data, on_progress, like)
+
+
+def side_by_side(data: bytes, on_progress: ProgressCallback, *, question: SideQuestion) -> SideBySide:
+    """Return the same work with and without a feature."""
+    from hvgui.lab.forecasts.comparisons import side_by_side_from
+
+    return side_by_side_from(data, on_progress, question)
+
+
+def releases(data: bytes, on_progress: ProgressCallback, *, question: MishapQuestion) -> tuple[ReleaseCourse, ...]:
+    """Return the same failure on each release."""
+    from hvgui.lab.forecasts.comparisons import releases_from
+
+    return releases_from(data, on_progress, question)
+
+
+def preview(data: bytes, on_progress: ProgressCallback, *, question: PreviewQuestion) -> Preview:
+    """Return the graphs that a dialog shows before its request is made."""
+    from hvgui.lab.forecasts.preview import preview_from
+
+    return preview_from(data, on_progress, question=question)

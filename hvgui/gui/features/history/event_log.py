@@ -73,10 +73,11 @@ class EventArea(QWidget):
     task_wanted = Signal(object)
     """See EventDetailsPanel.task_wanted."""
 
-    def __init__(self, bridge: Bridge, parent: QWidget | None = None) -> None:
+    def __init__(self, bridge: Bridge, parent: QWidget | None = None, model: EventModel | None = None) -> None:
+        """`model`: one that has heard the events before the area is built."""
         super().__init__(parent)
         self.setObjectName("events")
-        self.pane = EventPane(bridge, self)
+        self.pane = EventPane(bridge, self, model)
         self._bridge = bridge
         self._details: EventDetailsPanel | None = None
         self.setFocusProxy(self.pane.view)
@@ -166,11 +167,11 @@ class EventPane(QWidget):
     said = Signal(str, str)
     """Emitted with a message for the window and its tone."""
 
-    def __init__(self, bridge: Bridge, parent: QWidget | None = None) -> None:
+    def __init__(self, bridge: Bridge, parent: QWidget | None = None, model: EventModel | None = None) -> None:
         super().__init__(parent)
         self._bridge = bridge
         self._chosen: tuple[Ref, ...] = ()
-        self.model = EventModel(bridge, self)
+        self.model = EventModel(bridge, self) if model is None else model
         self.view = TableView(self.model, self)
         self.tools = ListTools(self.view, self.model, tr("Filter events"), "events")
         """Shown above the log unless it is placed elsewhere."""

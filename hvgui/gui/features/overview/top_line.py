@@ -5,10 +5,11 @@ from __future__ import annotations
 import enum
 from collections import Counter
 from collections.abc import Callable, Sequence
-from dataclasses import dataclass, replace
 from functools import partial
 
+import msgspec
 import numpy as np
+from msgspec.structs import replace
 from numpy.typing import NDArray
 from PySide6.QtCore import QRectF, QSize, Qt, QTimer, Signal
 from PySide6.QtGui import QAccessible, QAction, QActionGroup, QHideEvent, QPainter, QPaintEvent, QResizeEvent
@@ -333,14 +334,13 @@ class ColorChooser(QWidget):
         self.chosen.emit(TileColoring[action.data()])
 
 
-@dataclass(frozen=True)
-class ClusterVerdict:
+class ClusterVerdict(msgspec.Struct, frozen=True):
     """One finding. `tone` is `good`, `warning`, `bad`, `accent` for work in progress, or `muted` if it isn't known."""
 
     tone: str
     text: str
     why: str
-    ref: Ref = Ref(Kind.CLUSTER)  # noqa: RUF009  a tuple
+    ref: Ref = Ref(Kind.CLUSTER)
     """The object that has more details."""
     tab: str = ""
     """The object's tab with the details, or `what if` for What if."""

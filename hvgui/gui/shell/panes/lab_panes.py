@@ -113,7 +113,6 @@ class LabPanes(QObject):
         self.badge.redraw()
         self.activity.redraw()
         self.event_area.dress()
-        self.details.event_area.dress()
 
     def stops(self) -> list[tuple[QWidget, QWidget | None]]:
         """Return the panes in the order of F6, with the widget that gets the focus."""
@@ -133,7 +132,7 @@ class LabPanes(QObject):
         """Return the focused list, or the one on the object's page."""
         if isinstance(focus, TableView):
             return focus
-        tab = self.details.tabs.currentWidget()
+        tab = self.details.shown_tab
         if isinstance(tab, DisksTab):
             return tab.table
         return tab.pane.view if isinstance(tab, EventArea) else tab if isinstance(tab, TableView) else None
@@ -178,18 +177,15 @@ class LabPanes(QObject):
         self.details.health.command_wanted.connect(self._give_by_id)
         self.inventory.line.textChanged.connect(self.details.overview.show_filter)
         self.details.snapshot_wanted.connect(self.snapshot_wanted)
-        self.details.summary.source_chosen.connect(self._correct)
+        self.details.source_chosen.connect(self._correct)
         self.details.tip_asked.connect(self.tip_asked)
         self.badge.clicked.connect(self._show_tips)
         self.tasks.chosen.connect(self._chosen_in_tasks)
         self.tasks.opened.connect(self._open_task)
         self.tasks.cancel_wanted.connect(self.cancel_wanted)
         self.events.opened.connect(self.reveal)
-        for area in (self.event_area, self.details.event_area):
-            self.chosen.connect(area.pane.show_chosen)
-            area.pane.said.connect(self.said)
-            area.time_wanted.connect(self.time_wanted)
-            area.task_wanted.connect(self._open_task)
+        self._connect_events(self.event_area)
+        self.details.event_area_built.connect(self._connect_events)
         self.model.vms_dropped.connect(self.dropped)
         self.details.overview.cards.migration_wanted.connect(self.dropped)
         for view in (self.inventory.tree, self.details, self.tasks):
@@ -200,6 +196,13 @@ class LabPanes(QObject):
         self.cluster_view.refreshed.connect(self._count_tasks)
         self._unseen.changed.connect(self._count)
         self.inventory.tree.page_wanted.connect(self._go_to_page)
+
+    def _connect_events(self, area: EventArea) -> None:
+        area.pane.show_chosen(self.refs)
+        self.chosen.connect(area.pane.show_chosen)
+        area.pane.said.connect(self.said)
+        area.time_wanted.connect(self.time_wanted)
+        area.task_wanted.connect(self._open_task)
 
     def _go_to_page(self) -> None:
         page = self.details.tabs.currentWidget()
