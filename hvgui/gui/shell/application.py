@@ -60,6 +60,9 @@ _PRELOADED_GRAPHS = (
     "hvgui.gui.features.vms.memory.node_memory",
 )
 _PRELOADED_QUESTIONS = (
+    "hvgui.lab.workers.process_pool",
+    "hvgui.lab.forecasts.nodes",
+    "hvgui.lab.forecasts.forecast",
     "hvgui.lab.forecasts.preview",
     "hvgui.lab.capacity.report",
     "hvgui.lab.maintenance.night",
@@ -71,6 +74,7 @@ _PRELOADED_QUESTIONS = (
     "hvgui.lab.health.check",
 )
 _PRELOADED_DIALOGS = (
+    "hvgui.gui.widgets.dialogs",
     "hvgui.gui.widgets.forms.form_page",
     "hvgui.gui.widgets.live_dialog",
     "hvgui.gui.graphs.bar_chart",

@@ -63,7 +63,6 @@ _MENU_TITLES = (
 _COMMAND_MODULES = (
     "hvgui.gui.commands.command",
     "hvgui.gui.shell.banners",
-    "hvgui.gui.widgets.dialogs",
     "hvgui.gui.features.failover.quorum.commands",
     "hvgui.gui.features.nodes.commands",
     "hvgui.gui.features.storage.commands",

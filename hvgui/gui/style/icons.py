@@ -79,10 +79,10 @@ def _tinted(name: str, colour: str, size: int, ratio: float) -> QPixmap:
 @cache
 def _shape(name: str, pixels: int) -> QImage:
     """Return an icon's drawing. It has one color, so all tints can share it."""
-    shape = QImage(pixels, pixels, _FORMAT)
+    renderer, shape = _renderer(name), QImage(pixels, pixels, _FORMAT)
     shape.fill(0)
     painter = QPainter(shape)
-    _renderer(name).render(painter, QRectF(0, 0, pixels, pixels))
+    renderer.render(painter, QRectF(0, 0, pixels, pixels))
     painter.end()
     return shape
 

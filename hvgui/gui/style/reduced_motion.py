@@ -5,7 +5,6 @@ from __future__ import annotations
 import ctypes
 import os
 import shutil
-import subprocess
 import sys
 from functools import cache
 from pathlib import Path
@@ -49,6 +48,8 @@ def _printed(program: str, *arguments: str) -> str:
     path = shutil.which(program)
     if path is None:
         return ""
+    import subprocess  # noqa: PLC0415  most systems open a lab without it
+
     try:
         done = subprocess.run([path, *arguments], capture_output=True, text=True, timeout=_MAX_SECONDS, check=False)  # noqa: S603  fixed arguments
     except (OSError, subprocess.TimeoutExpired):

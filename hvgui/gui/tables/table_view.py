@@ -6,9 +6,9 @@ from collections.abc import Hashable, Iterable, Iterator, Sequence
 from operator import itemgetter
 from typing import Any
 
-from PySide6 import QtGui
 from PySide6.QtCore import QEvent, QItemSelection, QItemSelectionModel, QModelIndex, QObject, QPoint, QRect, Qt, Signal
 from PySide6.QtGui import (
+    QAccessible,
     QAction,
     QContextMenuEvent,
     QGuiApplication,
@@ -208,8 +208,7 @@ class TableView(QTreeView):
 
     def dataChanged(self, first: Index, last: Index, roles: Sequence[int] = ()) -> None:
         """Only repaint the rows. Qt would measure their cells, which is left to it for screen readers."""
-        # Importing the class by name would build its 190 enum values while a lab opens.
-        if QtGui.QAccessible.isActive() or self.isColumnHidden(0):
+        if QAccessible.isActive() or self.isColumnHidden(0):
             super().dataChanged(first, last, list(roles))
         elif self.isVisible():
             top, bottom = (self.visualRect(one.sibling(one.row(), 0)) for one in (first, last))

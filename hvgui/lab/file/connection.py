@@ -18,7 +18,6 @@ import contextlib
 import re
 import shutil
 import sqlite3
-import subprocess
 import sys
 import tempfile
 import traceback
@@ -333,6 +332,8 @@ def is_remote(kinds: dict[PurePosixPath, str], folder: PurePosixPath) -> bool:
 
 
 def _kinds_on_macos() -> dict[PurePosixPath, str]:
+    import subprocess  # noqa: PLC0415  other systems open a lab without it
+
     try:
         printed = subprocess.run(["/sbin/mount"], capture_output=True, text=True, timeout=2.0, check=False).stdout
     except (OSError, subprocess.SubprocessError):

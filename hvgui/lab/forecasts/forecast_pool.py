@@ -1,7 +1,10 @@
 """Calculates forecasts and other long answers in separate processes, so that the window stays responsive.
 
-One forecast is calculated at a time and one waits. A newer one replaces the waiting one.
+One forecast is calculated at a time and one waits. A newer one replaces the waiting one. The pool and the
+forecasts' code are imported on first use, so that a lab opens without them.
 """
+
+# ruff: noqa: PLC0415
 
 from __future__ import annotations
 
@@ -11,15 +14,18 @@ import threading
 from collections.abc import Callable
 from concurrent.futures import Executor, Future, InvalidStateError
 from functools import partial
+from importlib import import_module
 from pathlib import Path
-from typing import TypeVar
+from typing import TYPE_CHECKING, TypeVar
 
 from hvgui.lab.file.reading import RestorePoint
-from hvgui.lab.forecasts.forecast import Asked, forecast_of
-from hvgui.lab.messages.errors import LabError
+from hvgui.lab.messages.errors import CLOSED, LabError
 from hvgui.lab.messages.frames import Forecast
-from hvgui.lab.workers.process_pool import CLOSED, ProgressCallback, WorkerPool, between_steps
 from hvgui.lab.workers.progress import RemoteCalculation
+
+if TYPE_CHECKING:
+    from hvgui.lab.forecasts.forecast import Asked
+    from hvgui.lab.workers.process_pool import WorkerPool
 
 WARM_UP_AFTER_SECONDS = 1.0
 """The process starts after the window's first second, so that neither startup nor the first forecast has to wait."""
@@ -28,7 +34,7 @@ WORKERS = 2
 """Maximum processes. The second starts only if a past state or a plan is needed while a forecast is running."""
 
 _T = TypeVar("_T")
-Work = Callable[[bytes, ProgressCallback], _T]
+Work = Callable[[bytes, Callable[[float], None]], _T]
 """A question about a world, which it gets as a saved state."""
 
 _log = logging.getLogger(__name__)
@@ -46,7 +52,8 @@ class ForecastPool:
 
     def __init__(self, executor: Executor | None = None) -> None:
         self._lock = threading.Lock()
-        self._workers = WorkerPool(WORKERS, executor=executor)
+        self._executor = executor
+        self._created: WorkerPool | None = None
         self._busy: _Wanted | None = None
         self._next: _Wanted | None = None
         self._newest: Future[Forecast] | None = None
@@ -54,14 +61,29 @@ class ForecastPool:
         self._is_closed = False
 
     @property
+    def _workers(self) -> WorkerPool:
+        """The pool. Raises RuntimeError if the memory that it shares with its processes can't be had."""
+        from hvgui.lab.workers.process_pool import WorkerPool
+
+        with self._lock:
+            if self._created is None:
+                try:
+                    self._created = WorkerPool(WORKERS, executor=self._executor)
+                except OSError as error:
+                    raise RuntimeError(f"there is no room for shared memory ({error.strerror})") from error
+                if self._is_closed:
+                    self._created.stop()
+            return self._created
+
+    @property
     def are_in_processes(self) -> bool:
         """Return whether forecasts come from separate processes. False before the first one."""
-        return self._workers.uses_processes
+        return self._created is not None and self._created.uses_processes
 
     def warm_up(self, after_seconds: float = WARM_UP_AFTER_SECONDS) -> None:
         """Start the process soon, so that the first forecast is fast."""
         with self._lock:
-            if self._workers.is_started or self._timer is not None or self._is_closed:
+            if self._executor is not None or self._timer is not None or self._is_closed:
                 return
             self._timer = threading.Timer(after_seconds, self._warm_up)
             self._timer.name, self._timer.daemon = "hvgui-forecast-warm-up", True
@@ -100,7 +122,8 @@ class ForecastPool:
             timer.join()
         if waiting is not None:
             waiting.answer.cancel()
-        self._workers.shutdown()
+        if self._created is not None:
+            self._created.shutdown()
 
     def _take(self, seen: Future[bytes], request: Asked, answer: Future[Forecast]) -> None:
         error = LabError(CLOSED) if seen.cancelled() else seen.exception()
@@ -125,6 +148,9 @@ class ForecastPool:
         self._begin(wanted)
 
     def _begin(self, wanted: _Wanted) -> None:
+        from hvgui.lab.forecasts.forecast import forecast_of
+        from hvgui.lab.workers.process_pool import between_steps
+
         try:
             work = self._workers.submit(forecast_of, wanted.data, wanted.request, between_steps)
         except (OSError, RuntimeError) as error:
@@ -148,14 +174,14 @@ class ForecastPool:
                 self._busy = None
 
     def _warm_up(self) -> None:
-        if self._workers.is_started:
-            return  # a forecast was already requested, so a second process would be wasted
         with contextlib.suppress(OSError, RuntimeError):  # the first forecast reports it
-            self._workers.submit(_be_warm)
+            if not self._workers.is_started:  # Otherwise a second process would be wasted.
+                self._workers.submit(_be_warm)
 
 
 def _be_warm() -> None:
-    """Do nothing. Calling it makes the process import everything that it needs."""
+    """Import what a forecast needs."""
+    import_module("hvgui.lab.forecasts.forecast")
 
 
 def _fail(answer: Future[Forecast], error: BaseException) -> None:

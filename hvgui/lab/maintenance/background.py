@@ -32,9 +32,9 @@ from hvgui.lab.forecasts.forecast_pool import ForecastPool
 from hvgui.lab.maintenance.choices import filled_in, window_of
 from hvgui.lab.maintenance.night import Job
 from hvgui.lab.maintenance.planning import PlanCanceledError, Planner, Results, run_job
-from hvgui.lab.messages.errors import LabError, fail_future, resolve_future
+from hvgui.lab.messages.errors import CLOSED, LabError, fail_future, resolve_future
 from hvgui.lab.what_if.background import MAX_WORKERS, encoded
-from hvgui.lab.workers.process_pool import CLOSED, ProgressCallback, WorkerPool, pool_size
+from hvgui.lab.workers.process_pool import ProgressCallback, WorkerPool, pool_size
 from hvgui.lab.workers.progress import RemoteCalculation
 
 _Calculate = Callable[[bytes, Job], RemoteCalculation[object]]

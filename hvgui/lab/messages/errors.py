@@ -53,6 +53,8 @@ NAME_TAKEN = Problem("name-taken", "Another branch already has this name.", "Ent
 _T = TypeVar("_T")
 _log = logging.getLogger(__name__)
 
+CLOSED = "The lab has been closed."
+
 
 class LabError(Exception):
     """An error about a lab or its file, with a message for the user."""

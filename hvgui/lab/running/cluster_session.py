@@ -11,16 +11,15 @@ from collections.abc import Callable, Sequence
 from concurrent.futures import Future, ThreadPoolExecutor
 from functools import partial
 from pathlib import Path
-from typing import TypeVar
+from typing import TYPE_CHECKING, TypeVar
 
 from hvgui.cluster.results.metrics import BalancingMetrics
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.engine.procedures.balancing.load_balancing import balancing_metrics
 from hvgui.engine.state.world import World
-from hvgui.lab.forecasts.forecast import Asked, reduced_state
 from hvgui.lab.forecasts.forecast_pool import ForecastPool
 from hvgui.lab.forecasts.storage import Variant
-from hvgui.lab.messages.errors import FOLLOWED, LabError, fail_future
+from hvgui.lab.messages.errors import CLOSED, FOLLOWED, LabError, fail_future
 from hvgui.lab.messages.frames import (
     BranchComparison,
     FigureHistory,
@@ -35,8 +34,10 @@ from hvgui.lab.messages.frames import (
 from hvgui.lab.messages.measured_work import MeasuredWork
 from hvgui.lab.running.outbox import Outbox
 from hvgui.lab.running.questions import QuestionsOnCopies
-from hvgui.lab.workers.process_pool import CLOSED
 from hvgui.requests.core.request import Request
+
+if TYPE_CHECKING:
+    from hvgui.lab.forecasts.forecast import Asked
 
 _T = TypeVar("_T")
 
@@ -104,6 +105,8 @@ class ClusterSession(QuestionsOnCopies):
     ) -> Future[Forecast]:
         """Forecast what one or more requests would do now. It cancels an older forecast that hasn't begun. `variant`:
         with the VM's disks elsewhere. `at`: with the VM on that node."""
+        from hvgui.lab.forecasts.forecast import reduced_state  # noqa: PLC0415  a lab opens without forecasts
+
         seen = self._ask_world(partial(reduced_state, request=request, variant=variant, at=at))
         return self._pool.forecast(seen, request)
 

@@ -33,12 +33,10 @@ from hvgui.engine.saving import saved_world
 from hvgui.engine.state.world import World
 from hvgui.lab.forecasts.balancing import LoadBasis, plan_balance_from_state
 from hvgui.lab.forecasts.forecast_pool import ForecastPool, Work
-from hvgui.lab.forecasts.nodes import destinations_from_state, milestones_from
-from hvgui.lab.messages.errors import LabError, fail_future, resolve_future
+from hvgui.lab.messages.errors import CLOSED, LabError, fail_future, resolve_future
 from hvgui.lab.messages.frames import Milestones
 from hvgui.lab.running import worker_calls
 from hvgui.lab.workers.pacing import DutyCycle
-from hvgui.lab.workers.process_pool import CLOSED
 from hvgui.lab.workers.progress import NewestOnly, RemoteCalculation
 from hvgui.requests.capacity_options import CapacityOption, OptionWish
 from hvgui.requests.health.report import FixTrial, HealthFinding, HealthReport
@@ -168,12 +166,12 @@ class QuestionsOnCopies(ABC):
     def landings(self) -> Future[dict[VmId, NodeId]]:
         """Return the next node of each VM that will leave a draining, isolated or failed node. A newer call cancels an
         older one."""
-        return self._long(self._landings, destinations_from_state)
+        return self._long(self._landings, worker_calls.destinations)
 
     def milestones(self) -> Future[Milestones]:
         """Return when drains will end, nodes will join and failed VMs will run again. A newer call cancels an older
         one."""
-        return self._long(self._milestones, milestones_from)
+        return self._long(self._milestones, worker_calls.milestones)
 
     def side_by_side(self, question: SideQuestion) -> Future[SideBySide]:
         """Compare the next half minute under two conditions, for example with and without SLAT."""

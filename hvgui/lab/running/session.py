@@ -41,7 +41,7 @@ from hvgui.lab.file.reading import (
 )
 from hvgui.lab.file.salvage import salvage
 from hvgui.lab.file.upgrade import upgrade_file
-from hvgui.lab.messages.errors import DamagedLabError, LabError, UnwritableLabError
+from hvgui.lab.messages.errors import CLOSED, DamagedLabError, LabError, UnwritableLabError
 from hvgui.lab.messages.frames import (
     BranchComparison,
     FigureHistory,
@@ -54,7 +54,6 @@ from hvgui.lab.messages.frames import (
 from hvgui.lab.running.cluster_session import ClusterSession
 from hvgui.lab.running.engine_loop import EngineLoop
 from hvgui.lab.workers.pacing import main_thread_clock
-from hvgui.lab.workers.process_pool import CLOSED
 from hvgui.lab.workers.progress import NewestOnly
 from hvgui.requests.core.request import Request
 

@@ -13,7 +13,6 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from hvgui.engine.saving import saved_world
-from hvgui.lab.workers.process_pool import ProgressCallback
 
 if TYPE_CHECKING:
     from hvgui.cluster.results.capacity import CapacityQuestion, CapacityReport
@@ -27,8 +26,10 @@ if TYPE_CHECKING:
         WhatIfCase,
         WhatIfOutcome,
     )
-    from hvgui.cluster.values.ids import VmId
+    from hvgui.cluster.values.ids import NodeId, VmId
     from hvgui.lab.forecasts.preview import Preview, PreviewQuestion
+    from hvgui.lab.messages.frames import Milestones
+    from hvgui.lab.workers.process_pool import ProgressCallback
     from hvgui.requests.capacity_options import CapacityOption, OptionWish
     from hvgui.requests.health.report import FixTrial, HealthFinding, HealthReport
 
@@ -121,3 +122,17 @@ def preview(data: bytes, on_progress: ProgressCallback, *, question: PreviewQues
     from hvgui.lab.forecasts.preview import preview_from
 
     return preview_from(data, on_progress, question=question)
+
+
+def destinations(data: bytes, on_progress: ProgressCallback) -> dict[VmId, NodeId]:
+    """Return the nodes on which the VMs that wait are going to run."""
+    from hvgui.lab.forecasts.nodes import destinations_from_state
+
+    return destinations_from_state(data, on_progress)
+
+
+def milestones(data: bytes, on_progress: ProgressCallback) -> Milestones:
+    """Return when the work in progress reaches its next states."""
+    from hvgui.lab.forecasts.nodes import milestones_from
+
+    return milestones_from(data, on_progress)

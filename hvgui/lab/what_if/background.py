@@ -22,12 +22,12 @@ from hvgui.cluster.values.ids import VmId
 from hvgui.engine.metrics import node_cpu_shares
 from hvgui.engine.saving import saved_world
 from hvgui.engine.state.world import World
-from hvgui.lab.messages.errors import LabError, fail_future, resolve_future
+from hvgui.lab.messages.errors import CLOSED, LabError, fail_future, resolve_future
 from hvgui.lab.what_if.analysis import report_of
 from hvgui.lab.what_if.trial import remaining_capacity, run_trial
 from hvgui.lab.what_if.trial_verdicts import with_verdict
 from hvgui.lab.workers.pacing import DutyCycle
-from hvgui.lab.workers.process_pool import CLOSED, WorkerPool, between_steps, pool_size, worker_data
+from hvgui.lab.workers.process_pool import WorkerPool, between_steps, pool_size, worker_data
 from hvgui.requests.verdicts.failures import FailureVerdicts
 
 MAX_WORKERS = 8

@@ -27,11 +27,10 @@ from multiprocessing import connection
 from multiprocessing.sharedctypes import RawValue
 from typing import Any, ParamSpec, Protocol, TypeVar, cast
 
-from hvgui.lab.messages.errors import LabError
+from hvgui.lab.messages.errors import CLOSED, LabError
 from hvgui.lab.workers.pacing import SLICE_SECONDS, DutyCycle
 from hvgui.lab.workers.progress import RemoteCalculation, SharedProgress
 
-CLOSED = "The lab has been closed."
 ProgressCallback = Callable[[float], None]
 """Call this often with the progress (0..1). It raises an exception if the result is no longer wanted."""
 

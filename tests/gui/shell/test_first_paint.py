@@ -13,10 +13,12 @@ from PySide6.QtCore import Qt
 from PySide6.QtWidgets import QApplication, QFileDialog
 from pytestqt.qtbot import QtBot
 
+from hvgui.cluster.records.events import Event, Level
 from hvgui.exchange.building.sample_catalog import sample_infos
 from hvgui.gui.features.capacity.tab import CapacityTab
 from hvgui.gui.features.failover.quorum.tab import QuorumTab
 from hvgui.gui.features.health.tab import HealthTab
+from hvgui.gui.features.history.event_log import EventArea
 from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.model.scheduling import Slices
 from hvgui.gui.shell.help.context_help import topic_of_page
@@ -140,11 +142,30 @@ def test_quorum_tab_is_built_when_it_is_opened_and_has_its_own_help(window: Main
     assert topic_of_page(details.shown_tab, Kind.CLUSTER) == "quorum"
 
 
+def test_page_of_events_is_built_when_it_is_opened_and_has_heard_what_came_before(window: MainWindow) -> None:
+    panes = window.panes
+    assert panes.details.findChild(EventArea) is None
+    event = Event(serial=10_000, time_ns=0, code="request-refused", message="Heard", level=Level.WARNING)
+    window.context.bridge.events_arrived.emit((event,))
+    panes.reveal(Ref(Kind.EVENTS))
+    pane = panes.details.shown_tab.pane
+    assert event in pane.model.events
+    assert panes.list_in_sight(None) is pane.view
+    pane.said.emit("Passed on", "info")
+    assert window.notice.text == "Passed on"
+
+
 def test_lab_opens_without_the_modules_of_its_long_questions_and_of_following() -> None:
     code = "import sys, hvgui.lab.running.session, hvgui.gui.shell.panes.lab_panes; print(*sys.modules)"
     child = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, check=True)
     later = tuple(f"hvgui.lab.{name}" for name in ("health", "capacity", "maintenance", "validation"))
     later += ("hvgui.exchange.following", "hvgui.lab.following", "hvgui.lab.carrying_out", "hvgui.gui.shell.following")
+    later += (
+        "multiprocessing",
+        "hvgui.lab.forecasts.nodes",
+        "hvgui.gui.details.summary_tab",
+        "hvgui.gui.widgets.dialogs",
+    )
     assert [name for name in child.stdout.split() if name.startswith(later)] == []
 
 

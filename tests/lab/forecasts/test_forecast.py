@@ -286,7 +286,7 @@ def test_failing_forecast_does_not_affect_others(record: ClusterRecord, monkeypa
     def fail(*_: object) -> Forecast:
         raise ZeroDivisionError("a bug")
 
-    monkeypatch.setattr("hvgui.lab.forecasts.forecast_pool.forecast_of", fail)
+    monkeypatch.setattr("hvgui.lab.forecasts.forecast.forecast_of", fail)
     pool = ForecastPool(Inline())
     broken = pool.forecast(seen(at(record, 1.0), MIGRATE), MIGRATE)
     assert isinstance(broken.exception(0), ZeroDivisionError)
@@ -311,7 +311,7 @@ def test_a_session_forecasts_in_another_process_and_ends_it(record: ClusterRecor
 def test_closing_does_not_wait_for_a_long_forecast(
     record: ClusterRecord, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("hvgui.lab.forecasts.forecast_pool.forecast_of", endless_forecast)
+    monkeypatch.setattr("hvgui.lab.forecasts.forecast.forecast_of", endless_forecast)
     session = Session.new(record, path=tmp_path / "lab.hvlab")
     answer = session.forecast(MIGRATE)
     while session.work():
@@ -418,3 +418,22 @@ def test_clone_and_import_match_their_forecasts() -> None:
         assert told.duration_seconds.middle == pytest.approx(factor * 10 * GIB / 125e6, rel=0.02)
         assert told.message.startswith("Will take about")
     assert VmId(2) not in world.cluster.vms
+
+
+def test_pool_without_shared_memory_says_so_at_the_first_question(monkeypatch: pytest.MonkeyPatch) -> None:
+    def full(*_: object) -> None:
+        raise OSError(28, "No space left on device")
+
+    monkeypatch.setattr("hvgui.lab.workers.process_pool.RawValue", full)
+    pool = ForecastPool()
+    with pytest.raises(RuntimeError, match="no room for shared memory"):
+        pool.beside(max, b"")
+    pool.close()
+
+
+def test_pool_that_is_closed_before_its_first_question_starts_no_process() -> None:
+    pool = ForecastPool()
+    pool.close()
+    with pytest.raises(RuntimeError, match="closed"):
+        pool.beside(max, b"")
+    assert not pool.are_in_processes

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections import deque
 from concurrent.futures import Future
+from typing import TYPE_CHECKING
 
 import msgspec
 from msgspec.structs import replace
@@ -28,13 +29,15 @@ from hvgui.gui.model.undo import reason_of
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.tables.cells import drag_many
 from hvgui.gui.tables.tree_model import vms_as_mime, vms_of_mime
-from hvgui.gui.widgets.forecast_panel import ForecastAsker
 from hvgui.lab.messages.frames import Forecast
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.core.request import Request
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.quick_migration import MoveVm, QuickMigrate
 from hvgui.requests.migration.storage_migration import MoveStorage
+
+if TYPE_CHECKING:
+    from hvgui.gui.widgets.forecast_panel import ForecastAsker
 
 _REST_MS = 250
 _MAX_UNDONE = 8
@@ -338,9 +341,7 @@ class DropOffers(QObject):
         self._waiting: list[Ref] = []
         self._asked: Ref | None = None
         self._with_forecast: set[Ref] = set()
-        self._asker = ForecastAsker(cluster_view.bridge, self)
-        self._asker.answered.connect(self._take)
-        self._asker.failed.connect(self._go_without)
+        self._asker: ForecastAsker | None = None
 
     def said(self) -> dict[Ref, DropOffer]:
         """Return the offers, with a note on those whose forecast is pending."""
@@ -385,7 +386,8 @@ class DropOffers(QObject):
 
     def end(self) -> None:
         """Forget the drag."""
-        self._asker.drop()
+        if self._asker is not None:
+            self._asker.drop()
         self.vms, self.offers, self._plans = (), {}, {}
         self._waiting, self._asked, self._with_forecast = [], None, set()
 
@@ -393,7 +395,15 @@ class DropOffers(QObject):
         self._asked = self._waiting.pop(0) if self._waiting else None
         if self._asked is not None:
             requests = self._plans[self._asked].requests
-            self._asker.put(requests[0] if len(requests) == 1 else requests)
+            (self._asker or self._new_asker()).put(requests[0] if len(requests) == 1 else requests)
+
+    def _new_asker(self) -> ForecastAsker:
+        from hvgui.gui.widgets.forecast_panel import ForecastAsker  # noqa: PLC0415  a lab opens without forecasts
+
+        asker = self._asker = ForecastAsker(self._view.bridge, self)
+        asker.answered.connect(self._take)
+        asker.failed.connect(self._go_without)
+        return asker
 
     def _go_without(self, why: str) -> None:
         if self._asked is not None:

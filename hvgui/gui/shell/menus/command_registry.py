@@ -20,7 +20,6 @@ from hvgui.gui.shell.menus.menu_layout import CONTEXT_MENUS, MENU_BAR
 from hvgui.gui.style.icons import icon
 from hvgui.gui.style.plain_text import escape_mnemonic
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.dialogs import ConfirmDialog
 from hvgui.requests.failover.fault_domains import FailPlace
 from hvgui.requests.nodes.failures import CrashClusterService, CrashNode, HangClusterService
 from hvgui.requests.nodes.membership import StopClusterService
@@ -261,7 +260,7 @@ class CommandRegistry(QObject):
             kind = (
                 import_named("features.nodes.failure_confirmation:FailureConfirmation")
                 if has_forecast
-                else ConfirmDialog
+                else import_named("widgets.dialogs:ConfirmDialog")
             )
             dialog = kind(command, made, self.context, self.context.parent)
             open_in_steps(self.context, dialog, OpenMode.OVER, ())
