@@ -11,7 +11,7 @@ import sys
 import warnings
 from collections.abc import Container, Iterable, Sequence
 from functools import partial
-from importlib.machinery import ModuleSpec
+from importlib.machinery import BuiltinImporter, FrozenImporter, ModuleSpec
 from operator import attrgetter
 from types import FrameType, FunctionType, ModuleType
 from typing import TYPE_CHECKING, Any, cast
@@ -26,6 +26,7 @@ _RELEASED = ("hvgui.cluster", "hvgui.requests", "hvgui.engine", "hvgui.exchange"
 _CHANGED_MODULES = {
     f"hvgui.{key.partition(':')[0]}" for key in (*OLD_MEMBERS, *OLD_FIELDS, *OLD_KEYWORDS, *STILL_IN_PLACE)
 }
+_WITHOUT_FILES: tuple[object, ...] = (BuiltinImporter, FrozenImporter)
 _OTHER_ARGUMENTS: dict[ModuleType, set[str]] = {}
 """The functions and classes of each loaded module that took other arguments."""
 
@@ -63,13 +64,18 @@ def paths_in(module: ModuleType, keys: Iterable[str]) -> dict[str, str]:
 
 def find_file(name: str, path: Sequence[str] | None) -> ModuleSpec | None:
     """Find one of today's modules in the package whose `__path__` is given."""
-    finders = (finder for finder in sys.meta_path if not isinstance(finder, OldPaths) and hasattr(finder, "find_spec"))
-    return next(filter(None, (finder.find_spec(name, path) for finder in finders)), None) if path else None
+    for finder in sys.meta_path if path else ():
+        can_have_it = not isinstance(finder, OldPaths) and finder not in _WITHOUT_FILES and hasattr(finder, "find_spec")
+        if can_have_it and (spec := finder.find_spec(name, path)):
+            return spec
+    return None
 
 
 def _missing_attribute(module: ModuleType, name: str) -> Any:
     """Find a name that a module doesn't have. This is the `__getattr__` of every released module."""
-    # The import system asks for names such as `__path__`, and asks a package for a submodule before it loads it.
+    if name == "__path__":  # Each `from module import name` asks for it: thousands of times while a lab opens.
+        raise AttributeError(name)
+    # The import system asks for other special names too, and asks a package for a submodule before it loads it.
     is_special = name.startswith("_") and name != "__all__"
     if is_special or find_file(f"{module.__name__}.{name}", vars(module).get("__path__")):
         raise AttributeError(f"module '{module.__name__}' has no attribute '{name}'")

@@ -39,7 +39,7 @@ from hvgui.gui.shell.opening import (
 from hvgui.gui.shell.start_page import SHOWN_AT_START, StartPage
 from hvgui.gui.style.application_style import ApplicationStyle
 from hvgui.gui.style.icons import forget_icons, icon, program_icon
-from hvgui.gui.style.settings import recent_files, remember_file, remembered_flag
+from hvgui.gui.style.settings import recent_files, remember_file, remembered_flag, written_together
 from hvgui.gui.style.theme import Theme
 from hvgui.gui.style.translate import tr
 
@@ -321,12 +321,13 @@ class Application(QObject):
         # Before the first frame, so that graphs include what happened before they are opened.
         history_of(bridge)
         session.start()
-        self.window.show_lab(bridge)
-        bridge.start()
-        if session.following is None:
-            self._begin_lab(opened, bridge)
-        else:
-            self._remember_followed(session.following.recording)
+        with written_together():
+            self.window.show_lab(bridge)
+            bridge.start()
+            if session.following is None:
+                self._begin_lab(opened, bridge)
+            else:
+                self._remember_followed(session.following.recording)
         self._collector.settle()
         if (panes := self.window.panes) is not None:
             vm_tabs, capacity = panes.details.building_vm_tabs(), panes.details.building_capacity()
