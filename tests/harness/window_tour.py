@@ -49,6 +49,7 @@ from hvgui.gui.widgets.forms.paged_form import PagedForm
 from hvgui.gui.widgets.live_dialog import LiveDialog
 from hvgui.gui.widgets.wizard import Wizard
 from hvgui.gui.widgets.worker_thread import BackgroundWork, LabQuestions
+from hvgui.lab.workers.pacing import DutyCycle
 from strictness.wrappers import wrapped_items
 from user_actions import cluster_of, label_text, main_button, select_object, visible_page, visible_widget
 
@@ -84,7 +85,7 @@ class Tour:
         """Collect errors. The window shows those of background work as a sentence, which would hide them.
 
         That work runs in a thread, as it does where processes can't start, because starting them would cost more than
-        the whole tour.
+        the whole tour. It doesn't pause for the window there, because the tour only waits for it.
         """
         set_exception = Future.set_exception
 
@@ -98,6 +99,7 @@ class Tour:
             mock.patch.object(Pacing, "is_on", True),
             mock.patch.object(Future, "set_exception", note),
             mock.patch.object(ProcessPoolExecutor, "__init__", side_effect=OSError("not on the tour")),
+            mock.patch.object(DutyCycle, "__call__", lambda _: None),
             mock.patch.object(QDesktopServices, "openUrl", lambda _: True),
         ):
             yield
