@@ -77,9 +77,9 @@ class PracticeSender:
         outcome.add_done_callback(lambda done: on_result(_result(done)))
 
     def find(self, step_id: str, on_result: OnResult) -> None:
-        """See StepSender."""
+        """See StepSender. The simulation that got the step is gone, so no reading of this one may confirm it."""
         del step_id
-        on_result(ScriptResult(ScriptEnd.LOST))
+        on_result(ScriptResult(ScriptEnd.REFUSED, "The practice cluster started over before the step had ended."))
 
     def close(self) -> None:
         """See StepSender."""

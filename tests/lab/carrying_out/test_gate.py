@@ -8,6 +8,7 @@ from msgspec.structs import replace
 from carried_cluster import CHECKPOINT_NAME, KINDS, VALUES, CarriedCluster, request_of, twin_record
 from faulty_steps import is_done
 from hvgui.cluster.records.tasks import TaskKind, TaskState
+from hvgui.cluster.records.vms import VmState
 from hvgui.exchange.following.readings import JobReading
 from hvgui.exchange.following.step_process import ScriptEnd, ScriptResult
 from hvgui.exchange.following.step_records import RealStepState, StepCause
@@ -341,6 +342,18 @@ def test_a_checkpoint_without_a_name_gets_one_that_a_reading_finds(connect):
     vms = tuple(replace(vm, name="N" * 100) for vm in RECORD.vms)
     carried = connect(simulated=SimulatedCluster(replace(RECORD, vms=vms)))
     assert carried.prepare(TakeSnapshot(1, " ")).goal.name == f"{'N' * 60} - 2026-11-02 09:00:00"
+
+
+def test_a_practice_cluster_that_has_started_over_confirms_no_earlier_step(connect):
+    carried = connect(Held())
+    carried.send(proposed(carried, "start"))
+    carried.session.close()
+    running = replace(RECORD, vms=tuple(replace(vm, state=VmState.RUNNING) for vm in RECORD.vms))
+    simulated = SimulatedCluster(running)
+    simulated.set_clock(carried.simulated.now_ms + 60_000)
+    step = connect(simulated=simulated).settle()
+    assert step.state is RealStepState.FAILED
+    assert "started over" in step.result
 
 
 def test_the_next_hvgui_waits_for_a_script_that_is_still_running(connect):

@@ -12,9 +12,11 @@ import platformdirs
 
 from hvgui.exchange.files.sqlite_files import RECORDING_SUFFIX
 from hvgui.exchange.following.source import Connecting, ReadingOrigin, ReadingSource
+from hvgui.gui.style.translate import tr
 from hvgui.lab.carrying_out.gate import ChangeGate
 from hvgui.lab.carrying_out.senders import PowerShellSender, PracticeSender, StepSender
 from hvgui.lab.following.session import FollowedSession
+from hvgui.lab.messages.errors import LabError
 
 _POLL_SECONDS = 0.05
 
@@ -33,7 +35,12 @@ def follow_practice_cluster(report: Callable[[object], None]) -> Connection:
     from hvgui.lab.following.practice import PracticeSource  # noqa: PLC0415  only for this one
 
     source = PracticeSource()
-    return _follow(source, PracticeSender(source.apply), report)
+    session, gate = _follow(source, PracticeSender(source.apply), report)
+    with contextlib.suppress(LabError):  # The gate then refuses steps, and says why.
+        if session.recorded_steps():
+            said = tr("The practice cluster starts over each time, so it lacks the results of your earlier steps.")
+            session.notice = f"{session.notice} {said}".lstrip()
+    return session, gate
 
 
 def open_recording(path: Path, report: Callable[[object], None]) -> FollowedSession:

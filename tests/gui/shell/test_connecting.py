@@ -1,0 +1,17 @@
+"""Opening the practice cluster, as the window does."""
+
+from __future__ import annotations
+
+from hvgui.exchange.following.step_records import RealStepKind, SentStep, StepGoal
+from hvgui.gui.shell.following.connecting import follow_practice_cluster
+
+
+def test_practice_cluster_says_that_it_has_started_over_if_steps_were_carried_out_on_it() -> None:
+    notices = []
+    for number in "12":
+        session, _ = follow_practice_cluster(lambda _: None)
+        step = SentStep(session.now_ms(), number, "Start APP01", "me", StepGoal(RealStepKind.START, "HV01"), "")
+        notices.append(session.notice)
+        assert session.record_step(step) == ""
+        session.close()
+    assert ["starts over" in notice for notice in notices] == [False, True]
