@@ -230,7 +230,7 @@ def task_status(cluster_view: ClusterView, task: Task) -> Status:
     return Status(
         _running_title(cluster, task),
         _task_text(cluster_view, task),
-        icon="hourglass" if task.state is TaskState.QUEUED else "transfer",
+        icon="hourglass" if task.state is TaskState.QUEUED else "transfer" if task.kind.is_migration else "clock",
         aside=rough_time_left(progress),
         steps=steps_of(cluster_view, task),
         ways=tuple(ways),

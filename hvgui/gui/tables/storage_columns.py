@@ -249,7 +249,7 @@ DISK_TABLE = TableKind(
     columns=(
         Column("name", "Name", lambda _, row: row[1].name, 20, icon=_icon),
         Column("slot", "Location", lambda _, row: row[1].slot, 11, slot_text, bus_order),
-        Column("kind", "Type", _kind),
+        Column("kind", "Type", _kind, 21),
         Number("size", "Size", lambda _, row: row[1].size_bytes, 9, format_bytes),
         LiveNumber(
             "file",
@@ -262,7 +262,7 @@ DISK_TABLE = TableKind(
         Column("place", "Stored on", lambda view, row: place_text(view.cluster, row[1]), 14),
         Column("access", "Access", lambda view, row: _access(view, row)[0], 11, tint=_access_tint),
         Column("letters", "In the guest", _letters, 14),
-        Column("path", "Path", lambda _, row: row[1].path, 40),
+        Column("path", "Path", lambda _, row: row[1].path, 40, takes_rest=True),
     ),
     sorted_by=1,
     empty="This VM has no disks.",

@@ -133,17 +133,21 @@ class SimulatedCluster:
         """Return the inventory. As in a real one, it lacks the hardware and the VMs of nodes that don't answer."""
         record, answering = self.world.cluster.record(), self._answering()
         silent = {node.name for node in self._noticed.values() if node.id not in answering}
-        record = replace(
-            record,
-            nodes=tuple(self._noticed.get(node.id, node) for node in record.nodes),
-            vms=tuple(replace(vm, state=VmState.RUNNING) if self._seems_online(vm) else vm for vm in record.vms),
-        )
-        zone = timezone(timedelta(minutes=self.utc_offset_minutes))
-        inventory = inventory_of(record, datetime.fromtimestamp(self.now_ms // 1000, zone))
+        nodes = tuple(self._noticed.get(node.id, node) for node in record.nodes)
+        record = replace(record, nodes=nodes, vms=tuple(map(self._as_listed, record.vms)))
+        inventory = inventory_of(record, self._moment(self.world.now_ns))
         for section in ("hosts", "vms"):
             inventory[section] = _without_nodes(inventory[section], silent)
         inventory["samples"] = [self._sample_table(node) for node in sorted(answering)]
         return FullReading(self.now_ms, msgspec.json.encode(inventory))
+
+    def _moment(self, time_ns: int) -> datetime:
+        zone = timezone(timedelta(minutes=self.utc_offset_minutes))
+        return datetime.fromtimestamp(self._jobs.in_ms(time_ns) // 1000, zone)
+
+    def _as_listed(self, vm: VirtualMachine) -> VirtualMachine:
+        dated = (replace(one, created=one.created or self._moment(one.taken_ns).isoformat()) for one in vm.snapshots)
+        return replace(vm, state=VmState.RUNNING if self._seems_online(vm) else vm.state, snapshots=tuple(dated))
 
     def _sample_table(self, node: NodeId) -> Value:
         cluster = self.world.cluster

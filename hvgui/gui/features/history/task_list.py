@@ -17,7 +17,7 @@ from hvgui.cluster.values.ids import TaskId
 from hvgui.cluster.values.units import format_bytes, format_seconds, in_seconds
 from hvgui.gui.model.cluster_view import ClusterView, Refresh
 from hvgui.gui.model.labels.pool_states import repair_share, repair_span, repair_text
-from hvgui.gui.model.labels.states import PHASES, TASK_KINDS, TASK_STATES
+from hvgui.gui.model.labels.states import MIGRATING_ICON, PHASES, TASK_KINDS, TASK_STATES
 from hvgui.gui.model.labels.vms import has_passes, node_name, pass_per_mille, rough_time_left, time_left
 from hvgui.gui.model.migration import share_done
 from hvgui.gui.model.objects import Kind, Ref, exists, node_ref, vm_ref
@@ -32,7 +32,7 @@ KEPT = 1000
 
 _STATE_ICONS = {
     TaskState.QUEUED: ("hourglass", "muted"),
-    TaskState.RUNNING: ("transfer", "accent"),
+    TaskState.RUNNING: ("clock", "accent"),
     TaskState.SUCCEEDED: ("circle-check", "good"),
     TaskState.FAILED: ("circle-x", "bad"),
     TaskState.CANCELLED: ("player-stop", "warning"),
@@ -349,6 +349,8 @@ def task_values(result: MigrationResult) -> str:
 def _state_icon(_view: ClusterView, row: TaskRow) -> tuple[str, str]:
     """A task that succeeded at the cost of its clients gets no green check mark."""
     task = row.task
+    if isinstance(task, Task) and task.state is TaskState.RUNNING and task.kind.is_migration:
+        return MIGRATING_ICON
     result = task.result if isinstance(task, Task) and task.state is TaskState.SUCCEEDED else None
     is_noticed = result is not None and (result.connections_lost or result.streams_stalled)
     return ("alert-triangle", "warning") if is_noticed else _STATE_ICONS[task.state]

@@ -10,8 +10,8 @@ from PySide6.QtWidgets import QHeaderView, QTreeWidgetItem, QWidget
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.labels import label
-from hvgui.cluster.records.snapshots import Snapshot, by_id, children, deleted, is_single
-from hvgui.cluster.records.storage import VirtualDisk
+from hvgui.cluster.records.snapshots import Snapshot, by_id, children, deleted, files, is_single
+from hvgui.cluster.records.storage import VirtualDisk, base_disk
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.style.icons import icon
@@ -187,12 +187,12 @@ class FileRow:
 def chains(vm: VirtualMachine) -> dict[str, tuple[FileRow, ...]]:
     """Return the files of each disk by its name: those that lead to "Now", oldest first, then the others."""
     found: dict[str, list[FileRow]] = {}
-    line = set(ancestry(vm, NOW))
+    line, known = set(ancestry(vm, NOW)), files(vm.snapshots, vm.disks)
     for one in vm.snapshots:
         for disk in one.disks:
-            found.setdefault(_of(vm, disk), []).append(_row(vm, one, disk, leads_to_now=one.id in line))
+            found.setdefault(_of(known, disk), []).append(_row(vm, one, disk, leads_to_now=one.id in line))
     for disk in vm.disks:
-        found.setdefault(_of(vm, disk), []).append(FileRow(disk, NOW, None, leads_to_now=True))
+        found.setdefault(_of(known, disk), []).append(FileRow(disk, NOW, None, leads_to_now=True))
     return {name: tuple(sorted(rows, key=lambda row: not row.leads_to_now)) for name, rows in found.items()}
 
 
@@ -207,10 +207,11 @@ def ancestry(vm: VirtualMachine, snapshot: int) -> tuple[int, ...]:
     return tuple(chain)
 
 
-def _of(vm: VirtualMachine, disk: VirtualDisk) -> str:
-    """Return what identifies a disk: its name and its slot."""
-    del vm
-    return f"{disk.name} ({label(disk.controller)} {disk.controller_number}:{disk.controller_location})"
+def _of(known: dict[str, VirtualDisk], disk: VirtualDisk) -> str:
+    """Return what identifies a disk: its slot, and the name of its first file. Imported files each have their own."""
+    return (
+        f"{base_disk(known, disk).name} ({label(disk.controller)} {disk.controller_number}:{disk.controller_location})"
+    )
 
 
 def _row(vm: VirtualMachine, one: Snapshot, disk: VirtualDisk, *, leads_to_now: bool) -> FileRow:
