@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import pytest
+from msgspec.structs import replace
 from PySide6.QtCore import Qt
 from PySide6.QtWidgets import QPushButton
 
@@ -235,5 +236,9 @@ def test_linux_has_no_drive_letters_and_missing_controllers_take_one_row(qtbot):
         qtbot.addWidget(widget)
     disks.show_vm(vm)
     grid.show_vm(cluster, vm)
-    assert disks.rows[0].text == "System, 60 GB"
+    assert (disks.rows[0].caption, disks.rows[0].text) == ("sda", "System, 60 GB")
+    more = tuple(replace(vm.disks[0], controller=SCSI, controller_location=place) for place in range(1, 28))
+    disks.show_vm(replace(vm, disks=(vm.disks[0], *more)), [disk.slot for disk in more[1:]])
+    assert (disks.rows[1].caption, disks.rows[1].text) == ("sdb", "Data, 60 GB")
+    assert disks.rows[2].text.startswith("sdc to sdab, ")
     assert max(number for kind, number, _ in grid.cells if kind is SCSI) == vm.scsi_controller_count

@@ -53,6 +53,8 @@ _GAP = 4
 _MAX_ROWS = 4
 _MAX_NEW_ROWS = 2
 """More new disks share one row."""
+_WINDOWS_LABEL = "New Volume"
+"""The simulation gives it to the volumes of every guest."""
 
 
 @dataclass
@@ -428,7 +430,7 @@ class DiskOverview(QAbstractScrollArea):
         apart = len(added) <= _MAX_NEW_ROWS
         rows: list[DiskRow] = []
         for one in disks:
-            caption, is_new = disk_names([one]), one.disk.slot in new
+            caption, is_new = disk_names(vm, [one]), one.disk.slot in new
             if apart or not is_new:
                 text = _text(vm, one) if sees_guest else f"{one.disk.name}, {format_bytes(one.disk.size_bytes)}"
                 rows.append(DiskRow(caption, text, one.disk.size_bytes, is_new, ready_share if is_new else 1.0))
@@ -443,7 +445,7 @@ class DiskOverview(QAbstractScrollArea):
         for seen in guest_disks(vm):
             more_bytes = seen.disk.size_bytes - old_bytes if seen.disk.slot == slot else 0
             text = _text(vm, seen, seen.disk.size_bytes - more_bytes)
-            rows.append(DiskRow(disk_names([seen]), text, seen.disk.size_bytes, False, ready_share, more_bytes))
+            rows.append(DiskRow(disk_names(vm, [seen]), text, seen.disk.size_bytes, False, ready_share, more_bytes))
         self.show_rows(rows)
 
     def show_rows(self, rows: Sequence[DiskRow]) -> None:
@@ -546,6 +548,8 @@ def _text(vm: VirtualMachine, one: GuestDisk, size_bytes: int = 0) -> str:
     names: list[str] = []
     for part in volumes:
         name = part.label or (tr("System") if part.boot else tr("Volume"))
+        if is_linux(vm.guest) and part.label == _WINDOWS_LABEL:
+            name = tr("Data")
         access = f"{part.letter}:" if part.letter else part.mount_path
         names.append(f"{name} ({access})" if access and not is_linux(vm.guest) else name)
     if contents.style is None:
@@ -559,4 +563,4 @@ def _text_of_many(vm: VirtualMachine, disks: Sequence[GuestDisk]) -> str:
     blank = sum(one.contents.style is None for one in disks)
     parts = [drive_letters(vm, disks), tr("{count} not initialized", count=blank) if blank else ""]
     size = tr("{size} in total", size=format_bytes(sum(one.disk.size_bytes for one in disks)))
-    return ", ".join(filter(None, (disk_names(disks), *parts, size)))
+    return ", ".join(filter(None, (disk_names(vm, disks), *parts, size)))

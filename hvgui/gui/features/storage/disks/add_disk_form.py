@@ -12,6 +12,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.labels import label
 from hvgui.cluster.records.storage import Controller, DiskKey, DiskKind, Slot, VirtualDisk
 from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.rules.guests import is_linux
 from hvgui.cluster.values.ids import LunId, VmId
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.commands.context import CommandContext
@@ -81,7 +82,9 @@ class AddDisksPage(RequestPage):
             True,
             disabled_reason=lambda: "".join(map(str, guest_problems(self.vm))),
             shown=lambda: self._is_lab and any(draft.is_blank(context.cluster) for draft in self.drafts),
-            tip=tr("Creates one NTFS volume with the next drive letter on each blank disk."),
+            tip=tr("Creates one partition with a file system on each blank disk.")
+            if is_linux(self.vm.guest)
+            else tr("Creates one NTFS volume with the next drive letter on each blank disk."),
         )
         self._wanted_format: bool | None = None
         """What was selected before the guest became unable to format."""

@@ -5,12 +5,13 @@ from __future__ import annotations
 import math
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
+from string import ascii_lowercase
 
 import numpy as np
 
 from hvgui.cluster.records.storage import Slot
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.rules.guests import GuestDisk, guest_disks
+from hvgui.cluster.rules.guests import GuestDisk, guest_disks, is_linux
 from hvgui.cluster.values.ids import VmId
 from hvgui.gui.graphs.colors import ColorRole
 from hvgui.gui.graphs.history import GraphHistory
@@ -37,10 +38,10 @@ class DiskGroup:
     present: tuple[Slot, ...] = ()
     """The locations of those that the VM has, or will have."""
 
-    def with_disks(self, disks: Sequence[GuestDisk]) -> DiskGroup:
+    def with_disks(self, vm: VirtualMachine, disks: Sequence[GuestDisk]) -> DiskGroup:
         """Return the group named after its members among these disks."""
         members = [disk for disk in disks if disk.disk.slot in self.slots and self.until_seconds == math.inf]
-        name = disk_names(members) if members else tr("Not added")
+        name = disk_names(vm, members) if members else tr("Not added")
         return replace(self, name=name, present=tuple(disk.disk.slot for disk in members))
 
 
@@ -69,13 +70,13 @@ class DiskTraffic:
         """Return the curves from the bottom up. `new` are the form's disks, which have no past before it is sent."""
         disks, last = guest_disks(vm), len(_OLD_DISKS) - 1
         others = [disk for disk in disks if disk.disk.slot not in new]
-        earlier = [group.with_disks(others) for group in self._earlier]
+        earlier = [group.with_disks(vm, others) for group in self._earlier]
         added = {slot for group in earlier for slot in group.present}
         old = [disk.disk.slot for disk in others if disk.disk.slot not in added]
         parts = zip(_OLD_DISKS, (*([slot] for slot in old[:last]), old[last:]), strict=False)
-        first = [DiskGroup(role, frozenset(slots)).with_disks(disks) for role, slots in parts if slots]
+        first = [DiskGroup(role, frozenset(slots)).with_disks(vm, disks) for role, slots in parts if slots]
         latest = DiskGroup(self._next_role, new, math.inf if began_seconds is None else began_seconds)
-        return [*first, *earlier, latest.with_disks(disks)]
+        return [*first, *earlier, latest.with_disks(vm, disks)]
 
     def take_points(self, history: GraphHistory, vm: VmId) -> None:
         """Add the measurements since the last call."""
@@ -96,11 +97,17 @@ class DiskTraffic:
         return times, rates
 
 
-def disk_names(disks: Sequence[GuestDisk]) -> str:
-    """Return what the guest calls some disks: `Disk 2`, `Disks 2 to 9`, or `8 disks` if others lie between them."""
+def disk_names(vm: VirtualMachine, disks: Sequence[GuestDisk]) -> str:
+    """Return what the guest calls some disks: `Disk 2`, `Disks 2 to 9`, `sdc`, or `8 disks` if they aren't in a row."""
     first, last = disks[0].number, disks[-1].number
-    if len(disks) == 1:
-        return tr("Disk {number}", number=first)
-    if last - first + 1 == len(disks):
-        return tr("Disks {first} to {last}", first=first, last=last)
-    return tr("{count} disks", count=len(disks))
+    if last - first + 1 != len(disks):
+        return tr("{count} disks", count=len(disks))
+    if is_linux(vm.guest):
+        return _device(first) if first == last else tr("{first} to {last}", first=_device(first), last=_device(last))
+    return tr("Disk {first}" if first == last else "Disks {first} to {last}", first=first, last=last)
+
+
+def _device(number: int) -> str:
+    """Return the name of a disk in Linux, where `sdaa` follows `sdz`."""
+    rounds, letter = divmod(number, len(ascii_lowercase))
+    return (_device(rounds - 1) if rounds else "sd") + ascii_lowercase[letter]

@@ -109,7 +109,7 @@ class ExpandDiskPage(RequestPage):
 
     def _choices(self) -> dict[Slot, str]:
         return {
-            seen.disk.slot: ", ".join(filter(None, (disk_names([seen]), drive_letters(self.vm, [seen]))))
+            seen.disk.slot: ", ".join(filter(None, (disk_names(self.vm, [seen]), drive_letters(self.vm, [seen]))))
             for seen in guest_disks(self.vm)
         }
 
