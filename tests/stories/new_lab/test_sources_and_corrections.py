@@ -21,6 +21,7 @@ from hvgui.gui.details.properties import properties
 from hvgui.gui.features.migration.live_migration_dialog import MigrateDialog
 from hvgui.gui.features.migration.past_migrations_dialog import AccuracyChart
 from hvgui.gui.features.nodes.maintenance_form import remember_choices, remembered_choices
+from hvgui.gui.features.vms.import_export.import_dialog import ImportDialog
 from hvgui.gui.features.vms.week_picture import WeekPicture
 from hvgui.gui.model.labels.sources import marks_of
 from hvgui.gui.model.objects import Kind, Ref, link_ref, node_ref, vm_ref
@@ -116,6 +117,14 @@ def test_measured_week_is_scaled_replaced_and_brought_back(qtbot: QtBot, own: Ap
     load = cluster_of(own).vms[VmId(0)].load
     assert load.cpu.recorded == pytest.approx(measured.cpu.times(0.07 / measured.cpu.usual).recorded)
     assert load.disk_iops == measured.disk_iops
+
+
+def test_copy_of_a_real_vm_shows_no_sid(qtbot: QtBot, own: Application) -> None:
+    select_object(own, vm_ref(1))
+    run_command(own, "vm.clone")
+    dialog = visible_widget(own, ImportDialog)
+    qtbot.waitUntil(lambda: dialog.identity.rows["Windows SID"] == ("Not read", "A new one"))
+    dialog.reject()
 
 
 def test_migrate_dialog_leads_to_the_past_migrations_of_its_vm(qtbot: QtBot, own: Application) -> None:

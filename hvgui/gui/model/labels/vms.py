@@ -256,14 +256,19 @@ def copy_text(cluster: Cluster, vm: VirtualMachine) -> str:
     return tr("{others} (run Sysprep before both run in the same network)", others=named)
 
 
+def is_imported(cluster: Cluster) -> bool:
+    """Return whether the VMs are real ones, from an inventory or a table. Neither says what is inside a guest."""
+    return bool(cluster.readings.by_date or cluster.sources.origins)
+
+
 def identity_rows(cluster: Cluster, vm: VirtualMachine) -> tuple[tuple[str, str], ...]:
     """Return the guest's computer name and SID with captions."""
     copies = copy_text(cluster, vm)
-    if cluster.readings.by_date and not copies:
+    if is_imported(cluster) and not copies:
         return ()  # An inventory has neither, and the lab's own would pass for the real ones.
     return (
         (tr("Computer name"), computer_name_of(vm)),
-        *(((tr("SID"), sid_of(vm)),) if not cluster.readings.by_date and has_sid(vm) else ()),
+        *(((tr("SID"), sid_of(vm)),) if not is_imported(cluster) and has_sid(vm) else ()),
         *(((tr("Same installation as"), copies),) if copies else ()),
     )
 

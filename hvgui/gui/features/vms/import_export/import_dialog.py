@@ -27,6 +27,7 @@ from hvgui.cluster.results.brief import Brief, Remark, brief_of
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
 from hvgui.cluster.values.units import in_seconds
+from hvgui.exchange.imports.found_vms import FoundVm, SourceFormat
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.opens import OpenMode, Steps, open_in_steps
 from hvgui.gui.features.vms.import_export.import_form import ImportForm
@@ -48,6 +49,7 @@ from hvgui.gui.graphs.history import StoredMetrics, history_of
 from hvgui.gui.graphs.job_bands import job_bands
 from hvgui.gui.graphs.live_chart import Curve, LiveChart
 from hvgui.gui.graphs.plot import EMPTY_LINE, Line
+from hvgui.gui.model.labels.vms import is_imported
 from hvgui.gui.model.measured import running_job_text, silence_text
 from hvgui.gui.model.objects import Kind, vm_ref
 from hvgui.gui.model.tree import name_key
@@ -348,7 +350,11 @@ class ImportDialog(LiveDialog):
             return
         row = next(iter(self.list.selected_rows), 0)
         copy = plan.copies[row]
-        self.identity.show_machines(copy.before, (runs[row].machine if runs else None) or copy.after)
+        # Nothing reads a guest's SID, so only a VM that began in the simulation has one to show.
+        is_foreign = any(isinstance(one, FoundVm) and one.source is not SourceFormat.OWN for one in self.form.sources)
+        knows_sid = not (is_foreign or self.is_followed or is_imported(self.bridge.cluster))
+        after = (runs[row].machine if runs else None) or copy.after
+        self.identity.show_machines(copy.before, after, knows_sid=knows_sid)
 
     def _brief(self) -> Brief:
         status, preview = self._status(), self.forecast.preview
@@ -480,11 +486,17 @@ class IdentityTable(QWidget):
         set_accessible_role(self, QAccessible.Role.StaticText)
         self.show_machines(None, None)
 
-    def show_machines(self, before: VirtualMachine | None, after: VirtualMachine | None) -> None:
+    def show_machines(
+        self, before: VirtualMachine | None, after: VirtualMachine | None, *, knows_sid: bool = True
+    ) -> None:
         """Show the values of both VMs, or dashes for one that isn't known."""
         captions = (tr("Name"), tr("Unique ID"), tr("MAC address"), tr("Windows SID"), tr("Disk"))
-        pairs = list(zip(_values(before), _values(after), strict=True))
-        rows = dict(zip(captions, pairs if self._is_simulated else _without_made_up(pairs), strict=True))
+        name, guid, mac, sid, disk = zip(_values(before), _values(after), strict=True)
+        if not self._is_simulated:  # Hyper-V chooses them.
+            guid, mac = _without_new_value(guid), _without_new_value(mac)
+        if not knows_sid and sid[0] != _NONE:
+            sid = (tr("Not read"), tr("The same") if sid[0] == sid[1] else _without_new_value(sid)[1])
+        rows = dict(zip(captions, (name, guid, mac, sid, disk), strict=True))
         if rows != self.rows:
             self.rows = rows
             spoken = (tr("{what}: {old}, then {new}", what=what, old=old, new=new) for what, (old, new) in rows.items())
@@ -556,13 +568,9 @@ class IdentityTable(QWidget):
             menu.popup(event.globalPos())
 
 
-def _without_made_up(pairs: list[tuple[str, str]]) -> list[tuple[str, str]]:
-    """On a real cluster, Hyper-V and the guest choose what is new, and nothing reads a guest's SID."""
-    name, guid, mac, sid, disk = pairs
-    guid, mac, sid = ((old, new if new in (old, _NONE) else tr("A new one")) for old, new in (guid, mac, sid))
-    if sid[0] != _NONE:
-        sid = (tr("Not read"), tr("The same") if sid[0] == sid[1] else sid[1])
-    return [name, guid, mac, sid, disk]
+def _without_new_value(pair: tuple[str, str]) -> tuple[str, str]:
+    old, new = pair
+    return old, new if new in (old, _NONE) else tr("A new one")
 
 
 def _values(vm: VirtualMachine | None) -> tuple[str, ...]:
