@@ -6,7 +6,6 @@ from collections import Counter
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from functools import partial
-from itertools import combinations
 from typing import TYPE_CHECKING
 
 from PySide6.QtCore import QSize
@@ -46,7 +45,6 @@ _FEW_VMS = 500
 """In a cluster with more VMs, the targets of a single VM are rated in steps."""
 _ROWS_IN_VIEW, _ROWS_BELOW_SHORT_LIST, _SHORT_LIST = 3, 5, 5
 _LEAVES = {
-    Resource.MEMORY: "Leaves {share} of its memory free",
     Resource.PROCESSORS: "At the current load, {share} CPU is left",
     Resource.VIRTUAL_PROCESSORS: "Leaves {share} of its virtual processors",
     Resource.NETWORK: "Leaves {share} of its network free",
@@ -288,18 +286,13 @@ class MigrateForm(FormPage):
 
 
 def steady_order(ranked: tuple[Target, ...], shown: list[NodeId]) -> Sequence[Target]:
-    """Keep the order that is `shown` until a node is a whole star better than one above it.
+    """Keep the order that is `shown` among nodes with the same stars.
 
     Similar nodes would otherwise swap places as their load varies, and the proposed one would no longer be first.
     """
     if {target.node for target in ranked} != set(shown):
         return ranked
-    kept = sorted(ranked, key=lambda target: shown.index(target.node))
-    is_overtaken = any(
-        lower.stars >= upper.stars + 1 or lower.is_suitable > upper.is_suitable
-        for upper, lower in combinations(kept, 2)
-    )
-    return ranked if is_overtaken else kept
+    return sorted(ranked, key=lambda target: (not target.is_suitable, -target.stars, shown.index(target.node)))
 
 
 def _note_for_several(fit: int, there: int, count: int) -> str:
@@ -319,4 +312,8 @@ def _note(target: Target, chosen: NodeId | None, told: set[Problem]) -> str:
         return tr("The cluster would lose its N-1 capacity")
     if not target.is_suitable or not target.lefts:
         return tr("Can't host it")
-    return tr(_LEAVES[target.lefts[0].resource], share=format_percent(max(0.0, target.lefts[0].share)))
+    left = target.lefts[0]
+    if left.resource is Resource.MEMORY:
+        # The rating's share leaves out the host reserve, so it would differ from the bar below the list.
+        return tr("Leaves {size} of memory free", size=left.amounts[0])
+    return tr(_LEAVES[left.resource], share=format_percent(max(0.0, left.share)))

@@ -493,6 +493,9 @@ def test_enter_starts_and_escape_leaves_it_running(context: OpenDialogs, qtbot: 
 def test_closing_leaves_nothing_behind_and_the_size_is_remembered(context: OpenDialogs, qtbot: QtBot) -> None:
     dialog = context.open()
     dialog.resize(780, 700)
+    dialog.redraw()
+    free = dialog.page.room.words.text().rpartition("free ")[2]
+    assert dialog.page.form.targets.rows[0].note == f"Leaves {free} of memory free"
     press(qtbot, dialog, Qt.Key.Key_Escape)
     assert context.window.findChildren(QDialog) == []
     again = context.open()
@@ -537,9 +540,9 @@ def test_a_warning_does_not_color_the_wait_for_the_forecast(
     assert _verdict(dialog)[1] == "warning"
 
 
-def test_proposed_node_stays_first_until_another_is_clearly_better() -> None:
+def test_proposed_node_stays_first_until_another_has_more_stars() -> None:
     def order(*stars: float) -> list[int]:
         ranked = best_first([Target(NodeId(node), rating, (), "", "", 0.5) for node, rating in enumerate(stars)])
-        return [target.node for target in steady_order(ranked, [NodeId(0), NodeId(1)])]
+        return [target.node for target in steady_order(ranked, [NodeId(1), NodeId(0)])]
 
-    assert (order(4.0, 4.5), order(3.5, 4.5), order(4.0, 4.5, 5.0)) == ([0, 1], [1, 0], [2, 1, 0])
+    assert (order(4.0, 4.0), order(4.5, 4.0), order(4.0, 4.5, 5.0)) == ([1, 0], [0, 1], [2, 1, 0])
