@@ -82,5 +82,5 @@ def add_band(dialog: QWidget, bridge: Bridge) -> None:
     if layout is not None and layout.menuBar() is None:
         band = FollowingBand(bridge, dialog, is_in_dialog=True)
         layout.setMenuBar(band)
-        if dialog.testAttribute(Qt.WidgetAttribute.WA_Resized):
+        if dialog.testAttribute(Qt.WidgetAttribute.WA_Resized) and not getattr(dialog, "remembers_size", False):
             dialog.resize(dialog.size() + QSize(0, band.sizeHint().height()))

@@ -72,6 +72,7 @@ class MigrateDialog(LiveDialog):
     """Shows the forecast, then draws the real migration over it, and finally compares the result with it."""
 
     page: DraftPage
+    remembers_size = True
 
     def __init__(self, parent: QWidget | None, bridge: Bridge, vms: tuple[VmId, ...], page: DraftPage) -> None:
         graphs = MigrationGraphs(bridge)

@@ -85,6 +85,8 @@ class MaintenanceWindow(SecondaryWindow):
     lab, or the clock passing the start of the window makes it out of date.
     """
 
+    remembers_size = True
+
     def __init__(self, context: CommandContext, bridge: Bridge) -> None:
         super().__init__(context.parent, "plan maintenance", can_maximize=True)
         self._context, self._bridge = context, bridge

@@ -69,6 +69,8 @@ _MAX_MOVES = 100_000
 class PlanWindow(SecondaryWindow):
     """Opens beside the main window. If it is closed during a run, the lab continues the plan."""
 
+    remembers_size = True
+
     def __init__(self, context: CommandContext) -> None:
         super().__init__(context.parent, "plan window", can_maximize=True)
         if context.bridge is None or context.cluster_view is None:
