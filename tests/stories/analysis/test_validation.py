@@ -94,6 +94,9 @@ def test_all_tests_run_at_once_and_the_worst_come_first(qtbot: QtBot, furnished:
     assert _shown_verdicts(dialog) == [VERDICTS[verdict] for verdict in worst_first]
     assert len(worst_first) == len(ALL_TESTS)
     assert "different system drives" in dialog.told.text()
+    tree, finding = dialog.results.tree, dialog.results.tree.currentItem()
+    lines = tree.fontMetrics().horizontalAdvance(finding.text(0)) // tree.visualItemRect(finding).width() + 1
+    assert tree.visualItemRect(finding).height() >= lines * tree.fontMetrics().height() > tree.fontMetrics().height()
     qtbot.mouseClick(dialog.view, Qt.MouseButton.LeftButton)
     (opened,) = browser.opened
     assert "NODE2 isn&#39;t joined to a domain" in Path(opened).read_text(encoding="utf-8")

@@ -5,8 +5,16 @@ from __future__ import annotations
 from bisect import bisect_right
 from pathlib import Path
 
-from PySide6.QtCore import QSize, Qt
-from PySide6.QtWidgets import QHeaderView, QProgressBar, QTreeWidget, QTreeWidgetItem, QWidget
+from PySide6.QtCore import QModelIndex, QPersistentModelIndex, QRect, QSize, Qt
+from PySide6.QtWidgets import (
+    QHeaderView,
+    QProgressBar,
+    QStyledItemDelegate,
+    QStyleOptionViewItem,
+    QTreeWidget,
+    QTreeWidgetItem,
+    QWidget,
+)
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.labels import label
@@ -31,6 +39,8 @@ from hvgui.lab.validation.running import ALL_TESTS, ValidationPlan, write_report
 
 _CHECKED, _UNCHECKED = Qt.CheckState.Checked, Qt.CheckState.Unchecked
 _SELECTION_WIDTH, _FRAME, _CHECK_ROW_HEIGHT, _FINDING_LINES = 230, 8, 26, 3
+_TEXT_MARGINS = 24
+"""At least what the style keeps free at both sides of a row's text."""
 
 
 class ValidationDialog(SecondaryWindow):
@@ -227,6 +237,22 @@ def _check_row(parent: QTreeWidget | QTreeWidgetItem, text: str, about: str, sta
     return row
 
 
+class _WrappedFindings(QStyledItemDelegate):
+    """Gives a finding the height of all its lines. Qt doesn't measure wrapped text that spans columns."""
+
+    def __init__(self, tree: QTreeWidget) -> None:
+        super().__init__(tree)
+        self._tree = tree
+
+    def sizeHint(self, option: QStyleOptionViewItem, index: QModelIndex | QPersistentModelIndex) -> QSize:
+        size = super().sizeHint(option, index.sibling(index.row(), 1))
+        if not index.parent().isValid():
+            return size.expandedTo(super().sizeHint(option, index))
+        room = QRect(0, 0, self._tree.viewport().width() - 2 * self._tree.indentation() - _TEXT_MARGINS, 0)
+        text = option.fontMetrics.boundingRect(room, Qt.TextFlag.TextWordWrap, index.data() or "")
+        return QSize(size.width(), size.height() + max(0, text.height() - option.fontMetrics.height()))
+
+
 class ValidationResults:
     """A tree of tests with their findings. The most serious come first, also while tests are being added."""
 
@@ -236,6 +262,11 @@ class ValidationResults:
         header.setStretchLastSection(False)
         header.setSectionResizeMode(0, QHeaderView.ResizeMode.Stretch)
         header.resizeSection(1, 115)
+        self.tree.setUniformRowHeights(False)
+        self.tree.setWordWrap(True)
+        self.tree.setVerticalScrollMode(QTreeWidget.ScrollMode.ScrollPerPixel)
+        self.tree.setItemDelegate(_WrappedFindings(self.tree))
+        header.sectionResized.connect(self.tree.scheduleDelayedItemsLayout)
         self._ranks: list[tuple[int, bool]] = []
 
     def clear(self) -> None:
