@@ -57,6 +57,8 @@ def test_room_growth_options_and_a_replacement_that_is_undone(
     assert (answers.is_busy, options.save.toolTip()) == (False, "The calculation was canceled.")
     press(qtbot, page, "calculate capacity")
     until(lambda: page.answer.text.startswith("At 10 % growth a year"))
+    until(options.table.topLevelItemCount)
+    assert options.table.topLevelItem(0).text(3).endswith("8 (memory)")
 
     press(qtbot, page, "enter size")
     form = visible_page(app, "new vm size")

@@ -6,6 +6,7 @@ from PySide6.QtCore import QSize, Qt, QTimer, Signal
 from PySide6.QtGui import QColor, QFont, QResizeEvent
 from PySide6.QtWidgets import QComboBox, QHeaderView, QPushButton, QTreeWidget, QTreeWidgetItem, QWidget
 
+from hvgui.cluster.results.capacity import LimitedBy, VmRoom
 from hvgui.gui.cards.panels import Panel, ShareBar
 from hvgui.gui.features.capacity.answers import CapacityAnswers
 from hvgui.gui.style.accessibility import keep_space
@@ -18,6 +19,14 @@ from hvgui.requests.capacity_options import OPTION_HEADINGS, CapacityOption, Opt
 _MONTHS = (6, 12, 18, 24, 36, 48, 60, 84, 120)
 _PROGRESS_MS, _PROGRESS_WIDTH = 150, 70
 _FEWEST_ROWS, _MOST_ROWS = 3, 6
+_ROOM = OPTION_HEADINGS.index("Room for VMs")
+_LIMITS = {
+    LimitedBy.MEMORY: "memory",
+    LimitedBy.CPU: "CPU",
+    LimitedBy.VCPUS: "virtual processors",
+    LimitedBy.STORAGE: "storage",
+    LimitedBy.OTHER: "other",
+}
 
 
 class OptionsPanel(Panel):
@@ -62,6 +71,7 @@ class OptionsPanel(Panel):
     def _make_table(self) -> QTreeWidget:
         table = with_name(QTreeWidget(self), "capacity options", tr("Options"))
         table.setHeaderLabels([tr(heading) for heading in OPTION_HEADINGS])
+        table.headerItem().setText(_ROOM, tr("Room for VMs (limit)"))
         table.setRootIsDecorated(False)
         table.setStyleSheet("QTreeView::item { padding: 0 5px; }")  # The cells begin below their headings.
         table.setAllColumnsShowFocus(True)
@@ -122,6 +132,9 @@ class OptionsPanel(Panel):
         bold.setWeight(QFont.Weight.DemiBold)
         item.setSizeHint(0, QSize(0, height))
         item.setFont(1, bold)
+        if option.room is not None and option.room.is_known and not option.refused:
+            item.setText(_ROOM, _room_text(option.room))
+            item.setToolTip(_ROOM, "\n".join((*option.room.obstacles, option.room.why)))
         if option.rating.is_trouble:
             item.setForeground(1, QColor(getattr(colors(), option.rating.value)))
         return item
@@ -153,6 +166,14 @@ class OptionsPanel(Panel):
     def _remove(self) -> None:
         self.table.setFocus()
         self._answers.set_wishes(tuple(wish for wish in self._answers.wishes if wish != self.wish))
+
+
+def _room_text(room: VmRoom) -> str:
+    """Name the limit, because it explains why an option that adds something else gains no room."""
+    if room.obstacles and room.vms_once_fixed:
+        limit = tr(_LIMITS[room.limit_once_fixed])
+        return tr("0, after a fix {count} ({limit})", count=f"{room.vms_once_fixed:,}", limit=limit)
+    return tr("{count} ({limit})", count=room.count_text, limit=tr(_LIMITS[room.limited_by]))
 
 
 def _why_not_tried(option: CapacityOption) -> str:

@@ -274,8 +274,12 @@ class CapacityPage(QWidget):
 
 def _brief_of(report: CapacityReport) -> Brief:
     """Return the answer with a link for the reasoning behind the room."""
+    # Readings can only be added to a lab, so the advice differs on a followed cluster.
+    advice = MORE_HISTORY if is_simulated() else tr("Enter a growth above the chart.")
+    remarks = (replace(one, text=one.text.replace(MORE_HISTORY, advice)) for one in report.answer.remarks)
+    answer = replace(report.answer, remarks=tuple(remarks))
     if (room := report.room) is None:
-        return report.answer
+        return answer
     in_all = tr("As long as nothing fails, the room is {count}.", count=f"{room.in_all:,}")
     lines = (
         *sentences_of(report.room_sentence),
@@ -283,4 +287,4 @@ def _brief_of(report: CapacityReport) -> Brief:
     )
     question = tr("Why room for {count}?", count=room.count_text) if room.is_known else tr("Why is the room unknown?")
     why = Detail(question, tuple(dict.fromkeys(lines)))
-    return replace(report.answer, details=(why, *report.answer.details))
+    return replace(answer, details=(why, *answer.details))
