@@ -57,6 +57,8 @@ class ValueTile(msgspec.Struct, frozen=True):
     trend: str = ""
     """Which of the object's `trends` is drawn beside it, or empty for none."""
     mark: SourceMark | None = None
+    full: float = 0.0
+    """The value that fills that graph. 0 for one without a limit."""
 
 
 def tiles(cluster_view: ClusterView, ref: Ref) -> tuple[ValueTile, ...]:
@@ -108,7 +110,7 @@ def _vm(cluster_view: ClusterView, ref: Ref) -> tuple[ValueTile, ...]:
         demand = metric_value(sample.vm_memory_demand_bytes, ref.number)
         iops = metric_value(sample.vm_iops, ref.number)
     shown = {
-        Input.CPU_LOAD: ValueTile(tr("CPU usage"), percent(cpu), trend="cpu"),
+        Input.CPU_LOAD: ValueTile(tr("CPU usage"), percent(cpu), trend="cpu", full=1.0),
         Input.MEMORY_DEMAND: _vm_memory(demand, vm.assigned_bytes),
         Input.DISK_LOAD: ValueTile(
             tr("Disk"), tr("{iops} IOPS", iops=f"{iops:,.0f}") if iops >= 0 else "–", trend="disk"
@@ -130,7 +132,7 @@ def _vm_memory(demand_bytes: float, assigned_bytes: int) -> ValueTile:
     demand, assigned = format_bytes(demand_bytes), format_bytes(assigned_bytes)
     is_short = demand_bytes > assigned_bytes and demand != assigned
     words = tr("{assigned}, needs {demand}" if is_short else "{demand} of {assigned}", demand=demand, assigned=assigned)
-    return ValueTile(tr("Memory in use"), words, "warning" if is_short else "", "memory")
+    return ValueTile(tr("Memory in use"), words, "warning" if is_short else "", "memory", full=assigned_bytes)
 
 
 def _node(cluster_view: ClusterView, ref: Ref) -> tuple[ValueTile, ...]:
@@ -140,13 +142,14 @@ def _node(cluster_view: ClusterView, ref: Ref) -> tuple[ValueTile, ...]:
     used = memory_used_bytes(cluster_view, ref)
     is_assumed = is_memory_unread(cluster_view.cluster, node.id)
     return (
-        ValueTile(tr("CPU usage"), percent(node_cpu(cluster_view, ref)), trend="cpu"),
+        ValueTile(tr("CPU usage"), percent(node_cpu(cluster_view, ref)), trend="cpu", full=1.0),
         ValueTile(
             tr("Memory in use (assumed)" if is_assumed else "Memory in use"),
             tr("{used} of {whole}", used=format_bytes(used), whole=format_bytes(node.memory_bytes))
             if is_measured(node)
             else "–",
             trend="memory",
+            full=node.memory_bytes,
         ),
         ValueTile(tr("Sent"), rate_or_dash(sent), trend="network"),
         ValueTile(tr("Received"), rate_or_dash(received)),
@@ -253,7 +256,7 @@ class TileWidget(QFrame):
         """Draw the last minute of the value, unless the tile is too narrow for both."""
         room = self.width() >= self.minimumWidth() + _GAP + self.graph.width()
         self.graph.setVisible(room and len(values) > 1)
-        self.graph.show_values(values)
+        self.graph.show_values(values, 0.0 if self._shown is None else self._shown.full)
 
     def show_tile(self, tile: ValueTile) -> None:
         """Show a value, and change only what differs."""
@@ -360,19 +363,26 @@ def _minute(times: Series, values: Series) -> list[float]:
 
 
 class TrendGraph(QWidget):
-    """A line over a tinted area. It has no scale: it shows how a value changes, not how large it is."""
+    """A line over a tinted area. A value that has a limit is drawn to scale, in a frame that stands for the limit."""
 
     def __init__(self, parent: QWidget) -> None:
         super().__init__(parent)
         self._values: Sequence[float] = ()
+        self._full = 0.0
         self.setFixedSize(_SIZE)
         self.setSizePolicy(QSizePolicy.Policy.Fixed, QSizePolicy.Policy.Fixed)
         self.setAttribute(Qt.WidgetAttribute.WA_TransparentForMouseEvents)
 
-    def show_values(self, values: Sequence[float]) -> None:
-        """Show values, the oldest first."""
-        self._values = values
+    def show_values(self, values: Sequence[float], full: float) -> None:
+        """Show values, the oldest first. `full`: their limit, or 0."""
+        self._values, self._full = values, full
         self.update()
+
+    @property
+    def top(self) -> float:
+        """The value at the upper edge."""
+        highest = float(max(self._values, default=0.0))
+        return max(highest, self._full) if self._full else max(highest, 1e-9) * _AIR
 
     def paintEvent(self, event: QPaintEvent) -> None:
         if len(self._values) < 2:
@@ -380,7 +390,10 @@ class TrendGraph(QWidget):
         scheme, painter = colors(), QPainter(self)
         painter.setRenderHint(QPainter.RenderHint.Antialiasing)
         area = QRectF(self.rect()).adjusted(0, 1, -1, 0)
-        top = max(float(max(self._values)), 1e-9) * _AIR
+        top = self.top
+        if self._full:
+            painter.setPen(QColor(scheme.border))
+            painter.drawRect(QRectF(self.rect()).adjusted(0.5, 0.5, -0.5, -0.5))
         # A minute takes the full width, so a new graph grows from the right.
         step = area.width() / (_SECONDS - 1)
         first = area.right() - step * (len(self._values) - 1)

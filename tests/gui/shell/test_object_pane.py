@@ -16,6 +16,7 @@ from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.values.ids import NodeId, TaskId
 from hvgui.gui.details.graphs_tab import GraphsTab
 from hvgui.gui.details.status_band import StepMeter
+from hvgui.gui.details.tiles import TileWidget
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
 from hvgui.gui.shell.main_window import MainWindow
@@ -318,3 +319,6 @@ def test_summary_keeps_its_graphs_in_a_low_window(window: MainWindow, page: Obje
     _reveal(window, vm_ref(_of_state(office_bridge, VmState.RUNNING).id))
     QApplication.processEvents()
     assert page.details.summary.findChild(GraphsTab).isVisible()
+    processor = page.details.summary.findChild(TileWidget)
+    processor.show_trend((0.08, 0.08))
+    assert processor.graph.top == 1.0, "8 % doesn't fill the graph"
