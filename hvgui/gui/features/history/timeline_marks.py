@@ -29,6 +29,8 @@ MARK_REACH = 5
 """Half the width of a mark in pixels."""
 COUNT_GAP = 2
 """Space between a mark and its number."""
+_AFTER_COUNT = 8
+"""Space after a number, so that it clearly belongs to the mark before it."""
 
 _MINUTE_NS = 60 * NANOSECONDS
 MIN_SPAN_NS = NANOSECONDS // 2
@@ -210,8 +212,9 @@ def mark_groups(scale: TimeScale, marks: Marks, width_of: Callable[[str], int]) 
 
 
 def _group(x: int, last_x: int, look: MarkLook, count: int, width_of: Callable[[str], int]) -> MarkGroup:
-    words = COUNT_GAP + width_of(f"{count:,}") if count > 1 else 0
-    return MarkGroup(x, last_x, look, count, x + MARK_REACH + words)
+    words = COUNT_GAP + width_of(f"{count:,}") + _AFTER_COUNT if count > 1 else 0
+    # The first mark is drawn further right, so that it isn't cut off.
+    return MarkGroup(x, last_x, look, count, max(x, MARK_REACH) + MARK_REACH + words)
 
 
 class TimeScale(msgspec.Struct, frozen=True):

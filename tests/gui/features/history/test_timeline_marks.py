@@ -147,6 +147,8 @@ def test_touching_marks_merge_and_show_the_worst_severity() -> None:
         (50, MarkLook.ERROR, 3),
         (300, MarkLook.COMMAND, 1),
     ]
+    marks.take_events((event(3, 14, Level.WARNING),))  # It would begin 2 pixels after the number.
+    assert [group.count for group in mark_groups(scale, marks, _letters)] == [4, 1]
 
 
 def test_marks_are_found_by_time_and_described() -> None:
