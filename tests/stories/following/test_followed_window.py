@@ -19,6 +19,7 @@ from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.exchange.building.samples import sample
 from hvgui.exchange.following.source import ConnectionTrouble, TroubleKind
 from hvgui.gui.commands.command import ONLY_IN_A_LAB, READ_ONLY_CLUSTER, verdict
+from hvgui.gui.features.overview.small_graphs import Total
 from hvgui.gui.features.vms.memory.node_memory import stack_of
 from hvgui.gui.graphs.history import history_of
 from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
@@ -139,6 +140,9 @@ def test_silent_node_crash_and_lost_connection_are_shown_and_can_be_looked_at_la
     assert followed.controls.band.text.startswith(f"Recording: {record.name}, read only. From ")
     assert not followed.cluster.nodes[followed.node(first)].is_up
     assert not followed.window.registry.actions["file.read-again"].isEnabled()
+    graphs = followed.panes.details.overview.graphs
+    qtbot.waitUntil(lambda: len(graphs.totals.series(Total.STORAGE, 0.0)[0]) > 1)
+    assert graphs.graphs[2].when_empty == "Not recorded"
 
 
 def test_notice_of_a_failed_node_has_its_time_keeps_clear_of_the_tasks_and_goes_when_the_node_is_back(

@@ -82,6 +82,7 @@ class SmallGraph(QAbstractButton):
         self.total, self.figure, self.title = total, "", ""
         self._points: list[tuple[float, float]] = []
         """Shares of the width and the height. A height of NaN interrupts the line."""
+        self.when_empty = tr("No data yet")
         self.setObjectName(f"graph of {total.name.lower()}")
         self.setSizePolicy(QSizePolicy.Policy.Expanding, QSizePolicy.Policy.Expanding)
         self.setFocusPolicy(Qt.FocusPolicy.TabFocus)
@@ -118,7 +119,7 @@ class SmallGraph(QAbstractButton):
             painter.setPen(QPen(colour, 1.5, Qt.PenStyle.SolidLine, Qt.PenCapStyle.RoundCap, Qt.PenJoinStyle.RoundJoin))
             painter.drawPolyline(QPolygonF(line))
         if len(self._points) <= 1:
-            write(painter, area, tr("No data yet"), inks.small, inks.muted, LEFT)
+            write(painter, area, self.when_empty, inks.small, inks.muted, LEFT)
         painter.end()
 
     def keyPressEvent(self, event: QKeyEvent) -> None:
@@ -150,7 +151,10 @@ class SmallGraphs(QWidget):
         self.graphs = [SmallGraph(one, self) for one in (Total.CPU, Total.MEMORY, Total.MIGRATION, Total.STORAGE)]
         row = hbox(margins=0, spacing=GAP)
         self.setLayout(row)
+        following = cluster_view.bridge.following
         for graph in self.graphs:
+            if following is not None and following.is_replay:
+                graph.when_empty = tr("Not recorded")
             graph.clicked.connect(self._enlarge)
             row.addWidget(graph, 1)
 
@@ -314,8 +318,8 @@ class ClusterTotals(QObject):
         older[:, 0] = figures.time_ns / NANOSECONDS
         busy = (np.nan_to_num(figures.node_cpu_share) * weights).sum(axis=1)
         older[:, Total.CPU], older[:, Total.MEMORY] = busy / np.maximum(1.0, weights.sum(axis=1)), memory.sum(axis=1)
-        if "lun_iops" in figures.more:
-            operations = figures.more["lun_iops"]
+        # A recording has no values of LUNs, but the total of its VMs.
+        if (operations := figures.more.get("total_iops", figures.more.get("lun_iops"))) is not None:
             is_saved = ~np.isnan(operations).all(axis=1)
             older[is_saved, Total.STORAGE] = np.nansum(operations[is_saved], axis=1)
         older[:, Total.MIGRATION] = _rates_of_passes(older[:, 0], (ended.task for ended in self._bridge.opening_ended))
