@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, NamedTuple
 
-from PySide6.QtCore import QEvent, QRectF, Qt, Signal
+from PySide6.QtCore import QRectF, Qt, Signal
 from PySide6.QtGui import QColor, QFocusEvent, QFont, QPainter, QPaintEvent, QShowEvent
 from PySide6.QtWidgets import QWidget
 
@@ -13,7 +13,7 @@ from hvgui.gui.cards.panels import page_color
 from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import vbox
+from hvgui.gui.widgets.controls import FontSizedWidget, vbox
 from hvgui.requests.health.report import HealthReport, HealthSeverity
 
 if TYPE_CHECKING:
@@ -104,7 +104,7 @@ def badge_of(report: HealthReport | None) -> BadgeLook:
     return BadgeLook()
 
 
-class HealthBadge(QWidget):
+class HealthBadge(FontSizedWidget):
     """A number in a colored circle. The circle is hollow for findings that are gone only in the lab."""
 
     def __init__(self, look: BadgeLook, parent: QWidget) -> None:
@@ -113,14 +113,9 @@ class HealthBadge(QWidget):
         self.setAttribute(Qt.WidgetAttribute.WA_TransparentForMouseEvents)
         self.look, self.count, self.tone = look, look.number, look.tone
         self._text = str(self.count) if self.count <= _MAX_COUNT else f"{_MAX_COUNT}+"
-        self._fit()
+        self.fit_to_font()
 
-    def changeEvent(self, event: QEvent) -> None:
-        super().changeEvent(event)
-        if event.type() is QEvent.Type.FontChange:
-            self._fit()
-
-    def _fit(self) -> None:
+    def fit_to_font(self) -> None:
         height = self.fontMetrics().height() + 2
         self.setFixedSize(max(height, self.fontMetrics().horizontalAdvance(self._text) + 9) + 4, height)
 

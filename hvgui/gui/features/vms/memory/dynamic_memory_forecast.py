@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING
 
 import numpy as np
 from msgspec.structs import replace
-from PySide6.QtCore import QEvent, QObject, QPoint, QRectF, Qt
+from PySide6.QtCore import QObject, QPoint, QRectF, Qt
 from PySide6.QtGui import QAccessible, QColor, QFont, QPainter, QPainterPath, QPaintEvent, QPen
 from PySide6.QtWidgets import QSizePolicy, QWidget
 
@@ -42,7 +42,7 @@ from hvgui.gui.model.measured import jobs_of
 from hvgui.gui.style.accessibility import set_accessible_role
 from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import Label, WrappedLabel, spring, vbox
+from hvgui.gui.widgets.controls import FontSizedWidget, Label, WrappedLabel, spring, vbox
 from hvgui.gui.widgets.live_dialog import LivePreview
 from hvgui.lab.forecasts.preview import Metric, PreviewQuestion
 from hvgui.requests.core.problems import blockers
@@ -416,20 +416,14 @@ class GuestShares:
         }
 
 
-class BesideChart(QWidget):
+class BesideChart(FontSizedWidget):
     """Has the same width beside both charts, so that their times line up, with any size of text."""
 
     def __init__(self) -> None:
         super().__init__()
-        self._fit()
+        self.fit_to_font()
 
-    def changeEvent(self, event: QEvent) -> None:
-        """Follow a new size of text."""
-        super().changeEvent(event)
-        if event.type() is QEvent.Type.FontChange:
-            self._fit()
-
-    def _fit(self) -> None:
+    def fit_to_font(self) -> None:
         self.setFixedWidth(_LETTERS * self.fontMetrics().averageCharWidth())
 
 
