@@ -175,8 +175,6 @@ def test_each_dialog_copies_its_command_and_rehearses_it_without_touching_the_cl
     )
     for number, (command, cmdlet, is_made) in enumerate(cases, start=1):
         dialog = _open(followed, "RDS01", command)
-        if isinstance(dialog, FollowedMigrateDialog):
-            assert dialog.height() == dialog._first_size.height(), "the band would add to the remembered size"
         if command == "vm.memory":
             dialog.form._by_setting["minimum_bytes"].value = 8 * GIB
         qtbot.waitUntil(lambda dialog=dialog: dialog.forecast.is_current and dialog.buttons.main.isEnabled())

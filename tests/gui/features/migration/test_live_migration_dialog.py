@@ -26,6 +26,7 @@ from hvgui.gui.features.migration.live_migration_form import steady_order
 from hvgui.gui.graphs.history import history_of
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.style.application_style import fit_on_screen
+from hvgui.gui.widgets.following_band import add_band
 from hvgui.gui.widgets.step_list import StepState
 from hvgui.lab.forecasts.preview import Preview
 from hvgui.lab.messages.frames import Forecast, Frame, Pace, Receipt, Span
@@ -499,6 +500,7 @@ def test_closing_leaves_nothing_behind_and_the_size_is_remembered(context: OpenD
     press(qtbot, dialog, Qt.Key.Key_Escape)
     assert context.window.findChildren(QDialog) == []
     again = context.open()
+    add_band(again, again.bridge)  # as on a followed cluster
     assert (again.width(), again.height()) == (780, 700)
 
 
