@@ -102,8 +102,9 @@ class GraphsTab(QWidget):
         if self._topic is GraphTopic.MIGRATION:
             return live_migration_panel.LiveMigrationPanel(self._bridge, ref.vm)
         if self._topic is GraphTopic.GLANCE:
-            node = self._bridge.cluster.nodes.get(ref.node) if ref.kind is Kind.NODE else None
-            return metric_panels.SummaryGraphs(self._bridge, partial(_glance, ref), node.memory_bytes if node else 0)
+            cluster = self._bridge.cluster
+            shown = cluster.nodes.get(ref.node) if ref.kind is Kind.NODE else cluster.vms.get(ref.vm)
+            return metric_panels.SummaryGraphs(self._bridge, partial(_glance, ref), shown.memory_bytes if shown else 0)
         made: dict[Kind, Callable[[], QWidget]] = {
             Kind.NODE: lambda: metric_panels.NodePanel(self._bridge, ref.node),
             Kind.VOLUME: lambda: metric_panels.VolumePanel(self._bridge, VolumeId(ref.number)),

@@ -176,7 +176,7 @@ class SummaryGraphs(MetricsPanel):
         self, bridge: Bridge, series: Callable[[GraphHistory, float], tuple[Series, ...]], whole_bytes: int
     ) -> None:
         """`series`: returns times, processor shares and memory in bytes since a moment. `whole_bytes`: the memory
-        that the axis reaches at least, so that a node that is half full looks it."""
+        that the axis reaches at least, so that a node or VM that is half full looks it."""
         super().__init__(bridge, tr("Processor and memory"))
         self._series = series
         for control in (self.status, self.choice, self.export_button):

@@ -17,6 +17,7 @@ from hvgui.cluster.values.ids import NodeId, TaskId
 from hvgui.gui.details.graphs_tab import GraphsTab
 from hvgui.gui.details.status_band import StepMeter
 from hvgui.gui.details.tiles import TileWidget
+from hvgui.gui.graphs.metric_panels import SummaryGraphs
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
 from hvgui.gui.shell.main_window import MainWindow
@@ -314,11 +315,16 @@ def test_space_is_left_to_the_clock_after_a_click_and_after_the_page_has_changed
     assert not any(button.focusPolicy() & Qt.FocusPolicy.ClickFocus for button in (*commands.buttons, commands.more))
 
 
-def test_summary_keeps_its_graphs_in_a_low_window(window: MainWindow, page: ObjectPage, office_bridge: Bridge) -> None:
+def test_summary_keeps_its_graphs_in_a_low_window(
+    qtbot: QtBot, window: MainWindow, page: ObjectPage, office_bridge: Bridge
+) -> None:
     window.resize(1280, 640)
-    _reveal(window, vm_ref(_of_state(office_bridge, VmState.RUNNING).id))
+    vm = max(office_bridge.cluster.vms.values(), key=lambda one: one.assigned_bytes)
+    _reveal(window, vm_ref(vm.id))
     QApplication.processEvents()
     assert page.details.summary.findChild(GraphsTab).isVisible()
     processor = page.details.summary.findChild(TileWidget)
     processor.show_trend((0.08, 0.08))
     assert processor.graph.top == 1.0, "8 % doesn't fill the graph"
+    qtbot.waitUntil(lambda: page.details.summary.findChild(SummaryGraphs) is not None)
+    assert page.details.summary.findChild(SummaryGraphs).memory.style_of_chart.min_top == vm.assigned_bytes
