@@ -1,4 +1,4 @@
-"""A dialog that the tour opens leaves the strip's sentence in view."""
+"""The tour leaves its sentence in view, and changes no more than it has to."""
 
 from __future__ import annotations
 
@@ -6,6 +6,9 @@ import pytest
 from PySide6.QtWidgets import QDialog
 from pytestqt.qtbot import QtBot
 
+from hvgui.cluster.cluster import Cluster
+from hvgui.exchange.building.samples import sample
+from hvgui.gui.shell.tour.restoring import needs_to_restore
 from hvgui.gui.shell.tour.strip import place_below
 
 
@@ -24,3 +27,9 @@ def test_dialog_is_kept_below_the_strip(
     dialog.move(0, y)
     place_below(dialog, 120, 600)
     assert (dialog.y(), dialog.height()) == expected
+
+
+def test_nothing_is_restored_after_a_topic_that_changed_nothing() -> None:
+    record = sample("article-lab")
+    cluster = Cluster(record)
+    assert not [obstacle for need in needs_to_restore(record) if (obstacle := need(cluster))]

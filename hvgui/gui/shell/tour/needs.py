@@ -252,7 +252,7 @@ def load(name: str, wanted: Load) -> Need:
 
     def need(cluster: Cluster) -> Obstacle | None:
         vm = vm_named(cluster, name)
-        if vm.load == wanted.in_place_of(vm.load):
+        if vm.load in (wanted, wanted.in_place_of(vm.load)):
             return None
         return Obstacle(tr("{vm} has another load.", vm=name), tr("Change it"), (SetLoad(vm.id, wanted),))
 
