@@ -1,4 +1,4 @@
-"""Wrapped labels are as tall as their text needs, whether they get wider or narrower."""
+"""Wrapped labels and lists of pages are as large as their text needs."""
 
 from __future__ import annotations
 
@@ -6,6 +6,7 @@ from PySide6.QtWidgets import QApplication, QVBoxLayout, QWidget
 from pytestqt.qtbot import QtBot
 
 from hvgui.gui.widgets.controls import WrappedLabel
+from hvgui.gui.widgets.forms.paged_form import RowList
 
 TEXT = "All scenarios are simulated on a copy of the lab. The lab itself isn't affected."
 
@@ -27,3 +28,11 @@ def test_wrapped_label_shrinks_again_when_widened(qtbot: QtBot) -> None:
     window.resize(1200, 300)
     QApplication.processEvents()
     assert label.height() == one_line
+
+
+def test_list_of_pages_widens_for_a_long_title(qtbot: QtBot) -> None:
+    window = QWidget()
+    qtbot.addWidget(window)
+    rows = RowList(window)
+    rows.add_page("long", TEXT, "plug-connected")
+    assert rows.width() > rows.fontMetrics().horizontalAdvance(TEXT)

@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
 
 from PySide6.QtCore import QModelIndex, QPersistentModelIndex, QRect, QSize, Qt, Signal
-from PySide6.QtGui import QColor, QFont, QPainter
+from PySide6.QtGui import QColor, QFont, QFontMetrics, QPainter
 from PySide6.QtWidgets import (
     QListWidget,
     QListWidgetItem,
@@ -33,6 +33,7 @@ _SIZE = (960, 648)
 _LINE, _DRAWING, _CHANGED, _ID = (int(Qt.ItemDataRole.UserRole) + number for number in range(4))
 _LEFT = int(Qt.AlignmentFlag.AlignLeft | Qt.AlignmentFlag.AlignVCenter | Qt.TextFlag.TextSingleLine)
 _WIDTH, _ICON, _MARGIN, _DOT, _EDGE = 256, 16, 12, 7, 8
+_AROUND_TITLE = 2 * _EDGE + _MARGIN + _ICON + 20
 
 
 @dataclass(frozen=True)
@@ -191,6 +192,10 @@ class RowList(QListWidget):
         item = self._rows[name] = QListWidgetItem(title, self)
         item.setData(_ID, name)
         item.setData(_DRAWING, drawing)
+        # The title is bold while it's selected.
+        bold = QFont(self.font())
+        bold.setWeight(QFont.Weight.DemiBold)
+        self.setFixedWidth(max(self.width(), QFontMetrics(bold).horizontalAdvance(title) + _AROUND_TITLE))
 
     def show_message(self, name: str, line: str, *, is_changed: bool) -> None:
         """Show the current values of a page, and whether it has changes."""
