@@ -46,3 +46,11 @@ def test_verdict_names_what_holds_the_vm_back(assigned, demand, free, tone, text
     words, found = verdict(Cluster(memory_record([vm])), vm, path)
     assert text in words.replace("\N{NO-BREAK SPACE}", " ")
     assert found == tone
+
+
+def test_node_with_many_vms_is_full_although_rounding_leaves_some_memory():
+    vms = [dynamic_guest(number) for number in range(40)]
+    settings = MemorySettings(GIB, GIB // 2, 4 * GIB, dynamic=True)
+    vm = replace(vms[0], memory=replace(vms[0].memory, settings=settings), assigned_bytes=2 * GIB)
+    path = MemoryPath(*(np.full(3, size * GIB) for size in (2.0, 3.0, 0.02)))
+    assert "is out of memory" in verdict(Cluster(memory_record(vms)), vm, path)[0]

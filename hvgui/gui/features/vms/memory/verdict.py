@@ -67,7 +67,9 @@ def verdict(
         most = vm.assigned_bytes + room[1]
         tone = "bad" if path.demand_bytes.max() > most else "warning"
         return tr(text, size=_size(most), place=room[0], **names), tone
-    words, tone = _shortage(vm, path, names, is_draft=is_draft) or _enough(
+    # Each VM's share is rounded down to whole MB, so a full node with many VMs has more left over.
+    full_bytes = max(_FULL_BYTES, cluster.vm_count_on(vm.owner) * MIB)
+    words, tone = _shortage(vm, path, names, full_bytes, is_draft=is_draft) or _enough(
         vm, path, names, is_draft=is_draft, sees_balloon=sees_balloon
     )
     status = memory_status(path.demand_bytes[0], path.assigned_bytes[0], vm.memory.settings.buffer_percent)
@@ -94,13 +96,15 @@ def _static(cluster: Cluster, vm: VirtualMachine, path: MemoryPath, names: dict[
     return words, tone
 
 
-def _shortage(vm: VirtualMachine, path: MemoryPath, names: dict[str, str], *, is_draft: bool) -> Verdict | None:
+def _shortage(
+    vm: VirtualMachine, path: MemoryPath, names: dict[str, str], full_bytes: int, *, is_draft: bool
+) -> Verdict | None:
     """Return what keeps the VM from its demand or its buffer, or None if nothing does."""
     assigned, demand, settings = path.assigned_bytes, path.demand_bytes, vm.memory.settings
     # A VM that is still receiving memory isn't held back.
     rises = np.diff(assigned) > 0
     rests = ~np.append(rises, rises[-1:]) if len(rises) else np.ones(1, dtype=np.bool_)
-    is_full = rests & (path.node_free_bytes < _FULL_BYTES) & (assigned < settings.most_bytes - MIB)
+    is_full = rests & (path.node_free_bytes < full_bytes) & (assigned < settings.most_bytes - MIB)
     wanted = demand * (1 + settings.buffer_percent / 100)
     gets = np.where(is_full, assigned, np.minimum(wanted, settings.most_bytes))
     if len(assigned) > 1:
