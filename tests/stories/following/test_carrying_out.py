@@ -23,9 +23,11 @@ from hvgui.gui.shell.following.steps_window import StepsWindow
 from hvgui.gui.shell.menus.all_commands import COMMANDS
 from hvgui.gui.widgets.following_band import FollowingBand
 from hvgui.gui.widgets.live_dialog import LiveDialog
+from hvgui.lab.carrying_out.gate import NOT_ALLOWED
 from hvgui.lab.following.practice import SimulatedCluster, practice_record
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.nodes.failures import CrashNode
+from hvgui.requests.vms.lifecycle import ShutDownVm
 from powershell_stand_ins import PWSH, StandInCluster
 from scripted_steps import RealStepScript, ScriptedSender
 from stepped_source import SteppedSource
@@ -243,16 +245,35 @@ def test_example_is_only_imported_on_the_practice_cluster(qtbot, follow, record,
 
 def test_migration_of_somebody_else_is_canceled(admin, qtbot):
     followed = admin.followed
-    admin.allow()
     vm = vm_ref(followed.vm("SQL01"))
     owner = followed.cluster.vms[vm.vm].owner
     dialog = admin.open_dialog(vm, "vm.live-migrate-ask")
     followed.simulated.apply(LiveMigrate(followed.vm("SQL01", simulated=True), followed.node("HV03", simulated=True)))
     followed.read(8)
+    qtbot.waitUntil(lambda: dialog.measured is not None)
+    assert not dialog.cancel_button.isVisible()
+    admin.allow()
     qtbot.waitUntil(dialog.cancel_button.isVisible)
     dialog.cancel_button.click()
     admin.finish(RealStepKind.CANCEL_MIGRATION)
     assert followed.cluster.vms[vm.vm].owner == owner
+
+
+def test_confirmation_sends_nothing_while_changes_arent_allowed(qtbot, follow, record):
+    """No button leads here, so this is the gate's own refusal."""
+    admin = Administrator(qtbot, follow, record, None)
+    followed = admin.followed
+    followed.bridge.want_step(ShutDownVm(followed.vm("WEB03")))
+    confirmation = admin.confirmation()
+    assert (confirmation.answer.text, confirmation.proposal) == (NOT_ALLOWED, None)
+
+    followed.gate.allow(followed.bridge.name)
+    confirmation.buttons.main.click()
+    assert admin.confirmation().proposal is not None
+    followed.gate.forbid()
+    confirmation.buttons.main.click()
+    followed.read(5)
+    assert (confirmation.answer.text, admin.applied, followed.bridge.steps) == (NOT_ALLOWED, [], ())
 
 
 def test_nothing_is_sent_after_a_change_for_several_objects_or_with_a_silent_node(admin, qtbot):

@@ -11,6 +11,7 @@ from PySide6.QtCore import Qt
 from PySide6.QtGui import QDesktopServices
 from PySide6.QtWidgets import QApplication, QDialog, QFileDialog, QMessageBox, QPushButton, QSystemTrayIcon, QWidget
 from pytestqt.qtbot import QtBot
+from shiboken6 import isValid
 
 from drawn_text import drawn_text, hints
 from followed_window import FollowedWindow
@@ -20,17 +21,21 @@ from hvgui.exchange.building.samples import sample
 from hvgui.exchange.following.source import ConnectionTrouble, TroubleKind
 from hvgui.gui.commands.command import ONLY_IN_A_LAB, READ_ONLY_CLUSTER, verdict
 from hvgui.gui.features.overview.small_graphs import Total
+from hvgui.gui.features.vms.memory.dynamic_memory_dialog import DynamicMemoryDialog
 from hvgui.gui.features.vms.memory.node_memory import stack_of
 from hvgui.gui.graphs.history import history_of
 from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
 from hvgui.gui.model.tree_text import state_text
-from hvgui.gui.shell.following import connect_dialog, connecting
+from hvgui.gui.shell.following import connect_dialog, connecting, rehearsing
 from hvgui.gui.shell.following.connect_dialog import ConnectPage
 from hvgui.gui.shell.following.notifications import News, Notifier
 from hvgui.gui.shell.menus.all_commands import COMMANDS
 from hvgui.gui.shell.opening import recent_clusters
+from hvgui.gui.widgets.dialogs import BottomRow
 from hvgui.gui.widgets.following_band import FollowingBand
+from hvgui.gui.widgets.live_dialog import LiveDialog
 from hvgui.lab.carrying_out.senders import PracticeSender
+from hvgui.lab.following.practice import practice_record
 from hvgui.lab.following.practice_cluster import SimulatedCluster
 from hvgui.lab.running.session import Session
 from hvgui.requests.migration.live_migration import LiveMigrate
@@ -43,6 +48,8 @@ Follow = Callable[..., FollowedWindow]
 _CLUSTER = Ref(Kind.CLUSTER)
 _NOT_MEASURED = re.compile(r"\bnan\b|\b(?:the|this) lab\b|\d+ (?:connections?|clients?)\b|to correct", re.IGNORECASE)
 _LEAVES = {"file.close", "file.quit", "help.tour"}
+_LEAVES_BY_BUTTON = {"file.connect", "file.read-cluster", "file.create-lab"}
+"""Their dialogs open something else in the window. On Windows, the first two would look for a real cluster."""
 
 
 @pytest.fixture(scope="module")
@@ -172,23 +179,49 @@ def test_notice_of_a_failed_node_has_its_time_keeps_clear_of_the_tasks_and_goes_
     assert notice.text.startswith("Another error.\n")
 
 
+def _open_dialogs() -> list[QDialog]:
+    return [top for top in QApplication.topLevelWidgets() if isinstance(top, QDialog) and top.isVisible()]
+
+
+def _press_every_button(qtbot: QtBot, dialog: QDialog) -> list[str]:
+    """Return the labels of the buttons that were pressed. What one opens is closed at once."""
+    if isinstance(dialog, DynamicMemoryDialog):
+        dialog.form.maximum.value *= 2
+    if isinstance(dialog, LiveDialog):
+        qtbot.waitUntil(dialog.buttons.main.isEnabled)
+        qtbot.keyClick(dialog, Qt.Key.Key_Return)
+    before, pressed = _open_dialogs(), []
+    closing = [button for row in dialog.findChildren(BottomRow) for button in (row.main, row.cancel)]
+    for button in (*(button for button in dialog.findChildren(QPushButton) if button not in closing), *closing):
+        if isValid(button) and button.isVisible() and button.isEnabled():
+            pressed.append(button.text())
+            button.click()
+            qtbot.wait_for_answers()
+            for opened in _open_dialogs():
+                if opened not in before:
+                    opened.close()
+    return pressed
+
+
 def test_every_command_does_something_or_says_why_not_and_none_changes_the_cluster(
-    qtbot: QtBot, follow: Follow, record: ClusterRecord, monkeypatch: pytest.MonkeyPatch
+    qtbot: QtBot, follow: Follow, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
+    monkeypatch.setattr(Path, "home", lambda: tmp_path)  # Some buttons save a file there.
     browsed: list[object] = []
     monkeypatch.setattr(QDesktopServices, "openUrl", lambda url: not browsed.append(url))
+    record = practice_record()
     followed = follow(record, is_practice=True)
     window, context = followed.window, followed.window.context
     assert followed.window.windowTitle() == f"{record.name}: Practice cluster (simulated) - hvgui"
     asked: list[object] = []
-    followed.bridge.rehearsal_wanted.connect(asked.append)
+    monkeypatch.setattr(rehearsing, "open_rehearsal", lambda *_: None)
     followed.bridge.step_wanted.connect(asked.append)
     monkeypatch.setattr(followed.session, "submit", asked.append)
     for way in ("prepare", "send"):
         monkeypatch.setattr(followed.gate, way, lambda *arguments: asked.append(arguments))
-    node = _names(followed)[0]
-    refs = {Kind.VM: vm_ref(followed.vm(_on(followed, node))), Kind.NODE: node_ref(followed.node(node))}
-    with_band = set()
+    vm = next(vm for vm in followed.cluster.vms.values() if vm.is_running and vm.memory.settings.dynamic)
+    refs = {Kind.VM: vm_ref(vm.id), Kind.NODE: node_ref(vm.owner)}
+    pressed: dict[str, list[str]] = {}
     for command in COMMANDS:
         context.refs = (next((ref for kind, ref in refs.items() if kind in command.on), _CLUSTER),)
         said = verdict(command, context)
@@ -197,6 +230,9 @@ def test_every_command_does_something_or_says_why_not_and_none_changes_the_clust
         assert (said.reason == READ_ONLY_CLUSTER) is command.is_real_step
         assert command.is_only_for_labs or command.as_offered(context).request is None
         is_of_window = command.id.startswith(("view.", "help.", "disk-file.", "edit.")) or command.id in _LEAVES
+        if command.is_real_step:
+            window.registry.give(command)  # as a link does, which no menu disables
+            assert (window.notice.text, _open_dialogs()) == (READ_ONLY_CLUSTER, []), command.id
         if not said.enabled or command.choices or is_of_window or command.id == "time.go-on":
             continue
         window.services.show_tab(_CLUSTER, "overview")
@@ -205,20 +241,21 @@ def test_every_command_does_something_or_says_why_not_and_none_changes_the_clust
         browsed.clear()
         window.registry.give(command)
         qtbot.waitUntil(lambda: followed.bridge.time_ns == context.past.shown_ns)
-        dialogs = [top for top in QApplication.topLevelWidgets() if isinstance(top, QDialog) and top.isVisible()]
+        dialogs = _open_dialogs()
         has_moved = followed.panes.details.shown_tab is not followed.panes.details.overview
         assert dialogs or has_moved or browsed or window.notice.text or followed.bridge.is_in_past, command.id
         for dialog in dialogs:
             if not isinstance(dialog, QFileDialog | QMessageBox) and command.id != "file.connect":
                 assert "Practice cluster (simulated)" in dialog.findChild(FollowingBand).text, command.id
-                with_band.add(command.id)
-            for button in dialog.findChildren(QPushButton, "carry out"):
-                assert not button.isVisible() and not button.isEnabled()
-            dialog.close()
+                pressed[command.id] = [] if command.id in _LEAVES_BY_BUTTON else _press_every_button(qtbot, dialog)
+            if isValid(dialog):
+                dialog.close()
+        assert not asked, command.id
         context.past.return_to_present()
         qtbot.waitUntil(lambda: not followed.bridge.is_in_past)
-    assert {"vm.live-migrate-ask", "vm.add-disk", "vm.memory", "file.import-vm", "cluster.maintenance"} <= with_band
-    assert not asked
+    for with_real_step in ("vm.live-migrate-ask", "vm.add-disk", "vm.memory", "file.import-vm"):
+        assert "Rehearse in a lab" in pressed[with_real_step], "Only a form that is ready could lead to a step."
+    assert pressed["cluster.maintenance"]
     assert not followed.app.faults.traces
 
 
