@@ -31,6 +31,7 @@ _QUOTE = "['\u2018\u2019\u201a\u201b]"
 _TEXT = re.compile(f"{_QUOTE}(?:[^{_QUOTE[1:]}|{_QUOTE}{{2}})*{_QUOTE}|(?<!\\S)#.*")
 """A string literal or a comment. These contain names, which must never be mistaken for code."""
 _HIDDEN = re.compile("\0(\\d+)\0")
+_LINE_BREAK = re.compile(r"(?<=\|) | (?=-[A-Za-z])")
 _CHANGE = re.compile(r" \| (?!(?:Get|Where|Sort|Select|ForEach|Measure|Out|Confirm)-)(?=[A-Z]\w+-[A-Z])")
 _BY_NAME = re.compile("Where-Object { \\$_\\.\\w*Name -eq \0\\d+\0 }(?! \\| (?:Sort-Object|Confirm-One))")
 _KEPT_LOOKUP = re.compile(r"\s*(\$\w+) = ((?:\$\w+ \| )?Get-.*)")
@@ -248,6 +249,25 @@ def _with_single_objects(code: str, _: list[str]) -> str:
 def code_of(command: str) -> str:
     """Return a command without its string literals and comments."""
     return _TEXT.sub("''", command)
+
+
+def wrapped(command: str, columns: int) -> str:
+    """Return the same command in several lines if it's too long. They break after a pipe or before a parameter."""
+
+    def in_lines(code: str, texts: list[str]) -> str:
+        first, *parts = _LINE_BREAK.split(code)
+        lines = [first]
+        for part in parts:
+            is_piped = lines[-1].endswith("|")
+            begins_stage = is_piped and not part.startswith("Confirm-One")
+            if begins_stage or len(_shown(f"{lines[-1]} {part} `", texts)) > columns:
+                lines[-1] += "" if is_piped else " `"
+                lines.append(f"    {part}")
+            else:
+                lines[-1] += f" {part}"
+        return "\n".join(lines)
+
+    return command if len(command) <= columns else _in_code(command, in_lines)
 
 
 def literals_and_comments(commands: Iterable[str]) -> set[str]:

@@ -28,6 +28,7 @@ from hvgui.requests.failover_rules.reason_text import reason_clause
 from hvgui.requests.failover_rules.usual_peak import without_week
 from hvgui.requests.verdicts.failures import worst_of
 
+PEAK_NOT_MEASURED = "The peak load wasn't measured, and may be too high."
 _ANSWERS = {
     ReasonCode.NO_NODE_UP: "No node is up",
     ReasonCode.QUORUM_LOST: "The cluster stops",
@@ -184,7 +185,7 @@ def _any_node_can_fail(cluster: Cluster) -> tuple[str, str]:
     sentence = "If any one node fails, the cluster keeps quorum and the other nodes can host its clustered VMs."
     if 2 * len(without_week(cluster)) <= sum(bool(vm.assigned_bytes) for vm in cluster.vms.values()):
         return "Any one node can fail", sentence
-    return "Any one node can fail at this load", f"{sentence} The peak load wasn't measured, and may be too high."
+    return "Any one node can fail at this load", f"{sentence} {PEAK_NOT_MEASURED}"
 
 
 def _answer(cluster: Cluster, verdicts: Sequence[FailureVerdict]) -> str:

@@ -8,7 +8,7 @@ import pytest
 
 from hvgui.cluster.results.maintenance_plan import NightStep
 from hvgui.exchange.runbook import plan
-from hvgui.exchange.runbook.plan import BY_HAND, IF_GIVEN, WORK, Parameter, Runbook, RunbookStep, StepForecast
+from hvgui.exchange.runbook.plan import BY_HAND, IF_GIVEN, WORK, Parameter, Runbook, RunbookStep, StepForecast, wrapped
 
 
 def step(*run: str, seconds: float = 0.0, moves: tuple[str, ...] = (), **fields: Any) -> RunbookStep:
@@ -128,3 +128,14 @@ def test_constant_assignments_are_found_with_their_lookups() -> None:
         ("(Get-Cluster)", "Site", "'$B'"),
         ("$other", "X", "1"),
     ]
+
+
+def test_long_command_breaks_after_pipes_and_before_parameters_but_never_in_a_name():
+    command = "Get-VM -Name 'a | b -c' | Confirm-One | Checkpoint-VM -SnapshotName 'It''s -x' -Passthru"
+    assert wrapped(command, len(command)) == command
+    assert wrapped(command, 43).splitlines() == [
+        "Get-VM -Name 'a | b -c' | Confirm-One |",
+        "    Checkpoint-VM `",
+        "    -SnapshotName 'It''s -x' -Passthru",
+    ]
+    assert wrapped(command, 44).splitlines()[1:] == ["    Checkpoint-VM -SnapshotName 'It''s -x' `", "    -Passthru"]

@@ -6,18 +6,20 @@ from concurrent.futures import Future
 from typing import TYPE_CHECKING
 
 from PySide6.QtCore import QEvent, Qt
-from PySide6.QtGui import QFontDatabase, QKeyEvent, QPalette
-from PySide6.QtWidgets import QFrame, QLineEdit, QPlainTextEdit, QProgressBar, QSizePolicy, QWidget
+from PySide6.QtGui import QKeyEvent, QPalette
+from PySide6.QtWidgets import QFrame, QLineEdit, QProgressBar, QWidget
 
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.results.brief import Brief, Detail, Remark, brief_of, rests_on
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.results.verdict import StatedVerdict
 from hvgui.cluster.values.units import format_seconds
 from hvgui.exchange.following.step_records import RealStepKind
 from hvgui.gui.features.migration.verdicts import verdict_before
 from hvgui.gui.model.labels.following import age_text
 from hvgui.gui.model.labels.real_steps import STEP_VERBS
 from hvgui.gui.model.scheduling import DeferredCall
+from hvgui.gui.shell.following.step_commands import StepCommands, own_functions_text
 from hvgui.gui.style.application_style import fit_on_screen
 from hvgui.gui.style.plain_text import escape_mnemonic
 from hvgui.gui.style.theme import text_scale
@@ -33,12 +35,13 @@ from hvgui.lab.carrying_out.gate import ChangeGate
 from hvgui.lab.carrying_out.proposal import StepProposal
 from hvgui.lab.messages.errors import LabError
 from hvgui.requests.core.request import Request
+from hvgui.requests.verdicts.failure_text import PEAK_NOT_MEASURED
 from hvgui.requests.vms.snapshots import TakeSnapshot
 
 if TYPE_CHECKING:
     from hvgui.gui.model.bridge import Bridge, WantedStep
 
-_WIDTH, _PROGRESS_PIXELS, _CODE_LINES, _TYPING_MS = 720, 8, 4, 700
+_WIDTH, _PROGRESS_PIXELS, _TYPING_MS = 720, 8, 700
 _FIELDS = {
     RealStepKind.CHECKPOINT: ("&Name", "The VM's name and the current time"),
     RealStepKind.IMPORT: (
@@ -108,22 +111,17 @@ class ConfirmStep(SecondaryWindow):
 
     def _make_facts(self) -> QWidget:
         facts = QWidget(self)
-        self.checked, self.afterward, self.way_back = (FindingRow(facts, is_ruled=False) for _ in range(3))
+        self.checked, self.afterward, self.peak, self.way_back = (FindingRow(facts, is_ruled=False) for _ in range(4))
         words = (
             "On a real cluster, this would run under your account, with -Cluster added:"
             if self._is_practice
             else "This runs as {user} on this computer, with -Cluster added:"
         )
         self.runs_as = WrappedLabel(tr(words, user=self._gate.user), facts, role="muted")
-        self.code = with_name(QPlainTextEdit(facts), "step commands", tr("PowerShell commands"))
-        self.code.setReadOnly(True)
-        self.code.setTabChangesFocus(True)
-        self.code.setFont(QFontDatabase.systemFont(QFontDatabase.SystemFont.FixedFont))
-        self.code.setMinimumHeight(_CODE_LINES * self.code.fontMetrics().lineSpacing() + 14)
-        self.code.setSizePolicy(QSizePolicy.Policy.Expanding, QSizePolicy.Policy.Ignored)
-        self.code.setProperty("role", "code")
-        rows = vbox(self.checked, self.afterward, self.way_back, margins=(0, 0, 0, 6), spacing=2)
-        facts.setLayout(vbox(rows, self.runs_as, (self.code, 1), margins=0, spacing=4))
+        self.code = StepCommands(facts)
+        self.own_functions = WrappedLabel("", facts, role="muted")
+        rows = vbox(self.checked, self.afterward, self.peak, self.way_back, margins=(0, 0, 0, 6), spacing=2)
+        facts.setLayout(vbox(rows, self.runs_as, (self.code, 1), self.own_functions, margins=0, spacing=4))
         return facts
 
     # Before
@@ -172,18 +170,26 @@ class ConfirmStep(SecondaryWindow):
         proposal = self.proposal = answer.result()
         self._progress.hide()
         self.answer.show_brief(_brief_of(proposal, self._bridge))
-        after = proposal.afterward
-        self.afterward.setVisible(after is not None)
-        if after is not None:
-            self.afterward.show_line(
-                FindingLine(None, after.rating, tr("Afterward: {verdict}", verdict=after.sentence))
-            )
+        self._show_afterward(proposal.afterward)
         self.way_back.show_line(FindingLine(None, Rating.IN_PROGRESS, proposal.way_back))
         self._show_age()
-        self.code.setPlainText(proposal.commands)
+        self.code.show_commands(proposal.step.run)
+        self.own_functions.setText(own_functions_text(proposal.step.run))
+        self.own_functions.setVisible(bool(self.own_functions.text()))
         self.copy_button.show_commands((proposal.request.powershell(self._bridge.cluster),))
         self._facts.show()
         self.buttons.set_main_button(self._send_text(), "")
+
+    def _show_afterward(self, verdict: StatedVerdict | None) -> None:
+        """The doubt about the peak has a row of its own, so that it never stands beside a green check mark."""
+        has_doubt = verdict is not None and verdict.sentence.endswith(PEAK_NOT_MEASURED)
+        self.afterward.setVisible(verdict is not None)
+        self.peak.setVisible(has_doubt)
+        self.peak.show_line(_line_of(Rating.UNKNOWN, PEAK_NOT_MEASURED))
+        if verdict is not None:
+            words = "Afterward, at the present load: {verdict}" if has_doubt else "Afterward: {verdict}"
+            sentence = verdict.sentence.removesuffix(PEAK_NOT_MEASURED).rstrip()
+            self.afterward.show_line(_line_of(verdict.rating, tr(words, verdict=sentence)))
 
     def _show_age(self) -> None:
         if self.proposal is not None:
@@ -256,22 +262,33 @@ class ConfirmStep(SecondaryWindow):
         super().done(result)
 
 
+def _before_a_step(rating: Rating) -> Rating:
+    """Elsewhere, what isn't known is gray. Right before a real change, that would look harmless."""
+    return Rating.WARNING if rating is Rating.UNKNOWN else rating
+
+
+def _line_of(rating: Rating, text: str) -> FindingLine:
+    return FindingLine(None, _before_a_step(rating), text, drawing="help" if rating is Rating.UNKNOWN else "")
+
+
 def _brief_of(proposal: StepProposal, bridge: Bridge) -> Brief:
     """Return the forecast. Its color is never better than that of the cluster afterward."""
     step, forecast, said = proposal.step, proposal.forecast, _forecast_of(proposal, bridge)
     left_out = (Remark(Rating.WARNING, proposal.left_out),) if proposal.left_out else ()
-    remarks = (*left_out, *said.remarks, *(Remark(Rating.WARNING, remark) for remark in step.remarks))
+    forecast_remarks = (Remark(_before_a_step(remark.rating), remark.text) for remark in said.remarks)
+    remarks = (*left_out, *forecast_remarks, *(Remark(Rating.WARNING, remark) for remark in step.remarks))
     checks = (
         *(tr("Before: {check}", check=line) for line in step.before),
         *(tr("After: {check}", check=line) for line in step.after),
     )
-    details = [Detail("Show the checks", checks)]
+    about = (tr("Commands that begin with Assert or Wait are hvgui's own functions."),) if checks else ()
+    details = [Detail("Show the checks", (*about, *checks))]
     if len(step.forecast.moves) > 1:
         details.append(Detail("Where the VMs go", step.forecast.moves))
     if forecast is not None:
         details.append(rests_on(forecast.consequences))
     ratings = [said.rating, *(part.rating for part in (*left_out, proposal.afterward) if part is not None)]
-    return brief_of(said.sentence, max(ratings, key=lambda rating: rating.rank), remarks, details)
+    return brief_of(said.sentence, max(map(_before_a_step, ratings), key=lambda rating: rating.rank), remarks, details)
 
 
 def _forecast_of(proposal: StepProposal, bridge: Bridge) -> Brief:

@@ -1,0 +1,59 @@
+"""Shows the commands of a step in its confirmation, and explains those that aren't cmdlets of Windows."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from PySide6.QtGui import QFontDatabase, QFontMetricsF, QResizeEvent
+from PySide6.QtWidgets import QPlainTextEdit, QSizePolicy, QWidget
+
+from hvgui.exchange.runbook.plan import code_of, wrapped
+from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.controls import with_name
+
+_MIN_LINES = 4
+OWN_FUNCTIONS = {
+    "Get-VMRole": "Get-VMRole finds the VM's role by its ID.",
+    "Confirm-One": "Confirm-One stops the step unless exactly one object was found.",
+    "Wait-Moves": "Wait-Moves waits until no VM is moving.",
+    "Stop-StorageMaintenance": "Stop-StorageMaintenance ends maintenance mode for the node's drives.",
+    "Clear-StorageMaintenance": "Clear-StorageMaintenance ends maintenance mode for any drive that stays in it.",
+}
+
+
+def own_functions_text(commands: Sequence[str]) -> str:
+    """Return what the functions of hvgui in these commands do, or nothing if they have none."""
+    code = "\n".join(map(code_of, commands))
+    sentences = [tr(sentence) for name, sentence in OWN_FUNCTIONS.items() if name in code]
+    return tr("hvgui's own functions: {sentences}", sentences=" ".join(sentences)) if sentences else ""
+
+
+class StepCommands(QPlainTextEdit):
+    """Breaks long commands itself, because Qt would break them at the hyphen of a cmdlet or a parameter."""
+
+    def __init__(self, parent: QWidget) -> None:
+        super().__init__(parent)
+        self._commands: Sequence[str] = ()
+        with_name(self, "step commands", tr("PowerShell commands"))
+        self.setReadOnly(True)
+        self.setTabChangesFocus(True)
+        self.setFont(QFontDatabase.systemFont(QFontDatabase.SystemFont.FixedFont))
+        self.setMinimumHeight(_MIN_LINES * self.fontMetrics().lineSpacing() + 14)
+        self.setSizePolicy(QSizePolicy.Policy.Expanding, QSizePolicy.Policy.Ignored)
+        self.setProperty("role", "code")
+
+    def show_commands(self, commands: Sequence[str]) -> None:
+        """Show other commands."""
+        self._commands = commands
+        # Always with room for the scroll bar, or its coming and going would change the lines again.
+        room = self.maximumViewportSize().width() - self.verticalScrollBar().sizeHint().width()
+        room -= round(2 * self.document().documentMargin())
+        columns = int(room / QFontMetricsF(self.font()).horizontalAdvance("0"))
+        text = "\n".join(wrapped(command, columns) for command in commands)
+        if text != self.toPlainText():
+            self.setPlainText(text)
+
+    def resizeEvent(self, event: QResizeEvent) -> None:
+        """Break the commands for the new width."""
+        super().resizeEvent(event)
+        self.show_commands(self._commands)
