@@ -73,7 +73,7 @@ class PlayedSource:
         self._began = time.monotonic()
         self._thread.start()
 
-    def read_fully(self) -> None:
+    def read_fully(self, *, is_urgent: bool = False) -> None:
         """The messages have their full readings already."""
 
     def close(self) -> None:

@@ -19,6 +19,7 @@ class SteppedSource:
         self.full_readings = 0
         self.before_reading: Callable[[], None] = lambda: None
         self._wants_full = True
+        self.urgent_requests = 0
         self._receivers: list[Callable[[SourceMessage], None]] = []
 
     def now_ms(self) -> int:
@@ -47,9 +48,10 @@ class SteppedSource:
         self.deliver(reading)
         return reading
 
-    def read_fully(self) -> None:
+    def read_fully(self, *, is_urgent: bool = False) -> None:
         """Deliver a full reading with the next light one."""
         self._wants_full = True
+        self.urgent_requests += is_urgent
 
     def close(self) -> None:
         """Deliver nothing more."""

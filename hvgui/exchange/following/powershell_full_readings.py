@@ -12,7 +12,7 @@ _HOUR_MS = 3_600_000
 _HISTORY_EVERY_MS = 24 * _HOUR_MS
 _SHORTEST_REST_MS = 30_000
 _REST_FACTOR = 3
-"""However many are asked for, full readings take at most a quarter of the time."""
+"""Unless a step waits for one, full readings take at most a quarter of the time."""
 _RETRY_MS = 300_000
 
 Collector = Callable[[str, CollectorOptions, Told], bytes]
@@ -31,25 +31,28 @@ class FullReadingPlan:
     """Decides on full readings: at the start, on request, and hourly. Only one a day reads the history."""
 
     def __init__(self) -> None:
-        self._is_wanted = True
+        self._is_wanted, self._is_urgent, self._has_failed = True, False, False
         self._began_ms: int | None = None
         """Of the one in progress."""
         self._with_history = False
         self._ended_ms = self._rest_ms = 0
         self._history_ms: int | None = None
 
-    def request(self) -> None:
-        """Ask for one more reading, as soon as the nodes have had their rest."""
+    def request(self, *, is_urgent: bool = False) -> None:
+        """Ask for one more reading, as soon as the nodes have had their rest. An urgent one cuts that short."""
         self._is_wanted = True
+        self._is_urgent |= is_urgent
 
     def begin(self, now_ms: int) -> CollectorOptions | None:
         """Return the options of a reading that is to begin now, or None if none is due."""
         # A clock that was set back must not postpone it.
         self._ended_ms = min(self._ended_ms, now_ms)
         rest_ms = self._rest_ms if self._is_wanted else max(self._rest_ms, _HOUR_MS)
+        if self._is_urgent and not self._has_failed:
+            rest_ms = _SHORTEST_REST_MS
         if self._began_ms is not None or now_ms - self._ended_ms < rest_ms:
             return None
-        self._is_wanted, self._began_ms = False, now_ms
+        self._is_wanted, self._is_urgent, self._began_ms = False, False, now_ms
         self._with_history = self._history_ms is None or abs(now_ms - self._history_ms) >= _HISTORY_EVERY_MS
         return CollectorOptions(reads_history=self._with_history)
 
@@ -57,7 +60,7 @@ class FullReadingPlan:
         """Note that the reading in progress is over."""
         took_ms = 0 if self._began_ms is None else now_ms - self._began_ms
         self._rest_ms = min(max(_SHORTEST_REST_MS if has_succeeded else _RETRY_MS, _REST_FACTOR * took_ms), _HOUR_MS)
-        self._began_ms, self._ended_ms = None, now_ms
+        self._began_ms, self._ended_ms, self._has_failed = None, now_ms, not has_succeeded
         self._is_wanted |= not has_succeeded
         if has_succeeded and self._with_history:
             self._history_ms = now_ms

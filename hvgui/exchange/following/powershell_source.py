@@ -124,9 +124,9 @@ class PowerShellSource:
             self._thread = threading.Thread(target=self._run, name="hvgui-powershell", daemon=True)
             self._thread.start()
 
-    def read_fully(self) -> None:
-        """Ask for a full reading soon. Calls during one lead to a single further one."""
-        self._inbox.put(self._plan.request)
+    def read_fully(self, *, is_urgent: bool = False) -> None:
+        """See ReadingSource.read_fully."""
+        self._inbox.put(partial(self._plan.request, is_urgent=is_urgent))
 
     def close(self) -> None:
         """Stop reading, and end every thread and process of the source."""

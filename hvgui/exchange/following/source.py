@@ -73,8 +73,8 @@ class ReadingSource(Protocol):
     def start(self, deliver: Callable[[SourceMessage], None]) -> None:
         """Begin to read. `deliver` is called on any thread, in the order of time, and returns at once."""
 
-    def read_fully(self) -> None:
-        """Ask for a full reading soon. Calls during one lead to a single further one."""
+    def read_fully(self, *, is_urgent: bool = False) -> None:
+        """Ask for a full reading soon. Calls during one lead to a single further one. `is_urgent`: a step waits."""
 
     def close(self) -> None:
         """Stop reading, and end every thread and process of the source."""

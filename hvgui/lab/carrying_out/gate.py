@@ -180,7 +180,8 @@ class ChangeGate:
         name = next((vm.name for vm in last.reading.vms if vm.id == goal.vm), goal.name)
         for other in self._open.values():
             if _conflict(goal, name, other.sent.goal):
-                raise LabError(f"Nothing was sent, because this step isn't settled yet: {other.sent.title}.")
+                earlier = f"{other.sent.title}. {self._steps[other.sent.id].result}"
+                raise LabError(f"Nothing was sent, because an earlier step isn't settled yet: {earlier}")
 
     # Sending
 
@@ -227,6 +228,9 @@ class ChangeGate:
                 self._session.read_fully()  # Its checks may have found other settings than the last one has.
         elif result.end is ScriptEnd.LOST:
             self._end(step, StepCause.POWERSHELL_ENDED)
+        elif step.sent.goal.kind in NEEDS_FULL_READING:
+            self._steps[step.sent.id] = replace(self._steps[step.sent.id], reported=result)
+            self.steps = tuple(self._steps.values())
 
     def _end(self, step: OpenStep, cause: StepCause) -> None:
         known, result = self._steps[step.sent.id].end, step.result or ScriptResult(ScriptEnd.LOST)
@@ -273,7 +277,7 @@ class ChangeGate:
     def _read_fully_once(self, step: OpenStep, after_ms: int) -> None:
         if (step.sent.id, after_ms) not in self._asked_fully_for:
             self._asked_fully_for.add((step.sent.id, after_ms))
-            self._session.read_fully()
+            self._session.read_fully(is_urgent=True)
 
     def _continue(self, records: Iterable[StepRecord]) -> None:
         """Steps that an earlier hvgui has left open are only settled, and never sent again."""

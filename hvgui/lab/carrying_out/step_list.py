@@ -7,6 +7,7 @@ from collections.abc import Iterable, Iterator
 import msgspec
 
 from hvgui.cluster.values.units import one_line
+from hvgui.exchange.following.step_process import ScriptEnd, ScriptResult
 from hvgui.exchange.following.step_records import RealStepKind, RealStepState, SentStep, StepCause, StepEnd, StepRecord
 from hvgui.lab.following.clock import WindowClock
 
@@ -23,6 +24,10 @@ _SENTENCES = {
     StepCause.HVGUI_ENDED: "hvgui ended before it had a result. A later reading settles it.",
     StepCause.NO_ANSWER: "A node or the cluster doesn't answer. A later reading settles it.",
 }
+_WAITS_FOR_FULL_READING = (
+    "It waits for a full reading, which takes about a second for each VM of the cluster. Until then, hvgui sends no "
+    "other step for this VM, and doesn't drain its node."
+)
 _MAY_BE_HALF_DONE = (StepCause.ERROR, StepCause.WRONG_RESULT, StepCause.NO_EFFECT)
 _LEFTOVERS = {
     RealStepKind.ADD_DISK: "The disk's file may be left over.",
@@ -36,6 +41,8 @@ class CarriedStep(msgspec.Struct, frozen=True):
 
     sent: SentStep
     end: StepEnd | None = None
+    reported: ScriptResult | None = None
+    """What its script has said, while it waits for a full reading. That settles nothing, and isn't recorded."""
 
     @property
     def state(self) -> RealStepState:
@@ -56,12 +63,20 @@ class CarriedStep(msgspec.Struct, frozen=True):
     def result(self) -> str:
         """Return sentences on how it has ended."""
         if self.end is None:
-            return "It's in progress until the cluster shows the result."
+            return _in_progress(self.reported)
         leftover = _LEFTOVERS.get(self.sent.goal.kind, "") if self.end.cause in _MAY_BE_HALF_DONE else ""
         error = one_line(" ".join(self.end.error.split()))
         if error and self.state is RealStepState.DONE:
             error = f"PowerShell had reported: {error}"
         return " ".join(filter(None, (_SENTENCES[self.end.cause], error, leftover)))
+
+
+def _in_progress(reported: ScriptResult | None) -> str:
+    if reported is None:
+        return "It's in progress until the cluster shows the result."
+    error = one_line(" ".join(reported.error.split()))
+    said = "Its commands have run." if reported.end is ScriptEnd.FINISHED else f"PowerShell reported an error. {error}"
+    return f"{said.rstrip()} {_WAITS_FOR_FULL_READING}"
 
 
 def carried_steps(records: Iterable[StepRecord]) -> dict[str, CarriedStep]:

@@ -61,7 +61,7 @@ class PracticeSource:
         self._thread = threading.Thread(target=self._run, args=(deliver,), name="hvgui-practice", daemon=True)
         self._thread.start()
 
-    def read_fully(self) -> None:
+    def read_fully(self, *, is_urgent: bool = False) -> None:
         """See ReadingSource.read_fully."""
         self._wants_full = True
 

@@ -153,10 +153,10 @@ class FollowedSession(ClusterSession):
         self._turn(None)
         return had_work
 
-    def read_fully(self) -> None:
-        """Ask for a full reading."""
+    def read_fully(self, *, is_urgent: bool = False) -> None:
+        """Ask for a full reading. `is_urgent`: a step waits for it."""
         if self._source is not None:
-            self._source.read_fully()
+            self._source.read_fully(is_urgent=is_urgent)
 
     def close(self, timeout_seconds: float = 5.0) -> None:
         """Stop following, and close the recording. A second call has no effect."""

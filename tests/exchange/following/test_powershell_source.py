@@ -18,6 +18,7 @@ from hvgui.cluster.records.nodes import DrainState
 from hvgui.cluster.records.tasks import TaskKind, TaskState
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.values.ids import NodeId
+from hvgui.exchange.following.powershell_full_readings import FullReadingPlan
 from hvgui.exchange.following.powershell_lines import Part
 from hvgui.exchange.following.powershell_process import ScriptProcess
 from hvgui.exchange.following.powershell_source import PowerShellSource
@@ -229,6 +230,22 @@ def test_full_readings_are_hourly_or_on_request_with_history_once_a_day(cluster:
     times = [time_ms for time_ms, _, _ in cluster.collected]
     assert [(later - earlier) // 30_000 for earlier, later in pairwise(times)] == [1, 1, 121] + [120] * 24
     assert [row for row, (_, _, options) in enumerate(cluster.collected) if options.reads_history] == [0, 26]
+
+
+@pytest.mark.parametrize(
+    ("is_urgent", "has_succeeded", "rest_seconds"), [(False, True, 1_500), (True, True, 30), (True, False, 1_500)]
+)
+def test_only_a_waiting_step_shortens_the_rest_after_a_full_reading(is_urgent, has_succeeded, rest_seconds) -> None:
+    plan, ended_ms = FullReadingPlan(), 500_000
+    plan.begin(0)
+    plan.request(is_urgent=is_urgent)
+    plan.request()
+    plan.end(ended_ms, has_succeeded=has_succeeded)
+    due_ms = ended_ms + 1_000 * rest_seconds
+    assert (plan.begin(due_ms - 1), plan.begin(due_ms) is not None) == (None, True)
+    plan.end(due_ms + 500_000, has_succeeded=True)
+    plan.request()
+    assert plan.begin(due_ms + 600_000) is None
 
 
 def test_new_role_leads_to_one_full_reading(cluster: ScriptedCluster) -> None:

@@ -338,6 +338,25 @@ def test_a_script_alone_makes_nothing_done(connect, end, first, last, full_readi
     assert carried.prepare(TakeSnapshot(1, CHECKPOINT_NAME)).goal.name == CHECKPOINT_NAME
 
 
+@pytest.mark.parametrize(
+    ("result", "said"),
+    [
+        (ScriptResult(ScriptEnd.FINISHED), "Its commands have run."),
+        (ScriptResult(ScriptEnd.ERROR, "Access\r\nis denied."), "PowerShell reported an error. Access is denied."),
+    ],
+)
+def test_a_step_that_waits_for_a_full_reading_says_so_and_hurries_it(connect, result, said):
+    carried = connect(sender := Held())
+    sender.waiting[carried.send(proposed(carried, "memory"))](result)
+    carried.session.work()
+    carried.read()
+    (step,) = carried.gate.steps
+    assert (step.state, carried.source.urgent_requests) == (RealStepState.RUNNING, 1)
+    assert step.result.startswith(f"{said} It waits for a full reading")
+    with pytest.raises(LabError, match=r"isn't settled yet: .* waits for a full reading"):
+        proposed(carried, "shut down")
+
+
 def test_a_checkpoint_without_a_name_gets_one_that_a_reading_finds(connect):
     vms = tuple(replace(vm, name="N" * 100) for vm in RECORD.vms)
     carried = connect(simulated=SimulatedCluster(replace(RECORD, vms=vms)))

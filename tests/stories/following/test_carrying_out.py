@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import contextlib
 import csv
+import re
 from pathlib import Path
 
 import pytest
@@ -15,7 +16,9 @@ from PySide6.QtWidgets import QMessageBox, QPushButton
 
 from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.vms import VmState
+from hvgui.cluster.results.rating import Rating
 from hvgui.exchange.following.step_records import RealStepKind, RealStepState
+from hvgui.exchange.runbook.plan import code_of
 from hvgui.gui.model.objects import node_ref, vm_ref
 from hvgui.gui.shell.following.allowing import AllowChangesPage
 from hvgui.gui.shell.following.confirm_step import ConfirmStep
@@ -27,6 +30,7 @@ from hvgui.lab.carrying_out.gate import NOT_ALLOWED
 from hvgui.lab.following.practice import SimulatedCluster, practice_record
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.nodes.failures import CrashNode
+from hvgui.requests.verdicts.failure_text import PEAK_NOT_MEASURED
 from hvgui.requests.vms.lifecycle import ShutDownVm
 from powershell_stand_ins import PWSH, StandInCluster
 from scripted_steps import RealStepScript, ScriptedSender
@@ -101,6 +105,9 @@ class Administrator:
     def send(self, dialog=None):
         dialog, count = dialog or self.confirmation(), len(self.followed.bridge.steps)
         assert dialog.proposal is not None, dialog.answer.text
+        commands = set(re.findall(r"\w+-\w+", code_of(dialog.proposal.commands)))
+        for own in commands & set(re.findall(r"^function ([\w-]+)", dialog.proposal.script, re.MULTILINE)):
+            assert own in dialog.own_functions.text() and dialog.own_functions.isVisible()
         dialog.buttons.main.click()
         self.qtbot.waitUntil(lambda: len(self.followed.bridge.steps) > count)
 
@@ -149,7 +156,13 @@ def test_changes_are_allowed_by_name_and_a_migration_is_confirmed_measured_and_l
     assert confirmation.heading.text() == f"Live migrate SQL01 to {target} on the real cluster?"
     assert confirmation.answer.text.startswith("SQL01 will pause for ")
     assert confirmation.checked.line.text.startswith("Checked 0 s ago: SQL01 is running on ")
-    assert confirmation.afterward.line.rating is confirmation.proposal.afterward.rating
+    assert confirmation.afterward.line.rating is confirmation.proposal.afterward.rating is Rating.GOOD
+    assert "peak" not in confirmation.afterward.line.text and confirmation.peak.isVisible()
+    assert (confirmation.peak.line.rating, confirmation.peak.line.text) == (Rating.WARNING, PEAK_NOT_MEASURED)
+    assert confirmation.own_functions.text().startswith("hvgui's own functions: Get-VMRole finds the VM's role")
+    assert confirmation.code.toPlainText().endswith(
+        f"|\n    Move-ClusterVirtualMachineRole -Node '{target}' -MigrationType Live"
+    )
     assert confirmation.way_back.line.text == "There is no Undo. You can migrate it back."
     assert followed.cluster.vms[vm.vm].guid in confirmation.code.toPlainText()
     assert confirmation.focusWidget() is confirmation.buttons.cancel
@@ -197,7 +210,10 @@ def test_each_other_kind_of_step_is_done_only_when_a_reading_shows_it(admin):
     confirmation = admin.confirmation()
     admin.qtbot.keyClicks(confirmation.field, "Before 'it'")
     assert confirmation.proposal is None
-    admin.finish(RealStepKind.CHECKPOINT)
+    admin.send()
+    followed.read(1)
+    assert "Its commands have run. It waits for a full reading" in followed.window.notice.text
+    assert admin.settle().state is RealStepState.DONE
     assert [snapshot.name for snapshot in followed.cluster.vms[vm.vm].snapshots] == ["Before 'it'"]
 
     dialog = admin.open_dialog(vm, "vm.memory")
@@ -253,6 +269,13 @@ def test_migration_of_somebody_else_is_canceled(admin, qtbot):
     qtbot.waitUntil(lambda: dialog.measured is not None)
     assert not dialog.cancel_button.isVisible()
     admin.allow()
+    followed.bridge.want_step(LiveMigrate(followed.vm("WEB03"), followed.node("HV02"), queue=True))
+    beside = admin.confirmation()
+    first = beside.answer.findings.rows[0]
+    assert first.isVisible() and "the forecast doesn't include 1 other migration" in first.line.text
+    assert first.line.rating is beside.answer.brief.rating is Rating.WARNING
+    beside.close()
+
     qtbot.waitUntil(dialog.cancel_button.isVisible)
     dialog.cancel_button.click()
     admin.finish(RealStepKind.CANCEL_MIGRATION)
@@ -274,6 +297,17 @@ def test_confirmation_sends_nothing_while_changes_arent_allowed(qtbot, follow, r
     confirmation.buttons.main.click()
     followed.read(5)
     assert (confirmation.answer.text, admin.applied, followed.bridge.steps) == (NOT_ALLOWED, [], ())
+
+
+def test_confirmation_warns_when_it_is_unknown_whether_a_node_can_fail_afterward(qtbot, follow, record):
+    admin = Administrator(qtbot, follow, record, None)
+    admin.allow()
+    admin.followed.simulated.silence("HV04")
+    admin.followed.read(30)
+    admin.right_click(vm_ref(admin.followed.vm("TEST05")), "vm.start")
+    confirmation = admin.confirmation()
+    assert confirmation.proposal.afterward.rating is Rating.UNKNOWN
+    assert confirmation.afterward.line.rating is confirmation.answer.brief.rating is Rating.WARNING
 
 
 def test_nothing_is_sent_after_a_change_for_several_objects_or_with_a_silent_node(admin, qtbot):

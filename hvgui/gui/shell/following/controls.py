@@ -53,7 +53,7 @@ class FollowingControls(QObject):
             preview = Label(tr("Preview"), self.band, role="new")
             preview.setToolTip(tr("Following and changing a cluster haven't run on real servers yet."))
             self.band.row.addWidget(preview, 0, Qt.AlignmentFlag.AlignVCenter)
-        self._steps_seen = {step.sent.id: step.state for step in self._bridge.steps}
+        self._steps_seen = {step.sent.id: step_text(step) for step in self._bridge.steps}
         self.steps_button, self.allow_button = map(self._band_button, ("file.steps", "file.allow-changes"))
         action = window.registry.actions["file.close"]
         self.leave = push_button(action.command.named(window.context), "disconnect", action.trigger, self.band)
@@ -86,12 +86,12 @@ class FollowingControls(QObject):
         self.steps_button.setVisible(bool(self._bridge.steps))
 
     def _show_steps(self) -> None:
-        """Say that a step has been sent or has ended, also if its dialog is closed."""
+        """Say that a step has been sent, waits or has ended, also if its dialog is closed."""
         self._show_buttons()
         self._window.registry.refresh()
         for step in self._bridge.steps:
-            if self._steps_seen.get(step.sent.id) is not step.state:
-                self._steps_seen[step.sent.id] = step.state
+            if self._steps_seen.get(step.sent.id) != step_text(step):
+                self._steps_seen[step.sent.id] = step_text(step)
                 rating = step_state(step)[1]
                 self._window.show_message(step_text(step), rating.value if rating.is_trouble else "info")
 
