@@ -74,6 +74,11 @@ SUBJECTS = {
         # Each test of the gate reads a cluster and makes a forecast.
         max_calls=10 * MAX_CALLS,
     ),
+    "proposal": Subject(
+        ("lab/carrying_out/proposal.py",),
+        ("tests/lab/carrying_out/test_proposal.py", "tests/lab/carrying_out/test_gate.py"),
+        max_calls=10 * MAX_CALLS,
+    ),
     "settling": Subject(
         ("lab/carrying_out/evidence.py", "lab/carrying_out/settling.py", "exchange/following/step_process.py"),
         (
