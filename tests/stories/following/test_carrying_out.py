@@ -207,8 +207,10 @@ def test_each_other_kind_of_step_is_done_only_when_a_reading_shows_it(admin):
     vm, node = vm_ref(followed.vm("WEB03")), node_ref(followed.node("HV04"))
 
     admin.right_click(vm, "vm.snapshot")
+    overtaken = visible_widget(admin.app, ConfirmStep)._preparing
     confirmation = admin.confirmation()
     admin.qtbot.keyClicks(confirmation.field, "Before 'it'")
+    confirmation._take_proposal(overtaken)  # as if the answer for the old name came late
     assert confirmation.proposal is None
     admin.send()
     followed.read(1)
@@ -291,10 +293,14 @@ def test_confirmation_sends_nothing_while_changes_arent_allowed(qtbot, follow, r
     assert (confirmation.answer.text, confirmation.proposal) == (NOT_ALLOWED, None)
 
     followed.gate.allow(followed.bridge.name)
+    confirmation.buttons.main.setFocus()
     confirmation.buttons.main.click()
+    assert confirmation.focusWidget() is confirmation.buttons.cancel, "A second press must not confirm it unseen."
     assert admin.confirmation().proposal is not None
     followed.gate.forbid()
     confirmation.buttons.main.click()
+    confirmation.close()
+    assert confirmation.isVisible(), "Closing would suggest that nothing is sent."
     followed.read(5)
     assert (confirmation.answer.text, admin.applied, followed.bridge.steps) == (NOT_ALLOWED, [], ())
 
@@ -329,6 +335,11 @@ def test_nothing_is_sent_after_a_change_for_several_objects_or_with_a_silent_nod
     followed.window.context.refs = (vm, vm_ref(followed.vm("SQL01")))
     followed.window.registry.refresh()
     assert "one step at a time" in shut_down.toolTip()
+    trigger(followed.window.registry.actions["vm.live-migrate-ask"])
+    dialog = visible_widget(admin.app, LiveDialog)
+    qtbot.waitUntil(dialog.buttons.main.isEnabled)
+    assert not dialog.real_step.button.isEnabled() and "This takes 2." in dialog.real_step.button.toolTip()
+    dialog.close()
 
     followed.simulated.silence(followed.cluster.nodes[followed.cluster.vms[vm.vm].owner].name)
     followed.read(30)
