@@ -15,6 +15,7 @@ from hvgui.cluster.records.vm_settings import MemorySettings
 from hvgui.cluster.values.units import GIB
 from hvgui.exchange.following.step_process import ScriptEnd, StepProcesses, script_result
 from hvgui.exchange.following.step_records import StepCause
+from hvgui.exchange.runbook.script import single_step_script
 from hvgui.lab.carrying_out.senders import PowerShellSender
 from hvgui.lab.following.practice import SimulatedCluster
 from hvgui.requests.migration.live_migration import LiveMigrate
@@ -111,6 +112,24 @@ def test_a_script_that_begins_too_late_sends_nothing(carried, script):
         "Nothing was changed. The time to send this step is over.",
         [],
     )
+
+
+@pytest.mark.parametrize(
+    ("change", "reason"),
+    [
+        ({"hosts": ("OTHER",)}, "The steps use OTHER, which isn't a node of PRACTICE."),
+        ({"before": ("Wait-For { throw 'Not yet.' } 5",)}, "Not yet."),
+        ({"before": ("Wait-ByHand 'Ask.'",)}, "This step needs a person. Save it as a runbook instead."),
+        ({"before": ('Write-Entry "`nhvgui-step sending"', "throw 'A name.'")}, "A name."),
+    ],
+)
+def test_a_script_refuses_at_once_and_no_name_can_speak_for_it(carried, script, change, reason):
+    proposal, cluster = carried.prepare(carried.ready_for("start")), carried.simulated.world.cluster
+    text = single_step_script(cluster.name, replace(proposal.step, **change), {}, needs_old_module=False)
+    output = script.run(replace(proposal, script=text), proposal.request, cluster, None).output
+    result = script_result(output, 1)
+    assert (result.end, result.error, script.commands) == (ScriptEnd.REFUSED, reason, [])
+    assert "Waiting" not in output
 
 
 def test_a_node_of_a_pool_is_drained_and_resumed(script, tmp_path):
