@@ -53,7 +53,7 @@ class FollowingControls(QObject):
             preview = Label(tr("Preview"), self.band, role="new")
             preview.setToolTip(tr("Following and changing a cluster haven't run on real servers yet."))
             self.band.row.addWidget(preview, 0, Qt.AlignmentFlag.AlignVCenter)
-        self._steps_seen = {step.sent.id: step_text(step) for step in self._bridge.steps}
+        self._steps_seen = {step.sent.id: step_text(step) for step in self._bridge.steps if not step.is_open}
         self.steps_button, self.allow_button = map(self._band_button, ("file.steps", "file.allow-changes"))
         action = window.registry.actions["file.close"]
         self.leave = push_button(action.command.named(window.context), "disconnect", action.trigger, self.band)
@@ -70,6 +70,7 @@ class FollowingControls(QObject):
         self._bridge.steps_changed.connect(self._show_steps)
         panes.cluster_view.folders.changed.connect(self._keep_folders)
         self._show_buttons()
+        self._tell_of_steps()
 
     def _band_button(self, command_id: str) -> QPushButton:
         action = self._window.registry.actions[command_id]
@@ -86,9 +87,12 @@ class FollowingControls(QObject):
         self.steps_button.setVisible(bool(self._bridge.steps))
 
     def _show_steps(self) -> None:
-        """Say that a step has been sent, waits or has ended, also if its dialog is closed."""
         self._show_buttons()
         self._window.registry.refresh()
+        self._tell_of_steps()
+
+    def _tell_of_steps(self) -> None:
+        """Say that a step has been sent, waits or has ended, also if its dialog is closed or hvgui was."""
         for step in self._bridge.steps:
             if self._steps_seen.get(step.sent.id) != step_text(step):
                 self._steps_seen[step.sent.id] = step_text(step)
@@ -114,7 +118,9 @@ class FollowingControls(QObject):
     def _rehearse(self, rehearsal: WantedRehearsal) -> None:
         from hvgui.gui.shell.following.rehearsing import open_rehearsal  # noqa: PLC0415  not before it is wanted
 
-        open_rehearsal(self._bridge, self._session, rehearsal, QApplication.activeModalWidget() or self._window)
+        # A dialog that has asked for a change is about to close, and would take the question with it.
+        over = None if rehearsal.asks_first else QApplication.activeModalWidget()
+        open_rehearsal(self._bridge, self._session, rehearsal, over or self._window)
 
     def _keep_folders(self) -> None:
         remember(_folders_key(self._session), self._session.arrangement)

@@ -208,6 +208,8 @@ def open_snapshot_dialog(what: str, vm: VmId, snapshot: int, context: CommandCon
     if vm not in context.cluster.vms:
         return
     match what:
+        case "take" if context.is_following and context.bridge is not None:
+            context.bridge.want_step(TakeSnapshot(vm))
         case "take":
             take_snapshot(vm, context).open()
         case "rename":
