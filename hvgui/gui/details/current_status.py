@@ -422,7 +422,7 @@ def _tasks_on(cluster_view: ClusterView, ref: Ref) -> Status | None:
     more = counted(waits, "{count} is queued.", "{count} are queued.") if waits else ""
     ways = [StatusAction(tr("Show tasks"), "view.tasks", (ref,))]
     migrations = tuple(vm_ref(task.vm) for task in present if task.kind.is_migration and task.can_cancel)
-    if migrations:
+    if migrations and cluster_view.bridge.following is None:
         ways.append(StatusAction(tr("Cancel all"), "task.cancel", migrations))
     return Status(title, f"{names}. {more}".strip(), icon="list-check", ways=tuple(ways))
 

@@ -204,7 +204,9 @@ def _draining(view: ClusterView, nodes: list[Node]) -> Status:
     if measured is not None and measured.forecast is not None:
         so_far_ns, whole_ns = view.time_ns - measured.operation.asked_ns, nanoseconds(measured.forecast.seconds)
         aside = tr("{so_far} so far, forecast {whole}", so_far=span(max(0, so_far_ns)), whole=span(whole_ns))
-    ways = (skip_way(), way, *_drain_graphs(view, nodes))
+    # A node takes one real step at a time, so a drain that hvgui has sent can't be canceled from here.
+    is_own = any(step.is_open and step.sent.goal.node in {node.name for node in nodes} for step in view.bridge.steps)
+    ways = (skip_way(), *(() if is_own else (way,)), *_drain_graphs(view, nodes))
     return Status(title, "", tone, icon, aside, steps, ways, progress.end_ns, findings=findings)
 
 
@@ -375,7 +377,7 @@ def _drained(view: ClusterView, drain: DrainIncident, took: str) -> Status | Non
     text, ways = joined(moved if moves else "", noticed), []
     if node.state is NodeState.PAUSED:
         ways = [StatusAction(tr("Resume {name}", name=node.name), "node.resume", me)]
-        if drained_vms(cluster, node.id):
+        if drained_vms(cluster, node.id) or view.bridge.following is not None:
             tip = tr("Resumes the node, and moves its drained VMs back.")
             ways.append(StatusAction(tr("Fail roles back"), "node.fail-back", me, tip=tip))
     elif node.state is NodeState.DOWN and node.has_power:

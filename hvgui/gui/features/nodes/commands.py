@@ -108,7 +108,8 @@ def _not_to_drain(context: CommandContext) -> str:
 def _nothing_to_fail_back(context: CommandContext) -> str:
     if not context.has_lab or not _nodes(context):
         return tr("Select a node first.")
-    has_some = any(drained_vms(context.cluster, node) for node in _nodes(context))
+    # A real cluster knows which VMs were drained, but no reading does.
+    has_some = context.is_following or any(drained_vms(context.cluster, node) for node in _nodes(context))
     return "" if has_some else tr("No virtual machines were drained from this node.")
 
 
