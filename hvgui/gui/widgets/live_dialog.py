@@ -240,6 +240,9 @@ class LiveDialog(SecondaryWindow):
         """Return why what the form asks for can only be rehearsed, if only the form knows that."""
         return ""
 
+    def leave_real_step(self, *, is_done: bool) -> None:
+        """Prepare the form for another step, after its last one has ended."""
+
     def text_for_confirmation(self) -> str:
         """Return what the confirmation of a real step proposes in its field."""
         return ""

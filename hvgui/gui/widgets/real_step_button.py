@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING
 
 from PySide6.QtCore import QObject
 
+from hvgui.exchange.following.step_records import RealStepState
 from hvgui.gui.commands.real_steps import ONE_AT_A_TIME
 from hvgui.gui.model.labels.real_steps import step_state, step_text
 from hvgui.gui.style.plain_text import escape_mnemonic
@@ -76,8 +77,13 @@ class RealStepButton(QObject):
 
     def _why_not(self) -> str:
         requests = self._dialog.requests()
-        if len(requests) != 1:
-            return f"{tr(ONE_AT_A_TIME)} {tr('This takes {count}.', count=len(requests))}" if requests else " "
+        if not requests:
+            return " "
+        if len(requests) > 1:
+            return (
+                self._dialog.why_not_real()
+                or f"{tr(ONE_AT_A_TIME)} {tr('This takes {count} steps.', count=len(requests))}"
+            )
         return self._dialog.why_not_real() or next(map(str, objections(requests[0], self._bridge.cluster)), "")
 
     def _recheck_if_shown(self) -> None:
@@ -96,8 +102,10 @@ class RealStepButton(QObject):
 
     def forget(self) -> None:
         """Stop showing the last step."""
-        self._step_id = ""
+        step, self._step_id = self.step, ""
         self._dialog.forecast.release()
+        if step is not None:
+            self._dialog.leave_real_step(is_done=step.state is RealStepState.DONE)
         self._dialog.page.changed.emit()
 
     def _take_sent(self, wanted: WantedStep, step_id: str) -> None:

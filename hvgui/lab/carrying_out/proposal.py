@@ -31,6 +31,7 @@ from hvgui.requests.core.powershell import is_2016
 from hvgui.requests.core.request import Request
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.nodes.pause_and_drain import DrainNode, ResumeNode
+from hvgui.requests.storage.disks import AddDisks
 from hvgui.requests.verdicts.assessment import assess
 from hvgui.requests.vms.import_and_clone import ImportVm
 from hvgui.requests.vms.memory_and_processors import SetMemory
@@ -172,8 +173,10 @@ def _checked(request: Request, cluster: Cluster) -> str:
             return f"{text} Only the cluster knows which VMs move back, so the forecast doesn't include them."
         return text
     where = f"{vm.name} is {vm.state.value} on {cluster.nodes[vm.owner].name}"
+    if isinstance(request, AddDisks | TakeSnapshot):
+        return f"{where}."
     node = request.to if isinstance(request, LiveMigrate) else vm.owner
-    return f"{where}, and {cluster.nodes[node].name} has {format_bytes(cluster.free_bytes()[node])} free."
+    return f"{where}, and {cluster.nodes[node].name} has {format_bytes(cluster.free_bytes()[node])} of memory free."
 
 
 def _way_back(request: Request, cluster: Cluster) -> str:

@@ -11,6 +11,7 @@ from hvgui.exchange.following.step_process import ScriptEnd, ScriptResult
 from hvgui.exchange.following.step_records import RealStepKind, RealStepState, SentStep, StepCause, StepEnd, StepRecord
 from hvgui.lab.following.clock import WindowClock
 
+_SETTLED_LATER = "A later reading settles it. That can take several minutes, because its command may still arrive."
 _SENTENCES = {
     StepCause.CONFIRMED: "A reading has confirmed it.",
     StepCause.NOT_SENT: "Nothing was changed.",
@@ -20,8 +21,8 @@ _SENTENCES = {
     StepCause.CANCELED: "It was canceled, and the VM stays where it was.",
     StepCause.LOST_RACE: "It came too late: the VM has already moved.",
     StepCause.VM_FAILED: "The VM or its node failed meanwhile.",
-    StepCause.POWERSHELL_ENDED: "PowerShell ended before it had a result. A later reading settles it.",
-    StepCause.HVGUI_ENDED: "hvgui ended before it had a result. A later reading settles it.",
+    StepCause.POWERSHELL_ENDED: f"PowerShell ended before it had a result. {_SETTLED_LATER}",
+    StepCause.HVGUI_ENDED: f"hvgui ended before it had a result. {_SETTLED_LATER}",
     StepCause.NO_ANSWER: "A node or the cluster doesn't answer. A later reading settles it.",
 }
 _WAITS_FOR_FULL_READING = (
@@ -102,7 +103,7 @@ def step_rows(cluster: str, steps: Iterable[CarriedStep], clock: WindowClock) ->
     """Yield the heading and a row for each step, for `write_csv`."""
     yield ("Sent", "User", "Cluster", "Step", "VM ID", "State", "Ended", "Result", "Commands")
     for step in steps:
-        sent, state = step.sent, step.state.value
+        sent, state = step.sent, "canceled" if step.is_canceled else step.state.value
         began = clock.moment(sent.time_ms).isoformat(timespec="seconds")
         ended = "" if step.end is None else clock.moment(step.end.time_ms).isoformat(timespec="seconds")
         yield (began, sent.user, cluster, sent.title, sent.goal.vm, state, ended, step.result, sent.commands)

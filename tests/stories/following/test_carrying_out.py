@@ -14,14 +14,18 @@ import pytest
 from PySide6.QtCore import Qt
 from PySide6.QtWidgets import QMessageBox, QPushButton
 
-from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.values.units import GIB
 from hvgui.exchange.following.step_records import RealStepKind, RealStepState
 from hvgui.exchange.runbook.plan import code_of
+from hvgui.gui.commands.command import ONLY_IN_A_LAB
+from hvgui.gui.details.current_status import status_of
+from hvgui.gui.features.vms.checkpoints.tab import SnapshotsTab
 from hvgui.gui.model.objects import node_ref, vm_ref
 from hvgui.gui.shell.following.allowing import AllowChangesPage
 from hvgui.gui.shell.following.confirm_step import ConfirmStep
+from hvgui.gui.shell.following.controls import FollowingControls
 from hvgui.gui.shell.following.steps_window import StepsWindow
 from hvgui.gui.shell.menus.all_commands import COMMANDS
 from hvgui.gui.widgets.following_band import FollowingBand
@@ -165,6 +169,7 @@ def test_changes_are_allowed_by_name_and_a_migration_is_confirmed_measured_and_l
     )
     assert confirmation.way_back.line.text == "There is no Undo. You can migrate it back."
     assert followed.cluster.vms[vm.vm].guid in confirmation.code.toPlainText()
+    assert confirmation.code.height() < confirmation.height() / 2, "Nothing has stretched the dialog."
     assert confirmation.focusWidget() is confirmation.buttons.cancel
     qtbot.keyClick(confirmation.code, Qt.Key.Key_Return)
     confirmation.buttons.cancel.click()
@@ -206,7 +211,9 @@ def test_each_other_kind_of_step_is_done_only_when_a_reading_shows_it(admin):
     admin.allow()
     vm, node = vm_ref(followed.vm("WEB03")), node_ref(followed.node("HV04"))
 
-    admin.right_click(vm, "vm.snapshot")
+    followed.window.services.show_tab(vm, "snapshots")
+    tab = visible_widget(admin.app, SnapshotsTab)
+    tab.buttons["take"].click()
     overtaken = visible_widget(admin.app, ConfirmStep)._preparing
     confirmation = admin.confirmation()
     admin.qtbot.keyClicks(confirmation.field, "Before 'it'")
@@ -217,9 +224,16 @@ def test_each_other_kind_of_step_is_done_only_when_a_reading_shows_it(admin):
     assert "Its commands have run. It waits for a full reading" in followed.window.notice.text
     assert admin.settle().state is RealStepState.DONE
     assert [snapshot.name for snapshot in followed.cluster.vms[vm.vm].snapshots] == ["Before 'it'"]
+    assert tab.tree.topLevelItem(0).text(1) == "2026-11-02 09:00"
+    tab.tree.setCurrentItem(tab.tree.topLevelItem(0))
+    assert [what for what, button in tab.buttons.items() if button.isEnabled()] == ["take", "settings"]
+    assert tab.buttons["revert"].toolTip() == ONLY_IN_A_LAB
 
     dialog = admin.open_dialog(vm, "vm.memory")
     maximum = followed.cluster.vms[vm.vm].memory.settings.most_bytes
+    dialog.form.maximum.value = maximum - GIB
+    admin.qtbot.waitUntil(lambda: "Its clients will be disconnected." in dialog.verdict.words.text())
+    assert dialog.buttons.reason.text().startswith("Shut down the VM first")
     dialog.form.maximum.value = 2 * maximum
     admin.press_real(dialog)
     assert admin.confirmation().way_back.line.text.startswith("There is no way back while WEB03 runs")
@@ -235,13 +249,14 @@ def test_each_other_kind_of_step_is_done_only_when_a_reading_shows_it(admin):
     assert dialog.verdict.words.text().startswith("Done: Add a disk to WEB02.") and not dialog.page.isEnabled()
     dialog.real_step.button.click()
     assert not dialog.verdict.words.text().startswith("Done") and dialog.page.isEnabled()
+    admin.qtbot.waitUntil(dialog.real_step.button.isEnabled)  # with the next free name
     dialog.close()
 
     for ref, command, kind, is_as_wanted in (
         (vm, "vm.shut-down", RealStepKind.SHUT_DOWN, lambda cluster: cluster.vms[vm.vm].state is VmState.OFF),
         (vm, "vm.start", RealStepKind.START, lambda cluster: cluster.vms[vm.vm].is_running),
         (node, "node.drain", RealStepKind.DRAIN, lambda cluster: not cluster.vms_on(node.node)),
-        (node, "node.resume", RealStepKind.RESUME, lambda cluster: cluster.nodes[node.node].state is NodeState.UP),
+        (node, "node.fail-back", RealStepKind.RESUME, lambda cluster: cluster.vms_on(node.node)),
     ):
         admin.right_click(ref, command)
         admin.finish(kind)
@@ -256,9 +271,14 @@ def test_example_is_only_imported_on_the_practice_cluster(qtbot, follow, record,
         qtbot.waitUntil(dialog.buttons.main.isEnabled)
         assert dialog.real_step.button.isEnabled() is is_practice, dialog.buttons.reason.text()
     count = len(admin.followed.cluster.vms)
+    name = dialog.form.name.value
     admin.press_real(dialog)
     admin.finish(RealStepKind.IMPORT)
-    assert len(admin.followed.cluster.vms) == count + 1
+    dialog.form.plan_now()
+    assert (len(admin.followed.cluster.vms), dialog.form.name.value) == (count + 1, name)
+    dialog.real_step.button.click()
+    qtbot.waitUntil(dialog.real_step.button.isEnabled)
+    assert dialog.form.name.value != name and dialog.form.isEnabled()
 
 
 def test_migration_of_somebody_else_is_canceled(admin, qtbot):
@@ -280,8 +300,27 @@ def test_migration_of_somebody_else_is_canceled(admin, qtbot):
 
     qtbot.waitUntil(dialog.cancel_button.isVisible)
     dialog.cancel_button.click()
+    assert visible_widget(admin.app, ConfirmStep).buttons.cancel.text() == "Let it continue"
     admin.finish(RealStepKind.CANCEL_MIGRATION)
+    qtbot.waitUntil(lambda: f"SQL01 stayed on {followed.cluster.nodes[owner].name}." in dialog.answer.text)
     assert followed.cluster.vms[vm.vm].owner == owner
+
+
+def test_own_drain_offers_no_cancel_and_is_named_by_the_next_window_while_it_is_open(qtbot, follow, record):
+    admin = Administrator(qtbot, follow, record, None)
+    followed = admin.followed
+    admin.allow()
+    node = node_ref(followed.node("HV01"))
+    admin.right_click(node, "node.drain")
+    admin.send()
+    followed.read(10)
+    status = status_of(followed.panes.cluster_view, node)
+    assert (status.title, [way.title for way in status.ways]) == ("HV01 is draining.", ["Show graph"])
+    followed.window.notice.dismiss()
+    FollowingControls(followed.window, followed.panes, followed.window.context.past).dispose()
+    assert followed.window.notice.text.startswith("Sent: Drain HV01.")
+    admin.settle()
+    assert "Fail roles back" in [way.title for way in status_of(followed.panes.cluster_view, node).ways]
 
 
 def test_confirmation_sends_nothing_while_changes_arent_allowed(qtbot, follow, record):
@@ -338,7 +377,7 @@ def test_nothing_is_sent_after_a_change_for_several_objects_or_with_a_silent_nod
     trigger(followed.window.registry.actions["vm.live-migrate-ask"])
     dialog = visible_widget(admin.app, LiveDialog)
     qtbot.waitUntil(dialog.buttons.main.isEnabled)
-    assert not dialog.real_step.button.isEnabled() and "This takes 2." in dialog.real_step.button.toolTip()
+    assert not dialog.real_step.button.isEnabled() and "This takes 2 steps." in dialog.real_step.button.toolTip()
     dialog.close()
 
     followed.simulated.silence(followed.cluster.nodes[followed.cluster.vms[vm.vm].owner].name)

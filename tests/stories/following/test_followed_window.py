@@ -5,13 +5,14 @@ from __future__ import annotations
 import re
 from collections.abc import Callable, Iterator
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 from PySide6.QtCore import Qt
 from PySide6.QtGui import QDesktopServices
 from PySide6.QtWidgets import QApplication, QDialog, QFileDialog, QMessageBox, QPushButton, QSystemTrayIcon, QWidget
 from pytestqt.qtbot import QtBot
-from shiboken6 import isValid
+from shiboken6 import delete, isValid
 
 from drawn_text import drawn_text, hints
 from followed_window import FollowedWindow
@@ -38,6 +39,7 @@ from hvgui.lab.carrying_out.senders import PracticeSender
 from hvgui.lab.following.practice import practice_record
 from hvgui.lab.following.practice_cluster import SimulatedCluster
 from hvgui.lab.running.session import Session
+from hvgui.requests.health.report import HealthSeverity
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.nodes.failures import CrashNode, PowerOnNode
 from newcomer import Newcomer
@@ -178,6 +180,14 @@ def test_notice_of_a_failed_node_has_its_time_keeps_clear_of_the_tasks_and_goes_
     followed.read(5)
     assert notice.text.startswith("Another error.\n")
 
+    notice.dismiss()
+    (notifier,) = followed.controls.findChildren(Notifier)
+    monkeypatch.setattr(News, "of_findings", lambda _, found, _ns: "It doesn't answer." if found else "")
+    silence = SimpleNamespace(key="silence", severity=HealthSeverity.CRITICAL)
+    for findings in ([silence], []):
+        notifier._look_for_findings(SimpleNamespace(open_findings=findings))
+        assert bool(notice.text) is bool(findings)
+
 
 def _open_dialogs() -> list[QDialog]:
     return [top for top in QApplication.topLevelWidgets() if isinstance(top, QDialog) and top.isVisible()]
@@ -269,7 +279,11 @@ def test_rehearse_from_here_opens_a_lab_of_the_moment_with_the_change(
     run_command(followed.app, "time.go-on")
     qtbot.waitUntil(lambda: len(followed.rehearsals) == 1)
 
+    asking = QDialog(followed.window)
+    asking.open()
     followed.window.context.submit((LiveMigrate(vm, followed.node(target)),))
+    asking.close()
+    delete(asking)
     question = visible_widget(followed.app, QDialog)
     assert f"hvgui only reads {record.name}" in drawn_text(question).replace("|", " ")
     press(qtbot, question)

@@ -89,7 +89,11 @@ class MeasuredMigration:
             return brief_of(self._progress_text(), Rating.IN_PROGRESS, remarks)
         if not self.has_moved:
             ratings = {TaskState.FAILED: Rating.BAD, TaskState.CANCELLED: Rating.WARNING}
-            return brief_of(self.task.message, ratings.get(self.task.state, Rating.UNKNOWN), remarks)
+            is_canceled = self.task.state is TaskState.CANCELLED
+            stayed = tr("{vm} stayed on {source}.", **self._names) if is_canceled else ""
+            return brief_of(
+                f"{self.task.message} {stayed}".rstrip(), ratings.get(self.task.state, Rating.UNKNOWN), remarks
+            )
         pause_seconds = self.outcome.blackout_seconds
         words = "{vm} moved in {span}." if pause_seconds is None else "{vm} moved in {span} and was paused for {pause}."
         words = tr(words, span=format_seconds(self.seconds), pause=format_seconds(pause_seconds or 0.0), **self._names)
@@ -138,7 +142,7 @@ class MeasuredMigration:
             "All of it, while {vm} keeps running",
             "Until little is left",
             self._pause_words(),
-            "{vm} runs on {target}",
+            "Not reached" if self.is_over and not self.has_moved else "{vm} runs on {target}",
         )
         parts = zip(titles, explanations, self._measured_seconds(here), self._forecast_seconds(), strict=True)
         share = 0.0 if self.has_passes else self.job.done_share or 0.0

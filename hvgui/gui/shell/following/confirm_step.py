@@ -5,7 +5,7 @@ from __future__ import annotations
 from concurrent.futures import Future
 from typing import TYPE_CHECKING
 
-from PySide6.QtCore import QEvent, Qt
+from PySide6.QtCore import QEvent, QSize, Qt
 from PySide6.QtGui import QKeyEvent, QPalette
 from PySide6.QtWidgets import QFrame, QLineEdit, QProgressBar, QWidget
 
@@ -20,7 +20,7 @@ from hvgui.gui.model.labels.following import age_text
 from hvgui.gui.model.labels.real_steps import STEP_VERBS
 from hvgui.gui.model.scheduling import DeferredCall
 from hvgui.gui.shell.following.step_commands import StepCommands, own_functions_text
-from hvgui.gui.style.application_style import fit_on_screen
+from hvgui.gui.style.application_style import fit_on_screen, grow_on_screen
 from hvgui.gui.style.plain_text import escape_mnemonic
 from hvgui.gui.style.theme import text_scale
 from hvgui.gui.style.translate import tr
@@ -98,6 +98,8 @@ class ConfirmStep(SecondaryWindow):
         self.buttons = BottomRow(self)
         self.buttons.setProperty("role", "bottom row")
         self.buttons.main.clicked.connect(self._press_main)
+        if self._kind is RealStepKind.CANCEL_MIGRATION:
+            self.buttons.cancel.setText(tr("Let it continue"))
         self.copy_button = CopyPowerShellButton(self)
         self.buttons.put_left(self.copy_button)
         top = QFrame(self)
@@ -113,13 +115,15 @@ class ConfirmStep(SecondaryWindow):
         facts = QWidget(self)
         self.checked, self.afterward, self.peak, self.way_back = (FindingRow(facts, is_ruled=False) for _ in range(4))
         words = (
-            "On a real cluster, this would run under your account, with -Cluster added:"
+            "On a real cluster, this would run under your account. Cluster cmdlets also get -Cluster."
             if self._is_practice
-            else "This runs as {user} on this computer, with -Cluster added:"
+            else "This runs as {user} on this computer. Cluster cmdlets also get -Cluster."
         )
         self.runs_as = WrappedLabel(tr(words, user=self._gate.user), facts, role="muted")
         self.code = StepCommands(facts)
-        self.own_functions = WrappedLabel("", facts, role="muted")
+        self.own_functions = Label("", facts, role="muted")
+        # A WrappedLabel would take its height from the narrow width that it has while hidden, and stretch the dialog.
+        self.own_functions.setWordWrap(True)
         rows = vbox(self.checked, self.afterward, self.peak, self.way_back, margins=(0, 0, 0, 6), spacing=2)
         facts.setLayout(vbox(rows, self.runs_as, (self.code, 1), self.own_functions, margins=0, spacing=4))
         return facts
@@ -247,8 +251,9 @@ class ConfirmStep(SecondaryWindow):
     def event(self, event: QEvent) -> bool:
         """Grow with the text. Wrapped labels only know their height once they have a width."""
         is_handled = super().event(event)
-        if event.type() == QEvent.Type.LayoutRequest and self.isVisible() and self.hasHeightForWidth():
-            self.resize(self.width(), max(self.height(), self.heightForWidth(self.width())))
+        is_laid_out = event.type() == QEvent.Type.LayoutRequest and self.isVisible()
+        if is_laid_out and (height := self.heightForWidth(self.width())) > self.height():
+            grow_on_screen(self, QSize(self.width(), height))
         return is_handled
 
     def reject(self) -> None:

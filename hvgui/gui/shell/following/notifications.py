@@ -89,6 +89,8 @@ class Notifier(QObject):
         self._last_serial = max((alert.serial for alert in self._alerts), default=0)
         self._notice_of_nodes = ""
         """What the window's notice said after the last failure of a node. It goes when the nodes are back."""
+        self._notice_of_findings: tuple[str, set[str]] = ("", set())
+        """The same for critical findings, with their keys. It goes when Health has none of them anymore."""
         self._tray: QSystemTrayIcon | None = None
         if QSystemTrayIcon.isSystemTrayAvailable() and QSystemTrayIcon.supportsMessages():
             self._tray = QSystemTrayIcon(program_icon(), self)
@@ -123,7 +125,14 @@ class Notifier(QObject):
     def _look_for_findings(self, report: HealthReport) -> None:
         if not self._bridge.is_in_past:
             critical = [finding for finding in report.open_findings if finding.severity is HealthSeverity.CRITICAL]
-            self._tell(self._news.of_findings(critical, self._bridge.time_ns))
+            notice, keys = self._window.notice, {finding.key for finding in critical}
+            said, said_keys = self._notice_of_findings
+            if said and notice.text == said and keys.isdisjoint(said_keys):
+                notice.dismiss()
+            has_others = bool(notice.text)
+            self._tell(text := self._news.of_findings(critical, self._bridge.time_ns))
+            if text and not has_others:
+                self._notice_of_findings = (notice.text, keys)
 
     def _tell(self, text: str) -> None:
         status = self._bridge.following

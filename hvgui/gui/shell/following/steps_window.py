@@ -101,5 +101,7 @@ class StepsWindow(SecondaryWindow):
 
     def export(self, path: Path | str) -> None:
         """Write all steps to a CSV file."""
-        rows = list(step_rows(self._bridge.name, self.steps, self._clock))
+        is_practice = self._bridge.following is not None and self._bridge.following.is_practice
+        cluster = f"{self._bridge.name} (simulated)" if is_practice else self._bridge.name
+        rows = list(step_rows(cluster, self.steps, self._clock))
         save_at(path, partial(write_csv, rows=rows), self._context.window.show_message)

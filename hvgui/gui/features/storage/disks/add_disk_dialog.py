@@ -163,6 +163,9 @@ class AddDiskDialog(LiveDialog):
             self.forecast.release()
             self.form.begin_again(were_added=self._are_attached())
 
+    def leave_real_step(self, *, is_done: bool) -> None:
+        self.form.begin_again(were_added=is_done)
+
     def _are_attached(self) -> bool:
         keys = {disk.key for disk in self.form.vm.disks}
         return self._addition is not None and all(disk.key in keys for disk in self._addition.plan.disks)

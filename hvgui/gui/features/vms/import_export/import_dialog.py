@@ -204,12 +204,17 @@ class ImportDialog(LiveDialog):
 
     def recheck(self, *_: object) -> None:
         form, runs = self.form, self.runs
+        if self.real_step is not None and self.real_step.step is not None:
+            form.lock()  # Or it would propose the next free name as soon as the VM appears.
         form.next_text, form.reason = self._verb(), ""
         if runs is None:
             form.reason = self._why_not()
         super().recheck()
         if runs is not None and runs.are_complete and not form.context.past_reason:
             self.buttons.hint("")
+
+    def leave_real_step(self, *, is_done: bool) -> None:
+        self.form.unlock(for_new_vms=is_done)
 
     @property
     def is_working(self) -> bool:

@@ -342,6 +342,9 @@ class DynamicMemoryDialog(LiveDialog):
     def requests(self) -> tuple[Request, ...]:
         return self.form.requests()
 
+    def why_not_real(self) -> str:
+        return tr("Shut down the VM first, and then change this.") if len(self.requests()) > 1 else ""
+
     def rehearsal(self) -> WantedRehearsal:
         """The settings of a restart can only be changed once the VM has shut down."""
         requests = self.form.requests()

@@ -228,7 +228,7 @@ class DynamicMemoryForecast(QObject):
             return verdict(cluster, vm, path, is_draft=self._is_hypothetical, sees_balloon=not self._is_followed)
         if duration_seconds is None:
             return tr("{vm} will restart. The forecast ended before it was running again.", vm=vm.name), "warning"
-        return restart_verdict(vm, path, duration_seconds)
+        return restart_verdict(vm, path, duration_seconds, knows_clients=not self._is_followed)
 
     def _stay_of(self, vm: VirtualMachine) -> tuple[int, str]:
         """Return for how many points of the forecast a VM stays on its node, and the node that it moves to, if any."""

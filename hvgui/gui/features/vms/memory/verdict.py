@@ -163,10 +163,12 @@ def _enough(
     return tr(text, size=_size(now), free=_size(free[0]), demand=_size(path.demand_bytes[0]), **names), "good"
 
 
-def restart_verdict(vm: VirtualMachine, path: MemoryPath, off_seconds: float) -> Verdict:
+def restart_verdict(vm: VirtualMachine, path: MemoryPath, off_seconds: float, *, knows_clients: bool = True) -> Verdict:
     """Say what a restart costs, and how much memory the VM will have after it."""
     parts = [tr("{vm} will restart, which takes about {time}.", vm=vm.name, time=format_seconds(off_seconds))]
-    if connections := vm.clients.connections:
+    if not knows_clients:
+        parts.append(tr("Its clients will be disconnected."))
+    elif connections := vm.clients.connections:
         parts.append(
             counted(connections, "{count} client will be disconnected.", "{count} clients will be disconnected.")
         )
