@@ -155,6 +155,7 @@ def test_changes_are_allowed_by_name_and_a_migration_is_confirmed_measured_and_l
     assert dialog.real_step.button.text() == f"&Migrate on {name}..."
 
     admin.press_real(dialog)
+    height = visible_widget(admin.app, ConfirmStep).height()
     confirmation = admin.confirmation()
     target = confirmation.proposal.goal.target
     assert confirmation.heading.text() == f"Live migrate SQL01 to {target} on the real cluster?"
@@ -169,7 +170,7 @@ def test_changes_are_allowed_by_name_and_a_migration_is_confirmed_measured_and_l
     )
     assert confirmation.way_back.line.text == "There is no Undo. You can migrate it back."
     assert followed.cluster.vms[vm.vm].guid in confirmation.code.toPlainText()
-    assert confirmation.code.height() < confirmation.height() / 2, "Nothing has stretched the dialog."
+    assert confirmation.height() == height, "No button may move when the forecast arrives."
     assert confirmation.focusWidget() is confirmation.buttons.cancel
     qtbot.keyClick(confirmation.code, Qt.Key.Key_Return)
     confirmation.buttons.cancel.click()
@@ -225,6 +226,7 @@ def test_each_other_kind_of_step_is_done_only_when_a_reading_shows_it(admin):
     assert admin.settle().state is RealStepState.DONE
     assert [snapshot.name for snapshot in followed.cluster.vms[vm.vm].snapshots] == ["Before 'it'"]
     assert tab.tree.topLevelItem(0).text(1) == "2026-11-02 09:00"
+    assert tab.chain.files.topLevelItemCount() == len(followed.cluster.vms[vm.vm].disks)
     tab.tree.setCurrentItem(tab.tree.topLevelItem(0))
     assert [what for what, button in tab.buttons.items() if button.isEnabled()] == ["take", "settings"]
     assert tab.buttons["revert"].toolTip() == ONLY_IN_A_LAB

@@ -122,7 +122,6 @@ class ConfirmStep(SecondaryWindow):
         self.runs_as = WrappedLabel(tr(words, user=self._gate.user), facts, role="muted")
         self.code = StepCommands(facts)
         self.own_functions = Label("", facts, role="muted")
-        # A WrappedLabel would take its height from the narrow width that it has while hidden, and stretch the dialog.
         self.own_functions.setWordWrap(True)
         rows = vbox(self.checked, self.afterward, self.peak, self.way_back, margins=(0, 0, 0, 6), spacing=2)
         facts.setLayout(vbox(rows, self.runs_as, (self.code, 1), self.own_functions, margins=0, spacing=4))
@@ -173,6 +172,9 @@ class ConfirmStep(SecondaryWindow):
         self._preparing, self._checked_ns = None, self._bridge.present_ns
         proposal = self.proposal = answer.result()
         self._progress.hide()
+        # Wrapped text takes its height from its width. Without that, it would stretch the dialog for a moment.
+        self._facts.show()
+        self.answer.column.activate()
         self.answer.show_brief(_brief_of(proposal, self._bridge))
         self._show_afterward(proposal.afterward)
         self.way_back.show_line(FindingLine(None, Rating.IN_PROGRESS, proposal.way_back))
@@ -181,7 +183,6 @@ class ConfirmStep(SecondaryWindow):
         self.own_functions.setText(own_functions_text(proposal.step.run))
         self.own_functions.setVisible(bool(self.own_functions.text()))
         self.copy_button.show_commands((proposal.request.powershell(self._bridge.cluster),))
-        self._facts.show()
         self.buttons.set_main_button(self._send_text(), "")
 
     def _show_afterward(self, verdict: StatedVerdict | None) -> None:
