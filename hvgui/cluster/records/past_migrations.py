@@ -47,10 +47,10 @@ class PastMigrations(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
 
     @property
     def summary(self) -> str:
-        """Return `212 past migrations: forecasts are within 12 %`, or why forecasts aren't calibrated."""
+        """Return `212 past migrations: forecasts are within 12 % of the duration`, or why they aren't calibrated."""
         count = len(self.migrations)
         counted = {0: "No past migrations", 1: "1 past migration"}.get(count, f"{count:,} past migrations")
         if self.within_share is not None:
-            return f"{counted}: forecasts are within {max(1, round(100 * self.within_share))} %"
+            return f"{counted}: forecasts are within {max(1, round(100 * self.within_share))} % of the duration"
         needed = f", which takes {MIN_TO_CALIBRATE}" if 0 < count < MIN_TO_CALIBRATE else ""
         return f"{counted}: forecasts aren't calibrated{needed}"

@@ -51,7 +51,7 @@ def why_uncalibrated(cluster: Cluster, transport: Transport | None = None) -> st
 
 
 def accuracy_line(cluster: Cluster, transport: Transport | None = None) -> str:
-    """Return `212 past migrations: forecasts are within 12 %`, if that still holds. Empty: it wasn't imported."""
+    """Return the summary of the past migrations, if that still holds. Empty: it wasn't imported."""
     if not cluster.sources.origins:
         return ""
     summary, why = cluster.past_migrations.summary, why_uncalibrated(cluster, transport)

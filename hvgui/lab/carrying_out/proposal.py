@@ -3,15 +3,17 @@
 from __future__ import annotations
 
 import uuid
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 
 import msgspec
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.labels import label
+from hvgui.cluster.records.vm_settings import MemorySettings
 from hvgui.cluster.results.verdict import StatedVerdict
 from hvgui.cluster.values.names import plural
-from hvgui.cluster.values.units import format_bytes, nanoseconds
+from hvgui.cluster.values.units import MIB, format_bytes, nanoseconds
 from hvgui.engine.saving import saved_world
 from hvgui.exchange.following.step_records import RealStepKind, StepGoal
 from hvgui.exchange.runbook.checks import node_is
@@ -67,6 +69,8 @@ class StepProposal(msgspec.Struct, frozen=True, eq=False):
     """Whether a node can fail after it. Neither this nor a forecast holds up a cancellation."""
     left_out: str = ""
     """A warning that the forecast doesn't include migrations which are in progress on the nodes involved."""
+    change: str = ""
+    """Sentences with the new values, if the title lacks them."""
     id: str = msgspec.field(default_factory=lambda: uuid.uuid4().hex)
     """That of the step, once it's sent."""
 
@@ -124,7 +128,8 @@ def _proposal(
     # With its domain, the name can't lead to another cluster that has the same one.
     address = f"{before.name}.{before.domain}" if before.domain else before.name
     script = single_step_script(address, step, values, needs_old_module=not is_2016(before))
-    return StepProposal(request, goal, step, script, _checked(request, before), _way_back(request, before))
+    checked, way_back = _checked(request, before), _way_back(request, before)
+    return StepProposal(request, goal, step, script, checked, way_back, change=" ".join(_changes(goal, after)))
 
 
 def _on_its_own(step: RunbookStep, request: Request, before: Cluster, after: Cluster) -> RunbookStep:
@@ -162,6 +167,27 @@ def _goal(request: Request, before: Cluster, after: Cluster) -> StepGoal:
         slots = {disk.slot for disk in vm.disks}
         goal = replace(goal, paths=tuple(disk.path for disk in after.vms[vm.id].disks if disk.slot not in slots))
     return goal
+
+
+def _changes(goal: StepGoal, after: Cluster) -> Iterator[str]:
+    if goal.memory is not None:
+        old, new = map(_memory_texts, goal.memory)
+        yield from (f"{name} changes from {old[name]} to {new[name]}." for name in old if old[name] != new[name])
+    elif goal.kind is RealStepKind.ADD_DISK:
+        for disk in (disk for vm in after.vms.values() for disk in vm.disks if disk.path in goal.paths):
+            yield f"The new disk is {disk.path} ({format_bytes(disk.size_bytes)}, {label(disk.kind)})."
+
+
+def _memory_texts(memory: MemorySettings) -> dict[str, str]:
+    """Sizes are in MB, as in the form and the command. Rounding to GB could hide a change."""
+    return {
+        "Dynamic Memory": "on" if memory.dynamic else "off",
+        "Startup memory": f"{memory.startup_bytes // MIB:,} MB",
+        "The minimum": f"{memory.least_bytes // MIB:,} MB",
+        "The maximum": f"{memory.most_bytes // MIB:,} MB",
+        "The buffer": f"{memory.buffer_percent} %",
+        "The weight": f"{memory.weight:,}",
+    }
 
 
 def _checked(request: Request, cluster: Cluster) -> str:

@@ -238,7 +238,9 @@ def test_each_other_kind_of_step_is_done_only_when_a_reading_shows_it(admin):
     assert dialog.buttons.reason.text().startswith("Shut down the VM first")
     dialog.form.maximum.value = 2 * maximum
     admin.press_real(dialog)
-    assert admin.confirmation().way_back.line.text.startswith("There is no way back while WEB03 runs")
+    confirmation = admin.confirmation()
+    assert confirmation.way_back.line.text.startswith("There is no way back while WEB03 runs")
+    assert confirmation.change.isVisible() and confirmation.change.line.text.startswith("The maximum changes from ")
     admin.finish(RealStepKind.MEMORY)
     assert followed.cluster.vms[vm.vm].memory.settings.most_bytes == 2 * maximum
     dialog.close()
@@ -278,6 +280,7 @@ def test_example_is_only_imported_on_the_practice_cluster(qtbot, follow, record,
     admin.finish(RealStepKind.IMPORT)
     dialog.form.plan_now()
     assert (len(admin.followed.cluster.vms), dialog.form.name.value) == (count + 1, name)
+    qtbot.waitUntil(lambda: "SID" in dialog.answer.text)
     dialog.real_step.button.click()
     qtbot.waitUntil(dialog.real_step.button.isEnabled)
     assert dialog.form.name.value != name and dialog.form.isEnabled()

@@ -142,7 +142,7 @@ class MeasuredMigration:
             "All of it, while {vm} keeps running",
             "Until little is left",
             self._pause_words(),
-            "Not reached" if self.is_over and not self.has_moved else "{vm} runs on {target}",
+            "Not reached" if self.task.state in (TaskState.CANCELLED, TaskState.FAILED) else "{vm} runs on {target}",
         )
         parts = zip(titles, explanations, self._measured_seconds(here), self._forecast_seconds(), strict=True)
         share = 0.0 if self.has_passes else self.job.done_share or 0.0
@@ -224,6 +224,8 @@ class MeasuredMigration:
             measured += [(0.0, whole), (outcome.setup_seconds, whole), *_pass_ends(outcome)]
         if self.has_moved and measured:
             measured.append((self.seconds, 0.0))
+        elif self.is_over and measured:
+            measured.append((max(self.seconds, *(at for at, _ in measured)) + _JUMP_SECONDS, np.nan))  # The line ends.
         if self.forecast is not None and self.forecast.passes:
             at = self.forecast.setup_seconds
             ahead.append((0.0, self.forecast.passes[0].memory_bytes))

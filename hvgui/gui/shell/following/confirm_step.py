@@ -113,7 +113,8 @@ class ConfirmStep(SecondaryWindow):
 
     def _make_facts(self) -> QWidget:
         facts = QWidget(self)
-        self.checked, self.afterward, self.peak, self.way_back = (FindingRow(facts, is_ruled=False) for _ in range(4))
+        lines = [FindingRow(facts, is_ruled=False) for _ in range(5)]
+        self.change, self.checked, self.afterward, self.peak, self.way_back = lines
         words = (
             "On a real cluster, this would run under your account. Cluster cmdlets also get -Cluster."
             if self._is_practice
@@ -123,7 +124,7 @@ class ConfirmStep(SecondaryWindow):
         self.code = StepCommands(facts)
         self.own_functions = Label("", facts, role="muted")
         self.own_functions.setWordWrap(True)
-        rows = vbox(self.checked, self.afterward, self.peak, self.way_back, margins=(0, 0, 0, 6), spacing=2)
+        rows = vbox(*lines, margins=(0, 0, 0, 6), spacing=2)
         facts.setLayout(vbox(rows, self.runs_as, (self.code, 1), self.own_functions, margins=0, spacing=4))
         return facts
 
@@ -176,6 +177,8 @@ class ConfirmStep(SecondaryWindow):
         self._facts.show()
         self.answer.column.activate()
         self.answer.show_brief(_brief_of(proposal, self._bridge))
+        self.change.setVisible(bool(proposal.change))
+        self.change.show_line(FindingLine(None, Rating.IN_PROGRESS, proposal.change))
         self._show_afterward(proposal.afterward)
         self.way_back.show_line(FindingLine(None, Rating.IN_PROGRESS, proposal.way_back))
         self._show_age()

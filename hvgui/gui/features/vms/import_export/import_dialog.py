@@ -377,7 +377,7 @@ class ImportDialog(LiveDialog):
             return brief
         owners = (copy.after.owner for copy in self.form.plan.copies if copy.after is not None)
         has_export = self._imports and bool(self.form.sources)
-        asks = tr("The export wasn't read on the cluster. The PowerShell command asks where the node finds it.")
+        asks = tr("The node may need another path to the export. You're asked for it before the import.")
         remarks = (
             Remark(Rating.UNKNOWN, silence_text(self.bridge.cluster, owners)),
             Remark(Rating.IN_PROGRESS, running_job_text(self._outside_imports())),
