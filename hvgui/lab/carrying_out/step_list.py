@@ -61,6 +61,11 @@ class CarriedStep(msgspec.Struct, frozen=True):
         return self.end is not None and self.end.cause is StepCause.CANCELED
 
     @property
+    def has_unsettled_error(self) -> bool:
+        """Return whether its script has reported an error, and no reading has yet shown what became of it."""
+        return self.end is None and self.reported is not None and self.reported.end is not ScriptEnd.FINISHED
+
+    @property
     def result(self) -> str:
         """Return sentences on how it has ended."""
         if self.end is None:

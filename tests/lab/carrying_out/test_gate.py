@@ -352,6 +352,7 @@ def test_a_step_that_waits_for_a_full_reading_says_so_and_hurries_it(connect, re
     carried.read()
     (step,) = carried.gate.steps
     assert (step.state, carried.source.urgent_requests) == (RealStepState.RUNNING, 1)
+    assert step.has_unsettled_error is bool(result.error)
     assert step.result.startswith(f"{said} It waits for a full reading")
     with pytest.raises(LabError, match=r"isn't settled yet: .* waits for a full reading"):
         proposed(carried, "shut down")

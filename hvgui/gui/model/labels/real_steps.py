@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from hvgui.cluster.results.rating import Rating
-from hvgui.exchange.following.step_process import ScriptEnd
 from hvgui.exchange.following.step_records import RealStepKind, RealStepState
 from hvgui.gui.style.translate import tr
 from hvgui.lab.carrying_out.step_list import CarriedStep
@@ -31,8 +30,7 @@ _STATES = {
 def step_state(step: CarriedStep) -> tuple[str, Rating]:
     """Return one word for how far a step has got, and its color. A cancellation that has worked is no fault."""
     words, rating = ("Canceled", Rating.WARNING) if step.is_canceled else _STATES[step.state]
-    has_error = step.end is None and step.reported is not None and step.reported.end is not ScriptEnd.FINISHED
-    return tr(words), Rating.WARNING if has_error else rating
+    return tr(words), Rating.WARNING if step.has_unsettled_error else rating
 
 
 def step_text(step: CarriedStep) -> str:
