@@ -48,7 +48,7 @@ _LONG_SECONDS = 4 * 3_600
 _WAIT_SECONDS = 900
 _TESTS_FAILED = 1
 """Exit code of pytest."""
-_TIMEOUT = re.compile(r"Timeout|timed out|\b[Ww]aited\b|\bin time\b")
+_TIMEOUT = re.compile(r"Timeout|timed out|not ended within|\b[Ww]aited\b|\bin time\b")
 _SOURCE = ("python", "-m", "hvgui")
 _INSTALLED = r"C:\Program folder\hvgui"
 _CONSOLE = (rf"{_INSTALLED}\hvgui-console.exe",)

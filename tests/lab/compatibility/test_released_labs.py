@@ -114,7 +114,7 @@ def test_converted_0_2_lab_keeps_every_row_and_continues(name: str, tmp_path: Pa
     session.start()
     running = next(vm for vm in session.opening().record.vms if vm.state is VmState.RUNNING and vm.task is None)
     assert session.submit(PauseVm(running.id)).result(PATIENCE_SECONDS).accepted
-    session.close()
+    session.close(PATIENCE_SECONDS)
     assert verify(path).agrees
 
 
