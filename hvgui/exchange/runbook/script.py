@@ -64,13 +64,18 @@ def single_step_script(cluster: str, step: RunbookStep, values: Mapping[str, str
         "param([long] $SendBy = 0)",
         f"$Cluster = $rehearsedOn = {quoted(cluster)}",
         "$Ignore, $RepairMinutes, $WindowMinutes, $Transcript = @(), 720, 0, 'none'",
-        *(f"${parameter.name} = {quoted(values[parameter.name])}" for parameter in step.parameters),
+        *assignments(step, values),
         _REFUSAL,
         "$ConfirmPreference, $global:ErrorActionPreference = 'None', 'Stop'",
         *_imports(needs_old_module=needs_old_module),
     )
     files = ("functions.ps1", "progress.ps1", "preflight.ps1", "since-2012.ps1", "pool.ps1", "single.ps1")
     return "\n".join((*head, *map(_library, files), *_step(step, 0.0))) + "\n"
+
+
+def assignments(step: RunbookStep, values: Mapping[str, str]) -> tuple[str, ...]:
+    """Return the lines that set the parameters of a step."""
+    return tuple(f"${parameter.name} = {quoted(values[parameter.name])}" for parameter in step.parameters)
 
 
 def _library(file: str) -> str:

@@ -225,7 +225,7 @@ def task_status(cluster_view: ClusterView, task: Task) -> Status:
     ways: list[StatusAction] = []
     if task.kind.is_migration:
         ways.append(StatusAction(tr("Show graph"), "vm.show-migration", (vm_ref(task.vm),)))
-    if task.can_cancel:
+    if task.can_cancel and (cluster_view.bridge.following is None or task.kind is TaskKind.LIVE_MIGRATION):
         ways.append(StatusAction(tr("Cancel"), "task.cancel", (vm_ref(task.vm),)))
     return Status(
         _running_title(cluster, task),

@@ -18,7 +18,7 @@ from hvgui.engine.saving import saved_world
 from hvgui.exchange.following.step_records import RealStepKind, StepGoal
 from hvgui.exchange.runbook.checks import node_is
 from hvgui.exchange.runbook.plan import RunbookStep
-from hvgui.exchange.runbook.script import single_step_script
+from hvgui.exchange.runbook.script import assignments, single_step_script
 from hvgui.exchange.runbook.steps import UNDO_DRAIN, step_of, with_result_checks
 from hvgui.exchange.runbook.vm_checks import is_as_it_was_read
 from hvgui.lab.batch.runbook import replay_as_runbook
@@ -71,13 +71,15 @@ class StepProposal(msgspec.Struct, frozen=True, eq=False):
     """A warning that the forecast doesn't include migrations which are in progress on the nodes involved."""
     change: str = ""
     """Sentences with the new values, if the title lacks them."""
+    answers: tuple[str, ...] = ()
+    """The lines that give the step's parameters their values."""
     id: str = msgspec.field(default_factory=lambda: uuid.uuid4().hex)
     """That of the step, once it's sent."""
 
     @property
     def commands(self) -> str:
-        """Return the commands that change the cluster."""
-        return "\n".join(self.step.run)
+        """Return the commands that change the cluster, after the values that they use."""
+        return "\n".join((*self.answers, *self.step.run))
 
 
 def proposal_from_state(
@@ -129,7 +131,8 @@ def _proposal(
     address = f"{before.name}.{before.domain}" if before.domain else before.name
     script = single_step_script(address, step, values, needs_old_module=not is_2016(before))
     checked, way_back = _checked(request, before), _way_back(request, before)
-    return StepProposal(request, goal, step, script, checked, way_back, change=" ".join(_changes(goal, after)))
+    change, answers = " ".join(_changes(goal, after)), assignments(step, values)
+    return StepProposal(request, goal, step, script, checked, way_back, change=change, answers=answers)
 
 
 def _on_its_own(step: RunbookStep, request: Request, before: Cluster, after: Cluster) -> RunbookStep:

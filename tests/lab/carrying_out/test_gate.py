@@ -13,7 +13,7 @@ from hvgui.exchange.following.readings import JobReading
 from hvgui.exchange.following.step_process import ScriptEnd, ScriptResult
 from hvgui.exchange.following.step_records import RealStepState, StepCause
 from hvgui.lab.carrying_out.gate import ChangeGate
-from hvgui.lab.carrying_out.step_list import carried_steps
+from hvgui.lab.carrying_out.step_list import carried_steps, step_rows
 from hvgui.lab.following.practice import SimulatedCluster
 from hvgui.lab.following.session import FollowedSession
 from hvgui.lab.messages.errors import LabError
@@ -263,6 +263,8 @@ def test_a_canceled_migration_says_so(carried):
     carried.send(carried.prepare(request_of("cancel migration", carried.cluster)))
     carried.settle()
     assert [step.end.cause for step in carried.gate.steps] == [StepCause.CANCELED, StepCause.CONFIRMED]
+    heading, *rows = step_rows("PRACTICE", carried.gate.steps, carried.session.follower.clock)
+    assert [row[heading.index("State")] for row in rows] == ["canceled", "done"]
 
 
 def test_a_cancellation_that_loses_the_race_says_so(connect):

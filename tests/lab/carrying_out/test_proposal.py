@@ -51,6 +51,13 @@ def test_goal_has_only_the_new_disk_or_the_folder_of_the_copy(proposed):
     assert goal.settings.endswith(",true]"), "It's only complete once it has started."
 
 
+def test_commands_for_the_record_name_the_export(proposed):
+    proposal = proposed("import")
+    first = proposal.commands.splitlines()[0]
+    assert first == "$ExportFolder = 'C:\\ClusterStorage\\Volume1\\Bob''s $(exports); [1]\\Model'"
+    assert f"\n{first}\n" in proposal.script
+
+
 def test_drain_never_picks_up_after_an_earlier_one(proposed):
     proposal = proposed("drain")
     assert (proposal.step.before[0], "Assert-StillOnline" in proposal.step.before) == ("Assert-Node 'HV03' Up", True)

@@ -17,6 +17,7 @@ from followed_window import FollowedWindow
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.values.units import GIB
+from hvgui.gui.details.current_status import status_of
 from hvgui.gui.features.migration.followed_dialog import FollowedMigrateDialog
 from hvgui.gui.features.migration.measured_drain import DrainDialog
 from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
@@ -204,6 +205,8 @@ def test_dialogs_show_a_job_of_somebody_else_and_nothing_current_of_a_silent_nod
     assert re.search(r"Wait until this job .*Adding a disk to RDS02\. Hyper-V reports \d+ %", _text(dialog))
     assert [band.label for band in dialog.chart.drawing.bands] == ["Adding a disk to RDS02"]
     dialog.close()
+    status = status_of(followed.panes.cluster_view, vm_ref(followed.vm("RDS02")))
+    assert (status.icon, status.ways) == ("clock", ()), "It's no migration, and hvgui can't cancel it."
 
     followed.simulated.silence("HV01")
     followed.read(40)
