@@ -24,6 +24,7 @@ considered down after `threshold` missed heartbeats in a row. Defaults and range
 from __future__ import annotations
 
 import enum
+from bisect import bisect_left
 from collections.abc import Container, Iterable
 from math import floor, inf
 
@@ -137,8 +138,12 @@ def tally(model: QuorumModel, nodes: int, nodes_up: int, *, witness_up: bool) ->
 
 def survivable_losses(model: QuorumModel, nodes: int, *, witness_up: bool) -> int | None:
     """Return how many nodes can fail at the same time, in any combination. None: there is no quorum already."""
-    able = [lost for lost in range(nodes) if tally(model, nodes, nodes - lost, witness_up=witness_up).has_quorum]
-    return max(able) if able else None
+
+    def stops(lost: int) -> bool:
+        return not tally(model, nodes, nodes - lost, witness_up=witness_up).has_quorum
+
+    first_fatal = bisect_left(range(nodes), True, key=stops)
+    return first_fatal - 1 if first_fatal else None
 
 
 def losses_in_turn(nodes: int, *, has_witness: bool) -> int:

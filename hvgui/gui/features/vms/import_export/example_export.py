@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from operator import attrgetter
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
@@ -16,10 +17,12 @@ from hvgui.exchange.export.writing import export_vm
 from hvgui.exchange.imports.found_vms import ScanResult
 from hvgui.exchange.imports.scanning import scan_for_vms
 
+_FILE_BYTES = attrgetter("file_bytes")
+
 
 def example_vm(cluster: Cluster) -> VirtualMachine | None:
     """Return the VM that is quickest and safest to copy, or None if there is no plain one."""
-    return min(filter(_is_plain, cluster.vms.values()), key=_effort, default=None)
+    return next(filter(_is_plain, sorted(cluster.vms.values(), key=_effort)), None)
 
 
 def _is_plain(vm: VirtualMachine) -> bool:
@@ -29,7 +32,7 @@ def _is_plain(vm: VirtualMachine) -> bool:
 
 
 def _effort(vm: VirtualMachine) -> tuple[bool, int, int]:
-    file_bytes = sum(disk.file_bytes for disk in vm.disks)
+    file_bytes = sum(map(_FILE_BYTES, vm.disks))
     return vm.guest.is_domain_controller, file_bytes, vm.memory.settings.startup_bytes
 
 
