@@ -76,6 +76,13 @@ def is_memory_unread(cluster: Cluster, node: NodeId) -> bool:
     return any(node in left.nodes for gap in unread if (left := _open_part(cluster, gap)))
 
 
+def is_only_assumed(cluster: Cluster, topic: Topic, subject: Node | VirtualMachine) -> bool:
+    """Return whether the lab only assumes a fact of a node or a VM, whichever the topic is about."""
+    gaps = _still_open(cluster, (gap for gap in cluster.gaps.gaps if gap.topic is topic))
+    is_unread = any(subject.id in (gap.nodes or gap.vms or (subject.id,)) for gap in gaps)
+    return is_unread and not _is_entered(cluster, TOPICS[topic].entered_as, subject)
+
+
 def open_faults(cluster: Cluster) -> tuple[ReportedFault, ...]:
     """Return the bad states that were read but aren't simulated, without those of VMs that are gone."""
     return tuple(fault for fault in _recorded(cluster).faults if fault.vm is None or fault.vm in cluster.vms)

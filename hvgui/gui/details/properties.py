@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.labels import label
+from hvgui.cluster.records.gaps import Topic
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.storage import VirtualDisk
@@ -11,6 +12,7 @@ from hvgui.cluster.records.vm_settings import LoadCurve
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.corrections import memory_writes
 from hvgui.cluster.rules.dynamic_memory import why_it_stands
+from hvgui.cluster.rules.gaps import is_only_assumed
 from hvgui.cluster.rules.live_migration import live_migration_default
 from hvgui.cluster.rules.pool_capacity import max_nodes
 from hvgui.cluster.rules.switches import every_switch
@@ -228,7 +230,7 @@ def _node(cluster_view: ClusterView, ref: Ref) -> tuple[Section, ...]:
         (
             tr("Processor and memory"),
             (
-                (tr("Processor"), processor.model),
+                (tr("Processor"), _processor_model(cluster, node)),
                 *_features(cluster, node),
                 (
                     tr("Logical processors"),
@@ -247,6 +249,11 @@ def _node(cluster_view: ClusterView, ref: Ref) -> tuple[Section, ...]:
         *([(tr("Heartbeats"), heartbeat_rows(cluster_view, ref.node))] if is_simulated() else []),
         *_ties(cluster, node),
     )
+
+
+def _processor_model(cluster: Cluster, node: Node) -> str:
+    is_assumed = is_only_assumed(cluster, Topic.PROCESSOR_MODELS, node)
+    return tr("{model} (assumed)", model=node.processor.model) if is_assumed else node.processor.model
 
 
 def _features(cluster: Cluster, node: Node) -> tuple[tuple[str, str], ...]:

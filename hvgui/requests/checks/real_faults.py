@@ -61,6 +61,10 @@ def real_migration_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) ->
         if gap := next(unread, None):
             text = f"The memory of {vm.name} is only assumed, because {gap_clause(cluster, gap)}."
             yield warning("not-read", text, gap_remedy(cluster, gap))
+            return
+    if not vm.disks and cluster.readings.by_date:
+        text = f"No disks of {vm.name} were read, so it isn't known whether {destination} can reach them."
+        yield warning("not-read", text, "If it has any, read the cluster again.")
 
 
 def real_night_problems(cluster: Cluster, nodes: Collection[NodeId]) -> Iterator[Problem]:

@@ -43,6 +43,15 @@ def test_migration_of_a_vm_that_was_not_read_says_so(tmp_path: Path) -> None:
     assert ["not-read" in _codes(cluster, source, 2) for source in (0, 1)] == [False, True]
 
 
+def test_migration_of_a_vm_whose_disks_were_not_read_says_so(tmp_path: Path) -> None:
+    inventory = drawn_inventory(0, node_count=3, flaws=())
+    for vm in inventory["vms"]:
+        if vm["ComputerName"] == "N2":
+            del vm["HardDrives"]
+    cluster = lab_of(inventory, tmp_path).world.cluster
+    assert ["not-read" in _codes(cluster, source, 2) for source in (0, 1)] == [False, True]
+
+
 def test_failed_witness_is_named_although_four_nodes_have_a_vote_to_spare(tmp_path: Path) -> None:
     inventory = drawn_inventory(0, node_count=4, flaws=())
     inventory["quorum"]["State"] = "Failed"

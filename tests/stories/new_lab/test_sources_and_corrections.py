@@ -4,12 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 from PySide6.QtCore import Qt
 from PySide6.QtWidgets import QDialog, QLabel
 from pytestqt.qtbot import QtBot
 
+from every_place import drawn_inventory, lab_of
 from hvgui import Lab
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
@@ -17,12 +19,13 @@ from hvgui.cluster.records.vm_settings import CurveKind
 from hvgui.cluster.results.maintenance_plan import MaintenanceChoices
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import GIB
-from hvgui.gui.details.properties import properties
+from hvgui.gui.details.properties import _processor_model, properties
 from hvgui.gui.features.migration.live_migration_dialog import MigrateDialog
 from hvgui.gui.features.migration.past_migrations_dialog import AccuracyChart
 from hvgui.gui.features.nodes.maintenance_form import remember_choices, remembered_choices
 from hvgui.gui.features.vms.import_export.import_dialog import ImportDialog
 from hvgui.gui.features.vms.week_picture import WeekPicture
+from hvgui.gui.model.labels.failover import failover_rows
 from hvgui.gui.model.labels.sources import marks_of
 from hvgui.gui.model.objects import Kind, Ref, link_ref, node_ref, vm_ref
 from hvgui.gui.shell.application import Application
@@ -48,6 +51,19 @@ def _tags(app: Application, ref: Ref | None = None, what: str = "") -> list[Sour
     finish_deferred_work()
     found = app.window.panes.details.summary.findChildren(SourceTag)
     return [tag for tag in found if not tag.isHidden() and tag.objectName().endswith(what)]
+
+
+@pytest.mark.parametrize("is_read", [True, False])
+def test_summary_marks_a_processor_and_possible_owners_that_were_not_read(tmp_path: Path, is_read: bool) -> None:
+    inventory = drawn_inventory(0, node_count=3, flaws=())
+    for host in () if is_read else inventory["hosts"]:
+        del host["Processors"]
+    for resource in inventory["resources"] if is_read else ():
+        resource["PossibleOwners"] = [node["Name"] for node in inventory["nodes"]]
+    cluster = lab_of(inventory, tmp_path).world.cluster
+    rows = dict(failover_rows(SimpleNamespace(cluster=cluster), cluster.vms[0]))
+    texts = (_processor_model(cluster, cluster.nodes[0]), rows["Possible owners"])
+    assert [text.endswith("(assumed)") for text in texts] == [not is_read] * 2
 
 
 def test_reserve_of_all_nodes_is_corrected_by_keyboard_and_undone(qtbot: QtBot, own: Application) -> None:

@@ -6,6 +6,7 @@ from collections.abc import Iterable, Iterator
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.failover import UNTIL_CLEARED_SECONDS, ResiliencyLevel
+from hvgui.cluster.records.gaps import Topic
 from hvgui.cluster.records.network import NetworkRole
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.quorum import Distance, HeartbeatSettings
@@ -19,6 +20,7 @@ from hvgui.cluster.rules.connectivity import (
     miss_share,
     missed_heartbeats,
 )
+from hvgui.cluster.rules.gaps import is_only_assumed
 from hvgui.cluster.rules.quorum import FaultDomain, nodes_in, sans_in, storage_site
 from hvgui.cluster.rules.storage_access import is_unmonitored
 from hvgui.cluster.values.ids import NodeId
@@ -66,7 +68,8 @@ def names_of(cluster: Cluster, nodes: Iterable[NodeId]) -> str:
 def failover_rows(cluster_view: ClusterView, vm: VirtualMachine) -> tuple[tuple[str, str], ...]:
     """Return the failover settings with captions. If the VM is waiting, the reason comes first."""
     cluster = cluster_view.cluster
-    possible = tr("All nodes") if vm.possible_owners is None else names_of(cluster, vm.possible_owners)
+    every_node = tr("All nodes (assumed)" if is_only_assumed(cluster, Topic.POSSIBLE_OWNERS, vm) else "All nodes")
+    possible = every_node if vm.possible_owners is None else names_of(cluster, vm.possible_owners)
     return (
         *_waiting_rows(vm),
         (tr("Priority"), priority_of(vm)),
