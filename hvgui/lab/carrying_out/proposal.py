@@ -197,10 +197,7 @@ def _checked(request: Request, cluster: Cluster) -> str:
     vm = vm_of(request, cluster)
     if vm is None:
         nodes = [cluster.nodes[node] for node in sorted(nodes_of(request, cluster))]
-        text = f"{nodes[0].name} answers." if len(nodes) == 1 else f"All {len(nodes)} running nodes answer."
-        if isinstance(request, ResumeNode) and request.failback:
-            return f"{text} Only the cluster knows which VMs move back, so the forecast doesn't include them."
-        return text
+        return f"{nodes[0].name} answers." if len(nodes) == 1 else f"All {len(nodes)} running nodes answer."
     where = f"{vm.name} is {vm.state.value} on {cluster.nodes[vm.owner].name}"
     if isinstance(request, AddDisks | TakeSnapshot):
         return f"{where}."

@@ -129,7 +129,7 @@ class Narrator:
             started_ns,
             reserved_bytes=job.memory_bytes if is_moving and read.target else 0,
             pass_number=pass_number,
-            message=f"{progress}Running since {self._clock.moment(read.started_ms):%H:%M:%S}.",
+            message=f"{progress}Began at {self._clock.moment(read.started_ms):%H:%M:%S}.",
         )
 
     def ended_task(self, task: TaskId, outcome: JobOutcome) -> Task:

@@ -130,6 +130,16 @@ def test_guest_formats_the_disks_as_planned() -> None:
     assert min(activity(lab).values()) == pytest.approx(500.0 * 8192 / len(seen)) == max(activity(lab).values())
 
 
+@pytest.mark.parametrize(("system", "has_letter"), [("Windows Server 2008 R2", True), ("SUSE Linux", False)])
+def test_only_a_windows_guest_is_said_to_get_a_drive_letter(system: str, has_letter: bool) -> None:
+    vm = busy_guest()
+    lab = lab_with(replace(vm, guest=replace(vm.guest, system=system)))
+    lab.ask(AddDisks(VM, (dynamic("a"),), format=True))
+    lab.until_quiet()
+    (said,) = (event.message for event in lab.sink.events if "and formatted" in event.message)
+    assert said.endswith(" as E:") is has_letter
+
+
 def test_canceled_formatting_leaves_the_disks_attached_and_says_so() -> None:
     lab = lab_with()
     task = lab.ask(AddDisks(VM, (dynamic("a"), dynamic("b"), dynamic("c")), format=True)).task

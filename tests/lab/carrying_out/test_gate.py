@@ -392,5 +392,5 @@ def test_the_next_hvgui_waits_for_a_script_that_is_still_running(connect):
     again.session.close()
     third = connect(sender := Held(), carried.simulated)
     assert (third.gate.steps, sender.waiting) == (again.gate.steps, {})
-    assert "forecast doesn't include" in third.prepare(replace(third.ready_for("resume"), failback=True)).checked
+    assert third.prepare(replace(third.ready_for("resume"), failback=True)).checked.endswith("running nodes answer.")
     assert third.prepare(ResumeNode(2)).checked == "HV03 answers."

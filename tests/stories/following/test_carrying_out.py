@@ -263,6 +263,8 @@ def test_each_other_kind_of_step_is_done_only_when_a_reading_shows_it(admin):
         (node, "node.fail-back", RealStepKind.RESUME, lambda cluster: cluster.vms_on(node.node)),
     ):
         admin.right_click(ref, command)
+        if command == "node.fail-back":
+            assert "their time isn't forecast" in admin.confirmation().answer.text
         admin.finish(kind)
         assert is_as_wanted(followed.cluster)
 
@@ -279,6 +281,7 @@ def test_example_is_only_imported_on_the_practice_cluster(qtbot, follow, record,
     admin.press_real(dialog)
     admin.finish(RealStepKind.IMPORT)
     dialog.form.plan_now()
+    assert "asked for it" not in dialog.answer.text
     assert (len(admin.followed.cluster.vms), dialog.form.name.value) == (count + 1, name)
     qtbot.waitUntil(lambda: "SID" in dialog.answer.text)
     dialog.real_step.button.click()

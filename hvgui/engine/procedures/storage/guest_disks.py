@@ -104,6 +104,8 @@ def initialise_and_format(world: World, vm: VmId, slot: Slot) -> None:
     contents = guests.formatted(world.cluster.vms[vm], _disk(world, vm, slot))
     letter = contents.partitions[0].letter
     how = f"was initialized and formatted{f' as {letter}:' if letter else ', without a drive letter'}"
+    if guests.is_linux(world.cluster.vms[vm].guest):
+        how = "was partitioned and formatted"
     _rewrite(world, vm, slot, lambda _: contents, how)
     _written(world, vm, slot)
 

@@ -50,8 +50,7 @@ def node_processors(node: NodeId, context: CommandContext, *, corrects: bool = F
     slat = check_box("uses slat", tr("&Use Second Level Address Translation"), now.slat, disabled_reason=no_slat)
     models.changed.connect(propose)
     about = tr(
-        "{node} has {sockets} × {model}. Replacing processors requires an empty node, so migrate its virtual "
-        "machines first.",
+        "{node} has {sockets} × {model}. Processors can only be replaced while no VM runs on the node.",
         node=record.name,
         sockets=now.sockets,
         model=now.model,

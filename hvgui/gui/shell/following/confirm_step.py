@@ -35,6 +35,7 @@ from hvgui.lab.carrying_out.gate import ChangeGate
 from hvgui.lab.carrying_out.proposal import StepProposal
 from hvgui.lab.messages.errors import LabError
 from hvgui.requests.core.request import Request
+from hvgui.requests.nodes.pause_and_drain import ResumeNode
 from hvgui.requests.verdicts.failure_text import PEAK_NOT_MEASURED
 from hvgui.requests.vms.snapshots import TakeSnapshot
 
@@ -314,4 +315,7 @@ def _forecast_of(proposal: StepProposal, bridge: Bridge) -> Brief:
         words = "{vm} will be off after about {span}, and its clients will be disconnected."
         words = tr(words, vm=name, span=format_seconds(proposal.step.forecast.seconds))
         return brief_of(words, Rating.WARNING, general.remarks)
+    if isinstance(proposal.request, ResumeNode) and proposal.request.failback:
+        words = "{node} resumes at once. Only the cluster knows which VMs then move back, so their time isn't forecast."
+        return brief_of(tr(words, node=goal.node), Rating.UNKNOWN, general.remarks)
     return general

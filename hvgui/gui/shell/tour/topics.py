@@ -150,7 +150,7 @@ TOPICS = (
         (
             TourStep("Show NODE1", _node("NODE1"), tab="summary"),
             TourStep(
-                "Shut down NODE2's VMs, and try other processors...",
+                "Shut down NODE2's VMs, and show other processors...",
                 _node("NODE2"),
                 (needs.nodes_up,),
                 (needs.empty("NODE2"),),

@@ -376,7 +376,8 @@ class ImportDialog(LiveDialog):
         if not self.is_followed:
             return brief
         owners = (copy.after.owner for copy in self.form.plan.copies if copy.after is not None)
-        has_export = self._imports and bool(self.form.sources)
+        is_sent = self.real_step is not None and self.real_step.step is not None
+        has_export = self._imports and bool(self.form.sources) and not is_sent
         asks = tr("The node may need another path to the export. You're asked for it before the import.")
         remarks = (
             Remark(Rating.UNKNOWN, silence_text(self.bridge.cluster, owners)),
