@@ -6,14 +6,17 @@ from collections.abc import Collection, Iterable, Iterator
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import BadState, Question, ReportedFault, Topic
+from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.gaps import doubts, gap_clause, gap_remedy, open_faults
+from hvgui.cluster.rules.sources import ENTERED, origin_of
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.names import list_names
 from hvgui.requests.core.problems import Problem, warning
 
 REAL_FAULT = "real-fault"
 _ADVICE = "Follow the advice in Health first."
+_READ_DISKS = "If it has any, read the cluster again."
 _KERBEROS_SECONDS = 300
 """The default limit for the difference between two clocks."""
 _AT_EITHER_END = {
@@ -62,9 +65,21 @@ def real_migration_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) ->
             text = f"The memory of {vm.name} is only assumed, because {gap_clause(cluster, gap)}."
             yield warning("not-read", text, gap_remedy(cluster, gap))
             return
-    if not vm.disks and cluster.readings.by_date:
+    if _has_unread_disks(cluster, vm):
         text = f"No disks of {vm.name} were read, so it isn't known whether {destination} can reach them."
-        yield warning("not-read", text, "If it has any, read the cluster again.")
+        yield warning("not-read", text, _READ_DISKS)
+
+
+def real_disk_problems(cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
+    """Yield a warning if the real VM may have disks where the lab would attach a new one."""
+    if _has_unread_disks(cluster, vm):
+        text = f"No disks of {vm.name} were read, so it isn't known which locations and drive letters are free."
+        yield warning("not-read", text, _READ_DISKS)
+
+
+def _has_unread_disks(cluster: Cluster, vm: VirtualMachine) -> bool:
+    """Return whether a VM was imported without disks. One that was created or emptied in the lab really has none."""
+    return not vm.disks and origin_of(cluster, Input.DISK_SIZES, vm) not in (None, ENTERED)
 
 
 def real_night_problems(cluster: Cluster, nodes: Collection[NodeId]) -> Iterator[Problem]:

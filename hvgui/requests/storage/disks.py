@@ -32,6 +32,7 @@ from hvgui.requests.checks.disk_plan import (
     children_of,
     slot_text,
 )
+from hvgui.requests.checks.real_faults import real_disk_problems
 from hvgui.requests.core.azure_arc import ArcLimit
 from hvgui.requests.core.powershell import (
     REMOVE_FILE,
@@ -95,7 +96,8 @@ class AddDisks(HardwareRequest, frozen=True, tag="add-disks"):
         if refused:
             return refused
         plan = self.plan(cluster)
-        return tuple(dict.fromkeys((*plan.problems, *(_format_problems(plan) if self.format else ()))))
+        of_formatting = _format_problems(plan) if self.format else ()
+        return tuple(dict.fromkeys((*plan.problems, *of_formatting, *real_disk_problems(cluster, vm))))
 
     def arc_limit(self, vm: VirtualMachine) -> ArcLimit | None:
         del vm

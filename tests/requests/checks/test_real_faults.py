@@ -5,13 +5,17 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
+from msgspec.structs import replace
 
 from every_place import drawn_inventory, lab_of
+from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.ids import NodeId
 from hvgui.lab.health.check import check_health
 from hvgui.requests.balancing.host_rating import rate_targets
+from hvgui.requests.checks.disk_plan import NewDisk
 from hvgui.requests.migration.live_migration import LiveMigrate
+from hvgui.requests.storage.disks import AddDisks
 from hvgui.requests.verdicts.node_statements import quorum_statement
 
 
@@ -43,13 +47,22 @@ def test_migration_of_a_vm_that_was_not_read_says_so(tmp_path: Path) -> None:
     assert ["not-read" in _codes(cluster, source, 2) for source in (0, 1)] == [False, True]
 
 
-def test_migration_of_a_vm_whose_disks_were_not_read_says_so(tmp_path: Path) -> None:
+def test_migration_and_new_disk_of_a_vm_whose_disks_were_not_read_say_so(tmp_path: Path) -> None:
     inventory = drawn_inventory(0, node_count=3, flaws=())
     for vm in inventory["vms"]:
         if vm["ComputerName"] == "N2":
             del vm["HardDrives"]
     cluster = lab_of(inventory, tmp_path).world.cluster
     assert ["not-read" in _codes(cluster, source, 2) for source in (0, 1)] == [False, True]
+
+    def is_doubted(vm) -> bool:
+        disk = NewDisk(DiskKind.DYNAMIC, "new", 2**30, min(cluster.volumes))
+        return "not-read" in {problem.code for problem in AddDisks(vm.id, (disk,)).check(cluster)}
+
+    read, unread = (cluster.vms[min(cluster.vms_on(NodeId(node)))] for node in (0, 1))
+    assert (is_doubted(read), is_doubted(unread)) == (False, True)
+    cluster.put(replace(read, disks=()))
+    assert not is_doubted(read), "Its disks were removed in the lab."
 
 
 def test_failed_witness_is_named_although_four_nodes_have_a_vote_to_spare(tmp_path: Path) -> None:

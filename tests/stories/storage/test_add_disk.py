@@ -7,6 +7,7 @@ from msgspec.structs import replace
 from PySide6.QtCore import Qt
 from PySide6.QtWidgets import QPushButton
 
+from every_place import drawn_inventory, lab_of
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import Controller, DiskKind
 from hvgui.cluster.records.vms import VmState
@@ -226,6 +227,17 @@ def test_disks_tab_adds_another_disk_while_one_is_selected(qtbot, app):
 )
 def test_names_of_several_disks_are_numbered(name, names):
     assert DraftDisk(name=name, count=2).names() == names
+
+
+def test_forecast_is_not_green_for_a_vm_whose_disks_were_not_read(qtbot, furnished, tmp_path):
+    inventory = drawn_inventory(0, node_count=3, flaws=())
+    del inventory["vms"][0]["HardDrives"]
+    app = furnished(lab_of(inventory, tmp_path).world.cluster.record())
+    select_object(app, vm_ref(vm_named(app, inventory["vms"][0]["Name"]).id))
+    run_command(app, "vm.add-disk")
+    dialog = visible_widget(app, AddDiskDialog)
+    until_verdict(qtbot, dialog, "will detect the disk")
+    assert dialog.verdict.property("tone") == "warning"
 
 
 def test_linux_has_no_drive_letters_and_missing_controllers_take_one_row(qtbot):

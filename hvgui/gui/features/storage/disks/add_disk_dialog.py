@@ -40,6 +40,7 @@ from hvgui.gui.widgets.live_dialog import LiveDialog, format_time_left, solve_fi
 from hvgui.lab.forecasts.forecast_text import will_fail
 from hvgui.lab.forecasts.preview import DiskMetric, PreviewQuestion
 from hvgui.requests.checks.disk_plan import DiskPlan
+from hvgui.requests.checks.real_faults import real_disk_problems
 from hvgui.requests.storage.disks import AddDisks, CancelAddDisks
 
 if TYPE_CHECKING:
@@ -335,7 +336,9 @@ class AddDiskDialog(LiveDialog):
                 "{vm} will detect the {count} disks when it starts.",
                 **names,
             )
-        return " ".join(filter(None, (first, *self._forecast_notes(addition, names["time"])))), "good"
+        text = " ".join(filter(None, (first, *self._forecast_notes(addition, names["time"]))))
+        # The form says why.
+        return text, "warning" if any(real_disk_problems(self.bridge.cluster, vm)) else "good"
 
     def _forecast_notes(self, addition: _Addition, time: str) -> list[str]:
         plan, notes = addition.plan, []
