@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from PySide6.QtCore import QEvent, QPoint, QRectF, QSize, Qt, Signal
-from PySide6.QtGui import QColor, QFont, QHelpEvent, QKeyEvent, QMouseEvent, QPainter, QPaintEvent, QPen
+from PySide6.QtGui import QColor, QFont, QFontMetrics, QHelpEvent, QKeyEvent, QMouseEvent, QPainter, QPaintEvent, QPen
 from PySide6.QtWidgets import QSizePolicy, QToolTip, QWidget
 
 from hvgui.cluster.cluster import Cluster
@@ -138,8 +138,10 @@ class SlotGrid(QWidget):
             if row.exists:
                 rest = QRectF(last.right() + 8, last.top(), self.width() - last.right() - 8, last.height())
                 painter.drawText(rest, Qt.AlignmentFlag.AlignVCenter, row.note)
-                for x, cell in enumerate(row.cells):
-                    self._paint_cell(painter, cell, self._box(y, x))
+                boxes = [self._box(y, x) for x in range(len(row.cells))]
+                narrowest = min(box.width() for box in boxes)
+                for cell, box in zip(row.cells, boxes, strict=True):
+                    self._paint_cell(painter, cell, box, narrowest)
             else:
                 painter.drawText(first, _CENTER, row.note)
                 painter.setPen(QPen(QColor(scheme.border), 1, Qt.PenStyle.DashLine))
@@ -151,7 +153,8 @@ class SlotGrid(QWidget):
             painter.drawRoundedRect(self._box(*self._cursor).adjusted(0.5, 0.5, -0.5, -0.5), 4, 4)
         painter.end()
 
-    def _paint_cell(self, painter: QPainter, cell: SlotCell, box: QRectF) -> None:
+    def _paint_cell(self, painter: QPainter, cell: SlotCell, box: QRectF, narrowest: float) -> None:
+        """Cells differ by a pixel, so the narrowest one of a row decides whether all or none show their numbers."""
         scheme = colors()
         edge, fill, ink = scheme.border, scheme.base if cell.reason else scheme.window, scheme.muted
         if cell.is_new:
@@ -168,9 +171,9 @@ class SlotGrid(QWidget):
         text = f"{number}:{location}" if kind is Controller.IDE else str(location)
         font = QFont(self.font())
         font.setPointSizeF(font.pointSizeF() * 8 / 9)
-        font.setBold(bool(cell.holder))
-        painter.setFont(font)
-        if box.width() >= painter.fontMetrics().horizontalAdvance("00") + 2:
+        if narrowest >= QFontMetrics(font).horizontalAdvance("00") + 2:
+            font.setBold(bool(cell.holder))
+            painter.setFont(font)
             painter.setPen(QColor(ink))
             painter.drawText(box, _CENTER, text)
 
