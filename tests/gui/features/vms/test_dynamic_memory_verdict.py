@@ -6,10 +6,12 @@ import numpy as np
 import pytest
 from msgspec.structs import replace
 
+from collected_inventories import cluster_of, sound_inventory
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vm_settings import MemorySettings
 from hvgui.cluster.values.units import GIB
-from hvgui.gui.features.vms.memory.verdict import MemoryPath, verdict
+from hvgui.gui.features.vms.memory.verdict import MemoryPath, verdict, with_doubt
+from less_knowledge import OMISSIONS
 from memory_labs import dynamic_guest, memory_record
 
 
@@ -54,3 +56,31 @@ def test_node_with_many_vms_is_full_although_rounding_leaves_some_memory():
     vm = replace(vms[0], memory=replace(vms[0].memory, settings=settings), assigned_bytes=2 * GIB)
     path = MemoryPath(*(np.full(3, size * GIB) for size in (2.0, 3.0, 0.02)))
     assert "is out of memory" in verdict(Cluster(memory_record(vms)), vm, path)[0]
+
+
+@pytest.mark.parametrize(
+    ("cut", "doubt"),
+    [
+        ("without the memory of one VM", "these sizes are assumed"),
+        ("without the memory of nodes", "its size is assumed"),
+    ],
+)
+def test_verdict_on_assumed_memory_is_never_good(cut, doubt, tmp_path):
+    inventory = sound_inventory()
+
+    def doubted():
+        cluster = cluster_of(inventory, tmp_path)
+        found = (with_doubt(("Fine.", "good"), cluster, vm, is_demand_given=True) for vm in cluster.vms.values())
+        return [(words, tone) for words, tone in found if (words, tone) != ("Fine.", "good")]
+
+    assert not doubted()
+    OMISSIONS[cut](inventory)
+    assert {(doubt in words, tone) for words, tone in doubted()} == {(True, "warning")}
+
+
+def test_verdict_on_an_assumed_demand_is_only_good_once_the_user_has_chosen_one(tmp_path):
+    inventory = sound_inventory() | {"history": [], "samples": []}
+    cluster = cluster_of(inventory, tmp_path)
+    vm = next(one for one in cluster.vms.values() if one.assigned_bytes and not one.memory.settings.dynamic)
+    tones = [with_doubt(("Fine.", "good"), cluster, vm, is_demand_given=given)[1] for given in (False, True)]
+    assert tones == ["accent", "good"]

@@ -27,6 +27,7 @@ from hvgui.gui.features.vms.memory.verdict import (
     migrations_text,
     restart_verdict,
     verdict,
+    with_doubt,
 )
 from hvgui.gui.graphs.axes import Quantity
 from hvgui.gui.graphs.bar_chart import CapacityBar
@@ -91,6 +92,7 @@ class DynamicMemoryForecast(QObject):
         """On a followed cluster: the measured demand that the forecast continues."""
         self._draft: MemoryDraft | None = None
         self._is_hypothetical = False
+        self._is_demand_given = self._is_followed
         self._basis: object = None
         self._present = GuestShares()
         self._pointed_seconds: float | None = None
@@ -140,6 +142,7 @@ class DynamicMemoryForecast(QObject):
             self._basis = basis
             self._forecast.ask(None)
         self._draft, self._is_hypothetical = draft, draft is not None or bool(trial)
+        self._is_demand_given = self._is_followed or bool(trial)
         if not vm.assigned_bytes or self._why_unknown():
             self._forecast.ask(None)
             return
@@ -202,7 +205,8 @@ class DynamicMemoryForecast(QObject):
         if why := self._why_unknown():
             return why, "warning"
         if not vm.assigned_bytes:
-            return verdict(cluster, vm, MemoryPath(np.zeros(1), np.zeros(1), np.zeros(1)))
+            found = verdict(cluster, vm, MemoryPath(np.zeros(1), np.zeros(1), np.zeros(1)))
+            return with_doubt(found, cluster, vm, is_demand_given=self._is_demand_given)
         if forecast.failure:
             return forecast.failure, "warning"
         preview = forecast.preview
@@ -210,7 +214,8 @@ class DynamicMemoryForecast(QObject):
             return None
         if preview.refusals:
             return str((blockers(preview.refusals) or preview.refusals)[0]), "bad"
-        return self._make_verdict(vm, preview.duration_seconds)
+        found = self._make_verdict(vm, preview.duration_seconds)
+        return with_doubt(found, cluster, vm, is_demand_given=self._is_demand_given)
 
     def _make_verdict(self, vm: VirtualMachine, duration_seconds: float | None) -> Verdict:
         cluster = self._bridge.cluster

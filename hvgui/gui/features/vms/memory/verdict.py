@@ -7,6 +7,7 @@ from dataclasses import dataclass
 import numpy as np
 
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.sources import Input, Source
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.metrics import Column
 from hvgui.cluster.rules.dynamic_memory import (
@@ -17,6 +18,8 @@ from hvgui.cluster.rules.dynamic_memory import (
     target_bytes,
     why_it_stands,
 )
+from hvgui.cluster.rules.gaps import is_memory_unread
+from hvgui.cluster.rules.sources import origin_of
 from hvgui.cluster.values.units import MIB, format_bytes, format_seconds
 from hvgui.gui.model.labels.states import MEMORY_STATES
 from hvgui.gui.model.labels.vms import shows_unmonitored, vm_state
@@ -78,6 +81,28 @@ def verdict(
     if path.moves_to:
         words += " " + tr("Then it will migrate to {node}.", node=path.moves_to)
     return words, tone
+
+
+def with_doubt(found: Verdict, cluster: Cluster, vm: VirtualMachine, *, is_demand_given: bool) -> Verdict:
+    """Return a verdict that says which of its figures is only a default, and that isn't good then.
+
+    `is_demand_given`: the demand was measured just now, or the user has chosen it.
+    """
+
+    def is_assumed(what: Input) -> bool:
+        return (origin := origin_of(cluster, what, vm)) is not None and origin.source is Source.ASSUMED
+
+    words, tone = found
+    if is_assumed(Input.VM_MEMORY):
+        doubt = tr("The memory of {vm} wasn't read, so these sizes are assumed.", vm=vm.name)
+    elif vm.assigned_bytes and is_memory_unread(cluster, vm.owner):
+        doubt = tr("The memory of {node} wasn't read, so its size is assumed.", node=cluster.nodes[vm.owner].name)
+    elif vm.assigned_bytes and not is_demand_given and is_assumed(Input.MEMORY_DEMAND):
+        doubt = tr("The demand wasn't read, so it is assumed.")
+        return f"{words} {doubt}", "accent" if tone == "good" else tone
+    else:
+        return found
+    return f"{words} {doubt}", "bad" if tone == "bad" else "warning"
 
 
 def _static(cluster: Cluster, vm: VirtualMachine, path: MemoryPath, names: dict[str, str]) -> Verdict:
