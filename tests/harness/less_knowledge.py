@@ -403,6 +403,15 @@ def _without_vm_memory(inventory: Json) -> None:
     _drop([_largest_vm(inventory)], "MemoryStartup", "MemoryAssigned", "Memory")
 
 
+def _without_vm_state(inventory: Json) -> None:
+    """Its role and the memory that it holds would tell too."""
+    vm = _largest_vm(inventory)
+    resources = (one for one in _entries(inventory, "resources") if one.get("VmId") == vm.get("Id"))
+    roles = {vm.get("Name"), *(resource.get("OwnerGroup") for resource in resources)}
+    _drop([group for group in _entries(inventory, "groups") if group.get("Name") in roles], "State")
+    _drop([vm], "State", "EnabledState", "MemoryAssigned")
+
+
 def _without_used_volume(inventory: Json) -> None:
     """Nothing would show that a volume without files is missing."""
     paths = [str(drive.get("Path")).lower() for drive in _entries(inventory, "vms", "HardDrives")]
@@ -433,6 +442,7 @@ OMISSIONS: dict[str, Callable[[Json], object]] = {
     "without the VMs of one node": _without_vms_of_a_node,
     "without the VM of one role": _without_vm_of_a_role,
     "without the memory of one VM": _without_vm_memory,
+    "without the state of one VM": _without_vm_state,
     "without roles": lambda inventory: _drop([inventory], "groups", "resources"),
     "without groups": lambda inventory: _drop([inventory], "groups"),
     "without resources": lambda inventory: _drop([inventory], "resources"),

@@ -37,7 +37,7 @@ def add_capacity_arguments(parser: argparse.ArgumentParser) -> None:
                 patch_night_seconds, core_licenses, refused, notes
               oversized: list of vm, name, vcpus, enough_vcpus, memory_bytes, enough_memory_bytes, needs_restart,
                 is_idle, peak_memory_bytes, busy_vcpus (as measured, or null)
-              licenses: datacenter, standard, by_vm
+              licenses: datacenter, standard, by_vm (a guest whose system isn't known counts as Windows Server)
 
             Nothing is changed in a lab.
             """

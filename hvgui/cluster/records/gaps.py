@@ -61,6 +61,8 @@ class Topic(enum.Enum):
     """How nodes, networks, storage and roles are set up. A table doesn't say, so its cluster is only a plan."""
     VMS = "vms"
     """Which VMs there are."""
+    VM_STATES = "vm states"
+    """Whether a VM runs. Only one that was assumed to be off can make an answer too good."""
     VM_MEMORY = "vm memory"
     VM_DISKS = "vm disks"
     """Which disks a VM has, and where they are."""

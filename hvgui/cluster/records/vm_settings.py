@@ -40,6 +40,8 @@ class Guest(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     is_domain_controller: bool = False
     is_no_controller: bool = False
     """An inventory says that it isn't a domain controller, whatever its name suggests."""
+    is_system_assumed: bool = False
+    """The import didn't say which system it is, so the lab simulates that of the hosts."""
 
 
 class Scheduling(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):

@@ -15,7 +15,7 @@ from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.quorum import QuorumModel
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.storage import DiskKind
-from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.results.assessment import OPEN_QUESTION_NOTE, UNKNOWN_MEMORY_NOTE, UNREPORTED_MEMORY_NOTE
 from hvgui.cluster.rules.earlier_gaps import earlier_gaps
 from hvgui.cluster.rules.gap_topics import TOPICS, About
@@ -34,6 +34,7 @@ _NOTES = (
 )
 """Notes of a VM that are a gap until they are removed. A clone of the VM has them too."""
 _STILL_OPEN_FOR: dict[Topic, Callable[[VirtualMachine], bool]] = {
+    Topic.VM_STATES: lambda vm: vm.state is VmState.OFF,
     Topic.POSSIBLE_OWNERS: lambda vm: vm.highly_available and vm.possible_owners is None,
     Topic.PREFERRED_OWNERS: lambda vm: vm.highly_available and not vm.preferred_owners,
     Topic.UNSHARED_DISKS: lambda vm: vm.highly_available and any(disk.kind is DiskKind.PHYSICAL for disk in vm.disks),

@@ -412,7 +412,7 @@ def _vm(record: ClusterRecord, vm: VirtualMachine) -> dict[str, Value]:
         "IsClustered": vm.highly_available,
         "IntegrationServicesVersion": "6.1.7601.17514" if vm.guest.integration_components else "",
         "Heartbeat": "OkApplicationsUnknown" if vm.guest.integration_components else "NoContact",
-        "GuestSystem": vm.guest.system,
+        **({} if vm.guest.is_system_assumed else {"GuestSystem": vm.guest.system}),
         "Notes": vm.notes,
         **vm_settings_table(vm),
         **storage_pause_table(vm),

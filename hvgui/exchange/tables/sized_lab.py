@@ -205,7 +205,7 @@ class _PlannedCluster:
         if text not in self._systems:
             windows = _WINDOWS.search(text)
             name = windows[0] if windows is not None else _BITS.sub("", text).strip()
-            guest = Guest(name or self._platform.server)
+            guest = Guest(name or self._platform.server, is_system_assumed=not name)
             self._systems[text] = msgspec.structs.replace(
                 guest, integration_components=system_of(guest).components != "none"
             )

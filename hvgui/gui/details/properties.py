@@ -41,7 +41,7 @@ from hvgui.gui.model.labels.releases import gpu_text, release_rows
 from hvgui.gui.model.labels.sources import source_rows, sourced
 from hvgui.gui.model.labels.states import pattern_name
 from hvgui.gui.model.labels.storage import mpio_rows, path_text
-from hvgui.gui.model.labels.vms import identity_rows, node_name, uptime, vm_status
+from hvgui.gui.model.labels.vms import guest_system, identity_rows, node_name, uptime, vm_status
 from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.model.terms import is_simulated
 from hvgui.gui.style.translate import tr
@@ -157,7 +157,7 @@ def _guest(cluster: Cluster, vm: VirtualMachine) -> tuple[tuple[str, str], ...]:
             ),
         ),
         (tr("Processor compatibility"), _yes(vm.processor_compatibility)),
-        (tr("Guest operating system"), vm.guest.system),
+        (tr("Guest operating system"), guest_system(vm.guest)),
         (tr("CPU usage"), described(Input.CPU_LOAD, load.cpu, f"{load.cpu.usual * 100:.0f} %")),
         (tr("Memory demand"), described(Input.MEMORY_DEMAND, load.memory, f"{load.memory.usual * 100:.0f} %")),
         (

@@ -12,6 +12,7 @@ from hvgui.gui.model.labels.releases import version_text
 from hvgui.gui.model.labels.states import MEMORY_STATES, metric_value, percent, size_or_dash
 from hvgui.gui.model.labels.vms import (
     conflict_in_short,
+    guest_system,
     is_last_known,
     is_pending,
     node_name,
@@ -152,7 +153,7 @@ VM_TABLE = TableKind(
         Column("switch", "Virtual switch", lambda view, vm: connections_of(view.cluster, vm), 22, shown=False),
         Column("clients", "Clients", lambda _, vm: clients_of(vm), 22, shown=False),
         Column("priority", "Priority", lambda _, vm: vm, 10, priority_of, lambda vm: int(vm.priority), shown=False),
-        Column("guest", "Guest operating system", lambda _, vm: vm.guest.system, 22, shown=False),
+        Column("guest", "Guest operating system", lambda _, vm: guest_system(vm.guest), 22, shown=False),
         Number("generation", "Generation", lambda _, vm: vm.generation, 11, shown=False),
         Column(
             "version",

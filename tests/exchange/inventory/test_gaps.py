@@ -21,12 +21,14 @@ from hvgui.cluster.rules.gaps import doubts, gap_clause, gap_phrase, gap_remedy,
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.exchange.inventory.anonymizing import anonymize_inventory
 from hvgui.exchange.inventory.writing import inventory_of
+from hvgui.gui.model.labels.vms import guest_system
 from hvgui.lab.health.check import first_look
 from hvgui.requests.core.request import Request
 from hvgui.requests.failover.failover_policy import SetOwners
 from hvgui.requests.failover.quorum import SetQuorum
 from hvgui.requests.nodes.corrections import CorrectNodeMemory, CorrectNodeProcessors
 from hvgui.requests.vms.corrections import CorrectVmSize
+from hvgui.requests.vms.lifecycle import StartVm
 from less_knowledge import FAILURES, OMISSIONS, with_less_knowledge
 
 FAILOVER, DRAIN, QUORUM, STORAGE, SITE, SPACE = Question
@@ -129,6 +131,15 @@ def test_value_that_cannot_be_used_is_a_gap_of_its_object(tmp_path: Path) -> Non
     assert phrases == ["the processor settings of Kessel", "the state of Lager"]
 
 
+@pytest.mark.parametrize("system", ["Ubuntu 24.04", None])
+def test_guest_system_that_wasnt_read_stays_unknown_when_written(system: str | None, tmp_path: Path) -> None:
+    inventory = sound_inventory()
+    inventory["vms"][0]["GuestSystem"] = system
+    read = cluster_of(inventory, tmp_path)
+    for cluster in (read, cluster_of(inventory_of(read.record()), tmp_path)):
+        assert guest_system(cluster.vms[VmId(0)].guest).startswith(system or "Unknown")
+
+
 def test_cluster_without_vms_has_no_gap_if_its_own_groups_were_read(tmp_path: Path) -> None:
     inventory = sound_inventory()
     inventory.update(vms=[], resources=[], groups=inventory["groups"][-1:])
@@ -145,6 +156,7 @@ ENTRIES: dict[str, Callable[[Cluster], list[Request]]] = {
     "state of the witness": lambda _: [SetQuorum(QuorumModel.NODE_AND_SHARE, witness_share="\\\\files\\witness")],
     "without the memory of one node": lambda _: [CorrectNodeMemory(NodeId(2), 128 * GIB)],
     "without the VM of one role": lambda cluster: [CorrectVmSize(max(cluster.vms), 32 * GIB)],
+    "without the state of one VM": lambda cluster: [StartVm(vm) for vm in doubts(cluster, FAILOVER)[0].vms],
     ": processors": lambda cluster: [CorrectNodeProcessors(node, 1) for node in cluster.nodes],
     "possible owners of": lambda cluster: [SetOwners(vm) for vm in cluster.vms],
 }

@@ -85,6 +85,7 @@ def inventory_gaps(cluster: Cluster, parts: ImportedParts, findings: Findings) -
     search.add_absent_node_details()
     search.add_unusable_values(findings.unreadable)
     search.add_missing_objects()
+    search.add_vm_states()
     search.add_host_needs()
     search.add_witness()
     search.add_written_gaps()
@@ -334,6 +335,11 @@ class _GapSearch:
         for number, host in self._entries["hosts"].items():
             if bad_states(host.child("VMHost"), "hosts.VMHost.VirtualMachineMigrationEnabled"):
                 self._add(Topic.LIVE_MIGRATION, missing, _Scope(nodes=(number,)))
+
+    def add_vm_states(self) -> None:
+        """Add the VMs that may run although they are off in the lab. No failover would have to find room for them."""
+        if vms := self._parts.vms.assumed_off:
+            self._add(Topic.VM_STATES, GapCause.MISSING, _Scope(vms=vms))
 
     def add_host_needs(self) -> None:
         """Add what is only missed if a VM needs it: guardians, certificates and virtual SANs."""

@@ -121,6 +121,8 @@ class InventoryVms:
         """The role of each VM that has one."""
         self.with_unshared_disk: list[VmId] = []
         """The clustered VMs with a pass-through disk that the other nodes may not have."""
+        self.assumed_off: list[VmId] = []
+        """The VMs that may be running, because the inventory has neither their state nor the memory that they hold."""
 
     def build(self, listed: list[PsObject]) -> list[VirtualMachine]:
         """Return every VM once, in the order of the file, then VMs that only the cluster lists."""
@@ -171,7 +173,7 @@ class InventoryVms:
         role = self._roles.of(guid, name)
         owner = self._owner(entry, name, role)
         clustered = self._is_clustered(entry, name, role)
-        state = self._state(entry, name, owner, role)
+        state = self._state(vm, entry, name, owner, role)
         settings = self._memory(vm, entry, name)
         assigned = (entry.memory("MemoryAssigned") or settings.startup_bytes) if state.holds_memory else 0
         processor = self._nodes.records[owner].processor
@@ -254,9 +256,14 @@ class InventoryVms:
 
     def _guest(self, entry: PsObject, state: VmState) -> Guest:
         is_controller = entry.flag("GuestIsDomainController")
-        system = entry.text("GuestSystem") or self._system
-        guest = Guest(system, self._has_components(entry, state), is_domain_controller=bool(is_controller))
-        return replace(guest, is_no_controller=is_controller is False)
+        system = entry.text("GuestSystem")
+        return Guest(
+            system or self._system,
+            self._has_components(entry, state),
+            is_domain_controller=bool(is_controller),
+            is_no_controller=is_controller is False,
+            is_system_assumed=not system,
+        )
 
     def _from_role(self, vm: VmId, role: Role, taken: set[str]) -> VirtualMachine:
         """Create a VM that only the cluster lists, because its node didn't respond."""
@@ -283,7 +290,7 @@ class InventoryVms:
             vcpus=1,
             memory=GuestMemory(MemorySettings(_ASSUMED_MEMORY)),
             assigned_bytes=_ASSUMED_MEMORY if running else 0,
-            guest=Guest(self._system),
+            guest=Guest(self._system, is_system_assumed=True),
             clients=assumed_clients(KnownGuest(_ASSUMED_MEMORY, running=running)),
             seen_features=processor.features if running else (),
             booted_vendor=processor.vendor if running else "",
@@ -349,12 +356,17 @@ class InventoryVms:
             )
         return said
 
-    def _state(self, entry: PsObject, name: str, owner: NodeId, role: Role | None) -> VmState:
+    def _state(self, vm: VmId, entry: PsObject, name: str, owner: NodeId, role: Role | None) -> VmState:
         state = entry.one_of(VM_STATES, "State", "EnabledState")
         if state is None:
             runs = bool(entry.number("MemoryAssigned")) or (role is not None and role.online)
             state = VmState.RUNNING if runs else VmState.OFF
-            self._findings.doubt(name, f"Its state is unknown. It was assumed to be {label(state)}.")
+            text = f"Its state is unknown. It was assumed to be {label(state)}."
+            if runs or entry.number("MemoryAssigned") is not None:
+                self._findings.doubt(name, text)
+            else:
+                self._findings.warn(name, text)
+                self.assumed_off.append(vm)
         elif _passing(entry):
             self._findings.doubt(name, f"Its state was changing. It was assumed to be {label(state)}.")
         if state.holds_memory and self._nodes.records[owner].state is NodeState.DOWN:

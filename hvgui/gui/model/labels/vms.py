@@ -9,6 +9,7 @@ from hvgui.cluster.records.changes import Record, Settings
 from hvgui.cluster.records.network import Link
 from hvgui.cluster.records.storage import DetachedDisk, StoragePath
 from hvgui.cluster.records.tasks import Phase, Task, TaskState
+from hvgui.cluster.records.vm_settings import Guest
 from hvgui.cluster.records.vms import VirtualMachine, VmState, computer_name_of, has_sid, sid_of
 from hvgui.cluster.rules.pool_health import drive_name
 from hvgui.cluster.values.ids import NodeId, VmId
@@ -259,6 +260,13 @@ def copy_text(cluster: Cluster, vm: VirtualMachine) -> str:
 def is_imported(cluster: Cluster) -> bool:
     """Return whether the VMs are real ones, from an inventory or a table. Neither says what is inside a guest."""
     return bool(cluster.readings.by_date or cluster.sources.origins)
+
+
+def guest_system(guest: Guest) -> str:
+    """Return a guest's operating system, or that it is unknown."""
+    if not guest.is_system_assumed:
+        return guest.system
+    return tr("Unknown (simulated as {system})", system=guest.system) if is_simulated() else tr("Unknown")
 
 
 def identity_rows(cluster: Cluster, vm: VirtualMachine) -> tuple[tuple[str, str], ...]:

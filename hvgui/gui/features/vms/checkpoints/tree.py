@@ -13,6 +13,7 @@ from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.features.vms.checkpoints.disk_chain import NOW
 from hvgui.gui.model.labels.network import connection_text
+from hvgui.gui.model.labels.vms import guest_system
 from hvgui.gui.style.icons import icon
 from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import tr
@@ -200,7 +201,7 @@ def _held_lines(cluster: Cluster, held: HeldSettings) -> tuple[tuple[str, str], 
                 limit=claims.limit_percent,
             ),
         ),
-        (tr("Guest"), f"{held.guest.system}, {drivers}"),
+        (tr("Guest"), f"{guest_system(held.guest)}, {drivers}"),
         *((adapter.name, _adapter_text(cluster, adapter)) for adapter in held.adapters),
         (tr("SCSI controllers"), str(held.scsi_controllers)),
         (tr("Notes"), held.notes or tr("None")),
