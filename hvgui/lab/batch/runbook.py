@@ -25,16 +25,14 @@ from hvgui.engine import run
 from hvgui.engine.saving import saved_world
 from hvgui.engine.state.world import Recorder, Silent, World
 from hvgui.exchange.runbook import checks
+from hvgui.exchange.runbook.maintenance_steps import DRAIN, TIMED_PARTS, maintenance_steps
 from hvgui.exchange.runbook.night_settings import with_settings_set_back
 from hvgui.exchange.runbook.plan import FinalNode, Runbook, RunbookStep, StepForecast, with_unique_parameters
 from hvgui.exchange.runbook.preflight import preflight_checks
 from hvgui.exchange.runbook.steps import (
     CHOSEN_BY_CLUSTER,
-    DRAIN,
     LEAVES_NO_TRACE,
     ONLY_SIMULATED,
-    TIMED_PARTS,
-    maintenance_steps,
     step_of,
     why_no_step,
     with_forecast,

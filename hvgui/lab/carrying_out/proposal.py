@@ -17,9 +17,10 @@ from hvgui.cluster.values.units import MIB, format_bytes, nanoseconds
 from hvgui.engine.saving import saved_world
 from hvgui.exchange.following.step_records import RealStepKind, StepGoal
 from hvgui.exchange.runbook.checks import node_is
+from hvgui.exchange.runbook.node_steps import UNDO_DRAIN
 from hvgui.exchange.runbook.plan import RunbookStep
 from hvgui.exchange.runbook.script import assignments, single_step_script
-from hvgui.exchange.runbook.steps import UNDO_DRAIN, step_of, with_result_checks
+from hvgui.exchange.runbook.steps import step_of, with_result_checks
 from hvgui.exchange.runbook.vm_checks import is_as_it_was_read
 from hvgui.lab.batch.runbook import replay_as_runbook
 from hvgui.lab.carrying_out.allowed import KINDS, migrations_on, nodes_of, objections_to_step, vm_of

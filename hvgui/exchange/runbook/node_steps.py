@@ -1,0 +1,205 @@
+"""The runbook steps that take nodes out of service: draining, and storage maintenance mode."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator, Mapping, Sequence
+
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.nodes import NodeState
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.values.names import list_names
+from hvgui.exchange.runbook import checks
+from hvgui.exchange.runbook.plan import (
+    RunbookStep,
+    unattended_commands,
+)
+from hvgui.exchange.runbook.step_parts import arc_warnings, with_hosts
+from hvgui.requests.checks.drain_checks import bound_vms
+from hvgui.requests.core.powershell import (
+    commands_of,
+    get,
+    get_role,
+    is_2012,
+    on_node,
+    quoted,
+    quoted_list,
+    steps,
+    wherever_it_is,
+)
+from hvgui.requests.core.problems import vm_names
+from hvgui.requests.core.request import NodeRequest, node_name
+from hvgui.requests.nodes.maintenance import (
+    RESTART_MINUTES,
+)
+from hvgui.requests.nodes.pause_and_drain import (
+    VM_RESOURCES,
+    VMS_LEAVE,
+)
+from hvgui.requests.storage.pool import (
+    EnableStorageMaintenance,
+    StorageMaintenanceRequest,
+)
+from hvgui.requests.vms.lifecycle import (
+    SaveVm,
+    VmRequest,
+)
+
+UNDO_DRAIN = "Undo-Drain"
+"""Resumes the nodes that a failed drain has left paused."""
+_STOP_MINUTES = 15
+"""How long the script waits for a VM that it shuts down or saves."""
+
+
+def taking_out(step: RunbookStep, request: NodeRequest, cluster: Cluster, stopped: Collection[VmId]) -> RunbookStep:
+    """Return the step with checks that the cluster can do without a node that is still a member."""
+    node = cluster.nodes.get(request.node)
+    if node is None or not node.is_up:
+        return step
+    repaired = checks.pool_can_spare(cluster, node.id, is_paused=node.state is NodeState.PAUSED)
+    return replace(step, before=(*step.before, *checks.is_healthy(cluster, stopped), *repaired), takes_node_out=True)
+
+
+def draining_by_hand(step: RunbookStep, cluster: Cluster, node: NodeId) -> RunbookStep:
+    """Return the step in which a person drains a node, takes it down and brings it back."""
+    names = (node_name(cluster, node),)
+    is_back = checks.node_is(cluster, node, "Paused" if cluster.nodes[node].state is NodeState.PAUSED else "Up")
+    return replace(
+        step,
+        before=(*step.before, *checks.has_no_unclustered_vms(cluster, node)),
+        after=(is_back, *step.after),
+        patience_minutes=RESTART_MINUTES,
+        takes_down=names if is_2012(cluster) else (),
+        drains=names,
+    )
+
+
+def drain_step(
+    cluster: Cluster,
+    nodes: Sequence[NodeId],
+    stopped: Collection[VmId],
+    stops: Mapping[VmId, VmRequest],
+    *,
+    notes_vms: bool = False,
+    with_drives: Sequence[NodeId] = (),
+) -> RunbookStep:
+    """Drain nodes together, once the cluster is healthy and the other nodes can host their VMs.
+
+    `stops` has the VMs that can't move. `notes_vms`: the script moves the others back. The drives of the nodes
+    `with_drives` are in storage maintenance mode afterward.
+    """
+    offline = [checks.vm_is(cluster, vm, "Offline") for vm in stops]
+    run = steps(
+        *_undo_drain(cluster, nodes),
+        *(_stop_command(cluster, stop) for stop in stops.values()),
+        *(f"Wait-For {{ {check} }} {_STOP_MINUTES}" for check in offline),
+        f"Save-Home {node_list(cluster, nodes)}" if notes_vms else "",
+        *_drain_commands(cluster, nodes, only_running=bool(stops)),
+        *(f"Start-StorageMaintenance {node_list(cluster, (node,))}" for node in with_drives),
+    )
+    repaired = f"Wait-PoolToDrain {node_list(cluster, nodes)}{checks.offline_disks(cluster)}"
+    in_maintenance = (checks.storage_maintenance_is(cluster, node, "On") for node in with_drives)
+    bound = (vm for node in nodes for vm in bound_vms(cluster, node))
+    still_online = checks.is_healthy(cluster, dict.fromkeys((*stopped, *stops, *bound)))[0]
+    staying_bytes = sum(cluster.vms[vm].assigned_bytes for vm in stops)
+    verb = "Save" if all(isinstance(stop, SaveVm) for stop in stops.values()) else "Shut down"
+    step = RunbookStep(
+        f"{f'{verb} {vm_names(cluster, list(stops))} and drain' if stops else 'Drain'} {node_title(cluster, nodes)}",
+        unattended_commands(run),
+        (
+            *checks.can_be_drained(cluster, *nodes, staying_bytes=staying_bytes),
+            *((repaired, f"Wait-Merge -On {node_list(cluster, nodes)}") if is_2012(cluster) else ()),
+            "Wait-Moves",
+            *checks.is_healthy(cluster, (*stopped, *stops)),
+        ),
+        (*are_drained(cluster, nodes), *offline, *in_maintenance, still_online),
+        60,
+        takes_node_out=True,
+        drains=node_names(cluster, nodes),
+        remarks=(warnings := arc_warnings(cluster, stops.values())),
+        warnings=warnings,
+    )
+    return with_hosts(step, cluster)
+
+
+def _undo_drain(cluster: Cluster, nodes: Sequence[NodeId]) -> Iterator[str]:
+    """Resume the nodes that a failed drain has left paused."""
+    if is_2012(cluster):
+        yield f"{UNDO_DRAIN} {node_list(cluster, nodes)}{checks.offline_disks(cluster)}"
+    else:
+        yield from (if_paused(cluster, node, on_node(cluster, "Resume-ClusterNode", node)) for node in nodes)
+
+
+def if_paused(cluster: Cluster, node: NodeId, text: str) -> str:
+    """Return commands that only run while a node is paused."""
+    is_paused = f"({get('Get-ClusterNode', node_name(cluster, node))}).State -eq 'Paused'"
+    return f"if ({is_paused}) {{ {'; '.join(commands_of(text))} }}"
+
+
+def _drain_commands(cluster: Cluster, nodes: Sequence[NodeId], *, only_running: bool) -> Iterator[str]:
+    if not is_2012(cluster):
+        # All are paused first, so that no VM moves to another one of them.
+        yield from (on_node(cluster, "Suspend-ClusterNode", node) for node in nodes)
+        running = f"{VM_RESOURCES} | Where-Object {{ $_.State -eq 'Online' }}"
+        leave = VMS_LEAVE.replace(VM_RESOURCES, running) if only_running else VMS_LEAVE
+        yield from (f"{get('Get-ClusterNode', node_name(cluster, node))} | {leave}" for node in nodes)
+    elif len(nodes) > 1:
+        yield f"Invoke-Drain {node_list(cluster, nodes)}"
+    else:
+        yield f"{on_node(cluster, 'Suspend-ClusterNode', nodes[0])} -Drain -Wait"
+
+
+def _stop_command(cluster: Cluster, stop: VmRequest) -> str:
+    """Stop a clustered VM that still runs."""
+    command = wherever_it_is(cluster, stop.vm, stop.powershell(cluster))
+    return f"if (({get_role(cluster, stop.vm)}).State -eq 'Online') {{ {command} }}"
+
+
+def are_drained(cluster: Cluster, nodes: Sequence[NodeId]) -> tuple[str, ...]:
+    """Check that nodes are paused and have no running VMs that could leave."""
+    return (nodes_are(cluster, nodes, "Paused"), *(checks.is_drained(cluster, node) for node in nodes))
+
+
+def nodes_are(cluster: Cluster, nodes: Sequence[NodeId], state: str) -> str:
+    """Check the state of nodes."""
+    return f"Assert-Node {node_list(cluster, nodes)} {state}"
+
+
+def node_names(cluster: Cluster, nodes: Sequence[NodeId]) -> tuple[str, ...]:
+    """Return the names of nodes."""
+    return tuple(node_name(cluster, node) for node in nodes)
+
+
+def node_list(cluster: Cluster, nodes: Sequence[NodeId]) -> str:
+    """Return nodes as an argument in PowerShell."""
+    return quoted_list(node_names(cluster, nodes))
+
+
+def node_title(cluster: Cluster, nodes: Sequence[NodeId]) -> str:
+    """Return nodes for a title."""
+    return list_names(node_names(cluster, nodes), len(nodes))
+
+
+def storage_mode_step(cluster: Cluster, request: StorageMaintenanceRequest, *, is_paused: bool) -> RunbookStep:
+    """Turn storage maintenance mode on or off, unless it is so already, as after a step that is repeated."""
+    node, is_on = request.node, isinstance(request, EnableStorageMaintenance)
+    name = quoted(node_name(cluster, node))
+    run = (f"Start-StorageMaintenance {name}",) if is_on else end_of_storage_mode(name)
+    before = checks.pool_can_spare(cluster, node, is_paused=is_paused) if is_on else ()
+    after = (checks.storage_maintenance_is(cluster, node, "On" if is_on else "Off"),)
+    if not is_on and node in cluster.pool.drained:
+        return RunbookStep(request.title(cluster), (f"Stop-StorageMaintenance {name} -IfOwn",))  # the resume ends it
+    return with_hosts(RunbookStep(request.title(cluster), run, before, after, 15, takes_node_out=is_on), cluster)
+
+
+def ending_storage_mode(resume: RunbookStep, cluster: Cluster, node: NodeId) -> RunbookStep:
+    """Return the step that resumes a node whose drives are out of the pool since its drain."""
+    name = quoted(node_name(cluster, node))
+    run = (f"Stop-StorageMaintenance {name} -IfOwn", *resume.run, f"Clear-StorageMaintenance {name}")
+    return replace(resume, run=run, after=(*resume.after, checks.storage_maintenance_is(cluster, node, "Off")))
+
+
+def end_of_storage_mode(name: str) -> tuple[str, ...]:
+    """Return the commands that end storage maintenance mode. `name` is a literal."""
+    return f"Stop-StorageMaintenance {name}", f"Clear-StorageMaintenance {name}"

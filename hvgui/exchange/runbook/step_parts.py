@@ -1,0 +1,44 @@
+"""What steps of every kind need to know about their cluster: servers, roles by ID, and the limits of Azure Arc."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.values.ids import VmId
+from hvgui.exchange.runbook.plan import (
+    RunbookStep,
+    literals_and_comments,
+)
+from hvgui.requests.core.azure_arc import arc_problems
+from hvgui.requests.core.powershell import (
+    has_id,
+    quoted,
+)
+from hvgui.requests.core.request import Request
+
+
+def with_hosts(step: RunbookStep, cluster: Cluster) -> RunbookStep:
+    """Return the step with the servers that its commands and checks name."""
+    texts = literals_and_comments((*step.before, *step.run))
+    named = [node for node in cluster.nodes.values() if quoted(node.name) in texts]
+    return replace(
+        step,
+        hosts=tuple(node.name for node in named if node.is_member),
+        outside=tuple(node.name for node in named if not node.is_member),
+    )
+
+
+def role_ids(cluster: Cluster, vms: Iterable[VmId | None]) -> dict[str, str]:
+    """Return the IDs of clustered VMs by the names of their roles, as literals. A VM that the lab made has none."""
+    machines = (cluster.vms[vm] for vm in vms if vm is not None and vm in cluster.vms)
+    return {quoted(vm.role_name): quoted(vm.guid) for vm in machines if vm.highly_available and has_id(vm)}
+
+
+def arc_warnings(cluster: Cluster, requests: Iterable[Request]) -> tuple[str, ...]:
+    """Return what Azure Local says against these requests for VMs that Azure Arc manages."""
+    of_vms = ((request, cluster.vms.get(getattr(request, "vm", VmId(-1)))) for request in requests)
+    found = (arc_problems(cluster, vm, request.arc_limit(vm)) for request, vm in of_vms if vm is not None)
+    return tuple(str(problem) for problems in found for problem in problems)
