@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import GapCause
@@ -18,7 +18,7 @@ from hvgui.lab.carrying_out.evidence import is_unread
 from hvgui.requests.checks.disk_plan import NewDisk
 from hvgui.requests.core.azure_arc import ARC_CODE
 from hvgui.requests.core.powershell import has_id, is_2012, quoted
-from hvgui.requests.core.problems import Problem, blockers
+from hvgui.requests.core.problems import Problem, blockers, vm_names
 from hvgui.requests.core.request import Request
 from hvgui.requests.migration.live_migration import CancelMigration, LiveMigrate
 from hvgui.requests.nodes.pause_and_drain import DrainNode, ResumeNode
@@ -154,14 +154,14 @@ def objections_to_step(step: RunbookStep, request: Request, cluster: Cluster) ->
 
 def relevant_facts(request: Request, cluster: Cluster) -> dict[str, object]:
     """Return what a forecast rests on, by the clause that says that it has changed. A step is only sent while all of
-    it is as it was."""
+    it is as it was. Facts about other VMs are sets of tuples that begin with the VM."""
     involved, vm = nodes_of(request, cluster), vm_of(request, cluster)
     own = None if vm is None else (vm.guid, vm.owner, vm.state, vm.task)
     if isinstance(request, CancelMigration):
         return {_OWN_CHANGE: own}
     nodes = {node.id: (node.state, node.drain, node.unanswered_since_ns is None) for node in cluster.nodes.values()}
-    neighbors = {each.id: (each.owner, each.state) for each in cluster.vms.values() if each.owner in involved}
-    moves = migrations_on(involved, cluster)
+    neighbors = {(each.id, each.owner, each.state) for each in cluster.vms.values() if each.owner in involved}
+    moves = {(cluster.tasks[task].vm, task) for task in migrations_on(involved, cluster)}
     volumes = {volume.id: volume.state for volume in cluster.volumes.values()}
     witness = (cluster.quorum.share_up, {lun.id: lun.up for lun in cluster.luns.values()})
     settings = None if vm is None else (vm.memory.settings, [disk.key for disk in vm.disks], len(vm.snapshots))
@@ -169,7 +169,20 @@ def relevant_facts(request: Request, cluster: Cluster) -> dict[str, object]:
         "a node's state has changed": nodes,
         _OWN_CHANGE: own,
         "the VM's memory, disks or checkpoints have changed": settings,
-        "a migration has begun or ended": moves,
-        "a VM on a node involved has moved, started or stopped": neighbors,
+        "a migration of {vms} has begun or ended": moves,
+        "{vms} moved, started or stopped": neighbors,
         "the state of storage or the witness has changed": (volumes, witness),
     }
+
+
+def change_since(earlier: Mapping[str, object], request: Request, cluster: Cluster) -> str:
+    """Return the clause that says what has changed since `relevant_facts` returned these, or nothing."""
+    for change, facts in relevant_facts(request, cluster).items():
+        before = earlier[change]
+        if facts == before:
+            continue
+        if isinstance(facts, set) and isinstance(before, set):
+            vms = sorted({vm for vm, *_ in facts ^ before if vm in cluster.vms})
+            return change.format(vms=vm_names(cluster, vms) if vms else "a VM")
+        return change
+    return ""

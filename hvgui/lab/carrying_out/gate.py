@@ -23,7 +23,7 @@ from hvgui.exchange.following.step_records import (
     StepGoal,
     StepRecord,
 )
-from hvgui.lab.carrying_out.allowed import objections, relevant_facts
+from hvgui.lab.carrying_out.allowed import change_since, objections, relevant_facts
 from hvgui.lab.carrying_out.evidence import NEEDS_FULL_READING, evidence_of
 from hvgui.lab.carrying_out.proposal import StepProposal, as_read, proposal_from_state, proposal_to_cancel
 from hvgui.lab.carrying_out.senders import StepSender, signed_in_user
@@ -193,9 +193,8 @@ class ChangeGate:
         last, cluster = self._present(proposal.request)
         if self._age_ms(basis.read_ms) > MAX_FORECAST_AGE_MS:
             raise LabError("Nothing was sent, because the forecast is more than two minutes old. Check again.")
-        for change, facts in relevant_facts(proposal.request, cluster).items():
-            if facts != basis.facts[change]:
-                raise LabError(f"Nothing was sent, because {change} since the forecast. Check again.")
+        if change := change_since(basis.facts, proposal.request, cluster):
+            raise LabError(f"Nothing was sent, because {change} since the forecast. Check again.")
         self._require_free(proposal.goal, last)
         step, goal, now_ms = proposal.step, proposal.goal, self._session.now_ms()
         sent = SentStep(now_ms, proposal.id, step.title, self.user, goal, proposal.commands, step.forecast.seconds)

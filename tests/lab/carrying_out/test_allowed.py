@@ -16,7 +16,7 @@ from hvgui.engine import run
 from hvgui.engine.new_world import new_world
 from hvgui.engine.state.world import Silent
 from hvgui.exchange.runbook.plan import RunbookStep
-from hvgui.lab.carrying_out.allowed import objections, objections_to_step, relevant_facts
+from hvgui.lab.carrying_out.allowed import change_since, objections, objections_to_step, relevant_facts
 from hvgui.requests.migration.live_migration import CancelMigration
 from hvgui.requests.nodes.pause_and_drain import PauseNode, ResumeNode
 from hvgui.requests.storage.disks import AddDisks
@@ -147,7 +147,16 @@ def test_only_the_commands_of_its_kind_are_sent_and_only_by_id(kind, commands, i
     ],
 )
 def test_a_forecast_rests_on_its_vm_its_neighbors_and_the_state_of_the_cluster(later, matters):
-    assert (relevant_facts(MIGRATE, Cluster(later)) != relevant_facts(MIGRATE, Cluster(RECORD))) is matters
+    assert bool(change_since(relevant_facts(MIGRATE, Cluster(RECORD)), MIGRATE, Cluster(later))) is matters
+
+
+@pytest.mark.parametrize("later", [changed("vms", 2, owner=1), with_task(2, 2, 1)])
+def test_another_vm_that_holds_up_a_step_is_named(later):
+    records = [changed("vms", 2, record, name="{Other}") for record in (RECORD, later)]
+    for before, after in (records, records[::-1]):
+        change = change_since(relevant_facts(MIGRATE, Cluster(before)), MIGRATE, Cluster(after))
+        assert "{Other}" in change
+        assert RECORD.vms[1].name not in change
 
 
 def test_only_its_own_vm_holds_up_a_cancellation():
