@@ -47,7 +47,11 @@ _PRICES = {
     ReasonCode.LOW_ON_MEMORY: "Low on memory",
     ReasonCode.RULE_BROKEN: "A rule is broken",
 }
-_LACKS = {ReasonCode.PROCESSORS_SHORT: ": too few processors", ReasonCode.MEMORY_SHORT: ": too little memory"}
+_LACKS = {
+    ReasonCode.PROCESSORS_SHORT: ": too few processors",
+    ReasonCode.MEMORY_SHORT: ": too little memory",
+    ReasonCode.NO_FAILOVER_LEFT: ": no failover left",
+}
 _AMOUNTS = {
     ReasonCode.VMS_STOPPED: 0.75,
     ReasonCode.NOT_CLUSTERED: 0.6,

@@ -84,6 +84,7 @@ def test_vm_that_has_used_up_its_failovers_takes_away_n_minus_1_until_its_period
     found = assess(lab.world.cluster)
     assert found.n_minus_1 == "no"
     assert any(f"{vm} stays failed after too many recent failovers" in one.sentence for one in found.troubles)
+    assert any(one.title.endswith(": no failover left") for one in found.troubles)
     assert lab.health().findings[0].title == f"{vm} has used up its failovers"
     again = lab.fork()
     again.ask(CrashNode(NodeId(1)))
