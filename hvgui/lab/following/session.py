@@ -191,7 +191,7 @@ class FollowedSession(ClusterSession):
         return self.follower.clock.in_ms(self._present_ns()) if self._source is None else self._source.now_ms()
 
     def record_step(self, record: StepRecord) -> str:
-        """Write a record to the disk, and return why that has failed, or nothing."""
+        """Write a record to the disk, and return why that has failed, or nothing. Only for the session's thread."""
         if self._recorder is None:
             return self._status.why_not_recording or f"{self.name} isn't being recorded."
         self._recorder.add(record)

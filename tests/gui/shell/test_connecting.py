@@ -2,8 +2,17 @@
 
 from __future__ import annotations
 
+from concurrent.futures import Future
+
 from hvgui.exchange.following.step_records import RealStepKind, SentStep, StepGoal
 from hvgui.gui.shell.following.connecting import follow_practice_cluster
+
+
+def _recorded(session, step):
+    """Only the session's own thread may write to its recording."""
+    answer = Future()
+    session.post(lambda: answer.set_result(session.record_step(step)))
+    return answer.result(60)
 
 
 def test_practice_cluster_says_that_it_has_started_over_if_steps_were_carried_out_on_it() -> None:
@@ -12,6 +21,6 @@ def test_practice_cluster_says_that_it_has_started_over_if_steps_were_carried_ou
         session, _ = follow_practice_cluster(lambda _: None)
         step = SentStep(session.now_ms(), number, "Start APP01", "me", StepGoal(RealStepKind.START, "HV01"), "")
         notices.append(session.notice)
-        assert session.record_step(step) == ""
+        assert _recorded(session, step) == ""
         session.close()
     assert ["starts over" in notice for notice in notices] == [False, True]
