@@ -16,7 +16,7 @@ from hvgui.exchange.inventory.sections.nodes import first_build
 from hvgui.exchange.runbook import checks
 from hvgui.exchange.runbook.node_steps import (
     are_drained,
-    drain_step,
+    batch_drain_step,
     end_of_storage_mode,
     if_paused,
     node_list,
@@ -130,7 +130,7 @@ class _Batch:
         cluster, nodes = self._cluster, self._nodes
         if self._awaits_repair and any(one.step is PlanStep.WAITING for one in self._turns[0].steps):
             yield WAIT, NightStep.REPAIR, self._repair_step("before")
-        drain = drain_step(
+        drain = batch_drain_step(
             cluster, nodes, self._stopped, self._stops, notes_vms=self._request.failback, with_drives=self._with_drives
         )
         if self._takes_down:

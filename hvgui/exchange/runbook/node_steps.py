@@ -75,7 +75,12 @@ def draining_by_hand(step: RunbookStep, cluster: Cluster, node: NodeId) -> Runbo
     )
 
 
-def drain_step(
+def drain_step(cluster: Cluster, node: NodeId, stopped: Collection[VmId] = ()) -> RunbookStep:
+    """Drain a node once the cluster is healthy and the other nodes can host its VMs."""
+    return batch_drain_step(cluster, (node,), stopped, {})
+
+
+def batch_drain_step(
     cluster: Cluster,
     nodes: Sequence[NodeId],
     stopped: Collection[VmId],
@@ -84,10 +89,9 @@ def drain_step(
     notes_vms: bool = False,
     with_drives: Sequence[NodeId] = (),
 ) -> RunbookStep:
-    """Drain nodes together, once the cluster is healthy and the other nodes can host their VMs.
+    """Drain nodes together. `stops` has the VMs that can't move. `notes_vms`: the script moves the others back.
 
-    `stops` has the VMs that can't move. `notes_vms`: the script moves the others back. The drives of the nodes
-    `with_drives` are in storage maintenance mode afterward.
+    The drives of the nodes `with_drives` are in storage maintenance mode afterward.
     """
     offline = [checks.vm_is(cluster, vm, "Offline") for vm in stops]
     run = steps(

@@ -177,7 +177,7 @@ def step_of(
     reality. For `stopped`, see `checks.is_healthy`.
     """
     if isinstance(request, DrainNode):
-        return drain_step(cluster, (request.node,), stopped, {})
+        return drain_step(cluster, request.node, stopped)
     if isinstance(request, StorageMaintenanceRequest) and request.node in cluster.pool.nodes:
         return storage_mode_step(cluster, request, is_paused=cluster.nodes[request.node].state is NodeState.PAUSED)
     is_placed &= not isinstance(request, _ON_ANY_NODE)
