@@ -27,7 +27,10 @@ if "QT_QPA_PLATFORM" not in os.environ:
     draw_off_screen()
 
 pytest_plugins = ["strictness"]
-SLOW_FOLDERS = ("bench", "guide", "stories", "exchange", "gui", "engine", "cli", "simulation", "lab")
+SLOW_FIRST = (
+    *("bench", "guide", "stories", "exchange", "test_house.py", "test_strictness.py", "requests/verdicts"),
+    *("gui", "engine", "cli", "simulation", "packaging", "lab"),
+)
 """These run first, in this order. Short files come last, so that no process waits for another at the end."""
 
 
@@ -50,9 +53,9 @@ def pytest_collection() -> Generator[None, object, object]:
 
 
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
-    """Put the slow folders first."""
-    places = {f"tests/{folder}": place for place, folder in enumerate(SLOW_FOLDERS)}
-    items.sort(key=lambda item: places.get("/".join(item.nodeid.split("/")[:2]), len(places)))
+    """Put the slow folders and files first."""
+    starts = [*(f"tests/{path}" for path in SLOW_FIRST), ""]
+    items.sort(key=lambda item: next(place for place, start in enumerate(starts) if item.nodeid.startswith(start)))
 
 
 def pytest_collection_finish() -> None:

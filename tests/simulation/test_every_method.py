@@ -82,7 +82,7 @@ def test_every_method_works_or_says_why_not(platform: str, tmp_path: Path) -> No
     first.run_until_idle()
     names = sorted(name for name in dir(Lab) if not name.startswith("_") and name not in MAKERS)
     for name in names:
-        for _ in range(1 if name in SLOW else short_or_long(2, 3)):
+        for _ in range(1 if name in SLOW else short_or_long(1, 3)):
             lab = first.fork()
             # Alone, and in the middle of whatever two others have begun.
             for before in chance.sample(sorted(set(names) - SLOW - {"run_until_idle"}), chance.choice((0, 2))):

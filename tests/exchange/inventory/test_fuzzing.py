@@ -21,7 +21,7 @@ from long_form import short_or_long
 DATA = Path(__file__).parents[1] / "data"
 FILES = sorted(DATA.glob("*.json"))
 RELAXED = settings(
-    max_examples=short_or_long(35, 120),
+    max_examples=short_or_long(15, 120),
     deadline=None,
     suppress_health_check=[HealthCheck.function_scoped_fixture, HealthCheck.too_slow],
 )

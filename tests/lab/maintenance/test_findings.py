@@ -55,6 +55,7 @@ from hvgui.lab.maintenance.night import run_night
 from hvgui.lab.maintenance.planning import plan_maintenance
 from hvgui.lab.maintenance.ways_out import with_ways_out_of_other_runs
 from hvgui.requests.nodes.maintenance import UpdateFunctionalLevel, UpgradeNodes
+from long_form import short_or_long
 from pool_labs import pool_record
 from site_labs import stored, two_sites
 from small_cluster import small_record
@@ -480,7 +481,7 @@ def test_way_out_of_other_runs_has_to_help_with_every_seed(last_is_fine: bool) -
     assert "To avoid it" in finding.text
 
 
-@pytest.mark.parametrize("seed", range(4))
+@pytest.mark.parametrize("seed", short_or_long((0, 2, 3), tuple(range(8))))
 def test_random_lab_has_no_downtime_that_the_forecast_omits(seed: int) -> None:
     dice = Random(seed)
     record = pool_chaos_record(seed) if seed % 4 == 3 else chaos_record(seed)

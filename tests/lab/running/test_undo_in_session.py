@@ -35,6 +35,7 @@ from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.nodes.membership import AddNode
 from hvgui.requests.nodes.servers import NewServer
 from hvgui.requests.vms.lifecycle import PauseVm, ResumeVm, TurnOffVm
+from long_form import short_or_long
 
 PATIENCE_SECONDS = 60.0
 ROOT = Path(__file__).parents[3]
@@ -258,7 +259,9 @@ def test_verify_names_the_first_difference(
 
 
 @pytest.mark.skipif(sys.platform == "win32", reason="the harness kills as POSIX does")
-@pytest.mark.parametrize(("harness", "count"), [("kills.py", "--kills=1"), ("mutated_labs.py", "--files=10")])
+@pytest.mark.parametrize(
+    ("harness", "count"), [("kills.py", "--kills=1"), ("mutated_labs.py", f"--files={short_or_long(4, 10)}")]
+)
 def test_fuzz_harnesses_find_nothing(harness: str, count: str) -> None:
     """Manual runs use thousands of kills and files."""
     script = ROOT / "tests" / "bench" / harness

@@ -24,8 +24,8 @@ from less_knowledge import with_less_knowledge
 from long_form import IS_LONG, short_or_long
 from tight_clusters import tight_cluster
 
-_IN_SUITE = ("article-lab", "small-business-2", "medium-business", "hyperconverged-2", "inherited-cluster")
-"""The others are earlier editions of these, or have thousands of VMs."""
+_IN_SUITE = ("article-lab", "small-business-2", "hyperconverged-2", "inherited-cluster")
+"""The others are earlier editions of these, or larger."""
 
 
 @pytest.mark.parametrize("name", names_with_editions() if IS_LONG else _IN_SUITE)

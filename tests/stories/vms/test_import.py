@@ -33,6 +33,7 @@ from hvgui.requests.checks.migration_checks import alone_problems
 from hvgui.requests.vms.create_and_delete import DeleteVm
 from live_dialogs import assert_in_view, assert_moves, assert_working, last_value, pause, right_click
 from lockstep import PATIENCE_SECONDS, finish_deferred_work
+from long_form import short_or_long
 from small_cluster import CLIENTS
 from snapshot_labs import snapshot_lab, take_snapshot
 from storage_labs import VOLUME2, busy_guest, storage_record
@@ -112,9 +113,12 @@ def _lines(tree: QTreeWidget) -> list[list[str]]:
     return [[item.text(column) for column in range(tree.columnCount())] for item in items if item is not None]
 
 
-@pytest.mark.parametrize("entry", [IMPORT, COPY])
+_OF_2008, _OF_TODAY = ("article-lab", "TEST01", "TEST02"), ("todays-business", "DC01", "DC05")
+
+
 @pytest.mark.parametrize(
-    ("lab", "name", "new_name"), [("article-lab", "TEST01", "TEST02"), ("todays-business", "DC01", "DC05")]
+    ("lab", "name", "new_name", "entry"),
+    [(*_OF_2008, IMPORT), (*_OF_TODAY, COPY), *short_or_long([], [(*_OF_2008, COPY), (*_OF_TODAY, IMPORT)])],
 )
 def test_import_from_right_click_to_running_copy(
     qtbot: QtBot, furnished: Furnish, tmp_path: Path, *, lab: str, name: str, new_name: str, entry: str
