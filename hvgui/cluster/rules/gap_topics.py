@@ -60,7 +60,7 @@ TOPICS: dict[Topic, TopicRules] = {
     Topic.CLUSTER_CONDITION: TopicRules(_CLUSTER, (), "some health data of the cluster"),
     Topic.SETUP: TopicRules(_CLUSTER, (), "how the real cluster is set up"),
     Topic.VMS: TopicRules(_NODES, (*_MOVES, Question.SPACE), "the list of VMs"),
-    Topic.VM_STATES: TopicRules(_VMS, _MOVES, "the state", "start each VM in a lab"),
+    Topic.VM_STATES: TopicRules(_VMS, _MOVES, "the state", "use a lab to start each VM that really runs"),
     Topic.VM_MEMORY: TopicRules(_VMS, _MOVES, "the memory", "enter it in the VM's settings", Input.VM_MEMORY),
     Topic.VM_DISKS: TopicRules(_VMS, (*_MOVES, Question.SPACE), "the disks"),
     Topic.UNSHARED_DISKS: TopicRules(_VMS, _MOVES, "other nodes' access to the pass-through disk"),

@@ -39,6 +39,7 @@ _STILL_OPEN_FOR: dict[Topic, Callable[[VirtualMachine], bool]] = {
     Topic.PREFERRED_OWNERS: lambda vm: vm.highly_available and not vm.preferred_owners,
     Topic.UNSHARED_DISKS: lambda vm: vm.highly_available and any(disk.kind is DiskKind.PHYSICAL for disk in vm.disks),
 }
+_OF_FREE_MEMORY = (Topic.NODE, Topic.NODE_MEMORY, Topic.VMS, Topic.VM_STATES, Topic.VM_MEMORY)
 _ALL_OF = {About.NODES: " of the nodes", About.VMS: " of the VMs", About.VOLUMES: " of the volumes"}
 _READ_AGAIN = "Read the cluster again as an administrator of all nodes"
 _REMEDIES = {
@@ -75,6 +76,28 @@ def is_memory_unread(cluster: Cluster, node: NodeId) -> bool:
     gaps = (gap for gap in cluster.gaps.gaps if gap.topic in (Topic.NODE, Topic.NODE_MEMORY) and node in gap.nodes)
     unread = (gap for gap in gaps if gap.cause is not GapCause.UNANSWERED)
     return any(node in left.nodes for gap in unread if (left := _open_part(cluster, gap)))
+
+
+def doubt_on_free_memory(cluster: Cluster, node: NodeId) -> FactGap | None:
+    """Return a gap that leaves open how much memory a node has free: of the node itself, or of VMs on it."""
+    for gap in (*cluster.gaps.gaps, *(noted := _noted_gaps(cluster))):
+        if gap.topic not in _OF_FREE_MEMORY or gap.cause in (GapCause.NOT_ASKED, GapCause.UNANSWERED):
+            continue
+        if TOPICS[gap.topic].about is About.NODES:
+            part = replace(gap, nodes=(node,)) if node in gap.nodes else None
+        else:
+            there = (cluster.vms[vm] for vm in gap.vms if vm in cluster.vms and cluster.vms[vm].owner == node)
+            vms = tuple(vm.id for vm in there if vm.assigned_bytes or gap.topic is Topic.VM_STATES)
+            part = replace(gap, nodes=(), vms=vms) if vms else None
+        if part is not None and (left := part if gap in noted else _open_part(cluster, part)):
+            return left
+    return None
+
+
+def is_assumed_off(cluster: Cluster, vm: VirtualMachine) -> bool:
+    """Return whether a VM is only off because its state wasn't read."""
+    gaps = (gap for gap in cluster.gaps.gaps if gap.topic is Topic.VM_STATES)
+    return vm.state is VmState.OFF and any(vm.id in gap.vms for gap in gaps)
 
 
 def is_only_assumed(cluster: Cluster, topic: Topic, subject: Node | VirtualMachine) -> bool:

@@ -49,7 +49,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.balancing import Policy
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.rating import Rating
-from hvgui.cluster.rules.gaps import is_memory_unread
+from hvgui.cluster.rules.gaps import doubt_on_free_memory
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.commands.command import MenuEntry
@@ -122,7 +122,7 @@ def target_row(cluster: Cluster, target: Target) -> TargetRow:
     tone = "" if first is None and not target.uncovered else "warning" if target.is_suitable else "bad"
     note = tr("Afterwards {left}", left=target.explanation) if first is None else str(first)
     free = tr("{size} free", size=format_bytes(max(0, cluster.free_bytes_on(target.node))))
-    if is_memory_unread(cluster, target.node):
+    if doubt_on_free_memory(cluster, target.node):
         free = tr("not read")
     why, spoken = why_html(cluster, target), why_text(cluster, target)
     return TargetRow(target.node, node_name(cluster, target.node), target.stars, free, note, tone, why, spoken)

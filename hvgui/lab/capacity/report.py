@@ -464,7 +464,7 @@ def _filled(card: CapacityCard, ending: str, months: int) -> CapacityCard:
         detail = f"{used} used; the limit isn't known" if resource.is_in_bytes else "The limit isn't known"
         return replace(card, answer=runway.text, detail=detail)
     if resource.kind == "cpu":
-        detail = f"{used} {'as read' if resource.doubt else 'at the usual peak'}{ending}"
+        detail = f"{used} {'at the present load' if resource.doubt else 'at the usual peak'}{ending}"
     elif resource.is_exceeded and resource.used <= resource.limit:
         detail = f"{used} used, and not all VMs fit{ending}"
     else:

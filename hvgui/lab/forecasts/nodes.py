@@ -107,7 +107,7 @@ def forecast_drain(
     drives = _drives_text(world.cluster, fork.cluster)
     notes = [Remark(Rating.IN_PROGRESS, drives)] if drives else []
     gaps = doubts(world.cluster, Question.DRAIN)
-    unread = [f"That isn't certain, because {gap_clause(world.cluster, gap)}." for gap in gaps[:1]]
+    unread = [f"This forecast isn't certain, because {gap_clause(world.cluster, gap)}." for gap in gaps[:1]]
     notes += (Remark(Rating.UNKNOWN, sentence) for sentence in unread)
     return Forecast(
         result,

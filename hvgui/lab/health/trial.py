@@ -8,8 +8,10 @@ from functools import partial
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.gaps import Question
 from hvgui.cluster.results.assessment import Aspect
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.rules.gaps import doubts, gap_clause
 from hvgui.cluster.rules.past_use import days_until_full
 from hvgui.cluster.values.calendar import DAY_NS, span_text
 from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
@@ -132,7 +134,11 @@ def _result(then: HealthEvidence, finding: HealthFinding, seconds: float) -> Fix
         return FixFigure(
             _AFTER, f"All volumes are healthy{f' after {about(seconds)}' if seconds else ''}.", Rating.GOOD
         )
-    return _after_failure(then, first)
+    figure, gaps = _after_failure(then, first), doubts(then.cluster, Question.FAILOVER)
+    if gaps and figure.rating is not Rating.BAD:
+        text = f"{figure.text} That isn't certain, because {gap_clause(then.cluster, gaps[0])}."
+        return replace(figure, text=text, rating=Rating.UNKNOWN)
+    return figure
 
 
 def _after_failure(then: HealthEvidence, first: HealthObject) -> FixFigure:

@@ -26,7 +26,7 @@ from hvgui.cluster.records.gaps import FactGap, Question, Topic
 from hvgui.cluster.records.nodes import Node, NodeState
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.verdict import StatedVerdict
-from hvgui.cluster.rules.gaps import doubts, gap_clause, gap_remedy
+from hvgui.cluster.rules.gaps import doubt_on_free_memory, doubts, gap_clause, gap_remedy
 from hvgui.cluster.rules.switches import NetworkOutages, macs_left
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import format_bytes, format_rate
@@ -88,7 +88,8 @@ class HostRatings:
     def _unread(self) -> dict[NodeId, FactGap]:
         """The nodes whose room is only assumed."""
         gaps = (gap for gap in doubts(self._cluster, Question.FAILOVER) if gap.topic in _OF_ROOM)
-        return {node: replace(gap, nodes=(node,)) for gap in gaps for node in gap.nodes}
+        of_memory = {node: gap for node in self._cluster.nodes if (gap := doubt_on_free_memory(self._cluster, node))}
+        return of_memory | {node: replace(gap, nodes=(node,)) for gap in gaps for node in gap.nodes}
 
     @property
     def macs(self) -> dict[NodeId, int]:
@@ -185,7 +186,8 @@ class HostRatings:
             stars, explanation = MIN_STARS, f"A live migration may fail, because {clause}"
         if gap := self._unread.get(node):
             stars, explanation = MIN_STARS, f"It isn't known what would be left, because {gap_clause(cluster, gap)}"
-            problems = (*problems, warning("not-read", f"{explanation}.", gap_remedy(cluster, gap)))
+            if not any(one.code == "not-read" for one in problems):
+                problems = (*problems, warning("not-read", f"{explanation}.", gap_remedy(cluster, gap)))
         if cause := self._outages.cause(machine, node):
             stars, explanation = MIN_STARS, f"{cause}, so the virtual machine would have no connection to it"
             if not any(one.code == _NETWORK_DOWN for one in problems):

@@ -8,7 +8,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import BadState, Question, ReportedFault, Topic
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.rules.gaps import doubts, gap_clause, gap_remedy, open_faults
+from hvgui.cluster.rules.gaps import doubt_on_free_memory, doubts, gap_clause, gap_remedy, is_assumed_off, open_faults
 from hvgui.cluster.rules.sources import ENTERED, origin_of
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.names import list_names
@@ -59,6 +59,9 @@ def real_migration_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) ->
     )
     for clause in _clauses(cluster, faults):
         yield warning(REAL_FAULT, f"On the real cluster this may fail, because {clause}.", _ADVICE)
+    if gap := doubt_on_free_memory(cluster, to):
+        text = f"It isn't known whether {destination} has enough memory, because {gap_clause(cluster, gap)}."
+        yield warning("not-read", text, gap_remedy(cluster, gap))
     if any(gap.topic in _OF_THE_VM for gap in cluster.gaps.gaps) or vm.notes:
         unread = (gap for gap in doubts(cluster, Question.DRAIN) if gap.topic in _OF_THE_VM and vm.id in gap.vms)
         if gap := next(unread, None):
@@ -71,7 +74,10 @@ def real_migration_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) ->
 
 
 def real_disk_problems(cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
-    """Yield a warning if the real VM may have disks where the lab would attach a new one."""
+    """Yield a warning if the real VM may be running, or have disks where the lab would attach a new one."""
+    if is_assumed_off(cluster, vm):
+        text = f"The state of {vm.name} wasn't read, so it may be running."
+        yield warning("not-read", text, "Read the cluster again.")
     if _has_unread_disks(cluster, vm):
         text = f"No disks of {vm.name} were read, so it isn't known which locations and drive letters are free."
         yield warning("not-read", text, _READ_DISKS)

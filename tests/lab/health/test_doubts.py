@@ -14,6 +14,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.rating import Rating
 from hvgui.engine.new_world import new_world
 from hvgui.lab.health.check import check_health, first_look
+from hvgui.lab.health.trial import try_fix
 from hvgui.lab.importing.inventory import import_inventory
 from hvgui.lab.validation.running import ALL_TESTS, ValidationPlan, ValidationProgress, validate
 from hvgui.requests.health.report import PATCH_NIGHT, HealthReport
@@ -130,3 +131,15 @@ def test_a_vm_that_stays_offline_itself_fits_on_no_other_node(read: Read) -> Non
 
     titles = [one.title for one in first_look(read(enlarge)).findings if one.kind == "vm-too-large"]
     assert titles == ["SQL1 fits on no other node"]
+
+
+@pytest.mark.parametrize("is_read", [True, False])
+def test_fix_only_promises_a_restart_if_all_vms_were_read(is_read: bool, read: Read) -> None:
+    def spoil(content: Json) -> None:
+        content["vms"][SQL1]["DvdDrives"] = [{"Path": "D:\\iso\\setup.iso"}]
+        for name in () if is_read else ("MemoryStartup", "MemoryAssigned"):
+            del content["vms"][0][name]
+
+    world = new_world(read(spoil).record())
+    (finding,) = (one for one in check_health(world).findings if "iso" in one.kind)
+    assert try_fix(world, finding).after.rating is (Rating.GOOD if is_read else Rating.UNKNOWN)

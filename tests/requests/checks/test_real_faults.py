@@ -11,12 +11,15 @@ from every_place import drawn_inventory, lab_of
 from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.ids import NodeId
+from hvgui.gui.model.labels.vms import vm_status
 from hvgui.lab.health.check import check_health
 from hvgui.requests.balancing.host_rating import rate_targets
 from hvgui.requests.checks.disk_plan import NewDisk
+from hvgui.requests.checks.real_faults import real_disk_problems
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.storage.disks import AddDisks
 from hvgui.requests.verdicts.node_statements import quorum_statement
+from less_knowledge import OMISSIONS
 
 
 def _codes(cluster, source: int, to: int) -> set[str]:
@@ -72,3 +75,23 @@ def test_failed_witness_is_named_although_four_nodes_have_a_vote_to_spare(tmp_pa
     assert quorum_statement(lab.world.cluster).rating is Rating.WARNING
     findings = lab.plan_maintenance(seeds=1).findings
     assert any("witness is unavailable" in finding.text for finding in findings)
+
+
+@pytest.mark.parametrize("cut", ["without the state of one VM", "without the memory of one VM"])
+def test_node_with_a_vm_of_unknown_size_is_no_safe_destination(cut: str, tmp_path: Path) -> None:
+    inventory = drawn_inventory(0, node_count=3, flaws=())
+    assert "not-read" not in _codes(lab_of(inventory, tmp_path).world.cluster, 1, 0)
+    inventory["vms"][0]["MemoryStartup"] = 40 * 2**30
+    OMISSIONS[cut](inventory)
+    cluster = lab_of(inventory, tmp_path).world.cluster
+    assert ["not-read" in _codes(cluster, 1, to) for to in (0, 2)] == [True, False]
+    best, last = rate_targets(cluster, min(cluster.vms_on(NodeId(1))))
+    assert (best.node, last.stars < 1, len(last.problems)) == (2, True, 1)
+
+
+def test_vm_without_a_state_is_only_assumed_to_be_off(tmp_path: Path) -> None:
+    inventory = drawn_inventory(0, node_count=3, flaws=())
+    OMISSIONS["without the state of one VM"](inventory)
+    cluster = lab_of(inventory, tmp_path).world.cluster
+    doubted = [vm_status(cluster, vm) for vm in cluster.vms.values() if any(real_disk_problems(cluster, vm))]
+    assert doubted == ["Off (assumed)"]

@@ -13,6 +13,7 @@ from PySide6.QtWidgets import QFileDialog
 from pytestqt.qtbot import QtBot
 
 from cut_text import cut_texts
+from every_place import drawn_inventory, lab_of
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.storage_pool import Resiliency
 from hvgui.cluster.releases.profiles import PROFILES
@@ -25,6 +26,7 @@ from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
 from hvgui.gui.shell.application import Application
 from hvgui.gui.widgets.worker_thread import FileWork
 from hvgui.requests.nodes.failures import CrashNode
+from less_knowledge import OMISSIONS
 from pool_labs import pool_record
 from small_cluster import small_record, small_vm
 from user_actions import cluster_of, run_command, select_object, trigger, visible_widget
@@ -102,6 +104,16 @@ def test_first_card_opens_on_its_own_verdict_and_leads_to_each_vm(qtbot: QtBot, 
     assert panel.isVisible() and not panel.run.is_busy
     qtbot.keyClick(panel.kind, Qt.Key.Key_Escape)
     assert page.list.isVisible() and not card.is_open and not panel.isVisible()
+
+
+def test_scenarios_are_counted_as_unknown_if_a_vm_may_be_running(
+    qtbot: QtBot, furnished: Furnish, tmp_path: Path
+) -> None:
+    inventory = drawn_inventory(0, node_count=2, flaws=())
+    OMISSIONS["without the state of one VM"](inventory)
+    panel = _open(furnished(lab_of(inventory, tmp_path).world.cluster.record()), node_ref(0), "node.what-if")
+    _answer(qtbot, panel)
+    assert panel.status.whole_text() == "2 of 2 unknown"
 
 
 def test_two_nodes_open_on_one_failing_and_follow_the_lab(qtbot: QtBot, furnished: Furnish) -> None:

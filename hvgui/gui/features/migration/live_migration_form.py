@@ -312,6 +312,8 @@ def _note(target: Target, chosen: NodeId | None, told: set[Problem]) -> str:
         return tr("The cluster would lose its N-1 capacity")
     if not target.is_suitable or not target.lefts:
         return tr("Can't host it")
+    if any(problem.code == "not-read" for problem in target.problems):
+        return tr("Not known to suit the VM")
     left = target.lefts[0]
     if left.resource is Resource.MEMORY:
         # The rating's share leaves out the host reserve, so it would differ from the bar below the list.

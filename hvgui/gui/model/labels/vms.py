@@ -11,6 +11,7 @@ from hvgui.cluster.records.storage import DetachedDisk, StoragePath
 from hvgui.cluster.records.tasks import Phase, Task, TaskState
 from hvgui.cluster.records.vm_settings import Guest
 from hvgui.cluster.records.vms import VirtualMachine, VmState, computer_name_of, has_sid, sid_of
+from hvgui.cluster.rules.gaps import is_assumed_off
 from hvgui.cluster.rules.pool_health import drive_name
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import list_names
@@ -64,6 +65,8 @@ def vm_status(cluster: Cluster, vm: VirtualMachine) -> str:
     """Return a VM's state as the cluster sees it: `Unmonitored` while it remains on an isolated node."""
     if shows_unmonitored(cluster, vm):
         return tr(UNMONITORED)
+    if is_assumed_off(cluster, vm):
+        return tr("{state} (assumed)", state=vm_state(vm))
     return tr("{state} (last known)", state=vm_state(vm)) if is_last_known(cluster, vm) else vm_state(vm)
 
 

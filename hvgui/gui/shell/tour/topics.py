@@ -213,7 +213,7 @@ TOPICS = (
     TourTopic(
         "Unplanned failover",
         "A migration is a planned failover. When a node fails, there is no time to plan: the cluster restarts its VMs "
-        "on the other node.",
+        "on the other node, as many as fit.",
         (
             TourStep(
                 "Fail the node of FS01...",

@@ -62,7 +62,8 @@ def test_node_with_many_vms_is_full_although_rounding_leaves_some_memory():
     ("cut", "doubt"),
     [
         ("without the memory of one VM", "these sizes are assumed"),
-        ("without the memory of nodes", "its size is assumed"),
+        ("without the memory of nodes", "free memory is assumed"),
+        ("without the state of one VM", "may be running"),
     ],
 )
 def test_verdict_on_assumed_memory_is_never_good(cut, doubt, tmp_path):
@@ -75,12 +76,14 @@ def test_verdict_on_assumed_memory_is_never_good(cut, doubt, tmp_path):
 
     assert not doubted()
     OMISSIONS[cut](inventory)
-    assert {(doubt in words, tone) for words, tone in doubted()} == {(True, "warning")}
+    assert {tone for _, tone in doubted()} == {"warning"}
+    assert any(doubt in words for words, _ in doubted())
 
 
-def test_verdict_on_an_assumed_demand_is_only_good_once_the_user_has_chosen_one(tmp_path):
+@pytest.mark.parametrize("is_dynamic", [False, True])
+def test_verdict_on_an_assumed_demand_is_only_good_once_the_user_has_chosen_one(is_dynamic, tmp_path):
     inventory = sound_inventory() | {"history": [], "samples": []}
     cluster = cluster_of(inventory, tmp_path)
-    vm = next(one for one in cluster.vms.values() if one.assigned_bytes and not one.memory.settings.dynamic)
+    vm = next(one for one in cluster.vms.values() if one.assigned_bytes and one.memory.settings.dynamic is is_dynamic)
     tones = [with_doubt(("Fine.", "good"), cluster, vm, is_demand_given=given)[1] for given in (False, True)]
     assert tones == ["accent", "good"]

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
@@ -65,7 +66,7 @@ class WhatIfPanel(QScrollArea):
         self._selected: WhatIfCase | None = None
         self._keys: dict[WhatIfCase, tuple[float, ...]] = {}
         """For each simulated scenario, the key by which the one to show first is the greatest."""
-        self._harmless = 0
+        self._values = Counter[VerdictValue]()
         self._details: tuple[Detail, ...] = ()
         self._drawing = Slices("draw what-if", self, steps=1)
         self.run = StudyRun(bridge, self._cases, self)
@@ -188,7 +189,7 @@ class WhatIfPanel(QScrollArea):
     def _show_waiting(self) -> None:
         """Take back the answer, because it's about another question or an earlier state of the lab."""
         self._drawing.stop()
-        self.shown, self._details, self._keys, self._harmless = None, (), {}, 0
+        self.shown, self._details, self._keys, self._values = None, (), {}, Counter()
         self.scenario.show_cases((), self._bridge.cluster)
         self.picture.clear()
         self.cancel.setEnabled(False)
@@ -208,7 +209,7 @@ class WhatIfPanel(QScrollArea):
             # Of scenarios that are equally bad, the first is the one that the other places name.
             place = self.scenario.row_of(outcome.case)
             self._keys[outcome.case] = (self._node in outcome.case.nodes, *badness_of(outcome), -place)
-            self._harmless += value_of(outcome) is VerdictValue.YES
+            self._values[value_of(outcome)] += 1
         self.scenario.show_outcomes(outcomes, self.run.cluster)
         self._show_scenario()
 
@@ -294,7 +295,10 @@ class WhatIfPanel(QScrollArea):
         if len(run.cases) < 2 or run.error:
             return ""
         if run.report is not None and run.report.is_complete:
-            return tr("{harmless} of {whole} end well", harmless=f"{self._harmless:,}", **counts)
+            harmless, unknown = self._values[VerdictValue.YES], self._values[VerdictValue.UNKNOWN]
+            if unknown and not harmless:
+                return tr("{unknown} of {whole} unknown", unknown=f"{unknown:,}", **counts)
+            return tr("{harmless} of {whole} end well", harmless=f"{harmless:,}", **counts)
         seconds = run.seconds_left if run.is_busy else None
         if seconds is None or seconds < _MIN_SECONDS_TOLD:
             return tr("{done} of {whole} simulated", **counts)

@@ -360,6 +360,8 @@ class AddDiskDialog(LiveDialog):
             notes.append(tr("Formatting will take about {time}.", time=time))
         elif blank and not addition.formats and self.form.vm.is_running:
             notes.append(counted(len(blank), "It won't be initialized.", "They won't be initialized."))
+        if self.form.vm.guest.is_system_assumed and not self.is_followed:
+            notes.append(tr("The guest is assumed to run Windows."))
         return notes
 
     def _progress_text(self, addition: _Addition) -> str:

@@ -27,6 +27,7 @@ from hvgui.gui.features.storage.disks.disk_draft import (
 )
 from hvgui.gui.model.cluster_view import Refresh
 from hvgui.gui.model.labels.storage import place_text
+from hvgui.gui.model.labels.vms import vm_status
 from hvgui.gui.model.tree import name_key
 from hvgui.gui.style.plain_text import escape_mnemonic
 from hvgui.gui.style.translate import tr
@@ -127,7 +128,7 @@ class AddDisksPage(RequestPage):
     def _state_text(self) -> str:
         if self.vm.state is VmState.RUNNING:
             return tr("{vm} keeps running while disks are added.", vm=self.vm.name)
-        return tr("{vm} is {state}.", vm=self.vm.name, state=label(self.vm.state))
+        return tr("{vm} is {state}.", vm=self.vm.name, state=vm_status(self.context.cluster, self.vm).lower())
 
     def _shut_down(self) -> None:
         self.context.submit((ShutDownVm(self._vm_id),))

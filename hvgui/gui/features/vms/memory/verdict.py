@@ -18,7 +18,7 @@ from hvgui.cluster.rules.dynamic_memory import (
     target_bytes,
     why_it_stands,
 )
-from hvgui.cluster.rules.gaps import is_memory_unread
+from hvgui.cluster.rules.gaps import doubt_on_free_memory, gap_clause, is_assumed_off
 from hvgui.cluster.rules.sources import origin_of
 from hvgui.cluster.values.units import MIB, format_bytes, format_seconds
 from hvgui.gui.model.labels.states import MEMORY_STATES
@@ -29,6 +29,7 @@ from hvgui.requests.checks.storage_checks import memory_file_room
 Verdict = tuple[str, str]
 """A sentence and its tone."""
 
+_NOT_READ = (Source.ASSUMED, Source.ESTIMATED)
 _FULL_BYTES = 16 * MIB
 """A node with less than this available has nothing to give."""
 _SAME_SHARE = 0.06
@@ -89,16 +90,19 @@ def with_doubt(found: Verdict, cluster: Cluster, vm: VirtualMachine, *, is_deman
     `is_demand_given`: the demand was measured just now, or the user has chosen it.
     """
 
-    def is_assumed(what: Input) -> bool:
-        return (origin := origin_of(cluster, what, vm)) is not None and origin.source is Source.ASSUMED
+    def source_of(what: Input) -> Source | None:
+        return None if (origin := origin_of(cluster, what, vm)) is None else origin.source
 
     words, tone = found
-    if is_assumed(Input.VM_MEMORY):
+    if source_of(Input.VM_MEMORY) is Source.ASSUMED:
         doubt = tr("The memory of {vm} wasn't read, so these sizes are assumed.", vm=vm.name)
-    elif vm.assigned_bytes and is_memory_unread(cluster, vm.owner):
-        doubt = tr("The memory of {node} wasn't read, so its size is assumed.", node=cluster.nodes[vm.owner].name)
-    elif vm.assigned_bytes and not is_demand_given and is_assumed(Input.MEMORY_DEMAND):
-        doubt = tr("The demand wasn't read, so it is assumed.")
+    elif is_assumed_off(cluster, vm):
+        doubt = tr("Its state wasn't read, so it may be running.")
+    elif vm.assigned_bytes and (gap := doubt_on_free_memory(cluster, vm.owner)):
+        doubt = tr("The node's free memory is assumed, because {reason}.", reason=gap_clause(cluster, gap))
+    elif vm.assigned_bytes and not is_demand_given and source_of(Input.MEMORY_DEMAND) in _NOT_READ:
+        is_estimate = source_of(Input.MEMORY_DEMAND) is Source.ESTIMATED
+        doubt = tr("The demand is an estimate." if is_estimate else "The demand wasn't read, so it is assumed.")
         return f"{words} {doubt}", "accent" if tone == "good" else tone
     else:
         return found
