@@ -59,9 +59,7 @@ def real_migration_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) ->
     )
     for clause in _clauses(cluster, faults):
         yield warning(REAL_FAULT, f"On the real cluster this may fail, because {clause}.", _ADVICE)
-    if gap := doubt_on_free_memory(cluster, to):
-        text = f"It isn't known whether {destination} has enough memory, because {gap_clause(cluster, gap)}."
-        yield warning("not-read", text, gap_remedy(cluster, gap))
+    yield from real_move_problems(cluster, vm, to)
     if any(gap.topic in _OF_THE_VM for gap in cluster.gaps.gaps) or vm.notes:
         unread = (gap for gap in doubts(cluster, Question.DRAIN) if gap.topic in _OF_THE_VM and vm.id in gap.vms)
         if gap := next(unread, None):
@@ -73,11 +71,23 @@ def real_migration_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) ->
         yield warning("not-read", text, _READ_DISKS)
 
 
-def real_disk_problems(cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
-    """Yield a warning if the real VM may be running, or have disks where the lab would attach a new one."""
+def real_move_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> Iterator[Problem]:
+    """Yield a warning if a move of any kind may need more memory than the real node has free."""
+    yield from _state_problems(cluster, vm)
+    if vm.state.holds_memory and (gap := doubt_on_free_memory(cluster, to)):
+        text = f"It isn't known whether {cluster.nodes[to].name} has enough memory, because {gap_clause(cluster, gap)}."
+        yield warning("not-read", text, gap_remedy(cluster, gap))
+
+
+def _state_problems(cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
     if is_assumed_off(cluster, vm):
         text = f"The state of {vm.name} wasn't read, so it may be running."
         yield warning("not-read", text, "Read the cluster again.")
+
+
+def real_disk_problems(cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
+    """Yield a warning if the real VM may be running, or have disks where the lab would attach a new one."""
+    yield from _state_problems(cluster, vm)
     if _has_unread_disks(cluster, vm):
         text = f"No disks of {vm.name} were read, so it isn't known which locations and drive letters are free."
         yield warning("not-read", text, _READ_DISKS)

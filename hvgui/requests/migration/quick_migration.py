@@ -22,6 +22,7 @@ from hvgui.requests.checks.migration_checks import (
     storage_problems,
     target_parameters,
 )
+from hvgui.requests.checks.real_faults import real_move_problems
 from hvgui.requests.checks.start_checks import start_problems
 from hvgui.requests.checks.storage_checks import save_room_problems, slow_storage_problems
 from hvgui.requests.core.powershell import get_vm_resource, is_2012, on_role, steps
@@ -56,6 +57,7 @@ class QuickMigrate(Request, frozen=True, tag="quick-migrate"):
             *save_room_problems(cluster, vm),
             *damaged_chain_problems(vm),
             *protected_network_problems(cluster, vm, self.to),
+            *real_move_problems(cluster, vm, self.to),
         )
 
     def powershell(self, cluster: Cluster) -> str:
@@ -99,6 +101,7 @@ class MoveVm(Request, frozen=True, tag="move"):
             *apart_problems(cluster, vm, self.to),
             *protected_network_problems(cluster, vm, self.to),
             *(slow_storage_problems(cluster, vm) if runs else ()),
+            *real_move_problems(cluster, vm, self.to),
         )
         # Moving it there and starting it there may be refused for the same reason.
         return tuple(dict.fromkeys(found))

@@ -17,6 +17,7 @@ from hvgui.requests.balancing.host_rating import rate_targets
 from hvgui.requests.checks.disk_plan import NewDisk
 from hvgui.requests.checks.real_faults import real_disk_problems
 from hvgui.requests.migration.live_migration import LiveMigrate
+from hvgui.requests.migration.quick_migration import MoveVm, QuickMigrate
 from hvgui.requests.storage.disks import AddDisks
 from hvgui.requests.verdicts.node_statements import quorum_statement
 from less_knowledge import OMISSIONS
@@ -85,7 +86,10 @@ def test_node_with_a_vm_of_unknown_size_is_no_safe_destination(cut: str, tmp_pat
     OMISSIONS[cut](inventory)
     cluster = lab_of(inventory, tmp_path).world.cluster
     assert ["not-read" in _codes(cluster, 1, to) for to in (0, 2)] == [True, False]
-    best, last = rate_targets(cluster, min(cluster.vms_on(NodeId(1))))
+    vm = min(cluster.vms_on(NodeId(1)))
+    for kind in (QuickMigrate, MoveVm):
+        assert kind(vm, NodeId(0)).check(cluster) == LiveMigrate(vm, NodeId(0)).check(cluster)
+    best, last = rate_targets(cluster, vm)
     assert (best.node, last.stars < 1, len(last.problems)) == (2, True, 1)
 
 
@@ -95,3 +99,5 @@ def test_vm_without_a_state_is_only_assumed_to_be_off(tmp_path: Path) -> None:
     cluster = lab_of(inventory, tmp_path).world.cluster
     doubted = [vm_status(cluster, vm) for vm in cluster.vms.values() if any(real_disk_problems(cluster, vm))]
     assert doubted == ["Off (assumed)"]
+    (vm,) = (vm for vm in cluster.vms.values() if not vm.assigned_bytes)
+    assert [problem.code for problem in MoveVm(vm.id, NodeId((vm.owner + 1) % 3)).check(cluster)] == ["not-read"]

@@ -313,7 +313,7 @@ def _note(target: Target, chosen: NodeId | None, told: set[Problem]) -> str:
     if not target.is_suitable or not target.lefts:
         return tr("Can't host it")
     if any(problem.code == "not-read" for problem in target.problems):
-        return tr("Not known to suit the VM")
+        return tr("May not be able to host it")
     left = target.lefts[0]
     if left.resource is Resource.MEMORY:
         # The rating's share leaves out the host reserve, so it would differ from the bar below the list.

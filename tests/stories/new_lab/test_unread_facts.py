@@ -1,0 +1,47 @@
+"""The main dialogs say what they only assume, in a lab whose inventory doesn't say whether one VM runs."""
+
+from __future__ import annotations
+
+import pytest
+
+from every_place import drawn_inventory, lab_of
+from hvgui.cluster.values.ids import NodeId
+from hvgui.gui.features.migration.live_migration_dialog import MigrateDialog
+from hvgui.gui.features.storage.disks.add_disk_dialog import AddDiskDialog
+from hvgui.gui.features.vms.memory.dynamic_memory_dialog import DynamicMemoryDialog
+from hvgui.gui.model.objects import vm_ref
+from hvgui.gui.widgets.host_rating import TargetList
+from less_knowledge import OMISSIONS
+from user_actions import cluster_of, label_text, run_command, select_object, visible_widget
+
+
+@pytest.fixture
+def app(furnished, tmp_path):
+    inventory = drawn_inventory(0, node_count=2, flaws=())
+    inventory["vms"][0]["MemoryStartup"] = 40 * 2**30
+    OMISSIONS["without the state of one VM"](inventory)
+    return furnished(lab_of(inventory, tmp_path).world.cluster.record())
+
+
+def _open(app, node, command, kind):
+    select_object(app, vm_ref(min(cluster_of(app).vms_on(NodeId(node)))))
+    run_command(app, command)
+    return visible_widget(app, kind)
+
+
+@pytest.mark.parametrize(
+    ("node", "command", "kind", "words"),
+    [
+        (0, "vm.memory", DynamicMemoryDialog, "Its state wasn't read, so it may be running."),
+        (1, "vm.add-disk", AddDiskDialog, "The guest is assumed to run Windows."),
+    ],
+)
+def test_verdict_names_what_is_assumed(qtbot, app, node, command, kind, words):
+    dialog = _open(app, node, command, kind)
+    qtbot.waitUntil(lambda: words in label_text(dialog, "verdict"))
+
+
+def test_migrate_promises_no_free_memory_on_its_node(qtbot, app):
+    targets = _open(app, 1, "vm.live-migrate-ask", MigrateDialog).findChild(TargetList)
+    qtbot.waitUntil(lambda: bool(targets.rows))
+    assert [(row.free, row.note) for row in targets.rows] == [("not read", "May not be able to host it")]
