@@ -143,8 +143,9 @@ def test_nothing_is_sent_and_a_lab_of_the_moment_takes_the_request(followed, tmp
     try:
         assert states(Cluster(lab.opening().record)) == states(followed.cluster)
         answer = lab.submit(LiveMigrate(vm.id, 1))
-        lab.work()
-        assert answer.result(0).accepted
+        while not answer.done():
+            lab.work()
+        assert answer.result().accepted
     finally:
         lab.close()
 
