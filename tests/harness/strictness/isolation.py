@@ -17,6 +17,10 @@ _XDG_FOLDERS = ("XDG_CONFIG_HOME", "XDG_DATA_HOME", "XDG_STATE_HOME", "XDG_CACHE
 _WINDOWS_FOLDERS = ("APPDATA", "LOCALAPPDATA", "WIN_PD_OVERRIDE_ROAMING_APPDATA", "WIN_PD_OVERRIDE_LOCAL_APPDATA")
 _KEPT_BETWEEN_TESTS = ("XDG_CACHE_HOME", "XDG_RUNTIME_DIR")  # fontconfig's cache is slow to build, sockets may be open
 _MEMORY = Path("/dev/shm")  # noqa: S108  only for mkdtemp
+_MODULES_OF_WORKERS = (
+    *("running.session", "forecasts.comparisons", "forecasts.nodes", "forecasts.preview"),
+    *("health.page", "health.trial", "capacity.options", "maintenance.last_night"),
+)
 
 
 class PrivateHome:
@@ -91,7 +95,7 @@ def use_hypothesis_profile() -> None:
 
 
 def use_fork_server() -> None:
-    """Fork worker processes from a server that has already imported the engine.
+    """Fork worker processes from a server that has already imported the engine and the long questions.
 
     Each new worker would otherwise spend a second on imports, and hundreds of tests start one.
     """
@@ -99,5 +103,5 @@ def use_fork_server() -> None:
         return
     original = multiprocessing.get_context
     forking = original("forkserver")
-    forking.set_forkserver_preload(["hvgui.lab.running.session"])
+    forking.set_forkserver_preload([f"hvgui.lab.{name}" for name in _MODULES_OF_WORKERS])
     multiprocessing.get_context = lambda method=None: forking if method == "spawn" else original(method)
