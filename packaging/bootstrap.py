@@ -1,8 +1,9 @@
-"""Set up hvgui on this machine and start it, or run all of its checks. Requires only Python 3.11.
+"""Set up hvgui on this machine and start it, or run its checks. Requires only Python 3.11.
 
 python3 packaging/bootstrap.py run [hvgui ARGUMENTS]          open the window
-python3 packaging/bootstrap.py test [pytest ARGUMENTS]        run all tests, mypy, ruff and the import contracts
-python3 packaging/bootstrap.py coverage [pytest ARGUMENTS]    run the tests and measure their coverage
+python3 packaging/bootstrap.py test [pytest ARGUMENTS]        run the tests, mypy, ruff and the import contracts
+python3 packaging/bootstrap.py test -m thorough               run the slow tests that this leaves to CI
+python3 packaging/bootstrap.py coverage [pytest ARGUMENTS]    run all tests and measure their coverage
 python3 packaging/bootstrap.py prepare [run|test]             only install what run or test needs
 
 Packages are installed in .venv in the project folder, or in $HVGUI_VENV. On Debian and Ubuntu missing system

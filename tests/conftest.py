@@ -26,7 +26,7 @@ if "QT_QPA_PLATFORM" not in os.environ:
     # Before any import of Qt: without a display and without a platform it aborts the process.
     draw_off_screen()
 
-pytest_plugins = ["strictness"]
+pytest_plugins = ["strictness", "quick_cases"]
 SLOW_FIRST = (
     *("bench", "guide", "stories", "exchange", "test_house.py", "test_strictness.py", "requests/verdicts"),
     *("gui", "engine", "cli", "simulation", "packaging", "lab"),

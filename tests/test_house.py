@@ -242,9 +242,10 @@ def test_the_readme_fits_on_a_screen_and_names_every_page_of_the_guide() -> None
     assert any(name.endswith(".png") for name in linked)
 
 
-def test_ci_runs_the_same_command() -> None:
+def test_ci_runs_the_same_command_and_the_tests_that_it_leaves_out() -> None:
     entry = TOP / ".ci" / "run"
-    assert "packaging/bootstrap.py test" in entry.read_text(encoding="utf-8")
+    calls = re.findall(r"^timeout .* packaging/bootstrap.py test (.*) <", entry.read_text("utf-8"), re.MULTILINE)
+    assert calls == ['"$@"', "-m thorough"]
     if os.name == "posix":
         assert entry.stat().st_mode & stat.S_IXUSR
 

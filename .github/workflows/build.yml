@@ -31,7 +31,7 @@ jobs:
         with:
           python-version: ${{ matrix.python }}
       - name: Run all tests, mypy, ruff and the import contracts
-        run: python packaging/bootstrap.py test
+        run: python packaging/bootstrap.py test -m "thorough or not thorough"
 
   build:
     needs: test

@@ -75,14 +75,15 @@ def run(arguments: list[str]) -> int:
 
 
 def test(arguments: list[str]) -> int:
-    """Run all checks, with pytest last so that its summary ends the output."""
+    """Run the checks, and then the tests that aren't marked as thorough, so that pytest's summary ends the output."""
     virtual_env = prepare("test")
     # Collecting compiles the tests and the program. Otherwise each process of pytest would do that for itself.
     collect = [str(virtual_env.python), "-m", "pytest", "--collect-only", "--quiet", *arguments]
     failed = failed_checks(virtual_env, at_once=max(1, _processes()), meanwhile=collect)
     if failed:
         print_status(f"\nFAILED: {', '.join(failed)} (see above). The tests are still run, but the run has failed.")
-    if not _pytest(str(virtual_env.python), arguments):
+    # Of two `-m`, pytest takes the last.
+    if not _pytest(str(virtual_env.python), ["-m", "not thorough", *arguments]):
         failed.append("pytest")
     return 1 if failed else 0
 

@@ -65,6 +65,7 @@ NO_PROCESS = (
 )
 
 
+@pytest.mark.quick_cases("*lacks its file")
 @pytest.mark.parametrize(
     ("code", "sentence"),
     [

@@ -313,7 +313,7 @@ def test_every_check_runs_even_if_one_fails_and_pytest_comes_last(
     mypy = [f"-m mypy --platform {one} --cache-dir .mypy_cache/{one}" for one in ("linux", "win32", "darwin")]
     mypy[1:] = [f"{words} --follow-imports silent hvgui/cli/terminal.py" for words in mypy[1:]]
     assert sorted(before) == sorted(["-m ruff check", "-m ruff format --check", "lint-imports", *mypy])
-    assert last == "-m pytest -n 3 --dist loadfile --no-loadscope-reorder -x"
+    assert last == "-m pytest -n 3 --dist loadfile --no-loadscope-reorder -m not thorough -x"
     printed = capsys.readouterr().out
     assert all(f"{words} said this" in printed for words in before)
     checked.clear()

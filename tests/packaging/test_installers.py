@@ -316,6 +316,7 @@ def test_icons_for_windows_and_macos() -> None:
     assert kinds == [(b"icp4", b"small"), (b"ic08", b"biggest"), (b"ic13", b"biggest")]
 
 
+@pytest.mark.thorough
 @pytest.mark.skipif(shutil.which("makensis") is None, reason="makensis is not installed")
 def test_windows_installer_compiles_with_any_payload(tmp_path: Path) -> None:
     payload, icons = tmp_path / "payload", tmp_path / "icons"

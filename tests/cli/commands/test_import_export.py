@@ -229,6 +229,7 @@ main(words)
 """
 
 
+@pytest.mark.quick_cases("asked")
 @pytest.mark.skipif(os.name == "nt", reason="kill -9 is POSIX's")
 @pytest.mark.parametrize("moment", ["before", "asked", "under way", "written"])
 def test_command_is_killed_midway(lab: Path, folder: Path, moment: str) -> None:

@@ -174,6 +174,7 @@ def overloaded_seconds(lab: Lab, until: float, limit: float) -> int:
     return found
 
 
+@pytest.mark.quick_cases("1.5")
 @pytest.mark.parametrize("period_hours", [1.5, 2.0])
 def test_node_is_powered_on_before_the_load_reaches_a_limit(period_hours: float) -> None:
     curve = LoadCurve(CurveKind.DAILY, level=0.38, swing=0.36, period_seconds=period_hours * HOUR, noise=0.1)
@@ -391,6 +392,7 @@ def test_node_stays_on_for_vms_that_share_a_lun() -> None:
     assert {lab.world.cluster.vms[VmId(number)].owner for number in range(2)} == {NodeId(4)}
 
 
+@pytest.mark.thorough
 @settings(max_examples=short_or_long(2, 5), deadline=None, suppress_health_check=[HealthCheck.too_slow])
 @given(st.integers(0, 2**32 - 1), st.integers(1, 5))
 def test_at_steady_load_nothing_is_switched_off_and_on_again(seed: int, aggressiveness: int) -> None:

@@ -109,6 +109,7 @@ def run_random_failures(seed: int, minutes: int) -> tuple[World, Recorder]:
     return world, sink
 
 
+@pytest.mark.quick_cases("0")
 @pytest.mark.parametrize("seed", range(6))
 def test_power_saving_leaves_no_vm_unplaced_and_all_run_eventually(seed: int) -> None:
     """A few of the runs that `tests/bench/chaos_runs.py` makes by the hundred."""
@@ -123,6 +124,7 @@ def switched_off(world: World, sink: Recorder) -> World:
     return world
 
 
+@pytest.mark.thorough
 def test_some_chaos_runs_save_power() -> None:
     saved = [run_random_failures(seed, 30)[1].events for seed in range(6)]
     assert sum(any(event.code == "power-off" for event in events) for events in saved) >= 2

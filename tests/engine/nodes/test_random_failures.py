@@ -68,6 +68,7 @@ def test_random_failures_depend_only_on_the_seed() -> None:
     assert 8 <= len(nights[0]) <= 35
 
 
+@pytest.mark.thorough
 def test_faults_occur_at_the_requested_rate() -> None:
     lab = failover_lab(nodes=4)
     lab.ask(StartChaos(60.0, (FaultKind.WITNESS, FaultKind.PATH), mended_after_seconds=5.0))

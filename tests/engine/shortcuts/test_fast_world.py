@@ -30,6 +30,7 @@ def _after(world: World, seconds: float) -> bytes:
     return state_and_figures(world)
 
 
+@pytest.mark.quick_cases("130")
 @pytest.mark.parametrize("number", [2, 3, 130])
 def test_chaos_run_is_the_same_without_shortcuts(number: int) -> None:
     """`tests/bench/chaos_runs.py --compare` does this for any number of runs. In run 130, a volume fills up."""

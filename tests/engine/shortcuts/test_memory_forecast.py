@@ -36,6 +36,7 @@ CURVES = (
 )
 
 
+@pytest.mark.quick_cases("5-1")
 @pytest.mark.parametrize(("gigabytes", "least_seconds_ahead"), [(12, 1400), (5, 1), (4, 0)])
 def test_fluctuating_demand_changes_memory_in_the_same_seconds(
     gigabytes: int, least_seconds_ahead: int, monkeypatch: pytest.MonkeyPatch
@@ -58,6 +59,7 @@ def test_fluctuating_demand_changes_memory_in_the_same_seconds(
     assert 1500 - len(alone) >= least_seconds_ahead
 
 
+@pytest.mark.quick_cases("1-12", "4-6")
 @pytest.mark.parametrize(("seed", "gigabytes"), [(0, 30), (1, 12), (2, 9), (3, 7), (4, 6), (5, 8)])
 def test_precomputed_memory_follows_migrations(seed: int, gigabytes: int) -> None:
     def lived(*, shortcuts: bool) -> list[object]:

@@ -64,6 +64,7 @@ def _unwatched(seed: int) -> tuple[Watcher, tuple[object, ...]]:
     return sink, _lived(seed, sink)
 
 
+@pytest.mark.quick_cases("1", "2", "6")
 @pytest.mark.parametrize("seed", [*SEEDS, *POOL_SEEDS])
 def test_result_is_independent_of_shortcuts_step_size_and_watchers(seed: int) -> None:
     each, some, random = Watcher(0), Watcher(97), Random(seed)

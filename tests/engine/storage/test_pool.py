@@ -368,6 +368,7 @@ def test_a_new_simulation_continues_a_repair() -> None:
     assert states(lab) == {Health.HEALTHY}
 
 
+@pytest.mark.quick_cases("2", "3")
 @pytest.mark.parametrize("number", range(4))
 def test_volumes_follow_the_rules_during_chaos_and_recover_afterward(number: int) -> None:
     outcome = chaos_run.run(number, chaos_run.HOUR, has_pool=True)

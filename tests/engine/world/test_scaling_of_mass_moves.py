@@ -85,6 +85,7 @@ def storm(nodes: int, vms_per_node: int, transport: Transport, smb_limit_share: 
     return run.lines / len(record.vms)
 
 
+@pytest.mark.quick_cases("*COMPRESSION*")
 @pytest.mark.parametrize(
     ("transport", "limit"), [(Transport.TCP_IP, 0.0), (Transport.COMPRESSION, 0.0), (Transport.SMB, 0.25)]
 )
@@ -123,6 +124,7 @@ def site_failure(nodes: int) -> Run:
     return run
 
 
+@pytest.mark.thorough
 def test_site_failure_work_grows_no_faster_than_the_cluster() -> None:
     assert site_failure(24).lines <= 1.1 * 4 * site_failure(6).lines
 

@@ -319,6 +319,7 @@ def machines(draw: st.DrawFn) -> VirtualMachine:
     )
 
 
+@pytest.mark.thorough
 @settings(max_examples=short_or_long(8, 15), deadline=None)
 @given(machines(), st.lists(st.sampled_from(["take", "apply", "delete"]), max_size=5))
 def test_export_import_export_differs_only_where_it_must(

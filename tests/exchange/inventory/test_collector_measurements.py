@@ -209,6 +209,7 @@ def test_no_name_survives_anonymizing_and_every_number_does(plant: Any, folder: 
     assert series(shared, "Volume.Size.Total", volume.rpartition("\\")[2], 86_400)
 
 
+@pytest.mark.thorough
 def test_each_part_fails_alone_and_a_hanging_node_is_given_up(tmp_path: Path) -> None:
     """With modules on the path, the nodes are queried in parallel sessions, which have time limits."""
     # No module can replace Invoke-Command in those sessions, so this copy calls it by another name.
@@ -258,6 +259,7 @@ def test_each_part_fails_alone_and_a_hanging_node_is_given_up(tmp_path: Path) ->
     assert (values(pressure)[:3], pressure["Peak"]) == ([75, 75, None], 75)
 
 
+@pytest.mark.thorough
 def test_missing_history_is_one_problem_unless_the_cluster_keeps_none(tmp_path: Path) -> None:
     cases = {
         ("PLANT_SAN", "yes"): [],
@@ -277,6 +279,7 @@ def test_missing_history_is_one_problem_unless_the_cluster_keeps_none(tmp_path: 
         assert (found.get("history", []), len(found["migrationEvents"])) == ([], 24)
 
 
+@pytest.mark.thorough
 def test_old_node_is_not_asked_for_what_it_never_had(tmp_path: Path) -> None:
     """HV2 of OFFICE runs 2008 R2. No node has counters, and this computer's time zone stands in for theirs."""
     failing = tmp_path / "failing.ps1"

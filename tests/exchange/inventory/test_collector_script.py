@@ -183,6 +183,7 @@ function Get-ClusterResource {
 """
 
 
+@pytest.mark.thorough
 @needs_powershell
 def test_collector_reads_what_a_vm_needs_of_a_node_and_no_key(tmp_path: Path) -> None:
     path = tmp_path / "office.json"
@@ -252,6 +253,7 @@ def test_output_describes_the_cluster(collected: tuple[str, Path]) -> None:
     )
 
 
+@pytest.mark.thorough
 @needs_powershell
 def test_checkpoints_replicas_and_teams_are_read_in_any_language_despite_a_broken_vm(tmp_path: Path) -> None:
     path = tmp_path / "more.json"
@@ -290,6 +292,7 @@ def test_checkpoints_replicas_and_teams_are_read_in_any_language_despite_a_broke
     assert (found.record.switches[0].team, found.record.links[0].adapter) == (("Port 1", "Port 2"), "LAN")
 
 
+@pytest.mark.thorough
 @needs_powershell
 def test_pool_is_read_with_its_drives_tiers_and_jobs(tmp_path: Path) -> None:
     path = tmp_path / "pool.json"
@@ -309,6 +312,7 @@ def test_pool_is_read_with_its_drives_tiers_and_jobs(tmp_path: Path) -> None:
     assert ("StorageEnclosure.FanError", "A fan has failed.") in [(one.part, one.state) for one in record.gaps.faults]
 
 
+@pytest.mark.thorough
 @needs_powershell
 def test_dormant_conditions_of_a_node_are_collected(tmp_path: Path) -> None:
     path = tmp_path / "neglected.json"
@@ -330,6 +334,7 @@ def test_dormant_conditions_of_a_node_are_collected(tmp_path: Path) -> None:
     }
 
 
+@pytest.mark.thorough
 @needs_powershell
 def test_2012_r2_nodes_are_queried_with_the_matching_module(tmp_path: Path) -> None:
     """With real modules on the path, each node is queried in a separate session."""
@@ -366,6 +371,7 @@ def test_collector_exits_with_a_clear_error_without_access(
     assert not (tmp_path / "nothing.json").exists()
 
 
+@pytest.mark.thorough
 @needs_powershell
 def test_constrained_language_is_named_here_and_on_a_node(tmp_path: Path) -> None:
     refuses = "if ($ScriptBlock -match 'LanguageMode') { 'ConstrainedLanguage' } else { throw 'Nur Kerntypen.' }"

@@ -338,6 +338,7 @@ def _differences(real: StandInCluster, found: Rehearsed, case: Case) -> dict[str
     return {place: values for place, values in wrong.items() if not any(one in place for one in free)}
 
 
+@pytest.mark.quick_cases("*-2025*", "*-2022*")
 @pytest.mark.parametrize("case", CASES, ids=_name)
 def test_step_does_what_the_lab_did_and_notices_each_command_without_effect(case: Case, real: StandInCluster) -> None:
     found = rehearsed(record_of(case.profile, **(case.changes or {})), case.request, given=case.given)

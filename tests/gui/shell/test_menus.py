@@ -166,6 +166,7 @@ def test_unsupported_commands_are_hidden_and_found_with_their_required_release(w
         assert model.entry(0).reason == f"Needs Windows Server {first} or later. This cluster runs 2008 R2."
 
 
+@pytest.mark.quick_cases("2025")
 @pytest.mark.parametrize("office", ["2008 R2", "2025"], indirect=True)
 def test_palette_finds_every_command_by_its_title(window: MainWindow) -> None:
     window.context.refs = (_CLUSTER,)

@@ -123,6 +123,7 @@ def test_overloaded_node_is_relieved_manually_then_automatically() -> None:
     assert all(seen.pressure(watch, node) <= 1.0 for node in cluster.nodes)
 
 
+@pytest.mark.thorough
 def test_night_of_power_saving_leaves_no_vm_without_a_node() -> None:
     ended = rehearse(read_scenario(shipped_folder() / "scenarios" / "power-saving.toml"))
     assert {one.result for one in ended.requests} == {"succeeded"}

@@ -61,6 +61,7 @@ def _rise(days: int, gib_per_day: float, today_gib: float = 8000) -> _Use:
     return lambda day: today_gib + gib_per_day * max(day, -days) + 5 * (day % 3)
 
 
+@pytest.mark.quick_cases("linear-*", "*steps-daily")
 @pytest.mark.parametrize("is_monthly", [False, True], ids=["daily", "monthly"])
 @pytest.mark.parametrize("kind", KINDS)
 def test_true_date_is_rarely_before_the_range(kind: str, is_monthly: bool) -> None:

@@ -330,6 +330,7 @@ def test_thinned_checkpoints_stay_near_every_moment(gaps: list[tuple[int, float]
     assert sum(one.work_seconds for one in kept[1:]) == pytest.approx(sum(work for _, work in gaps[1:]))
 
 
+@pytest.mark.thorough
 def test_week_of_checkpoints_is_thinned_to_a_few_hundred() -> None:
     """An idle week saved every minute keeps one state per minute for the last hour, and hours between the oldest."""
     kept = thinned((60.0 * number, 0.002) for number in range(7 * 24 * 60))

@@ -63,6 +63,7 @@ def read(file: LabFile, vm: int = 0) -> tuple[FigureHistory, VmFigures]:
     )
 
 
+@pytest.mark.thorough
 def test_three_months_of_history_stay_small_with_recent_detail(file: LabFile) -> None:
     days = 90
     lived(file, 1_800, days * DAY, 1_800)

@@ -143,6 +143,7 @@ def test_recovery_reports_progress_and_can_be_canceled_at_any_point(path: Path, 
         assert {one.name for one in tmp_path.iterdir()} == names, "nothing is left behind"
 
 
+@pytest.mark.thorough
 def test_branch_with_an_absurd_length_is_not_followed(path: Path, tmp_path: Path) -> None:
     """A corrupted timestamp must not cause a replay of years."""
     changed(path, "UPDATE branch SET reached_ns = 9000000000000000000")

@@ -71,6 +71,7 @@ def test_first_look_has_the_same_causes_and_promises_nothing() -> None:
     assert Rating.GOOD not in (sound.rating, sound.cards[2].rating)
 
 
+@pytest.mark.thorough
 def test_nine_problems_are_gone_after_their_fixes() -> None:
     world = new_world(_record("november"))
     for key in NINE:

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import pytest
+
 from hvgui import Lab
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.consistency import inconsistencies
@@ -10,6 +12,7 @@ from hvgui.exchange.building.samples import sample
 from hvgui.lab.capacity.report import capacity_report
 
 
+@pytest.mark.thorough
 def test_first_sample_passes_every_check_and_has_dates_in_capacity() -> None:
     name = newest_edition("todays-business")
     assert inconsistencies(sample(name)) == ()

@@ -95,6 +95,7 @@ def test_command_and_report_have_the_night_its_times_and_the_reading(
     assert main(["maintenance", str(saved(Logs(), tmp_path)), "--last-night"]) == 1
 
 
+@pytest.mark.thorough
 def test_fitted_pool_repeats_the_repairs_of_the_sample_but_its_forecast_had_no_fit() -> None:
     lab = Lab.sample("inherited-cluster")
     cluster, comparison = lab.world.cluster, lab.compare_last_night()

@@ -38,6 +38,7 @@ SOON = MaintenanceChoices(start_ns=10 * MINUTE_NS)
 TINY = small_record((guest(0, 0), guest(1, 1)), 3, PROFILES["2022"])
 
 
+@pytest.mark.quick_cases("small-*", "hyperconverged-*", "generated-*")
 @pytest.mark.parametrize(
     ("name", "seed", "values"),
     [

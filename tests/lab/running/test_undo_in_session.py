@@ -258,6 +258,7 @@ def test_verify_names_the_first_difference(
     assert words in capsys.readouterr().out
 
 
+@pytest.mark.thorough
 @pytest.mark.skipif(sys.platform == "win32", reason="the harness kills as POSIX does")
 @pytest.mark.parametrize(
     ("harness", "count"), [("kills.py", "--kills=1"), ("mutated_labs.py", f"--files={short_or_long(4, 10)}")]

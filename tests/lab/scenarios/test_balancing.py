@@ -120,6 +120,7 @@ load = { cpu = { level = 0.05 } }
 """
 
 
+@pytest.mark.thorough
 def test_scenario_saves_power_on_schedule_and_replays_identically(tmp_path: Path) -> None:
     story = read_scenario(read(tmp_path, SAVING))
     # Three nodes keep no quorum with one off and one more lost; five do.

@@ -319,6 +319,7 @@ if __name__ == "__main__":
 """
 
 
+@pytest.mark.thorough
 def test_dask_gives_the_same_result(tmp_path: Path) -> None:
     """Uses a scheduler and two workers in separate processes."""
     paths = [str(ROOT), str(ROOT / "tests" / "harness"), str(Path(__file__).parent)]

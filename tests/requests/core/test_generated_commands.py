@@ -128,6 +128,7 @@ def texts_of(name: str) -> frozenset[tuple[str, str]]:
     )
 
 
+@pytest.mark.quick_cases("straight", "variable")
 @pytest.mark.parametrize(("name", "part"), NAMES.values(), ids=NAMES)
 def test_every_request_binds_on_every_platform_with_any_names(name: str, part: str) -> None:
     texts = texts_of(name)

@@ -57,6 +57,7 @@ def _states(cluster: Cluster) -> dict[str, object]:
     return nodes | {vm.guid.lower(): (vm.name, vm.state, cluster.nodes[vm.owner].name) for vm in cluster.vms.values()}
 
 
+@pytest.mark.thorough
 def test_window_and_replay_equal_the_simulation_after_a_migration_a_drain_a_silence_and_a_crash(
     qtbot: QtBot, scripted: ScriptedCluster, follow: Callable[..., FollowedWindow]
 ) -> None:

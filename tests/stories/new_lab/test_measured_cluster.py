@@ -43,6 +43,7 @@ def _windows_powershell(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None
         monkeypatch.setenv(name, value)
 
 
+@pytest.mark.thorough
 def test_cluster_is_measured_and_then_a_vm_migrates_and_maintenance_is_planned(
     qtbot: QtBot, furnished: Callable[[ClusterRecord], Application], tmp_path: Path
 ) -> None:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 
 import numpy as np
+import pytest
 from msgspec.structs import replace
 from PySide6.QtCore import Qt
 from PySide6.QtWidgets import QPushButton, QWidget
@@ -278,6 +279,7 @@ def test_no_node_is_added_in_the_past_and_the_dialog_closes_with_its_lab(qtbot: 
     assert not dialog.isVisible()
 
 
+@pytest.mark.thorough
 def test_every_page_works_after_the_first_node_is_removed(qtbot: QtBot, furnished: Furnish) -> None:
     """Node IDs then have a gap, and the per-node columns still have a slot for the missing node."""
     app, cluster = _open_lab(furnished, small_record(nodes=3, vms=(small_vm(owner=1),)))

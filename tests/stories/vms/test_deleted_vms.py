@@ -73,6 +73,7 @@ def _tree_text(app: Application, vm: VmId, column: int) -> str:
     return str(model.data(index.siblingAtColumn(column), int(Qt.ItemDataRole.DisplayRole)))
 
 
+@pytest.mark.quick_cases("vm.settings-*", "vm.add-disk-*")
 @pytest.mark.parametrize(
     ("command", "name"),
     [
@@ -97,6 +98,7 @@ def test_a_dialog_closes_with_its_vm_and_says_so(qtbot: QtBot, furnished: Furnis
     qtbot.waitUntil(lambda: _panes(app).details.ref.kind.name == "CLUSTER")
 
 
+@pytest.mark.quick_cases("Summary", "Graphs")
 @pytest.mark.parametrize("tab", ["Summary", "Graphs", "Migration", "Snapshots", "Disks"])
 def test_page_of_a_deleted_vm_closes_and_undo_restores_it(qtbot: QtBot, furnished: Furnish, tab: str) -> None:
     app = furnished(storage_record(_off(0), _off(1)))

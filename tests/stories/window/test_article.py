@@ -112,6 +112,7 @@ def _essentials(user: Newcomer) -> dict[str, object]:
     }
 
 
+@pytest.mark.quick_cases("in order")
 @pytest.mark.parametrize("seed", [None, 1, 2, 3], ids=["in order", "shuffled 1", "shuffled 2", "shuffled 3"])
 def test_every_topic_finds_the_same_lab_and_is_shown_without_a_remedy(
     newcomer: Newcomer, tmp_path: Path, seed: int | None

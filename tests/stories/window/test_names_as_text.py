@@ -113,6 +113,7 @@ def _menus(menu: QMenu) -> Iterator[QMenu]:
             yield from _menus(submenu)
 
 
+@pytest.mark.thorough
 def test_views_and_menus_show_names_as_they_are_written(app: Application) -> None:
     window = app.window
     window.resize(1500, 900)

@@ -1,0 +1,38 @@
+"""`quick_cases` leaves the other cases of a test to CI, and notices a name that no case has."""
+
+from __future__ import annotations
+
+import os
+import re
+import subprocess
+import sys
+from pathlib import Path
+
+HARNESS = Path(__file__).resolve().parent / "harness"
+CASES = """
+import pytest
+
+@pytest.mark.quick_cases({names})
+@pytest.mark.parametrize("release", ["2016", "2022", "2025", "2008 R2"])
+def test_release(release): ...
+
+def test_other(): ...
+"""
+
+
+def collected(folder: Path, names: str, *options: str) -> str:
+    (folder / "test_cases.py").write_text(CASES.format(names=names))
+    (folder / "pytest.ini").write_text(f'[pytest]\npythonpath = "{HARNESS.as_posix()}"', encoding="utf-8")
+    variables = {name: value for name, value in os.environ.items() if not name.startswith("PYTEST")}
+    variables["PYTEST_DISABLE_PLUGIN_AUTOLOAD"] = "1"
+    command = [sys.executable, "-m", "pytest", "-p", "quick_cases", "--collect-only", "--quiet", *options]
+    return subprocess.run(command, cwd=folder, env=variables, capture_output=True, text=True, check=False).stdout
+
+
+def test_only_the_cases_that_are_not_named_are_thorough(tmp_path: Path) -> None:
+    printed = collected(tmp_path, "'2025', '* R2'", "-m", "thorough")
+    assert re.findall(r"::(.*)", printed) == ["test_release[2016]", "test_release[2022]"]
+
+
+def test_name_of_no_case_is_an_error(tmp_path: Path) -> None:
+    assert "test_release has no case '2019'." in collected(tmp_path, "'2025', '2019'")
