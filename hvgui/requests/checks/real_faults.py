@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Iterator
+from itertools import chain, islice
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import BadState, Question, ReportedFault, Topic
@@ -60,13 +61,9 @@ def real_migration_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) ->
     for clause in _clauses(cluster, faults):
         yield warning(REAL_FAULT, f"On the real cluster this may fail, because {clause}.", _ADVICE)
     yield from real_move_problems(cluster, vm, to)
-    if any(gap.topic in _OF_THE_VM for gap in cluster.gaps.gaps) or vm.notes:
-        unread = (gap for gap in doubts(cluster, Question.DRAIN) if gap.topic in _OF_THE_VM and vm.id in gap.vms)
-        if gap := next(unread, None):
-            text = f"The memory of {vm.name} is only assumed, because {gap_clause(cluster, gap)}."
-            yield warning("not-read", text, gap_remedy(cluster, gap))
-            return
-    if _has_unread_disks(cluster, vm):
+    if problem := next(_size_problems(cluster, vm), None):
+        yield problem
+    elif _has_unread_disks(cluster, vm):
         text = f"No disks of {vm.name} were read, so it isn't known whether {destination} can reach them."
         yield warning("not-read", text, _READ_DISKS)
 
@@ -74,9 +71,30 @@ def real_migration_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) ->
 def real_move_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> Iterator[Problem]:
     """Yield a warning if a move of any kind may need more memory than the real node has free."""
     yield from _state_problems(cluster, vm)
-    if vm.state.holds_memory and (gap := doubt_on_free_memory(cluster, to)):
-        text = f"It isn't known whether {cluster.nodes[to].name} has enough memory, because {gap_clause(cluster, gap)}."
+    if vm.state.holds_memory:
+        yield from real_room_problems(cluster, to)
+
+
+def real_start_problems(cluster: Cluster, vm: VirtualMachine, on: NodeId) -> Iterator[Problem]:
+    """Yield the first reason why it isn't known whether the real VM can start on a node."""
+    reasons = chain(_state_problems(cluster, vm), _size_problems(cluster, vm), real_room_problems(cluster, on))
+    yield from islice(reasons, 1)
+
+
+def real_room_problems(cluster: Cluster, node: NodeId) -> Iterator[Problem]:
+    """Yield a warning if the real node may have less memory free than the lab assumes."""
+    if gap := doubt_on_free_memory(cluster, node):
+        name = cluster.nodes[node].name
+        text = f"It isn't known whether {name} has enough memory, because {gap_clause(cluster, gap)}."
         yield warning("not-read", text, gap_remedy(cluster, gap))
+
+
+def _size_problems(cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
+    if any(gap.topic in _OF_THE_VM and vm.id in gap.vms for gap in cluster.gaps.gaps) or vm.notes:
+        unread = (gap for gap in doubts(cluster, Question.DRAIN) if gap.topic in _OF_THE_VM and vm.id in gap.vms)
+        if gap := next(unread, None):
+            text = f"The memory of {vm.name} is only assumed, because {gap_clause(cluster, gap)}."
+            yield warning("not-read", text, gap_remedy(cluster, gap))
 
 
 def _state_problems(cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:

@@ -22,7 +22,7 @@ from hvgui.requests.checks.migration_checks import (
     storage_problems,
     target_parameters,
 )
-from hvgui.requests.checks.real_faults import real_move_problems
+from hvgui.requests.checks.real_faults import real_move_problems, real_start_problems
 from hvgui.requests.checks.start_checks import start_problems
 from hvgui.requests.checks.storage_checks import save_room_problems, slow_storage_problems
 from hvgui.requests.core.powershell import get_vm_resource, is_2012, on_role, steps
@@ -111,7 +111,8 @@ class MoveVm(Request, frozen=True, tag="move"):
             text = f"Can't start {vm.name} on another node because it is {label(vm.state)}."
             return (Problem("wrong-state", text, "Move it, or start it on its current node."),)
         # The rules for that node have already been checked.
-        return without_affinity_rules(start_problems(cluster, replace(vm, owner=self.to)))
+        found = without_affinity_rules(start_problems(cluster, replace(vm, owner=self.to)))
+        return (*found, *real_start_problems(cluster, vm, self.to))
 
     def powershell(self, cluster: Cluster) -> str:
         vm, node = cluster.vms.get(self.vm), target_parameters(cluster, self.to, ignores=self.ignore_affinity_rules)

@@ -20,6 +20,7 @@ from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, VolumeId
 from hvgui.cluster.values.units import GIB, MIB, format_bytes
 from hvgui.requests.checks.disk_plan import MAX_VHD_BYTES, MIN_BYTES, NewDisk, extension, first_file_bytes, folder
 from hvgui.requests.checks.new_vm_checks import machine_problems, next_id
+from hvgui.requests.checks.real_faults import real_room_problems
 from hvgui.requests.checks.start_checks import start_problems
 from hvgui.requests.core.azure_arc import ArcLimit
 from hvgui.requests.core.powershell import (
@@ -86,7 +87,7 @@ class NewVm(Request, frozen=True, tag="new-vm"):
         machine = new_machine(cluster, self)
         found += machine_problems(cluster, machine)
         if self.then_start and not found:
-            found += start_problems(cluster, machine)
+            found += (*start_problems(cluster, machine), *real_room_problems(cluster, self.node))
         return tuple(dict.fromkeys(found))
 
     def _own_problems(self, cluster: Cluster) -> Iterator[Problem]:

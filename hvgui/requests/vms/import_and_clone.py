@@ -21,6 +21,7 @@ from hvgui.cluster.values.units import one_line
 from hvgui.requests.cancel import CancelRequest
 from hvgui.requests.checks.disk_plan import extension, lun_root, shared_file_name
 from hvgui.requests.checks.new_vm_checks import machine_problems
+from hvgui.requests.checks.real_faults import real_room_problems
 from hvgui.requests.core.powershell import (
     HAS_FILE,
     NOTHING,
@@ -42,7 +43,7 @@ from hvgui.requests.core.powershell import (
     with_path,
     without_checkpoints,
 )
-from hvgui.requests.core.problems import Problem, warning
+from hvgui.requests.core.problems import Problem, blockers, warning
 from hvgui.requests.core.request import FreeVmRequest, Request, node_name, vm_name
 from hvgui.requests.failover.failover_policy import SetFailoverPolicy, SetMoveType, SetOwners
 from hvgui.requests.failover.fault_domains import SetPreferredSite
@@ -80,7 +81,7 @@ class ImportVm(Request, frozen=True, tag="import-vm"):
         return f"Import {one_line(self.machine.name)[:100]}"
 
     def check(self, cluster: Cluster) -> tuple[Problem, ...]:
-        return tuple(dict.fromkeys(machine_problems(cluster, self.machine)))
+        return _arrival_problems(cluster, self.machine, then_start=self.then_start)
 
     def powershell(self, cluster: Cluster) -> str:
         """See Request.powershell. The lab doesn't know where the real cluster finds the export."""
@@ -279,7 +280,7 @@ class CloneVm(FreeVmRequest, frozen=True, tag="clone-vm"):
         why_not = self._why_not(cluster, vm)
         if why_not is not None:
             return (why_not,)
-        return (*dict.fromkeys(machine_problems(cluster, cloned(cluster, self))), *memory_warnings(vm))
+        return (*_arrival_problems(cluster, cloned(cluster, self), then_start=self.then_start), *memory_warnings(vm))
 
     def _why_not(self, cluster: Cluster, vm: VirtualMachine) -> Problem | None:
         """Return what prevents the clone: the original, the node or the location."""
@@ -379,6 +380,11 @@ def _state_problem(vm: VirtualMachine, verb: str, may_run: bool) -> Problem | No
     if is_live:
         return Problem("wrong-state", text, "Shut it down or save it first, as Hyper-V requires before 2012 R2.")
     return Problem("wrong-state", text, "Turn it off first.")
+
+
+def _arrival_problems(cluster: Cluster, machine: VirtualMachine, *, then_start: bool) -> tuple[Problem, ...]:
+    found = tuple(dict.fromkeys(machine_problems(cluster, machine)))
+    return (*found, *real_room_problems(cluster, machine.owner)) if then_start and not blockers(found) else found
 
 
 def memory_warnings(vm: VirtualMachine) -> tuple[Problem, ...]:

@@ -18,12 +18,13 @@ from hvgui.cluster.rules.storage_access import disk_access, needed_disks
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import format_bytes
 from hvgui.requests.checks.host_rules import device_problems, shrinking_problems
+from hvgui.requests.checks.real_faults import real_start_problems
 from hvgui.requests.checks.start_checks import is_started_for_others, start_problems, starts_first
 from hvgui.requests.checks.storage_checks import full_storage, save_room_problems, slow_storage_problems, without_room
 from hvgui.requests.checks.witness_checks import witness_vm_problems
 from hvgui.requests.core.azure_arc import ArcLimit
 from hvgui.requests.core.powershell import get_vm, is_2012, on_role, vm_by_wmi
-from hvgui.requests.core.problems import Problem, busy_problem, held_by, vm_names, warning
+from hvgui.requests.core.problems import Problem, blockers, busy_problem, held_by, vm_names, warning
 from hvgui.requests.core.request import Request, node_name, vm_name
 
 _IN_BETWEEN = (VmState.STARTING, VmState.RESTORING, VmState.SAVING, VmState.STOPPING)
@@ -115,6 +116,8 @@ class StartVm(VmRequest, frozen=True, tag="start"):
     def further_problems(self, cluster: Cluster, vm: VirtualMachine) -> tuple[Problem, ...]:
         """Check that its owner is up and has enough memory. VMs of sets before its own start first."""
         found = (*shrinking_problems(vm, vm.memory.settings), *start_problems(cluster, vm))
+        if not blockers(found):
+            found += tuple(real_start_problems(cluster, vm, vm.owner))
         first = starts_first(cluster, vm)
         if not first:
             return found

@@ -9,6 +9,7 @@ from msgspec.structs import replace
 
 from every_place import drawn_inventory, lab_of
 from hvgui.cluster.records.storage import DiskKind
+from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.ids import NodeId
 from hvgui.gui.model.labels.vms import vm_status
@@ -16,11 +17,17 @@ from hvgui.lab.health.check import check_health
 from hvgui.requests.balancing.host_rating import rate_targets
 from hvgui.requests.checks.disk_plan import NewDisk
 from hvgui.requests.checks.real_faults import real_disk_problems
+from hvgui.requests.core.problems import Severity
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.quick_migration import MoveVm, QuickMigrate
 from hvgui.requests.storage.disks import AddDisks
 from hvgui.requests.verdicts.node_statements import quorum_statement
+from hvgui.requests.vms.create_and_delete import NewVm
+from hvgui.requests.vms.import_and_clone import CloneVm, ImportVm, cloned
+from hvgui.requests.vms.lifecycle import StartVm
 from less_knowledge import OMISSIONS
+
+_GUID = "00000000-0000-0000-0000-0000000000aa"
 
 
 def _codes(cluster, source: int, to: int) -> set[str]:
@@ -101,3 +108,35 @@ def test_vm_without_a_state_is_only_assumed_to_be_off(tmp_path: Path) -> None:
     assert doubted == ["Off (assumed)"]
     (vm,) = (vm for vm in cluster.vms.values() if not vm.assigned_bytes)
     assert [problem.code for problem in MoveVm(vm.id, NodeId((vm.owner + 1) % 3)).check(cluster)] == ["not-read"]
+
+
+@pytest.mark.parametrize("is_read", [True, False])
+def test_every_way_to_start_a_vm_doubts_a_node_whose_memory_was_not_read(is_read: bool, tmp_path: Path) -> None:
+    inventory = drawn_inventory(0, node_count=3, flaws=())
+    if not is_read:
+        OMISSIONS["without the memory of one node"](inventory)
+    cluster, last = lab_of(inventory, tmp_path).world.cluster, NodeId(2)
+    there, elsewhere = (min(cluster.vms_on(NodeId(node))) for node in (last, 0))
+    for vm in (there, elsewhere):
+        cluster.put(replace(cluster.vms[vm], state=VmState.OFF, assigned_bytes=0))
+    copy = CloneVm(elsewhere, "Copy", _GUID, to=last, generalised=True, then_start=True)
+    new = (copy, ImportVm(cloned(cluster, copy), then_start=True), NewVm("New", _GUID, last, then_start=True))
+    with_choice = (*new, MoveVm(elsewhere, last, then_start=True))
+    for request in (StartVm(there), *with_choice):
+        assert [problem.code for problem in request.check(cluster)] == ["not-read"] * (not is_read), request
+    for request in (StartVm(elsewhere), *(replace(request, then_start=False) for request in with_choice)):
+        assert request.check(cluster) == (), request
+
+
+@pytest.mark.parametrize(
+    ("cut", "words"),
+    [("without the state of one VM", "so it may be running"), ("without the memory of one VM", "is only assumed")],
+)
+def test_start_says_once_what_is_assumed_about_its_vm(cut: str, words: str, tmp_path: Path) -> None:
+    inventory = drawn_inventory(0, node_count=3, flaws=())
+    OMISSIONS[cut](inventory)
+    cluster = lab_of(inventory, tmp_path).world.cluster
+    vm = cluster.vms[min(cluster.vms_on(NodeId(0)))]
+    cluster.put(replace(vm, state=VmState.OFF, assigned_bytes=0))
+    (problem,) = StartVm(vm.id).check(cluster)
+    assert (problem.severity, words in problem.message) == (Severity.WARNING, True)
