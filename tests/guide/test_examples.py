@@ -51,6 +51,7 @@ QUICKER = {
 """Options that save time without changing what a command does."""
 SOONER = short_or_long({"Sat 22:00": "22:00"}, {})
 """The imported sample begins on Tuesday, and simulating the days until Saturday takes most of the time of a plan."""
+SLOW_PAGES = ("python", "plan-maintenance", "capacity")
 
 _MEASUREMENTS = "tests/data/measured_migrations.csv"
 _CODE = re.compile(r"^ *```(?P<kind>\w*)\n(?P<block>.*?)^ *```|`(?P<span>[^`]+)`", re.DOTALL | re.MULTILINE)
@@ -131,6 +132,7 @@ def _check_syntax(example: Example) -> None:
 EXAMPLES = {name: list(examples_in(path.read_text(encoding="utf-8"))) for name, path in PAGES.items()}
 
 
+@pytest.mark.quick_cases(*(name for name, examples in EXAMPLES.items() if examples and name not in SLOW_PAGES))
 @pytest.mark.parametrize("page", [name for name, examples in EXAMPLES.items() if examples])
 def test_examples_of_a_page_work_in_their_order(
     page: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]

@@ -91,6 +91,7 @@ def test_one_of_five_nodes_is_drained_and_shut_down_cleanly() -> None:
     assert off(lab) == [node], "five nodes: one, as System Center has it"
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize(("nodes", "most"), [(4, 0), (6, 1), (7, 2)])
 def test_number_of_nodes_turned_off_follows_the_system_center_rule(nodes: int, most: int) -> None:
     lab = saving(quiet(nodes))
@@ -98,6 +99,7 @@ def test_number_of_nodes_turned_off_follows_the_system_center_rule(nodes: int, m
     assert len(off(lab)) == most
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("profile", ["2008 R2 SP1", "2012 R2"])
 @pytest.mark.parametrize("nodes", [3, 6])
 def test_quorum_survives_one_more_failure_regardless_of_settings(nodes: int, profile: str) -> None:
@@ -115,6 +117,7 @@ def test_quorum_survives_one_more_failure_regardless_of_settings(nodes: int, pro
     assert quorum_status(lab.world.cluster).active
 
 
+@pytest.mark.thorough
 def test_schedule_is_respected_and_nodes_return_when_it_ends() -> None:
     lab = saving(quiet(), replace(with_power(from_hour=1.0, until_hour=3.0), window_seconds=300))
     lab.until(HOUR - 1.0)
@@ -217,6 +220,7 @@ def test_unplaced_vms_power_the_node_back_on_within_its_boot_time() -> None:
     assert running(lab)
 
 
+@pytest.mark.thorough
 def test_manually_started_node_stays_on_until_the_next_window() -> None:
     lab = saving(quiet(), with_power(from_hour=0.0, until_hour=2.0))
     lab.until(900.0)
@@ -230,6 +234,7 @@ def test_manually_started_node_stays_on_until_the_next_window() -> None:
     assert lab.world.cluster.power.kept_on == ()
 
 
+@pytest.mark.thorough
 def test_manual_shutdown_is_never_undone() -> None:
     lab = saving(quiet(7))
     lab.ask(StopClusterService(NODE1))
@@ -343,6 +348,7 @@ def test_power_saving_waits_for_automatic_mode_and_says_so() -> None:
     assert off(lab) == []
 
 
+@pytest.mark.thorough
 def test_forks_and_checkpoints_continue_identically_at_every_step() -> None:
     lab = saving(quiet(6), with_power(from_hour=0.0, until_hour=1.0))
     copies: list[World] = []
@@ -364,6 +370,7 @@ def test_checkpoint_with_invalid_power_saving_state_gives_a_clear_error() -> Non
             restore(msgspec.msgpack.encode(whole | {"cluster": whole["cluster"] | {"power": power}}))
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("percent", [30, 50, 52, 65])
 def test_load_that_turns_a_node_off_never_turns_it_back_on(percent: int) -> None:
     """At any constant load, nodes that received VMs stay below the limit that would turn the node on again."""

@@ -76,6 +76,7 @@ def test_faults_occur_at_the_requested_rate() -> None:
     assert lab.world.cluster.chaos.last_fault == pytest.approx(1200, rel=0.1)
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("kind", Chaos().all_kinds, ids=lambda kind: kind.value)
 def test_every_fault_kind_occurs_alone_and_is_repaired(kind: FaultKind) -> None:
     lab = failover_lab(nodes=4)
@@ -132,6 +133,7 @@ def test_forks_and_checkpoints_get_the_same_faults() -> None:
         assert snapshot(copy) == snapshot(lab.world)
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("seed", range(6))
 def test_all_runnable_vms_run_after_an_hour_of_chaos(seed: int) -> None:
     """A dozen of the runs that `chaos_runs` does by the thousand."""

@@ -99,6 +99,7 @@ def test_solving_from_scratch_gives_the_same_result(network: tuple[list[float], 
     assert dict(zip(flows, rates.tolist(), strict=True)) == pytest.approx(textbook(capacities, flows), rel=1e-6)
 
 
+@pytest.mark.thorough
 @settings(deadline=None)
 @given(networks(), st.data())
 def test_allocation_stays_fair_after_any_change(network: tuple[list[float], Flows], data: st.DataObject) -> None:

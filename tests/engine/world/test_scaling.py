@@ -16,6 +16,8 @@ from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.engine.run import advance_to
 from mass_events import CASES, CaseRun, lab_of, run_case
 
+pytestmark = pytest.mark.thorough
+
 NODES, VMS, TIMES = 4, 60, 3
 MOST = 1.4
 """Relative to linear growth."""

@@ -58,6 +58,7 @@ def as_inventoried(vm: VirtualMachine) -> tuple[object, ...]:
     )
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("name", ["article-lab", "small-business", "r2-maximum"])
 def test_sample_round_trips_with_the_same_nodes_vms_volumes_and_networks(name: str, tmp_path: Path) -> None:
     before = sample(name)
@@ -78,6 +79,7 @@ def test_sample_round_trips_with_the_same_nodes_vms_volumes_and_networks(name: s
     assert sum(lun.use is LunUse.WITNESS for lun in after.luns) == sum(lun.use is LunUse.WITNESS for lun in before.luns)
 
 
+@pytest.mark.thorough
 def test_every_detectable_profile_round_trips(tmp_path: Path) -> None:
     assert round_trip(sample("r2-maximum"), tmp_path).profile.name == "2008 R2 SP1"
     largest = sample("todays-maximum")

@@ -27,6 +27,7 @@ def start(real: StandInCluster, found: Rehearsed, first: str = "", **quirks: str
     return real.run()
 
 
+@pytest.mark.thorough
 def test_disk_is_expanded_and_never_shrunk(real: StandInCluster) -> None:
     found = rehearsed(record_of(), ExpandDisk(RUNS, (Controller.SCSI, 0, 0), 5 * GIB))
     run = start(real, found)
@@ -48,6 +49,7 @@ def test_volume_on_san_is_extended_after_its_lun(real: StandInCluster) -> None:
     assert start(real, found).code == 1
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize(
     ("resiliency", "command"),
     [(Resiliency.THREE_WAY, "Resize-VirtualDisk"), (Resiliency.MIRROR_PARITY, "Resize-StorageTier")],
@@ -63,6 +65,7 @@ def test_volume_in_pool_is_extended(resiliency: Resiliency, command: str, real: 
     assert "The new size of Anna's" in start(real, found, ignores="Resize-Partition").said
 
 
+@pytest.mark.thorough
 def test_new_drives_and_memory_are_looked_for(real: StandInCluster) -> None:
     found = rehearsed(pool_record(), AddDrives(1, nodes=(NODE1,)), AddNodeMemory(NODE1, 2 * TIB))
     name = found.cluster.nodes[NODE1].name

@@ -29,6 +29,8 @@ from powershell_stand_ins import StandInCluster
 from runbook_labs import rehearsed
 from stand_in_state import differences, state_of
 
+pytestmark = pytest.mark.thorough
+
 DRAIN, RESTART, RESUME = "Suspend-ClusterNode", "Restart-Computer", "Resume-ClusterNode"
 ON, OFF, WORK = "Enable-StorageMaintenanceMode", "Disable-StorageMaintenanceMode", "by hand"
 POOL = PatchNight("2019", 2, drain_takes_drives=True)

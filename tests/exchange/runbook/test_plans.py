@@ -24,6 +24,8 @@ from powershell_checker import check_powershell
 from powershell_stand_ins import Run, StandInCluster
 from runbook_labs import NAME, Rehearsed, record_of, rehearsed
 
+pytestmark = pytest.mark.thorough
+
 DRAIN, RESTART, RESUME = "Suspend-ClusterNode", "Restart-Computer", "Resume-ClusterNode"
 MOVE = "Move-ClusterVirtualMachineRole"
 TIMES: dict[str, Any] = {"install_seconds": 120.0, "restart_seconds": 60.0}

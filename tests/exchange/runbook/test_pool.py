@@ -45,6 +45,7 @@ def night() -> Rehearsed:
     return rehearsed(pool_record(3, vms=3), PatchNodes((NODE1, NODE2), offline_seconds=1.0))
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("resiliency", Resiliency)
 def test_volume_is_created_as_in_the_lab(resiliency: Resiliency, real: StandInCluster) -> None:
     record = pool_record(2 if resiliency.is_nested else 4, resiliency)
@@ -78,6 +79,7 @@ def test_volume_that_would_differ_stops_the_script(
     assert sentence in run.said
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize(
     ("request_", "given"),
     [

@@ -83,6 +83,7 @@ def test_every_fault_is_listed_at_once(is_preview: bool, night: Rehearsed, real:
     assert "Preflight passed" not in run.said
 
 
+@pytest.mark.thorough
 def test_preview_with_file_finds_a_fault(night: Rehearsed, tmp_path: Path) -> None:
     if not PWSH:
         pytest.skip(WHY_NOT)

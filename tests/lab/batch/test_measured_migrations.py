@@ -45,11 +45,13 @@ def comparison() -> Comparison:
     return summarize_comparison(runs, [compare_row(run) for run in runs])
 
 
+@pytest.mark.thorough
 def test_engine_predicts_whether_each_run_completes() -> None:
     summary = comparison().summary
     assert summary.verdicts_right == summary.verdicts == summary.rows == 46
 
 
+@pytest.mark.thorough
 def test_total_times_and_bytes_are_within_five_percent_in_95_of_100_runs() -> None:
     summary = comparison().summary
     assert summary.completed == 42
@@ -57,17 +59,20 @@ def test_total_times_and_bytes_are_within_five_percent_in_95_of_100_runs() -> No
     assert summary.sent_bytes.within >= 0.95 * summary.sent_bytes.rows
 
 
+@pytest.mark.thorough
 def test_blackouts_over_a_link_are_within_fifteen_percent_or_fifty_milliseconds() -> None:
     errors = comparison().summary.blackout_seconds
     assert errors.within == errors.rows == 9
 
 
+@pytest.mark.thorough
 def test_runs_near_the_limit_are_within_the_range_of_writer_phases() -> None:
     summary = comparison().summary
     assert summary.lottery_in_range == summary.lottery_rows >= 3
     assert summary.holds
 
 
+@pytest.mark.thorough
 def test_predictable_run_has_a_narrow_range() -> None:
     for row in comparison().rows:
         if not row.lottery and row.total_seconds_range is not None:
@@ -227,6 +232,7 @@ def test_model_handles_any_sizes(
         assert outcome.sent_bytes <= memory * MIB * 1.01 + link * 1e6 * 31
 
 
+@pytest.mark.thorough
 def test_summary_counts_mismatches() -> None:
     run = read_measured(MEASURED_FILE)[0]
     row = comparison().rows[0]

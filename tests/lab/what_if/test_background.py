@@ -75,6 +75,7 @@ def held(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(Study, "take", take_and_wait)
 
 
+@pytest.mark.thorough
 def test_session_study_matches_a_standalone_study(session: Session, record: ClusterRecord) -> None:
     cases = all_of(Cluster(record))
     running = session.study(cases)
@@ -87,6 +88,7 @@ def test_session_study_matches_a_standalone_study(session: Session, record: Clus
     assert running.news() == ()
 
 
+@pytest.mark.thorough
 def test_lab_keeps_running_and_the_study_reports_its_moment(session: Session, record: ClusterRecord) -> None:
     session.set_speed(500.0)
     session.play()
@@ -105,6 +107,7 @@ def test_lab_keeps_running_and_the_study_reports_its_moment(session: Session, re
     assert report.is_complete
 
 
+@pytest.mark.thorough
 @pytest.mark.usefixtures("held")
 def test_cancel_returns_partial_results(session: Session, record: ClusterRecord) -> None:
     cases = cases_of(Cluster(record), 2)
@@ -160,6 +163,7 @@ class NoProcesses(ProcessPoolExecutor):
         raise OSError("no more processes")
 
 
+@pytest.mark.thorough
 def test_thread_fallback_gives_the_same_result(record: ClusterRecord, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(process_pool, "ProcessPoolExecutor", NoProcesses)
     world, cases = new_world(record, 3), all_of(Cluster(record))
@@ -180,6 +184,7 @@ def test_closing_cancels_a_study_in_a_thread(record: ClusterRecord, monkeypatch:
     assert not running.answer.result(0).is_complete
 
 
+@pytest.mark.thorough
 @pytest.mark.skipif(os.name != "posix", reason="a process is killed")
 def test_killed_worker_loses_no_result(monkeypatch: pytest.MonkeyPatch) -> None:
     world = new_world(generate_cluster(6, 40, PROFILES["2022"]), 3)
@@ -213,6 +218,7 @@ def test_lab_is_closed_during_a_study(session: Session, record: ClusterRecord) -
         late.answer.result(0)
 
 
+@pytest.mark.thorough
 def test_study_of_a_past_moment(session: Session, record: ClusterRecord) -> None:
     """A past state and a read-only lab can be analyzed too."""
     cases = cases_of(Cluster(record))
