@@ -41,13 +41,17 @@ def describe_forecast(cluster: Cluster, request: Request, forecast: Forecast) ->
 
 
 def forecast_brief(text: str, forecast: Forecast, worse: Assessment) -> Brief:
-    """Return a forecast's text with the problems that the request causes. It's only good if nothing is lost."""
+    """Return a forecast's text with the problems that the request causes.
+
+    It's only good if nothing is lost, and if nothing that the request needs is merely assumed.
+    """
     rating = RATINGS[forecast.result]
     interrupts = forecast.snapshots is not None and forecast.snapshots.interrupts
     is_noticed = forecast.stay_offline or forecast.connections_lost or forecast.streams_stalled or interrupts
+    is_doubted = any(problem.code == "not-read" for problem in forecast.problems)
     return brief_of(
         text,
-        Rating.WARNING if rating is Rating.GOOD and is_noticed else rating,
+        Rating.WARNING if rating is Rating.GOOD and (is_noticed or is_doubted) else rating,
         forecast_remarks(worse),
         (rests_on(worse),),
     )

@@ -13,6 +13,7 @@ from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.ids import NodeId
 from hvgui.gui.model.labels.vms import vm_status
+from hvgui.lab.forecasts.forecast import forecast
 from hvgui.lab.health.check import check_health
 from hvgui.requests.balancing.host_rating import rate_targets
 from hvgui.requests.checks.disk_plan import NewDisk
@@ -140,3 +141,14 @@ def test_start_says_once_what_is_assumed_about_its_vm(cut: str, words: str, tmp_
     cluster.put(replace(vm, state=VmState.OFF, assigned_bytes=0))
     (problem,) = StartVm(vm.id).check(cluster)
     assert (problem.severity, words in problem.message) == (Severity.WARNING, True)
+
+
+@pytest.mark.parametrize(("node", "rating"), [(0, Rating.GOOD), (2, Rating.WARNING)])
+def test_forecast_of_a_start_is_only_good_on_a_node_that_was_read(node: int, rating: Rating, tmp_path: Path) -> None:
+    inventory = drawn_inventory(0, node_count=3, flaws=())
+    OMISSIONS["without the memory of one node"](inventory)
+    lab = lab_of(inventory, tmp_path)
+    vm = lab.world.cluster.vms[min(lab.world.cluster.vms_on(NodeId(node)))]
+    lab.turn_off(vm.name)
+    lab.run(seconds=10)
+    assert forecast(lab.world, StartVm(vm.id)).brief.rating is rating
