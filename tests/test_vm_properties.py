@@ -112,6 +112,10 @@ HANDLED_IN = {
     "local_files": "export",
     "tpm_guardians": "",
     "virtual_sans": "",
+    "dvd_slots": "clone",
+    "are_controllers_read": "clone",
+    "allows_nesting": "clone",
+    "memory_status": "",
 }
 """For each property, the places that handle it. Only a person can decide that, so it isn't derived from the record."""
 

@@ -93,6 +93,14 @@ class Installation(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
         return " ".join(part for part in (self.system, self.service_pack) if part)
 
 
+class NumaNode(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
+    """One NUMA node of a server."""
+
+    memory_bytes: int
+    logical_processors: int = 0
+    """0: that wasn't read."""
+
+
 class Node(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     """A physical server, usually a member of the cluster."""
 
@@ -169,6 +177,12 @@ class Node(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     """Its virtual Fibre Channel SANs that have a port. None: it has any that a VM needs."""
     unanswered_since_ns: int | None = None
     """A node of a followed cluster whose Hyper-V is silent: when it answered last. Its VMs are as they were then."""
+    numa_nodes: tuple[NumaNode, ...] = ()
+    """Empty: they weren't read. See `rules/numa.py`."""
+    numa_spanning: bool | None = None
+    """Whether a VM can use several NUMA nodes. None: that wasn't read, and it can in the lab."""
+    is_in_workgroup: bool | None = None
+    """None: that wasn't read."""
 
     @property
     def place(self) -> str:

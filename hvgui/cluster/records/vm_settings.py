@@ -239,6 +239,18 @@ class MemorySettings(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
         return (self.maximum_bytes or self.startup_bytes) if self.dynamic else self.startup_bytes
 
 
+class MemoryStatus(enum.Enum):
+    """What Hyper-V says about the memory of a running VM with Dynamic Memory."""
+
+    OK = "OK"
+    LOW = "Low"
+    WARNING = "Warning"
+    OTHER = "Other"
+    """The guest answers, but the word is unknown, as on a Windows in another language."""
+    SILENT = "Silent"
+    """There is neither a status nor a demand: the guest's memory driver doesn't answer."""
+
+
 class GuestMemory(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     """The memory settings of a VM and its regions. Memory without a region doesn't change."""
 

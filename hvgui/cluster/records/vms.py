@@ -21,7 +21,7 @@ import msgspec
 
 from hvgui.cluster.records.protection import NOT_READ, VmProtection
 from hvgui.cluster.records.snapshots import Snapshot
-from hvgui.cluster.records.storage import Controller, DiskKind, VirtualDisk
+from hvgui.cluster.records.storage import Controller, DiskKind, Slot, VirtualDisk
 from hvgui.cluster.records.vm_settings import (
     AS_INSTALLED,
     AS_USUAL,
@@ -36,6 +36,7 @@ from hvgui.cluster.records.vm_settings import (
     IntegrationService,
     Load,
     LocalFile,
+    MemoryStatus,
     MoveType,
     NetworkAdapter,
     Scheduling,
@@ -230,6 +231,14 @@ class VirtualMachine(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     """A node needs the certificates of one of them. Empty: it has no virtual TPM, or they aren't known."""
     virtual_sans: tuple[str, ...] = ()
     """The virtual SANs that its Fibre Channel adapters are connected to."""
+    dvd_slots: tuple[Slot, ...] | None = None
+    """Where its DVD drives are, empty ones too. None: that wasn't read. See `rules/vm_hardware.py`."""
+    are_controllers_read: bool = False
+    """Whether `scsi_controllers` was read from a real cluster."""
+    allows_nesting: bool | None = None
+    """Whether its guest can run Hyper-V (`ExposeVirtualizationExtensions`). None: that wasn't read."""
+    memory_status: MemoryStatus | None = None
+    """As it was read. None: it wasn't, or the VM wasn't running with Dynamic Memory then."""
 
     @property
     def discs(self) -> tuple[DvdImage, ...]:

@@ -440,6 +440,9 @@ def cloned(cluster: Cluster, wish: CloneVm) -> VirtualMachine:
         storage_pause_seconds=vm.storage_pause_seconds,
         preferred_site=vm.preferred_site,
         move_type=vm.move_type,
+        dvd_slots=vm.dvd_slots,
+        are_controllers_read=vm.are_controllers_read,
+        allows_nesting=vm.allows_nesting,
     )
 
 

@@ -1,0 +1,55 @@
+"""A VM's DVD drives, controllers and nesting, and whether they are known.
+
+The records have None for what wasn't read. A lab that was never imported has nothing unread: its VMs are as Hyper-V
+creates them.
+"""
+
+from __future__ import annotations
+
+from itertools import islice
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.storage import Controller, Slot
+from hvgui.cluster.records.vms import VirtualMachine
+
+_IDE_DVD_SLOTS = ((Controller.IDE, 1, 0), (Controller.IDE, 1, 1), (Controller.IDE, 0, 1))
+_SCSI_DVD_SLOTS = tuple((Controller.SCSI, 0, location) for location in range(1, 64))
+
+
+def is_imported(cluster: Cluster) -> bool:
+    """Return whether the lab stands for a real cluster, so that a fact can be unread."""
+    return cluster.gaps.is_recorded or bool(cluster.sources.origins)
+
+
+def dvd_slots_of(vm: VirtualMachine) -> tuple[Slot, ...]:
+    """Return the slots of the VM's DVD drives. If they weren't read, these are the usual ones."""
+    if vm.dvd_slots is not None:
+        return vm.dvd_slots
+    taken = {disk.slot for disk in vm.disks}
+    if vm.generation == 2:
+        free = (slot for slot in _SCSI_DVD_SLOTS if slot not in taken)
+        return tuple(islice(free, len(vm.discs)))
+    # A new VM of generation 1 has a drive even without a disc.
+    if not vm.discs:
+        return tuple(slot for slot in _IDE_DVD_SLOTS[:1] if slot not in taken)
+    return tuple(slot for slot in _IDE_DVD_SLOTS if slot not in taken)[: len(vm.discs)]
+
+
+def are_dvd_slots_known(cluster: Cluster, vm: VirtualMachine) -> bool:
+    """Return whether `dvd_slots_of` is more than a guess."""
+    return vm.dvd_slots is not None or not is_imported(cluster)
+
+
+def are_controllers_known(cluster: Cluster, vm: VirtualMachine) -> bool:
+    """Return whether the VM's number of SCSI controllers is more than a guess."""
+    return vm.are_controllers_read or not is_imported(cluster)
+
+
+def is_nesting_known(cluster: Cluster, vm: VirtualMachine) -> bool:
+    """Return whether it is known if the VM's guest can run Hyper-V."""
+    return vm.allows_nesting is not None or not is_imported(cluster)
+
+
+def is_memory_status_known(cluster: Cluster, vm: VirtualMachine) -> bool:
+    """Return whether it is known if the guest's memory driver answers."""
+    return vm.memory_status is not None or not is_imported(cluster)
