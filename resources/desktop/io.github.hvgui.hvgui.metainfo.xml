@@ -36,6 +36,11 @@
   <url type="homepage">https://github.com/hvgui/hvgui</url>
   <content_rating type="oars-1.1"/>
   <releases>
+    <release version="0.6.0" date="2026-12-29">
+      <description>
+        <p>Migrate, Add disk, Import and Dynamic Memory say what they checked. Labs are saved in file version 7.</p>
+      </description>
+    </release>
     <release version="0.5.0" date="2026-12-27">
       <description>
         <p>Every answer says what it doesn't know. Labs are saved in file version 6.</p>

@@ -38,7 +38,7 @@ from hvgui.lab.messages.errors import DamagedLabError, ForeignFileError, LabErro
 
 APPLICATION_ID = 0x4856_4C42
 """`HVLB`, the ID that `file` and SQLite read from the header."""
-VERSION = 6
+VERSION = 7
 """`user_version` of the files written by this hvgui.
 
 It's raised at most once per release, when the tables or the kinds of records in them change. An older hvgui then
@@ -113,6 +113,7 @@ LAYOUTS: dict[int, tuple[str, ...]] = {
     3: TABLES_OF_3,
     4: TABLES_OF_4,
     5: TABLES_OF_5,
+    6: TABLES,
     VERSION: TABLES,
 }
 """The tables of every version that can be read."""
