@@ -1,0 +1,120 @@
+"""How each condition of a job stands for one request, and the fixes for its problems."""
+
+from __future__ import annotations
+
+import enum
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass
+from typing import Any
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.results.brief import Detail
+from hvgui.requests.conditions.add_disk import ADD_DISK
+from hvgui.requests.conditions.condition import Condition, Fix, Handling, JobConditions
+from hvgui.requests.conditions.importing import IMPORT
+from hvgui.requests.conditions.memory import DYNAMIC_MEMORY
+from hvgui.requests.conditions.migration import MIGRATE
+from hvgui.requests.core.problems import Problem, blockers
+from hvgui.requests.core.request import Request
+
+WHAT_WAS_CHECKED = "What was checked"
+JOBS: tuple[JobConditions[Any], ...] = (MIGRATE, ADD_DISK, IMPORT, DYNAMIC_MEMORY)
+
+_OBJECT_IS_GONE = frozenset({"no-such-vm", "no-such-node", "no-such-volume"})
+
+
+class ConditionState(enum.Enum):
+    """How a condition stands, with the worst first."""
+
+    NOT_MET = enum.auto()
+    UNKNOWN = enum.auto()
+    NOT_REACHED = enum.auto()
+    """The request is refused for another reason, and its check may have stopped there."""
+    IN_FORECAST = enum.auto()
+    PASSED = enum.auto()
+
+
+_HEADINGS = {
+    ConditionState.NOT_MET: "Not met",
+    ConditionState.UNKNOWN: "Unknown",
+    ConditionState.IN_FORECAST: "See the forecast",
+    ConditionState.PASSED: "Passed",
+}
+_OTHERS_NOT_REACHED = "The other conditions are listed once nothing refuses the job."
+
+
+@dataclass(frozen=True)
+class CheckedCondition:
+    """A condition with its state for one request."""
+
+    condition: Condition[Any]
+    state: ConditionState
+    why: str = ""
+
+
+def conditions_of(request: Request) -> tuple[Condition[Any], ...]:
+    """Return the conditions of the job that sends such requests. Other requests have none."""
+    for job in JOBS:
+        if isinstance(request, job.kinds):
+            return job.conditions
+    return ()
+
+
+def check_conditions(cluster: Cluster, request: Request, problems: Sequence[Problem]) -> list[CheckedCondition]:
+    """Return the state of each condition that concerns the request. `problems` are those of its `check`."""
+    if any(problem.code in _OBJECT_IS_GONE for problem in problems):
+        return []
+    checked = []
+    for condition in conditions_of(request):
+        own_problems = [problem for problem in problems if problem.code in condition.codes]
+        if own_problems:
+            checked.append(CheckedCondition(condition, ConditionState.NOT_MET, own_problems[0].message))
+        elif condition.applies is None or condition.applies(cluster, request):
+            checked.append(_without_own_problem(condition, cluster, request, problems))
+    return checked
+
+
+def _without_own_problem(
+    condition: Condition[Any], cluster: Cluster, request: Request, problems: Sequence[Problem]
+) -> CheckedCondition:
+    why_unknown = ""
+    if condition.why_unknown is not None:
+        why_unknown = condition.why_unknown(cluster, request)
+    if why_unknown or condition.handling is Handling.CANNOT_KNOW:
+        return CheckedCondition(condition, ConditionState.UNKNOWN, why_unknown)
+    if blockers(tuple(problems)):
+        return CheckedCondition(condition, ConditionState.NOT_REACHED)
+    if condition.handling is Handling.FORECASTS:
+        return CheckedCondition(condition, ConditionState.IN_FORECAST)
+    return CheckedCondition(condition, ConditionState.PASSED)
+
+
+def what_was_checked(cluster: Cluster, request: Request, problems: Sequence[Problem]) -> Detail:
+    """Return the link that lists the conditions of one request."""
+    return checked_detail(check_conditions(cluster, request, problems))
+
+
+def checked_detail(conditions: Iterable[CheckedCondition]) -> Detail:
+    """Return the link that lists conditions, worst first. For several VMs, each counts with its worst state."""
+    worst_by_key: dict[str, CheckedCondition] = {}
+    for checked in sorted(conditions, key=lambda checked: checked.state.value):
+        worst_by_key.setdefault(checked.condition.key, checked)
+    lines = dict.fromkeys(_line(checked) for checked in worst_by_key.values())
+    return Detail(WHAT_WAS_CHECKED, tuple(lines))
+
+
+def _line(checked: CheckedCondition) -> str:
+    if checked.state is ConditionState.NOT_REACHED:
+        return _OTHERS_NOT_REACHED
+    return f"{_HEADINGS[checked.state]}: {checked.condition.holds}. {checked.why}".rstrip()
+
+
+def fix_for(cluster: Cluster, request: Request, problem: Problem) -> Fix | None:
+    """Return what hvgui can do about one problem of a request."""
+    for condition in conditions_of(request):
+        if condition.fix is None or problem.code not in condition.codes:
+            continue
+        fix = condition.fix(cluster, request, problem)
+        if fix is not None:
+            return fix
+    return None

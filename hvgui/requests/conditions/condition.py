@@ -1,0 +1,71 @@
+"""A condition of a job: something that must hold, or Windows refuses the job, fails midway or surprises the user.
+
+A condition decides nothing itself. The request's `check` does, so that every place gets the same answer. The condition
+names the problems that belong to it, says when their absence proves nothing, and may offer a fix.
+"""
+
+from __future__ import annotations
+
+import enum
+from collections.abc import Callable
+from dataclasses import dataclass
+from typing import Generic, TypeVar
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.requests.core.problems import Problem
+from hvgui.requests.core.request import Request
+
+R = TypeVar("R", bound=Request)
+
+
+class Handling(enum.Enum):
+    """The most that hvgui does if a condition doesn't hold."""
+
+    REFUSES = enum.auto()
+    WARNS = enum.auto()
+    FORECASTS = enum.auto()
+    """No check can pass it: the forecast shows the effect."""
+    PREVENTS = enum.auto()
+    """The request and its script avoid it, or the script checks it on the cluster before its first change."""
+    CANNOT_KNOW = enum.auto()
+
+
+@dataclass(frozen=True)
+class Fix:
+    """A remedy that hvgui can apply, as a button beside the answer."""
+
+    label: str
+    """Verb first: `Eject the ISO`, `Use Volume4`."""
+    first: tuple[Request, ...] = ()
+    """Requests that change the lab, so that the job can go ahead."""
+    instead: Request | None = None
+    """The job's request with other choices. It only changes the form."""
+
+
+@dataclass(frozen=True)
+class Condition(Generic[R]):
+    """One row of a job's table. `R` stands for the kinds of request that the job sends."""
+
+    key: str
+    """Such as `M1`. Keys never change."""
+    holds: str
+    """What must hold, without names or a period: `The target has enough memory`."""
+    handling: Handling
+    remedy: str
+    """What to do otherwise, for the guide. A problem has its own remedy, with names."""
+    codes: tuple[str, ...] = ()
+    """The codes of the problems that say that it doesn't hold."""
+    applies: Callable[[Cluster, R], bool] | None = None
+    """Whether it concerns this request at all. None: always."""
+    why_unknown: Callable[[Cluster, R], str] | None = None
+    """A sentence on why it can't be told, such as a fact that wasn't read. Empty if it can."""
+    fix: Callable[[Cluster, R, Problem], Fix | None] | None = None
+
+
+@dataclass(frozen=True)
+class JobConditions(Generic[R]):
+    """All conditions of one job."""
+
+    job: str
+    kinds: tuple[type[R], ...]
+    conditions: tuple[Condition[R], ...]
