@@ -7,6 +7,7 @@ from collections import Counter
 from collections.abc import Iterable
 
 import msgspec
+from msgspec.structs import replace
 
 from hvgui.cluster.results.assessment import Aspect, Assessment, Statement
 from hvgui.cluster.results.rating import Rating
@@ -20,6 +21,8 @@ class Remark(msgspec.Struct, frozen=True, gc=False):
 
     rating: Rating
     text: str
+    code: str = ""
+    """The code of the problem that it tells, by which its remedy is found."""
 
 
 class Detail(msgspec.Struct, frozen=True):
@@ -30,26 +33,62 @@ class Detail(msgspec.Struct, frozen=True):
 
 
 class Brief(msgspec.Struct, frozen=True):
-    """Make it with `brief_of`, which keeps the sentence from looking better than its remarks."""
+    """Make it with `brief_of`, so that the sentence says why the answer has its color."""
 
     sentence: str
     rating: Rating = Rating.UNKNOWN
     remarks: tuple[Remark, ...] = ()
     details: tuple[Detail, ...] = ()
+    outcome: str = ""
+    """The gray line below a sentence that tells a problem: what happens all the same, and how long it takes."""
+    code: str = ""
+    """The code of the problem that the sentence tells."""
 
     @property
     def text(self) -> str:
-        """Return the sentence and all remarks, a line each."""
-        return "\n".join((self.sentence, *(remark.text for remark in self.remarks)))
+        """Return the sentence, the outcome and all remarks, a line each."""
+        lines = [self.sentence]
+        if self.outcome:
+            lines.append(self.outcome)
+        lines += [remark.text for remark in self.remarks]
+        return "\n".join(lines)
 
 
 def brief_of(sentence: str, rating: Rating, remarks: Iterable[Remark] = (), details: Iterable[Detail] = ()) -> Brief:
-    """Return an answer with the rating of its worst part. Remarks that are equally serious keep their order."""
-    ordered = sorted(dict.fromkeys(remarks), key=lambda remark: -remark.rating.rank)
-    # A plain note doesn't change the color.
-    ratings = (remark.rating for remark in ordered if remark.rating is not Rating.IN_PROGRESS)
-    worst = max((rating, *ratings), key=lambda found: found.rank)
-    return Brief(sentence, worst, tuple(ordered), tuple(detail for detail in details if detail.lines))
+    """Return an answer that leads with its worst reason. `rating` is that of the sentence alone."""
+    return extended(Brief(sentence, rating), remarks, details)
+
+
+def extended(brief: Brief, remarks: Iterable[Remark] = (), details: Iterable[Detail] = ()) -> Brief:
+    """Return the answer with more remarks and details. A remark that is worse than the sentence takes its place."""
+    lead = Remark(brief.rating, brief.sentence, brief.code)
+    others = _worst_first((*brief.remarks, *remarks))
+    outcome = brief.outcome
+    # A plain note never changes the color.
+    reasons = [remark for remark in others if remark.rating is not Rating.IN_PROGRESS]
+    if reasons and reasons[0].rating.rank > lead.rating.rank:
+        if outcome or lead.rating.is_trouble:
+            others = _worst_first((lead, *others))
+        else:
+            outcome = lead.text
+        lead = reasons[0]
+    return replace(
+        brief,
+        sentence=lead.text,
+        rating=lead.rating,
+        code=lead.code,
+        outcome=outcome,
+        remarks=tuple(remark for remark in others if remark.text != lead.text),
+        details=tuple(detail for detail in (*brief.details, *details) if detail.lines),
+    )
+
+
+def _worst_first(remarks: Iterable[Remark]) -> list[Remark]:
+    """Return each text once. Remarks that are equally serious keep their order."""
+    by_text: dict[str, Remark] = {}
+    for remark in sorted(remarks, key=lambda remark: -remark.rating.rank):
+        by_text.setdefault(remark.text, remark)
+    return list(by_text.values())
 
 
 def varied(statements: Iterable[Statement]) -> list[Statement]:

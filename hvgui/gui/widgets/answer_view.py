@@ -101,6 +101,8 @@ class AnswerView(QWidget):
         super().__init__(parent)
         self.brief = Brief("")
         self.banner = MessageBanner(self, "object band", name)
+        self.outcome = WrappedLabel(parent=self, role="muted", name=f"{name} outcome")
+        self.outcome.hide()
         self.findings = FindingList("", f"{name} findings")
         self._findings_area = FittedArea(self.findings, self, max_lines)
         self._findings_area.hide()
@@ -111,7 +113,9 @@ class AnswerView(QWidget):
         self.findings.rearranged.connect(self._findings_area.fit)
         middle = (spring(0),) if picture is None else ()
         above = () if picture is None else ((picture, 1),)
-        self.column = vbox(self.banner, *above, self._findings_area, self.details, *middle, margins=0, spacing=10)
+        self.column = vbox(
+            self.banner, self.outcome, *above, self._findings_area, self.details, *middle, margins=0, spacing=10
+        )
         self.setLayout(self.column)
 
     def resizeEvent(self, event: QResizeEvent) -> None:
@@ -137,6 +141,8 @@ class AnswerView(QWidget):
         self.brief = brief
         self.banner.show_message(brief.sentence, brief.rating.value, is_answer=bool(brief.details))
         self.banner.setVisible(bool(brief.sentence))
+        self.outcome.setText(brief.outcome)
+        self.outcome.setVisible(bool(brief.outcome))
         self._findings_area.setVisible(bool(brief.remarks))
         self.findings.show_lines(lines_of(brief.remarks), is_new=True)
         self.details.show_details(brief.details)

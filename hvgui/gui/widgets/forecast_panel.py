@@ -11,7 +11,7 @@ from msgspec.structs import replace
 from PySide6.QtCore import QObject, Signal
 from PySide6.QtWidgets import QWidget
 
-from hvgui.cluster.results.brief import Brief, Detail, Remark, brief_of
+from hvgui.cluster.results.brief import Brief, Detail, Remark, brief_of, extended
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.ids import NodeId
 from hvgui.gui.commands.context import CommandContext
@@ -76,7 +76,7 @@ class ForecastPanel(AnswerView):
                 brief = replace(brief, remarks=(*brief.remarks, Remark(Rating.IN_PROGRESS, view.health.caveat)))
         known = self._known if forecast.result == "unfinished" else ()
         details = (Detail("Warnings and advice", self._advice), *brief.details)
-        self.show_brief(brief_of(brief.sentence, brief.rating, (*known, *brief.remarks), details))
+        self.show_brief(extended(replace(brief, details=details), known))
         self.answered.emit(forecast)
 
     def _failed(self, sentence: str) -> None:

@@ -68,7 +68,7 @@ def test_assumed_memory_makes_the_sentence_conditional() -> None:
 def test_sentence_has_the_rating_of_its_worst_remark_but_not_of_a_note() -> None:
     note, bad = Remark(Rating.IN_PROGRESS, "A note."), Remark(Rating.BAD, "Bad.")
     assert brief_of("Fine.", Rating.GOOD, (note,)).rating is Rating.GOOD
-    assert brief_of("Fine.", Rating.GOOD, (note, bad)) == Brief("Fine.", Rating.BAD, (bad, note))
+    assert brief_of("Fine.", Rating.GOOD, (note, bad)) == Brief(bad.text, Rating.BAD, (note,), outcome="Fine.")
 
 
 def test_many_overloads_do_not_hide_a_broken_rule() -> None:

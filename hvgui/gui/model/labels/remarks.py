@@ -9,6 +9,7 @@ from hvgui.cluster.results.brief import Remark, forecast_remarks
 from hvgui.cluster.results.rating import Rating
 from hvgui.requests.core.problems import Problem, Severity
 
+_RATINGS = {Severity.WARNING: Rating.WARNING, Severity.BLOCKER: Rating.BAD}
 _OF_CLASSES = ("anti-affinity", "kept-apart")
 """The request's check and the rating of its node both warn about an anti-affinity class, and say what to do."""
 
@@ -18,7 +19,7 @@ def remarks_of(problems: Sequence[Problem], worse: Assessment) -> Iterator[Remar
     codes = {problem.code for problem in problems}
     for problem in problems:
         if not (problem.code == "kept-apart" and "anti-affinity" in codes):
-            yield Remark(Rating.WARNING if problem.severity is Severity.WARNING else Rating.BAD, str(problem))
+            yield Remark(_RATINGS[problem.severity], str(problem), problem.code)
     is_told = not codes.isdisjoint(_OF_CLASSES)
     untold = tuple(found for found in worse.statements if not (is_told and found.subject.startswith("class ")))
     yield from forecast_remarks(Assessment(untold))

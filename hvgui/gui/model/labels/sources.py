@@ -6,6 +6,8 @@ from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 from weakref import WeakKeyDictionary
 
+from msgspec.structs import replace
+
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.network import Link
 from hvgui.cluster.records.nodes import Node
@@ -147,7 +149,7 @@ def with_guesses(brief: Brief, cluster: Cluster) -> Brief:
     if is_large and cluster.sources.origins:
         guesses = (tr("The cluster's Health tab says which inputs are estimated or assumed."),)
     details = (Detail(RESTS_ON, (*old.lines, *guesses)) if old.link == RESTS_ON else old for old in brief.details)
-    return Brief(brief.sentence, brief.rating, brief.remarks, tuple(details))
+    return replace(brief, details=tuple(details))
 
 
 def _mark_of_group(cluster: Cluster, what: Input, group: SourceGroup) -> SourceMark:

@@ -1,0 +1,26 @@
+"""Whether clients notice a migration. Dialogs, bands, tasks and plans all take their color from this rule."""
+
+from __future__ import annotations
+
+from hvgui.cluster.records.tasks import Task
+
+LONG_BLACKOUT_SECONDS = 2.0
+"""From here on, users feel a blackout even if their connections survive. An estimate."""
+
+
+def is_long_blackout(blackout_seconds: float) -> bool:
+    """Return whether users feel a blackout, whichever kind of migration causes it."""
+    return blackout_seconds >= LONG_BLACKOUT_SECONDS
+
+
+def clients_notice(blackout_seconds: float, connections_lost: int, streams_stalled: int) -> bool:
+    """Return whether clients notice a migration that was forecast or has ended."""
+    return is_long_blackout(blackout_seconds) or connections_lost > 0 or streams_stalled > 0
+
+
+def is_noticed(task: Task) -> bool:
+    """Return whether clients noticed a task that has ended."""
+    result = task.result
+    if result is None:
+        return False
+    return clients_notice(result.blackout_seconds, result.connections_lost, result.streams_stalled)
