@@ -97,6 +97,25 @@ def format_bytes(size_bytes: float) -> str:
     return f"{_three_figures(float(size_bytes) / unit_bytes)} {unit}"
 
 
+def format_compared_bytes(first_bytes: float, second_bytes: float) -> tuple[str, str]:
+    """Format two sizes that a sentence compares, such as free and needed, so that they read alike only if they are.
+
+    Where both would be `12.8 TB`, they become `13,100 GB` and `13,107 GB`.
+    """
+    first = format_bytes(first_bytes)
+    second = format_bytes(second_bytes)
+    if first != second or round(first_bytes) == round(second_bytes):
+        return first, second
+    for unit, unit_bytes in reversed(_BYTE_UNITS):
+        if abs(first_bytes) < 999.5 * unit_bytes:
+            continue  # This unit would give no more figures.
+        first = f"{first_bytes / unit_bytes:,.0f} {unit}"
+        second = f"{second_bytes / unit_bytes:,.0f} {unit}"
+        if first != second:
+            break
+    return first, second
+
+
 def format_whole_bytes(whole_bytes: float, part_bytes: float) -> str:
     """Format the size that a part is compared with: `1,000 GB` beside `980 GB`, where `0.98 TB` would look the same."""
     unit, unit_bytes = _BYTE_UNITS[bisect_right(_NEXT_UNIT_FROM, abs(part_bytes))]

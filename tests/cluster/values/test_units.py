@@ -7,6 +7,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from hvgui.cluster.values import units
+from hvgui.cluster.values.units import GIB, MIB, format_compared_bytes
 
 
 @pytest.mark.parametrize(
@@ -104,3 +105,16 @@ def test_clock_format(ns: int, text: str) -> None:
 def test_integer_clock_keeps_every_nanosecond_a_float_can_represent(seconds: float) -> None:
     assert math.isclose(units.in_seconds(units.nanoseconds(seconds)), seconds, rel_tol=1e-15, abs_tol=1e-9)
     assert units.format_link_speed(125e6) == "1 Gbit/s"
+
+
+def test_compared_sizes_get_more_figures_only_where_they_would_read_alike() -> None:
+    assert format_compared_bytes(13_100 * GIB, 13_107 * GIB) == ("13,100 GB", "13,107 GB")
+    assert format_compared_bytes(4 * GIB, 4 * GIB + 2 * MIB) == ("4,096 MB", "4,098 MB")
+    assert format_compared_bytes(512 * MIB, 4 * GIB) == ("512 MB", "4 GB")
+    assert format_compared_bytes(4 * GIB, 4 * GIB) == ("4 GB", "4 GB")
+
+
+@given(st.integers(0, 2**52), st.integers(1, 2**30))
+def test_different_sizes_never_read_alike(free_bytes: int, missing_bytes: int) -> None:
+    free, needed = format_compared_bytes(free_bytes, free_bytes + missing_bytes)
+    assert free != needed
