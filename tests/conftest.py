@@ -5,7 +5,8 @@ from __future__ import annotations
 import gc
 import os
 import sys
-from collections.abc import Generator
+from collections.abc import Generator, Iterator
+from typing import TYPE_CHECKING
 
 import platformdirs
 import pytest
@@ -21,6 +22,9 @@ if sys.dont_write_bytecode:
 os.environ.setdefault("OPENBLAS_NUM_THREADS", "1")
 
 from hvgui.cli.window import draw_off_screen
+
+if TYPE_CHECKING:
+    from powershell_stand_ins import StandInCluster
 
 if "QT_QPA_PLATFORM" not in os.environ:
     # Before any import of Qt: without a display and without a platform it aborts the process.
@@ -40,6 +44,18 @@ def first_sample(monkeypatch: pytest.MonkeyPatch) -> None:
     from first_lab import replace_article_sample  # noqa: PLC0415  brings the whole exchange along
 
     replace_article_sample(monkeypatch)
+
+
+@pytest.fixture(scope="session")
+def real(tmp_path_factory: pytest.TempPathFactory) -> Iterator[StandInCluster]:
+    """The stand-in for the real cluster: one PowerShell process for all tests."""
+    from powershell_stand_ins import PWSH, WHY_NOT, StandInCluster  # noqa: PLC0415  few tests need it
+
+    if not PWSH:
+        pytest.skip(WHY_NOT)
+    cluster = StandInCluster(tmp_path_factory.mktemp("runbook"))
+    yield cluster
+    cluster.close()
 
 
 @pytest.hookimpl(wrapper=True)

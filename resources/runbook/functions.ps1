@@ -90,10 +90,16 @@ function Add-Leftover([string] $Text) {
     Write-Entry $Text
 }
 
+function Test-Left([string] $Sentence, [scriptblock] $Condition) {
+    # The failure may have been that of the connection.
+    try { if (& $Condition) { "Left behind: $Sentence" } }
+    catch { "Possibly left behind: $Sentence" }
+}
+
 function Invoke-Step([int] $Number, [string] $Title, [string] $Forecast, [scriptblock] $Before, [scriptblock] $Run,
     [scriptblock] $After, [int] $Minutes = 5, [string[]] $Hosts, [string[]] $Outside, [string[]] $TakesDown,
     [string] $Seconds = '0', [string] $Phase, [string[]] $Nodes, [int] $MinutesToEnd, [switch] $TakesNodeOut,
-    [string[]] $Drains, [string[]] $Warnings) {
+    [string[]] $Drains, [string[]] $Warnings, [scriptblock] $LeftBehind) {
     if ($script:round -eq 'list') {
         $script:forecasts += "Forecast for step $($Number): $Seconds s | $Phase | $($Nodes -join ', ') | $Title"
         $script:titles += "$Number $Title; "
@@ -130,6 +136,7 @@ function Invoke-Step([int] $Number, [string] $Title, [string] $Forecast, [script
     }
     catch {
         Write-Entry "Step $Number failed: $($_.Exception.Message)"
+        if ($script:isChanging -and $LeftBehind) { & $LeftBehind | ForEach-Object { Write-Entry $_ } }
         $state = if ($script:isChanging) { 'The step may be partly done.' } else { 'The step changed nothing.' }
         $advice = "$state Nothing after it was run. Fix the cause, then continue with -From $Number."
         if ($Run) { $advice += " If you finish the step by hand instead, continue with -From $($Number + 1)." }

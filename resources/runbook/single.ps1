@@ -21,7 +21,7 @@ function Stop-Step([string] $Stage, [string] $Reason) {
 function Invoke-Step([int] $Number, [string] $Title, [string] $Forecast, [scriptblock] $Before, [scriptblock] $Run,
     [scriptblock] $After, [int] $Minutes = 5, [string[]] $Hosts, [string[]] $Outside, [string[]] $TakesDown,
     [string] $Seconds = '0', [string] $Phase, [string[]] $Nodes, [int] $MinutesToEnd, [switch] $TakesNodeOut,
-    [string[]] $Drains, [string[]] $Warnings) {
+    [string[]] $Drains, [string[]] $Warnings, [scriptblock] $LeftBehind) {
     $stage = 'refused'
     try {
         # As in a preview, no check waits: the user has confirmed the step for the cluster as it is now.
@@ -38,6 +38,10 @@ function Invoke-Step([int] $Number, [string] $Title, [string] $Forecast, [script
         $stage = 'unverified'
         if ($After) { Wait-For $After $Minutes }
     }
-    catch { Stop-Step $stage $_.Exception.Message }
+    catch {
+        $sentences = @($_.Exception.Message)
+        if ($stage -ne 'refused' -and $LeftBehind) { $sentences += @(& $LeftBehind) }
+        Stop-Step $stage ($sentences -join ' ')
+    }
     Stop-Step 'finished' ''
 }

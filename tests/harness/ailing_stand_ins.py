@@ -71,8 +71,6 @@ def _with_hardware(state: State, cluster: Cluster, content: dict[str, Any]) -> S
     for volume in cluster.volumes.values():
         state["disks"][cluster.luns[volume.lun].name] |= {"folder": volume.path, "usedBytes": volume.used_bytes}
     state["pool"]["drives"] = [drive_state(cluster, drive) for drive in cluster.pool.drives]
-    for vm in state["vms"]:
-        vm["hasDvd"] = False
     return state
 
 
@@ -105,7 +103,8 @@ def drive_state(cluster: Cluster, drive: Drive) -> State:
 
 
 def _local_iso(_state: State, vm: State) -> None:
-    vm |= {"hasDvd": True, "disc": SHARED_ISO, "moreDvds": [{"disc": "D:\\setup.iso"}, {"disc": ""}]}
+    discs = {"SCSI 0:10": SHARED_ISO, "SCSI 0:11": "D:\\setup.iso", "SCSI 0:12": ""}
+    vm["dvds"] = [{"slot": slot, "disc": disc} for slot, disc in discs.items()]
 
 
 def _local_disk(state: State, vm: State) -> None:

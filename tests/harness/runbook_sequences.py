@@ -260,7 +260,6 @@ def _comparable(cluster: Cluster) -> State:
             del switch["adapters"]  # the lab has networks in their place
     local_files = {vm.guid: sorted(file.use.value for file in binding_files(vm)) for vm in cluster.vms.values()}
     for vm in state["vms"]:
-        vm["discs"] = sorted(filter(None, (vm.pop("disc"), *(drive["disc"] for drive in vm.pop("moreDvds")))))
         vm["localFiles"] = local_files[vm["Id"]]
         for drive in vm["drives"]:
             drive["size"] = state["sizes"].get(drive["file"])

@@ -268,6 +268,17 @@ function Add-File([string] $Path, [string] $On, $Content = 'disk') {
     $store[$Path] = $Content
 }
 
+function Get-FileUsers([string] $Path, [string] $On) {
+    # The VMs that have a file as a disk, in a checkpoint, or as the parent of one of those.
+    $isLocal = $Path -notmatch '^(C:\\ClusterStorage|\\)\\'
+    foreach ($machine in $Real.vms.Where({ -not $isLocal -or $_.ComputerName -eq $On })) {
+        $needed = foreach ($file in @($machine.drives.file) + @($machine.checkpoints.hardware.files)) {
+            for (; $file; $file = $Real.parents[$file]) { $file }
+        }
+        if ($needed -contains $Path) { $machine }
+    }
+}
+
 function Move-Disk($Vm, $Drive, [string] $Path, [string] $To) {
     (Get-Store $Drive.file $Vm.ComputerName).Remove($Drive.file)
     Add-File $Path $To
@@ -328,6 +339,7 @@ function Invoke-StandIn([string] $Command, $b) {
     if ($global:WhatIfPreference -and $Command -match '^Get-(Health|Storage|Virtual|Physical|Cau)') { return }
     if ($isChange -and "$global:ConfirmPreference" -eq 'Low') { $Real.harm += "$Command asked for confirmation." }
     if (-not $Commands[$Command]) { throw "The stand-in cluster has no $Command yet. Add it to stand_in_cluster.ps1." }
+    if ($isChange -and @($b.VM).Count -gt 1) { $Real.harm += "$Command was sent to several VMs." }
     $vm = if ($b.VM) { Get-Machine @($b.VM)[0] }
     & $Commands[$Command]
     if ($isCut -and $global:Log.Count -ge $Real.quirks.cutAt) { throw 'The RPC server is unavailable.' }
@@ -383,7 +395,7 @@ $Commands = @{
     'Remove-Item' = {
         $path, $store = $b.LiteralPath, (Get-Store $b.LiteralPath)
         if ($path -like '*.progress') { return $Real.notes.Remove($path) }
-        if ($path -like '*.avhd*' -or $Real.vms.Where({ $_.drives.file -contains $path }) -or $Real.orphans -contains $path) {
+        if ($path -like '*.avhd*' -or (Get-FileUsers $path $global:RunsOn) -or $Real.orphans -contains $path) {
             $Real.harm += "$path was deleted while Hyper-V needed it."
         }
         $found = if ($b.Recurse) { Get-Below $store $path } elseif ($store.ContainsKey($path)) { $path }
@@ -608,6 +620,7 @@ $Commands = @{
         $found = $Real.vms.Where({ $_.Id -eq "$($b.VMId)" -or $_.Name -eq $b.VMName })
         if ($found.Count -ne 1) { throw "$($found.Count) VMs were found." }
         if ("$($found[0].ConfigurationLocation)\" -notmatch '^(C:\\ClusterStorage|\\)\\') { $Real.harm += 'A clustered VM has its configuration on a local disk.' }
+        if (@(Get-Groups).Name -contains ($b.Name ?? $found[0].Name)) { throw 'A role with this name exists.' }
         $found[0].role = ConvertTo-Table $Real.newRole
         $found[0].role.Name, $found[0].role.Id = $(if ($b.Name) { $b.Name } else { $found[0].Name }), "role of $($found[0].Id)"
     }
@@ -712,7 +725,10 @@ $Commands = @{
         $Real.vms = @($Real.vms.Where({ $_ -ne $vm }))
     }
     'Rename-VM' = { $vm.Name = $b.NewName }
-    'Start-VM' = { if ($vm.State -in 'Off', 'Saved') { $vm.State, $vm.started = 'Running', $Real.seconds } }
+    'Start-VM' = {
+        if ($vm.ReplicationMode -eq 'Replica') { throw "$($vm.Name) is a replica, and only starts in a failover." }
+        if ($vm.State -in 'Off', 'Saved') { $vm.State, $vm.started = 'Running', $Real.seconds }
+    }
     'Stop-VM' = { $vm.State = 'Off' }
     'Save-VM' = { $vm.State = 'Saved' }
     'Suspend-VM' = { $vm.State = 'Paused' }
@@ -723,14 +739,12 @@ $Commands = @{
         Set-Present $b $vm 'Notes', 'AutomaticStartAction', 'AutomaticStartDelay', 'AutomaticStopAction', 'CheckpointType',
             'AutomaticCriticalErrorAction', 'AutomaticCriticalErrorActionTimeout'
     }
-    'Get-VMMemory' = { $vm.memory.Clone() }
-    'Set-VMMemory' = { Set-Present $b $vm.memory 'StartupBytes', 'MinimumBytes', 'MaximumBytes', 'DynamicMemoryEnabled', 'Buffer', 'Priority' }
     'Get-VMProcessor' = { $vm.processor.Clone() }
     'Set-VMProcessor' = { Set-Present $b $vm.processor 'Count', 'RelativeWeight', 'Reserve', 'Maximum', 'CompatibilityForMigrationEnabled', 'CompatibilityForMigrationMode' }
     'Get-VMBios' = { @{ StartupOrder = $vm.order } }
     'Set-VMBios' = { $vm.order = @($b.StartupOrder) }
-    'Get-VMFirmware' = { @{ BootOrder = @($vm.order.Where({ $_ -ne 'CD' -or $vm.hasDvd }) | ForEach-Object {
-        @(@{ Device = @{ Id = $_ } }) * $(if ($_ -eq 'IDE') { $vm.drives.Count } else { 1 }) }) + @(if ($Real.quirks.loader) { @{ BootType = 'File' } }) } }
+    'Get-VMFirmware' = { @{ BootOrder = @($vm.order.Where({ $_ -ne 'CD' -or $vm.dvds }) | ForEach-Object {
+        @(@{ Device = @{ Id = $_ } }) * $(if ($_ -eq 'IDE') { $vm.drives.Count } elseif ($_ -eq 'CD') { $vm.dvds.Count } else { 1 }) }) + @(if ($Real.quirks.loader) { @{ BootType = 'File' } }) } }
     'Set-VMFirmware' = {
         if ($Real.quirks.loader -and $b.BootOrder.BootType -notcontains 'File') { $Real.harm += "$($vm.Name) has lost its boot loader." }
         $vm.order = @($b.BootOrder.Where({ $_.Id }).Id | Select-Object -Unique)
@@ -768,42 +782,7 @@ $Commands = @{
     }
     'Set-VMNetworkAdapterVlan' = { $b.VMNetworkAdapter[0].of.vlan = [int] $b.VlanId }
 
-    # ----- Their disks and checkpoints
-    'New-VHD' = { Add-File $b.Path[0] (Get-Server $b.ComputerName[0]).Name; $Real.sizes[$b.Path[0]] = $b.SizeBytes }
-    'Get-VHD' = {
-        $path = $b.Path[0]
-        $parent = if ($path -like '*.avhd*') { $path -replace '_\w+\.a(vhdx?)$', '.$1' } else { $Real.parents[$path] }
-        @{ Size = $Real.sizes[$path]; ParentPath = $parent }
-    }
-    'Resize-VHD' = {
-        if ($b.Path -like '*.avhd*') { $Real.harm += "$($b.Path) is the file of a checkpoint, and was resized." }
-        if ($b.SizeBytes -lt $Real.sizes[$b.Path[0]]) { $Real.harm += "$($b.Path) was shrunk." }
-        $Real.sizes[$b.Path[0]] = $b.SizeBytes
-    }
-    'Get-VMHardDiskDrive' = {
-        $slot = "$($b.ControllerType) $($b.ControllerNumber):$($b.ControllerLocation)"
-        foreach ($one in $vm.drives.Where({ -not $b.ControllerType -or $_.slot -eq $slot })) {
-            $path = if ($vm.layer) { $one.file -replace '\.(vhdx?)$', "_$($vm.layer).a`$1" } else { $one.file }
-            New-View ([HardDiskDrive]) $one @{ vm = $vm; Id = 'IDE'; Path = $path }
-        }
-    }
-    'Add-VMHardDiskDrive' = {
-        if (-not (Get-Store $b.Path $vm.ComputerName).ContainsKey($b.Path)) { throw "$($b.Path) doesn't exist." }
-        if ($b.ControllerType -eq 'SCSI' -and $b.ControllerNumber -ge $vm.controllers) { throw 'There is no such controller.' }
-        $vm.drives += @{ slot = "$($b.ControllerType) $($b.ControllerNumber):$($b.ControllerLocation)"; file = $b.Path }
-    }
-    'Remove-VMHardDiskDrive' = { $one = $b.VMHardDiskDrive[0]; $one.vm.drives = @($one.vm.drives.Where({ $_ -ne $one.of })) }
-    'Get-VMScsiController' = {
-        for ($number = 0; $number -lt $vm.controllers; $number++) { if ($b.ControllerNumber -in $null, $number) { New-View ([VMScsiController]) $vm } }
-    }
-    'Add-VMScsiController' = { Assert-Off $vm; $vm.controllers++ }
-    'Remove-VMScsiController' = { $b.VMScsiController[0].of.controllers-- }
-    'Get-VMDvdDrive' = {
-        if ($vm.hasDvd) { New-View ([DvdDrive]) $vm @{ Id = 'CD'; Path = $vm.disc } }
-        foreach ($one in $vm.moreDvds) { New-View ([DvdDrive]) $one @{ Id = 'CD'; Path = $one.disc } }
-    }
-    'Add-VMDvdDrive' = { $vm.hasDvd, $vm.disc = $true, "$($b.Path)" }
-    'Set-VMDvdDrive' = { $b.VMDvdDrive[0].of.disc = "$($b.Path)" }
+    # ----- Their storage and checkpoints
     'Move-VMStorage' = {
         if ($b.DestinationStoragePath) { return Move-Files $vm $b.DestinationStoragePath $vm.ComputerName }
         foreach ($one in $b.Vhds) { Move-Disk $vm $vm.drives.Where({ $_.file -eq $one.SourceFilePath })[0] $one.DestinationFilePath $vm.ComputerName }
@@ -811,14 +790,14 @@ $Commands = @{
     'Move-VM' = { Move-Files $vm $b.DestinationStoragePath $b.DestinationHost; $vm.ComputerName = $b.DestinationHost }
     'Get-VMSnapshot' = {
         $of = if ($vm) { $vm } else { Get-Machine $b.ParentOf }
-        foreach ($one in $of.checkpoints.Where({ $vm -or $_.Id -eq $of.basedOn })) { New-View ([VMSnapshot]) $one @{ vm = $of; CreationTime = $one.Id } }
+        foreach ($one in $of.checkpoints.Where({ $vm -or $_.Id -eq $of.basedOn })) { New-View ([VMSnapshot]) $one @{ vm = $of; CreationTime = $one.Id; HardDrives = @($one.hardware.files.ForEach({ @{ Path = $_ } })) } }
     }
     'Checkpoint-VM' = {
         $name = if ($b.SnapshotName) { $b.SnapshotName } else { "$($vm.Name) - (12/24/2026 - 10:00:00 PM)" }
         $hasMemory = $vm.State -eq 'Saved' -or ($vm.State -ne 'Off' -and $vm.CheckpointType -eq 'Standard')
         $vm.layer = ++$vm.layers
         $vm.checkpoints += @{ Id = $vm.layer; Name = $name; parent = $vm.basedOn; hasMemory = $hasMemory; held = Get-Held $vm }
-        $vm.checkpoints[-1].hardware = ConvertTo-Table @{ adapters = $vm.adapters; slots = @($vm.drives.slot) }
+        $vm.checkpoints[-1].hardware = ConvertTo-Table @{ adapters = $vm.adapters; slots = @($vm.drives.slot); files = @($vm.drives.file) }
         $vm.basedOn = $vm.layer
     }
     'Rename-VMSnapshot' = { @($b.VMSnapshot)[0].of.Name = $b.NewName }
@@ -840,35 +819,7 @@ $Commands = @{
         if ($gone -contains $of.basedOn) { $of.basedOn = $one.parent }
         $of.merging = $Real.seconds + 1200
     }
-    'Export-VM' = { Add-File "$($b.Path)\$($vm.Name)\Virtual Machines\$($vm.Id).$(if ($Real.cluster.ClusterFunctionalLevel -gt 8) { 'vmcx' } else { 'xml' })" $vm.ComputerName (ConvertTo-Table $vm) }
-    'Export-VMSnapshot' = { $vm = @($b.VMSnapshot)[0].vm; & $Commands['Export-VM'] }
-    'Compare-VM' = {
-        $node = Get-Server $b.ComputerName[0]
-        $exported = (Get-Store $b.Path $node.Name)[$b.Path]
-        if (-not $exported) { throw "$($node.Name) doesn't find $($b.Path)." }
-        $planned = ConvertTo-Table $exported
-        $lost = $planned.adapters.Where({ $_.SwitchName -and -not $node.switches[$_.SwitchName] })
-        @{ planned = $planned; bound = $b; Incompatibilities = @(foreach ($one in $lost) { @{ MessageId = 33012; Source = New-View ([VMNetworkAdapter]) $one } }) }
-    }
-    'Import-VM' = {
-        $report = if ($b.CompatibilityReport) { $b.CompatibilityReport } else { & $Commands['Compare-VM'] }
-        $b, $made = $report.bound, $report.planned
-        $node = Get-Server $b.ComputerName[0]
-        foreach ($one in $made.adapters.Where({ $_.SwitchName })) { $null = Get-SwitchOn $node.Name $one.SwitchName }
-        if ($b.GenerateNewId) { $made.Id = "$(New-Guid)" }
-        if ($Real.vms.Where({ $_.ComputerName -eq $node.Name }).Id -contains $made.Id) { throw 'A VM with this ID exists.' }
-        if ($Real.vms.Id -contains $made.Id) { $Real.harm += 'Two VMs have the same ID.' }
-        $made.ComputerName, $made.role = $node.Name, $null
-        if ($made.State -ne 'Off') { $made.State = 'Saved' }
-        if ($b.Copy) {
-            $made.ConfigurationLocation = if ($b.VirtualMachinePath) { $b.VirtualMachinePath } else { 'C:\ProgramData' }
-            foreach ($drive in $made.drives) {
-                $copy = "$($b.VhdDestinationPath)\$($drive.file -replace '.*\\')"
-                Add-File $copy $node.Name
-                $Real.sizes[$copy], $drive.file = $Real.sizes[$drive.file], $copy
-            }
-        }
-        $Real.vms += $made
-        New-VmView $made
-    }
 }
+
+# Each of these files adds the commands of one subject. A command gets its parameters in $b, and its VM in $vm.
+foreach ($subject in [IO.Directory]::GetFiles("$PSScriptRoot/stand_in_commands", '*.ps1')) { . $subject }

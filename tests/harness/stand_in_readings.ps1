@@ -172,7 +172,18 @@ function Get-VMProcessor($VM) { foreach ($one in $VM) { New-Answer $one.processo
 function Get-VMHardDiskDrive($VM) { foreach ($one in $VM) { Get-Drives $one $one.basedOn 0 } }
 
 function Get-VMDvdDrive($VM) {
-    foreach ($one in $VM) { foreach ($drive in @(if ($one.hasDvd) { $one }) + $one.moreDvds) { New-Answer @{ VMId = $one.Id; Path = $drive.disc } } }
+    foreach ($machine in $VM) {
+        foreach ($drive in $machine.dvds) {
+            $type, $controller, $location = $drive.slot -split '[ :]'
+            New-Answer @{ VMId = $machine.Id; ControllerType = $type; ControllerNumber = [int] $controller; ControllerLocation = [int] $location; Path = $drive.disc }
+        }
+    }
+}
+
+function Get-VMScsiController($VM) {
+    foreach ($machine in $VM) {
+        for ($number = 0; $number -lt $machine.controllers; $number++) { New-Answer @{ VMId = $machine.Id; ControllerNumber = $number } }
+    }
 }
 
 function Get-VMIntegrationService($VM) {

@@ -6,6 +6,8 @@ Capitalized keys are properties of the real cmdlets' objects. None of the code t
 from __future__ import annotations
 
 import math
+from collections import Counter
+from itertools import zip_longest
 from typing import Any
 
 from msgspec.structs import replace
@@ -15,7 +17,7 @@ from hvgui.cluster.records.network import SwitchKind
 from hvgui.cluster.records.nodes import Node, NodeState
 from hvgui.cluster.records.quorum import QuorumModel
 from hvgui.cluster.records.snapshots import Snapshot, files, shown, shown_parent
-from hvgui.cluster.records.storage import Controller, LunUse, VirtualDisk, VolumeState
+from hvgui.cluster.records.storage import Controller, LunUse, Slot, VirtualDisk, VolumeState
 from hvgui.cluster.records.vm_settings import (
     DeviceKind,
     GuestMemory,
@@ -29,6 +31,7 @@ from hvgui.cluster.records.vm_settings import (
 from hvgui.cluster.records.vms import Failback, VirtualMachine, VmState
 from hvgui.cluster.rules.quorum import model_of, witness_lun
 from hvgui.cluster.rules.switches import possible_switches, switch_name
+from hvgui.cluster.rules.vm_hardware import dvd_slots_of
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.exchange.inventory.sections.pool import pool_sections
 from hvgui.requests.vms.settings import checkpoint_type
@@ -45,6 +48,7 @@ _SERVICES = {
 }
 """The stand-in's Windows is German."""
 _DEVICES = dict(zip(StartDevice, ("CD", "IDE", "LegacyNetworkAdapter", "Floppy"), strict=True))
+_NEW_DVD_SLOTS: dict[int, tuple[Slot, ...]] = {1: ((Controller.IDE, 1, 0),), 2: ()}
 _WORDS = {"start if running": "StartIfRunning", "tcp/ip": "TCPIP", "tcp-ip": "TCPIP", "smb": "SMB"}
 
 
@@ -66,7 +70,8 @@ def state_of(cluster: Cluster) -> State:
         ],
         "disks": {lun.name: _disk(cluster, lun.id) for lun in cluster.luns.values() if lun.use is not LunUse.VM},
         "files": _files(cluster),
-        "sizes": {_base(vm, disk).path: disk.size_bytes for vm in cluster.vms.values() for disk in vm.disks},
+        "sizes": {disk.path: disk.size_bytes for disk in _disk_files(cluster)},
+        "parents": {disk.path: disk.parent for disk in _disk_files(cluster) if disk.parent},
         "quorum": {
             "disk": cluster.luns[witness].name if model.needs_disk and witness is not None else "",
             "isAlone": model is QuorumModel.DISK_ONLY,
@@ -104,15 +109,13 @@ def state_of(cluster: Cluster) -> State:
             for name, kind in (("Clustergruppe", "Cluster"), ("Verfügbarer Speicher", "AvailableStorage"))
         ],
         "words": dict(_SERVICES.values()),
-        "newVms": {
-            str(vm.generation): vm_state(cluster, vm) | {"role": None, "hasDvd": vm.generation == 1} for vm in blank
-        },
+        "newVms": {str(vm.generation): vm_state(cluster, vm) | {"role": None} for vm in blank},
         "newRole": _role(cluster, blank[0]),
         "runsOn": "PC" if has_types else "NODE3",
         "witnessState": "Online",
         "quirks": {"answer": "done", "repairs": 3, "drainTakesDrives": cluster.profile.functional_level >= 10}
         | {"freeMegabytes": 24_576},
-        **{"seconds": 1_000_000, "repairing": 0, "harm": [], "orphans": [], "parents": {}, "notes": {}},
+        **{"seconds": 1_000_000, "repairing": 0, "harm": [], "orphans": [], "notes": {}},
         **{"transcript": "", "transcriptPath": "", "moves": [], "updater": {}},
     }
 
@@ -121,7 +124,7 @@ def _new_vm(generation: int) -> VirtualMachine:
     disk = VirtualDisk("", 0, controller=Controller.IDE if generation == 1 else Controller.SCSI)
     memory, adapters = GuestMemory(MemorySettings(1)), (NetworkAdapter("", "", None),)
     vm = VirtualMachine(VmId(0), "", "", NodeId(0), VmState.OFF, 1, memory, 0, generation=generation)
-    return replace(vm, disks=(disk,), adapters=adapters)
+    return replace(vm, disks=(disk,), adapters=adapters, dvd_slots=_NEW_DVD_SLOTS[generation])
 
 
 def _roles(cluster: Cluster, vms: tuple[VmId, ...]) -> list[str]:
@@ -260,10 +263,31 @@ def _slot(disk: VirtualDisk) -> str:
     return f"{disk.controller.value} {disk.controller_number}:{disk.controller_location}"
 
 
+def _dvd_drives(vm: VirtualMachine) -> list[State]:
+    slots = [f"{kind.value} {number}:{location}" for kind, number, location in dvd_slots_of(vm)]
+    paths = [disc.path for disc in vm.discs]
+    return [{"slot": slot, "disc": path} for slot, path in zip_longest(slots, paths, fillvalue="")]
+
+
+def _replication_mode(vm: VirtualMachine) -> str:
+    if vm.protection.replication is not None:
+        return vm.protection.replication.role.value
+    if vm.is_replica:
+        return "Replica"
+    return "None"
+
+
+def _disk_files(cluster: Cluster) -> list[VirtualDisk]:
+    """Return the disk files without those of checkpoints, which the stand-ins name by themselves."""
+    disks = [detached.disk for detached in cluster.detached_disks.values()]
+    for vm in cluster.vms.values():
+        disks += [replace(_base(vm, disk), size_bytes=disk.size_bytes) for disk in vm.disks]
+    return disks
+
+
 def _files(cluster: Cluster) -> State:
     found: State = {"shared": {}}
-    disks = [_base(vm, disk) for vm in cluster.vms.values() for disk in vm.disks]
-    for disk in (*disks, *(one.disk for one in cluster.detached_disks.values())):
+    for disk in _disk_files(cluster):
         store = "shared" if disk.local_node is None else cluster.nodes[disk.local_node].name
         found.setdefault(store, {})[disk.path] = "disk"
     return found
@@ -317,9 +341,8 @@ def vm_state(cluster: Cluster, vm: VirtualMachine) -> State:
             | {"ClusterMonitored": one.protected, "DynamicMacAddressEnabled": not one.static_mac}
             for one in vm.adapters
         ],
-        "hasDvd": True,
-        "disc": "" if vm.dvd is None else vm.dvd.path,
-        "moreDvds": [{"disc": disc.path} for disc in vm.more_dvds],
+        "dvds": _dvd_drives(vm),
+        "ReplicationMode": _replication_mode(vm),
         "order": [_DEVICES[one] for one in start_order_of(vm.generation, vm.start_order)],
         "services": [{"guid": guid, "Enabled": one not in vm.services_off} for one, (guid, _) in _SERVICES.items()],
         "devices": sum(one.kind is DeviceKind.ASSIGNED for one in vm.devices),
@@ -329,7 +352,10 @@ def vm_state(cluster: Cluster, vm: VirtualMachine) -> State:
                 "Id": one.id,
                 "Name": one.name,
                 "parent": shown_parent(vm.snapshots, one.parent),
-                "hardware": {"slots": [_slot(disk) for disk in one.disks]},
+                "hardware": {
+                    "slots": [_slot(disk) for disk in one.disks],
+                    "files": [_base(vm, disk).path for disk in one.disks],
+                },
                 "hasMemory": bool(one.memory_bytes),
                 "held": _held(one, (one.held or vm).scheduling, (one.held or vm).notes),
             }
@@ -378,7 +404,6 @@ _OWN = {
     "merging",
     "layer",
     "layers",
-    "hasDvd",
     "ConfigurationLocation",
     "RouteHistoryLength",
 }
@@ -411,8 +436,24 @@ def _flat(state: State) -> dict[str, Any]:
             found[place] = sorted(value) if key in _IN_ANY_ORDER else value
 
     for section in _COMPARED:
-        walk(section, [_with_rows(vm) for vm in state["vms"]] if section == "vms" else state[section])
+        walk(section, _comparable_vms(state["vms"]) if section == "vms" else state[section])
     return found
+
+
+def _comparable_vms(vms: list[State]) -> State:
+    """Return the VMs by their names. The second of one name is `name #2`."""
+    by_name: State = {}
+    seen = Counter[str]()
+    for vm in vms:
+        name = vm["Name"]
+        seen[name] += 1
+        if seen[name] > 1:
+            name = f"{name} #{seen[name]}"
+        # A lab doesn't know which drive has which disc.
+        discs = sorted(drive["disc"] for drive in vm["dvds"] if drive["disc"])
+        order = [device for device in vm["order"] if device != "CD" or vm["dvds"]]
+        by_name[name] = _with_rows(vm) | {"dvds": discs, "order": order}
+    return by_name
 
 
 def _with_rows(vm: State) -> State:

@@ -201,3 +201,8 @@ def file_is_gone(cluster: Cluster, node: NodeId | None, path: str) -> tuple[str,
     """Check that a file doesn't exist, if its path is known."""
     is_there = on_file(cluster, node, HAS_FILE, path)
     return (value_is(f"The existence of {path}", f"({is_there})", False),) if path else ()
+
+
+def left_if(condition: str, sentence: str) -> str:
+    """Return the line that names something that a failed step has left behind, if a PowerShell condition is true."""
+    return f"Test-Left {quoted(sentence)} {{ {condition} }}"

@@ -107,6 +107,8 @@ class RunbookStep(msgspec.Struct, frozen=True):
     """The remarks that the preflight repeats, because the step may not be allowed on this cluster."""
     drains: tuple[str, ...] = ()
     """The nodes that its VMs have to leave. The preflight looks for VMs that can't."""
+    left_behind: tuple[str, ...] = ()
+    """The lines that name what it has left behind when it fails."""
 
     @property
     def has_forecast(self) -> bool:
@@ -334,23 +336,37 @@ def with_roles_by_id(step: RunbookStep, vm_ids: Mapping[str, str]) -> RunbookSte
 
         return _ROLE_BY_NAME.sub(lookup, code)
 
-    before, run, after = (tuple(_in_code(line, by_id) for line in part) for part in (step.before, step.run, step.after))
-    return replace(step, before=before, run=run, after=after)
+    return _with_code(step, by_id)
+
+
+def _with_code(step: RunbookStep, change: Callable[[str, list[str]], str]) -> RunbookStep:
+    """Apply `change` to every line of a step; see `_in_code`."""
+
+    def changed(lines: tuple[str, ...]) -> tuple[str, ...]:
+        return tuple(_in_code(line, change) for line in lines)
+
+    return replace(
+        step,
+        before=changed(step.before),
+        run=changed(step.run),
+        after=changed(step.after),
+        left_behind=changed(step.left_behind),
+    )
 
 
 def with_unique_parameters(steps: Sequence[RunbookStep]) -> Iterator[RunbookStep]:
     """Yield the steps with a parameter for each different question: `ExportFolder`, `ExportFolder2`."""
     prompts: dict[str, list[str]] = {}
     for step in steps:
-        run, parameters = step.run, []
+        renamed, parameters = step, []
         for parameter in step.parameters:
             known = prompts.setdefault(parameter.name, [])
             known += [] if parameter.prompt in known else [parameter.prompt]
             number = known.index(parameter.prompt) + 1
             parameters.append(replace(parameter, name=f"{parameter.name}{number if number > 1 else ''}"))
-            run = tuple(_renamed(command, parameter.name, parameters[-1].name) for command in run)
-        yield replace(step, run=run, parameters=tuple(parameters))
+            renamed = _renamed(renamed, parameter.name, parameters[-1].name)
+        yield replace(renamed, parameters=tuple(parameters))
 
 
-def _renamed(command: str, old: str, new: str) -> str:
-    return _in_code(command, lambda code, _: re.sub(rf"\${old}\b", f"${new}", code))
+def _renamed(step: RunbookStep, old: str, new: str) -> RunbookStep:
+    return _with_code(step, lambda code, _: re.sub(rf"\${old}\b", f"${new}", code))

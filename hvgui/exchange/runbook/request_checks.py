@@ -1,6 +1,6 @@
 """The PowerShell checks before and after a runbook step: its preconditions, and proof that its change was made.
 
-They are functions that are registered for a type of request in the tables below. Those on VMs are in `vm_checks`.
+They are functions that are registered for a type of request in `check_tables`. Those on VMs are in `vm_checks`.
 """
 
 from __future__ import annotations
@@ -16,7 +16,7 @@ from hvgui.cluster.records.storage_pool import DriveState, Resiliency, lun_name_
 from hvgui.cluster.rules.switches import switch_named
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import GIB
-from hvgui.exchange.runbook.by_request import ByRequest
+from hvgui.exchange.runbook.check_tables import NEEDS, RESULTS
 from hvgui.exchange.runbook.checks import (
     SUBSYSTEM,
     VM_TYPE,
@@ -74,10 +74,6 @@ _RESILIENCIES = {
     Resiliency.FOUR_COPIES: ["Mirror with 4 copies"],
 }
 """As the script's `Get-Resiliency` describes them."""
-_NEEDS = ByRequest[[Cluster], str]()
-"""Checks before a step, from 2012 on."""
-_RESULTS = ByRequest[[Cluster, Cluster], str]()
-"""Checks after a step, from the cluster before and after it. Settings of VMs are compared without an entry."""
 
 
 def _pool_disks(name: str, count: int) -> str:
@@ -91,17 +87,17 @@ def preconditions(request: Request, cluster: Cluster) -> Iterator[str]:
     """
     if not is_2012(cluster):
         return
-    yield from _NEEDS.of(request, cluster)
+    yield from NEEDS.of(request, cluster)
     yield from vm_preconditions(request, cluster)
 
 
-@_NEEDS.register(switches.SetSwitch)
+@NEEDS.register(switches.SetSwitch)
 def _note_adapters(request: switches.SetSwitch, cluster: Cluster) -> Iterator[str]:
     if _is_rebound(request, cluster):
         yield f"Save-Value {_bound_adapters(cluster, request.switch)}"
 
 
-@_NEEDS.register(affinity.AddAffinityRule, affinity.SetAffinityRule, failover_policy.SetGroupSet)
+@NEEDS.register(affinity.AddAffinityRule, affinity.SetAffinityRule, failover_policy.SetGroupSet)
 def _roles_have_their_names(
     request: affinity.AddAffinityRule | affinity.SetAffinityRule | failover_policy.SetGroupSet, cluster: Cluster
 ) -> Iterator[str]:
@@ -111,19 +107,19 @@ def _roles_have_their_names(
             yield value_is(f"The role of {vm.name}", f"({get_role(cluster, vm.id)}).Name", vm.role_name)
 
 
-@_NEEDS.register(pool.CreateVolume)
+@NEEDS.register(pool.CreateVolume)
 def _volume_name_is_free(request: pool.CreateVolume, cluster: Cluster) -> Iterator[str]:
     if cluster.pool.exists:
         yield _pool_disks(request.name.strip(), 0)
 
 
-@_NEEDS.register(DeleteDetachedDisk)
+@NEEDS.register(DeleteDetachedDisk)
 def _is_still_detached(request: DeleteDetachedDisk, cluster: Cluster) -> Iterator[str]:
     if detached := cluster.detached_disks.get(request.key):
         yield from files_are_unused(cluster, [detached.disk])
 
 
-@_NEEDS.register(shared_volumes.MoveLun)
+@NEEDS.register(shared_volumes.MoveLun)
 def _no_other_disk_moves(request: shared_volumes.MoveLun, cluster: Cluster) -> Iterator[str]:
     lun = cluster.luns.get(request.lun)
     if lun is not None and lun.use is not LunUse.WITNESS:
@@ -144,29 +140,29 @@ def cluster_property_checks(commands: Iterable[str]) -> Iterator[str]:
 
 def cluster_result_checks(request: Request, before: Cluster, after: Cluster) -> Iterator[str]:
     """Yield the checks of what a request has changed besides VMs and the states of nodes."""
-    yield from _RESULTS.of(request, before, after)
+    yield from RESULTS.of(request, before, after)
 
 
-@_RESULTS.register(shared_volumes.AddSharedVolume)
+@RESULTS.register(shared_volumes.AddSharedVolume)
 def _is_shared(request: shared_volumes.AddSharedVolume, _before: Cluster, after: Cluster) -> Iterator[str]:
     name = lun_name(after, request.lun)
     yield count_is(f"volumes named {name}", f"Get-ClusterSharedVolume | {where_name_is(name)}", 1)
 
 
-@_RESULTS.register(shared_volumes.MoveLun)
+@RESULTS.register(shared_volumes.MoveLun)
 def _luns_have_moved(request: shared_volumes.MoveLun, before: Cluster, after: Cluster) -> Iterator[str]:
     for name in (lun_name(after, lun.id) for lun in request.moved(before)):
         owner = f"({get('Get-ClusterResource', name)}).OwnerNode"
         yield value_is(f"The owner of {name}", owner, node_name(after, request.to))
 
 
-@_RESULTS.register(DeleteDetachedDisk)
+@RESULTS.register(DeleteDetachedDisk)
 def _detached_file_is_gone(request: DeleteDetachedDisk, before: Cluster, _after: Cluster) -> Iterator[str]:
     if (detached := before.detached_disks.get(request.key)) and detached.disk.lun is None:
         yield from file_is_gone(before, request.key[0], detached.disk.path)
 
 
-@_RESULTS.register(pool.CreateVolume)
+@RESULTS.register(pool.CreateVolume)
 def _new_volume(request: pool.CreateVolume, before: Cluster, _after: Cluster) -> Iterator[str]:
     if not before.pool.exists:
         return
@@ -180,7 +176,7 @@ def _new_volume(request: pool.CreateVolume, before: Cluster, _after: Cluster) ->
     yield count_is(f"Cluster Shared Volumes on {name}", shared, 1)
 
 
-@_RESULTS.register(ExtendVolume, ExtendLun)
+@RESULTS.register(ExtendVolume, ExtendLun)
 def _volume_is_larger(request: ExtendVolume | ExtendLun, before: Cluster, _after: Cluster) -> Iterator[str]:
     extension = request.extension(before)
     if extension.volume is not None and not extension.volume.share:
@@ -190,7 +186,7 @@ def _volume_is_larger(request: ExtendVolume | ExtendLun, before: Cluster, _after
         yield value_is(f"The new size of {extension.name}", f"({size} -ge {least_bytes})", True)
 
 
-@_RESULTS.register(pool.AddDrives, AddNode)
+@RESULTS.register(pool.AddDrives, AddNode)
 def _has_new_drives(request: pool.AddDrives | AddNode, before: Cluster, after: Cluster) -> Iterator[str]:
     """The pool claims drives in the background."""
     nodes = (request.node,) if isinstance(request, AddNode) else request.chosen_nodes(before)
@@ -200,7 +196,7 @@ def _has_new_drives(request: pool.AddDrives | AddNode, before: Cluster, after: C
         yield value_is(f"The new drives of {name}", f"(@(Get-NodeDrive {quoted(name)}).Count -ge {count})", True)
 
 
-@_RESULTS.register(AddNodeMemory)
+@RESULTS.register(AddNodeMemory)
 def _has_more_memory(request: AddNodeMemory, before: Cluster, _after: Cluster) -> Iterator[str]:
     node = before.nodes[request.node]
     if is_2012(before) and node.has_power:
@@ -210,33 +206,33 @@ def _has_more_memory(request: AddNodeMemory, before: Cluster, _after: Cluster) -
         yield value_is(f"The new memory of {node.name}", f"(({system}).TotalVisibleMemorySize -ge {least_kib})", True)
 
 
-@_RESULTS.register(pool.SetRepairSpeed)
+@RESULTS.register(pool.SetRepairSpeed)
 def _repair_speed(request: pool.SetRepairSpeed, before: Cluster, _after: Cluster) -> Iterator[str]:
     if before.pool.exists:
         name = "VirtualDiskRepairQueueDepth"
         yield value_is(name, f"({SUBSYSTEM}).{name}", request.speed.queue_depth)
 
 
-@_RESULTS.register(SetFaultDomain)
+@RESULTS.register(SetFaultDomain)
 def _fault_domains(request: SetFaultDomain, _before: Cluster, after: Cluster) -> Iterator[str]:
     chain = [place for place in (request.site, request.rack, request.chassis) if place]
     for name, parent in zip((*chain, node_name(after, request.node)), ("", *chain), strict=True):
         yield value_is(f"The parent of {name}", f"({get('Get-ClusterFaultDomain', name)}).ParentName", parent)
 
 
-@_RESULTS.register(SetGpus)
+@RESULTS.register(SetGpus)
 def _gpu_partitions(request: SetGpus, _before: Cluster, after: Cluster) -> Iterator[str]:
     if request.partitions:
         gpus = f"Get-VMHostPartitionableGpu -CimSession {quoted(node_name(after, request.node))}"
         yield value_is("PartitionCount", each_of(gpus, "$_.PartitionCount"), [str(request.partitions)] * request.count)
 
 
-@_RESULTS.register(UpdateFunctionalLevel)
+@RESULTS.register(UpdateFunctionalLevel)
 def _functional_level(_request: Request, _before: Cluster, after: Cluster) -> Iterator[str]:
     yield value_is("The functional level", "(Get-Cluster).ClusterFunctionalLevel", after.profile.functional_level)
 
 
-@_RESULTS.register(affinity.AddAffinityRule, affinity.SetAffinityRule, affinity.RemoveAffinityRule)
+@RESULTS.register(affinity.AddAffinityRule, affinity.SetAffinityRule, affinity.RemoveAffinityRule)
 def _rule(
     request: affinity.AddAffinityRule | affinity.SetAffinityRule | affinity.RemoveAffinityRule,
     before: Cluster,
@@ -268,7 +264,7 @@ def _rule(
         yield count_is(f"members of {name}", f"({lookup}).Groups", len(new.vms) + len(new.volumes))
 
 
-@_RESULTS.register(failover_policy.SetGroupSet, failover_policy.RemoveGroupSet)
+@RESULTS.register(failover_policy.SetGroupSet, failover_policy.RemoveGroupSet)
 def _group_set(
     request: failover_policy.SetGroupSet | failover_policy.RemoveGroupSet, before: Cluster, after: Cluster
 ) -> Iterator[str]:
@@ -299,7 +295,7 @@ def _group_set(
         yield count_is(f"its roles in {other.name}", shared, 0)
 
 
-@_RESULTS.register(switches.AddSwitch, switches.SetSwitch, switches.RemoveSwitch)
+@RESULTS.register(switches.AddSwitch, switches.SetSwitch, switches.RemoveSwitch)
 def _switch_results(
     request: switches.AddSwitch | switches.SetSwitch | switches.RemoveSwitch, before: Cluster, after: Cluster
 ) -> Iterator[str]:
@@ -311,7 +307,7 @@ def _switch_results(
             yield from new_lines(_switch(before, name, node), _switch(after, name, node))
 
 
-@_RESULTS.register(switches.SetSwitch)
+@RESULTS.register(switches.SetSwitch)
 def _has_other_adapters(request: switches.SetSwitch, before: Cluster, after: Cluster) -> Iterator[str]:
     if is_2012(after) and _is_rebound(request, before):
         what = quoted(f"the adapters of {request.switch}")
@@ -347,7 +343,7 @@ def _bound_adapters(cluster: Cluster, name: str) -> str:
     )
 
 
-@_RESULTS.register(shared_volumes.VolumeRequest)
+@RESULTS.register(shared_volumes.VolumeRequest)
 def _volume(request: shared_volumes.VolumeRequest, before: Cluster, after: Cluster) -> Iterator[str]:
     if before.volumes[request.volume].share:
         return
@@ -371,13 +367,13 @@ def _volume(request: shared_volumes.VolumeRequest, before: Cluster, after: Clust
             yield count_is(f"volumes named {name}", lookup, 0)
 
 
-@_RESULTS.register(shared_volumes.LeaveRequest)
+@RESULTS.register(shared_volumes.LeaveRequest)
 def _users_are_saved(request: shared_volumes.LeaveRequest, before: Cluster, _after: Cluster) -> Iterator[str]:
     saved = () if before.volumes[request.volume].share else shared_volumes.users_of(before, request.volume)
     yield from (vm_is(before, vm, "Offline") for vm in saved if before.vms[vm].highly_available)
 
 
-@_RESULTS.register(SetQuorum)
+@RESULTS.register(SetQuorum)
 def _quorum(request: SetQuorum, _before: Cluster, after: Cluster) -> Iterator[str]:
     model, witness = request.quorum_model, "(Get-ClusterQuorum).QuorumResource"
     if model.needs_disk:
@@ -396,7 +392,7 @@ def _quorum(request: SetQuorum, _before: Cluster, after: Cluster) -> Iterator[st
     yield "Assert-Witness"
 
 
-@_RESULTS.register(settings.SetMigrationSettings)
+@RESULTS.register(settings.SetMigrationSettings)
 def _migration_settings(request: settings.SetMigrationSettings, _before: Cluster, cluster: Cluster) -> Iterator[str]:
     by_hosts = settings.host_settings(cluster, request)
     for node in (member for member in cluster.nodes.values() if member.is_member):

@@ -39,13 +39,19 @@ _IGNORE_HELP = """\
 What you accept as it is: roles, VMs, volumes, the serial numbers of drives with a warning, or a subject of the
 preflight, such as Settings. The steps still make their own checks."""
 
+_SINCE_2012 = (
+    "since-2012.ps1",
+    "pool.ps1",
+)
+"""The files in `resources/runbook` with functions that need the Hyper-V module."""
+
 MARK = "\ufeff"
 """The byte order mark. Without it, Windows PowerShell reads a script in the legacy code page."""
 
 
 def runbook_script(runbook: Runbook, name: str = "runbook.ps1") -> str:
     """Return the whole script. `name` is its file name."""
-    of_release = ("since-2012.ps1", "pool.ps1") if runbook.has_modules else ("2008-r2.ps1",)
+    of_release = _SINCE_2012 if runbook.has_modules else ("2008-r2.ps1",)
     files = ("functions.ps1", "progress.ps1", "preflight.ps1", *of_release)
     parts = [
         "\n".join(_header(runbook, name)),
@@ -69,7 +75,7 @@ def single_step_script(cluster: str, step: RunbookStep, values: Mapping[str, str
         "$ConfirmPreference, $global:ErrorActionPreference = 'None', 'Stop'",
         *_imports(needs_old_module=needs_old_module),
     )
-    files = ("functions.ps1", "progress.ps1", "preflight.ps1", "since-2012.ps1", "pool.ps1", "single.ps1")
+    files = ("functions.ps1", "progress.ps1", "preflight.ps1", *_SINCE_2012, "single.ps1")
     return "\n".join((*head, *map(_library, files), *_step(step, 0.0))) + "\n"
 
 
@@ -207,7 +213,7 @@ def _step(step: RunbookStep, seconds_to_end: float) -> Iterator[str]:
         yield f"# {one_line(remark)}"
     forecast = quoted((step_forecast_text(step.forecast) if step.has_forecast else step.duration) + _begin_by(step))
     head = f"Invoke-Step {step.number} {quoted(one_line(step.title))} -Forecast {forecast}"
-    blocks = (("Before", step.before), ("Run", step.run), ("After", step.after))
+    blocks = (("Before", step.before), ("Run", step.run), ("After", step.after), ("LeftBehind", step.left_behind))
     end = f" -Minutes {step.patience_minutes} -Seconds '{step.forecast.seconds:.1f}'"
     end += "" if step.phase is None else f" -Phase {quoted(step.phase.value)}"
     end += f" -MinutesToEnd {math.ceil(seconds_to_end / 60.0)}" if step.begin_by else ""

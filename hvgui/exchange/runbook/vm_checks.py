@@ -1,6 +1,6 @@
 """The PowerShell checks on a VM before and after a runbook step.
 
-Settings are compared whatever the request is. Other checks are registered for a type of request in the tables below.
+Settings are compared whatever the request is. Other checks are registered for a type of request in `check_tables`.
 """
 
 from __future__ import annotations
@@ -19,7 +19,7 @@ from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules.storage_access import others_with
 from hvgui.cluster.rules.switches import switch_name
 from hvgui.cluster.values.ids import VmId
-from hvgui.exchange.runbook.by_request import ByRequest
+from hvgui.exchange.runbook.check_tables import VM_NEEDS, VM_RESULTS, VM_STATE_NEEDS
 from hvgui.exchange.runbook.checks import (
     Expected,
     count_is,
@@ -89,18 +89,17 @@ _NEED_THE_FILES = (
 )
 """Requests whose steps wait while Hyper-V merges the files of their VM, as it does after a backup."""
 _DISK_FILES = "@($vm | Get-VMHardDiskDrive | ForEach-Object { $_.Path })"
-_VM_NEEDS = ByRequest[[Cluster, VirtualMachine], str]()
-"""Checks before a step on a VM, which is in `$vm`, from 2012 on."""
-_VM_RESULTS = ByRequest[[Cluster, VirtualMachine], str]()
-"""Checks after a step on a VM that is still there, in `$vm`. They get the cluster before it and the VM afterward."""
 
 
 def vm_preconditions(request: Request, cluster: Cluster) -> list[str]:
     """Return the `preconditions` that concern the VM of a request, if it has one."""
     vm = cluster.vms.get(getattr(request, "vm", VmId(-1)))
-    if vm is not None and (found := list(_VM_NEEDS.of(request, cluster, vm))):
-        return [_found(cluster, vm), *found]
-    return []
+    if vm is None:
+        return []
+    lines = [*VM_STATE_NEEDS.of(request, cluster, vm), *VM_NEEDS.of(request, cluster, vm)]
+    if not lines:
+        return []
+    return [_found(cluster, vm), *lines]
 
 
 def is_as_it_was_read(request: Request, before: Cluster, vm: VirtualMachine, after: Cluster) -> list[str]:
@@ -120,43 +119,43 @@ def is_as_it_was_read(request: Request, before: Cluster, vm: VirtualMachine, aft
     return [f"$vm = {get_vm(before, vm.id)}{ONE}", *found] if found else []
 
 
-@_VM_NEEDS.register(*_NEED_THE_FILES)
+@VM_STATE_NEEDS.register(*_NEED_THE_FILES)
 def _is_not_merging(_request: Request, cluster: Cluster, vm: VirtualMachine) -> Iterator[str]:
     if cluster.nodes[vm.owner].is_up:
         yield "Wait-Merge $vm"
 
 
-@_VM_NEEDS.register(DeleteVm)
+@VM_STATE_NEEDS.register(DeleteVm)
 def _is_not_running(_request: DeleteVm, _cluster: Cluster, vm: VirtualMachine) -> Iterator[str]:
     yield value_is(f"The state of {vm.name}", "$vm.State", ["Off", "Saved", "OffCritical"], "-OneOf")
 
 
-@_VM_NEEDS.register(DeleteVm, RemoveDisk)
+@VM_NEEDS.register(DeleteVm, RemoveDisk)
 def _has_as_many_disks(_request: Request, _cluster: Cluster, vm: VirtualMachine) -> Iterator[str]:
     if vm.disks:
         yield count_is(f"disks of {vm.name}", "$vm | Get-VMHardDiskDrive", len(vm.disks))
 
 
-@_VM_NEEDS.register(AddController, RemoveController, AddDisks)
+@VM_NEEDS.register(AddController, RemoveController, AddDisks)
 def _has_as_many_controllers(request: Request, _cluster: Cluster, vm: VirtualMachine) -> Iterator[str]:
     # The collector doesn't read their number, so the lab may be wrong. That has to show before anything is changed.
     if not isinstance(request, AddDisks) or request.controllers:
         yield count_is(f"SCSI controllers of {vm.name}", "$vm | Get-VMScsiController", vm.scsi_controller_count)
 
 
-@_VM_NEEDS.register(SetAdapter, RemoveAdapter)
+@VM_NEEDS.register(SetAdapter, RemoveAdapter)
 def _has_as_many_adapters(_request: Request, _cluster: Cluster, vm: VirtualMachine) -> Iterator[str]:
     if len(vm.adapters) > 1:  # they are found by their positions
         yield count_is(f"network adapters of {vm.name}", "$vm | Get-VMNetworkAdapter", len(vm.adapters))
 
 
-@_VM_NEEDS.register(RemoveDisk, ExpandDisk)
+@VM_NEEDS.register(RemoveDisk, ExpandDisk)
 def _is_the_same_disk(request: RemoveDisk | ExpandDisk, cluster: Cluster, vm: VirtualMachine) -> Iterator[str]:
     if (disk := request.disk(cluster)) is not None and disk.path and disk.lun is None:
         yield f"Assert-Files $vm {quoted(_base_of(vm, disk).path)} -Drive ({get_drive('$vm', disk.slot)}{ONE})"
 
 
-@_VM_NEEDS.register(DeleteVm)
+@VM_NEEDS.register(DeleteVm)
 def _files_are_its_own(request: DeleteVm, cluster: Cluster, vm: VirtualMachine) -> Iterator[str]:
     if not request.delete_files:
         return
@@ -173,24 +172,24 @@ def _base_of(vm: VirtualMachine, disk: VirtualDisk) -> VirtualDisk:
     return replace(base, path=re.sub(r"(?i)(_[0-9a-f-]+)?\.a(vhdx?)$", r".\2", base.path))
 
 
-@_VM_NEEDS.register(RemoveDisk)
+@VM_NEEDS.register(RemoveDisk)
 def _file_is_its_own(request: RemoveDisk, cluster: Cluster, _vm: VirtualMachine) -> Iterator[str]:
     if request.delete_file and (disk := request.disk(cluster)) is not None:
         yield from files_are_unused(cluster, [disk], "$vm")
 
 
-@_VM_NEEDS.register(OneSnapshot)
+@VM_NEEDS.register(OneSnapshot)
 def _has_checkpoint(request: OneSnapshot, cluster: Cluster, vm: VirtualMachine) -> Iterator[str]:
     if (checkpoint := request.found(cluster)) is not None:
         yield from _checkpoints(vm, [checkpoint.name])
 
 
-@_VM_NEEDS.register(RevertVm)
+@VM_NEEDS.register(RevertVm)
 def _has_same_base(_request: RevertVm, _cluster: Cluster, vm: VirtualMachine) -> Iterator[str]:
     yield _base(vm)
 
 
-@_VM_NEEDS.register(ApplySnapshot, RevertVm)
+@VM_STATE_NEEDS.register(ApplySnapshot, RevertVm)
 def _note_disk_files(_request: Request, _cluster: Cluster, _vm: VirtualMachine) -> Iterator[str]:
     yield f"Save-Value {_DISK_FILES}"
 
@@ -220,11 +219,11 @@ def vm_result_checks(
         else:
             found += new_lines(_settings(before, old, names), _settings(after, new, names))
             found += new_lines(_discs(old, both), _discs(new, both))
-    found += _VM_RESULTS.of(request, before, new)
+    found += VM_RESULTS.of(request, before, new)
     return [*([_found(after, new), *found] if found else []), *role]
 
 
-@_VM_RESULTS.register(DeleteSnapshot)
+@VM_RESULTS.register(DeleteSnapshot)
 def _is_merged(_request: DeleteSnapshot, before: Cluster, vm: VirtualMachine) -> Iterator[str]:
     if is_2012(before):
         yield "Wait-Merge $vm -JustAsked"
@@ -232,32 +231,32 @@ def _is_merged(_request: DeleteSnapshot, before: Cluster, vm: VirtualMachine) ->
             yield "Assert-Merged $vm"
 
 
-@_VM_RESULTS.register(ApplySnapshot, RevertVm)
+@VM_RESULTS.register(ApplySnapshot, RevertVm)
 def _has_new_disk_files(_request: Request, before: Cluster, vm: VirtualMachine) -> Iterator[str]:
     if is_2012(before):
         yield from (_base(vm), f"Assert-Changed {quoted(f'the disk files of {vm.name}')} {_DISK_FILES}")
 
 
-@_VM_RESULTS.register(RemoveDisk)
+@VM_RESULTS.register(RemoveDisk)
 def _disk_file_is_gone(request: RemoveDisk, before: Cluster, _vm: VirtualMachine) -> Iterator[str]:
     if is_2012(before) and request.delete_file and (disk := request.disk(before)) is not None:
         yield from file_is_gone(before, disk.local_node, disk.path)
 
 
-@_VM_RESULTS.register(ExpandDisk)
+@VM_RESULTS.register(ExpandDisk)
 def _disk_is_larger(request: ExpandDisk, before: Cluster, _vm: VirtualMachine) -> Iterator[str]:
     if is_2012(before) and (disk := request.disk(before)) is not None:
         file = f"Get-VHD -Path ({get_drive('$vm', disk.slot)}).Path -ComputerName $vm.ComputerName"
         yield value_is(f"The new size of {disk.name}", f"(({file}).Size -ge {request.new_bytes})", True)
 
 
-@_VM_RESULTS.register(lifecycle.ResetVm)
+@VM_RESULTS.register(lifecycle.ResetVm)
 def _has_restarted(_request: Request, before: Cluster, vm: VirtualMachine) -> Iterator[str]:
     seconds = "$vm.Uptime.TotalSeconds" if is_2012(before) else "($vm.OnTimeInMilliseconds / 1000)"
     yield f"Assert-Started {quoted(vm.name)} {seconds}"
 
 
-@_VM_RESULTS.register(RenameVm)
+@VM_RESULTS.register(RenameVm)
 def _has_new_name(_request: Request, before: Cluster, vm: VirtualMachine) -> Iterator[str]:
     if not is_2012(before):  # later releases compare all settings
         yield value_is("The name of the VM", "$vm.ElementName", vm.name, "-Exact")

@@ -96,7 +96,7 @@ def test_checkpoint_without_a_name_is_found_by_later_steps(real: StandInCluster)
         (ApplySnapshot(OFF, 1), CHECKPOINT, "checkpoints 'Backup' is '2', not '1'"),
         (RevertVm(OFF), "$Real.vms[1].checkpoints[0].Name = 'x'", "is based on is 'x', not 'Backup'"),
         (SetAdapter(OFF, 0, ""), "$Real.vms[1].adapters += @{ SwitchName = 'Clients' }", "but 2 were found"),
-        (SetDvdDrive(OFF, "\\\\a\\b\\c.iso"), "$Real.vms[1].hasDvd = $false", "but 0 were found by: Get-VM"),
+        (SetDvdDrive(OFF, "\\\\a\\b\\c.iso"), "$Real.vms[1].dvds = @()", "but 0 were found by: Get-VM"),
         (AddController(OFF), "$Real.vms[1].controllers = 2", "SCSI controllers of DB01 is '2', not '1'"),
         (RemoveSwitch("Migration"), "$Real.nodes.NODE1.switches.Remove('Migration')", "but 0 were found"),
         (LiveMigrate(RUNS, NODE2, network=MIGRATION), "$Real.networks[1].Name = 'x'", "but 0 were found"),
@@ -123,9 +123,9 @@ def test_role_is_found_by_the_id_of_its_vm(real: StandInCluster) -> None:
 @pytest.mark.parametrize("other", ["", "D:\\setup.iso", "\\\\files\\iso\\tools.iso"])
 def test_eject_finds_its_drives_by_their_disc(other: str, real: StandInCluster) -> None:
     found = lab(SetDvdDrive(RUNS), given=(SetDvdDrive(RUNS, "D:\\setup.iso"),))
-    assert start(real, found, f"$Real.vms[0].moreDvds = @(@{{ disc = '{other}' }})").code == 0
+    assert start(real, found, f"$Real.vms[0].dvds += @{{ slot = 'IDE 1:1'; disc = '{other}' }}").code == 0
     vm = real.state()["vms"][0]
-    assert (vm["disc"], vm["moreDvds"]) == ("", [{"disc": other.replace("D:\\setup.iso", "")}])
+    assert [drive["disc"] for drive in vm["dvds"]] == ["", other.replace("D:\\setup.iso", "")]
 
 
 def test_step_keeps_what_a_role_has_got_since_the_reading(real: StandInCluster) -> None:
@@ -219,7 +219,7 @@ def test_node_that_is_drained_by_hand_is_checked_like_any_other(real: StandInClu
     found = lab(InstallUpdates(NODE1, ("KB1",)), LiveMigrate(RUNS, NODE3))
     assert start(real, found, byHand="$Real.vms[0].ComputerName = 'NODE2'").code == 0
     assert "failed: NODE1 is Paused" in start(real, found, byHand="$Real.nodes.NODE1.State = 'Paused'").said
-    run = start(real, found, "$Real.witnessState, $Real.vms[0].disc = 'Failed', 'D:\\a.iso'")
+    run = start(real, found, "$Real.witnessState, $Real.vms[0].dvds[0].disc = 'Failed', 'D:\\a.iso'")
     assert (run.commands, re.findall(r"Preflight failed \((\w+)", run.said)) == ([], ["Witness", "Drains"])
 
 

@@ -46,7 +46,7 @@ FAULTS = {
     "$Real.pool.drives = $Real.pool.drives.Where({ $_.node -ne 'NODE1' })": "failed (Pool): Can't determine",
     "$Real.pool.faults = @{ Reason = 'A cable is loose.' }": "failed (Faults): A cable is loose.",
     "$Real.updater.isRunning = $true": "failed (Updater): Cluster-Aware Updating is updating this cluster now.",
-    "$Real.vms[0].disc = 'D:\\a.iso'": "failed (Drains): ",
+    "$Real.vms[0].dvds[0].disc = 'D:\\a.iso'": "failed (Drains): ",
     "$Real.vms[0].role.Name = 'New'": "warning (VMs): Not in the lab: New.",
     "$Real.vms[1].role = $null": "warning (VMs): Only in the lab: ",
     "$Real.vms[2].ComputerName = 'NODE9'": "warning (VMs): On another node than in the lab: ",
@@ -105,7 +105,9 @@ def test_vms_that_would_stay_on_a_later_node_stop_the_night_before_it_begins(rea
     found = rehearsed(record_of(), PatchNodes((NODE1, NODE2), offline_seconds=1.0))
     ties = {
         "$Real.vms[3].ComputerName, $Real.vms[3].State = 'NODE2', 'Running'": "TEST02 isn't clustered and would go",
-        "$Real.vms[1].State, $Real.vms[1].disc = 'Running', 'D:\\a.iso'": "DB01 can't leave NODE2 because it uses D:",
+        "$v = $Real.vms[1]; $v.State, $v.dvds[0].disc = 'Running', 'D:\\a.iso'": (
+            "DB01 can't leave NODE2 because it uses D:"
+        ),
         "$Real.vms[1].drives[1].file = 'E:\\a.vhdx'": "it uses E:\\a.vhdx on that node",
         "$Real.vms[1].role.possible = @('NODE2')": "no other node is a possible owner",
         "$Real.vms[1].adapters[0].SwitchName = 'Own'": "no other node has the switch Own",

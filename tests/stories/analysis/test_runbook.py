@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from pathlib import Path
 
+import pytest
 from pytestqt.qtbot import QtBot
 
 from hvgui.cluster.records.changes import ClusterRecord
@@ -14,6 +15,9 @@ from hvgui.gui.shell.application import Application
 from hvgui.gui.widgets.dialogs import PageDialog
 from hvgui.gui.widgets.runbook_dialog import RunbookPage
 from hvgui.requests.vms.settings import SetNotes
+from powershell_stand_ins import StandInCluster
+from round_trip import assert_runbook_matches_lab
+from runbook_labs import record_of
 from small_cluster import small_record
 from user_actions import press, run_command
 
@@ -39,3 +43,17 @@ def test_completed_steps_are_saved_as_a_runbook(
     assert "Set-VM -Notes 'Ask the accountants first.'" in script and "'Ask first.'" not in script
     assert "<h2>Plan</h2>" in (tmp_path / "night.html").read_text("utf-8")
     dialog.reject()
+
+
+@pytest.mark.thorough
+def test_round_trip_notices_a_cluster_that_ends_unlike_the_lab(
+    qtbot: QtBot, furnished: Callable[[ClusterRecord], Application], real: StandInCluster
+) -> None:
+    app = furnished(record_of())
+    bridge = app.window.context.bridge
+    assert bridge is not None
+    bridge.submit_all((SetNotes(VmId(0), "Ask first."),))
+    qtbot.waitUntil(lambda: bridge.cluster.vms[VmId(0)].notes == "Ask first.")
+    assert assert_runbook_matches_lab(real, app).commands == ["Set-VM"]
+    with pytest.raises(AssertionError, match="controllers"):
+        assert_runbook_matches_lab(real, app, prepare=lambda state: state["vms"][0].update(controllers=3))

@@ -1,0 +1,99 @@
+# Stand-ins for disk files, drives and controllers. See ../stand_in_cluster.ps1.
+
+function Get-Slot($Bound) { "$($Bound.ControllerType) $($Bound.ControllerNumber):$($Bound.ControllerLocation)" }
+
+function Get-TakenSlots($Vm) { @($Vm.drives.slot) + @($Vm.dvds.slot) }
+
+function Split-Slot([string] $Slot) {
+    $type, $number, $location = $Slot -split '[ :]'
+    @{ ControllerType = $type; ControllerNumber = [int] $number; ControllerLocation = [int] $location }
+}
+
+function Select-AtSlot($Views, $Bound) {
+    $asked = @('ControllerType', 'ControllerNumber', 'ControllerLocation').Where({ $Bound.ContainsKey($_) })
+    foreach ($view in $Views) { if (-not $asked.Where({ $view[$_] -ne $Bound[$_] })) { $view } }
+}
+
+function Assert-Attachable($Vm, [string] $Slot) {
+    $place = Split-Slot $Slot
+    $controllers, $locations = $Vm.controllers, 64
+    if ($place.ControllerType -eq 'IDE') {
+        if ($Vm.Generation -eq 2) { throw 'A generation 2 VM has no IDE controller.' }
+        Assert-Off $Vm
+        $controllers, $locations = 2, 2
+    }
+    if ($Vm.State -eq 'Saved') { throw "$($Vm.Name) is saved." }
+    if ($place.ControllerNumber -ge $controllers) { throw 'There is no such controller.' }
+    if ($place.ControllerLocation -ge $locations) { throw 'The controller has no such location.' }
+    if ((Get-TakenSlots $Vm) -contains $Slot) { throw 'That location of the controller is in use.' }
+}
+
+function Get-DiskViews($Vm) {
+    foreach ($drive in $Vm.drives) {
+        $path = if ($Vm.layer) { $drive.file -replace '\.(vhdx?)$', "_$($Vm.layer).a`$1" } else { $drive.file }
+        New-View ([HardDiskDrive]) $drive (@{ vm = $Vm; Id = 'IDE'; Path = $path } + (Split-Slot $drive.slot))
+    }
+}
+
+function Get-DvdViews($Vm) {
+    foreach ($drive in $Vm.dvds) { New-View ([DvdDrive]) $drive (@{ vm = $Vm; Id = 'CD'; Path = $drive.disc } + (Split-Slot $drive.slot)) }
+}
+
+$Commands += @{
+    'New-VHD' = {
+        $path, $node = $b.Path[0], (Get-Server $b.ComputerName[0]).Name
+        if ($b.ParentPath -and -not (Get-Store $b.ParentPath $node).ContainsKey($b.ParentPath)) { throw "$($b.ParentPath) doesn't exist." }
+        Add-File $path $node
+        $Real.sizes[$path] = $b.SizeBytes
+        if ($b.ParentPath) { $Real.parents[$path], $Real.sizes[$path] = $b.ParentPath, $Real.sizes[$b.ParentPath] }
+    }
+    'Get-VHD' = {
+        $path = $b.Path[0]
+        $parent = if ($path -like '*.avhd*') { $path -replace '_\w+\.a(vhdx?)$', '.$1' } else { $Real.parents[$path] }
+        @{ Size = $Real.sizes[$path]; ParentPath = $parent }
+    }
+    'Resize-VHD' = {
+        if ($b.Path -like '*.avhd*') { $Real.harm += "$($b.Path) is the file of a checkpoint, and was resized." }
+        if ($b.SizeBytes -lt $Real.sizes[$b.Path[0]]) { $Real.harm += "$($b.Path) was shrunk." }
+        $Real.sizes[$b.Path[0]] = $b.SizeBytes
+    }
+    'Get-VMHardDiskDrive' = { Select-AtSlot (Get-DiskViews $vm) $b }
+    'Add-VMHardDiskDrive' = {
+        if (-not (Get-Store $b.Path $vm.ComputerName).ContainsKey($b.Path)) { throw "$($b.Path) doesn't exist." }
+        Assert-Attachable $vm (Get-Slot $b)
+        if (-not $b.SupportPersistentReservations -and (Get-FileUsers $b.Path $vm.ComputerName)) { $Real.harm += "$($b.Path) was attached while a VM needed it." }
+        $vm.drives += @{ slot = Get-Slot $b; file = $b.Path }
+    }
+    'Remove-VMHardDiskDrive' = {
+        $drive = $b.VMHardDiskDrive[0]
+        if ($drive.ControllerType -eq 'IDE') { Assert-Off $drive.vm }
+        $drive.vm.drives = @($drive.vm.drives.Where({ $_ -ne $drive.of }))
+    }
+    'Get-VMScsiController' = {
+        $drives = @(Get-DiskViews $vm) + @(Get-DvdViews $vm)
+        for ($number = 0; $number -lt $vm.controllers; $number++) {
+            if ($b.ControllerNumber -notin $null, $number) { continue }
+            New-View ([VMScsiController]) $vm @{ ControllerNumber = $number; Drives = @($drives.Where({ $_.slot -like "SCSI ${number}:*" })) }
+        }
+    }
+    'Add-VMScsiController' = {
+        Assert-Off $vm
+        if ($vm.controllers -ge 4) { throw 'A VM has up to four SCSI controllers.' }
+        $vm.controllers++
+    }
+    'Remove-VMScsiController' = {
+        $controller = $b.VMScsiController[0]
+        Assert-Off $controller.of
+        if ($controller.Drives) { $Real.harm += 'A controller was removed with its drives.' }
+        $controller.of.controllers--
+    }
+    'Get-VMDvdDrive' = { Select-AtSlot (Get-DvdViews $vm) $b }
+    'Add-VMDvdDrive' = {
+        $slots = if ($vm.Generation -eq 1) { 'IDE 1:0', 'IDE 1:1', 'IDE 0:1' } else { (0..63).ForEach({ "SCSI 0:$_" }) }
+        $slot = $slots.Where({ (Get-TakenSlots $vm) -notcontains $_ }, 'First')[0]
+        if ($b.ContainsKey('ControllerLocation')) { $slot = "$($slots[0].Split()[0]) $($b.ControllerNumber):$($b.ControllerLocation)" }
+        Assert-Attachable $vm $slot
+        $vm.dvds += @{ slot = $slot; disc = "$($b.Path)" }
+    }
+    'Set-VMDvdDrive' = { $b.VMDvdDrive[0].of.disc = "$($b.Path)" }
+}
