@@ -60,7 +60,7 @@ HANDLED_IN = {
     "load": "keep import clone",
     "disks": "compare import load export clone",
     "adapters": "compare import export clone",
-    "guest": "keep clone",
+    "guest": "compare keep clone",
     "clients": "keep import clone",
     "processor_compatibility": "compare clone",
     "seen_features": "",
@@ -112,9 +112,9 @@ HANDLED_IN = {
     "local_files": "export",
     "tpm_guardians": "",
     "virtual_sans": "",
-    "dvd_slots": "clone",
-    "are_controllers_read": "clone",
-    "allows_nesting": "clone",
+    "dvd_slots": "compare clone",
+    "are_controllers_read": "compare clone",
+    "allows_nesting": "compare clone",
     "memory_status": "",
 }
 """For each property, the places that handle it. Only a person can decide that, so it isn't derived from the record."""

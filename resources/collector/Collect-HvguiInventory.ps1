@@ -19,8 +19,8 @@
     It works from Windows Server 2008 R2 to 2025. Without the Hyper-V module, as on 2008 R2, it queries the WMI
     provider of each node instead. That returns less detail, and hvgui lists what it had to assume.
 
-    The file contains names, addresses, sizes, serial numbers of drives and VM notes, but no passwords or guest data.
-    Review it before you share it.
+    The file contains names, addresses, sizes, serial numbers of drives and VM notes, but no passwords. Of what is
+    inside a guest, it has only the name of the operating system. Review it before you share it.
     -WithoutNotes omits the notes; "hvgui collect --file office.json --anonymize" replaces every name.
 
 .PARAMETER Cluster
@@ -86,7 +86,7 @@ if ("$($ExecutionContext.SessionState.LanguageMode)" -match 'Constrained|Restric
 
 $FormatName = 'hvgui-inventory'
 $FormatVersion = 1
-$CollectorVersion = '3.1'
+$CollectorVersion = '3.2'
 
 # This script and the parallel session that queries each node both need everything below.
 $Functions = {
@@ -403,7 +403,7 @@ function Get-HostTable {
     $table = New-Table
     $table['ComputerName'] = $Node
     $found = Invoke-Question ($Node + ': computer') { Get-Instances $Node 'Win32_ComputerSystem' }
-    $table['ComputerSystem'] = Get-Fields (Get-FirstOf $found) @('Manufacturer', 'Model', 'Domain', 'TotalPhysicalMemory', 'NumberOfProcessors')
+    $table['ComputerSystem'] = Get-Fields (Get-FirstOf $found) @('Manufacturer', 'Model', 'Domain', 'PartOfDomain', 'TotalPhysicalMemory', 'NumberOfProcessors')
     $table['OperatingSystem'] = Get-Fields $System @('Version', 'Caption', 'SystemDrive', 'CSDVersion', 'OSArchitecture', 'OperatingSystemSKU')
     if ($null -ne $System) {
         $table['OperatingSystem']['InstallationType'] = Get-InstallationType $Node
@@ -430,6 +430,13 @@ function Add-HyperVHost {
         'VirtualMachineMigrationEnabled', 'MaximumVirtualMachineMigrations', 'MaximumStorageMigrations',
         'VirtualMachineMigrationPerformanceOption', 'VirtualMachineMigrationAuthenticationType', 'UseAnyNetworkForMigration',
         'MacAddressMinimum')
+    $Table['NumaNodes'] = Invoke-Question ($Node + ': Get-VMHostNumaNode') {
+        foreach ($numaNode in @(Get-VMHostNumaNode -ComputerName $Node)) {
+            $fields = Get-Fields $numaNode @('MemoryTotal')
+            $fields['LogicalProcessors'] = @($numaNode.ProcessorsAvailability).Count
+            $fields
+        }
+    }
     $Table['MigrationNetworks'] = Invoke-Question ($Node + ': Get-VMMigrationNetwork') {
         foreach ($network in @(Get-VMMigrationNetwork -ComputerName $Node)) {
             Get-Fields $network @('Subnet', 'Priority')
@@ -757,7 +764,7 @@ function Get-IsoFiles {
 
 function Get-DvdTable {
     param($Disc, $IsoFiles)
-    $table = Get-Fields $Disc @('Path')
+    $table = Get-Fields $Disc @('Path', 'ControllerType', 'ControllerNumber', 'ControllerLocation')
     if ($IsoFiles.ContainsKey([string] $Disc.Path)) {
         $table['Exists'] = $IsoFiles[[string] $Disc.Path]
     }
@@ -902,6 +909,21 @@ function Get-BackupTimes {
     return $times
 }
 
+# The operating system of each running guest, by the ID of its VM. Each item of Data Exchange is an XML text.
+function Get-GuestSystems {
+    param([string] $Node)
+    $systems = @{}
+    $components = Invoke-Question ($Node + ': guest systems') { Get-Instances $Node 'Msvm_KvpExchangeComponent' '' 'root\virtualization\v2' }
+    foreach ($component in $components) {
+        foreach ($item in @($component.GuestIntrinsicExchangeItems)) {
+            if ($item -match 'NAME="Name"[^>]*>\s*<VALUE>OSName<' -and $item -match 'NAME="Data"[^>]*>\s*<VALUE>([^<]+)<') {
+                $systems[[string] $component.SystemName] = $Matches[1]
+            }
+        }
+    }
+    return $systems
+}
+
 # Adds Hyper-V Replica, the last backup and the chains of its disks to the table of a VM.
 function Add-Protection {
     param([string] $Node, $Vm, $Table, $Images, $BackupTimes)
@@ -933,6 +955,7 @@ function Get-VmTables {
     $processors = Get-ByVm $Node 'Get-VMProcessor' $vms
     $drives = Get-ByVm $Node 'Get-VMHardDiskDrive' $vms
     $discs = Get-ByVm $Node 'Get-VMDvdDrive' $vms
+    $controllers = Get-ByVm $Node 'Get-VMScsiController' $vms
     $services = Get-ByVm $Node 'Get-VMIntegrationService' $vms
     $adapters = Get-ByVm $Node 'Get-VMNetworkAdapter' $vms
     $checkpoints = Get-ByVm $Node 'Get-VMSnapshot' $vms
@@ -959,6 +982,7 @@ function Get-VmTables {
     $frozen = @($checkpoints.Values | ForEach-Object { $_ } | ForEach-Object { $_.HardDrives })
     $images = Get-Images $Node ($every + $frozen)
     $backupTimes = Get-BackupTimes $Node
+    $guestSystems = Get-GuestSystems $Node
     $sizes = @{}
     if (@($every | Where-Object { $null -ne $_.DiskNumber }).Count -gt 0) {
         $sizes = Get-DiskSizes $Node
@@ -983,13 +1007,20 @@ function Get-VmTables {
         $table['IntegrationServicesVersion'] = [string] $table['IntegrationServicesVersion']
         $table['Version'] = [string] $table['Version']
         $table['Memory'] = Get-Fields (Get-FirstOf (Get-OfVm $memory $vm)) @('Startup', 'Minimum', 'Maximum', 'Buffer', 'Priority')
-        $table['Processor'] = Get-Fields (Get-FirstOf (Get-OfVm $processors $vm)) @('Count', 'Reserve', 'Maximum', 'RelativeWeight', 'CompatibilityForMigrationEnabled', 'CompatibilityForMigrationMode')
+        $table['Processor'] = Get-Fields (Get-FirstOf (Get-OfVm $processors $vm)) @('Count', 'Reserve', 'Maximum', 'RelativeWeight',
+            'CompatibilityForMigrationEnabled', 'CompatibilityForMigrationMode', 'ExposeVirtualizationExtensions')
         if ($null -ne $table['Processor']['CompatibilityForMigrationMode']) {
             # Its name: an enumeration would come out as a number.
             $table['Processor']['CompatibilityForMigrationMode'] = [string] $table['Processor']['CompatibilityForMigrationMode']
         }
         $table['HardDrives'] = @(Get-OfVm $drives $vm | ForEach-Object { $_ } | ForEach-Object { Get-DriveTable $_ $images $sizes })
         $table['DvdDrives'] = @(Get-OfVm $discs $vm | ForEach-Object { $_ } | ForEach-Object { Get-DvdTable $_ $isoFiles })
+        $table['ScsiControllers'] = @(Get-OfVm $controllers $vm | ForEach-Object { $_ }).Count
+        $table['GuestSystem'] = $guestSystems[[string] $vm.Id]
+        if ($null -ne $vm.PSObject.Properties['MemoryStatus']) {
+            # An empty text says that the guest doesn't answer, while null would say that nothing was read.
+            $table['MemoryStatus'] = [string] $vm.MemoryStatus
+        }
         if ($hasTpms -and $vm.Generation -eq 2) {
             Add-VirtualTpm $Node $vm $table
         }

@@ -29,6 +29,7 @@ from made_up.cluster import (
     Volume,
     guid_of,
 )
+from made_up.hardware import LINUX, WINDOWS, numa_nodes, vm_hardware
 from made_up.measurements import history, migration_events, samples
 from made_up.sections import inventory
 
@@ -256,7 +257,29 @@ def _as_collected(cluster: MadeUpCluster, chance: random.Random) -> Json:
                 entry[key] = numbers.get(entry[key], entry[key])
         content["collected"] = f"/Date({int(cluster.collected.timestamp() * 1000)})/"
     _lose_parts(content, chance)
+    _add_hardware(content, cluster)
     return content
+
+
+def _add_hardware(content: Json, cluster: MadeUpCluster) -> None:
+    """Each object draws from its own seed, so that it has the same hardware in both readings."""
+    vms = {vm.guid: vm for vm in cluster.vms}
+    for entry in content.get("vms", ()):
+        vm = vms.get(entry.get("Id"))
+        chance = random.Random(str(entry.get("Id")))
+        if vm is None or chance.random() < 0.2:
+            continue
+        system = chance.choice((WINDOWS, WINDOWS, LINUX, "Appliance <b>OS</b> & Co"))
+        hardware = vm_hardware(vm, entry.get("Generation") or 1, system, controllers=chance.choice((1, 1, 2, 4)))
+        hardware["Processor"] = {"ExposeVirtualizationExtensions": chance.random() < 0.1}
+        entry.update(hardware | entry)
+    hosts = {host.name: host for host in cluster.hosts}
+    for entry in content.get("hosts", ()):
+        host = hosts.get(entry.get("ComputerName"))
+        if host is not None and entry.get("VMHost"):
+            chance = random.Random(f"{cluster.name} {host.name} {host.memory_bytes}")
+            entry["NumaNodes"] = numa_nodes(host)
+            entry["VMHost"]["NumaSpanningEnabled"] = chance.random() < 0.9
 
 
 def _add_rarer_sections(content: Json, cluster: MadeUpCluster, chance: random.Random) -> None:

@@ -107,6 +107,7 @@ function Get-VirtualDisk {
 
 function Invoke-Command($ArgumentList) { foreach ($path in $ArgumentList.Paths) { $true } }  # every ISO file exists
 function Get-VMMigrationNetwork { }
+function Get-VMHostNumaNode($ComputerName) { foreach ($numaNode in $Real.nodes[$ComputerName].hardware.NumaNodes) { New-Answer $numaNode @{ ProcessorsAvailability = @(100) * $numaNode.LogicalProcessors } } }
 function Get-VMHost($ComputerName) { New-Answer $Real.nodes[$ComputerName].settings @{ MemoryCapacity = $Real.nodes[$ComputerName].memoryBytes } }
 
 function Get-VMSwitch($ComputerName) {
@@ -184,6 +185,10 @@ function Get-VMScsiController($VM) {
     foreach ($machine in $VM) {
         for ($number = 0; $number -lt $machine.controllers; $number++) { New-Answer @{ VMId = $machine.Id; ControllerNumber = $number } }
     }
+}
+
+function Get-VMScsiController($VM) {
+    foreach ($machine in $VM) { for ($number = 0; $number -lt $machine.controllers; $number++) { New-Answer @{ VMId = $machine.Id } } }
 }
 
 function Get-VMIntegrationService($VM) {

@@ -44,7 +44,7 @@ _WITHOUT_UEFI = (
     *(f"Windows {name}" for name in ("2000", "NT", "XP", "Vista", "7")),
 )
 
-_DISTRIBUTIONS = ("linux", "debian", "ubuntu", "suse", "red hat", "centos", "fedora", "rocky", "alma")
+_DISTRIBUTIONS = ("linux", "debian", "ubuntu", "suse", "sles", "red hat", "centos", "fedora", "rocky", "alma")
 
 TAKEN_AWAY = (
     "shutdown",

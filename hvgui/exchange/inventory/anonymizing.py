@@ -18,7 +18,8 @@ from pathlib import Path
 import msgspec
 
 from hvgui.cluster.records.gaps import BadState, GapCause, Topic
-from hvgui.cluster.records.vm_settings import IntegrationService
+from hvgui.cluster.records.vm_settings import Guest, IntegrationService, MemoryStatus
+from hvgui.cluster.rules.guests import system_of
 from hvgui.exchange.findings import Findings
 from hvgui.exchange.inventory.accounting.parts import WRITTEN_BY_HVGUI
 from hvgui.exchange.inventory.format import enumerations
@@ -59,6 +60,7 @@ _PLAIN = re.compile(
 _VERSION = re.compile(r"\d{1,2}\.\d{1,2}\.\d{4,6}(\.\d+)?")
 _PROCESSOR = re.compile(r"(Intel|AMD|Genuine Intel|QEMU|Virtual)\b[\w ()@.,+/-]{0,100}")
 _SYSTEM = re.compile(r"(Microsoft |Hyper-V |Windows |Azure )[\w ().,-]{0,80}")
+_WINDOWS_GUEST = re.compile(r"Windows (Server 20\d\d( R2)?|1[01]|8\.1)\b")
 _ENDINGS = re.compile(r"\.(vhdx?|avhdx?|vhds|iso|vfd|vsv|bin|vmcx|xml)$", re.IGNORECASE)
 _VOLUME = re.compile(r"Volume\{([0-9a-f-]+)\}", re.IGNORECASE)
 _HOST_ADAPTER = re.compile(r"vEthernet \((.+)\)", re.IGNORECASE)
@@ -415,6 +417,19 @@ _WORDS = frozenset(
 """Windows keywords, without spaces."""
 
 
+def _guest_system(_names: ReplacedNames, text: str) -> str | None:
+    """A guest can report any text, so only its family or its release of Windows is kept."""
+    if release := _WINDOWS_GUEST.match(text):
+        return release[0]
+    return system_of(Guest(text)).name or None
+
+
+def _memory_status(_names: ReplacedNames, text: str) -> str:
+    if not text or any(text == status.value for status in MemoryStatus):
+        return text
+    return MemoryStatus.OTHER.value
+
+
 def _named(kind: str) -> Rule:
     def rule(names: ReplacedNames, text: str) -> str:
         return text if text.strip().lower() in _USUAL_NAMES else names.name(text, kind)
@@ -543,7 +558,9 @@ _EVERYWHERE: dict[str, Rule] = {
     "grouptype": _kind_of_role,
     "version": lambda names, text: _like(_VERSION)(names, text) or keep_windows_word(names, text),
     "integrationservicesversion": _like(_VERSION),
-    **dict.fromkeys(("caption", "guestsystem"), _like(_SYSTEM)),
+    "caption": _like(_SYSTEM),
+    "guestsystem": _guest_system,
+    "memorystatus": _memory_status,
     "instanceid": _pci_device,
     "locationpath": _like(re.compile(r"PCIROOT\([0-9A-F]{1,4}\)(#PCI\([0-9A-F]{4}\)){1,20}", re.IGNORECASE)),
     "classcode": _like(re.compile("[0-9A-F]{4}")),
@@ -580,6 +597,7 @@ _TECHNICAL = word_set(
     controllernumber controllerlocation disknumber
     supportpersistentreservations vhdformat vhdtype filesize enabled islegacy connected ticks totalseconds
     tpmenabled ishostguarded exists
+    partofdomain memorytotal logicalprocessors scsicontrollers exposevirtualizationextensions
     clustermonitored dynamicmacaddressenabled defaultmovetype
     allocatedsize healthstatus operationalstatus virtualdiskrepairqueuedepth isassumed slotnumber mediatype bustype
     usage footprintonpool provisioningtype resiliencysettingname numberofdatacopies physicaldiskredundancy
@@ -628,7 +646,7 @@ INNER = word_set(
     computersystem operatingsystem updates processors adapters vmhost migrationnetworks gpus switches smbbandwidthlimits
     replication replicateddisks
     restart services systemvolume bios mpiodisks iscsisessions netadapters migrationports events
-    tpmguardians
+    tpmguardians numanodes
     sharedvolumeinfo partition memory processor harddrives harddiskdrives dvddrives networkadapters
     integrationservices vms virtualmachines dismounteddevices partitionablegpus assigneddevices checkpoints tiers
     """

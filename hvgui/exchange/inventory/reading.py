@@ -57,6 +57,7 @@ from hvgui.exchange.inventory.sections.failover import (
     with_rules,
     with_smb_limit,
 )
+from hvgui.exchange.inventory.sections.hardware import with_host_hardware, with_vm_hardware
 from hvgui.exchange.inventory.sections.host_needs import with_host_offers
 from hvgui.exchange.inventory.sections.network import InventoryNetworks, InventorySwitches, with_host_networks
 from hvgui.exchange.inventory.sections.nodes import (
@@ -268,7 +269,9 @@ def _cluster(root: PsObject, measured: Measurements, findings: Findings) -> tupl
     nodes = InventoryNodes(root, vm_objects, findings)
     if not nodes.records:
         raise InventoryError("it contains neither nodes nor VMs. Run the collector on a node as an administrator.")
-    nodes.records[:] = [with_host_offers(node, nodes.hosts.get(short_name(node.name))) for node in nodes.records]
+    for row, node in enumerate(nodes.records):
+        host = nodes.hosts.get(short_name(node.name))
+        nodes.records[row] = with_host_hardware(with_host_offers(node, host), host)
     about = root.child("cluster")
     profile = profile_of(about, nodes.versions(), _modern_files(vm_objects), findings)
     profile = with_dynamic_quorum(profile, about, findings)
@@ -282,6 +285,7 @@ def _cluster(root: PsObject, measured: Measurements, findings: Findings) -> tupl
     of_each_vm, of_cluster = ((), order) if profile.functional_level else (order, ())
     machines = InventoryVms(nodes, roles, devices, of_each_vm, profile, findings)
     vms = machines.build(vm_objects)
+    vms = list(with_vm_hardware(vms, machines.listed, root))
     vms = InventoryProtection(root, nodes).added_to(vms, machines.listed)
     sans, luns = storage.placed(root)
     servers = [

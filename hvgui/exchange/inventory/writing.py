@@ -40,6 +40,7 @@ from hvgui.exchange.inventory.sections.failover import (
     settings_of_cluster,
     settings_of_host,
 )
+from hvgui.exchange.inventory.sections.hardware import if_read, membership_table, numa_table, vm_hardware_table
 from hvgui.exchange.inventory.sections.host_needs import host_needs_table, host_offers_table, parent_table
 from hvgui.exchange.inventory.sections.network import host_networks_table
 from hvgui.exchange.inventory.sections.nodes import (
@@ -222,7 +223,7 @@ def _host(record: ClusterRecord, node: Node) -> dict[str, Value]:
     }
     return {
         "ComputerName": node.name,
-        "ComputerSystem": {"Domain": node.domain, "TotalPhysicalMemory": node.memory_bytes},
+        "ComputerSystem": {"Domain": node.domain, "TotalPhysicalMemory": node.memory_bytes, **membership_table(node)},
         "OperatingSystem": _operating_system(record, node),
         "Updates": [{"HotFixID": update} for update in node.installation.updates],
         "Processors": [socket for _ in range(processor.sockets)],
@@ -231,10 +232,12 @@ def _host(record: ClusterRecord, node: Node) -> dict[str, Value]:
             "MemoryCapacity": node.memory_bytes,
             "MaximumVirtualMachineMigrations": node.live_migrations,
             **settings_of_host(record.migration),
+            **if_read("NumaSpanningEnabled", node.numa_spanning),
         },
         "Adapters": [_adapter(record, link) for link in record.links if link.node == node.id],
         **({} if has_assumed_reserve(node) else {"HostReserve": node.root_reserve_bytes}),
         **gpus_table(node),
+        **numa_table(node),
         **host_offers_table(node),
         **host_networks_table(record, node),
     }
@@ -408,6 +411,7 @@ def _vm(record: ClusterRecord, vm: VirtualMachine) -> dict[str, Value]:
             "RelativeWeight": vm.scheduling.weight,
             "Reserve": vm.scheduling.reserve_percent,
             "Maximum": vm.scheduling.limit_percent,
+            **if_read("ExposeVirtualizationExtensions", vm.allows_nesting),
         },
         "IsClustered": vm.highly_available,
         "IntegrationServicesVersion": "6.1.7601.17514" if vm.guest.integration_components else "",
@@ -419,6 +423,7 @@ def _vm(record: ClusterRecord, vm: VirtualMachine) -> dict[str, Value]:
         **_of_2016(vm),
         **devices_table(vm),
         **host_needs_table(vm),
+        **vm_hardware_table(vm),
         **({"GuestIsDomainController": True} if vm.guest.is_domain_controller else {}),
         **({"GuestIsDomainController": False} if vm.guest.is_no_controller else {}),
         **({"ReplicationMode": "Replica"} if vm.is_replica else {}),

@@ -127,7 +127,7 @@ function Get-VM($Name, $ComputerName) {
     New-Answer @{
         Name = 'WEB01'; Id = [guid] 'a1b2c3d4-0001-4000-8000-000000000001'; State = 'Running'; Uptime = [timespan] '1.02:03:04'; Generation = 2
         Version = [version] '9.0'; ProcessorCount = 4; MemoryStartup = 4GB; MemoryAssigned = 4GB; IsClustered = $true; CheckpointType = 'Production'
-        ReplicationMode = $(if ($env:OFFICE_MORE) { 'Primary' } else { 'None' }); OperationalStatus = @('Ok')
+        ReplicationMode = $(if ($env:OFFICE_MORE) { 'Primary' } else { 'None' }); OperationalStatus = @('Ok'); MemoryStatus = $null
         ReplicationState = $(if ($env:OFFICE_MORE) { 'Error' } else { 'Disabled' })
         Notes = "Anna's `"shop`"`n$([char] 0xFC)ber uns"
     }
@@ -143,7 +143,7 @@ function New-Part($Vm, [hashtable] $Properties) {
     foreach ($one in $Vm) { New-Answer ($Properties + @{ VMId = $one.Id; VMName = $one.Name }) }
 }
 function Get-VMMemory($VM) { New-Part $VM @{ Startup = 4GB; Buffer = 20; Priority = 50 } }
-function Get-VMProcessor($VM) { New-Part $VM @{ Count = 4; Maximum = 100; RelativeWeight = 100; Reserve = 0; CompatibilityForMigrationEnabled = $true } }
+function Get-VMProcessor($VM) { New-Part $VM @{ Count = 4; Maximum = 100; RelativeWeight = 100; Reserve = 0; CompatibilityForMigrationEnabled = $true; ExposeVirtualizationExtensions = $true } }
 function New-Drive([string] $File) { @{ ControllerType = 'SCSI'; ControllerNumber = 0; ControllerLocation = 0; Path = "C:\ClusterStorage\Volume1\$File"; DiskNumber = $null } }
 function Get-VMSnapshot($VM) {
     $copy, $first = @($VM | Where-Object { $_.Name -eq 'COPY' }), [guid] 'c0000000-0001-4000-8000-000000000001'
@@ -178,7 +178,9 @@ function Get-VHD($Path, $ComputerName) {
         elseif (@($Path).Count -eq 1) { throw "$one was not found." }
     }
 }
-function Get-VMDvdDrive($VM) { New-Part $VM @{ Path = $null } }
+function Get-VMDvdDrive($VM) { New-Part $VM @{ Path = $null; ControllerType = 'SCSI'; ControllerNumber = 1; ControllerLocation = 0 } }
+function Get-VMScsiController($VM) { foreach ($number in 0, 1) { New-Part $VM @{ ControllerNumber = $number } } }
+function Get-VMHostNumaNode($ComputerName) { foreach ($number in 0, 1) { New-Answer @{ MemoryTotal = 32768; ProcessorsAvailability = @(0) * 20 } } }
 function Get-VMIntegrationService($VM) { New-Part $VM @{ Name = 'Heartbeat'; Enabled = $true }; New-Part $VM @{ Name = 'Synchronisation date/heure'; Id = 'Microsoft:A1\2497F4DE-E9FA-4204-80E4-4B75C46419C0'; Enabled = $false } }
 function Get-VMNetworkAdapter($VM) { New-Part $VM @{ Name = 'Network Adapter'; SwitchName = 'LAN'; MacAddress = '00155D000101'; IsLegacy = $false; VlanSetting = (New-Answer @{ AccessVlanId = 7 }) } }
 function Get-VMHost($ComputerName) { New-Answer @{ LogicalProcessorCount = 40; MemoryCapacity = 64GB; MaximumVirtualMachineMigrations = 2; VirtualMachineMigrationPerformanceOption = 'Compression' } }
@@ -291,6 +293,12 @@ function Get-WmiObject {
         }
         'Msvm_VirtualSwitch' { New-Answer @{ Name = 's1'; ElementName = 'LAN' } }
         'Msvm_DiskDrive' { New-Answer @{ DeviceID = 'Microsoft:B\7'; DriveNumber = 7 } }
+        'Msvm_KvpExchangeComponent' {
+            $item = '<INSTANCE><PROPERTY NAME="Data" TYPE="string"><VALUE>{1}</VALUE></PROPERTY><PROPERTY NAME="Name" TYPE="string"><VALUE>{0}</VALUE></PROPERTY></INSTANCE>'
+            $items = ($item -f 'OSName', 'Ubuntu'), ($item -f 'FullyQualifiedDomainName', 'inside.example')
+            New-Answer @{ SystemName = 'A1B2C3D4-0001-4000-8000-000000000001'; GuestIntrinsicExchangeItems = $items }
+            New-Answer @{ SystemName = 'A1B2C3D4-0001-4000-8000-000000000003'; GuestIntrinsicExchangeItems = $null }
+        }
         'Msvm_ComputerSystem' {
             if ($ComputerName -eq 'HV2') { New-Answer @{ Name = 'HV2'; ElementName = 'HV2' }; Get-OldVm }
             else { New-Answer @{ Name = 'A1B2C3D4-0001-4000-8000-000000000001'; LastSuccessfulBackupTime = '20260314093000.000000+060' } }

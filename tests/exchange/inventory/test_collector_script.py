@@ -13,9 +13,10 @@ import pytest
 from collected_inventories import without_a_row
 from collector_runs import COLLECTOR, STAND_INS, module, needs_powershell, run
 from hvgui.cluster.records.failover import AffinityKind, AffinityRule, GroupSet, StartupSetting
-from hvgui.cluster.records.nodes import InstallationOption
+from hvgui.cluster.records.nodes import InstallationOption, NumaNode
 from hvgui.cluster.records.protection import ReplicationState
 from hvgui.cluster.records.snapshots import CheckpointPurpose
+from hvgui.cluster.records.storage import Controller
 from hvgui.cluster.records.storage_pool import DriveState, RepairSpeed, Resiliency
 from hvgui.cluster.records.vm_settings import DeviceKind, HostDevice, IntegrationService
 from hvgui.cluster.values.ids import VolumeId
@@ -161,6 +162,17 @@ def test_collector_reports_progress_by_node(collected: tuple[str, Path]) -> None
     ]
     assert lines[4].endswith("(4 nodes, 2 VMs, 5 failed queries)")
     assert not {"samples", "history", "migrationEvents"} & set(json.loads(collected[1].read_bytes()))
+
+
+@needs_powershell
+def test_collector_reads_slots_numa_nodes_and_only_the_system_of_a_guest(collected: tuple[str, Path]) -> None:
+    record = read_inventory(collected[1]).record
+    vm = record.vms[0]
+    assert (vm.dvd_slots, vm.scsi_controllers) == (((Controller.SCSI, 1, 0),), 2)
+    assert (vm.guest.system, vm.allows_nesting) == ("Ubuntu", True)
+    assert record.nodes[0].numa_nodes == (NumaNode(32 * GIB, 20),) * 2
+    assert json.loads(collected[1].read_bytes())["vms"][0]["MemoryStatus"] == ""
+    assert b"inside.example" not in collected[1].read_bytes()
 
 
 WITH_TPM = """

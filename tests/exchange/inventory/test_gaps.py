@@ -58,6 +58,7 @@ OF_QUESTION = {
         *(": iSCSI sessions", ": state of adapters", ": migration port", ": recent errors", "recent errors"),
         *("network names", "Get-ClusterSharedVolumeState", "Get-HealthFault"),
         *("repair speed (Get-StorageSubSystem)", ": computer", ": updates", ": names of adapters"),
+        *("Get-VMScsiController", ": Get-VMHostNumaNode", ": guest systems"),
         *("Get-VMReplication", ": last backups", "checkpoint events", ": checkpoint events"),
         *("replica certificates", ": replica certificates"),
         ": ISO files",

@@ -113,6 +113,10 @@ _HAS: dict[str, Callable[[Any], str]] = {
     "vote": lambda has: "a vote" if has else "no vote",
     "live migrations": lambda count: _counted(count, "simultaneous live migration"),
     "gpus": _gpus,
+    "numa nodes": lambda count: _counted(count, "NUMA node"),
+    "dvd drives": lambda count: _counted(count, "DVD drive"),
+    "scsi controllers": lambda count: _counted(count, "SCSI controller"),
+    "guest system": lambda system: f"the guest system {system}",
     "size": lambda size: f"a size of {format_bytes(size)}",
     "resiliency": lambda kind: f"the resiliency {kind}",
     "drives": lambda value: f"{_counted(value[0], f'{value[2]} drive'.strip())} with {format_bytes(int(value[1]))}",
@@ -189,6 +193,8 @@ _IS_OR_NOT = {
     "enabled": "enabled",
     "domain controller": "a domain controller",
     "compatibility": "in processor compatibility mode",
+    "numa spanning": "set to span NUMA nodes",
+    "nesting": "set up for nested virtualization",
 }
 
 

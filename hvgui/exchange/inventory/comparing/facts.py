@@ -243,6 +243,10 @@ def _of_node(cluster: Cluster, node: Node) -> ObjectFacts:
     # Every Windows lists some update, so none means that they weren't read.
     optional = ("windows", "updates", "live migrations")
     facts = {fact: value for fact, value in facts.items() if value or fact not in optional}
+    if node.numa_nodes:
+        facts["numa nodes"] = len(node.numa_nodes)
+    if node.numa_spanning is not None:
+        facts["numa spanning"] = int(node.numa_spanning)
     return _named("node", node.name, _without_guesses(cluster, node, facts))
 
 
@@ -309,6 +313,19 @@ def _of_rules(cluster: Cluster) -> Iterator[ObjectFacts]:
         yield _named("affinity rule", rule.name, {"members": members, "enabled": int(rule.enabled)})
 
 
+def _read_hardware(vm: VirtualMachine) -> dict[str, Fact]:
+    facts: dict[str, Fact] = {}
+    if vm.dvd_slots is not None:
+        facts["dvd drives"] = len(vm.dvd_slots)
+    if vm.are_controllers_read:
+        facts["scsi controllers"] = vm.scsi_controller_count
+    if vm.allows_nesting is not None:
+        facts["nesting"] = int(vm.allows_nesting)
+    if not vm.guest.is_system_assumed:
+        facts["guest system"] = vm.guest.system
+    return facts
+
+
 def _of_vm(cluster: Cluster, vm: VirtualMachine) -> ObjectFacts:
     def names(nodes: tuple[NodeId, ...]) -> tuple[str, ...]:
         return tuple(cluster.nodes[node].name for node in nodes if node in cluster.nodes)
@@ -335,6 +352,7 @@ def _of_vm(cluster: Cluster, vm: VirtualMachine) -> ObjectFacts:
         "compatibility": int(vm.processor_compatibility),
         "devices": len(vm.devices),
         **vm_settings(vm),
+        **_read_hardware(vm),
     }
     if vm.version:
         facts["version"] = f"{vm.version:.1f}"

@@ -95,12 +95,10 @@ def host_offers_table(node: Node) -> dict[str, Value]:
 
 
 def host_needs_table(vm: VirtualMachine) -> dict[str, Value]:
-    """Return what `with_host_needs` reads, except for parent disks. A folder on shared storage is written as empty."""
+    """Return what `with_host_needs` reads, except for discs and parent disks. A shared folder is written as empty."""
     folders = {file.use: file.path for file in vm.local_files}
-    discs: list[Value] = [{"Path": disc.path, **({"Exists": False} if disc.is_missing else {})} for disc in vm.discs]
     return {
         **{name: folders.get(use, "") for use, name in _FOLDERS.items()},
-        "DvdDrives": discs or [{"Path": ""}],
         "TpmEnabled": bool(vm.tpm_guardians),
         "TpmGuardians": [
             {"EncryptionCertificate": guardian.encryption, "SigningCertificate": guardian.signing}
