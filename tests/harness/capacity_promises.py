@@ -16,6 +16,7 @@ from hvgui.cluster.releases.processors import Processor
 from hvgui.cluster.results.capacity import CapacityResource, LimitedBy, Runway
 from hvgui.cluster.results.what_if import WhatIfCase, WhatIfKind
 from hvgui.cluster.rules.trend import trend_of
+from hvgui.cluster.rules.volume_space import FULL
 from hvgui.cluster.values.units import GIB
 from hvgui.engine.new_world import new_world
 from hvgui.engine.state.world import World
@@ -23,7 +24,6 @@ from hvgui.lab.capacity.changes import new_vms
 from hvgui.lab.capacity.options import apply_stages
 from hvgui.lab.what_if.trial import run_trial
 from hvgui.requests.failover_rules.usual_peak import UsualPeak
-from hvgui.requests.verdicts.storage_statements import FULL
 from hvgui.requests.verdicts.vm_room import RoomCounter, most_common_vm
 from tight_clusters import tight_cluster
 

@@ -195,7 +195,16 @@ def volume_trend(readings: Readings, volume: str) -> UseTrend | None:
     return volume_history(readings, (volume,)).trend
 
 
+def past_use_of(cluster: Cluster, volume: Volume) -> PastUse:
+    """Return the history of a volume. It's kept until the next reading, because dialogs ask after each keystroke."""
+    key = (past_use_of, volume.name)
+    kept: tuple[Readings, PastUse] | None = cluster.remembered.get(key)
+    if kept is None or kept[0] is not cluster.readings:
+        kept = cluster.remembered[key] = (cluster.readings, volume_history(cluster.readings, (volume.name,)))
+    return kept[1]
+
+
 def days_until_full(cluster: Cluster, volume: Volume) -> float | None:
     """Return how long the free space of a volume lasts, if its growth is known."""
-    growth = volume_trend(cluster.readings, volume.name)
+    growth = past_use_of(cluster, volume).trend
     return growth.days_until_used(room_bytes(cluster, volume)) if growth else None

@@ -304,6 +304,15 @@ class GraphHistory(QObject):
             recent = known(kept.series(row, quantities, since_seconds))
         return self.up_to_now(*self._past.preceding(what.value, row, recent))
 
+    def line_of(self, column: str, row: int, since_seconds: float) -> tuple[Series, Series]:
+        """Return the times at which one column of the samples was measured for an object, and its values."""
+        stored = next(stored for stored in StoredMetrics if column in stored.value)
+        recent: Columns = (np.empty(0), np.empty(0))
+        if row < self.rings[stored].objects:
+            recent = known(self.rings[stored].series(row, (stored.value.index(column),), since_seconds))
+        times, values = self.up_to_now(*self._past.preceding((column,), row, recent))
+        return times, values
+
     def _take(self, frame: Frame) -> None:
         samples = frame.samples
         if self._bridge.cluster is not self._cluster:

@@ -55,6 +55,7 @@ QToolButton::menu-indicator { image: none; }
 
 QTreeView, QTableView, QListView, QPlainTextEdit, QTextBrowser { background: $base; border: none; }
 QDialog QTreeView, QDialog QListView { border: 1px solid $border; border-radius: 5px; }
+QListView[role="cards"] { background: transparent; border: none; }
 QScrollBar:vertical { background: $base; width: 11px; margin: 0; }
 QScrollBar:horizontal { background: $base; height: 11px; margin: 0; }
 QScrollBar::handle { background: $border; border-radius: 4px; margin: 2px; }

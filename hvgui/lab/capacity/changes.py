@@ -21,6 +21,7 @@ from hvgui.cluster.records.vms import LONGEST_COMPUTER_NAME, VirtualMachine, is_
 from hvgui.cluster.releases.processors import PROCESSOR_MODELS
 from hvgui.cluster.results.capacity import CapacityResource, OversizedVm, VmRoom
 from hvgui.cluster.rules.volume_facts import is_size_known
+from hvgui.cluster.rules.volume_space import NEARLY_FULL
 from hvgui.cluster.values.calendar import MONTH_DAYS
 from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
 from hvgui.cluster.values.names import list_names
@@ -37,7 +38,6 @@ from hvgui.requests.nodes.servicing import AddNodeMemory
 from hvgui.requests.storage.extend_volume import ExtendVolume
 from hvgui.requests.storage.pool import AddDrives
 from hvgui.requests.storage.shared_volumes import MAX_LUN_BYTES
-from hvgui.requests.verdicts.storage_statements import NEARLY_FULL
 from hvgui.requests.vms.create_and_delete import NewVm
 from hvgui.requests.vms.memory_and_processors import SetLoad
 

@@ -12,6 +12,7 @@ from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.releases.processors import PROCESSOR_MODELS
 from hvgui.cluster.results.capacity import CapacityQuestion, CapacityResource, Runway
 from hvgui.cluster.rules.licenses import core_licenses
+from hvgui.cluster.rules.volume_space import NEARLY_FULL
 from hvgui.cluster.values.calendar import MONTH_DAYS, format_month
 from hvgui.cluster.values.units import GIB
 from hvgui.engine import run
@@ -44,7 +45,6 @@ from hvgui.requests.capacity_options import (
 )
 from hvgui.requests.core.request import Request
 from hvgui.requests.nodes.random_failures import StopChaos
-from hvgui.requests.verdicts.storage_statements import NEARLY_FULL
 
 _MEMORY_SIZES_GIB = (16, 24, 32, 48, 64, 96, 128, 192, 256, 384, 512, 768, 1024, 1536, 2048, 3072, 4096, 6144, 8192)
 _MAX_DRIVES_PER_NODE, _MAX_NEW_VMS = 24, 8_000

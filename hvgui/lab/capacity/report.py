@@ -33,6 +33,7 @@ from hvgui.cluster.rules.gaps import gap_clause, gap_remedy
 from hvgui.cluster.rules.host_reserve import HOST_RESERVE_FORMULA
 from hvgui.cluster.rules.licenses import core_licenses
 from hvgui.cluster.rules.sources import has_assumed_reserve
+from hvgui.cluster.rules.volume_space import NEARLY_FULL
 from hvgui.cluster.values.calendar import span_text
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.names import list_names
@@ -49,7 +50,6 @@ from hvgui.requests.verdicts.failure_text import (
     state_failure,
 )
 from hvgui.requests.verdicts.failures import FailureVerdicts
-from hvgui.requests.verdicts.storage_statements import NEARLY_FULL
 from hvgui.requests.verdicts.vm_room import RoomCounter, most_common_vm
 from hvgui.requests.vms.memory_and_processors import MIN_BYTES
 

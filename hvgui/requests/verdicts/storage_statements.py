@@ -11,16 +11,13 @@ from hvgui.cluster.records.storage import Volume, VolumeState
 from hvgui.cluster.results.assessment import Aspect, Statement
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.storage_access import volume_state
+from hvgui.cluster.rules.volume_space import rating_of_share
 from hvgui.cluster.values.units import format_bytes, format_percent
-
-NEARLY_FULL, FULL = 0.85, 0.97
-"""Shares of a volume that are in use."""
 
 
 def fullness(volume: Volume) -> Rating:
     """Return whether a volume is full (bad), nearly full (a warning), or neither."""
-    share = volume.used_bytes / max(1, volume.size_bytes)
-    return Rating.BAD if share >= FULL else Rating.WARNING if share >= NEARLY_FULL else Rating.GOOD
+    return rating_of_share(volume.used_bytes / max(1, volume.size_bytes))
 
 
 def storage_statements(cluster: Cluster) -> Iterator[Statement]:

@@ -33,6 +33,7 @@ from hvgui.cluster.rules.quorum import has_witness, nodes_in, places, sans_in
 from hvgui.cluster.rules.sources import origin_of
 from hvgui.cluster.rules.switches import NetworkOutages
 from hvgui.cluster.rules.volume_facts import is_size_known
+from hvgui.cluster.rules.volume_space import FULL
 from hvgui.cluster.values.ids import NodeId, SanId, VmId, VolumeId
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import GIB, MIB, format_bytes
@@ -40,7 +41,6 @@ from hvgui.requests.checks.start_checks import min_vcpus, sizes_of
 from hvgui.requests.failover_rules.n_minus_1 import LossResult, SpareCapacity
 from hvgui.requests.failover_rules.usual_peak import UsualPeak, without_week
 from hvgui.requests.verdicts.failures import OF_ROOM, FailureVerdicts
-from hvgui.requests.verdicts.storage_statements import FULL
 
 MAX_COUNTED = 100_000
 _PLENTY_BYTES, _PLENTY_SOCKETS = 2**50, 2**12

@@ -9,11 +9,12 @@ from hvgui.cluster.results.capacity import SOON_DAYS, TRUSTED_DAYS, CapacityRepo
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.verdict import VerdictValue
 from hvgui.cluster.rules.gaps import doubts, gap_clause
+from hvgui.cluster.rules.volume_space import CRITICAL_DAYS
 from hvgui.cluster.values.calendar import span_text
 from hvgui.cluster.values.names import list_names
 from hvgui.lab.capacity.report import name_in_sentence
 from hvgui.lab.health.evidence import HealthEvidence
-from hvgui.lab.health.findings.space import CRITICAL_DAYS, RISE_WARNING_DAYS
+from hvgui.lab.health.findings.space import RISE_WARNING_DAYS
 from hvgui.lab.health.parts import WARNING, of_cluster
 from hvgui.requests.core.problems import capitalized
 from hvgui.requests.health.report import HealthCard, HealthFinding, HealthFix, Urgency

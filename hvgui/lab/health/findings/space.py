@@ -22,6 +22,7 @@ from hvgui.cluster.results.use_trend import UseRise
 from hvgui.cluster.rules.past_use import volume_trend
 from hvgui.cluster.rules.pool_health import present_outage
 from hvgui.cluster.rules.thin_volumes import is_limited_by_pool, room_bytes
+from hvgui.cluster.rules.volume_space import CRITICAL_DAYS, NEARLY_FULL, WARNING_DAYS
 from hvgui.cluster.values.calendar import DAY_NS, span_text
 from hvgui.cluster.values.ids import VmId, VolumeId
 from hvgui.cluster.values.names import plural
@@ -44,7 +45,7 @@ from hvgui.requests.core.request import Request
 from hvgui.requests.health.report import HealthFinding, HealthFix, HealthObject, Urgency
 from hvgui.requests.migration.storage_migration import MoveStorage
 from hvgui.requests.storage.extend_volume import ExtendVolume
-from hvgui.requests.verdicts.storage_statements import NEARLY_FULL, fullness
+from hvgui.requests.verdicts.storage_statements import fullness
 from hvgui.requests.vms.snapshots import DeleteSnapshot, MergeSnapshots, merging_of, why_pending
 
 OLD_DAYS, LARGE_BYTES = 7, 100 * GIB
@@ -52,8 +53,6 @@ OLD_DAYS, LARGE_BYTES = 7, 100 * GIB
 _BACKUP_DAYS = 1
 """A backup that hasn't deleted its checkpoint by then didn't finish."""
 _BACKUP_NAME = re.compile("backup|recovery", re.IGNORECASE)
-CRITICAL_DAYS, WARNING_DAYS = 14, 60
-"""Our own limits for how soon a volume is full."""
 RISE_WARNING_DAYS, RISE_DAYS = 180, 730
 """A rise that hasn't ended is a warning, or a note, if it would use up what is left in so many days."""
 _FIND_CAUSE = "Find out what is growing there, such as a checkpoint, a log or a copy job."

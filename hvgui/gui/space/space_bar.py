@@ -1,0 +1,228 @@
+"""The space bar: what takes the space of a volume, what a job would add, and how far the disks can grow."""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+
+from PySide6.QtCore import QLineF, QRectF, QSize, Qt
+from PySide6.QtGui import QBrush, QColor, QPainter, QPen, QResizeEvent
+from PySide6.QtWidgets import QSizePolicy, QWidget
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.rules.volume_space import SpaceLedger, StoragePlace
+from hvgui.cluster.values.ids import VmId
+from hvgui.cluster.values.units import format_bytes
+from hvgui.gui.cards.card_style import CENTER, LEFT, RIGHT, box, faded, text_width, write
+from hvgui.gui.model.objects import vm_ref
+from hvgui.gui.space.space_parts import NO_CHANGE, PartKind, SpaceChange, SpacePart, SpacePicture, space_picture
+from hvgui.gui.space.spot_picture import PictureSpot, SpotPicture
+from hvgui.gui.style.translate import tr
+
+_OVERHANG = 4
+"""How far the line at the volume's end rises above the bar."""
+_HATCH_GAP, _HATCH_HEIGHT = 4, 9
+_MIN_JOB_WIDTH = 7.0
+"""A job's part stays visible, however small it is."""
+_MIN_VOLUME_SHARE = 0.8
+"""The volume keeps this share of the width, however far beyond its end the disks can grow."""
+_OF_JOB = (PartKind.NEW, PartKind.FOCUS, PartKind.LEAVING)
+_DASHED = (PartKind.NEW, PartKind.LEAVING)
+
+
+class SpaceBar(SpotPicture):
+    """Blue is a VM, amber is worth a look, and dashed is what a job changes."""
+
+    def __init__(self, parent: QWidget | None = None, *, bar_lines: float = 2.7) -> None:
+        """`bar_lines`: the height of the bar itself, in lines of text."""
+        super().__init__("space bar", tr("What takes the space"), parent)
+        self.setSizePolicy(QSizePolicy.Policy.Expanding, QSizePolicy.Policy.Fixed)
+        self.picture = SpacePicture()
+        self._bar_lines = bar_lines
+        self._cluster: Cluster | None = None
+        self._ledger = SpaceLedger(StoragePlace())
+        self._change = NO_CHANGE
+        self._focus: Collection[VmId] | None = None
+
+    def show_place(
+        self,
+        cluster: Cluster,
+        place: StoragePlace,
+        change: SpaceChange = NO_CHANGE,
+        focus: Collection[VmId] | None = None,
+    ) -> None:
+        """Show a volume or LUN as it is now. With a `focus`, those VMs stand out and all others are gathered."""
+        if place != self._ledger.place:
+            self._ledger = SpaceLedger(place)
+        label_share = 3.2 * self.inks.line / max(1, self.width())
+        picture = space_picture(cluster, self._ledger.use_in(cluster), change, focus, label_share)
+        self._cluster = cluster
+        self._focus = focus
+        if picture != self.picture or change != self._change:
+            self.picture = picture
+            self._change = change
+            self.show_change()
+
+    @property
+    def caption(self) -> str:
+        """The line below the bar."""
+        picture = self.picture
+        if picture.size is None and self._ledger.place.is_local:
+            return tr("The free space of a local disk isn't known")
+        if picture.size is None:
+            return tr("The size and the free space weren't read")
+        if not picture.growth_bytes or self._change.is_leaving:
+            return ""
+        return tr("The disks can grow to {size}", size=format_bytes(picture.taken_bytes + picture.growth_bytes))
+
+    def sizeHint(self) -> QSize:
+        return QSize(240, round(self._hatch_top + _HATCH_HEIGHT + self.inks.line + 3))
+
+    def minimumSizeHint(self) -> QSize:
+        return self.sizeHint()
+
+    def resizeEvent(self, event: QResizeEvent) -> None:
+        """Name as many VMs as fit."""
+        super().resizeEvent(event)
+        if self._cluster is not None and self._focus is None:
+            self.show_place(self._cluster, self._ledger.place, self._change)
+
+    # Where things are
+
+    @property
+    def _bar_height(self) -> int:
+        return round(self._bar_lines * self.inks.line)
+
+    @property
+    def _hatch_top(self) -> int:
+        return _OVERHANG + self._bar_height + _HATCH_GAP
+
+    def _x_of(self, position_bytes: float) -> float:
+        picture = self.picture
+        if picture.size is None:
+            return self.width() * position_bytes / max(1, picture.taken_bytes)
+        size_bytes = max(1, picture.size.size_bytes)
+        volume_share = max(_MIN_VOLUME_SHARE, size_bytes / max(1, picture.taken_bytes + picture.growth_bytes))
+        label_width = text_width(self.inks.small_bold, format_bytes(size_bytes)) + 8
+        volume_width = min(volume_share * self.width(), self.width() - label_width)
+        return min(self.width(), volume_width * position_bytes / size_bytes)
+
+    def _boxes(self) -> list[tuple[SpacePart, QRectF]]:
+        parts = self.picture.parts
+        file_bytes = sum(part.size_bytes for part in parts if part.kind is not PartKind.FREE)
+        # With deduplication, files are larger than the space that they take.
+        file_scale = self.picture.taken_bytes / max(1, file_bytes)
+        boxes = []
+        left = position_bytes = 0.0
+        for part in parts:
+            if part.kind is PartKind.FREE:
+                position_bytes += part.size_bytes
+            else:
+                position_bytes += part.size_bytes * file_scale
+            width = max(0.0, self._x_of(position_bytes) - left)
+            if part.kind in _OF_JOB:
+                width = max(width, _MIN_JOB_WIDTH)
+            boxes.append((part, QRectF(left, _OVERHANG, width, self._bar_height)))
+            left += width
+        return boxes
+
+    def spots(self) -> list[PictureSpot]:
+        spots = []
+        for part, rect in self._boxes():
+            if part.vm is None:
+                spots.append(PictureSpot(rect, part.tooltip))
+            else:
+                spots.append(PictureSpot(rect, part.tooltip, vm_ref(part.vm)))
+        return spots
+
+    # Painting
+
+    def paint(self, painter: QPainter) -> None:
+        if self._cluster is None:
+            return
+        inks, size = self.inks, self.picture.size
+        whole = QRectF(0, _OVERHANG, self.width(), self._bar_height)
+        if size is not None:
+            whole.setWidth(self._x_of(size.size_bytes))
+        box(painter, whole, 5, faded(inks.muted, 0.07), inks.border)
+        unlabeled = []
+        for part, rect in self._boxes():
+            ink = self._paint_box(painter, part, rect.adjusted(0.75, 1, -0.75, -1))
+            if text_width(inks.small, format_bytes(part.size_bytes)) + 4 <= rect.width():
+                self._paint_label(painter, part, rect, ink)
+            elif part.kind in _OF_JOB:
+                unlabeled.append(f"{part.label}: {format_bytes(part.size_bytes)}")
+        if size is not None:
+            self._paint_growth(painter, whole.right())
+            self._paint_end(painter, whole, size.size_bytes)
+        below = QRectF(0, self.height() - inks.line, self.width(), inks.line)
+        write(painter, below, self.caption, inks.small, inks.muted, RIGHT)
+        below.setWidth(below.width() - text_width(inks.small, self.caption) - 12)
+        write(painter, below, ", ".join(unlabeled), inks.small, inks.accent, LEFT)
+
+    def _paint_box(self, painter: QPainter, part: SpacePart, rect: QRectF) -> QColor:
+        """Paint the box of a part, and return the color for its text."""
+        inks = self.inks
+        if part.kind in _DASHED:
+            return self._paint_dashed_box(painter, rect)
+        ground, ink = {
+            PartKind.VM: (inks.shades[2], inks.on_shades[2]),
+            PartKind.FOCUS: (inks.accent, inks.on_accent),
+            PartKind.GATHERED: (inks.shades[0], inks.on_shades[0]),
+            PartKind.CHECKPOINT: (inks.grounds["warning"], inks.text),
+            PartKind.NO_VM: (inks.grounds["warning"], inks.text),
+            PartKind.FREE: (None, inks.muted),
+        }[part.kind]
+        if rect.width() > 0:
+            box(painter, rect, 3, ground)
+        if inks.is_contrast or (part.kind is PartKind.FREE and part.note):
+            box(painter, rect, 3, None, inks.border)
+        return ink
+
+    def _paint_dashed_box(self, painter: QPainter, rect: QRectF) -> QColor:
+        inks, size = self.inks, self.picture.size
+        ink = inks.accent
+        if size is not None and self.picture.taken_bytes > size.used_bytes + size.room_bytes:
+            ink = inks.tone("bad")
+        box(painter, rect, 3, inks.card)
+        done = QRectF(rect)
+        done.setWidth(rect.width() * self._change.done_share)
+        box(painter, done, 3, faded(ink, 0.2))
+        pen = QPen(ink, 1.5)
+        if self._change.done_share < 1.0:
+            pen.setStyle(Qt.PenStyle.DashLine)
+        painter.setPen(pen)
+        painter.setBrush(Qt.BrushStyle.NoBrush)
+        painter.drawRoundedRect(rect.adjusted(0.75, 0.75, -0.75, -0.75), 3, 3)
+        return ink
+
+    def _paint_label(self, painter: QPainter, part: SpacePart, rect: QRectF, ink: QColor) -> None:
+        inks = self.inks
+        line_height = inks.line - 2
+        upper = QRectF(rect.left() + 2, rect.center().y() - line_height, rect.width() - 4, line_height)
+        font = inks.small_bold
+        if part.kind is PartKind.FREE or text_width(font, part.label) > upper.width():
+            font = inks.small
+        write(painter, upper, part.label, font, ink, CENTER)
+        write(painter, upper.translated(0, line_height), format_bytes(part.size_bytes), inks.small, ink, CENTER)
+
+    def _paint_growth(self, painter: QPainter, end_x: float) -> None:
+        if self._change.is_leaving:
+            return
+        from_x = self._x_of(self.picture.taken_bytes)
+        to_x = self._x_of(self.picture.taken_bytes + self.picture.growth_bytes)
+        self._hatch(painter, from_x, min(to_x, end_x), self.inks.muted)
+        self._hatch(painter, max(from_x, end_x), to_x, self.inks.tone("bad"))
+
+    def _hatch(self, painter: QPainter, from_x: float, to_x: float, color: QColor) -> None:
+        if to_x > from_x:
+            strip = QRectF(from_x, self._hatch_top, to_x - from_x, _HATCH_HEIGHT)
+            painter.fillRect(strip, QBrush(faded(color, 0.75), Qt.BrushStyle.BDiagPattern))
+
+    def _paint_end(self, painter: QPainter, whole: QRectF, size_bytes: int) -> None:
+        inks = self.inks
+        painter.setPen(QPen(inks.text, 1.5))
+        painter.drawLine(QLineF(whole.right(), 0, whole.right(), self._hatch_top + _HATCH_HEIGHT + 2))
+        # A part that doesn't fit on the volume has its own label there.
+        if self.picture.taken_bytes <= size_bytes:
+            beside = QRectF(whole.right() + 6, whole.top(), self.width(), whole.height())
+            write(painter, beside, format_bytes(size_bytes), inks.small_bold, inks.text, LEFT)

@@ -1,0 +1,203 @@
+"""Divides the space of a volume into the parts that the space bar shows. It needs no widget."""
+
+from __future__ import annotations
+
+import enum
+import heapq
+from collections.abc import Collection, Iterator
+from dataclasses import dataclass
+from operator import attrgetter
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.rules.volume_space import PlaceSize, SpaceUse, VmSpace
+from hvgui.cluster.values.ids import VmId
+from hvgui.cluster.values.units import format_bytes
+from hvgui.gui.style.translate import counted, tr
+
+_MAX_NAMED_VMS = 8
+_NOTICEABLE_SHARE = 0.002
+"""Less than this isn't worth a look: the file system and the VMs' configurations take some space too."""
+
+
+class PartKind(enum.Enum):
+    """What takes a part of the space."""
+
+    VM = enum.auto()
+    FOCUS = enum.auto()
+    """The VMs that a job is about."""
+    GATHERED = enum.auto()
+    CHECKPOINT = enum.auto()
+    NO_VM = enum.auto()
+    NEW = enum.auto()
+    LEAVING = enum.auto()
+    FREE = enum.auto()
+
+
+@dataclass(frozen=True)
+class SpacePart:
+    """One box of the bar."""
+
+    kind: PartKind
+    label: str
+    size_bytes: int
+    note: str = ""
+    vm: VmId | None = None
+
+    @property
+    def tooltip(self) -> str:
+        """Its label, its size and what else is worth knowing."""
+        return f"{self.label}: {format_bytes(self.size_bytes)}. {self.note}".rstrip()
+
+
+@dataclass(frozen=True)
+class SpaceChange:
+    """What a job does to the space."""
+
+    added_bytes: int = 0
+    max_bytes: int = 0
+    """The size that the new files can grow to."""
+    label: str = "New"
+    done_share: float = 0.0
+    is_booked: bool = False
+    """Whether the volume's used space includes the new files already."""
+    is_leaving: bool = False
+    """Whether the VMs in focus move elsewhere."""
+
+
+NO_CHANGE = SpaceChange()
+
+
+@dataclass(frozen=True)
+class SpacePicture:
+    """The parts from left to right."""
+
+    parts: tuple[SpacePart, ...] = ()
+    size: PlaceSize | None = None
+    """None: it isn't known, so the bar has no end."""
+    taken_bytes: int = 0
+    """What is in use once the job has added its files."""
+    growth_bytes: int = 0
+    """How much more the dynamic disks can take."""
+
+
+def space_picture(
+    cluster: Cluster,
+    use: SpaceUse,
+    change: SpaceChange = NO_CHANGE,
+    focus: Collection[VmId] | None = None,
+    min_share: float = 0.05,
+) -> SpacePicture:
+    """Return the parts. With a `focus`, all other VMs are gathered, and otherwise those below `min_share`."""
+    file_bytes = sum(map(attrgetter("total_bytes"), use.vms)) + use.detached_bytes
+    used_bytes = whole_bytes = file_bytes
+    if use.size is not None:
+        used_bytes, whole_bytes = use.size.used_bytes, use.size.size_bytes
+    unexplained_bytes = max(0, used_bytes - file_bytes)
+    growth_bytes = sum(map(attrgetter("growth_bytes"), use.vms))
+
+    # Booked files belong to no VM while they are written, and to their VM afterward. They must be drawn only once.
+    attached_bytes = 0
+    if change.is_booked and change.done_share < 1.0 and unexplained_bytes >= change.added_bytes:
+        unexplained_bytes -= change.added_bytes
+    elif change.is_booked:
+        attached_bytes = change.added_bytes
+    else:
+        used_bytes += change.added_bytes
+    if not attached_bytes:
+        growth_bytes += max(0, change.max_bytes - change.added_bytes)
+
+    without_vm = list(_parts_without_vm(use, unexplained_bytes, whole_bytes))
+    if focus is None:
+        parts = [*_largest_vms(cluster, use.vms, min_share * whole_bytes), *without_vm]
+    else:
+        others, own = _others_and_focus(cluster, use.vms, frozenset(focus), attached_bytes, change)
+        parts = [others, *without_vm, own]
+    parts = [part for part in parts if part.size_bytes > 0]
+    if change.added_bytes or change.max_bytes:
+        parts.append(SpacePart(PartKind.NEW, change.label, change.added_bytes, _growth_note(change)))
+    if use.size is not None:
+        parts += _free_parts(use.size, used_bytes)
+    return SpacePicture(tuple(parts), use.size, used_bytes, growth_bytes)
+
+
+def _largest_vms(cluster: Cluster, vms: list[VmSpace], min_bytes: float) -> Iterator[SpacePart]:
+    """Yield the VMs that are large enough for a label, each with its checkpoints, and then the rest together."""
+    largest = heapq.nlargest(_MAX_NAMED_VMS, vms, key=attrgetter("total_bytes"))
+    named = [space for space in largest if space.total_bytes >= min_bytes]
+    if len(named) == len(vms) - 1:
+        named = largest
+    for space in named:
+        own_bytes = space.disk_bytes + space.memory_bytes
+        yield SpacePart(PartKind.VM, cluster.vms[space.vm].name, own_bytes, _vm_note(space), space.vm)
+        yield _checkpoint_part(cluster, [space])
+    named_ids = {space.vm for space in named}
+    rest = [space for space in vms if space.vm not in named_ids]
+    if named:
+        label = counted(len(rest), "{count} more VM", "{count} more VMs")
+    else:
+        label = counted(len(rest), "{count} VM", "{count} VMs")
+    yield SpacePart(PartKind.GATHERED, label, sum(space.disk_bytes + space.memory_bytes for space in rest))
+    yield _checkpoint_part(cluster, [space for space in rest if space.checkpoint_bytes])
+
+
+def _checkpoint_part(cluster: Cluster, vms: list[VmSpace]) -> SpacePart:
+    size_bytes = sum(space.checkpoint_bytes for space in vms)
+    if len(vms) != 1:
+        note = tr("What {count:,} VMs have written since their snapshots were taken.", count=len(vms))
+        return SpacePart(PartKind.CHECKPOINT, tr("Snapshots"), size_bytes, note)
+    vm = cluster.vms[vms[0].vm]
+    note = tr("What {vm} has written since its first snapshot was taken.", vm=vm.name)
+    return SpacePart(PartKind.CHECKPOINT, counted(len(vm.snapshots), "Snapshot", "Snapshots"), size_bytes, note, vm.id)
+
+
+def _others_and_focus(
+    cluster: Cluster, vms: list[VmSpace], focus: frozenset[VmId], attached_bytes: int, change: SpaceChange
+) -> tuple[SpacePart, SpacePart]:
+    own = [space for space in vms if space.vm in focus]
+    own_bytes = sum(space.total_bytes for space in own)
+    other_bytes = sum(map(attrgetter("total_bytes"), vms)) - max(own_bytes, attached_bytes)
+    count = counted(len(vms) - len(own), "{count} virtual machine.", "{count} virtual machines.")
+    others = SpacePart(PartKind.GATHERED, tr("Other VMs"), other_bytes, count)
+    kind = PartKind.FOCUS
+    if change.is_leaving:
+        kind = PartKind.LEAVING
+    if len(own) != 1:
+        return others, SpacePart(kind, tr("{count:,} VMs", count=len(own)), own_bytes - attached_bytes)
+    vm = cluster.vms[own[0].vm]
+    return others, SpacePart(kind, vm.name, own_bytes - attached_bytes, _vm_note(own[0]), vm.id)
+
+
+def _parts_without_vm(use: SpaceUse, unexplained_bytes: int, whole_bytes: int) -> Iterator[SpacePart]:
+    note = tr("Virtual disks that aren't attached to a VM. Other disks may build on them.")
+    yield SpacePart(PartKind.NO_VM, tr("Detached disks"), use.detached_bytes, note)
+    if unexplained_bytes >= _NOTICEABLE_SHARE * whole_bytes:
+        note = tr(
+            "No known file of a VM explains this space. It may be needed: for ISO files, backups, "
+            "a copy in progress, or disks whose size wasn't read."
+        )
+        yield SpacePart(PartKind.NO_VM, tr("No VM"), unexplained_bytes, note)
+
+
+def _free_parts(size: PlaceSize, taken_bytes: int) -> Iterator[SpacePart]:
+    free_bytes = size.size_bytes - taken_bytes
+    unbacked_bytes = min(free_bytes, size.size_bytes - size.used_bytes - size.room_bytes)
+    if free_bytes > unbacked_bytes:
+        yield SpacePart(PartKind.FREE, tr("Free"), free_bytes - unbacked_bytes)
+    if unbacked_bytes > 0:
+        note = tr("The volume is thin, and shows this space as free. Its pool runs full first.")
+        yield SpacePart(PartKind.FREE, tr("No room in the pool"), unbacked_bytes, note)
+
+
+def _vm_note(space: VmSpace) -> str:
+    sentences = []
+    if space.memory_bytes:
+        sentences.append(tr("That includes a memory file of {size}.", size=format_bytes(space.memory_bytes)))
+    if space.growth_bytes:
+        sentences.append(tr("Its disks can grow by {size}.", size=format_bytes(space.growth_bytes)))
+    return " ".join(sentences)
+
+
+def _growth_note(change: SpaceChange) -> str:
+    if change.max_bytes <= change.added_bytes:
+        return ""
+    return tr("It can grow to {size}.", size=format_bytes(change.max_bytes))

@@ -1,0 +1,246 @@
+"""A list of volumes to store files on, best first, each with its space before and after."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import Unpack
+
+from PySide6.QtCore import QModelIndex, QPersistentModelIndex, QRectF, QSize, QStringListModel, Qt, Signal
+from PySide6.QtGui import QColor, QHelpEvent, QPainter, QResizeEvent
+from PySide6.QtWidgets import (
+    QAbstractItemView,
+    QListView,
+    QSizePolicy,
+    QStyledItemDelegate,
+    QStyleOptionViewItem,
+    QToolTip,
+    QWidget,
+)
+
+from hvgui.cluster.rules.volume_space import StoragePlace
+from hvgui.cluster.values.units import format_bytes, format_percent
+from hvgui.gui.cards.card_style import LEFT, RIGHT, CardStyle, box, faded, text_width, write
+from hvgui.gui.style.plain_text import without_mnemonic
+from hvgui.gui.style.theme import colors
+from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.controls import Label
+from hvgui.gui.widgets.forms.fields import Field, FieldOptions
+from hvgui.requests.checks.volume_choice import VolumeOption
+
+_Index = QModelIndex | QPersistentModelIndex
+_GAP, _PADDING, _BAR_HEIGHT = 4, 11, 6
+
+
+class VolumeChooser(QListView):
+    """Selects the best volume until another one is chosen. A poor one can be chosen too, to see why it's poor."""
+
+    chosen_changed = Signal()
+
+    def __init__(self, parent: QWidget | None = None, *, max_rows: int = 4) -> None:
+        super().__init__(parent)
+        self.options: tuple[VolumeOption, ...] = ()
+        self._max_rows = max_rows
+        self._wanted: StoragePlace | None = None
+        self._is_offering = False
+        self._texts = QStringListModel(self)
+        self.setModel(self._texts)
+        self.setItemDelegate(_VolumeCard(self))
+        self.setAccessibleName(tr("Volumes, best first"))
+        self.setProperty("role", "cards")
+        self.setEditTriggers(QAbstractItemView.EditTrigger.NoEditTriggers)
+        self.setHorizontalScrollBarPolicy(Qt.ScrollBarPolicy.ScrollBarAlwaysOff)
+        self.setVerticalScrollMode(QAbstractItemView.ScrollMode.ScrollPerPixel)
+        self.setSizePolicy(QSizePolicy.Policy.Expanding, QSizePolicy.Policy.Fixed)
+        self.clicked.connect(self._keep_choice)
+
+    @property
+    def chosen_option(self) -> VolumeOption:
+        """The selected option. Raises ValueError if the list is empty."""
+        if not self.options:
+            raise ValueError(tr("the cluster has no storage for the files. Add storage first"))
+        return self.options[max(0, self.currentIndex().row())]
+
+    @property
+    def chosen(self) -> StoragePlace:
+        """The selected place. Raises ValueError if the list is empty."""
+        return self.chosen_option.place
+
+    def choose(self, place: StoragePlace | None) -> None:
+        """Select a place, and keep it when the order changes. None selects the best one from now on."""
+        row_before = self.currentIndex().row()
+        self._wanted = place
+        self._select_wanted()
+        if self.currentIndex().row() != row_before:
+            self.chosen_changed.emit()
+
+    def offer(self, options: Sequence[VolumeOption]) -> None:
+        """Show these options, without a signal."""
+        if tuple(options) == self.options:
+            return
+        rows_before = _rows_of(self.options)
+        self.options = tuple(options)
+        texts = [_spoken_text(option) for option in options]
+        if _rows_of(options) != rows_before:
+            self._texts.setStringList(texts)
+            self._select_wanted()
+            self.updateGeometry()
+            return
+        # Only figures have changed, so the list stays where it was scrolled to.
+        for row, text in enumerate(texts):
+            self._texts.setData(self._texts.index(row), text)
+        self.viewport().update()
+
+    def _select_wanted(self) -> None:
+        rows = (row for row, option in enumerate(self.options) if option.place == self._wanted)
+        self._is_offering = True
+        self.setCurrentIndex(self._texts.index(next(rows, 0)))
+        self._is_offering = False
+
+    def _keep_choice(self) -> None:
+        self._wanted = self.chosen
+
+    def currentChanged(self, current: _Index, previous: _Index) -> None:
+        super().currentChanged(current, previous)
+        if current.isValid() and not self._is_offering:
+            self._keep_choice()
+            self.chosen_changed.emit()
+
+    def row_height(self, option: VolumeOption) -> int:
+        """Return the height of an option's card, with the gap below it."""
+        lines = 1 + bool(_remark(option))
+        return lines * max(16, self.fontMetrics().height() + 1) + _BAR_HEIGHT + 22 + _GAP
+
+    def sizeHint(self) -> QSize:
+        return QSize(200, sum(map(self.row_height, self.options[: self._max_rows])))
+
+    def minimumSizeHint(self) -> QSize:
+        return self.sizeHint()
+
+    def resizeEvent(self, event: QResizeEvent) -> None:
+        """Keep the selected card in view."""
+        super().resizeEvent(event)
+        self.scrollTo(self.currentIndex())
+
+
+def volume_field(
+    name: str, caption: str, chooser: VolumeChooser, **details: Unpack[FieldOptions]
+) -> Field[StoragePlace]:
+    """Create a field that takes the form's whole width, with its caption above the list."""
+    details.setdefault("spoken", without_mnemonic(caption))
+    access = (lambda: chooser.chosen, chooser.choose)
+    field = Field[StoragePlace](name, "", chooser, access, (chooser.chosen_changed,), **details)
+    heading = Label(caption, role="section")
+    heading.setContentsMargins(0, 4, 0, 4)
+    heading.setBuddy(chooser)
+    field.put_above(heading)
+    return field
+
+
+def _rows_of(options: Sequence[VolumeOption]) -> list[tuple[StoragePlace, str]]:
+    return [(option.place, _remark(option)) for option in options]
+
+
+def _figure(option: VolumeOption) -> str:
+    if option.no_access:
+        return tr("Unavailable")
+    if not option.is_known:
+        return tr("Space unknown")
+    if option.left_bytes < 0:
+        return tr("Lacks {size}", size=format_bytes(-option.left_bytes))
+    return tr("Leaves {size}", size=format_bytes(option.left_bytes))
+
+
+def _remark(option: VolumeOption) -> str:
+    if option.no_access:
+        return option.no_access.removesuffix(".")
+    if option.home_of:
+        return tr("Has the other disks of {vm}", vm=option.home_of)
+    if option.is_redirected:
+        return tr("In redirected access, which is slower")
+    if option.place.is_local:
+        return tr("Other nodes can't access it")
+    if option.place.lun is not None:
+        return tr("A dedicated LUN, for one node at a time")
+    return ""
+
+
+def _spoken_text(option: VolumeOption) -> str:
+    return ". ".join(filter(None, (option.name, _figure(option), _remark(option))))
+
+
+def _tooltip(option: VolumeOption) -> str:
+    if option.rating.is_trouble:
+        return option.obstacle or option.concern
+    if option.size is None:
+        return _spoken_text(option)
+    return tr(
+        "{volume} is {before} full, and would be {after} full.",
+        volume=option.name,
+        before=format_percent(option.size.used_share),
+        after=format_percent(option.share_after),
+    )
+
+
+class _VolumeCard(QStyledItemDelegate):
+    def _chooser(self) -> VolumeChooser:
+        chooser = self.parent()
+        if not isinstance(chooser, VolumeChooser):
+            raise TypeError("a card belongs to a chooser")
+        return chooser
+
+    def sizeHint(self, _style: QStyleOptionViewItem, index: _Index) -> QSize:
+        chooser = self._chooser()
+        return QSize(100, chooser.row_height(chooser.options[index.row()]))
+
+    def helpEvent(
+        self, event: QHelpEvent, view: QAbstractItemView, _style: QStyleOptionViewItem, index: _Index
+    ) -> bool:
+        if index.isValid():
+            QToolTip.showText(event.globalPos(), _tooltip(self._chooser().options[index.row()]), view)
+        return index.isValid()
+
+    def paint(self, painter: QPainter, _style: QStyleOptionViewItem, index: _Index) -> None:
+        chooser = self._chooser()
+        option = chooser.options[index.row()]
+        inks = CardStyle(colors(), chooser.font())
+        card = QRectF(chooser.visualRect(index)).adjusted(0, 0, 0, -_GAP)
+        painter.save()
+        painter.setRenderHint(QPainter.RenderHint.Antialiasing)
+        if not chooser.isEnabled():
+            painter.setOpacity(0.6)
+        if index.row() == chooser.currentIndex().row():
+            box(painter, card, 6, QColor(inks.scheme.selected), inks.accent, 1 + chooser.hasFocus())
+        else:
+            box(painter, card, 6, QColor(inks.scheme.base), inks.border)
+
+        line = QRectF(card.left() + _PADDING, card.top() + 6, card.width() - 2 * _PADDING, inks.line)
+        figure_color = inks.muted
+        if option.rating.is_trouble:
+            figure_color = inks.tone(option.rating.value)
+        write(painter, line, _figure(option), inks.small, figure_color, RIGHT)
+        name_area = line.adjusted(0, 0, -text_width(inks.small, _figure(option)) - 8, 0)
+        write(painter, name_area, option.name, inks.bold, inks.text, LEFT)
+
+        bar = QRectF(line.left(), line.bottom() + 6, line.width(), _BAR_HEIGHT)
+        _paint_shares(painter, bar, option, inks)
+        line.moveTop(bar.bottom() + 5)
+        write(painter, line, _remark(option), inks.small, inks.muted, LEFT)
+        painter.restore()
+
+
+def _paint_shares(painter: QPainter, bar: QRectF, option: VolumeOption, inks: CardStyle) -> None:
+    if option.size is None:
+        box(painter, bar, _BAR_HEIGHT / 2, None, faded(inks.muted, 0.4))
+        return
+    added_color = inks.accent
+    if option.rating.is_trouble:
+        added_color = inks.tone(option.rating.value)
+    layers = (
+        (1.0, faded(inks.muted, 0.25)),
+        (option.share_after, faded(added_color, 0.45)),
+        (option.size.used_share, inks.accent),
+    )
+    for share, color in layers:
+        filled = QRectF(bar)
+        filled.setWidth(bar.width() * min(1.0, share))
+        box(painter, filled, _BAR_HEIGHT / 2, color)

@@ -1,0 +1,175 @@
+"""Rates volumes as the place for new files, by the limits of Health, and puts the best one first."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+
+import msgspec
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.storage import LunUse, Volume, VolumeState
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.rules.past_use import past_use_of
+from hvgui.cluster.rules.storage_access import Access, has_failed, lun_access, lun_is_online, volume_access
+from hvgui.cluster.rules.volume_space import WARNING_DAYS, PlaceSize, StoragePlace, place_size, rating_of_share
+from hvgui.cluster.values.calendar import span_text
+from hvgui.cluster.values.ids import NodeId
+from hvgui.cluster.values.units import format_bytes, format_compared_bytes, format_percent
+
+
+class VolumeOption(msgspec.Struct, frozen=True):
+    """A place for new files, with its space before and after."""
+
+    place: StoragePlace
+    name: str
+    size: PlaceSize | None
+    """None: it isn't known."""
+    needed_bytes: int
+    days_left: float | None = None
+    """How long the rest would last. None: its growth isn't known, or it doesn't grow."""
+    no_access: str = ""
+    """A sentence on why nothing can be written there now."""
+    is_redirected: bool = False
+    home_of: str = ""
+    """The name of the VM that the files are for, if its other disks are here."""
+
+    @property
+    def is_known(self) -> bool:
+        """Whether its free space is known."""
+        return self.size is not None
+
+    @property
+    def left_bytes(self) -> int:
+        """What could still be written afterward. Negative if the files don't fit, and 0 if it isn't known."""
+        if self.size is None:
+            return 0
+        return self.size.room_bytes - self.needed_bytes
+
+    @property
+    def share_after(self) -> float:
+        """The share that would be in use, or 0 if it isn't known."""
+        if self.size is None:
+            return 0.0
+        return (self.size.used_bytes + self.needed_bytes) / max(1, self.size.size_bytes)
+
+    @property
+    def obstacle(self) -> str:
+        """A sentence on why the files can't go there, or an empty string."""
+        if self.no_access:
+            return self.no_access
+        if self.size is None or self.left_bytes >= 0:
+            return ""
+        free, needed = format_compared_bytes(self.size.room_bytes, self.needed_bytes)
+        return f"{self.name} has room for {free}, and the files need {needed}."
+
+    @property
+    def concern(self) -> str:
+        """A sentence on why the space would be short although the files fit, or an empty string."""
+        if self.size is None or self.left_bytes < 0:
+            return ""
+        how_full = f"{self.name} would be {format_percent(self.share_after)} full"
+        if self.days_left is not None and self.days_left <= WARNING_DAYS:
+            return f"{how_full}, and run out in about {span_text(self.days_left)}."
+        if rating_of_share(self.share_after).is_trouble:
+            return f"{how_full}, with {format_bytes(self.left_bytes)} left."
+        return ""
+
+    @property
+    def rating(self) -> Rating:
+        """Bad with an obstacle, a warning with a concern, and unknown if a volume's space wasn't read."""
+        if self.obstacle:
+            return Rating.BAD
+        if self.concern:
+            return Rating.WARNING
+        if self.size is None and not self.place.is_local:
+            return Rating.UNKNOWN
+        return Rating.GOOD
+
+
+def volume_option(cluster: Cluster, place: StoragePlace, needed_bytes: int, node: NodeId | None = None) -> VolumeOption:
+    """Return what more files would do to a place. `node` is the one that writes them."""
+    size = place_size(cluster, place)
+    days_left = None
+    is_redirected = False
+    if place.volume in cluster.volumes:
+        volume = cluster.volumes[place.volume]
+        trend = past_use_of(cluster, volume).trend
+        if trend is not None and size is not None:
+            days_left = trend.days_until_used(size.room_bytes - needed_bytes)
+        is_redirected = node is not None and volume_access(cluster, node, volume) is Access.REDIRECTED
+    no_access = _why_no_access(cluster, place, node)
+    return VolumeOption(place, place.name_in(cluster), size, needed_bytes, days_left, no_access, is_redirected)
+
+
+def volume_options(
+    cluster: Cluster,
+    needed_bytes: int,
+    node: NodeId | None = None,
+    beside: VirtualMachine | None = None,
+    places: Iterable[StoragePlace] | None = None,
+) -> list[VolumeOption]:
+    """Return all volumes, or the given places, best first. The files are for the VM `beside`."""
+    if places is None:
+        places = map(StoragePlace, cluster.volumes)
+    options = []
+    for place in places:
+        option = volume_option(cluster, place, needed_bytes, node)
+        if beside is not None and any(map(place.holds, beside.disks)):
+            option = msgspec.structs.replace(option, home_of=beside.name)
+        options.append(option)
+    return sorted(options, key=_rank)
+
+
+def better_option(options: Sequence[VolumeOption], place: StoragePlace) -> VolumeOption | None:
+    """Return the best volume among sorted options, if it is known to have a better rating than a place."""
+    current = next((option for option in options if option.place == place), None)
+    for option in options:
+        if option.place.volume is None or not option.is_known or option.obstacle:
+            continue
+        if current is None or option.rating.rank < current.rating.rank:
+            return option
+    return None
+
+
+def _rank(option: VolumeOption) -> tuple[int, ...]:
+    rating = option.rating
+    # A VM whose disks are together depends on one volume only.
+    keeps_together = bool(option.home_of) and rating is Rating.GOOD
+    # A LUN or a local disk limits where the VM can run, which is worse than little space.
+    binds_vm = option.place.volume is None and not option.home_of
+    return (
+        rating is Rating.BAD,
+        binds_vm,
+        binds_vm and option.place.is_local,
+        rating.rank,
+        not keeps_together,
+        option.is_redirected,
+        not option.is_known and not option.home_of,
+        -option.left_bytes,
+    )
+
+
+def _why_no_access(cluster: Cluster, place: StoragePlace, node: NodeId | None) -> str:
+    if not place.exists_in(cluster):
+        return "The volume wasn't found in this cluster."
+    if place.volume is not None:
+        return _why_no_volume_access(cluster, cluster.volumes[place.volume], node)
+    if place.lun is None:
+        return ""
+    lun = cluster.luns[place.lun]
+    if not lun_is_online(cluster, lun.id):
+        return f"{lun.name} is offline."
+    if node in cluster.nodes and lun.use is LunUse.VM and not lun_access(cluster, node, lun).is_there:
+        return f"{cluster.nodes[node].name} can't access {lun.name}."
+    return ""
+
+
+def _why_no_volume_access(cluster: Cluster, volume: Volume, node: NodeId | None) -> str:
+    if volume.state is VolumeState.MAINTENANCE:
+        return f"{volume.name} is in exclusive access."
+    if volume.state is VolumeState.OFFLINE or has_failed(cluster, volume):
+        return f"{volume.name} is offline."
+    if node in cluster.nodes and not volume_access(cluster, node, volume).is_there:
+        return f"{cluster.nodes[node].name} can't access {volume.name}."
+    return ""
