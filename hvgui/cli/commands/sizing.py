@@ -15,7 +15,7 @@ from hvgui.cluster.records.events import Level
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.rules.host_reserve import HOST_RESERVE_FORMULA
 from hvgui.cluster.values.names import list_names
-from hvgui.cluster.values.units import format_bytes, parse_bytes, parse_drive_bytes
+from hvgui.cluster.values.units import format_bytes, format_compared_bytes, parse_bytes, parse_drive_bytes
 from hvgui.exchange.findings import Finding
 from hvgui.exchange.tables.free_memory import out_of_memory_as_sentence
 from hvgui.exchange.tables.headings import ColumnMeaning
@@ -401,7 +401,7 @@ def _verdict(sizing: Sizing, *, are_nodes_assumed: bool) -> Iterator[str]:
     if sizing.homeless:
         yield f"The VMs don't fit. No node has room for {_vm_names(sizing, sizing.homeless)}."
         if sizing.lacks_memory:
-            needed, available = format_bytes(sizing.needed_memory_bytes), format_bytes(sizing.memory_bytes)
+            needed, available = format_compared_bytes(sizing.needed_memory_bytes, sizing.memory_bytes)
             yield f"They need {needed} of memory, and the nodes provide {available} for VMs."
         elif sizing.lacks_processors:
             limit = f"{sizing.most_vcpus:,.0f}"

@@ -21,7 +21,7 @@ from hvgui.cluster.records.storage import Controller, DiskKind, Lun, LunUse, San
 from hvgui.cluster.records.vm_settings import Load, LoadCurve, MemoryRegion, VideoStream
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.releases.profiles import Limits, in_terms_of
-from hvgui.cluster.values.units import format_bytes
+from hvgui.cluster.values.units import format_bytes, format_compared_bytes
 
 _WithId = Node | VirtualMachine | San | Lun | Volume | Network
 
@@ -313,10 +313,8 @@ def _node_memory(record: ClusterRecord) -> Iterator[str]:
         given[task.target] += task.reserved_bytes
     for node in record.nodes:
         if given[node.id] > node.memory_for_vms_bytes:
-            yield (
-                f"{node.name} has assigned {format_bytes(given[node.id])} of memory, but has only "
-                f"{format_bytes(node.memory_for_vms_bytes)} for virtual machines."
-            )
+            assigned, available = format_compared_bytes(given[node.id], node.memory_for_vms_bytes)
+            yield f"{node.name} has assigned {assigned} of memory, but has only {available} for virtual machines."
 
 
 def _tasks(record: ClusterRecord) -> Iterator[str]:

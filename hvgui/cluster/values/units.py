@@ -16,6 +16,8 @@ MIB = 1024**2
 GIB = 1024**3
 TIB = 1024**4
 PAGE_BYTES = 4096
+MEMORY_STEP_BYTES = 2 * MIB
+"""Hyper-V takes a VM's memory sizes only as multiples of this."""
 NANOSECONDS = 1_000_000_000
 """Nanoseconds in a second."""
 

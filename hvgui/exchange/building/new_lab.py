@@ -25,7 +25,7 @@ from hvgui.cluster.releases.profiles import PROFILES, Profile, profile_named
 from hvgui.cluster.rules import pool_capacity
 from hvgui.cluster.rules.host_reserve import default_host_reserve_bytes
 from hvgui.cluster.values.ids import NetworkId, NodeId, SanId, VmId, VolumeId
-from hvgui.cluster.values.units import GIB, MIB, format_bytes
+from hvgui.cluster.values.units import GIB, MIB, format_bytes, format_compared_bytes
 from hvgui.exchange.building.cluster_builder import WITNESS_SHARE, ClusterBuilder, node_address
 from hvgui.exchange.building.generated import VmGenerator, load_factor
 from hvgui.exchange.building.lab_plan import (
@@ -494,9 +494,10 @@ def _pool_room(plan: LabPlan, volume_bytes: int) -> Iterator[str]:
     resiliency = plan.resiliency or pool_capacity.usual_resiliency(plan.nodes)
     usable = _usable_bytes(plan)
     if plan.volumes * volume_bytes > usable:
+        needed, held = format_compared_bytes(plan.volumes * volume_bytes, usable)
         yield (
-            f"The volumes need {format_bytes(plan.volumes * volume_bytes)}, but the pool holds only "
-            f"{format_bytes(usable)} as {resiliency.value}. Use more or larger drives."
+            f"The volumes need {needed}, but the pool holds only "
+            f"{held} as {resiliency.value}. Use more or larger drives."
         )
 
 
@@ -552,9 +553,10 @@ def _room(plan: LabPlan) -> Iterator[str]:
         return
     needed = max(clustered_disk_bytes(plan, layout_of(plan)))
     if needed > plan.volume_bytes:
+        needed_text, volume_text = format_compared_bytes(needed, plan.volume_bytes)
         yield (
-            f"The disks on a volume can grow to {format_bytes(needed)}, but the volume has only "
-            f"{format_bytes(plan.volume_bytes)}. Use larger or more volumes."
+            f"The disks on a volume can grow to {needed_text}, but the volume has only "
+            f"{volume_text}. Use larger or more volumes."
         )
 
 

@@ -26,7 +26,7 @@ import defusedxml.ElementTree as Defused
 import msgspec
 from defusedxml.common import DefusedXmlException
 
-from hvgui.cluster.values.units import MIB, format_bytes
+from hvgui.cluster.values.units import MIB, format_bytes, format_compared_bytes
 from hvgui.exchange.files.csv_files import AmbiguousNumberError, NotCsvError, find_heading_row, first_full_row, read_csv
 from hvgui.exchange.files.text_encoding import DamagedTextError, as_utf8, detect_encoding
 from hvgui.exchange.findings import Findings
@@ -232,7 +232,7 @@ class Workbook:
     def __init__(self, path: Path) -> None:
         self._path, self.title = path, path.name
         if path.stat().st_size > MAX_BYTES:
-            size, most = format_bytes(path.stat().st_size), format_bytes(MAX_BYTES)
+            size, most = format_compared_bytes(path.stat().st_size, MAX_BYTES)
             raise TableError(f"{path.name} has {size}, but the maximum for a workbook is {most}. {TABLE_LIMITS}")
         with _sentences(path.name):
             self._members = _members(path) if zipfile.is_zipfile(path) else {}

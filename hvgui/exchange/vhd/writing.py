@@ -15,7 +15,7 @@ import msgspec
 import numpy as np
 from numpy.typing import NDArray
 
-from hvgui.cluster.values.units import MIB, format_bytes
+from hvgui.cluster.values.units import MIB, format_bytes, format_compared_bytes
 from hvgui.exchange.files import sparse_files
 from hvgui.exchange.files.atomic_write import sync, temporary_path_beside
 from hvgui.exchange.files.sparse_files import make_sparse, set_length
@@ -421,9 +421,10 @@ def check_room_for_fixed(path: Path, size_bytes: int) -> None:
     """Raise VhdError if the disk would take its full size, and that doesn't fit. Raises OSError."""
     free_bytes = shutil.disk_usage(path.parent).free
     if size_bytes > free_bytes and not sparse_files.can_have_holes(path.parent):
+        needed, free = format_compared_bytes(size_bytes, free_bytes)
         raise VhdError(
-            f"{path.name} would take {format_bytes(size_bytes)} because its drive can't store sparse files, and "
-            f"{format_bytes(free_bytes)} is available. Use a dynamic disk, which only takes as much space as its data"
+            f"{path.name} would take {needed} because its drive can't store sparse files, and "
+            f"{free} is available. Use a dynamic disk, which only takes as much space as its data"
         )
 
 

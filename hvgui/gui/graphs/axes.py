@@ -153,6 +153,12 @@ def ticks_around_now(
     return [(now_seconds + at, _distance_label(at)) for at in distances]
 
 
+def ticks_since(began_seconds: float, end_seconds: float, most: int) -> Ticks:
+    """Return up to `most` round durations since something began: `0 s`, `10 s`, `20 s`."""
+    durations = time_ticks(Clock.SINCE, 0.0, end_seconds - began_seconds, most)
+    return [(began_seconds + seconds, label) for seconds, label in durations]
+
+
 def _distance_label(seconds: float) -> str:
     if not seconds:
         return tr("now")

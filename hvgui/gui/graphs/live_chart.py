@@ -11,7 +11,7 @@ from PySide6.QtCore import QLineF, Qt
 from PySide6.QtGui import QBrush, QColor, QPen, QTransform
 from PySide6.QtWidgets import QGraphicsLineItem, QGraphicsPathItem, QGraphicsRectItem, QGraphicsSimpleTextItem, QWidget
 
-from hvgui.gui.graphs.axes import Quantity, Ticks, ticks_around_now
+from hvgui.gui.graphs.axes import Quantity, Ticks, ticks_around_now, ticks_since
 from hvgui.gui.graphs.chart import Chart
 from hvgui.gui.graphs.colors import ColorRole, line_color, stack_color, tint_color
 from hvgui.gui.graphs.plot import (
@@ -98,6 +98,7 @@ class LiveChart(Chart):
         self._has_readings = has_readings
         self.curves: tuple[Curve, ...] = ()
         self.now_seconds = 0.0
+        self._began_seconds: float | None = None
         self._limits: tuple[LimitLine, ...] = ()
 
     def curve(self, name: str) -> Curve:
@@ -118,12 +119,14 @@ class LiveChart(Chart):
         """Draw the curves.
 
         From `began_seconds` on, when the main button was pressed, the axis is fixed and "now" moves over the forecast.
-        `span` sets the axis instead, for example to that of another chart.
+        `span` sets the axis instead, for example to that of another chart. Once "now" has left it, the axis counts
+        from `began_seconds`, or else from its own start.
         """
         if self._has_readings:
             until = now_seconds if span is None or now_seconds <= span[1] else 0.0
             curves = [replace(curve, measured=with_gaps(curve.measured, until)) for curve in curves]
         self.curves, self.now_seconds, self._limits = tuple(curves), now_seconds, tuple(limits)
+        self._began_seconds = began_seconds
         # Only the forecast's future is drawn, so that the solid line grows over it.
         ahead = (one.forecast if one.keeps_forecast else _from(one.forecast, now_seconds) for one in curves)
         lines = (*(one.measured for one in curves), *ahead)
@@ -162,9 +165,15 @@ class LiveChart(Chart):
         return _LivePlot(self.style_of_chart.lines, self, shows_time=self._shows_time)
 
     def _time_ticks(self, drawing: Drawing, most: int) -> Ticks:
-        if self._has_readings and self.now_seconds > drawing.end_seconds:
+        start_seconds, end_seconds = drawing.start_seconds, drawing.end_seconds
+        if self.now_seconds <= end_seconds:
+            return ticks_around_now(start_seconds, end_seconds, self.now_seconds, most)
+        # The job is over. Distances from a present that is out of view would say nothing, and change each second.
+        if self._has_readings:
             return super()._time_ticks(drawing, most)
-        return ticks_around_now(drawing.start_seconds, drawing.end_seconds, self.now_seconds, most)
+        if self._began_seconds is not None:
+            start_seconds = self._began_seconds
+        return ticks_since(start_seconds, end_seconds, most)
 
     def _paint(self, plot: Plot, drawing: Drawing) -> None:
         count = len(self.curves)

@@ -9,7 +9,7 @@ from PySide6.QtCore import QPointF, QRectF, QSize, Qt
 from PySide6.QtGui import QAccessible, QColor, QFont, QFontMetricsF, QPainter, QPainterPath, QPaintEvent, QPen
 from PySide6.QtWidgets import QSizePolicy, QWidget
 
-from hvgui.cluster.values.units import GIB, MIB, format_bytes, format_seconds
+from hvgui.cluster.values.units import GIB, MIB, PAGE_BYTES, format_bytes, format_seconds
 from hvgui.gui.graphs.colors import ColorRole, line_color, tint_color
 from hvgui.gui.graphs.migration_series import MigrationSeries
 from hvgui.gui.graphs.painted_chart import write
@@ -70,13 +70,21 @@ def bars_of(series: MigrationSeries | None, *, is_forecast: bool = False) -> tup
         title, took = tr("Pass {number}", number=one.number), one.end_seconds - one.start_seconds
         sent = 0.0 if is_forecast else one.done
         bars.append(
-            PassBar(title, max(one.memory_bytes, 1.0), took, sent, threshold_bytes=threshold, number=one.number)
+            PassBar(title, _bar_bytes(one.memory_bytes), took, sent, threshold_bytes=threshold, number=one.number)
         )
         threshold = one.threshold_bytes
     if series.blackout is not None and series.passes:
-        rest, sent = max(series.passes[-1].rest_bytes or 0.0, 1.0), 0.0 if is_forecast else 1.0
+        rest = _bar_bytes(series.passes[-1].rest_bytes or 0.0)
+        sent = 0.0 if is_forecast else 1.0
         bars.append(PassBar(tr("Paused"), rest, series.blackout_seconds, sent, True, threshold))
     return tuple(bars)
+
+
+def _bar_bytes(size_bytes: float) -> float:
+    """Return 0 for less than a page, which is only a remainder of the calculation. It gets no bar."""
+    if size_bytes < PAGE_BYTES:
+        return 0.0
+    return size_bytes
 
 
 def with_forecast(bars: tuple[PassBar, ...], forecast: tuple[PassBar, ...]) -> tuple[PassBar, ...]:
@@ -178,7 +186,7 @@ class PassChart(QWidget):
     def _scale(self, area: QRectF) -> _Decades:
         sizes = [
             size for bar in self.bars for size in (bar.to_send_bytes, bar.threshold_bytes, bar.forecast_bytes) if size
-        ] or [1.0]
+        ] or [MIB]
         low, high = min(sizes) / _ROOM_BELOW, max(sizes)
         low = min(low, high / _MIN_RATIO)
         if self._stop:  # The last bars leave a line free for that label.
@@ -243,7 +251,9 @@ class PassChart(QWidget):
         painter.setPen(QColor(colors().text if bar.to_send_bytes else colors().muted))
         if bar.threshold_bytes > 0 and 0 < top - scale.y_of(bar.threshold_bytes) < line + 2:
             top = scale.y_of(bar.threshold_bytes)  # The line would cross the label.
-        size = format_bytes(bar.to_send_bytes or bar.forecast_bytes)
+        size = tr("Nothing")
+        if bar.to_send_bytes or bar.forecast_bytes:
+            size = format_bytes(bar.to_send_bytes or bar.forecast_bytes)
         self._write(painter, QRectF(slot.left(), top - line - 2, slot.width(), line), size)
         painter.setFont(self.font())
         painter.setPen(QColor(colors().text))

@@ -12,7 +12,7 @@ from hvgui.cluster.results.brief import Remark
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.gaps import doubts, gap_clause
 from hvgui.cluster.values.names import list_names, plural
-from hvgui.cluster.values.units import format_bytes
+from hvgui.cluster.values.units import format_bytes, format_compared_bytes
 
 
 class WaitingReplicas(NamedTuple):
@@ -31,9 +31,10 @@ class WaitingReplicas(NamedTuple):
     @property
     def shortage(self) -> str:
         """Return a sentence on why some can't start."""
-        need = f"{plural(len(self.replicas), 'It needs', 'All replicas need')} {format_bytes(self.needed_bytes)}"
+        needed, free = format_compared_bytes(self.needed_bytes, self.free_bytes)
+        need = f"{plural(len(self.replicas), 'It needs', 'All replicas need')} {needed}"
         if self.needed_bytes > self.free_bytes:
-            return f"{need} of memory, and the nodes have {format_bytes(self.free_bytes)} free."
+            return f"{need} of memory, and the nodes have {free} free."
         largest = self.without_room[0]
         processors = f"{largest.vcpus} {plural(largest.vcpus, 'processor', 'processors')}"
         size = f"{format_bytes(largest.memory_bytes)} of memory and {processors}"

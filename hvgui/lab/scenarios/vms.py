@@ -37,7 +37,7 @@ from hvgui.cluster.rules.guests import usual_guest
 from hvgui.cluster.rules.switches import mac_text
 from hvgui.cluster.rules.versions import runs_version
 from hvgui.cluster.values.ids import NodeId, SanId, VmId, VolumeId
-from hvgui.cluster.values.units import GIB, PAGE_BYTES, TIB, format_bytes
+from hvgui.cluster.values.units import GIB, PAGE_BYTES, TIB, format_bytes, format_compared_bytes
 from hvgui.exchange.building.cluster_builder import ClusterBuilder, random_guid
 from hvgui.lab.scenarios.fields import with_given_fields
 from hvgui.lab.scenarios.toml_tables import MAX_VMS, Table, find_matching, find_one, is_pattern, printable_name
@@ -364,7 +364,8 @@ def _region(table: Table) -> MemoryRegion:
 def _check_room(table: Table, regions: tuple[MemoryRegion, ...], memory_bytes: int) -> None:
     total = sum(region.size_bytes for region in regions)
     if total > memory_bytes:
-        sizes = f"{format_bytes(total)} in total, but the virtual machine has {format_bytes(memory_bytes)}"
+        total_text, memory_text = format_compared_bytes(total, memory_bytes)
+        sizes = f"{total_text} in total, but the virtual machine has {memory_text}"
         raise table.error(f"the regions have {sizes}. Increase 'memory', or use smaller regions.", "regions")
 
 

@@ -20,7 +20,7 @@ from hvgui.cluster.rules.storage_access import disk_access
 from hvgui.cluster.rules.switches import inner_switches, lacking_switches
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import list_names, plural
-from hvgui.cluster.values.units import format_bytes
+from hvgui.cluster.values.units import format_bytes, format_compared_bytes
 from hvgui.requests.checks.host_needs import local_file_problems
 from hvgui.requests.checks.host_rules import rule_problems
 from hvgui.requests.checks.storage_checks import slow_storage_problems, start_room_problems
@@ -139,10 +139,8 @@ def _memory(cluster: Cluster, vm: VirtualMachine, node: Node) -> tuple[Problem, 
     free, wanted = cluster.free_bytes_on(node.id), vm.memory_bytes
     if wanted <= free:
         return ()
-    text = (
-        f"{vm.name} needs {format_bytes(wanted)} of memory to start, and {node.name} has {format_bytes(max(0, free))} "
-        "available"
-    )
+    needed_text, free_text = format_compared_bytes(wanted, max(0, free))
+    text = f"{vm.name} needs {needed_text} of memory to start, and {node.name} has {free_text} available"
     could_give = reclaimable_bytes(cluster, node.id)
     if cluster.profile.features.makes_room and wanted <= free + could_give:
         return (

@@ -18,7 +18,7 @@ from hvgui.cluster.rules.live_migration import storage_migration_limit
 from hvgui.cluster.rules.storage_access import disk_access, others_with
 from hvgui.cluster.values.ids import LunId, NodeId, VolumeId
 from hvgui.cluster.values.names import unique_name
-from hvgui.cluster.values.units import format_bytes
+from hvgui.cluster.values.units import format_compared_bytes
 from hvgui.requests.cancel import CancelRequest
 from hvgui.requests.checks.damaged_chains import damaged_chain_problems
 from hvgui.requests.checks.disk_plan import NewDisk, folder
@@ -167,7 +167,7 @@ class MoveStorage(FreeVmRequest, frozen=True, tag="move-storage"):
         there = replace(vm, disks=(*vm.disks, *(file for _, file in going.files)))
         yield from slow_storage_problems(cluster, there)
         if place is not None and needed_bytes > place[2]:
-            needed, free = format_bytes(needed_bytes), format_bytes(place[2])
+            needed, free = format_compared_bytes(needed_bytes, place[2])
             text = f"The files of {vm_name(cluster, self.vm)} need {needed}, and {place[0]} has {free} of free space."
             yield Problem("no-room", text, "Free space there, or select another location.")
 

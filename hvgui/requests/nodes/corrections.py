@@ -8,7 +8,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import MIN_NODE_BYTES, Node, NodeState
 from hvgui.cluster.releases.processors import Processor
 from hvgui.cluster.rules.corrections import with_node_memory
-from hvgui.cluster.values.units import MIB, format_bytes
+from hvgui.cluster.values.units import MIB, format_bytes, format_compared_bytes
 from hvgui.requests.core.problems import Problem, vm_names
 from hvgui.requests.core.request import NodeRequest
 from hvgui.requests.nodes.servers import ReplaceProcessors
@@ -44,10 +44,8 @@ class CorrectNodeMemory(NodeRequest, frozen=True, tag="correct-node-memory"):
         used = cluster.assigned_bytes_on(node.id)
         used += sum(task.reserved_bytes for task in cluster.tasks.values() if task.target == node.id)
         if used > node.memory_for_vms_bytes:
-            text = (
-                f"{node.name} would have {format_bytes(node.memory_for_vms_bytes)} for virtual machines, but they use "
-                f"{format_bytes(used)}."
-            )
+            available_text, used_text = format_compared_bytes(node.memory_for_vms_bytes, used)
+            text = f"{node.name} would have {available_text} for virtual machines, but they use {used_text}."
             room = node.memory_bytes - used
             remedy = (
                 f"Enter a reserve of at most {room // MIB:,} MB" if room >= MIN_RESERVE_BYTES else "Enter more memory"

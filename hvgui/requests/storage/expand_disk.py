@@ -27,7 +27,7 @@ from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.releases.profiles import in_terms_of
 from hvgui.cluster.rules.guests import disk_at, is_linux, with_known_disks
 from hvgui.cluster.rules.storage_access import others_with
-from hvgui.cluster.values.units import MIB, format_bytes
+from hvgui.cluster.values.units import MIB, format_bytes, format_compared_bytes
 from hvgui.requests.cancel import CancelRequest
 from hvgui.requests.checks.disk_plan import MAX_VHD_BYTES, extension, growth_ahead_bytes, overcommitted_text, slot_text
 from hvgui.requests.checks.storage_checks import lost_disk, place_of
@@ -129,8 +129,9 @@ class ExpandDisk(HardwareRequest, frozen=True, tag="expand-disk"):
             ahead_bytes = growth_ahead_bytes(cluster, disk.volume, disk.lun)
             ahead_bytes += self.new_bytes - disk.size_bytes - needed_bytes
             if needed_bytes > free_bytes:
-                text = f"{disk.name} needs another {format_bytes(needed_bytes)}, and {name} has"
-                yield Problem("no-room", f"{text} {format_bytes(free_bytes)} free.", f"Extend {name} first.")
+                needed, free = format_compared_bytes(needed_bytes, free_bytes)
+                text = f"{disk.name} needs another {needed}, and {name} has"
+                yield Problem("no-room", f"{text} {free} free.", f"Extend {name} first.")
             elif ahead_bytes > free_bytes - needed_bytes:
                 text = overcommitted_text(name, ahead_bytes, free_bytes - needed_bytes)
                 yield warning("overcommitted", text, "If it becomes full, its virtual machines are paused.")

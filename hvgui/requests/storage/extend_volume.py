@@ -17,7 +17,7 @@ from hvgui.cluster.rules.pool_capacity import capacity, unallocated_bytes
 from hvgui.cluster.rules.pool_health import present_outage
 from hvgui.cluster.rules.thin_volumes import promised_bytes
 from hvgui.cluster.values.ids import LunId
-from hvgui.cluster.values.units import GIB, format_bytes
+from hvgui.cluster.values.units import GIB, format_bytes, format_compared_bytes
 from hvgui.requests.core.powershell import cim_session, comment, get, is_2012, quoted, steps
 from hvgui.requests.core.problems import Problem, blockers, lun_name, san_name, volume_name, warning
 from hvgui.requests.core.request import node_names
@@ -101,7 +101,7 @@ class LunExtension:
         if volume.is_thin:
             yield from (OVERCOMMITTED,) * (self.new_bytes > most_bytes)
         elif self.new_bytes > most_bytes:
-            needs, has = format_bytes(self.footprint_bytes), format_bytes(unallocated_bytes(self.cluster.pool))
+            needs, has = format_compared_bytes(self.footprint_bytes, unallocated_bytes(self.cluster.pool))
             text = f"Can't extend {self.name}: its copies need another {needs}, and the pool has {has} left."
             fits = most_bytes - self.old_bytes >= MIN_STEP_BYTES
             remedy = f"Enter less than {format_bytes(most_bytes)}, or add drives." if fits else "Add drives first."

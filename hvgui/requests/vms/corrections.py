@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.corrections import with_vm_size
-from hvgui.cluster.values.units import MIB, format_bytes
+from hvgui.cluster.values.units import MIB, format_bytes, format_compared_bytes
 from hvgui.requests.core.problems import Problem
 from hvgui.requests.core.request import FreeVmRequest
 from hvgui.requests.vms.memory_and_processors import MIN_BYTES
@@ -38,9 +38,8 @@ class CorrectVmSize(FreeVmRequest, frozen=True, tag="correct-vm-size"):
             return
         more = with_vm_size(vm, self.memory_bytes).assigned_bytes - vm.assigned_bytes
         if more > max(0, free := cluster.free_bytes_on(node.id)):
-            text = (
-                f"{vm.name} would use {format_bytes(more)} more, but {node.name} has {format_bytes(max(0, free))} left."
-            )
+            more_text, free_text = format_compared_bytes(more, max(0, free))
+            text = f"{vm.name} would use {more_text} more, but {node.name} has {free_text} left."
             yield Problem("no-memory", text, f"Correct the memory of {node.name} first.")
 
 

@@ -16,7 +16,7 @@ from hvgui.cluster.records.vm_settings import IntegrationService
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules.storage_access import disk_access, needed_disks
 from hvgui.cluster.values.ids import VmId
-from hvgui.cluster.values.units import format_bytes
+from hvgui.cluster.values.units import format_compared_bytes
 from hvgui.requests.checks.host_rules import device_problems, shrinking_problems
 from hvgui.requests.checks.real_faults import real_start_problems
 from hvgui.requests.checks.start_checks import is_started_for_others, start_problems, starts_first
@@ -271,7 +271,8 @@ class ResetVm(VmRequest, frozen=True, tag="reset"):
         if more <= free:
             return ()
         name = node_name(cluster, vm.owner)
-        text = f"{vm.name} needs another {format_bytes(more)} to start, and {name} has {format_bytes(free)} available"
+        needed_text, free_text = format_compared_bytes(more, free)
+        text = f"{vm.name} needs another {needed_text} to start, and {name} has {free_text} available"
         if cluster.profile.features.smart_paging:
             return (warning("smart-paging", f"{text}. Smart Paging uses the disk for the rest."),)
         return (Problem("memory", f"{text}.", "Move or shut down another virtual machine on this node first."),)

@@ -29,7 +29,7 @@ from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.releases.profiles import in_terms_of
 from hvgui.cluster.rules.storage_access import disk_access
 from hvgui.cluster.values.ids import LunId, VmId, VolumeId
-from hvgui.cluster.values.units import format_bytes, format_clock
+from hvgui.cluster.values.units import format_clock, format_compared_bytes
 from hvgui.requests.cancel import CancelRequest
 from hvgui.requests.checks.damaged_chains import damaged_chain_problems
 from hvgui.requests.checks.host_rules import restarts_to_move
@@ -238,10 +238,8 @@ def room_problems(cluster: Cluster, vm: VirtualMachine, needed: int) -> Iterator
             continue
         name, size, free = place
         if needed > free:
-            text = (
-                f"{name} has {format_bytes(free)} of free space, and the memory of {vm.name} needs "
-                f"{format_bytes(needed)}."
-            )
+            free_text, needed_text = format_compared_bytes(free, needed)
+            text = f"{name} has {free_text} of free space, and the memory of {vm.name} needs {needed_text}."
             yield Problem("no-room", text, "Free some space, or shut down the virtual machine first.")
         elif free - needed < size // 20:
             text = (
@@ -515,8 +513,9 @@ def room_problem(cluster: Cluster, vm: VirtualMachine, merging: Merging) -> Prob
         place = place_of(cluster, upper)
         wanted = needed.get((upper.volume, upper.lun), 0)
         if place is not None and wanted > place[2]:
-            text = f"Merging the files of {vm.name} needs {format_bytes(wanted)} on {place[0]}, which has"
-            return Problem("no-room", f"{text} {format_bytes(place[2])} of free space.", "Free some space there.")
+            needed_text, free_text = format_compared_bytes(wanted, place[2])
+            text = f"Merging the files of {vm.name} needs {needed_text} on {place[0]}, which has"
+            return Problem("no-room", f"{text} {free_text} of free space.", "Free some space there.")
     return None
 
 

@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import numpy as np
+from pytestqt.qtbot import QtBot
 
-from hvgui.gui.graphs.live_chart import with_jumps
+from hvgui.gui.graphs.axes import Quantity
+from hvgui.gui.graphs.live_chart import LiveChart, with_jumps
 
 
 def test_steady_copy_is_no_ramp_when_a_fast_clock_leaves_samples_out() -> None:
@@ -15,3 +17,11 @@ def test_steady_copy_is_no_ramp_when_a_fast_clock_leaves_samples_out() -> None:
 def test_noise_and_samples_of_every_second_stay_as_they_are() -> None:
     times, rates = np.array([0.0, 1.0, 6.0, 11.0]), np.array([0.0, 100.0, 90.0, 110.0])
     assert [part.tolist() for part in with_jumps((times, rates))] == [times.tolist(), rates.tolist()]
+
+
+def test_axis_counts_from_the_start_of_a_job_that_is_over(qtbot: QtBot) -> None:
+    chart = LiveChart("Memory", Quantity.BYTES)
+    qtbot.addWidget(chart)
+    chart.show_curves((), 300.0, began_seconds=137.0, span=(135.0, 160.0))
+    assert chart.drawing is not None
+    assert chart._time_ticks(chart.drawing, 4) == [(137.0, "0 s"), (147.0, "10 s"), (157.0, "20 s")]

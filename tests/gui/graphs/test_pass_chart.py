@@ -51,3 +51,9 @@ def test_forecast_passes_follow_sent_passes(qtbot: QtBot) -> None:
     chart.resize(480, 250)
     picture = chart.grab().toImage()
     assert len({picture.pixelColor(x, y).name() for x in range(0, 480, 3) for y in range(0, 250, 3)}) > 6
+
+
+def test_nothing_left_to_send_has_no_bar_of_one_byte() -> None:
+    *_, last = bars_of(_series(FIRST, replace(LAST, rest_bytes=0.0), blackout=(21.0, 21.2)))
+    assert last.to_send_bytes == 0
+    assert "1 B" not in last.text

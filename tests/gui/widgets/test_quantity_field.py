@@ -12,7 +12,16 @@ from pytestqt.qtbot import QtBot
 
 import hvgui
 from hvgui.cluster.values.units import GIB, MIB, TIB, parse_bytes
-from hvgui.gui.widgets.forms.quantity_field import LATENCY, LINK_SPEED, MEMORY, RATE, SIZE, Measure, QuantityField
+from hvgui.gui.widgets.forms.quantity_field import (
+    DURATION,
+    LATENCY,
+    LINK_SPEED,
+    MEMORY,
+    RATE,
+    SIZE,
+    Measure,
+    QuantityField,
+)
 
 
 def _field(qtbot: QtBot, measure: Measure, amount: float | None = None) -> QuantityField:
@@ -32,9 +41,9 @@ def _type(qtbot: QtBot, field: QuantityField, text: str) -> None:
     ("measure", "before", "typed", "amount", "text"),
     [
         (SIZE, None, "40", 40 * GIB, "40 GB"),
-        (SIZE, 512 * MIB, "40", 40 * MIB, "40 MB"),
+        (SIZE, 512 * MIB, "40", 40 * GIB, "40 GB"),
+        (SIZE, 2 * TIB, "50", 50 * GIB, "50 GB"),
         (SIZE, 64 * GIB, "1.5", 1.5 * GIB, "1.5 GB"),
-        (SIZE, 64 * GIB, "2 TB", 2 * TIB, "2 TB"),
         (LINK_SPEED, 1.25e8, "10", 1.25e9, "10 Gbit/s"),
         (LINK_SPEED, 12.5e6, "10", 1.25e6, "10 Mbit/s"),
         (RATE, 125e6, "400", 400e6, "400 MB/s"),
@@ -49,23 +58,31 @@ def test_bare_number_uses_the_displayed_unit(
     assert field.amount == pytest.approx(amount)
     understood = field.findChild(QLabel)
     assert understood is not None
-    assert understood.text() == ("" if typed == text else f"= {text}")
+    assert understood.text() == f"= {text}"
     qtbot.keyClick(field, Qt.Key.Key_Return)
     assert (field.text(), understood.text()) == (text, "")
     assert field.amount == pytest.approx(amount)
 
 
-def test_unit_is_taken_from_the_previous_text(qtbot: QtBot) -> None:
-    field = _field(qtbot, SIZE, 64 * GIB)
-    _type(qtbot, field, "2 TB")
+@pytest.mark.parametrize(
+    ("measure", "before", "typed", "text", "fifty"),
+    [
+        (SIZE, 64 * GIB, "2 TB", "2,048 GB", 50 * GIB),
+        (SIZE, 64 * GIB, "100 MB", "100 MB", 50 * GIB),
+        (DURATION, 20, "2 min", "120 s", 50),
+        (LINK_SPEED, 1.25e8, "100 Mbit/s", "0.1 Gbit/s", 50 * 1.25e8),
+    ],
+)
+def test_field_keeps_its_unit_after_another_was_typed(
+    qtbot: QtBot, measure: Measure, before: float, typed: str, text: str, fifty: float
+) -> None:
+    field = _field(qtbot, measure, before)
+    _type(qtbot, field, typed)
     qtbot.keyClick(field, Qt.Key.Key_Return)
-    _type(qtbot, field, "3")
-    assert field.amount == 3 * TIB
-    field.blockSignals(True)
-    field.setText("100 GB")
-    field.blockSignals(False)
-    _type(qtbot, field, "3")
-    assert field.amount == 3 * GIB
+    assert field.text() == text
+    assert field.amount == measure.read(typed)
+    _type(qtbot, field, "50")
+    assert field.amount == fifty
 
 
 def test_untouched_value_stays_exact(qtbot: QtBot) -> None:
@@ -106,7 +123,7 @@ def test_no_form_parses_quantities_itself() -> None:
     [
         ("24 GB", 24_576, "= 24,576 MB"),
         ("3gb", 3_072, "= 3,072 MB"),
-        ("1.3 GB", 1_331, "= 1,331 MB"),
+        ("1.3 GB", 1_332, "= 1,332 MB"),
         ("6,144", 6_144, "= 6 GB"),
         ("6,144 MB", 6_144, "= 6 GB"),
         ("24", 24, "= 24 MB"),

@@ -33,7 +33,7 @@ from hvgui.cluster.records.events import Level
 from hvgui.cluster.records.tasks import Phase, TaskKind, TaskState
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.values.ids import NodeId, TaskId, VmId
-from hvgui.cluster.values.units import format_bytes
+from hvgui.cluster.values.units import format_bytes, format_compared_bytes
 from hvgui.engine.cluster_service import group_sets, storage_site_timer
 from hvgui.engine.state import register
 from hvgui.engine.state.agenda import handles
@@ -297,7 +297,8 @@ def _give_up_waiting(world: World, procedure: Start) -> None:
     vm = world.cluster.vms[procedure.vm]
     free = max(0, world.cluster.free_bytes_on(vm.owner))
     node = world.cluster.nodes[vm.owner].name
-    text = f"it needs {format_bytes(vm.memory_bytes)} of memory, and {node} has {format_bytes(free)} available"
+    needed_text, free_text = format_compared_bytes(vm.memory_bytes, free)
+    text = f"it needs {needed_text} of memory, and {node} has {free_text} available"
     _stop_waiting(world, procedure, f"Starting {vm.name} failed: {text}")
 
 

@@ -21,7 +21,7 @@ from hvgui.cluster.releases.profiles import DEFAULT_PROFILE, Profile, profile_na
 from hvgui.cluster.rules.host_reserve import HOST_RESERVE_FORMULA, default_host_reserve_bytes
 from hvgui.cluster.rules.sources import ASSUMED_HOST_RESERVE
 from hvgui.cluster.values.ids import NodeId, SanId
-from hvgui.cluster.values.units import format_bytes
+from hvgui.cluster.values.units import format_bytes, format_compared_bytes
 from hvgui.exchange.building.hardware import MEMORY_STEPS, assumed_features, assumed_slat, processor_vendor
 from hvgui.exchange.findings import Findings
 from hvgui.exchange.inventory.format.enumerations import FAULT_DOMAINS, NODE_STATES
@@ -349,9 +349,10 @@ def _settled(node: Node, assigned: int, findings: Findings) -> Node:
     sizes = (step for step in MEMORY_STEPS if step - default_host_reserve_bytes(step) >= assigned)
     size = next(sizes, assigned + default_host_reserve_bytes(2 * assigned))
     if installed:
+        assigned_text, installed_text = format_compared_bytes(assigned, installed)
         findings.doubt(
             node.name,
-            f"Its VMs use {format_bytes(assigned)} of memory, but the node has {format_bytes(installed)}. "
+            f"Its VMs use {assigned_text} of memory, but the node has {installed_text}. "
             f"{format_bytes(size)} was assumed.",
         )
     findings.came_from(Input.NODE_MEMORY, node.id, Origin(Source.ESTIMATED, "enough for its VMs"))

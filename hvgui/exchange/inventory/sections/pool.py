@@ -40,7 +40,7 @@ from hvgui.cluster.records.storage_pool import (
 from hvgui.cluster.rules import pool_capacity
 from hvgui.cluster.rules.pool_health import health, pool_volume_name, present_outage, why_offline
 from hvgui.cluster.values.ids import LunId, NodeId, SanId
-from hvgui.cluster.values.units import GIB, format_bytes
+from hvgui.cluster.values.units import GIB, format_bytes, format_compared_bytes
 from hvgui.exchange.findings import Findings
 from hvgui.exchange.inventory.format import enumerations
 from hvgui.exchange.inventory.format.powershell_json import InventoryError, PsObject, Value
@@ -421,10 +421,12 @@ class _PoolReader:
             self._doubt(f"No drives are listed for {self._names[node]}. It was assumed to have none.")
         size, listed = self._about.size("Size") or 0, sum(drive.size_bytes for drive in pool.drives)
         if size - listed >= _TOLERANCE * min(drive.size_bytes for drive in pool.drives):
-            self._doubt(f"The pool has {format_bytes(size)}, but the listed drives only {format_bytes(listed)}.")
+            pool_text, listed_text = format_compared_bytes(size, listed)
+            self._doubt(f"The pool has {pool_text}, but the listed drives only {listed_text}.")
         footprint = sum(volume.footprint_bytes for volume in pool.volumes)
         if footprint > listed:
-            self._doubt(f"The volumes take {format_bytes(footprint)}, but the drives have only {format_bytes(listed)}.")
+            footprint_text, listed_text = format_compared_bytes(footprint, listed)
+            self._doubt(f"The volumes take {footprint_text}, but the drives have only {listed_text}.")
         states = health(cluster)
         for lun, disk in disks.items():
             name, is_offline = pool_volume_name(cluster, lun), states[lun] is Health.OFFLINE

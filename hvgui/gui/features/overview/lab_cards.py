@@ -16,7 +16,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules.thin_volumes import room_bytes
 from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
-from hvgui.cluster.values.units import format_bytes, format_seconds
+from hvgui.cluster.values.units import format_compared_bytes, format_seconds
 from hvgui.gui.cards.layout import CardsLayout
 from hvgui.gui.cards.picture import ClusterPicture, DropOffer
 from hvgui.gui.cards.view import CardsView
@@ -272,7 +272,8 @@ def plan_drop(cluster: Cluster, vms: tuple[VmId, ...], target: Ref) -> DropPlan:
         elif able and needed > free_bytes:
             # Each check only knows its own VM.
             short = "{vm} needs {needed}, and the others leave {free}."
-            reason = reason or tr(short, vm=vm.name, needed=format_bytes(needed), free=format_bytes(max(0, free_bytes)))
+            needed_text, free_text = format_compared_bytes(needed, max(0, free_bytes))
+            reason = reason or tr(short, vm=vm.name, needed=needed_text, free=free_text)
         else:
             able[vm.id], free_bytes = request, free_bytes - needed
             note = note or (problems[0].message if problems else "")

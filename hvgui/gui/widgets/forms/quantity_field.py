@@ -1,11 +1,12 @@
 """Fields for sizes, rates and durations as people write them: `40 GB`, `1 Gbit/s`, `5 ms`.
 
-A number without a unit uses the unit that was last shown, and the field displays how it was understood. In commands and
-files, such a number means bytes or seconds: see `hvgui.cluster.values.units`.
+A field has one unit, which it shows and keeps. A number without a unit has that one, whatever was typed before. In
+commands and files, such a number means bytes or seconds: see `hvgui.cluster.values.units`.
 """
 
 from __future__ import annotations
 
+import math
 import re
 from collections.abc import Callable
 from dataclasses import dataclass
@@ -16,6 +17,7 @@ from PySide6.QtWidgets import QLineEdit, QWidget
 
 from hvgui.cluster.values.units import (
     GIB,
+    MEMORY_STEP_BYTES,
     MIB,
     format_bytes,
     format_link_speed,
@@ -34,16 +36,14 @@ _GAP = 8
 
 @dataclass(frozen=True)
 class Measure:
-    """A kind of quantity: how it is read and written, and an example with the initial unit."""
+    """A kind of quantity: how it is read and written, and an example with the unit of its fields."""
 
     read: Callable[[str], float]
     write: Callable[[float], str]
+    """Formats a quantity in the unit that suits it best."""
     example: str
-    restate: Callable[[float], str] | None = None
-    """Formats a quantity in an alternative way, for a measure whose `write` always uses the example's unit.
-
-    A number without a unit then always has that unit, and the field shows whichever form wasn't typed.
-    """
+    has_one_unit: bool = True
+    """False if no unit suits all fields. Each then has that of the first quantity that it shows."""
 
 
 def _span(seconds: float) -> str:
@@ -58,8 +58,12 @@ def _milliseconds(seconds: float) -> str:
     return f"{seconds * 1000:g} ms"
 
 
-def _whole_megabytes(text: str) -> int:
-    return round(parse_bytes(text) / MIB) * MIB
+def _memory_bytes(text: str) -> int:
+    """Parse a memory size. A fraction such as `1.3 GB` becomes the nearest size that Hyper-V takes."""
+    size_bytes = parse_bytes(text)
+    if size_bytes % MIB == 0:
+        return size_bytes
+    return round(size_bytes / MEMORY_STEP_BYTES) * MEMORY_STEP_BYTES
 
 
 def format_megabytes(size_bytes: float) -> str:
@@ -74,11 +78,11 @@ def larger_size(size_bytes: int) -> int:
 
 
 SIZE = Measure(parse_bytes, format_bytes, "100 GB")
-MEMORY = Measure(_whole_megabytes, format_megabytes, "1,024 MB", format_bytes)
+MEMORY = Measure(_memory_bytes, format_bytes, "1,024 MB")
 """The memory of a VM, in whole MB."""
-LINK_SPEED = Measure(parse_rate, format_link_speed, "1 Gbit/s")
+LINK_SPEED = Measure(parse_rate, format_link_speed, "1 Gbit/s", has_one_unit=False)
 RATE = Measure(parse_rate, format_rate, "100 MB/s")
-DURATION = Measure(parse_duration, _span, "4 min")
+DURATION = Measure(parse_duration, _span, "4 min", has_one_unit=False)
 LATENCY = Measure(parse_duration, _milliseconds, "5 ms")
 
 
@@ -89,7 +93,8 @@ class QuantityField(QLineEdit):
         super().__init__(parent)
         self._measure = measure
         self._unit = _unit_of(measure.example)
-        self._exact, self._shown = 0.0, ""
+        self._exact = 0.0
+        self._shown = ""
         self._understood = Label(parent=self, role="muted")
         self.setPlaceholderText(measure.example)
         self.textChanged.connect(self._follow)
@@ -99,7 +104,10 @@ class QuantityField(QLineEdit):
 
     def show_amount(self, amount: float) -> None:
         """Show a quantity."""
-        self._exact, self._shown = amount, self._measure.write(amount)
+        if not self._measure.has_one_unit and not self._shown and amount:
+            self._unit = _unit_of(self._measure.write(amount))
+        self._exact = amount
+        self._shown = self._in_own_unit(amount)
         self.setText(self._shown)
 
     @property
@@ -114,8 +122,7 @@ class QuantityField(QLineEdit):
         return f"{text.strip()} {self._unit}" if _NUMBER.fullmatch(text) else text
 
     def setText(self, text: str | None) -> None:
-        """Set the text. Its unit applies to numbers that are typed later."""
-        self._take_unit(text or "")
+        """Set the text. The hint follows it even while signals are blocked."""
         super().setText(text)
         self._follow()
 
@@ -123,9 +130,13 @@ class QuantityField(QLineEdit):
         super().resizeEvent(event)
         self._place()
 
-    def _take_unit(self, text: str) -> None:
-        if self._measure.restate is None:
-            self._unit = _unit_of(text) or self._unit
+    def _in_own_unit(self, amount: float) -> str:
+        number = amount / self._measure.read(f"1 {self._unit}")
+        decimals = 2
+        if 0 < number < 1:
+            decimals -= math.floor(math.log10(number))
+        digits = f"{number:,.{decimals}f}".rstrip("0").rstrip(".")
+        return f"{digits} {self._unit}"
 
     @property
     def _lacks_unit(self) -> bool:
@@ -144,20 +155,26 @@ class QuantityField(QLineEdit):
 
     def _other_form(self) -> str:
         """Return the quantity in the form that wasn't typed, or an empty string if that adds nothing."""
-        write, restate = self._measure.write, self._measure.restate
-        if restate is None:
-            return write(self._measure.read(self.whole_text)) if self._lacks_unit else ""
-        amount = self._measure.read(self.whole_text)
-        is_usual = _unit_of(self.whole_text).lower() == self._unit.lower()
-        other = restate(amount) if is_usual else write(amount)
-        return "" if other == self.text() else other
+        if _unit_of(self.whole_text).lower() == self._unit.lower():
+            other = self._measure.write(self.amount)
+        else:
+            other = self._in_own_unit(self.amount)
+        if _unit_of(other) == _unit_of(self.text()):
+            return ""
+        return other
 
     def _complete(self) -> None:
-        """Add the unit to the text."""
+        """Write the quantity in the field's unit, unless that would round it."""
         if self._lacks_unit:
             self.setText(f"{self.text().strip()} {self._unit}")
-        else:
-            self._take_unit(self.text())
+            return
+        try:
+            text = self._in_own_unit(self.amount)
+            is_exact = self._measure.read(_ungrouped(text)) == self.amount
+        except ValueError:
+            return  # The form says what is wrong with it.
+        if is_exact and text != self.text():
+            self.setText(text)
 
     def _place(self) -> None:
         """Place the hint at the right end if the text doesn't reach it."""

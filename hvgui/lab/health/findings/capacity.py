@@ -21,7 +21,7 @@ from hvgui.cluster.results.verdict import (
 )
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import list_names, plural
-from hvgui.cluster.values.units import GIB, format_bytes, format_percent
+from hvgui.cluster.values.units import GIB, format_bytes, format_compared_bytes, format_percent
 from hvgui.lab.health.evidence import COST_OF_HOMELESS, HealthEvidence
 from hvgui.lab.health.parts import CRITICAL, INFO, WARNING, key_of, of_node, of_vm, of_vms, offered, some_vms
 from hvgui.requests.failover_rules.n_minus_1 import LossResult, SpareCapacity, offline_then
@@ -127,8 +127,9 @@ def _large_vms(
     cluster, largest = evidence.cluster, max(large, key=lambda vm: vm.memory.settings.startup_bytes)
     node, others = largest.owner, [host for host in evidence.spare.hosts if host != largest.owner]
     roomiest = sorted(others, key=lambda host: -cluster.free_bytes_on(host))
-    free = format_bytes(max(0, cluster.free_bytes_on(roomiest[0])))
-    needs = f"{largest.name} needs {format_bytes(largest.memory.settings.startup_bytes)}"
+    free_bytes = max(0, cluster.free_bytes_on(roomiest[0]))
+    needed, free = format_compared_bytes(largest.memory.settings.startup_bytes, free_bytes)
+    needs = f"{largest.name} needs {needed}"
     if any(vm.id in result.offline for vm in large):
         fits = f"{plural(len(large), 'fits', 'fit')} on no other node"
     else:
