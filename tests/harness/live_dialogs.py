@@ -60,7 +60,7 @@ def assert_working(qtbot, dialog):
     pause(qtbot, dialog)
     qtbot.waitUntil(lambda: dialog.buttons.reason.text() == "The clock is paused.")
     assert dialog.buttons.cancel.text() == "Run in &background"
-    assert dialog.buttons.main.isHidden()
+    assert not dialog.buttons.main.isEnabled()
 
 
 def pause(qtbot, dialog):

@@ -38,6 +38,7 @@ from hvgui.gui.features.vms.import_export.export_dialog import ExportPage
 from hvgui.gui.features.vms.import_export.import_dialog import ImportDialog
 from hvgui.gui.features.vms.memory.dynamic_memory_dialog import DynamicMemoryDialog
 from hvgui.gui.model import objects
+from hvgui.gui.model.lab_questions import LabQuestions
 from hvgui.gui.model.objects import Kind, Ref, vm_ref
 from hvgui.gui.model.scheduling import Pacing
 from hvgui.gui.model.standing_question import StandingQuestion
@@ -48,7 +49,7 @@ from hvgui.gui.vm_settings.window import SettingsWindow
 from hvgui.gui.widgets.forms.paged_form import PagedForm
 from hvgui.gui.widgets.live_dialog import LiveDialog
 from hvgui.gui.widgets.wizard import Wizard
-from hvgui.gui.widgets.worker_thread import BackgroundWork, LabQuestions
+from hvgui.gui.widgets.worker_thread import BackgroundWork
 from hvgui.lab.workers.pacing import DutyCycle
 from strictness.wrappers import wrapped_items
 from user_actions import cluster_of, label_text, main_button, select_object, visible_page, visible_widget

@@ -21,6 +21,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import Changes, NetChanges
 from hvgui.cluster.results.metrics import MetricsSample
 from hvgui.gui.model.scheduling import SleepingTimer, Slices
+from hvgui.gui.model.task_log import TaskLog
 from hvgui.gui.style.translate import tr
 from hvgui.lab.messages.frames import SAMPLES_A_FRAME, Frame, Opening, Pace, Receipt, Timeline
 from hvgui.lab.messages.incidents import IncidentLog
@@ -137,6 +138,7 @@ class Bridge(QObject):
         """The last events before this window opened the lab."""
         self.opening_ended: tuple[EndedTask, ...] = opening.ended
         """The last tasks that had finished by then."""
+        self.task_log = TaskLog(self.cluster, opening.ended)
         self.earlier_events: tuple[Event, ...] = opening.earlier
         self.incidents = self._incidents_at(opening)
         """The outages and maintenance up to the moment that is shown."""
@@ -270,6 +272,7 @@ class Bridge(QObject):
             self._begin_anew(frame.opening)
         if frame.samples:
             self.latest = frame.samples[-1]
+        self.task_log.take(frame)
         if frame.changes:
             self.cluster.apply(frame.changes)
             self.cluster.drain_changes()
@@ -297,6 +300,7 @@ class Bridge(QObject):
         self.revision += 1
         self.cluster = Cluster(opening.record)
         self.latest = None
+        self.task_log = TaskLog(self.cluster, opening.ended)
         self.opening_events, self.opening_ended = opening.events, opening.ended
         self.earlier_events, self.incidents = opening.earlier, self._incidents_at(opening)
 

@@ -23,13 +23,13 @@ from hvgui.gui.features.vms.memory.simulated_demand import SimulatedDemand
 from hvgui.gui.graphs.axes import Quantity
 from hvgui.gui.graphs.colors import ColorRole
 from hvgui.gui.graphs.live_chart import Curve, LimitLine, LiveChart
+from hvgui.gui.model.live_preview import LivePreview
 from hvgui.gui.style.translate import tr
 from hvgui.gui.vm_settings.page import SettingsPage
 from hvgui.gui.vm_settings.setting import SelectedVms, Setting
 from hvgui.gui.widgets.controls import vbox
 from hvgui.gui.widgets.forms.fields import check_box, memory_size, number
 from hvgui.gui.widgets.forms.quantity_field import format_megabytes
-from hvgui.gui.widgets.live_dialog import LivePreview
 from hvgui.gui.widgets.message_banner import MessageBanner
 from hvgui.requests.core.problems import Problem, blockers
 from hvgui.requests.vms.memory_and_processors import (

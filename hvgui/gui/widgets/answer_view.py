@@ -17,6 +17,8 @@ from hvgui.gui.widgets.controls import WrappedLabel, hbox, link_button, spring, 
 from hvgui.gui.widgets.finding_list import FindingList, lines_of
 from hvgui.gui.widgets.message_banner import MessageBanner
 
+_STEADY_LINES = 3
+_BANNER_PADDING = 14
 _MAX_LINES = 9
 """Findings and details that need more lines of text scroll, so that they never push buttons off the screen."""
 
@@ -100,6 +102,7 @@ class AnswerView(QWidget):
     ) -> None:
         super().__init__(parent)
         self.brief = Brief("")
+        self._is_steady = False
         self.banner = MessageBanner(self, "object band", name)
         self.outcome = WrappedLabel(parent=self, role="muted", name=f"{name} outcome")
         self.outcome.hide()
@@ -117,6 +120,18 @@ class AnswerView(QWidget):
             self.banner, self.outcome, *above, self._findings_area, self.details, *middle, margins=0, spacing=10
         )
         self.setLayout(self.column)
+
+    def keep_steady(self) -> None:
+        """Reserve room for the sentence and the gray line, so that nothing jumps when the answer changes."""
+        self._is_steady = True
+        line_height = self.fontMetrics().lineSpacing()
+        self.banner.setMinimumHeight(_STEADY_LINES * line_height + _BANNER_PADDING)
+        self.outcome.setMinimumHeight(line_height)
+        self.outcome.show()
+        self.column.setSpacing(6)
+        # This link comes and goes with the findings, so it must not push the others aside.
+        self.details.row.removeWidget(self.findings.more)
+        self.details.row.addWidget(self.findings.more)
 
     def resizeEvent(self, event: QResizeEvent) -> None:
         """Let the parent ask again: wrapped text only knows its height once it has its width."""
@@ -140,9 +155,9 @@ class AnswerView(QWidget):
         """Show another answer."""
         self.brief = brief
         self.banner.show_message(brief.sentence, brief.rating.value, is_answer=bool(brief.details))
-        self.banner.setVisible(bool(brief.sentence))
+        self.banner.setVisible(self._is_steady or bool(brief.sentence))
         self.outcome.setText(brief.outcome)
-        self.outcome.setVisible(bool(brief.outcome))
+        self.outcome.setVisible(self._is_steady or bool(brief.outcome))
         self._findings_area.setVisible(bool(brief.remarks))
         self.findings.show_lines(lines_of(brief.remarks), is_new=True)
         self.details.show_details(brief.details)

@@ -15,10 +15,10 @@ from hvgui.cluster.results.brief import Brief, Detail, Remark, brief_of, extende
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.ids import NodeId
 from hvgui.gui.commands.context import CommandContext
+from hvgui.gui.model.lab_questions import LabQuestions
 from hvgui.gui.model.labels.sources import with_guesses
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.answer_view import AnswerView
-from hvgui.gui.widgets.worker_thread import LabQuestions
 from hvgui.lab.forecasts.storage import Variant
 from hvgui.lab.messages.frames import Forecast
 

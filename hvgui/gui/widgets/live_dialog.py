@@ -9,45 +9,39 @@ allowed, a `RealStepButton` beside it leads to the confirmation.
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
-from concurrent.futures import Future
+from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
-import numpy as np
-from PySide6.QtCore import QEvent, QObject, QRect, QSize, Qt, QTimer, Signal
+from PySide6.QtCore import QEvent, QRect, QSize, Qt
 from PySide6.QtGui import QShowEvent
-from PySide6.QtWidgets import QApplication, QFrame, QScrollArea, QToolButton, QWidget
+from PySide6.QtWidgets import QFrame, QWidget
 
-from hvgui.cluster.results.metrics import Column
-from hvgui.cluster.values.units import NANOSECONDS, format_seconds, in_seconds, nanoseconds
+from hvgui.cluster.values.units import NANOSECONDS, in_seconds
 from hvgui.gui.model.bridge import WantedRehearsal
+from hvgui.gui.model.live_preview import LivePreview
 from hvgui.gui.model.scheduling import DeferredCall
 from hvgui.gui.model.undo import reason_of
 from hvgui.gui.style.application_style import fit_on_screen, grow_on_screen
-from hvgui.gui.style.icons import icon
 from hvgui.gui.style.plain_text import without_mnemonic
 from hvgui.gui.style.theme import text_scale
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import hbox, push_button, vbox, with_name
+from hvgui.gui.widgets.controls import hbox, push_button, vbox
 from hvgui.gui.widgets.dialogs import BottomRow, Page, SecondaryWindow
-from hvgui.gui.widgets.forms.form_page import form_of, scrolled
+from hvgui.gui.widgets.forms.form_page import scrolled
 from hvgui.gui.widgets.forms.powershell_box import CopyPowerShellButton
 from hvgui.gui.widgets.forms.request_page import RequestPage
 from hvgui.gui.widgets.message_banner import MessageBanner
-from hvgui.gui.widgets.worker_thread import LabQuestions
 
 if TYPE_CHECKING:
     from hvgui.gui.model.bridge import Bridge
     from hvgui.gui.widgets.answer_view import AnswerView
     from hvgui.gui.widgets.real_step_button import RealStepButton
-    from hvgui.lab.forecasts.preview import Metric, Preview, PreviewQuestion
     from hvgui.requests.core.request import Request
 
 SIZE = QSize(960, 648)
 FORM_WIDTH = 340
 _FORM_MARGIN = 24
 _REDRAW_MS = 100
-_RENEW_MS = 2_000
 _LONG_SECONDS = 10.0
 """An operation that takes longer than this can be skipped."""
 
@@ -320,182 +314,3 @@ class LiveDialog(SecondaryWindow):
         self.forecast.ask(None)
         self.page.rest()
         super().done(result)
-
-
-def solve_first() -> str:
-    """Return the reason for disabling the main button when the verdict already explains the problem."""
-    return tr("Fix the problem above first.")
-
-
-def format_time_left(seconds: float) -> str:
-    """Return a duration for a countdown: whole seconds, and at least one."""
-    whole = max(1, round(seconds))
-    return tr("{count} s", count=whole) if whole < 60 else format_seconds(whole)
-
-
-class LivePreview(QObject):
-    """Keeps a preview up to date while time passes, until `hold` pins it to the moment of the request."""
-
-    changed = Signal()
-
-    def __init__(self, bridge: Bridge, parent: QObject) -> None:
-        super().__init__(parent)
-        self._bridge = bridge
-        self.preview: Preview | None = None
-        """The latest answer. It stays while a newer one is calculated, so that the graph doesn't flicker."""
-        self.failure = ""
-        """Why there is no answer."""
-        self._question: PreviewQuestion | None = None
-        self._answered: PreviewQuestion | None = None
-        self._held_seconds: float | None = None
-        self._ignores_questions = False
-        self._future: Future[Preview] | None = None
-        self._questions = LabQuestions(bridge, self, self._send, "preview debounce")
-        self._questions.answered.connect(self._take)
-        self._questions.failed.connect(self._fail)
-        self._renew_timer = _timer("renew preview", _RENEW_MS, self)
-        self._renew_timer.timeout.connect(self._renew)
-        bridge.frame_arrived.connect(self._time_passed)
-        bridge.world_replaced.connect(self.renew)
-
-    @property
-    def is_current(self) -> bool:
-        """Whether `preview` answers the latest question. A verdict must never be based on an outdated preview."""
-        return self.preview is not None and self._answered == self._question
-
-    @property
-    def is_coming(self) -> bool:
-        """Whether the answer to the latest question is pending. Always False after a failure or `hold`."""
-        return self._question is not None and not self.is_current and not self.failure and self._held_seconds is None
-
-    @property
-    def held_seconds(self) -> float | None:
-        """When the requests were sent, while the forecast is held."""
-        return self._held_seconds
-
-    @property
-    def held_span_ns(self) -> tuple[int, int] | None:
-        """When the requests were sent, and when they will be complete. None unless a held forecast says so."""
-        if self._held_seconds is None or self.preview is None or self.preview.duration_seconds is None:
-            return None
-        return nanoseconds(self._held_seconds), nanoseconds(self._held_seconds + self.preview.duration_seconds)
-
-    def ask(self, question: PreviewQuestion | None) -> None:
-        """Preview other requests, or none. A different question releases `hold`."""
-        if question == self._question or self._ignores_questions:
-            return
-        self._question, self._held_seconds, self.failure = question, None, ""
-        if question is None:
-            self._stop()
-            self.preview = None
-        self.renew()
-        self.changed.emit()
-
-    def hold(self, began_seconds: float, *, ignores_questions: bool = False) -> None:
-        """Freeze the forecast because its requests have been sent. A forecast for other requests is discarded.
-
-        `ignores_questions`: only `release` ends it, for a form that goes on reacting to the cluster.
-        """
-        self._held_seconds, self._ignores_questions = began_seconds, ignores_questions
-        self._stop()
-        if not self.is_current:
-            self.preview = None
-
-    def release(self) -> None:
-        """End `hold`."""
-        self._held_seconds, self._ignores_questions = None, False
-        self.renew()
-
-    def renew(self, *_: object) -> None:
-        """Ask the same question again, because the cluster has changed."""
-        if self._question is not None and self._held_seconds is None:
-            self._questions.put(self._question)
-
-    def line(self, metric: Metric) -> tuple[Column, Column]:
-        """Return simulated times and values, starting now or when the requests were sent."""
-        if self.preview is None or metric not in self.preview.values:
-            return np.zeros(0), np.zeros(0)
-        start_seconds = in_seconds(self._bridge.time_ns) if self._held_seconds is None else self._held_seconds
-        return self.preview.seconds + start_seconds, self.preview.values[metric]
-
-    def _send(self, question: PreviewQuestion) -> Future[Preview]:
-        if self._future is not None:
-            self._future.cancel()
-        self._future = self._bridge.session.preview(question)
-        return self._future
-
-    def _stop(self) -> None:
-        self._renew_timer.stop()
-        self._questions.drop()
-        if self._future is not None:
-            self._future.cancel()
-
-    def _take(self, question: PreviewQuestion, preview: Preview) -> None:
-        self._answered, self.preview, self.failure = question, preview, ""
-        self.changed.emit()
-
-    def _fail(self, sentence: str) -> None:
-        self.preview, self.failure = None, sentence
-        self.changed.emit()
-
-    def _time_passed(self, _frame: object) -> None:
-        if self._question is not None and self._held_seconds is None and not self._renew_timer.isActive():
-            self._renew_timer.start()
-
-    def _renew(self) -> None:
-        if not self._questions.is_busy and abs(self._bridge.time_ns - self._questions.asked_ns) >= NANOSECONDS:
-            self.renew()
-
-
-class Section(QWidget):
-    """A collapsible group of rarely needed form rows."""
-
-    def __init__(self, title: str, name: str, rows: Sequence[QWidget]) -> None:
-        super().__init__()
-        self.button = with_name(QToolButton(self), name)
-        self.button.setText(title)
-        self.button.setProperty("role", "section")
-        self.button.setToolButtonStyle(Qt.ToolButtonStyle.ToolButtonTextBesideIcon)
-        self.button.setCheckable(True)
-        self.button.toggled.connect(self.set_open)
-        self.button.clicked.connect(lambda: QTimer.singleShot(0, self, self._scroll_into_view))
-        self._rows = form_of(rows)
-        self.setLayout(vbox(self.button, self._rows, margins=0, spacing=8))
-        self.set_open(False)
-
-    @property
-    def is_open(self) -> bool:
-        """Whether the rows are shown."""
-        return self.button.isChecked()
-
-    def set_open(self, is_open: bool) -> None:
-        """Show or hide the rows, for example because one of them has a problem."""
-        self.button.setChecked(is_open)
-        self._draw_icon()
-        self._rows.setVisible(is_open)
-
-    def _draw_icon(self) -> None:
-        self.button.setIcon(icon("chevron-up" if self.is_open else "chevron-down", "accent"))
-
-    def _scroll_into_view(self) -> None:
-        """Rows expanded at the bottom of a full form would otherwise stay out of sight."""
-        for area in self.window().findChildren(QScrollArea):
-            if self.is_open and area.isAncestorOf(self):
-                # The layout change reaches the scroll area one parent at a time.
-                for _ in range(3):
-                    QApplication.sendPostedEvents(None, QEvent.Type.LayoutRequest)
-                area.ensureWidgetVisible(self, 0, 0)
-
-    def changeEvent(self, event: QEvent) -> None:
-        """Redraw the icon when the color scheme changes."""
-        super().changeEvent(event)
-        if event.type() is QEvent.Type.PaletteChange:
-            self._draw_icon()
-
-
-def _timer(name: str, interval_ms: int, parent: QObject) -> QTimer:
-    timer = QTimer(parent)
-    timer.setObjectName(name)
-    timer.setSingleShot(True)
-    timer.setInterval(interval_ms)
-    return timer

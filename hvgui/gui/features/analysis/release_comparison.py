@@ -14,13 +14,13 @@ from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import format_seconds
 from hvgui.gui.graphs.bar_chart import BarChart, BarStyle, ChartBar
 from hvgui.gui.model.bridge import Bridge
+from hvgui.gui.model.lab_questions import LabQuestions
 from hvgui.gui.model.terms import clock_text
 from hvgui.gui.style.layout_items import add_layout
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import WrappedLabel, hbox, spring, vbox, with_name
 from hvgui.gui.widgets.dialogs import Page
 from hvgui.gui.widgets.forms.choices import Choice, ChoiceBox
-from hvgui.gui.widgets.worker_thread import LabQuestions
 
 _LOOK_MS = 200
 

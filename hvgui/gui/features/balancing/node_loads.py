@@ -15,12 +15,12 @@ from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.results.metrics import BalancingMetrics
 from hvgui.cluster.values.ids import NodeId
 from hvgui.gui.graphs.painted_chart import PaintedChart, write
+from hvgui.gui.model.lab_questions import LabQuestions
 from hvgui.gui.model.labels.balancing import RESOURCES, share_text, span_text
 from hvgui.gui.model.objects import Ref, node_ref
 from hvgui.gui.model.tree import name_key
 from hvgui.gui.style.theme import Colors, colors
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.worker_thread import LabQuestions
 
 if TYPE_CHECKING:
     from hvgui.gui.model.bridge import Bridge

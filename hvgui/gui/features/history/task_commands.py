@@ -6,23 +6,18 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.gui.commands.command import TASK, TASK_MENU, VM_OR_TASK, Command
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.real_steps import with_real_step
+from hvgui.gui.model.cancellations import cancellation_of
 from hvgui.gui.model.objects import Kind, Ref, vm_ref
 from hvgui.gui.style.translate import tr
 from hvgui.requests.core.request import Request
-from hvgui.requests.migration.live_migration import CancelMigration
-from hvgui.requests.migration.storage_migration import CancelStorageMigration
-from hvgui.requests.storage.disks import CancelAddDisks
-from hvgui.requests.storage.expand_disk import CancelExpandDisk
-from hvgui.requests.vms.import_and_clone import CancelImport
-from hvgui.requests.vms.snapshots import CancelSnapshot
-
-_CANCELS = (CancelMigration, CancelStorageMigration, CancelSnapshot, CancelAddDisks, CancelExpandDisk, CancelImport)
 
 
 def _cancel(cluster: Cluster, ref: Ref) -> Request | None:
     task_id = ref.task if ref.kind is Kind.TASK else cluster.vms[ref.vm].task
     task = None if task_id is None else cluster.tasks.get(task_id)
-    return next((kind(task=task.id) for kind in _CANCELS if task is not None and task.kind in kind.cancels), None)
+    if task is None:
+        return None
+    return cancellation_of(task)
 
 
 def _vm_gone(context: CommandContext) -> str:

@@ -21,13 +21,13 @@ from hvgui.gui.features.migration.results import MigrationRun
 from hvgui.gui.features.migration.vm_list import RowTextOf, VmList, VmRowText
 from hvgui.gui.graphs.bar_chart import CapacityBar
 from hvgui.gui.graphs.migration_scene import MigrationScene
+from hvgui.gui.model.labels.jobs import solve_first
 from hvgui.gui.model.migration import Migration, PlannedMigration, cpu_shares, planning
 from hvgui.gui.model.scheduling import DeferredCall, Slices
 from hvgui.gui.model.undo import reason_of
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import WrappedLabel
 from hvgui.gui.widgets.dialogs import Page
-from hvgui.gui.widgets.live_dialog import solve_first
 from hvgui.gui.widgets.step_list import ListedStep, StepList
 from hvgui.lab.messages.frames import Forecast, Opening
 from hvgui.requests.core.request import vm_name

@@ -21,13 +21,14 @@ from hvgui.gui.graphs.axes import Quantity
 from hvgui.gui.graphs.colors import ColorRole
 from hvgui.gui.graphs.live_chart import Curve, LiveChart
 from hvgui.gui.graphs.plot import EMPTY_LINE, Line
+from hvgui.gui.model.labels.jobs import format_time_left
 from hvgui.gui.model.labels.states import TASK_STATES
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.answer_view import AnswerView
 from hvgui.gui.widgets.controls import WrappedLabel
 from hvgui.gui.widgets.dialogs import Page
 from hvgui.gui.widgets.forms.lists import listing
-from hvgui.gui.widgets.live_dialog import LiveDialog, format_time_left
+from hvgui.gui.widgets.live_dialog import LiveDialog
 from hvgui.lab.messages.measured_work import MeasuredDrain, MeasuredJob
 
 if TYPE_CHECKING:

@@ -14,11 +14,11 @@ from hvgui.cluster.values.units import format_bytes, format_percent, format_seco
 from hvgui.exchange.following.happenings import FixedForecast, JobOutcome
 from hvgui.gui.graphs.pass_chart import PassBar
 from hvgui.gui.graphs.plot import EMPTY_LINE, Line
+from hvgui.gui.model.labels.jobs import format_time_left
 from hvgui.gui.model.labels.states import is_long_pause
 from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.model.migration import step_titles
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.live_dialog import format_time_left
 from hvgui.gui.widgets.step_list import ListedStep, StepState
 from hvgui.lab.following.copy_course import expected_seconds, memory_left, switch_seconds
 from hvgui.lab.messages.measured_work import MeasuredJob

@@ -8,9 +8,9 @@ from typing import TYPE_CHECKING, cast
 from PySide6.QtCore import QObject, Signal
 
 from hvgui.cluster.values.units import NANOSECONDS
+from hvgui.gui.model.lab_questions import REST_MS
 from hvgui.gui.model.standing_question import StandingQuestion
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.worker_thread import REST_MS
 from hvgui.lab.messages.frames import Forecast
 from hvgui.requests.core.request import Request
 

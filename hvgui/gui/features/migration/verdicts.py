@@ -12,10 +12,10 @@ from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import format_bytes, format_rate, format_seconds, in_seconds
 from hvgui.gui.features.migration.results import MigrationRun, middle_of, tone_of, whole_seconds
+from hvgui.gui.model.labels.jobs import format_time_left
 from hvgui.gui.model.labels.states import TASK_STATES, first_names, is_long_pause, is_noticed
 from hvgui.gui.model.migration import SWITCHING_OVER
 from hvgui.gui.style.translate import counted, tr
-from hvgui.gui.widgets.live_dialog import format_time_left
 from hvgui.lab.forecasts.forecast_text import will_fail
 from hvgui.lab.messages.frames import Forecast
 

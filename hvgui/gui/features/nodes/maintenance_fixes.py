@@ -18,9 +18,9 @@ from hvgui.cluster.results.maintenance_plan import (
 )
 from hvgui.exchange.runbook.steps import NO_STEPS
 from hvgui.gui.model.bridge import Bridge, WantedRehearsal, why_refused
+from hvgui.gui.model.lab_questions import LabQuestions
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.fix_question import fix_question
-from hvgui.gui.widgets.worker_thread import LabQuestions
 from hvgui.lab.health.plan_fixes import fixes_and_ways, may_have_fixes
 from hvgui.lab.messages.frames import Receipt
 from hvgui.requests.health.report import HealthFinding, HealthFix, HealthReport

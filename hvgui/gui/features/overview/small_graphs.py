@@ -24,13 +24,13 @@ from hvgui.gui.graphs.axes import Quantity
 from hvgui.gui.graphs.ring_buffers import GAP_SECONDS, RowRing, Series, gap_moments, with_breaks
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.cluster_view import ClusterView, is_unavailable
+from hvgui.gui.model.lab_questions import LabQuestions
 from hvgui.gui.model.labels.states import part_of
 from hvgui.gui.model.terms import is_simulated
 from hvgui.gui.model.undo import holds_until
 from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import hbox
-from hvgui.gui.widgets.worker_thread import LabQuestions
 from hvgui.lab.messages.frames import FigureHistory, Frame
 
 _MIN_SECONDS, _MAX_SECONDS = 10.0, 180.0

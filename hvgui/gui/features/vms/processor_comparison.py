@@ -15,11 +15,11 @@ from hvgui.cluster.values.units import format_bytes, format_rate
 from hvgui.gui.graphs.bar_chart import BarChart, BarStyle, ChartBar
 from hvgui.gui.graphs.colors import ColorRole
 from hvgui.gui.model.bridge import Bridge
+from hvgui.gui.model.lab_questions import LabQuestions
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.answer_view import AnswerView
 from hvgui.gui.widgets.dialogs import Page
 from hvgui.gui.widgets.forms.fields import check_box
-from hvgui.gui.widgets.worker_thread import LabQuestions
 
 _BARS = BarStyle(19, 14, label_width=170, text_width=110, min_width=460, min_height=198)
 

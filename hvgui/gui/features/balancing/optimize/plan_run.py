@@ -19,12 +19,12 @@ from hvgui.cluster.results.balance_plan import BalancePlan, PlannedMove
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import format_clock
 from hvgui.gui.model.bridge import Bridge
+from hvgui.gui.model.lab_questions import LabQuestions
 from hvgui.gui.model.labels import vms
 from hvgui.gui.model.labels.nodes import node_state
 from hvgui.gui.model.labels.vms import vm_status
 from hvgui.gui.model.request_tracking import RequestTracker, TrackedRequest
 from hvgui.gui.style.translate import counted, tr
-from hvgui.gui.widgets.worker_thread import LabQuestions
 from hvgui.lab.forecasts.balancing import LoadBasis, Wish, request_for_move
 from hvgui.lab.messages.frames import Opening
 from hvgui.requests.core.problems import blockers, vm_names

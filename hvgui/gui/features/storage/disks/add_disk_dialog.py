@@ -29,6 +29,7 @@ from hvgui.gui.graphs.history import history_of
 from hvgui.gui.graphs.job_bands import job_bands
 from hvgui.gui.graphs.live_chart import Curve, LiveChart
 from hvgui.gui.graphs.plot import EMPTY_LINE
+from hvgui.gui.model.labels.jobs import format_time_left, solve_first
 from hvgui.gui.model.measured import jobs_of, running_job_text, silence_text
 from hvgui.gui.style.layout_items import add_layout
 from hvgui.gui.style.plain_text import without_mnemonic
@@ -36,7 +37,7 @@ from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.controls import Label, WrappedLabel, hbox, spring, vbox
 from hvgui.gui.widgets.forms.request_page import VmWatch
-from hvgui.gui.widgets.live_dialog import LiveDialog, format_time_left, solve_first
+from hvgui.gui.widgets.live_dialog import LiveDialog
 from hvgui.lab.forecasts.forecast_text import will_fail
 from hvgui.lab.forecasts.preview import DiskMetric, PreviewQuestion
 from hvgui.requests.checks.disk_plan import DiskPlan

@@ -37,7 +37,7 @@ from hvgui.gui.widgets.forms.fields import Field, check_box, choice, number, opt
 from hvgui.gui.widgets.forms.lists import text_listing
 from hvgui.gui.widgets.forms.quantity_field import SIZE, QuantityField
 from hvgui.gui.widgets.forms.request_page import RequestPage
-from hvgui.gui.widgets.live_dialog import Section
+from hvgui.gui.widgets.forms.section import Section
 from hvgui.requests.checks.disk_plan import DiskPlan, available_problems
 from hvgui.requests.core.problems import Problem, blockers
 from hvgui.requests.core.request import Request

@@ -23,6 +23,7 @@ from hvgui.gui.graphs.axes import Quantity
 from hvgui.gui.graphs.history import history_of
 from hvgui.gui.graphs.live_chart import Curve, LiveChart
 from hvgui.gui.graphs.plot import EMPTY_LINE
+from hvgui.gui.model.labels.jobs import format_time_left, solve_first
 from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.style.layout_items import add_layout
 from hvgui.gui.style.plain_text import escape_mnemonic
@@ -31,7 +32,7 @@ from hvgui.gui.widgets.controls import Explanation, Label, WrappedLabel, push_bu
 from hvgui.gui.widgets.forms.fields import check_box, choice, quantity
 from hvgui.gui.widgets.forms.quantity_field import SIZE, larger_size
 from hvgui.gui.widgets.forms.request_page import RequestPage, VmWatch
-from hvgui.gui.widgets.live_dialog import LiveDialog, format_time_left, solve_first
+from hvgui.gui.widgets.live_dialog import LiveDialog
 from hvgui.lab.forecasts.forecast_text import will_fail
 from hvgui.lab.forecasts.preview import DiskMetric, PreviewQuestion
 from hvgui.requests.checks.disk_plan import slot_text

@@ -49,6 +49,7 @@ from hvgui.gui.graphs.history import StoredMetrics, history_of
 from hvgui.gui.graphs.job_bands import job_bands
 from hvgui.gui.graphs.live_chart import Curve, LiveChart
 from hvgui.gui.graphs.plot import EMPTY_LINE, Line
+from hvgui.gui.model.labels.jobs import solve_first
 from hvgui.gui.model.labels.vms import is_imported
 from hvgui.gui.model.measured import running_job_text, silence_text
 from hvgui.gui.model.objects import Kind, vm_ref
@@ -59,7 +60,7 @@ from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.answer_view import AnswerView
 from hvgui.gui.widgets.controls import push_button, vbox, with_name
-from hvgui.gui.widgets.live_dialog import LiveDialog, solve_first
+from hvgui.gui.widgets.live_dialog import LiveDialog
 from hvgui.gui.widgets.progress import StepBar
 from hvgui.lab.messages.frames import Frame
 from hvgui.lab.messages.measured_work import MeasuredJob

@@ -47,8 +47,8 @@ from hvgui.gui.widgets.controls import Explanation, Label, hbox, push_button, sp
 from hvgui.gui.widgets.forms.choices import Choice, choices_of
 from hvgui.gui.widgets.forms.fields import Field, check_box, choice, number, text
 from hvgui.gui.widgets.forms.form_page import FormPage, add_row, rows_layout
+from hvgui.gui.widgets.forms.section import Section
 from hvgui.gui.widgets.host_rating import stars_text
-from hvgui.gui.widgets.live_dialog import Section
 from hvgui.requests.checks.new_vm_checks import LONGEST_NAME, all_disks, needs_of, spelling_problems
 from hvgui.requests.core.problems import Problem, blockers
 from hvgui.requests.vms.import_and_clone import copy_problem, memory_warnings

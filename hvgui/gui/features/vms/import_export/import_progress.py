@@ -19,6 +19,7 @@ from hvgui.cluster.values.ids import LunId
 from hvgui.cluster.values.units import format_bytes, format_seconds, in_seconds
 from hvgui.gui.features.vms.import_export.import_plan import CopyDraft, CopyPlan, PlannedCopy, are_linux
 from hvgui.gui.model.bridge import Bridge
+from hvgui.gui.model.labels.jobs import format_time_left
 from hvgui.gui.model.labels.remarks import remarks_of
 from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.model.request_tracking import RequestTracker, TrackedRequest
@@ -26,7 +27,6 @@ from hvgui.gui.style.icons import icon
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import hbox, push_button, spring, vbox
 from hvgui.gui.widgets.forms.lists import listing
-from hvgui.gui.widgets.live_dialog import format_time_left
 from hvgui.gui.widgets.progress import BarStep
 from hvgui.lab.forecasts.forecast_text import will_fail
 from hvgui.lab.forecasts.preview import Metric, Preview, PreviewQuestion

@@ -24,6 +24,7 @@ from hvgui.gui.features.vms.memory.simulated_demand import SimulatedDemand, usua
 from hvgui.gui.features.vms.memory.verdict import Verdict
 from hvgui.gui.model.bridge import WantedRehearsal, why_refused
 from hvgui.gui.model.cluster_view import Refresh
+from hvgui.gui.model.labels.jobs import solve_first
 from hvgui.gui.model.labels.vms import vm_status
 from hvgui.gui.model.measured import jobs_of, running_job_text
 from hvgui.gui.style.icons import pixmap
@@ -33,7 +34,7 @@ from hvgui.gui.widgets.controls import Explanation, Label, WrappedLabel, hbox, p
 from hvgui.gui.widgets.forms.fields import Field, check_box, choice, memory_size, number
 from hvgui.gui.widgets.forms.form_page import FormPage
 from hvgui.gui.widgets.forms.request_page import VmWatch
-from hvgui.gui.widgets.live_dialog import LiveDialog, solve_first
+from hvgui.gui.widgets.live_dialog import LiveDialog
 from hvgui.lab.messages.frames import Receipt
 from hvgui.requests.core.problems import Problem, Severity, blockers
 from hvgui.requests.core.request import Request

@@ -39,12 +39,12 @@ from hvgui.gui.graphs.live_chart import Curve, LimitLine, LiveChart
 from hvgui.gui.graphs.plot import EMPTY_LINE, Line, ShadedBand, value_at
 from hvgui.gui.graphs.ring_buffers import Series
 from hvgui.gui.model.labels.states import metric_value
+from hvgui.gui.model.live_preview import LivePreview
 from hvgui.gui.model.measured import jobs_of
 from hvgui.gui.style.accessibility import set_accessible_role
 from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import FontSizedWidget, Label, WrappedLabel, spring, vbox
-from hvgui.gui.widgets.live_dialog import LivePreview
 from hvgui.lab.forecasts.preview import Metric, PreviewQuestion
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.core.request import Request

@@ -10,17 +10,21 @@ from msgspec.structs import replace
 from PySide6.QtWidgets import QLabel, QStyleOptionComboBox
 
 from hvgui.cluster.records.vm_settings import LoadCurve
+from hvgui.cluster.results.brief import Brief
+from hvgui.cluster.results.rating import Rating
 from hvgui.gui.graphs.axes import Quantity
 from hvgui.gui.graphs.colors import ColorRole
 from hvgui.gui.graphs.history import history_of
 from hvgui.gui.graphs.live_chart import Curve, LimitLine, LiveChart
+from hvgui.gui.jobs.dialog import JobDialog
+from hvgui.gui.jobs.draft import Draft
+from hvgui.gui.jobs.job import Job
+from hvgui.gui.model.lab_questions import LabQuestions
 from hvgui.gui.style.icons import pixmap
 from hvgui.gui.widgets.forms.choices import Choice, ChoiceBox
 from hvgui.gui.widgets.forms.fields import check_box, number
 from hvgui.gui.widgets.forms.request_page import RequestPage
-from hvgui.gui.widgets.live_dialog import LiveDialog, Section
-from hvgui.gui.widgets.progress import BarStep, StepBar
-from hvgui.gui.widgets.worker_thread import LabQuestions
+from hvgui.gui.widgets.forms.section import Section
 from hvgui.lab.forecasts.preview import PreviewQuestion
 from hvgui.requests.vms.memory_and_processors import SetLoad
 from live_dialogs import assert_in_view, assert_moves, last_value, pause
@@ -29,9 +33,23 @@ from user_actions import press
 SAMPLE = "small-business"
 
 
-class LoadDialog(LiveDialog):
+class LoadJob(Job[Draft]):
+    empty_draft = Draft()
+    send_text = "&Apply"
+    cancel_text = "Cancel"
+    again_text = "Change again"
+
+    @property
+    def metric(self):
+        return ("vm_cpu_wanted_share", self.vms[0])
+
+    def question(self):
+        return PreviewQuestion(self.draft.requests, (self.metric,))
+
+
+class LoadDialog(JobDialog[LoadJob]):
     def __init__(self, context):
-        self.vm = vm = next(one for one in context.cluster.vms.values() if one.is_running)
+        self.vm = vm = next(vm for vm in context.cluster.vms.values() if vm.is_running)
         self.level = number("level", "Load", 90, (0, 100))
         self.section = Section("More options", "more", (check_box("seldom", "Seldom needed", False),))
 
@@ -39,27 +57,28 @@ class LoadDialog(LiveDialog):
             return (SetLoad(vm.id, replace(vm.load, cpu=LoadCurve(level=self.level.value / 100))),)
 
         page = RequestPage(context, "Set load", (self.level, self.section), requests, name="load", verb="&Apply")
-        super().__init__(context.parent, context.bridge, page)
-        self.wanted = ("vm_cpu_wanted_share", vm.id)
-        self.chart, self.steps = LiveChart("Load", Quantity.SHARE), StepBar()
-        self.pictures.addWidget(self.steps)
-        self.pictures.addWidget(self.chart, 1)
+        self.chart = LiveChart("Load", Quantity.SHARE)
+        super().__init__(context, LoadJob(context.bridge, (vm.id,)), page, self.chart)
 
-    def redraw(self):
-        self.forecast.ask(PreviewQuestion(self.page.requests(), (self.wanted,)))
-        times, _, wanted, *_ = history_of(self.bridge).vm_series(self.vm.id, self.now_seconds - 180)
-        curve = Curve("Load", ColorRole.MAIN, (times, wanted), self.forecast.line(self.wanted), filled=True)
+    def read_draft(self):
+        return Draft(requests=self.page.requests())
+
+    def brief(self):
+        return Brief("The load will change.", Rating.GOOD)
+
+    def draw(self):
+        job = self.job
+        times, _, wanted, *_ = history_of(self.bridge).vm_series(self.vm.id, job.now_seconds - 180)
+        curve = Curve("Load", ColorRole.MAIN, (times, wanted), job.forecast.line(job.metric), filled=True)
         limits = (LimitLine(1.0, "Maximum"),)
-        self.chart.show_curves((curve,), self.now_seconds, began_seconds=self.began_seconds, limits=limits)
-        self.steps.show_steps((BarStep("Check", 1, 1.0), BarStep("Copy", 100, 0.4, "18 GB"), BarStep("Start", 20)))
-        self.verdict.show_message("The load will change.", "good")
+        self.chart.show_curves((curve,), job.now_seconds, began_seconds=job.began_seconds, limits=limits)
 
 
 @pytest.fixture
 def dialog(qtbot, app):
     made = LoadDialog(app.window.context)
     made.show()
-    qtbot.waitUntil(lambda: made.forecast.is_current)
+    qtbot.waitUntil(lambda: made.job.forecast.is_current)
     yield made
     made.reject()
 
@@ -67,26 +86,26 @@ def dialog(qtbot, app):
 def test_main_button_starts_the_clock_and_the_solid_line_grows_over_the_forecast(qtbot, dialog):
     assert_in_view(qtbot, dialog, dialog.chart)
     assert "paused" in dialog.buttons.reason.text()
-    times, forecast = dialog.forecast.line(dialog.wanted)
+    times, forecast = dialog.job.forecast.line(dialog.job.metric)
     dialog.bridge.session.set_speed(10)
     press(qtbot, dialog)
     assert_moves(qtbot, dialog.chart)
-    qtbot.waitUntil(lambda: dialog.now_seconds > dialog.began_seconds + 2)
+    qtbot.waitUntil(lambda: dialog.job.now_seconds > dialog.job.began_seconds + 2)
     pause(qtbot, dialog)
     assert dialog.isVisible()
-    assert np.array_equal(dialog.forecast.line(dialog.wanted)[0], times)
+    assert np.array_equal(dialog.job.forecast.line(dialog.job.metric)[0], times)
     assert last_value(dialog.chart, "Load") == pytest.approx(forecast[-1]) == pytest.approx(0.9)
-    assert all(at >= dialog.now_seconds for at in dialog.chart.drawing.lines[1][0])
+    assert all(at >= dialog.job.now_seconds for at in dialog.chart.drawing.lines[1][0])
 
 
 def test_forecast_of_other_values_is_dropped_when_the_main_button_comes_first(qtbot, dialog):
     dialog.level.value = 20
     dialog.redraw()
-    assert not dialog.forecast.is_current
-    assert dialog.forecast.is_coming
+    assert not dialog.job.forecast.is_current
+    assert dialog.job.forecast.is_coming
     press(qtbot, dialog)
-    assert dialog.forecast.preview is None
-    assert not dialog.forecast.is_coming
+    assert dialog.job.forecast.preview is None
+    assert not dialog.job.forecast.is_coming
 
 
 @pytest.mark.parametrize(("second", "expected"), [("B", [("B", "new")]), ("A", [("A", "old"), ("A", "new")])])

@@ -1,0 +1,218 @@
+"""The dialog of a job. It passes the form's draft to the job, and shows what the job says. It decides nothing."""
+
+from __future__ import annotations
+
+from functools import partial
+from typing import Any, Generic, TypeVar
+
+from msgspec.structs import replace
+from PySide6.QtCore import Qt
+from PySide6.QtGui import QShowEvent
+from PySide6.QtWidgets import QWidget
+from shiboken6 import isValid
+
+from hvgui.cluster.results.brief import Brief, Detail
+from hvgui.gui.commands.context import CommandContext
+from hvgui.gui.jobs.button_row import JobButtons
+from hvgui.gui.jobs.draft import Draft
+from hvgui.gui.jobs.job import Job
+from hvgui.gui.jobs.keys import HistoryKeys
+from hvgui.gui.jobs.offers import TRY_AGAIN, offers_of
+from hvgui.gui.jobs.phase import JobPhase
+from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.dialogs import Page
+from hvgui.gui.widgets.graph_dialog import FORM_WIDTH, GraphDialog
+from hvgui.requests.conditions.condition import Fix
+from hvgui.requests.core.request import Request, vm_name
+
+J = TypeVar("J", bound=Job[Any])
+
+
+class JobDialog(GraphDialog, Generic[J]):
+    """Closing it cancels nothing. The page emits `changed` whenever `read_draft` has something new."""
+
+    def __init__(
+        self, context: CommandContext, job: J, page: Page, graphs: QWidget, form_width: int = FORM_WIDTH
+    ) -> None:
+        super().__init__(context.parent, page, graphs, form_width)
+        self.context = context
+        self.job = job
+        self.bridge = job.bridge
+        self._is_open = False
+        self._vm_names = [vm_name(job.cluster, vm) for vm in job.vms[:1]]
+        self._shown_draft: Draft | None = None
+        self._what_was_checked = Detail("", ())
+        self._fixes: dict[str, Fix | None] = {}
+        """The remedies for the shown draft, by the code of their problem."""
+        self.buttons = JobButtons(self)
+        self.buttons.reserve_width(tr(text) for text in (job.send_text, job.again_text, TRY_AGAIN))
+        self.buttons.main.clicked.connect(self.accept)
+        self.buttons.real_step.clicked.connect(job.venue.ask_for_real_step)
+        self.buttons.stop.clicked.connect(self._cancel_job)
+        self.buttons.skip.clicked.connect(job.skip_ahead)
+        self.lay_out(self.buttons)
+
+    # What each kind of dialog adds
+
+    def read_draft(self) -> Draft:
+        """Return what the form asks for."""
+        raise NotImplementedError
+
+    def brief(self) -> Brief:
+        """Return the job's answer for its phase."""
+        raise NotImplementedError
+
+    def draw(self) -> None:
+        """Update the graphs, and whatever else follows the job."""
+        raise NotImplementedError
+
+    def show_phase(self) -> None:
+        """Adapt the page to the job's phase. It's called at first, and after each change of the phase."""
+        self.page.setEnabled(self.job.phase is JobPhase.DRAFTING)
+
+    def reset_form(self, *, was_done: bool) -> None:
+        """Prepare the form for another job. If the last one `was_done`, its names and places are taken."""
+
+    def fill_form(self, request: Request) -> None:
+        """Set the fields to the request that a remedy proposes instead."""
+        raise NotImplementedError
+
+    def remedy_for(self, brief: Brief) -> Fix | None:
+        """Return the remedy for the problem that the answer leads with."""
+        if brief.code not in self._fixes:
+            self._fixes[brief.code] = self.job.draft.fix_for(self.job.cluster, brief.code)
+        return self._fixes[brief.code]
+
+    # From the user to the job
+
+    def _take_draft(self) -> None:
+        if self._can_show_job and self.job.phase is JobPhase.DRAFTING:
+            self.job.set_draft(self.read_draft())
+
+    def accept(self) -> None:
+        """Send the draft, or go from the result back to the form. The dialog stays open."""
+        if self.job.phase is JobPhase.DRAFTING:
+            self.job.send()
+        else:
+            self.job.start_over()
+
+    def _cancel_job(self) -> None:
+        self.job.cancel(self.job.parts)
+
+    def apply_fix(self, fix: Fix) -> None:
+        """Change the lab or the form as a remedy says. For a real cluster, the window offers a lab instead."""
+        self._focus_for_phase()
+        self.bridge.submit_all(fix.first, starts_clock=True)
+        if fix.instead is not None:
+            self.fill_form(fix.instead)
+
+    # From the job to the user
+
+    @property
+    def _can_show_job(self) -> bool:
+        return self._is_open and not self.job.has_lost_its_vms
+
+    def redraw(self) -> None:
+        if not self._can_show_job:
+            return
+        self.draw()
+        self._show_answer()
+
+    def _take_change(self) -> None:
+        """The buttons follow at once, so that a click never meets an outdated one. The graphs can wait."""
+        if self._can_show_job:
+            self.show_buttons()
+            self.redraw_soon()
+
+    def show_buttons(self) -> None:
+        """Update the bottom row."""
+        self.buttons.show_offers(offers_of(self.job))
+        is_drafting = self.job.phase is JobPhase.DRAFTING
+        if is_drafting and self.job.draft is not self._shown_draft:
+            self._describe_draft(self.job.draft)
+        has_sent_commands = self.job.phase.is_over and self.job.draft is self._shown_draft
+        self.buttons.powershell.setVisible(is_drafting or has_sent_commands)
+
+    def _describe_draft(self, draft: Draft) -> None:
+        self._shown_draft = draft
+        self._fixes.clear()
+        self.buttons.powershell.show_commands(draft.commands(self.job.cluster))
+        if not draft.is_checking:  # Or the link would flicker with each key.
+            self._what_was_checked = draft.what_was_checked(self.job.cluster)
+
+    def _show_answer(self) -> None:
+        brief = self.job.status() or self.brief()
+        fix = None
+        if self.job.phase is JobPhase.DRAFTING and not self.job.why_frozen():
+            fix = self.remedy_for(brief)
+            if self._what_was_checked.lines:
+                brief = replace(brief, details=(self._what_was_checked, *brief.details))
+        if brief != self.answer.brief:
+            self.answer.show_brief(brief)
+        if fix is None:
+            self.verdict.withdraw_remedy()
+        else:
+            self.verdict.offer_remedy(fix.label, partial(self.apply_fix, fix))
+
+    def _take_phase(self) -> None:
+        if not self._can_show_job:
+            return
+        if self.job.phase is JobPhase.SENT:
+            self._focus_for_phase()
+        self.show_phase()
+
+    def _return_to_form(self, was_done: bool) -> None:
+        if self._can_show_job:
+            self.reset_form(was_done=was_done)
+            self._take_draft()
+            self._focus_for_phase()
+
+    def _focus_for_phase(self) -> None:
+        first_field = self.page.first_field()
+        if self.job.phase is JobPhase.DRAFTING and first_field is not None:
+            first_field.setFocus(Qt.FocusReason.TabFocusReason)
+        else:
+            self.buttons.cancel.setFocus()
+
+    # Opening and closing
+
+    def prepare(self) -> None:
+        self._is_open = True
+        self._take_draft()
+        self.job.watch()
+        super().prepare()
+        self.page.changed.connect(self._take_draft)
+        self.job.changed.connect(self._take_change)
+        self.job.phase_changed.connect(self._take_phase)
+        self.job.started_over.connect(self._return_to_form)
+        self.bridge.cluster_changed.connect(self._close_if_vms_are_gone)
+        self.bridge.world_replaced.connect(self._close_if_vms_are_gone)
+        self.bridge.destroyed.connect(self._close_with_lab)
+        if self.context.past is not None:
+            HistoryKeys(self, self.context.past)
+        self.show_phase()
+        self.show_buttons()
+
+    def showEvent(self, event: QShowEvent) -> None:
+        """Focus the first field, or Close if there is no form."""
+        super().showEvent(event)
+        if not event.spontaneous():
+            self._focus_for_phase()
+
+    def _close_if_vms_are_gone(self) -> None:
+        if self._is_open and self.job.has_lost_its_vms:
+            words = "'{dialog}' was closed because {vm} is no longer in the cluster."
+            self.context.window.show_message(tr(words, dialog=self.windowTitle(), vm=self._vm_names[0]))
+            self.close_at_once()
+
+    def _close_with_lab(self) -> None:
+        self._is_open = False  # The job is deleted with its lab.
+        self.close_at_once()
+
+    def done(self, result: int) -> None:
+        """Leave the job to itself."""
+        was_open = self._is_open
+        self._is_open = False
+        if was_open and isValid(self.job):
+            self.job.unwatch()
+        super().done(result)

@@ -1,0 +1,80 @@
+"""What a form asks for, as a value. It's all that a job knows of its form."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from typing import NamedTuple
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.results.brief import Detail
+from hvgui.gui.style.translate import tr
+from hvgui.requests.conditions.checked import check_conditions, checked_detail, fix_for
+from hvgui.requests.conditions.condition import Fix
+from hvgui.requests.core.problems import Problem
+from hvgui.requests.core.request import Request
+
+_MAX_LISTED_CHECKS = 100
+"""Going through the conditions of more requests would hold up the window."""
+
+
+class CheckedRequest(NamedTuple):
+    """A request with the result of its `check`."""
+
+    request: Request
+    problems: tuple[Problem, ...]
+
+
+@dataclass(frozen=True, kw_only=True)
+class Draft:
+    """Each kind of job adds what its answer and its graphs need, with defaults."""
+
+    requests: tuple[Request, ...] = ()
+    """What the main button sends, in this order."""
+    then: tuple[Request, ...] = ()
+    """Each of these is sent when the `requests` for its VM have succeeded, such as a change that needs the VM off."""
+    checks: tuple[CheckedRequest, ...] = ()
+    """Everything that was checked, including what is refused and therefore isn't among the requests."""
+    obstacle: str = ""
+    """Why the main button is disabled."""
+    is_checking: bool = False
+    """Whether the form has changed, and its checks are yet to come."""
+    why_only_in_lab: str = ""
+    """Why a real cluster can't do this, if the requests alone don't tell."""
+    confirmation_text: str = ""
+    """What the confirmation of a real step proposes in its field."""
+
+    @property
+    def all_requests(self) -> tuple[Request, ...]:
+        """The requests in the order in which they are sent."""
+        return self.requests + self.then
+
+    @property
+    def problems(self) -> tuple[Problem, ...]:
+        """The problems of all checks."""
+        return tuple(problem for check in self.checks for problem in check.problems)
+
+    def commands(self, cluster: Cluster) -> tuple[str, ...]:
+        """Return the PowerShell that does the same."""
+        if self.obstacle:
+            return ()
+        return tuple(request.powershell(cluster) for request in self.all_requests)
+
+    def what_was_checked(self, cluster: Cluster) -> Detail:
+        """Return the link that lists the job's conditions, each with its worst state."""
+        troubled_first = sorted(self.checks, key=lambda check: not check.problems)
+        conditions = []
+        for request, problems in troubled_first[:_MAX_LISTED_CHECKS]:
+            conditions += check_conditions(cluster, request, problems)
+        detail = checked_detail(conditions)
+        if len(self.checks) <= _MAX_LISTED_CHECKS:
+            return detail
+        limit = tr("All VMs were checked, but this list only covers {count} of them.", count=_MAX_LISTED_CHECKS)
+        return Detail(detail.link, (limit, *detail.lines))
+
+    def fix_for(self, cluster: Cluster, code: str) -> Fix | None:
+        """Return the remedy for the first problem with this code."""
+        for request, problems in self.checks:
+            for problem in problems:
+                if problem.code == code:
+                    return fix_for(cluster, request, problem)
+        return None

@@ -1,0 +1,358 @@
+"""A job from its draft to its result. It has no widgets, and goes on when its dialog is closed."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from typing import TYPE_CHECKING, Any, ClassVar, Generic, Self, TypeVar
+
+from PySide6.QtCore import QObject, Signal
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.tasks import Task, TaskKind
+from hvgui.cluster.results.brief import Brief
+from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.values.ids import VmId
+from hvgui.cluster.values.units import NANOSECONDS, in_seconds, nanoseconds
+from hvgui.gui.jobs.draft import Draft
+from hvgui.gui.jobs.lab_venue import LabVenue
+from hvgui.gui.jobs.part import JobPart
+from hvgui.gui.jobs.phase import JobPhase, phase_of_whole
+from hvgui.gui.jobs.venue import Venue
+from hvgui.gui.model.cancellations import cancellation_of
+from hvgui.gui.model.live_preview import LivePreview
+from hvgui.gui.model.undo import reason_of
+from hvgui.gui.style.translate import tr
+from hvgui.requests.core.request import Request, vm_name
+
+if TYPE_CHECKING:
+    from hvgui.gui.model.bridge import Bridge
+    from hvgui.lab.forecasts.preview import PreviewQuestion
+    from hvgui.lab.messages.frames import Frame
+
+D = TypeVar("D", bound=Draft)
+
+_MAX_FINISHED_JOBS = 10
+"""So many are kept with their forecasts. An older one is made anew from its task."""
+
+
+class Job(QObject, Generic[D]):
+    """Belongs to the lab's bridge. Each kind of job sets the values below, and says what to forecast in `question`."""
+
+    empty_draft: D
+    """The draft until a form has given one. A job that was made from a task keeps it."""
+    task_kinds: ClassVar[tuple[TaskKind, ...]] = ()
+    """The tasks that such a job can be made from."""
+    send_text: ClassVar[str]
+    cancel_text: ClassVar[str]
+    again_text: ClassVar[str]
+    """The button that leads from the result back to the form."""
+    keeps_sent_forecast: ClassVar[bool] = True
+    """Whether the forecast stays as it was when the job was sent, so that the result can be compared with it."""
+
+    changed = Signal()
+    """Emitted when anything that a dialog shows may have changed."""
+    phase_changed = Signal()
+    started_over = Signal(bool)
+    """Emitted when it's a draft again, with whether the work before was done and remains so."""
+
+    def __init__(self, bridge: Bridge, vms: tuple[VmId, ...] = ()) -> None:
+        """`vms`: the VMs that it changes. A job that creates VMs has none."""
+        super().__init__(bridge)
+        self.bridge = bridge
+        self.vms = vms
+        self.phase = JobPhase.DRAFTING
+        self.draft = self.empty_draft
+        self.parts: tuple[JobPart, ...] = ()
+        """One for each of the draft's requests, once they are sent."""
+        self.began_ns: int | None = None
+        self.is_watched = False
+        """Whether a dialog shows it. Only then is anything forecast."""
+        self._crash_message = ""
+        self.forecast = LivePreview(bridge, self)
+        self.venue = _venue_for(self)
+        self.forecast.changed.connect(self.changed)
+        bridge.frame_arrived.connect(self._take_frame)
+
+    @classmethod
+    def of_task(cls, bridge: Bridge, task: Task) -> Self:
+        """Return a job for a running or finished task, whoever has started it."""
+        job = cls(bridge, (task.vm,))
+        job.adopt(task)
+        return job
+
+    # What each kind of job adds
+
+    def question(self) -> PreviewQuestion | None:
+        """Return what to forecast in the current phase. It isn't asked while the forecast that was sent is kept."""
+        raise NotImplementedError
+
+    def follow(self, frame: Frame) -> None:
+        """Note what the graphs need of a frame, from sending to the end. It's also called without a dialog."""
+
+    def phase_of_parts(self) -> JobPhase:
+        """Return the phase. A job that goes on after its tasks, such as with the start of a VM, adds that here."""
+        return phase_of_whole(part.phase for part in self.parts)
+
+    @property
+    def verb(self) -> str:
+        """The text of the button that sends the draft."""
+        return tr(self.send_text)
+
+    @property
+    def has_measurements(self) -> bool:
+        """Whether its answer describes the readings of a real cluster, which say more than the state of the step."""
+        return False
+
+    # Drafting
+
+    def set_draft(self, draft: D) -> None:
+        """Take what the form asks for. Once the job is sent, its draft stays as it was."""
+        if self.phase is JobPhase.DRAFTING:
+            self.draft = draft
+            self.update()
+
+    def why_frozen(self) -> str:
+        """Return why nothing can be sent or canceled at the moment, or an empty string."""
+        if self._crash_message:
+            return tr("The simulation has stopped.")
+        return reason_of(self.bridge.timeline)
+
+    def why_not_send(self) -> str:
+        """Return why the draft can't be sent, or an empty string."""
+        if reason := self.why_frozen():
+            return reason
+        if self.phase is not JobPhase.DRAFTING:
+            return tr("This was already sent.")
+        if self.draft.is_checking:
+            return tr("Checking...")
+        if self.draft.obstacle:
+            return self.draft.obstacle
+        if not self.draft.requests:
+            return tr("Nothing has been changed.")
+        return ""
+
+    # From one phase to the next
+
+    def send(self) -> None:
+        """Carry out the draft in the lab. For a real cluster, that is a new lab of this moment."""
+        if not self.why_not_send():
+            self.venue.run_in_lab()
+
+    def begin(self, draft: D) -> None:
+        """Leave the draft behind. The venue calls this as it sends the requests."""
+        self.draft = draft
+        first_parts = [self._part_for(request, is_held_back=False) for request in draft.requests]
+        later_parts = [self._part_for(request, is_held_back=True) for request in draft.then]
+        self.parts = (*first_parts, *later_parts)
+        self.began_ns = self.bridge.time_ns
+        self.forecast.hold(self.now_seconds)
+        self.update()
+
+    def _part_for(self, request: Request, *, is_held_back: bool) -> JobPart:
+        vm: VmId | None = getattr(request, "vm", None)
+        name = ""
+        if vm is not None:
+            name = vm_name(self.cluster, vm)
+        return JobPart(request, vm, name, is_held_back=is_held_back)
+
+    def adopt(self, task: Task) -> None:
+        """Follow a task that was started elsewhere, such as by a drag, a drain or another administrator."""
+        part = JobPart(None, task.vm, "")
+        part.take_task(task, self.bridge.task_log.vm_name_of(task))
+        self.draft = self.empty_draft
+        self.parts = (part,)
+        self.began_ns = task.asked_ns
+        self.forecast.ask(None)
+        self.update()
+
+    def why_not_cancel(self, parts: Iterable[JobPart]) -> str:
+        """Return why none of these parts can be canceled, or an empty string."""
+        if reason := self.why_frozen():
+            return reason
+        reason = tr("Nothing is in progress that can be canceled.")
+        for cancellation in self._cancellations(parts):
+            reason = self.venue.objection_to(cancellation)
+            if not reason:
+                break
+        return reason
+
+    def cancel(self, parts: Iterable[JobPart]) -> None:
+        """Cancel those of the parts that can still be canceled."""
+        possible = [request for request in self._cancellations(parts) if not self.venue.objection_to(request)]
+        if possible and not self.why_frozen():
+            self.venue.cancel(possible)
+
+    def _cancellations(self, parts: Iterable[JobPart]) -> Iterable[Request]:
+        for part in parts:
+            if part.task is None or part.task.state.has_ended:
+                continue
+            cancellation = cancellation_of(part.task)
+            if cancellation is not None:
+                yield cancellation
+
+    def start_over(self) -> None:
+        """Go from the result back to the form."""
+        if self.phase.is_over:
+            self._return_to_draft(was_done=any(part.phase is JobPhase.DONE for part in self.parts))
+
+    def take_undo(self) -> None:
+        """Go back to the form, because the lab has returned to a moment before the job."""
+        self._return_to_draft(was_done=False)
+
+    def _return_to_draft(self, *, was_done: bool) -> None:
+        self.venue.forget()
+        self.draft = self.empty_draft
+        self.parts = ()
+        self.began_ns = None
+        self.forecast.release()
+        self.forecast.ask(None)
+        self._enter(JobPhase.DRAFTING)
+        self.started_over.emit(was_done)
+        self.update()
+
+    # Keeping up to date
+
+    def update(self) -> None:
+        """Work out the phase, and ask for the forecast that belongs to it."""
+        self.venue.update_parts()
+        phase = self.phase_of_parts()
+        if phase.is_active and self._crash_message:
+            phase = JobPhase.UNKNOWN
+        self._enter(phase)
+        self._ask_for_forecast()
+        self.changed.emit()
+
+    def _enter(self, phase: JobPhase) -> None:
+        if phase is self.phase:
+            return
+        is_forecast_kept = self.keeps_sent_forecast and self.forecast.preview is not None
+        if self.phase is JobPhase.SENT and not is_forecast_kept:
+            self.forecast.release()
+        self.phase = phase
+        self.phase_changed.emit()
+
+    def _ask_for_forecast(self) -> None:
+        if self.forecast.held_seconds is not None:
+            return
+        if self.is_watched and not self.why_frozen() and not self.has_lost_its_vms:
+            self.forecast.ask(self.question())
+        else:
+            self.forecast.ask(None)
+
+    def _take_frame(self, frame: Frame) -> None:
+        for event in frame.events:
+            if event.code == "engine-crash":
+                self._crash_message = event.message
+        if self.phase.is_active and not self.bridge.is_in_past:
+            self.venue.update_parts()
+            self._take_progress(frame)
+            self.follow(frame)
+        if self.is_watched:
+            self._make_way_for_running_task()
+        if self.is_watched or self.phase.is_active or frame.opening is not None:
+            self.update()
+
+    def _take_progress(self, frame: Frame) -> None:
+        progress_by_task = {progress.task: progress for progress in frame.migrations}
+        for part in self.parts:
+            if part.task is not None and part.task.id in progress_by_task:
+                part.progress = progress_by_task[part.task.id]
+
+    def _make_way_for_running_task(self) -> None:
+        """While the VM has a task of this kind, such as after a redo, the form could only say that it's busy."""
+        if self.phase is not JobPhase.DRAFTING or len(self.vms) != 1 or self.bridge.is_in_past:
+            return
+        task = self.bridge.task_log.latest(self.vms[0], self.task_kinds)
+        if task is not None and not task.state.has_ended:
+            self.adopt(task)
+
+    # With and without a dialog
+
+    def watch(self) -> None:
+        """Start forecasting, because a dialog shows the job."""
+        self.is_watched = True
+        self._make_way_for_running_task()
+        self.update()
+
+    def unwatch(self) -> None:
+        """Go on in the background. A draft is discarded."""
+        self.is_watched = False
+        self._ask_for_forecast()
+        if self.phase is JobPhase.DRAFTING:
+            self.deleteLater()
+        idle_jobs = [job for job in jobs_in(self.bridge) if not job.is_watched and not job.phase.is_active]
+        for job in idle_jobs[:-_MAX_FINISHED_JOBS]:
+            job.deleteLater()
+
+    # What the answer and the graphs read
+
+    @property
+    def cluster(self) -> Cluster:
+        """The cluster at the moment that is shown."""
+        return self.bridge.cluster
+
+    @property
+    def now_seconds(self) -> float:
+        """The moment that is shown."""
+        return in_seconds(self.bridge.time_ns)
+
+    @property
+    def began_seconds(self) -> float | None:
+        """When it was sent. None for a draft."""
+        if self.began_ns is None:
+            return None
+        return in_seconds(self.began_ns)
+
+    @property
+    def has_lost_its_vms(self) -> bool:
+        """Whether every VM that it changes has left the cluster."""
+        return bool(self.vms) and not any(vm in self.cluster.vms for vm in self.vms)
+
+    def status(self) -> Brief | None:
+        """Return the answer in the cases that all jobs word alike, or None if the job's own answer is due."""
+        if self._crash_message:
+            return Brief(self._crash_message, Rating.BAD)
+        if self.phase is JobPhase.DRAFTING and self.bridge.is_in_past:
+            return Brief(self.why_frozen())
+        if len(self.parts) == 1 and self.parts[0].refusal:
+            return Brief(self.parts[0].refusal, Rating.BAD)
+        return self.venue.status()
+
+    def expected_end_ns(self) -> int | None:
+        """Return when the running job should end, if a forecast says so."""
+        preview = self.forecast.preview
+        if preview is None or preview.duration_seconds is None:
+            return None
+        if self.forecast.held_seconds is not None:
+            return nanoseconds(self.forecast.held_seconds + preview.duration_seconds)
+        return preview.asked_ns + nanoseconds(preview.duration_seconds)
+
+    def skip_ahead(self) -> None:
+        """Run the clock to the expected end. If that isn't known or has passed, run it to the next event."""
+        end_ns = self.expected_end_ns()
+        if end_ns is None or end_ns <= self.bridge.time_ns:
+            self.bridge.session.skip_to(None)
+        else:
+            # The forecast was made a moment before the request, so the end may come a little later.
+            self.bridge.session.skip_to(end_ns + NANOSECONDS)
+
+
+def _venue_for(job: Job[Any]) -> Venue:
+    if job.bridge.following is None:
+        return LabVenue(job)
+    from hvgui.gui.jobs.real_venue import RealVenue  # noqa: PLC0415  a lab doesn't need it
+
+    return RealVenue(job)
+
+
+def jobs_in(bridge: Bridge) -> list[Job[Any]]:
+    """Return the jobs that are shown, running or recently finished, oldest first."""
+    return [child for child in bridge.children() if isinstance(child, Job)]
+
+
+def job_with_task(bridge: Bridge, task: Task) -> Job[Any] | None:
+    """Return the job that a task belongs to, if it's still kept."""
+    for job in reversed(jobs_in(bridge)):
+        if any(part.has_task(task) for part in job.parts):
+            return job
+    return None

@@ -1,0 +1,186 @@
+"""A job in a lab: its requests go straight to the simulation, and an undo takes them back."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from concurrent.futures import Future
+from typing import TYPE_CHECKING, Any
+
+from hvgui.cluster.records.tasks import Task
+from hvgui.cluster.values.ids import TaskId
+from hvgui.gui.jobs.part import JobPart
+from hvgui.gui.jobs.phase import JobPhase
+from hvgui.gui.jobs.venue import Offer, Venue
+from hvgui.gui.model.bridge import why_refused
+from hvgui.gui.model.scheduling import Slices
+from hvgui.gui.style.plain_text import without_mnemonic
+from hvgui.gui.style.translate import tr
+from hvgui.lab.messages.frames import Receipt
+from hvgui.requests.core.request import Request
+
+if TYPE_CHECKING:
+    from hvgui.gui.jobs.job import Job
+
+
+class LabVenue(Venue):
+    """All requests of a job are one step for undo."""
+
+    is_simulated = True
+
+    def __init__(self, job: Job[Any]) -> None:
+        super().__init__(job)
+        self._undo_step = object()
+        self._sending = Slices("send a job", self)
+        self._unanswered: dict[Future[Receipt], JobPart] = {}
+        self._receipts: dict[JobPart, Receipt] = {}
+        self._has_new_answers = False
+        self._bridge.answered.connect(self._report_answers)
+        self._bridge.world_replaced.connect(self._take_other_moment)
+
+    # Sending
+
+    def run_in_lab(self) -> None:
+        self._undo_step = object()
+        self._job.begin(self._job.draft)
+        self._sending.begin(self._send_and_start_clock())
+
+    def _send_and_start_clock(self) -> Iterator[None]:
+        for part in self._job.parts:
+            if part.phase is JobPhase.SENT and not part.is_held_back:
+                self._send(part)
+                yield
+        if not self._bridge.pace.playing:
+            self._bridge.session.play()
+        self._job.update()
+
+    def _send(self, part: JobPart) -> None:
+        if part.request is None:
+            return
+        part.is_held_back = False
+        try:
+            answer = self._bridge.ask(part.request, self._undo_step)
+        except RuntimeError as error:  # The lab is being closed.
+            part.give_up(JobPhase.FAILED, tr("The lab doesn't accept requests: {why}.", why=str(error)))
+            return
+        self._unanswered[answer] = part
+        self._bridge.follow(answer, self._take_answer)
+
+    def _take_answer(self, answer: Future[Receipt]) -> None:
+        part = self._unanswered.pop(answer, None)
+        if part is None:
+            return
+        self._has_new_answers = True
+        if reasons := why_refused(answer):
+            part.give_up(JobPhase.FAILED, " ".join(reasons))
+            return
+        receipt = answer.result()
+        self._receipts[part] = receipt
+        if receipt.task is None:
+            part.phase = JobPhase.DONE
+
+    def _report_answers(self) -> None:
+        """Hundreds of answers can arrive together, and one update is enough for them."""
+        if self._has_new_answers:
+            self._has_new_answers = False
+            self._job.update()
+
+    def cancel(self, cancellations: Sequence[Request]) -> None:
+        self._bridge.submit_all(cancellations)
+
+    def forget(self) -> None:
+        self._sending.stop()
+        self._unanswered.clear()
+        self._receipts.clear()
+
+    # Following
+
+    def update_parts(self) -> None:
+        if self._bridge.is_in_past:
+            return  # Looking at the past changes nothing.
+        for part in self._job.parts:
+            task = self._current_task(part)
+            if task is not None and task is not part.task:
+                part.take_task(task, self._bridge.task_log.vm_name_of(task))
+        self._release_held_parts()
+
+    def _current_task(self, part: JobPart) -> Task | None:
+        receipt = self._receipts.get(part)
+        if part.task is not None:
+            task = self._bridge.task_log.find(part.task.id)
+        elif receipt is not None and receipt.task is not None:
+            task = self._bridge.task_log.find(TaskId(receipt.task))
+        else:
+            return None
+        # The news of its end can arrive one frame before the changes that it has made.
+        if task is not None and (task.ended_ns or 0) > self._bridge.time_ns:
+            return None
+        return task
+
+    def _release_held_parts(self) -> None:
+        """Send the draft's `then` for each VM whose first requests have succeeded."""
+        held_parts = [part for part in self._job.parts if part.is_held_back]
+        if not held_parts:
+            return
+        first_parts = self._job.parts[: len(self._job.draft.requests)]
+        busy_vms = {part.vm for part in first_parts if part.phase.is_active}
+        unready_vms = {part.vm for part in first_parts if part.phase is not JobPhase.DONE}
+        for part in held_parts:
+            if part.vm in busy_vms:
+                continue
+            if part.vm in unready_vms or part.vm not in self._bridge.cluster.vms:
+                why = tr("{vm} wasn't changed, because the step before didn't succeed.", vm=part.vm_name)
+                part.give_up(JobPhase.CANCELED, why)
+            else:
+                self._send(part)
+
+    # Undo, redo and branches
+
+    def _take_other_moment(self) -> None:
+        if self._bridge.is_in_past or not self._job.parts:
+            return
+        for answer in tuple(self._unanswered):
+            if answer.done():
+                self._take_answer(answer)
+        accepted = [part for part in self._job.parts if part in self._receipts or part.task is not None]
+        undone_commands = self._undone_commands()
+        undone = [part for part in accepted if self._was_undone(part, undone_commands)]
+        if undone and len(undone) == len(accepted):
+            self._job.take_undo()
+            return
+        for part in undone:
+            self._receipts.pop(part, None)
+            part.give_up(JobPhase.CANCELED, tr("The request for {vm} was undone.", vm=part.vm_name))
+
+    def _undone_commands(self) -> set[int]:
+        timeline = self._bridge.timeline
+        if timeline is None:
+            return set()
+        return {mark.number for mark in timeline.commands if mark.undone or not mark.on_line}
+
+    def _was_undone(self, part: JobPart, undone_commands: set[int]) -> bool:
+        if part in self._receipts and self._receipts[part].command in undone_commands:
+            return True
+        if part.task is None:
+            return False
+        task_now = self._bridge.task_log.find(part.task.id)
+        if task_now is not None:
+            return not part.has_task(task_now)
+        # The log of another moment only has the latest tasks, so one that ended long before is merely forgotten.
+        return part.task.ended_ns is None or part.task.ended_ns >= self._bridge.time_ns
+
+    # Showing
+
+    def lab_offer(self) -> Offer:
+        return Offer(self._job.verb, self._job.why_not_send())
+
+    def objection_to(self, request: Request) -> str:
+        for problem in request.refusals(self._bridge.cluster):
+            return problem.message
+        return ""
+
+    def hint(self) -> str:
+        if self._bridge.pace.playing or self._job.phase.is_over:
+            return ""
+        if self._job.phase.is_active:
+            return tr("The clock is paused.")
+        return tr("The clock is paused. '{verb}' starts it.", verb=without_mnemonic(self._job.verb))

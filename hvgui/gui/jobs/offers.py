@@ -1,0 +1,75 @@
+"""Which buttons a job has in each phase, and why one is disabled."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from typing import Any
+
+from hvgui.cluster.values.units import in_seconds
+from hvgui.gui.jobs.job import Job
+from hvgui.gui.jobs.phase import JobPhase
+from hvgui.gui.jobs.venue import Offer
+from hvgui.gui.style.translate import tr
+
+TRY_AGAIN = "Edit and try a&gain"
+_WORTH_SKIPPING_SECONDS = 10.0
+
+
+@dataclass(frozen=True, kw_only=True)
+class Offers:
+    """The bottom row of a job's dialog. None stands for a hidden button."""
+
+    main: Offer
+    close: Offer
+    real_step: Offer | None = None
+    cancel: Offer | None = None
+    skip: Offer | None = None
+    hint: str = ""
+
+
+def offers_of(job: Job[Any]) -> Offers:
+    """Return the buttons for the job's phase."""
+    if job.phase is JobPhase.DRAFTING:
+        return _while_drafting(job)
+    if job.phase.is_active:
+        return _while_active(job)
+    return _after_the_end(job)
+
+
+def _while_drafting(job: Job[Any]) -> Offers:
+    return Offers(
+        main=job.venue.lab_offer(),
+        close=Offer(tr("Close")),
+        real_step=job.venue.real_offer(),
+        hint=job.why_not_send() or job.venue.hint(),
+    )
+
+
+def _while_active(job: Job[Any]) -> Offers:
+    cancel_text = tr(job.cancel_text)
+    if len(job.draft.requests) > 1:
+        cancel_text = tr("Cancel &all")
+    return Offers(
+        # It stays in view, so that no other button takes its place under the pointer.
+        main=Offer(tr(job.again_text), why_not=tr("Wait until this has ended.")),
+        close=Offer(tr("Run in &background"), tip=tr("Closes this dialog. Double-click the task to return.")),
+        cancel=job.venue.cancel_offer(cancel_text, job.why_not_cancel(job.parts)),
+        skip=_skip_offer(job),
+        hint=job.why_frozen() or job.venue.hint(),
+    )
+
+
+def _skip_offer(job: Job[Any]) -> Offer | None:
+    if not job.venue.is_simulated or job.why_frozen() or job.began_ns is None:
+        return None
+    end_ns = job.expected_end_ns()
+    if end_ns is not None and in_seconds(end_ns - job.began_ns) <= _WORTH_SKIPPING_SECONDS:
+        return None
+    return Offer(tr("S&kip ahead"), tip=tr("Runs the clock as fast as possible until this is complete."))
+
+
+def _after_the_end(job: Job[Any]) -> Offers:
+    text = job.again_text
+    if job.phase in (JobPhase.FAILED, JobPhase.CANCELED):
+        text = TRY_AGAIN
+    return Offers(main=Offer(tr(text), job.why_frozen()), close=Offer(tr("Close")), hint=job.why_frozen())

@@ -1,0 +1,84 @@
+"""Where a job runs. A lab and a real cluster differ in this one object."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+from typing import TYPE_CHECKING, Any, ClassVar
+
+from PySide6.QtCore import QObject
+
+from hvgui.cluster.results.brief import Brief
+from hvgui.requests.core.request import Request
+
+if TYPE_CHECKING:
+    from hvgui.gui.jobs.job import Job
+
+
+@dataclass(frozen=True)
+class Offer:
+    """A button, without its widget."""
+
+    text: str
+    why_not: str = ""
+    """Why it's disabled."""
+    tip: str = ""
+
+
+class Venue(QObject):
+    """Carries a job's requests to where they run, and brings back what becomes of them."""
+
+    is_simulated: ClassVar[bool]
+    """If not, the graphs show measurements, and nothing is known of guests and their clients."""
+
+    def __init__(self, job: Job[Any]) -> None:
+        super().__init__(job)
+        self._job = job
+        self._bridge = job.bridge
+
+    # Doing
+
+    def run_in_lab(self) -> None:
+        """Carry out the draft in a simulation."""
+        raise NotImplementedError
+
+    def ask_for_real_step(self) -> None:
+        """Open the confirmation that carries out the draft on the real cluster. A lab has none."""
+
+    def cancel(self, cancellations: Sequence[Request]) -> None:
+        """Pass on requests that cancel tasks."""
+        raise NotImplementedError
+
+    def update_parts(self) -> None:
+        """Bring the job's parts up to date."""
+        raise NotImplementedError
+
+    def forget(self) -> None:
+        """Stop following what was sent, because the job starts over."""
+        raise NotImplementedError
+
+    # Showing
+
+    def lab_offer(self) -> Offer:
+        """Return the button for `run_in_lab`."""
+        raise NotImplementedError
+
+    def real_offer(self) -> Offer | None:
+        """Return the button for `ask_for_real_step`, if changes are allowed."""
+        return None
+
+    def cancel_offer(self, text: str, why_not: str) -> Offer | None:
+        """Return the button for `cancel`, if this venue takes cancellations."""
+        return Offer(text, why_not)
+
+    def objection_to(self, request: Request) -> str:
+        """Return why this venue would refuse a request, or an empty string."""
+        raise NotImplementedError
+
+    def hint(self) -> str:
+        """Return the sentence beside the buttons."""
+        raise NotImplementedError
+
+    def status(self) -> Brief | None:
+        """Return what has to be said in place of the job's own answer, if anything."""
+        return None

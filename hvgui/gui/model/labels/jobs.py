@@ -1,0 +1,17 @@
+"""Words that the dialogs of all jobs share."""
+
+from __future__ import annotations
+
+from hvgui.cluster.values.units import format_seconds
+from hvgui.gui.style.translate import tr
+
+
+def solve_first() -> str:
+    """Return the reason for disabling the main button when the verdict already explains the problem."""
+    return tr("Fix the problem above first.")
+
+
+def format_time_left(seconds: float) -> str:
+    """Return a duration for a countdown: whole seconds, and at least one."""
+    whole = max(1, round(seconds))
+    return tr("{count} s", count=whole) if whole < 60 else format_seconds(whole)

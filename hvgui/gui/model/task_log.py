@@ -1,0 +1,66 @@
+"""Finds a task, whether it's running or has ended. The cluster itself only has the running ones."""
+
+from __future__ import annotations
+
+from collections import OrderedDict
+from collections.abc import Collection, Iterable
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.tasks import EndedTask, Task, TaskKind
+from hvgui.cluster.values.ids import TaskId, VmId
+from hvgui.lab.messages.frames import Frame
+
+_MAX_ENDED = 20_000
+"""Enough for a job on every VM of the largest cluster."""
+
+
+class TaskLog:
+    """The tasks up to the moment that is shown."""
+
+    def __init__(self, cluster: Cluster, ended: Iterable[EndedTask]) -> None:
+        self._cluster = cluster
+        self._ended: OrderedDict[TaskId, EndedTask] = OrderedDict()
+        self._last_ended: dict[tuple[VmId, TaskKind], Task] = {}
+        for ended_task in ended:
+            self._keep(ended_task)
+
+    def take(self, frame: Frame) -> None:
+        """Note the tasks that end in a frame. Call it before its changes are applied, which may remove their VMs."""
+        for task in frame.ended_tasks:
+            self._keep(EndedTask(task, self.vm_name_of(task)))
+
+    def _keep(self, ended: EndedTask) -> None:
+        task = ended.task
+        self._ended[task.id] = ended
+        if len(self._ended) > _MAX_ENDED:
+            self._ended.popitem(last=False)
+        # A migration is reported again when its video has recovered, which may be after the next one.
+        last = self._last_ended.get((task.vm, task.kind))
+        if last is None or last.id <= task.id:
+            self._last_ended[task.vm, task.kind] = task
+
+    def find(self, task_id: TaskId) -> Task | None:
+        """Return a task as it is now."""
+        if task_id in self._cluster.tasks:
+            return self._cluster.tasks[task_id]
+        if task_id in self._ended:
+            return self._ended[task_id].task
+        return None
+
+    def latest(self, vm_id: VmId, kinds: Collection[TaskKind]) -> Task | None:
+        """Return a VM's running task of these kinds, or else the last one that has ended."""
+        vm = self._cluster.vms.get(vm_id)
+        if vm is not None and vm.task is not None:
+            running = self._cluster.tasks.get(vm.task)
+            if running is not None and running.kind in kinds:
+                return running
+        ended = [self._last_ended[vm_id, kind] for kind in kinds if (vm_id, kind) in self._last_ended]
+        return max(ended, key=lambda task: task.id, default=None)
+
+    def vm_name_of(self, task: Task) -> str:
+        """Return the name of a task's VM, even if that was deleted. Empty if it isn't known."""
+        if task.vm in self._cluster.vms:
+            return self._cluster.vms[task.vm].name
+        if task.id in self._ended:
+            return self._ended[task.id].vm_name
+        return ""

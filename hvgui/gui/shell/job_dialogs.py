@@ -1,0 +1,44 @@
+"""Opens a running or finished job in its dialog, whoever has started it."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import Any
+
+from hvgui.cluster.records.tasks import Task
+from hvgui.gui.commands.context import CommandContext
+from hvgui.gui.commands.opens import OpenMode, Steps, finish_assemblies, open_in_steps
+from hvgui.gui.jobs.dialog import JobDialog
+from hvgui.gui.jobs.job import Job, job_with_task
+from hvgui.gui.model.bridge import Bridge
+
+DIALOGS: dict[type[Job[Any]], Callable[[Any, CommandContext], Steps]] = {}
+"""For each kind of job, the function that builds a dialog around one."""
+
+
+def open_job(context: CommandContext, task: Task) -> bool:
+    """Open the job of a task, or bring its dialog to the front. Return False if there is no job to show."""
+    if context.bridge is None:
+        return False
+    finish_assemblies()
+    job = job_with_task(context.bridge, task) or _job_from_task(context.bridge, task)
+    if job is None or job.has_lost_its_vms:
+        return False
+    dialog = _open_dialog_of(job, context) or DIALOGS[type(job)](job, context)
+    vms = [vm for vm in job.vms if vm in context.cluster.vms]
+    open_in_steps(context, dialog, OpenMode.BESIDE, vms)
+    return True
+
+
+def _job_from_task(bridge: Bridge, task: Task) -> Job[Any] | None:
+    for job_kind in DIALOGS:
+        if task.kind in job_kind.task_kinds:
+            return job_kind.of_task(bridge, task)
+    return None
+
+
+def _open_dialog_of(job: Job[Any], context: CommandContext) -> JobDialog[Any] | None:
+    for dialog in context.parent.findChildren(JobDialog):
+        if dialog.job is job and dialog.isVisible():
+            return dialog
+    return None

@@ -1,0 +1,130 @@
+"""The frame of a dialog with real-time graphs: a page at the left, and an answer around its picture at the right."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from PySide6.QtCore import QEvent, QRect, QSize
+from PySide6.QtGui import QShowEvent
+from PySide6.QtWidgets import QFrame, QWidget
+
+from hvgui.gui.model.scheduling import DeferredCall
+from hvgui.gui.style.application_style import fit_on_screen, grow_on_screen
+from hvgui.gui.style.theme import text_scale
+from hvgui.gui.widgets.answer_view import AnswerView
+from hvgui.gui.widgets.controls import hbox, vbox
+from hvgui.gui.widgets.dialogs import BottomRow, Page, SecondaryWindow
+from hvgui.gui.widgets.forms.form_page import scrolled
+
+SIZE = QSize(960, 648)
+FORM_WIDTH = 340
+_FORM_MARGIN = 24
+_REDRAW_MS = 100
+
+
+class GraphDialog(SecondaryWindow):
+    """Opens beside the window, so that the clock can be paused or sped up."""
+
+    def __init__(self, parent: QWidget | None, page: Page, picture: QWidget, form_width: int = FORM_WIDTH) -> None:
+        super().__init__(parent, f"{page.objectName()} dialog", can_maximize=True)
+        self.setWindowTitle(page.title)
+        self.page = page
+        self._form_width = form_width
+        self._redraw_timer = DeferredCall("redraw graph dialog", self, self._redraw_if_seen, _REDRAW_MS)
+        self.form_area = scrolled(None, self)
+        """Scrolls only when opened sections need more room."""
+        page.setParent(self.form_area.viewport())
+        self._right_side = QFrame(self)
+        self._right_side.setProperty("role", "aside")
+        self.answer = AnswerView(self._right_side, "verdict", picture)
+        self.answer.keep_steady()
+        self.verdict = self.answer.banner
+
+    def lay_out(self, buttons: BottomRow) -> None:
+        """Put both sides above a row of buttons."""
+        self.form_area.verticalScrollBar().rangeChanged.connect(self._keep_form_width)
+        self._keep_form_width()
+        self.form_area.setFixedWidth(self.min_form_width)
+        self._right_side.setLayout(vbox(self.answer, margins=(20, 12, 20, 6)))
+        buttons.setProperty("role", "bottom row")
+        sides = hbox(self.form_area, (self._right_side, 1), margins=0, spacing=0)
+        self.setLayout(vbox((sides, 1), buttons, margins=0, spacing=0))
+        self.resize(SIZE * text_scale(self))
+        fit_on_screen(self)
+
+    @property
+    def min_form_width(self) -> int:
+        """The width that the page needs with the current size of text."""
+        return round(self._form_width * text_scale(self))
+
+    def _keep_form_width(self, *_: object) -> None:
+        """A scroll bar takes its room from the margin, so that the fields keep their width."""
+        scroll_bar = self.form_area.verticalScrollBar()
+        right_margin = _FORM_MARGIN
+        if scroll_bar.maximum():
+            right_margin = max(0, _FORM_MARGIN - scroll_bar.sizeHint().width())
+        self.page.column.setContentsMargins(_FORM_MARGIN, 16, right_margin, 16)
+
+    def changeEvent(self, event: QEvent) -> None:
+        """Make room for larger text."""
+        super().changeEvent(event)
+        if event.type() is QEvent.Type.FontChange and self.isVisible():
+            self.form_area.setFixedWidth(self.min_form_width)
+            self.answer.keep_steady()
+            grow_on_screen(self, SIZE * text_scale(self))
+
+    # Drawing
+
+    def redraw(self) -> None:
+        """Update the answer and the graphs."""
+        raise NotImplementedError
+
+    def redraw_soon(self, *_: object) -> None:
+        """Schedule a `redraw`. There are at most ten a second."""
+        if self.isVisible() and not self._redraw_timer.isActive():
+            self._redraw_timer.start()
+
+    def _redraw_if_seen(self) -> None:
+        if self.isVisible():
+            self.redraw()
+
+    # Opening and closing
+
+    def prepare(self) -> None:
+        """Do what has to wait until the subclass is complete. It's called once, before the first `redraw`."""
+        self.form_area.setWidget(self.page)
+
+    def fill_in(self) -> Iterator[None]:
+        """Style, fill and measure the contents in steps, so that the turn that shows the dialog has only that to do."""
+        self.prepare()
+        yield
+        self.redraw()
+        yield
+        self.grab(QRect(0, 0, 1, 1))  # This lays out all widgets.
+        yield
+
+    def setVisible(self, visible: bool) -> None:
+        """Prepare the dialog if `fill_in` hasn't."""
+        if visible and self.form_area.widget() is None:
+            self.prepare()
+        super().setVisible(visible)
+
+    def showEvent(self, event: QShowEvent) -> None:
+        """Draw everything."""
+        super().showEvent(event)
+        self.redraw()
+
+    def reject(self) -> None:
+        """Close the dialog, unless the page has to complete something first."""
+        if self.page.left():
+            super().reject()
+
+    def close_at_once(self) -> None:
+        """Close the dialog, because what it shows is gone."""
+        self.done(self.DialogCode.Rejected)
+
+    def done(self, result: int) -> None:
+        """Stop all background work of the dialog."""
+        self._redraw_timer.stop()
+        self.page.rest()
+        super().done(result)

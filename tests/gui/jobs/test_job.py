@@ -1,0 +1,176 @@
+"""The life of a job in a lab, without a window. The test plays the lab."""
+
+from __future__ import annotations
+
+import pytest
+from msgspec.structs import replace
+
+from hvgui.cluster.records.changes import Changes
+from hvgui.cluster.records.tasks import Phase, TaskKind, TaskState
+from hvgui.cluster.results.rating import Rating
+from hvgui.gui.jobs.draft import Draft
+from hvgui.gui.jobs.job import Job, job_with_task
+from hvgui.gui.jobs.offers import offers_of
+from hvgui.gui.jobs.phase import JobPhase, phase_of_whole
+from hvgui.gui.model.bridge import Bridge
+from hvgui.lab.messages.frames import CommandMark, Frame, Pace, Receipt, Timeline
+from hvgui.requests.core.problems import Problem
+from hvgui.requests.migration.live_migration import CancelMigration, LiveMigrate
+from hvgui.requests.vms.lifecycle import ShutDownVm
+from scripted_session import ScriptedSession, live_task, play
+
+TASK = live_task()
+MIGRATE = LiveMigrate(TASK.vm, TASK.target)
+SHUT_DOWN = ShutDownVm(TASK.vm)
+
+
+class PlainJob(Job[Draft]):
+    empty_draft = Draft()
+    task_kinds = (TaskKind.LIVE_MIGRATION,)
+    send_text = "Migrate"
+    cancel_text = "Cancel migration"
+    again_text = "New migration"
+
+    def question(self):
+        return None
+
+
+class PlayedLab:
+    def __init__(self):
+        self.session = ScriptedSession()
+        self.bridge = Bridge(self.session)
+
+    @property
+    def requests(self):
+        return [request for request, _ in self.session.asked]
+
+    def sent_job(self, then=()):
+        job = PlainJob(self.bridge, (TASK.vm,))
+        job.watch()
+        job.set_draft(Draft(requests=(MIGRATE,), then=then))
+        job.send()
+        return job
+
+    def running_job(self, then=()):
+        job = self.sent_job(then)
+        self.answer(Receipt(True, task=TASK.id, command=1))
+        self.start_task()
+        return job
+
+    def answer(self, receipt):
+        self.session.asked[-1][1].set_result(receipt)
+        self.bridge.tick()
+
+    def show(self, **news):
+        play(self.bridge, self.session, [Frame(0, Pace(), **news)])
+
+    def start_task(self, task=TASK):
+        self.show(changes=Changes((task, replace(self.bridge.cluster.vms[task.vm], task=task.id))))
+
+    def end_task(self, state):
+        ended = replace(TASK, state=state, phase=Phase.ENDED, ended_ns=0)
+        self.show(changes=Changes(ended_tasks=(TASK.id,)), ended_tasks=(ended,))
+
+    def go_to_start(self, **timeline):
+        self.show(opening=self.session.opening(), timeline=Timeline(1, "Main", 0, **timeline))
+
+
+@pytest.fixture
+def lab(qapp):
+    played = PlayedLab()
+    yield played
+    played.bridge.stop()
+    played.bridge.deleteLater()
+
+
+@pytest.mark.parametrize(
+    ("state", "phase"),
+    [
+        (TaskState.SUCCEEDED, JobPhase.DONE),
+        (TaskState.FAILED, JobPhase.FAILED),
+        (TaskState.CANCELLED, JobPhase.CANCELED),
+    ],
+)
+def test_job_ends_as_its_task_does_even_without_a_dialog(lab, state, phase):
+    job = lab.running_job()
+    assert job.phase is JobPhase.RUNNING
+    job.unwatch()
+    lab.end_task(state)
+    assert job.phase is phase
+    assert job_with_task(lab.bridge, TASK) is job
+    job.start_over()
+    assert job.phase is JobPhase.DRAFTING
+
+
+def test_sent_job_keeps_its_draft_and_isnt_sent_twice(lab):
+    job = lab.sent_job()
+    job.set_draft(Draft(requests=(SHUT_DOWN,)))
+    job.send()
+    job.start_over()
+    assert (job.phase, job.draft.requests, lab.requests) == (JobPhase.SENT, (MIGRATE,), [MIGRATE])
+
+
+def test_refused_job_fails_with_the_reason(lab):
+    job = lab.sent_job()
+    lab.answer(Receipt(False, (Problem("busy", "NODE2 is busy."),)))
+    assert job.phase is JobPhase.FAILED
+    assert (job.status().sentence, job.status().rating) == ("NODE2 is busy.", Rating.BAD)
+
+
+def test_task_that_ends_before_its_receipt_arrives_isnt_missed(lab):
+    job = lab.sent_job()
+    lab.end_task(TaskState.SUCCEEDED)
+    lab.answer(Receipt(True, task=TASK.id))
+    assert job.phase is JobPhase.DONE
+
+
+def test_cancel_is_offered_until_the_blackout(lab):
+    job = lab.running_job()
+    assert not offers_of(job).cancel.why_not
+    job.cancel(job.parts)
+    lab.start_task(replace(TASK, phase=Phase.BLACKOUT))
+    assert offers_of(job).cancel.why_not
+    job.cancel(job.parts)
+    assert lab.requests == [MIGRATE, CancelMigration(TASK.id)]
+
+
+@pytest.mark.parametrize(("state", "later"), [(TaskState.SUCCEEDED, [SHUT_DOWN]), (TaskState.FAILED, [])])
+def test_later_requests_are_only_sent_after_a_success(lab, state, later):
+    job = lab.running_job(then=(SHUT_DOWN,))
+    assert lab.requests == [MIGRATE]
+    lab.end_task(state)
+    assert lab.requests == [MIGRATE, *later]
+    assert job.phase.is_active == bool(later)
+
+
+def test_look_at_the_past_changes_nothing_undo_returns_to_the_draft_and_redo_leaves_it(lab):
+    job = lab.running_job()
+    lab.go_to_start(looking_at_ns=0)
+    assert job.phase is JobPhase.RUNNING
+    assert "the past can't be changed" in offers_of(job).cancel.why_not
+    lab.go_to_start()
+    assert job.phase is JobPhase.DRAFTING
+    lab.start_task()
+    assert job.phase is JobPhase.RUNNING
+
+
+@pytest.mark.parametrize(("undone_command", "phase"), [(1, JobPhase.DRAFTING), (2, JobPhase.DONE)])
+def test_job_without_a_task_is_only_undone_with_its_own_command(lab, undone_command, phase):
+    job = lab.sent_job()
+    lab.answer(Receipt(True, command=1))
+    lab.go_to_start(commands=(CommandMark(undone_command, 1, 0, "", undone=True),))
+    assert job.phase is phase
+
+
+def test_job_is_made_from_a_task_that_was_started_elsewhere(lab):
+    lab.start_task()
+    job = PlainJob.of_task(lab.bridge, TASK)
+    assert (job.phase, job.parts[0].vm_name) == (JobPhase.RUNNING, lab.bridge.cluster.vms[TASK.vm].name)
+    lab.end_task(TaskState.SUCCEEDED)
+    assert job.phase is JobPhase.DONE
+
+
+def test_job_of_several_parts_runs_while_any_does_and_ends_as_the_worst():
+    assert phase_of_whole([JobPhase.FAILED, JobPhase.SENT]) is JobPhase.RUNNING
+    assert phase_of_whole([JobPhase.DONE, JobPhase.CANCELED, JobPhase.FAILED]) is JobPhase.FAILED
+    assert phase_of_whole([JobPhase.DONE, JobPhase.UNKNOWN]) is JobPhase.UNKNOWN
