@@ -17,6 +17,7 @@ from hvgui.cluster.records.vms import (
 from hvgui.cluster.releases.profiles import PROFILES, Profile
 from hvgui.cluster.rules.consistency import inconsistencies
 from hvgui.cluster.values.ids import VmId
+from hvgui.engine.procedures.storage.disks import AddDisksProcedure
 from hvgui.requests.vms.snapshots import TakeSnapshot
 from memory_labs import MemoryLab
 from storage_labs import OWN, VOLUME1, busy_guest, storage_record
@@ -65,6 +66,9 @@ def every_byte_is_counted(lab: MemoryLab) -> None:
     files = [*vm.disks, *(disk for one in vm.snapshots for disk in one.disks)]
     memory = [(one.disks[0], one.memory_bytes) for one in vm.snapshots if one.disks]
     sizes = [*((disk, disk.file_bytes) for disk in (*files, *loose) if disk.kind is not DiskKind.PHYSICAL), *memory]
+    for procedure in lab.world.procedures.values():
+        if isinstance(procedure, AddDisksProcedure) and procedure.holds_space:
+            sizes += [(file, file.file_bytes) for file in procedure.files if file.volume is not None]
     own = memory_files(cluster.profile, (vm,))[VOLUME1]
     own -= lab.world.uncounted_bytes.get(vm.id, 0) if memory_file_volume(vm) == VOLUME1 else 0
     assert cluster.volumes[VOLUME1].used_bytes == own + sum(size for disk, size in sizes if disk.volume == VOLUME1)

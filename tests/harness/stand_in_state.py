@@ -29,6 +29,7 @@ from hvgui.cluster.records.vm_settings import (
     start_order_of,
 )
 from hvgui.cluster.records.vms import Failback, VirtualMachine, VmState
+from hvgui.cluster.rules.protection import unreplicated_disks
 from hvgui.cluster.rules.quorum import model_of, witness_lun
 from hvgui.cluster.rules.switches import possible_switches, switch_name
 from hvgui.cluster.rules.vm_hardware import dvd_slots_of
@@ -259,6 +260,15 @@ def _base(vm: VirtualMachine, disk: VirtualDisk) -> VirtualDisk:
     return disk
 
 
+def _drive(vm: VirtualMachine, disk: VirtualDisk) -> State:
+    drive: State = {"slot": _slot(disk), "file": _base(vm, disk).path}
+    if disk.shared:
+        drive["SupportPersistentReservations"] = True
+    if disk in unreplicated_disks(vm):
+        drive["isUnreplicated"] = True
+    return drive
+
+
 def _slot(disk: VirtualDisk) -> str:
     return f"{disk.controller.value} {disk.controller_number}:{disk.controller_location}"
 
@@ -334,7 +344,7 @@ def vm_state(cluster: Cluster, vm: VirtualMachine) -> State:
         "ConfigurationLocation": drives[0][1].rpartition("\\")[0] if drives else "",
         **_held(vm, vm.scheduling, vm.notes),
         "role": _role(cluster, vm) if vm.highly_available else None,
-        "drives": [{"slot": slot, "file": path} for slot, path in drives],
+        "drives": [_drive(vm, disk) for disk in vm.disks],
         "controllers": vm.scsi_controller_count,
         "adapters": [
             {"SwitchName": switch_name(cluster, one), "vlan": one.vlan, "IsLegacy": one.legacy}

@@ -52,7 +52,7 @@ def is_lagging(vm: VirtualMachine, replication: Replication) -> bool:
 
 
 def unreplicated_disks(vm: VirtualMachine) -> list[VirtualDisk]:
-    """Return the disks that a VM's replica lacked when it was read, and that the VM still has."""
+    """Return the disks that a VM's replica lacks: as it was read, and those that were added since."""
     replication = vm.protection.replication
     slots = () if replication is None else replication.unreplicated or ()
     return [disk for disk in vm.disks if disk.slot in slots]
@@ -61,3 +61,8 @@ def unreplicated_disks(vm: VirtualMachine) -> list[VirtualDisk]:
 def disk_chains(vm: VirtualMachine) -> list[tuple[VirtualDisk, DiskChain]]:
     """Return the disks of a VM that have files below them which no checkpoint stands for."""
     return [(disk, chain) for chain in vm.protection.chains for disk in vm.disks if disk.slot == chain.slot]
+
+
+def is_shared_vhdx(disk: VirtualDisk) -> bool:
+    """Return whether a disk is shared without being a VHD Set, so that the host can't back it up."""
+    return disk.shared and not disk.path.lower().endswith(".vhds")

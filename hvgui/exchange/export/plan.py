@@ -187,7 +187,7 @@ def _is_vhdx(disk: VirtualDisk, every: dict[str, VirtualDisk]) -> bool:
         if below is None:
             break
         disk = below
-    return (disk.path or disk.name).lower().endswith((".vhdx", ".avhdx"))
+    return (disk.path or disk.name).lower().endswith((".vhdx", ".avhdx", ".vhds"))
 
 
 def _place(disk: VirtualDisk, taken: set[str], newer: str) -> str:

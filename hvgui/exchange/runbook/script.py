@@ -41,6 +41,7 @@ preflight, such as Settings. The steps still make their own checks."""
 
 _SINCE_2012 = (
     "since-2012.ps1",
+    "add-disk.ps1",
     "pool.ps1",
 )
 """The files in `resources/runbook` with functions that need the Hyper-V module."""

@@ -13,6 +13,7 @@ from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.maintenance_plan import NightStep
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.exchange.runbook import checks, request_checks, vm_checks
+from hvgui.exchange.runbook.add_disk_checks import commands_with_cleanup
 from hvgui.exchange.runbook.by_request import ByRequest
 from hvgui.exchange.runbook.check_tables import LEFT_BEHIND
 from hvgui.exchange.runbook.node_steps import (
@@ -87,6 +88,7 @@ from hvgui.requests.nodes.servicing import AddNodeMemory, InstallUpdates
 from hvgui.requests.nodes.shutdown import ShutDownCluster, ShutDownNode, StartCluster
 from hvgui.requests.readings import AddReadings
 from hvgui.requests.storage.corrections import CorrectSanSpeed, CorrectVolumeSize
+from hvgui.requests.storage.disks import AddDisks
 from hvgui.requests.storage.expand_disk import ExpandDisk
 from hvgui.requests.storage.extend_volume import ExtendLun, ExtendVolume
 from hvgui.requests.storage.pool import (
@@ -235,6 +237,8 @@ def _left_behind(request: Request, cluster: Cluster) -> tuple[str, ...]:
 def _commands(request: Request, cluster: Cluster, now_ns: int, *, is_placed: bool) -> str:
     """Return the PowerShell of a request as a script needs it."""
     text = request.powershell_at(cluster, now_ns)
+    if isinstance(request, AddDisks) and request.vm in cluster.vms:
+        text = commands_with_cleanup(request, cluster)
     if isinstance(request, PoolRequest | ExtendVolume | ExtendLun | UpdateFunctionalLevel):
         text = _on_chosen_cluster(cluster, text)
     if isinstance(request, ForceQuorum):

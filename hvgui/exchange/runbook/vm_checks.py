@@ -32,7 +32,6 @@ from hvgui.exchange.runbook.checks import (
     value_is,
 )
 from hvgui.exchange.runbook.plan import ONE
-from hvgui.requests.checks.disk_plan import slot_text
 from hvgui.requests.core.powershell import (
     get_drive,
     get_role,
@@ -112,10 +111,6 @@ def is_as_it_was_read(request: Request, before: Cluster, vm: VirtualMachine, aft
         found = new_lines(_memory(new), _memory(vm))
     elif isinstance(request, TakeSnapshot):
         found = _checkpoints(vm, [request.name.strip()])
-    elif isinstance(request, AddDisks):
-        taken = {disk.slot for disk in vm.disks}
-        slots = (disk.slot for disk in new.disks if disk.slot not in taken)
-        found = [count_is(f"disks at {slot_text(slot)}", get_drive("$vm", slot), 0) for slot in slots]
     return [f"$vm = {get_vm(before, vm.id)}{ONE}", *found] if found else []
 
 
@@ -136,11 +131,10 @@ def _has_as_many_disks(_request: Request, _cluster: Cluster, vm: VirtualMachine)
         yield count_is(f"disks of {vm.name}", "$vm | Get-VMHardDiskDrive", len(vm.disks))
 
 
-@VM_NEEDS.register(AddController, RemoveController, AddDisks)
-def _has_as_many_controllers(request: Request, _cluster: Cluster, vm: VirtualMachine) -> Iterator[str]:
+@VM_NEEDS.register(AddController, RemoveController)
+def _has_as_many_controllers(_request: Request, _cluster: Cluster, vm: VirtualMachine) -> Iterator[str]:
     # The collector doesn't read their number, so the lab may be wrong. That has to show before anything is changed.
-    if not isinstance(request, AddDisks) or request.controllers:
-        yield count_is(f"SCSI controllers of {vm.name}", "$vm | Get-VMScsiController", vm.scsi_controller_count)
+    yield count_is(f"SCSI controllers of {vm.name}", "$vm | Get-VMScsiController", vm.scsi_controller_count)
 
 
 @VM_NEEDS.register(SetAdapter, RemoveAdapter)
@@ -216,7 +210,7 @@ def vm_result_checks(
         if isinstance(request, ApplySnapshot | RevertVm):
             # The lab doesn't know the settings in a checkpoint from an inventory.
             found += new_lines(_checkpoints(old, names), _checkpoints(new, names))
-        else:
+        elif not isinstance(request, AddDisks):  # It may use another slot than the lab, and has its own checks.
             found += new_lines(_settings(before, old, names), _settings(after, new, names))
             found += new_lines(_discs(old, both), _discs(new, both))
     found += VM_RESULTS.of(request, before, new)

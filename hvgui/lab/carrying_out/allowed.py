@@ -51,7 +51,7 @@ _CHANGING_COMMANDS = {
     RealStepKind.RESUME: "Resume-ClusterNode Wait-Moves Stop-StorageMaintenance Clear-StorageMaintenance",
     RealStepKind.MEMORY: "Set-VMMemory",
     RealStepKind.CHECKPOINT: "Checkpoint-VM",
-    RealStepKind.ADD_DISK: "New-VHD Add-VMHardDiskDrive",
+    RealStepKind.ADD_DISK: "New-VHD Add-VMHardDiskDrive Undo-NewDisk",
     RealStepKind.IMPORT: (
         "Invoke-Command Compare-VM Import-VM Rename-VM Connect-VMNetworkAdapter Disconnect-VMNetworkAdapter "
         "Set-VMNetworkAdapter Move-VMStorage Add-ClusterVirtualMachineRole Set-ClusterOwnerNode Set-ClusterParameter "
@@ -114,6 +114,8 @@ def _too_much(request: Request, cluster: Cluster) -> Iterator[Problem]:
             yield problem("cancel other moves than live migrations")
         case AddDisks() if request.format or request.controllers:
             yield problem("add controllers or format disks")
+        case AddDisks() if request.replicate:
+            yield problem("change a replication")
         case AddDisks() if not all(isinstance(disk, NewDisk) and not disk.shared for disk in request.disks):
             yield problem("attach existing, shared or pass-through disks")
         case ImportVm() if not request.copies or not request.machine.guest.identity:

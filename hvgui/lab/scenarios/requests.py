@@ -410,6 +410,7 @@ def _new(table: Table, record: ClusterRecord, vm: VirtualMachine | None, slot: S
         parent=table.text("parent") or "",
         slot=slot,
         shared=bool(table.flag("shared")),
+        vhd_set=bool(table.flag("vhd_set")),
     )
 
 

@@ -6,6 +6,7 @@ The check shows the problems; the engine carries out the same plan.
 from __future__ import annotations
 
 import math
+import re
 from collections import Counter
 from collections.abc import Collection, Iterable, Iterator
 from functools import cached_property
@@ -32,9 +33,13 @@ from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules import guests
 from hvgui.cluster.rules.storage_access import disk_access, is_working, reaches_lun, shared_disk
 from hvgui.cluster.rules.thin_volumes import room_bytes
+from hvgui.cluster.rules.vm_hardware import are_controllers_known, are_dvd_slots_known, dvd_slots_of
+from hvgui.cluster.rules.volume_space import StoragePlace
 from hvgui.cluster.values.ids import LunId, NodeId, VmId, VolumeId
 from hvgui.cluster.values.names import as_file_name
-from hvgui.cluster.values.units import GIB, MIB, format_bytes, one_line
+from hvgui.cluster.values.units import GIB, MIB, format_bytes, format_compared_bytes, one_line
+from hvgui.requests.checks.volume_choice import volume_option
+from hvgui.requests.core.powershell import is_2016
 from hvgui.requests.core.problems import Problem, lun_name, vm_names, volume_name, warning
 from hvgui.requests.core.request import node_name
 
@@ -43,6 +48,11 @@ MAX_VHD_BYTES = 2040 * GIB
 MIN_BYTES = 3 * MIB
 """The smallest VHD that Hyper-V makes."""
 _BLOCK_BYTES = 2 * MIB
+_SECTOR_BYTES = 512
+_USUAL_DVD_SLOT = (Controller.SCSI, 0, 1)
+"""Where a VM of generation 2 that was installed from a disc has its drive."""
+MAX_NAME_DIGITS = 6
+"""A longer number at the end of a file name isn't a count."""
 
 Home = tuple[VolumeId | None, LunId | None]
 """The location of a disk's file: a volume or a dedicated LUN. If neither is set, it is on the node's local disk."""
@@ -70,6 +80,8 @@ class NewDisk(msgspec.Struct, frozen=True, omit_defaults=True, tag_field="is", t
     """None: the next free location."""
     shared: bool = False
     """Other VMs can attach it as well."""
+    vhd_set: bool = False
+    """A shared disk is created as a VHD Set (`.vhds`), which the host can back up."""
 
 
 class ExistingDisk(msgspec.Struct, frozen=True, omit_defaults=True, tag_field="is", tag="existing"):
@@ -137,12 +149,16 @@ class DiskPlan:
         self.disks: list[VirtualDisk] = []
         """One for each wanted disk, as far as it can be worked out."""
         self.problems: list[Problem] = []
+        self._wanted_count = len(wanted)
         self._taken: set[Slot] = {disk.slot for disk in vm.disks}
+        self._chosen_slots = {disk.slot for disk in wanted if disk.slot is not None}
+        self._dvd_slots = likely_dvd_slots(cluster, vm)
         self._keys: set[DiskKey] = set()
         self._made: set[DiskKey] = set()
         self._need: dict[Home, int] = {}
         for one in wanted:
             self._add(one)
+        self.problems.extend(self._parent_problems())
         self.problems.extend(self._space_problems())
         if self.disks and (name := shared_file_name(cluster, vm, self.disks)) != shared_file_name(cluster, vm):
             text = f"{vm.name} will have two files named {name}, so Hyper-V can't export or copy it."
@@ -162,6 +178,26 @@ class DiskPlan:
     def blank(self) -> tuple[VirtualDisk, ...]:
         """Return the disks that the guest would have to initialize and format."""
         return tuple(disk for disk in self.disks if guests.is_blank(disk))
+
+    def is_new(self, disk: VirtualDisk) -> bool:
+        """Return whether the file of a planned disk has to be created."""
+        return disk.key in self._made
+
+    def is_slot_guessed(self, disk: VirtualDisk) -> bool:
+        """Return whether a DVD drive that wasn't read may be at the disk's location, and any other one would do."""
+        if self._chosen_slots or disk.lun is not None:
+            return False
+        return self.vm.generation == 2 and not are_dvd_slots_known(self.cluster, self.vm)
+
+    def binds_to_node(self, disk: VirtualDisk) -> bool:
+        """Return whether a clustered VM would need a file that only its present node has."""
+        is_local = disk.local_node is not None or bool(self.local_parents(disk))
+        return is_local and self.vm.highly_available
+
+    def new_volumes(self) -> list[guests.GuestDisk]:
+        """Return the blank disks as the guest will show them after it has formatted them."""
+        slots = {disk.slot for disk in self.blank}
+        return [seen for seen in guests.guest_disks(self.outcome(formats=True)) if seen.disk.slot in slots]
 
     def outcome(self, *, formats: bool) -> VirtualMachine:
         """Return the VM as it will be, with the drive letters of its new volumes."""
@@ -190,7 +226,7 @@ class DiskPlan:
         placed = self._placed(disk, one.slot)
         if placed is not None:
             self.disks.append(placed)
-        if self.vm.highly_available and (disk.local_node is not None or self.local_parents(disk)):
+        if self.binds_to_node(disk):
             file = disk.name if disk.local_node is not None else f"the parent of {disk.name}"
             text = f"{self.vm.name} can't migrate or fail over while {file} is on a local disk of"
             text = f"{text} {node_name(self.cluster, self.vm.owner)}."
@@ -210,25 +246,37 @@ class DiskPlan:
 
     def _placed(self, disk: VirtualDisk, slot: Slot | None) -> VirtualDisk | None:
         cluster, vm = self.cluster, self.vm
-        chosen = next_free(cluster, vm, self._taken) if slot is None else slot
+        chosen = slot or next_free(cluster, vm, self._taken | self._chosen_slots)
         if chosen is None:
-            most = cluster.profile.limits.scsi_controllers
-            text = f"{vm.name} has no free location for {disk.name}."
-            more = f"Add a SCSI controller while it is off (maximum {most}), or remove a disk."
-            self.problems.append(Problem("no-place", text, more))
+            self.problems.append(self._no_place())
             return None
         problem = place_problem(cluster, vm, chosen, self._taken)
         problem = problem or sharing_problem(cluster, vm, disk, chosen)
         if problem is not None:
             self.problems.append(problem)
             return None
+        if chosen in self._dvd_slots:
+            text = f"The DVD drives of {vm.name} weren't read, and one is usually at {slot_text(chosen)}."
+            self.problems.append(warning("usual-dvd-place", text, "Use the next free location."))
         self._taken.add(chosen)
         return replace(disk, controller=chosen[0], controller_number=chosen[1], controller_location=chosen[2])
+
+    def _no_place(self) -> Problem:
+        vm = self.vm
+        if self.disks:
+            text = f"{vm.name} has free locations for {len(self.disks)} of these {self._wanted_count} disks."
+        elif vm.scsi_controller_count:
+            text = f"{vm.name} has no free location for another disk."
+        else:
+            text = f"{vm.name} has no SCSI controller for another disk."
+        if vm.scsi_controller_count >= self.cluster.profile.limits.scsi_controllers:
+            return Problem("no-place", text, "Add fewer disks, or remove some of its disks.")
+        return Problem("no-place", text, "Add a SCSI controller while it is off.")
 
     # The three kinds
 
     def _new(self, new: NewDisk) -> tuple[VirtualDisk | None, list[Problem]]:
-        found = [*self._name_problems(new), *self._home_problems(new)]
+        found = [*self._name_problems(new), *self._home_problems(new), *self._option_problems(new)]
         parent = self._parent(new, found) if new.kind is DiskKind.DIFFERENCING else None
         size = parent.size_bytes if parent is not None else new.size_bytes
         if new.kind is DiskKind.PHYSICAL:
@@ -237,14 +285,18 @@ class DiskPlan:
             )
         elif new.kind is not DiskKind.DIFFERENCING:
             found.extend(self._size_problems(new, size))
+            size += -size % _SECTOR_BYTES  # A disk has whole sectors.
         if found:
             return None, found
+        file_name = f"{new.name}.{extension(self.cluster)}"
+        if new.vhd_set:
+            file_name = f"{new.name}.vhds"
         disk = VirtualDisk(
-            name=f"{new.name}.{extension(self.cluster)}",
+            name=file_name,
             size_bytes=size,
             kind=new.kind,
             file_bytes=first_file_bytes(new.kind, size),
-            path=f"{folder(self.cluster, self.vm, new)}\\{new.name}.{extension(self.cluster)}",
+            path=f"{folder(self.cluster, self.vm, new)}\\{file_name}",
             volume=new.volume,
             lun=new.lun,
             local_node=new.local_node,
@@ -264,10 +316,7 @@ class DiskPlan:
         if other is not None:
             return self._of_others(other)
         if detached is None:
-            text = f"The detached disk {one_line(existing.key[1])} wasn't found."
-            return None, [
-                Problem("no-such-disk", text, "Another virtual machine may be using it. Select another disk.")
-            ]
+            return None, [self._not_detached(existing.key)]
         disk = detached.disk
         children = children_of(self.cluster, disk.path)
         if children:
@@ -277,6 +326,14 @@ class DiskPlan:
             )
             return None, [Problem("is-parent", text, "Create a differencing disk based on it instead.")]
         return replace(disk, shared=existing.shared), self._reach_problems(disk)
+
+    def _not_detached(self, key: DiskKey) -> Problem:
+        for vm in self.cluster.vms.values():
+            for disk in _files_of(vm):
+                if key[1] and (disk.key == key or disk.parent.lower() == key[1]):
+                    text = f"Can't attach {one_line(key[1])} because {vm.name} uses it."
+                    return Problem("no-such-disk", text, "Use a copy of it, or select another disk.")
+        return Problem("no-such-disk", f"The detached disk {one_line(key[1])} wasn't found.", "Select another disk.")
 
     def _of_others(self, disk: VirtualDisk) -> tuple[VirtualDisk | None, list[Problem]]:
         if any(one.key == disk.key for one in self.vm.disks):
@@ -305,6 +362,14 @@ class DiskPlan:
         if not name.strip() or name != one_line(name) or len(name) > 120 or any(one in name for one in '<>:"/\\|?*'):
             text = f"Can't use '{one_line(name)[:60]}' as a file name."
             yield Problem("name", text, 'Enter 1 to 120 characters without < > : " / \\ | ? *.')
+
+    def _option_problems(self, new: NewDisk) -> Iterator[Problem]:
+        if new.vhd_set and not (new.shared and is_2016(self.cluster)):
+            text = f"Can't create {new.name} as a VHD Set, which is a shared disk on Windows Server 2016 or later."
+            yield Problem("no-vhd-set", text, "Create an ordinary disk.")
+        if new.parent and new.kind is not DiskKind.DIFFERENCING:
+            text = f"Can't give {new.name} a parent because it isn't a differencing disk."
+            yield Problem("kind", text, "Select that type, or leave out the parent.")
 
     def _home_problems(self, new: NewDisk) -> Iterator[Problem]:
         cluster = self.cluster
@@ -378,19 +443,27 @@ class DiskPlan:
     def _attached_files(self) -> frozenset[DiskKey]:
         return attached_files(self.cluster)
 
+    def _parent_problems(self) -> Iterator[Problem]:
+        children = {disk.parent.lower(): disk for disk in self.made if disk.parent}
+        for disk in self.disks:
+            if child := children.get(disk.path.lower()):
+                text = f"Can't attach {disk.name} because the new disk {child.name} would depend on it."
+                yield Problem("is-parent", text, "Remove one of them from the list.")
+
     def _space_problems(self) -> Iterator[Problem]:
         for (volume, lun), need in self._need.items():
             if volume is None and lun is None:
                 continue
             free, name = free_bytes(self.cluster, volume, lun), _home_name(self.cluster, volume, lun)
             if need > free:
-                text = (
-                    f"{name} has {format_bytes(max(0, free))} of free space, and these disks need {format_bytes(need)}."
-                )
+                free_text, needed_text = format_compared_bytes(max(0, free), need)
+                text = f"{name} has {free_text} of free space, and these disks need {needed_text}."
                 yield Problem(
                     "no-room", text, "Select a dynamically expanding disk, a smaller size, or another location."
                 )
                 continue
+            if concern := volume_option(self.cluster, StoragePlace(volume, lun), need).concern:
+                yield warning("nearly-full", concern, "Select another location, or extend this one.")
             could = sum(
                 d.size_bytes - d.file_bytes for d in self.disks if (d.volume, d.lun) == (volume, lun) and d.path
             )
@@ -417,6 +490,22 @@ def shared_file_name(cluster: Cluster, vm: VirtualMachine, added: Iterable[Virtu
             path, parent = parent, parents.get(parent.lower(), "")
     counts = Counter(name.lower() for name in paths.values())
     return next((name for name in reversed(paths.values()) if counts[name.lower()] > 1), "")
+
+
+def free_disk_name(cluster: Cluster, vm: VirtualMachine, taken: Iterable[str] = ()) -> str:
+    """Return a name for a new disk of the VM that no known file has, such as `SQL01-disk2`."""
+    stem = f"{as_file_name(vm.name)}-disk"
+    lower_stem = stem.lower()
+    # A VM of the same name has the same folder.
+    paths = [path for _, path in (*attached_files(cluster), *cluster.detached_disks) if lower_stem in path]
+    names = [*paths, *taken, *(disk.name for disk in vm.disks)]
+    pattern = re.compile(rf"(?:^|\\){re.escape(stem)}(\d{{1,{MAX_NAME_DIGITS}}})(?!\d)", re.IGNORECASE)
+    # Higher than all existing numbers, so that several disks can be numbered from there.
+    highest = len(vm.disks)
+    for name in names:
+        if numbered := pattern.search(name):
+            highest = max(highest, int(numbered[1]))
+    return f"{stem}{highest + 1}"
 
 
 def free_bytes(cluster: Cluster, volume: VolumeId | None, lun: LunId | None) -> int:
@@ -508,9 +597,20 @@ def places(cluster: Cluster, vm: VirtualMachine) -> Iterator[Slot]:
             yield (Controller.SCSI, number, location)
 
 
+def likely_dvd_slots(cluster: Cluster, vm: VirtualMachine) -> frozenset[Slot]:
+    """Return the slots of the VM's DVD drives. If they weren't read, the usual one counts even without a disc."""
+    slots = frozenset(dvd_slots_of(vm))
+    if vm.generation == 1 or are_dvd_slots_known(cluster, vm):
+        return slots
+    if any(disk.slot == _USUAL_DVD_SLOT for disk in vm.disks):
+        return slots
+    return slots | {_USUAL_DVD_SLOT}
+
+
 def next_free(cluster: Cluster, vm: VirtualMachine, taken: Collection[Slot]) -> Slot | None:
     """Return the first free location for a disk. SCSI comes first, because a running VM accepts disks there."""
-    free = [slot for slot in places(cluster, vm) if slot not in taken]
+    unavailable = likely_dvd_slots(cluster, vm).union(taken)
+    free = [slot for slot in places(cluster, vm) if slot not in unavailable]
     scsi = next((slot for slot in free if slot[0] is Controller.SCSI), None)
     if scsi is not None or vm.state is not VmState.OFF:
         return scsi
@@ -527,12 +627,17 @@ def place_problem(cluster: Cluster, vm: VirtualMachine, slot: Slot, taken: Colle
     if not 0 <= number < controllers:
         text = f"{vm.name} has no {label(kind)} controller {number}."
         remedy = "Shut down the virtual machine and add a controller first." if scsi else "Select another location."
+        if scsi and not are_controllers_known(cluster, vm):
+            text = f"It wasn't read whether {vm.name} has a SCSI controller {number}."
+            remedy = "Read the cluster again, or select another location."
         return Problem("no-such-controller", text, remedy)
     if not 0 <= location < most:
         there = f"locations 0 to {most - 1} on Windows Server {cluster.profile.title}"
         text = f"{label(kind)} controller {number} has {there}, so location {location} isn't valid."
         return Problem("no-such-place", text, "Select another location.")
     holder = next((disk.name for disk in vm.disks if disk.slot == slot), None)
+    if slot in dvd_slots_of(vm) and are_dvd_slots_known(cluster, vm):
+        holder = "a DVD drive"
     if holder is not None or slot in taken:
         text = f"{slot_text(slot)} of {vm.name} is already used by {holder or 'another of these disks'}."
         return Problem("place-taken", text, "Select a free location.")

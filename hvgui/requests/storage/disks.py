@@ -11,7 +11,6 @@ from hvgui.cluster.records.storage import (
     Controller,
     DiskKey,
     DiskKind,
-    PartitionStyle,
     Slot,
     VirtualDisk,
     with_one_volume,
@@ -19,10 +18,10 @@ from hvgui.cluster.records.storage import (
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.releases.profiles import in_terms_of
-from hvgui.cluster.rules.guests import GuestDisk, guest_disks
 from hvgui.cluster.rules.storage_access import others_with
 from hvgui.cluster.values.units import format_bytes, one_line
 from hvgui.requests.cancel import CancelRequest
+from hvgui.requests.checks.added_disk_warnings import protection_problems
 from hvgui.requests.checks.disk_plan import (
     DiskPlan,
     DiskToAdd,
@@ -44,15 +43,15 @@ from hvgui.requests.core.powershell import (
     is_2012,
     is_on_share,
     merged,
-    on_host,
     on_vm,
     quoted,
     steps,
     stop_if,
     with_path,
 )
-from hvgui.requests.core.problems import Problem, lun_name, warning
-from hvgui.requests.core.request import FreeVmRequest, Request, node_name, vm_name
+from hvgui.requests.core.problems import Problem, warning
+from hvgui.requests.core.request import FreeVmRequest, Request, vm_name
+from hvgui.requests.storage.add_disk_commands import AddDiskCommands
 from hvgui.requests.storage.guest_disks import guest_problems
 
 
@@ -80,10 +79,17 @@ class AddDisks(HardwareRequest, frozen=True, tag="add-disks"):
     """How many SCSI controllers are added with the disks. The VM must be off."""
     format: bool = False
     """Whether the running guest initializes and formats the disks that are blank."""
+    replicate: bool = False
+    """Whether the disks are added to the VM's replication."""
 
     def plan(self, cluster: Cluster) -> DiskPlan:
         """Return where the disks will be, and what prevents that."""
-        return DiskPlan(cluster, cluster.vms[self.vm], self.disks, self.controllers)
+        controllers = min(max(0, self.controllers), cluster.profile.limits.scsi_controllers)
+        return DiskPlan(cluster, cluster.vms[self.vm], self.disks, controllers)
+
+    def commands(self, cluster: Cluster) -> AddDiskCommands:
+        """Return what writes its PowerShell."""
+        return AddDiskCommands(self.plan(cluster), self.format, self.replicate)
 
     def title(self, cluster: Cluster) -> str:
         what = "a disk" if len(self.disks) == 1 else f"{len(self.disks)} disks"
@@ -97,7 +103,8 @@ class AddDisks(HardwareRequest, frozen=True, tag="add-disks"):
             return refused
         plan = self.plan(cluster)
         of_formatting = _format_problems(plan) if self.format else ()
-        return tuple(dict.fromkeys((*plan.problems, *of_formatting, *real_disk_problems(cluster, vm))))
+        of_protection = protection_problems(plan, replicates=self.replicate)
+        return tuple(dict.fromkeys((*plan.problems, *of_formatting, *of_protection, *real_disk_problems(cluster, vm))))
 
     def arc_limit(self, vm: VirtualMachine) -> ArcLimit | None:
         del vm
@@ -108,15 +115,7 @@ class AddDisks(HardwareRequest, frozen=True, tag="add-disks"):
         vm = cluster.vms.get(self.vm)
         if vm is None:
             return comment(f"There is no {vm_name(cluster, self.vm)}.")
-        most = cluster.profile.limits.scsi_controllers
-        plan = DiskPlan(cluster, vm, self.disks, min(max(0, self.controllers), most))
-        if not plan.disks:
-            return comment(f"None of these disks can be added to {vm.name}.")
-        return steps(
-            *[AddController(self.vm).powershell(cluster)] * plan.controllers,
-            *(_attach(cluster, vm, disk, self.disks) for disk in plan.disks),
-            *(_format(plan) if self.format else ()),
-        )
+        return self.commands(cluster).text()
 
 
 def _format_problems(plan: DiskPlan) -> Iterator[Problem]:
@@ -128,56 +127,11 @@ def _format_problems(plan: DiskPlan) -> Iterator[Problem]:
         if with_one_volume(disk.size_bytes, "").partitions[0].size_bytes < MIN_VOLUME_BYTES:
             text = f"Can't format {disk.name} because {format_bytes(disk.size_bytes)} is too small for a volume."
             yield Problem("size", text, "Enter 9 MB or more, or don't format it.")
-    unlettered = sum(not one.contents.partitions[0].letter for one in _new_volumes(plan))
+    unlettered = sum(not one.contents.partitions[0].letter for one in plan.new_volumes())
     if unlettered:
         many = "1 volume" if unlettered == 1 else f"{unlettered} volumes"
         text = f"{plan.vm.name} has no drive letters left for {many}."
         yield warning("no-letter", text, "You can mount volumes in folders in Disk Management.")
-
-
-def _new_volumes(plan: DiskPlan) -> list[GuestDisk]:
-    """Return the blank disks as the guest will show them after it has formatted them."""
-    slots = {disk.slot for disk in plan.blank}
-    return [one for one in guest_disks(plan.outcome(formats=True)) if one.disk.slot in slots]
-
-
-def _format(plan: DiskPlan) -> Iterator[str]:
-    """Return the commands that format the blank disks, as comments, because they run in the guest."""
-    for one in _new_volumes(plan):
-        style, letter = one.contents.style or PartitionStyle.MBR, one.contents.partitions[0].letter
-        yield comment(
-            f"In the guest of {plan.vm.name}, check the number with Get-Disk and run: Initialize-Disk -Number "
-            f"{one.number} -PartitionStyle {style.value} -PassThru | New-Partition -UseMaximumSize"
-            f"{f' -DriveLetter {letter}' if letter else ''} | Format-Volume -FileSystem NTFS"
-        )
-
-
-def _attach(cluster: Cluster, vm: VirtualMachine, disk: VirtualDisk, wanted: tuple[DiskToAdd, ...]) -> str:
-    """Return the commands that create a disk, if it's new, and attach it."""
-    place = f"-ControllerType {disk.controller.value} -ControllerNumber {disk.controller_number}"
-    add = f"Add-VMHardDiskDrive {place} -ControllerLocation {disk.controller_location}"
-    is_new = any(isinstance(one, NewDisk) and disk.name.startswith(f"{one.name}.") for one in wanted)
-    what = "a new virtual hard disk" if is_new else "the virtual hard disk"
-    by_hand = f"In its settings, add {what} {disk.path} at {slot_text(disk.slot)}."
-    if disk.kind is DiskKind.PHYSICAL:
-        by_hand = f"In its settings, add the physical hard disk {disk.name} at {slot_text(disk.slot)}."
-        if not is_2012(cluster):
-            return in_hyper_v_manager(cluster, vm.id, by_hand)
-        # LUN names belong to the SAN. Windows identifies a disk by its number on that node.
-        find = f"On {node_name(cluster, vm.owner)}, Get-Disk shows the number of {disk.name}. Write it in place of N:"
-        return steps(comment(find), comment(f"{get_vm(cluster, vm.id)} | {add} -DiskNumber N"))
-    if disk.lun is not None:
-        # The lab doesn't know the drive letter of a LUN.
-        step = f"In its settings, add {what} {disk.name} on {lun_name(cluster, disk.lun)} at {slot_text(disk.slot)}."
-        return in_hyper_v_manager(cluster, vm.id, step)
-    shares = " -SupportPersistentReservations" if disk.shared else ""
-    attach = on_vm(cluster, vm.id, f"{add} -Path {quoted(disk.path)}{shares}", by_hand)
-    if not is_new or not is_2012(cluster):
-        return attach
-    builds_on = disk.kind is DiskKind.DIFFERENCING
-    size = f" -ParentPath {quoted(disk.parent)}" if builds_on else f" -SizeBytes {disk.size_bytes}"
-    kind = f"-{disk.kind.value.capitalize()}{size}"
-    return steps(f"New-VHD -Path {quoted(disk.path)} {kind} {on_host(cluster, vm.owner)}", attach)
 
 
 class CancelAddDisks(CancelRequest, frozen=True, tag="cancel-add-disks"):

@@ -251,15 +251,15 @@ def test_write_is_rerouted_when_its_path_fails() -> None:
     assert len(lab.vm.disks) == 2
 
 
-def test_task_fails_when_space_runs_out_before_the_end() -> None:
+def test_fixed_disk_keeps_its_space_when_the_volume_fills_meanwhile() -> None:
     lab = lab_with()
     lab.ask(AddDisks(VM, (fixed(),)))
     volume = lab.world.cluster.volumes[VOLUME1]
     lab.world.cluster.put(replace(volume, used_bytes=volume.size_bytes - GIB))
     lab.until_quiet()
-    assert lab.ended().state is TaskState.FAILED
-    assert "Volume1 has 1 GB of free space" in lab.ended().message
-    assert len(lab.vm.disks) == 1
+    assert lab.ended().state is TaskState.SUCCEEDED
+    assert lab.world.cluster.volumes[VOLUME1].used_bytes == volume.size_bytes - GIB
+    assert len(lab.vm.disks) == 2
 
 
 def test_checkpoint_mid_write_gives_the_same_result() -> None:

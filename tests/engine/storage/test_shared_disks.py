@@ -191,7 +191,7 @@ def test_shared_disk_prevents_checkpoints_and_storage_migration() -> None:
     [
         ("no-shared-disks", "2008 R2 SP1", NEW),
         ("shared-place", "2022", replace(NEW, volume=None, local_node=NODE1)),
-        ("shared-bus", "2022", replace(NEW, slot=(Controller.IDE, 1, 0))),
+        ("shared-bus", "2022", replace(NEW, slot=(Controller.IDE, 1, 1))),
     ],
 )
 def test_conditions_that_prevent_sharing(code: str, platform: str, disk: NewDisk) -> None:

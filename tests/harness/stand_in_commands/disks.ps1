@@ -62,7 +62,16 @@ $Commands += @{
         if (-not (Get-Store $b.Path $vm.ComputerName).ContainsKey($b.Path)) { throw "$($b.Path) doesn't exist." }
         Assert-Attachable $vm (Get-Slot $b)
         if (-not $b.SupportPersistentReservations -and (Get-FileUsers $b.Path $vm.ComputerName)) { $Real.harm += "$($b.Path) was attached while a VM needed it." }
-        $vm.drives += @{ slot = Get-Slot $b; file = $b.Path }
+        $isLocal = $b.Path -like '?:*' -and $b.Path -notlike '?:\ClusterStorage\*'
+        if ($isLocal -and $vm.role -and -not $b.AllowUnverifiedPaths) { throw "$($b.Path) isn't storage of the cluster." }
+        $drive = @{ slot = Get-Slot $b; file = $b.Path }
+        if ($b.SupportPersistentReservations) { $drive.SupportPersistentReservations = $true }
+        if ($vm.ReplicationMode -eq 'Primary') { $drive.isUnreplicated = $true }
+        $vm.drives += $drive
+    }
+    'Get-VMReplication' = { @{ ReplicatedDisks = @(Get-DiskViews $vm).Where({ -not $_.isUnreplicated }) } }
+    'Set-VMReplication' = {
+        foreach ($drive in $vm.drives) { $drive.isUnreplicated = if ($b.ReplicatedDisks.slot -notcontains $drive.slot) { $true } }
     }
     'Remove-VMHardDiskDrive' = {
         $drive = $b.VMHardDiskDrive[0]

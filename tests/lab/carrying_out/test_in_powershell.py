@@ -71,7 +71,7 @@ def test_names_stay_text_and_only_the_chosen_vm_changes(carried, kind):
         ("drain", PauseNode(2), "HV03 is Paused, not Up."),
         ("memory", SetMemory(1, MemorySettings(8 * GIB, 0, 20 * GIB, dynamic=True)), "Memory: Maximum is"),
         ("checkpoint", TakeSnapshot(1, CHECKPOINT_NAME), "The number of checkpoints"),
-        ("add disk", AddDisks(1, (NewDisk(DiskKind.DYNAMIC, "other", GIB, 0),)), "The number of disks at SCSI"),
+        ("add disk", AddDisks(1, (NewDisk(DiskKind.DYNAMIC, "other", GIB, 0),)), "is used by the disk"),
     ],
 )
 def test_a_change_that_no_reading_has_seen_keeps_the_command_unsent(carried, script, kind, unseen, reason):

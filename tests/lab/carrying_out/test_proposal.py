@@ -35,8 +35,8 @@ def proposed(tmp_path):
 def test_script_names_the_cluster_with_its_domain_and_has_the_commands_that_are_shown(proposed, domain, address):
     proposal = proposed("add disk", domain=domain)
     assert f"$Cluster = $rehearsedOn = '{address}'\n" in proposal.script
-    first, second = proposal.commands.splitlines()
-    assert first.startswith("New-VHD ") and second.startswith("Get-VM ") and second in proposal.script
+    assert "New-VHD " in proposal.commands
+    assert all(line in proposal.script for line in proposal.commands.splitlines())
     assert "RequiredVersion" not in proposal.script
 
 

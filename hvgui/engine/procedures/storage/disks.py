@@ -1,7 +1,8 @@
 """Adds disks to VMs and removes them.
 
 Files are created first (a fixed disk is written in full, as fast as the storage allows). Then all disks are attached at
-once, so a partial result is never visible.
+once, so a partial result is never visible. A fixed disk takes its space on a volume from the start, so that nothing
+else can use it up meanwhile.
 
 =========  ==========================================  ========================================================
 Step       What happens                                Cancel; node down; VM's or new disks' storage lost;
@@ -21,6 +22,7 @@ gone by then, the task fails and says why.
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from typing import TYPE_CHECKING, ClassVar
 
 from msgspec.structs import asdict, replace
@@ -30,7 +32,7 @@ from hvgui.cluster.records.tasks import Phase, TaskKind, TaskState
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules import guests
 from hvgui.cluster.rules.storage_access import others_with
-from hvgui.cluster.values.ids import NodeId, TaskId, VmId
+from hvgui.cluster.values.ids import NodeId, TaskId, VmId, VolumeId
 from hvgui.cluster.values.names import as_file_name, list_names, plural
 from hvgui.cluster.values.units import MIB
 from hvgui.engine.procedures.storage.expand_disk import ExpandDiskProcedure
@@ -58,6 +60,9 @@ class AddDisksProcedure(FileWriting, frozen=True, kw_only=True, tag="add-disks")
     disks: tuple[DiskToAdd, ...]
     controllers: int = 0
     format: bool = False
+    replicate: bool = False
+    holds_space: bool = False
+    """Whether the volumes count its files, although no VM has them yet."""
 
     def complete(self, world: World) -> None:
         _attach_all(world, self)
@@ -122,17 +127,41 @@ def writes_to_new_disks(world: World) -> dict[tuple[VmId, Slot], float]:
 def add(world: World, procedure: AddDisksProcedure) -> None:
     """Create the first file, or attach the disks at once if none has to be written."""
     world.log_event("add-disks-began", f"{_title(world, procedure)} started", vm=procedure.vm, task=procedure.task)
-    write(world, procedure)
+    for file in procedure.files:
+        if file.volume is not None:
+            storage_growth.occupy(world, file.volume, file.file_bytes)
+    write(world, replace(procedure, holds_space=True))
+
+
+def _held_space(world: World, procedure: AddDisksProcedure) -> Iterator[tuple[VolumeId, int]]:
+    """Yield the volume and the size in bytes of each file that is counted, but not attached."""
+    if not procedure.holds_space:
+        return
+    for file in procedure.files:
+        if file.volume in world.cluster.volumes:
+            yield file.volume, file.file_bytes
+
+
+def _plan_again(world: World, procedure: AddDisksProcedure) -> DiskPlan:
+    """Plan on a copy without the files that were written, which would otherwise need their space twice."""
+    cluster = world.cluster
+    if procedure.files:
+        cluster = cluster.fork()
+    for volume_id, size_bytes in _held_space(world, procedure):
+        volume = cluster.volumes[volume_id]
+        cluster.put(replace(volume, used_bytes=max(0, volume.used_bytes - size_bytes)))
+    return DiskPlan(cluster, cluster.vms[procedure.vm], procedure.disks, procedure.controllers)
 
 
 def _attach_all(world: World, procedure: AddDisksProcedure) -> None:
     vm = world.cluster.vms[procedure.vm]
-    plan = DiskPlan(world.cluster, vm, procedure.disks, procedure.controllers)
+    plan = _plan_again(world, procedure)
     problems = blockers(tuple(plan.problems))
     if problems:
         _end(world, procedure, TaskState.FAILED, f"failed: {problems[0]}")
         return
-    attach(world, vm.id, plan)
+    attach(world, vm.id, plan, replicates=procedure.replicate, holds_space=procedure.holds_space)
+    procedure = replace(procedure, holds_space=False)
     if not (procedure.format and plan.blank):
         _end(world, procedure, TaskState.SUCCEEDED, "succeeded")
         return
@@ -142,6 +171,8 @@ def _attach_all(world: World, procedure: AddDisksProcedure) -> None:
 
 def _end(world: World, procedure: AddDisksProcedure, state: TaskState, how: str) -> None:
     procedure.close_flow(world)
+    for volume, size_bytes in _held_space(world, procedure):
+        storage_growth.occupy(world, volume, -size_bytes)
     if isinstance(procedure, FormatDisksProcedure) and state is not TaskState.SUCCEEDED:
         left = len(procedure.files) - procedure.written
         how += f". {left} {plural(left, 'disk is', 'disks are')} attached, but not formatted"
@@ -156,13 +187,15 @@ def _title(world: World, procedure: AddDisksProcedure) -> str:
 # Immediate changes
 
 
-def attach(world: World, vm_id: VmId, plan: DiskPlan) -> None:
-    """Attach the disks to the VM. A running guest sees them."""
+def attach(world: World, vm_id: VmId, plan: DiskPlan, *, replicates: bool = False, holds_space: bool = False) -> None:
+    """Attach the disks to the VM. A running guest sees them. `holds_space`: the volumes count the fixed ones."""
     cluster = world.cluster
     if plan.controllers:
         _set_controllers(world, vm_id, plan.controllers)
     vm = guests.with_known_disks(cluster.vms[vm_id])
-    made = {disk.key for disk in plan.made}
+    uncounted = {disk.key for disk in plan.made}
+    if holds_space:
+        uncounted -= {disk.key for disk in to_write(plan)}
     recognized = vm.is_running and any(_has_data(cluster.detached_disks.get(disk.key)) for disk in plan.disks)
     for planned in plan.disks:
         disk = guests.arrived_disk(vm, planned)
@@ -171,10 +204,10 @@ def attach(world: World, vm_id: VmId, plan: DiskPlan) -> None:
         if disk.kind is DiskKind.PHYSICAL and disk.lun is not None:
             cluster.put(replace(cluster.luns[disk.lun], use=LunUse.VM, owner=vm.owner, contents=None))
         vm = replace(vm, disks=(*vm.disks, disk), local_files=(*vm.local_files, *plan.local_parents(disk)))
-        if disk.key in made and disk.volume is not None:
+        if disk.key in uncounted and disk.volume is not None:
             storage_growth.occupy(world, disk.volume, disk.file_bytes)
     names = list_names([disk.name for disk in plan.disks], commas_only=True)
-    _put(world, vm)
+    _put(world, _with_replication(vm, plan, replicates=replicates))
     back = ". The guest recognized it, so it isn't foreign" if recognized else ""
     world.log_event(
         "disks-added",
@@ -183,6 +216,19 @@ def attach(world: World, vm_id: VmId, plan: DiskPlan) -> None:
         node=vm.owner,
         details=about_disks(cluster, plan.disks),
     )
+
+
+def _with_replication(vm: VirtualMachine, plan: DiskPlan, *, replicates: bool) -> VirtualMachine:
+    """Note whether the VM's replica lacks the new disks, so that Health says what the check has said."""
+    replication = vm.protection.replication
+    if replication is None or replication.unreplicated is None:
+        return vm
+    added = [disk.slot for disk in plan.disks]
+    lacking = [slot for slot in replication.unreplicated if slot not in added]
+    if not replicates:
+        lacking += added
+    replication = replace(replication, unreplicated=tuple(lacking))
+    return replace(vm, protection=replace(vm.protection, replication=replication))
 
 
 def _has_data(detached: DetachedDisk | None) -> bool:
@@ -263,12 +309,12 @@ def _add_disks(world: World, request: AddDisks) -> TaskId | None:
     plan = request.plan(world.cluster)
     files = to_write(plan)
     if not files and not (request.format and plan.blank):
-        attach(world, vm.id, plan)
+        attach(world, vm.id, plan, replicates=request.replicate)
         return None
     task = register.open_task(world, TaskKind.ADD_DISKS, vm, vm.owner, Phase.CREATING_DISKS)
     begun = procedure_fields(world, task, vm, vm.owner)
     wanted = {"disks": request.disks, "controllers": request.controllers, "format": request.format}
-    add(world, AddDisksProcedure(**begun | wanted, files=files))
+    add(world, AddDisksProcedure(**begun | wanted, files=files, replicate=request.replicate))
     return task
 
 

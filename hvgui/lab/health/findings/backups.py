@@ -12,7 +12,7 @@ from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.records.vm_settings import CheckpointType, IntegrationService
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.gaps import open_gaps
-from hvgui.cluster.rules.protection import RECENT_BACKUP_SECONDS, age_text, disk_chains
+from hvgui.cluster.rules.protection import RECENT_BACKUP_SECONDS, age_text, disk_chains, is_shared_vhdx
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_bytes
 from hvgui.lab.health.parts import CRITICAL, INFO, WARNING, count_of, key_of, of_vm, one_if_many
@@ -159,7 +159,7 @@ def _inconsistent(vm: VirtualMachine) -> HealthFinding | None:
         result = "its production checkpoints fail" if fails else "a backup is like one after a crash"
         consequence, advice = f"Its integration service for backup is off, so {result}.", "Turn on that service."
         return _on_vm("backup-inconsistent", vm, WARNING if fails else INFO, title, consequence, advice)
-    if names := [disk.name for disk in vm.disks if disk.kind is DiskKind.PHYSICAL or disk.shared]:
+    if names := [disk.name for disk in vm.disks if disk.kind is DiskKind.PHYSICAL or is_shared_vhdx(disk)]:
         consequence = f"Such a backup fails, or lacks the pass-through or shared disk {list_names(names, 2)}."
         return _on_vm("backup-inconsistent", vm, INFO, title, consequence, "Back it up from inside the guest.")
     return None

@@ -1,0 +1,112 @@
+# ----- Adding disks
+
+function Get-SlotHolder($VM, [string] $Type, [int] $Number, [int] $Location) {
+    $disks = @($VM | Get-VMHardDiskDrive -ControllerType $Type -ControllerNumber $Number -ControllerLocation $Location)
+    if ($disks) { return "the disk $($disks[0].Path)" }
+    foreach ($dvd in @($VM | Get-VMDvdDrive)) {
+        $slot = "$($dvd.ControllerType) $($dvd.ControllerNumber) $($dvd.ControllerLocation)"
+        if ($slot -eq "$Type $Number $Location") { return 'a DVD drive' }
+    }
+}
+
+function Assert-FreeSlot($VM, [string] $Type, [int] $Number, [int] $Location) {
+    $holder = Get-SlotHolder $VM $Type $Number $Location
+    if ($holder) { throw "$Type $($Number):$Location of $($VM.Name) is used by $holder. Select another location." }
+}
+
+function Assert-FreeSlotCount($VM, [int] $Number, [int[]] $Among, [int] $Count) {
+    foreach ($location in $Among) {
+        if (-not (Get-SlotHolder $VM 'SCSI' $Number $location)) { $Count -= 1 }
+        if ($Count -eq 0) { return }
+    }
+    throw "SCSI controller $Number of $($VM.Name) has too few free locations. Select another controller."
+}
+
+function Assert-ScsiController($VM, [int] $Number) {
+    if (@($VM | Get-VMScsiController).Count -gt $Number) { return }
+    throw "$($VM.Name) has no SCSI controller $Number. Add one while the VM is off."
+}
+
+function Invoke-OnDiskFile($VM, [string] $Path, [scriptblock] $Command) {
+    # A node can't pass the account on to a file server, so a share is reached directly.
+    if ($Path -match '^\\\\[^?]') { return & $Command $Path }
+    Invoke-Command -ComputerName $VM.ComputerName -ScriptBlock $Command -ArgumentList $Path
+}
+
+function Test-DiskFile($VM, [string] $Path) {
+    $exists = Invoke-OnDiskFile $VM $Path { Test-Path -LiteralPath $args[0] }
+    if ($null -eq $exists) { throw "Can't determine whether $Path exists." }
+    $exists
+}
+
+function Assert-NoDiskFile($VM, [string] $Path) {
+    if (Test-DiskFile $VM $Path) { throw "The file $Path already exists. Give the new disk another name." }
+}
+
+function Assert-VolumeSpace([string] $Folder, [long] $Bytes) {
+    $volumes = @(Get-ClusterSharedVolume | Where-Object { $_.SharedVolumeInfo.FriendlyVolumeName })
+    # New-VHD refuses a disk that doesn't fit, so going on does no harm.
+    if (-not $volumes) { return Write-Entry "The free space of $Folder wasn't checked: the cluster doesn't report it." }
+    $info = $volumes.SharedVolumeInfo | Where-Object { $_.FriendlyVolumeName -eq $Folder }
+    if (-not $info) { throw "$Folder isn't a Cluster Shared Volume that is online. Select another volume." }
+    $freeBytes = $info.Partition.FreeSpace
+    if ($null -eq $freeBytes) { throw "Can't determine the free space of $Folder." }
+    if ($freeBytes -ge $Bytes) { return }
+    $lackingMegabytes = [math]::Ceiling(($Bytes - $freeBytes) / 1048576)
+    throw "$Folder lacks $lackingMegabytes MB for the new disks. Select another volume."
+}
+
+function Assert-UsableFile($VM, [string] $Path, [string] $As, [string[]] $On = (Get-RunningNodes)) {
+    # A file can be the parent of many disks, or the shared disk of many VMs. Any other second use damages it.
+    if (-not (Test-DiskFile $VM $Path)) { throw "The file $Path wasn't found. Select another disk." }
+    foreach ($user in @(Get-NodeVM $On)) {
+        foreach ($use in @(Get-FileUse $user $Path)) {
+            if ($As -eq 'disk' -or $use -ne $As) { throw "$($user.Name) uses $Path as a $use. Use a copy of it." }
+        }
+    }
+}
+
+function Get-FileUse($VM, [string] $Path) {
+    $drives = @($VM | Get-VMHardDiskDrive) + @(Get-VMSnapshot -VM $VM | ForEach-Object { $_.HardDrives })
+    foreach ($drive in @($drives | Where-Object { $_ })) {
+        # Get-VHD may be unable to open a shared disk, which has no parent anyway.
+        if ($drive.SupportPersistentReservations) {
+            if (Test-SameFile $drive.Path $Path) { 'shared disk' }
+            continue
+        }
+        $files = @($drive.Path)
+        try { $files = @(Get-Chain $VM $drive) }
+        catch { if (-not (Test-Ignored $VM.Name)) { throw "$($_.Exception.Message) Repair that, or add -Ignore '$($VM.Name)'." } }
+        # A merge writes to the first file below those of the checkpoints.
+        $use = 'disk'
+        foreach ($file in $files) {
+            if (Test-SameFile $file $Path) { $use }
+            if ($file -notlike '*.avhd*') { $use = 'parent disk' }
+        }
+    }
+}
+
+function Test-AmongDrives($Drives, [string] $Path) {
+    # A backup may have begun since. The file of its checkpoint for data.vhdx is data_<ID>.avhdx.
+    @($Drives | ForEach-Object { $_.Path -replace '_[^_\\]+\.a(vhdx?)$', '.$1' }) -contains $Path
+}
+
+function Test-Attached($VM, [string] $Path) {
+    Test-AmongDrives @($VM | Get-VMHardDiskDrive) $Path
+}
+
+function Undo-NewDisk($VM, [string[]] $Created) {
+    # These files are still empty, and would be in the way of the next try.
+    foreach ($path in $Created) {
+        try {
+            # A command that reported an error may have attached its disk all the same.
+            $fresh = Get-VM -Id $VM.Id -ComputerName $VM.ComputerName | Confirm-One
+            if (Test-Attached $fresh $path) { continue }
+            # A VHD Set has a second file, whose name Hyper-V chooses.
+            if ($path -like '*.vhds') { continue }
+            Invoke-OnDiskFile $VM $path { Remove-Item -LiteralPath $args[0] -ErrorAction Stop }
+            Write-Entry "The new, empty file $path was deleted again."
+        }
+        catch { Write-Entry "Can't delete the new file $($path): $($_.Exception.Message)" }
+    }
+}
