@@ -135,14 +135,29 @@ def _check(menu: QMenu) -> None:
     assert not any(action.menu() for one in submenus for action in one.actions())
     for one in (menu, *submenus):
         assert one.sizeHint().height() <= 740, _outline(one)
-        reasons = [row.reason for row in one.actions() if isinstance(row, ReasonRow)]
         for gray in (action for action in _entries(one) if not action.isEnabled() and action.toolTip()):
-            assert any(reason in gray.toolTip() for reason in reasons), gray.text()
+            assert one.toolTipsVisible()
+            assert gray.toolTip().rstrip(")").endswith("."), gray.text()
 
 
-def test_gray_entries_of_a_vm_that_is_off_give_their_own_reasons(window: MainWindow) -> None:
-    reasons = [one.reason for one in _menu(window, _vm(window, VmState.OFF)).actions() if isinstance(one, ReasonRow)]
-    assert [" ".join(one.split()[:3]) for one in reasons[:2]] == ["Can't live migrate", "Can't quick migrate"]
+def _written_reasons(menu: QMenu) -> list[str]:
+    return [row.reason for row in menu.findChildren(ReasonRow)]
+
+
+def test_obvious_reasons_are_only_tooltips(window: MainWindow) -> None:
+    assert not any(
+        "because it is off" in reason for reason in _written_reasons(_menu(window, _vm(window, VmState.OFF)))
+    )
+    assert "because it is off" in window.registry.actions["vm.live-migrate-ask"].toolTip()
+    window.context.refs = (_CLUSTER,)
+    for action in window.menuBar().actions():
+        action.menu().aboutToShow.emit()
+        assert [reason for reason in _written_reasons(action.menu()) if reason.startswith("Select")] == []
+    assert "Select a virtual machine first." in window.registry.actions["vm.settings"].toolTip()
+
+
+def test_other_reasons_are_written_below_their_entries(window: MainWindow) -> None:
+    assert any("Can't evict" in reason for reason in _written_reasons(_menu(window, node_ref(0))))
 
 
 def test_opposites_are_one_entry_unless_several_objects_need_both(window: MainWindow, stand_in: StandInSession) -> None:

@@ -1,7 +1,7 @@
 """Builds menus for the current selection, with the reason for each disabled entry.
 
 A reason appears below its entry, or below adjacent entries that share it. A reason that disables entries throughout the
-menu, such as viewing the past, appears once at the top.
+menu, such as viewing the past, appears once at the top. An obvious reason is only a tooltip.
 
 Of a pair of opposite commands, only the relevant one is offered. If neither is available, the object's state determines
 which one is shown with its reason.
@@ -26,6 +26,7 @@ from hvgui.gui.commands.command import ONLY_IN_A_LAB, Command, MenuEntry, missin
 from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.shell.menus.all_commands import BY_ID
 from hvgui.gui.shell.menus.menu_layout import LINE, MAX_ENTRIES, FirstOf, Layout, Submenu
+from hvgui.gui.shell.menus.obvious_reasons import is_reason_obvious
 from hvgui.gui.style.accessibility import CommandMenu
 from hvgui.gui.style.icons import icon, pixmap
 from hvgui.gui.style.plain_text import escape_mnemonic
@@ -197,8 +198,11 @@ class LaidOutMenu(CommandMenu):
 
     def _action(self, menu: QMenu, command: Command) -> tuple[QAction, str]:
         said = self._registry.checker.verdict(command)
+        reason_below = said.reason
+        if reason_below and is_reason_obvious(command, self._registry.context):
+            reason_below = ""
         if command.choices is None:
-            return self._registry.actions[command.id], said.reason
+            return self._registry.actions[command.id], reason_below
         action: QAction
         if menu is self:
             action = ChoiceMenu(command, self._registry, menu).menuAction()
@@ -209,7 +213,7 @@ class LaidOutMenu(CommandMenu):
             action.setIcon(icon(command.icon))
         action.setEnabled(said.enabled)
         action.setToolTip(said.reason or tr(command.explanation))
-        return action, said.reason
+        return action, reason_below
 
 
 class ReasonRow(QWidgetAction):

@@ -1,0 +1,52 @@
+"""Tells which disabled menu entries need no line of explanation, because the window already shows why."""
+
+from __future__ import annotations
+
+from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.gui.commands.command import EDIT_MENU, TIME_MENU, VIEW_MENU, Command, chosen
+from hvgui.gui.commands.context import CommandContext
+
+_MENUS_OF_THE_WINDOW = (EDIT_MENU, VIEW_MENU, TIME_MENU)
+"""Their reasons are like "There is nothing to undo"."""
+_NEED_A_RUNNING_VM = frozenset(
+    {
+        "vm.live-migrate-ask",
+        "vm.quick-migrate",
+        "vm.save",
+        "vm.pause",
+        "vm.turn-off",
+        "vm.reset",
+        "vm.disk-management",
+        "vm.generalise",
+    }
+)
+_NEED_A_STOPPED_VM = frozenset({"vm.delete", "vm.template", "vm.move", "vm.update-version"})
+
+
+def is_reason_obvious(command: Command, context: CommandContext) -> bool:
+    """Return whether a tooltip is enough to say why a command is disabled."""
+    if not context.has_lab:
+        return True
+    if command.changes_lab and context.past_reason:
+        return False
+    if command.menu in _MENUS_OF_THE_WINDOW:
+        return True
+    if not chosen(command, context):
+        return not command.is_global
+    selected_vms = context.vms()
+    if not selected_vms or selected_vms[0] not in context.cluster.vms:
+        return False
+    # For several VMs, the reason is that of the first.
+    return _follows_from_state(command.id, context.cluster.vms[selected_vms[0]])
+
+
+def _follows_from_state(command_id: str, vm: VirtualMachine) -> bool:
+    if command_id in _NEED_A_RUNNING_VM:
+        return vm.state in (VmState.OFF, VmState.SAVED)
+    if command_id in _NEED_A_STOPPED_VM:
+        return vm.is_running
+    if command_id == "vm.revert":
+        return not vm.snapshots
+    if command_id == "vm.make-highly-available":
+        return vm.highly_available
+    return False
