@@ -59,6 +59,10 @@ MEASURES_WATCHED = (
 """The order of `WatchedResource`."""
 _MIN_RELIEF = 0.005
 """A move that takes less than this share off the node is not worth a migration."""
+_MIN_CHANGE = 0.05
+"""A plan that changes no node's load by this share isn't worth its migrations."""
+_BUSY = 0.7
+"""Above this share, any relief counts."""
 
 
 class Wish(msgspec.Struct, frozen=True):
@@ -99,6 +103,8 @@ def plan(
     of = replace(of, ceiling=ceilings(cluster, ChangingOwners(of)))
     timing = Timing(cluster, of)
     place, emptied = arranged(of, wish, timing.usual_seconds, on_progress)
+    if _is_only_for_even_load(wish) and not _is_worth_migrating(ChangingOwners(of), place):
+        place = ChangingOwners(of)
     steps = [
         BalancingMove(vm, int(of.owner[vm]), int(place.owner[vm]))
         for vm in np.flatnonzero(place.owner != of.owner).tolist()
@@ -108,6 +114,29 @@ def plan(
     made = _written(cluster, of, wish, order, timing, emptied, present or loads)
     made = _with_present_cover(made, population(cluster, loads, absent=wish.stay)) if wish.emptied else made
     return _as_assessed(cluster, _with_those_left(cluster, made, wish, place))
+
+
+def _is_only_for_even_load(wish: Wish) -> bool:
+    """Whoever limits the number of moves expects a small gain."""
+    return wish.policy is Policy.SPREAD and not wish.emptied and wish.most_moves is None
+
+
+def _is_worth_migrating(before: ChangingOwners, after: ChangingOwners) -> bool:
+    """Return whether another placement changes a load noticeably, relieves a busy node, or fixes something."""
+    measures = [BalancedColumns.MEMORY, *MEASURES_WATCHED]
+    relief = before.share[measures] - after.share[measures]
+    if (np.abs(relief) >= _MIN_CHANGE).any():
+        return True
+    is_busy = before.share[measures] > _BUSY
+    if (relief[is_busy] >= _MIN_RELIEF).any():
+        return True
+    for vm in np.flatnonzero(before.owner != after.owner).tolist():
+        source = int(before.owner[vm])
+        is_beside_rival = vm in before.of.apart and before.meets(vm, source)
+        if is_beside_rival or not before.of.serves[source]:
+            return True
+    gains_capacity = NMinus1Capacity(after).covered() & ~NMinus1Capacity(before).covered()
+    return bool(gains_capacity.any())
 
 
 def _with_those_left(cluster: Cluster, made: BalancePlan, wish: Wish, place: ChangingOwners) -> BalancePlan:

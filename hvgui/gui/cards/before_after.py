@@ -43,6 +43,8 @@ class ClusterChange:
     """The state and tone of VMs that have a problem afterwards."""
     words: Mapping[Ref, str] = field(default_factory=dict)
     """Tooltips for nodes, and additions to the tooltips of VMs."""
+    is_to_scale: bool = False
+    """See ClusterPicture."""
 
 
 class ChangeCards(CardsView):
@@ -106,7 +108,7 @@ class ChangeCards(CardsView):
             CardGroup(title, tuple(self._card(change, node.id, going, is_after=is_after) for node in nodes))
             for title, _, nodes in grouped_nodes([node for node in change.nodes.values() if node.is_member])
         )
-        return ClusterPicture(groups, migrations=lines)
+        return ClusterPicture(groups, migrations=lines, is_to_scale=change.is_to_scale)
 
     def _card(self, change: ClusterChange, number: NodeId, going: list[VmId], *, is_after: bool) -> NodeCard:
         node, tiles = change.nodes[number], self._tiles[is_after].get(number, [])

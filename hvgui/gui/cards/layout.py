@@ -177,6 +177,7 @@ def lay_out(
     height = math.floor(max(least, (size.height() - taken) / len(rows)))
     placer = _Placer(cards, QSizeF(math.floor(card_width), height), line, is_small, before)
     placer.name_width = name_width
+    placer.is_to_scale = picture.is_to_scale
     placed: dict[int, PlacedCard] = {}
     headings = []
     top = 0.0
@@ -280,6 +281,7 @@ class _Placer:
     ) -> None:
         self._size, self._line, self._is_small = size, line, is_small
         self.name_width: NameWidth | None = None
+        self.is_to_scale = False
         is_alike = before is not None and (before.is_small, before.line) == (is_small, line)
         self._before = before.cards if before is not None and is_alike else {}
         self._largest_bytes = max(1, *(card.capacity_bytes for card in cards))
@@ -354,9 +356,11 @@ class _Placer:
         packer = RowPacker(areas, well.width(), row_height, names)
         # Free memory stays in view, with its text if there is that much of it.
         room = well.adjusted(0, 0, 0, -min(row_height, well.height() * (1 - sum(sizes.values()) / whole_bytes)))
+        if self.is_to_scale:
+            room.setHeight(well.height() * sum(sizes.values()) / whole_bytes)
         late = frozenset(tile.vm for tile in card.tiles if tile.is_outline)
         rows, packed_for = self._rows(packer, late, room, old)
-        at = packer.rects(rows, room)
+        at = packer.rects(rows, room, fills_rows=self.is_to_scale)
         wanted = [measure(tile.name) + _AROUND_NAME for tile in card.resting] if measure is not None else []
         width = min(max([4.0 * self._line, *wanted]), well.width() / max(1, len(card.resting)))
         top = self._size.height() - PADDING - self._line + 1

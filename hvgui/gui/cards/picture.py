@@ -104,6 +104,8 @@ class ClusterPicture(msgspec.Struct, frozen=True, gc=False):
     migrations: tuple[MigrationLine, ...] = ()
     is_moving: bool = False
     """Whether time passes, so that dots move along the lines."""
+    is_to_scale: bool = False
+    """Whether each card is filled exactly as far as its memory, even if that leaves tiles too small for names."""
 
     @property
     def cards(self) -> tuple[NodeCard, ...]:

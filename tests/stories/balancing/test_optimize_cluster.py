@@ -350,7 +350,7 @@ def _off(vm: VirtualMachine) -> VirtualMachine:
     [
         (
             small_record((small_vm(0, 0), small_vm(1, 1))),
-            "The cluster is balanced. No migration would improve it.",
+            "The cluster is balanced. No migration would improve it noticeably.",
         ),
         (small_record(nodes=1), "Only NODE1 is up, so there is no other node to migrate to."),
         (small_record((_off(small_vm()),)), "There is nothing to balance because no virtual machines are running."),

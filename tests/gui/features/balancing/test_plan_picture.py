@@ -8,6 +8,7 @@ from functools import partial
 from pathlib import Path
 
 import pytest
+from msgspec.structs import replace
 from PySide6.QtCore import Qt
 from PySide6.QtGui import QImage
 from PySide6.QtWidgets import QApplication
@@ -15,6 +16,7 @@ from pytestqt.qtbot import QtBot
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.balancing import Policy
+from hvgui.cluster.records.vm_settings import GuestMemory, MemorySettings
 from hvgui.cluster.results.balance_plan import BalancePlan, NodeBalance, PlannedMove
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import GIB
@@ -78,6 +80,16 @@ def test_before_and_after_show_the_vms_and_values_of_the_plan(shown: BeforeAfter
     assert drawn(shown) == [([0, 1], 140, "No N-1 capacity"), ([], 0, ""), ([], 0, "")]
     moves, stays = shown.cards.placed.cards[0].card.shades
     assert moves > stays
+
+
+def test_equal_loads_fill_their_cards_equally_whatever_the_sizes_of_the_vms(shown: BeforeAfter) -> None:
+    large = replace(small_vm(0, 0), memory=GuestMemory(MemorySettings(4 * GIB)), assigned_bytes=4 * GIB)
+    memory = GuestMemory(MemorySettings(GIB // 16))
+    small = [replace(small_vm(number, 1), memory=memory, assigned_bytes=GIB // 16) for number in range(1, 65)]
+    shown.before.click()
+    shown.show_change(change_of(Cluster(small_record((large, *small), 2)), planned(2)))
+    areas = [sum(rect.width() * rect.height() for rect in card.rects) for card in shown.cards.placed.cards.values()]
+    assert areas[0] == pytest.approx(areas[1])
 
 
 def test_a_vm_that_stays_returns_to_its_place(shown: BeforeAfter) -> None:

@@ -66,7 +66,7 @@ def _achieved(cluster: Cluster, plan: BalancePlan) -> tuple[str, str]:
         return tr("The virtual machines already run on as few nodes as possible."), "good"
     if plan.policy is Policy.PACK:
         return tr("No node can be emptied, because the others don't have enough capacity."), "good"
-    return tr("The cluster is balanced. No migration would improve it."), "good"
+    return tr("The cluster is balanced. No migration would improve it noticeably."), "good"
 
 
 def _lost_cover_text(cluster: Cluster, plan: BalancePlan) -> str:

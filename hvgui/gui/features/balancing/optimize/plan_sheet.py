@@ -350,7 +350,7 @@ def change_of(cluster: Cluster, plan: BalancePlan) -> ClusterChange:
     words = {node_ref(one.node): node_text(node_name(cluster, one.node), one, plan.doubt) for one in plan.nodes}
     words |= {vm_ref(vm): tr("Moves to {node}", node=node_name(cluster, node)) for vm, node in targets.items()}
     dress = partial(_dress, {one.node: one for one in plan.nodes}, plan.doubt)
-    return ClusterChange(dict(cluster.nodes), dict(cluster.vms), targets, dress, words=words)
+    return ClusterChange(dict(cluster.nodes), dict(cluster.vms), targets, dress, words=words, is_to_scale=True)
 
 
 def _dress(nodes: dict[NodeId, NodeBalance], doubt: str, card: NodeCard, is_after: bool) -> NodeCard:
