@@ -123,6 +123,8 @@ class Bridge(QObject):
         self.following = session.following
         """How following is going, as of the last frame. None: this is a lab."""
         self.gate = gate
+        self.pause_cause = ""
+        """Why the clock was last paused, such as `by Undo`. Empty: the user has paused it."""
         self.takes_changes = False
         """Whether the user has allowed changes to the followed cluster."""
         self.steps: tuple[CarriedStep, ...] = () if gate is None else gate.steps
@@ -295,6 +297,16 @@ class Bridge(QObject):
         if frame.timeline is not None:
             self.timeline_changed.emit(frame.timeline)
         self.frame_arrived.emit(frame)
+
+    def pause(self, cause: str) -> None:
+        """Pause the clock. The window shows the cause after "Clock paused"."""
+        self.expect_pause(cause)
+        self.session.pause()
+
+    def expect_pause(self, cause: str) -> None:
+        """Note the cause before asking the lab for something that pauses its clock."""
+        if self.pace.playing:
+            self.pause_cause = cause
 
     def _begin_anew(self, opening: Opening) -> None:
         self.revision += 1

@@ -125,6 +125,7 @@ class UndoController(QObject):
                 what=title,
                 moment=moment,
             )
+        self.bridge.expect_pause(tr("by Undo"))
         self._ask(self.bridge.session.undo, tr("Undo {what}", what=title or "").strip(), done)
 
     def redo(self) -> None:
@@ -135,6 +136,7 @@ class UndoController(QObject):
 
     def look_at(self, time_ns: int, branch: int | None = None, command: int | None = None) -> None:
         """Show a moment, or with `command` the one just after it. If another one is still loading, it is replaced."""
+        self.bridge.expect_pause(tr("to view the past"))
         self._wanted = (max(0, time_ns), branch, command)
         self._aim_ns = max(0, time_ns)
         if self._busy:
@@ -156,6 +158,7 @@ class UndoController(QObject):
     def switch_to(self, branch: int) -> None:
         """Switch to another branch."""
         self._wanted = self._aim_ns = None
+        self.bridge.expect_pause(tr("to switch branches"))
         self._ask(partial(self.bridge.session.switch_to, branch), tr("Switch to branch"))
 
     def rename(self, branch: int, name: str) -> None:

@@ -250,7 +250,13 @@ class LabControls(QObject):
         self.time_row.show_clock(frame.time_ns)
 
     def _show_pace(self, pace: Pace) -> None:
-        self.time_row.show_pace(pace)
+        bridge = self.context.bridge
+        if bridge is None:
+            return
+        was_playing = self._checked_pace[0]
+        if pace.playing and not was_playing:
+            bridge.pause_cause = ""
+        self.time_row.show_pace(pace, bridge.pause_cause)
         # The measured speed changes with every frame. Commands only depend on the selected one.
         if (pace.playing, pace.wanted_speed) != self._checked_pace:
             self._checked_pace = (pace.playing, pace.wanted_speed)

@@ -16,7 +16,7 @@ from hvgui.gui.style.accessibility import keep_space
 from hvgui.gui.style.icons import icon
 from hvgui.gui.style.screen_fit import STAYS_IN_VIEW
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import hbox
+from hvgui.gui.widgets.controls import Label, hbox
 
 if TYPE_CHECKING:
     from hvgui.cluster.values.calendar import Calendar
@@ -71,8 +71,8 @@ class TimeRow(QWidget):
         self._reached.setObjectName("effective speed")
         self._reached.setProperty("role", "muted")
         self._reached.setMinimumWidth(self._reached.fontMetrics().horizontalAdvance("00,000×"))
-        self._words = QLabel(self)
-        self._words.setObjectName("timeline words")
+        self.paused = self._pause_label()
+        self._words = Label(parent=self, name="timeline words")
         self.cancel = self._command(
             "cancel journey", tr("Cancel"), tr("Cancels loading and keeps the current view (Esc)")
         )
@@ -88,16 +88,16 @@ class TimeRow(QWidget):
         keep_space(self._play, self._step, self._speed, self.branch, self.cancel, self.back, self.go_on)
         self._present = (self._play, self._step, self._clock, self._speed, self._reached)
         self._other = (self._words, self.cancel, self.back, self.go_on)
-        self._row = hbox(*self._present, *self._other, self.branch, margins=(8, 4, 8, 4), spacing=6)
+        self._row = hbox(*self._present, self.paused, *self._other, self.branch, margins=(8, 4, 8, 4), spacing=6)
         self.setLayout(self._row)
-        for widget in (self._reached, *self._other):
+        for widget in (self._reached, self.paused, *self._other):
             widget.hide()
         self.redraw()
 
     # The present
 
-    def show_pace(self, pace: Pace) -> None:
-        """Show the speed of the simulation."""
+    def show_pace(self, pace: Pace, pause_cause: str = "") -> None:
+        """Show the speed of the simulation, or that it's paused and why."""
         if pace.playing != self._playing:
             self._playing = pace.playing
             self.redraw()
@@ -115,6 +115,12 @@ class TimeRow(QWidget):
         self._reached.setToolTip(tr("The actual speed on this computer"))
         if shown is self._reached.isHidden() and not self._is_dragged:
             self._reached.setVisible(shown)
+        self.paused.setText(tr("Clock paused {cause}", cause=pause_cause).strip())
+        self._show_whether_paused()
+
+    def _show_whether_paused(self) -> None:
+        if not self._is_dragged:
+            self.paused.setVisible(not self._playing and not self._clock.isHidden())
 
     def set_calendar(self, calendar: Calendar) -> None:
         """Use the calendar of another lab."""
@@ -155,7 +161,7 @@ class TimeRow(QWidget):
 
     def begin_with(self, controls: QWidget, strip: TimelineStrip) -> None:
         """Show the controls of a followed cluster, which contain its timeline."""
-        for widget in (*self._present, *self._other, self.branch):
+        for widget in (*self._present, self.paused, *self._other, self.branch):
             widget.hide()
         self._in_place, self.strip = controls, strip
         self._row.addWidget(controls, 1)
@@ -214,6 +220,7 @@ class TimeRow(QWidget):
             return
         for widget in self._present:
             widget.setVisible(not (is_busy or is_looking) and (widget is not self._reached or bool(widget.text())))
+        self._show_whether_paused()
         other: tuple[tuple[QWidget, bool], ...] = (
             (self._words, is_busy or is_looking),
             (self.cancel, is_busy),
@@ -255,6 +262,12 @@ class TimeRow(QWidget):
             return f"{past.busy} {percent(fraction)}"
         spent = self._began.elapsed() // 1000
         return f"{past.busy} {format_seconds(spent)}" if spent else past.busy
+
+    def _pause_label(self) -> QLabel:
+        label = Label(parent=self, name="clock paused")
+        label.setProperty("tone", "warning")
+        label.setToolTip(tr("Nothing happens in the lab until you press the space bar or click Play."))
+        return label
 
     def _button(self, name: str) -> QToolButton:
         button = QToolButton(self)

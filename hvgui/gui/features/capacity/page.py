@@ -229,7 +229,7 @@ class CapacityPage(QWidget):
     def _cancel(self) -> None:
         self.options.table.setFocus()
         if self.applying:
-            self._bridge.session.pause()
+            self._bridge.pause(tr("by Cancel"))
         else:
             self.answers.cancel()
 

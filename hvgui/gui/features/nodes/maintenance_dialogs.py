@@ -142,7 +142,7 @@ class PlanRehearsal(QObject):
             bridge.session.set_speed(self._speed_before)
         if not is_ours:  # It was undone.
             return
-        bridge.session.pause()
+        bridge.pause(tr("after the maintenance"))
         vms = bridge.cluster.vms
         self.elsewhere = sum(one.vm not in vms or vms[one.vm].owner != one.last_node for one in self.forecast.night.vms)
         if plan.state is not PlanState.CANCELLED and QApplication.activeModalWidget() is None:
@@ -280,7 +280,7 @@ def ask_cancel(context: CommandContext, parent: QWidget | None = None) -> None:
     if context.bridge is None:
         return
     session, was_playing = context.bridge.session, context.bridge.pace.playing
-    session.pause()
+    context.bridge.pause(tr("until you answer"))
     warnings = tuple(warning("half-done", sentence) for sentence in left_by_cancel(context.cluster))
     command = Command("cluster.maintenance-cancel", "Cancel maintenance", CLUSTER_MENU)
     dialog = ConfirmDialog(command, CommandPlan(((CancelMaintenance(), warnings),)), context, parent or context.parent)

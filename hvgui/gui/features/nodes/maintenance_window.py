@@ -364,7 +364,7 @@ class MaintenanceWindow(SecondaryWindow):
 
     def _stop(self) -> None:
         if self._going is not None:
-            self._bridge.session.pause()
+            self._bridge.pause(tr("by Cancel"))
         elif self._planning is not None:
             self._planning.cancel()
         else:
@@ -706,7 +706,7 @@ class MaintenanceWindow(SecondaryWindow):
         if self._is_built:
             self._is_built = False
             if self._going is not None:
-                self._bridge.session.pause()
+                self._bridge.pause(tr("by Cancel"))
             with suppress(ValueError):
                 self.form.read()
             self._outdate()

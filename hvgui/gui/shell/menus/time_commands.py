@@ -28,13 +28,14 @@ def _toggle(context: CommandContext) -> None:
     if context.bridge is None:
         return
     if context.bridge.pace.playing:
-        context.bridge.session.pause()
+        context.bridge.pause(cause="")
     else:
         context.bridge.session.play()
 
 
 def _step(context: CommandContext) -> None:
     if context.bridge is not None:
+        context.bridge.expect_pause(tr("after a step"))
         context.bridge.session.step()
 
 
