@@ -62,6 +62,7 @@ from hvgui.requests.checks.storage_checks import vms_above
 
 if TYPE_CHECKING:
     from hvgui.gui.commands.context import CommandContext
+    from hvgui.gui.details.failure_forecast import FailureForecast
     from hvgui.gui.details.summary_tab import SummaryTab
     from hvgui.gui.features.balancing.tips_tab import TipsTab
     from hvgui.gui.features.failover.quorum.tab import QuorumTab
@@ -112,6 +113,7 @@ class DetailsPane(QWidget):
         self.tables: dict[str, TableView] = {}
         self.overview = OverviewTab(cluster_view, home)
         self.overview.hide()
+        self._node_verdict: FailureForecast | None = None
         self.overview.tab_wanted.connect(self.tab_wanted)
         self.overview.what_if_wanted.connect(self.what_if_wanted)
         self.overview.finding_wanted.connect(self.show_finding)
@@ -197,6 +199,8 @@ class DetailsPane(QWidget):
         if not exists(self._cluster_view.cluster, self._ref):
             self.show_ref(Ref(Kind.CLUSTER))
             return
+        if self.overview.isVisible() and refresh:
+            self._show_node_verdict()
         if self._summary.isVisible() and refresh:
             self.summary.show_ref(self._cluster_view, self._ref)
         if self._map is not None and self._map.isVisible() and refresh:
@@ -307,6 +311,16 @@ class DetailsPane(QWidget):
             yield self._tips, tr("Balance")
         if page.events:
             yield self._events, tr("Events")
+
+    def _show_node_verdict(self) -> None:
+        """Say above a node's card what its failure would do."""
+        if self._node_verdict is None and self._ref.kind is Kind.NODE:
+            from hvgui.gui.details.failure_forecast import FailureForecast  # noqa: PLC0415  a lab opens without it
+
+            self._node_verdict = FailureForecast(self._cluster_view, self.overview)
+            self.overview.add_above(self._node_verdict)
+        if self._node_verdict is not None:
+            self._node_verdict.show_ref(self._ref)
 
     def _show_badge(self) -> None:
         """Show the number of the most serious findings beside the title of the Health tab."""
@@ -454,6 +468,8 @@ class DetailsPane(QWidget):
             self._models[one].set_shown(view is (current.table if isinstance(current, DisksTab) else current))
         if current is self._summary:
             self.summary.show_ref(self._cluster_view, self._ref)
+        elif current is self.overview:
+            self._show_node_verdict()
         elif self.pool is not None and current is self.pool:
             self.pool.refresh()
         elif self._map is not None and current is self._map:
@@ -616,7 +632,7 @@ PAGES: dict[Kind, ObjectTabs] = {
     Kind.SWITCH: ObjectTabs(((CONNECTED_VM_TABLE, _vms_on_switch), (NODE_TABLE, _nodes_with_switch)), summary=True),
     Kind.LINK: ObjectTabs(summary=True),
     Kind.EVENTS: ObjectTabs(events=True),
-    Kind.NODE: ObjectTabs(((VM_TABLE, _vms_on),), overview=True, summary=True, graphs=True, memory=True),
+    Kind.NODE: ObjectTabs(((VM_TABLE, _vms_on),), overview=True, properties=True, graphs=True, memory=True),
     Kind.VM: ObjectTabs(own_tables=((DISK_TABLE, _disks),), summary=True, graphs=True, migration=True, snapshots=True),
 }
 """The tabs of every kind of object in the tree."""

@@ -79,7 +79,7 @@ class SummaryTab(QScrollArea):
             (heading, tuple((name, len(marks_of(value))) for name, value in rows)) for heading, rows in sections
         )
         columns = 2 if self.viewport().width() >= _TWO_COLUMNS * text_scale(self) else 1
-        has_graphs = ref.kind in (Kind.VM, Kind.NODE)
+        has_graphs = ref.kind is Kind.VM
         if captions != self._captions or columns != self._columns or has_graphs is not (self._graphs is not None):
             self._captions, self._columns = captions, columns
             self._build(cluster_view, has_graphs=has_graphs)
@@ -88,7 +88,8 @@ class SummaryTab(QScrollArea):
             if not (Pacing.is_on and has_graphs and is_other_kind):
                 self._building.finish()
         if self.failure_forecast is not None:
-            self.failure_forecast.show_ref(ref)
+            # A node has its verdict on its overview.
+            self.failure_forecast.show_ref(ref if ref.kind is Kind.VM else None)
         if self.vm_findings is not None:
             self.vm_findings.show_ref(ref)
         if self._graphs is not None:

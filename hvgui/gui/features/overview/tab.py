@@ -9,6 +9,7 @@ from PySide6.QtWidgets import QFrame, QScrollArea, QWidget
 from hvgui.gui.cards.layout import CardsLayout
 from hvgui.gui.commands.opens import import_named
 from hvgui.gui.features.overview.lab_cards import LabCards
+from hvgui.gui.features.overview.next_steps import NextSteps
 from hvgui.gui.features.overview.small_graphs import SmallGraphs, Total
 from hvgui.gui.features.overview.top_line import ClusterVerdict, ColorChooser, TileColoring, VerdictLine
 from hvgui.gui.model.cluster_view import ClusterView, Refresh
@@ -25,8 +26,8 @@ _COLOURING = "overview/color"
 _EDGE = 16
 _WIDE = 900
 """Minimum width for the caption of the colors."""
-_LOW, _HIGH = 435, 540
-"""Below the first height the graphs are hidden in favor of the cards, and below the second they are shorter."""
+_LOWEST, _LOW, _HIGH = 200, 340, 540
+"""The graphs get shorter below each of these heights. Below the lowest, they would leave no room for the cards."""
 
 
 class OverviewTab(QWidget):
@@ -63,7 +64,10 @@ class OverviewTab(QWidget):
         self.graphs = SmallGraphs(cluster_view, self)
         self.setFocusProxy(self.cards)
         top = hbox((self.verdicts, 1), Gap(_EDGE), spring(0), self.colours)
-        self.setLayout(vbox(top, Gap(2), (self._scroll, 1), self.graphs, margins=(_EDGE, 3, _EDGE, 10), spacing=0))
+        self._above = vbox(margins=0)
+        self.next_steps = NextSteps(self)
+        parts = (self._above, top, Gap(2), self.next_steps, (self._scroll, 1), self.graphs)
+        self.setLayout(vbox(*parts, margins=(_EDGE, 3, _EDGE, 10), spacing=0))
         self.graphs.setContentsMargins(0, 10, 0, 0)
         self.cards.lab.colouring = TileColoring.__members__.get(remembered_text(_COLOURING), TileColoring.CPU)
         self.colours.show_colouring(self.cards.lab.colouring)
@@ -95,6 +99,11 @@ class OverviewTab(QWidget):
                 self.cards.show_picture(CardsLayout().picture)
             self._fit()
             self._catch_up()
+
+    def add_above(self, widget: QWidget) -> None:
+        """Add a widget at the top, such as the verdict on a node."""
+        self._above.addWidget(widget)
+        self._above.setContentsMargins(0, 6, 0, 0)
 
     def show_filter(self, text: str) -> None:
         """Dim the tiles that don't match the tree's filter."""
@@ -129,6 +138,7 @@ class OverviewTab(QWidget):
     def _refresh(self) -> None:
         if self.isVisible():
             self.cards.refresh()
+            self.next_steps.show_for(self._view.cluster)
             self.colours.show_key(self.cards.lab.key, self.width() * 2 // 5, has_squares=self.cards.placed.is_small)
             if self.graphs.isVisible():
                 self.graphs.refresh()
@@ -142,8 +152,16 @@ class OverviewTab(QWidget):
         is_cluster, line = self.cards.lab.only is None, self.cards.inks.line
         self.verdicts.setVisible(is_cluster)
         self.colours.caption.setVisible(self.width() >= _WIDE * text_scale(self))
-        self.graphs.setFixedHeight(line + (70 if self.height() >= _HIGH else 48))
-        self.graphs.setVisible(is_cluster and self.height() >= _LOW * text_scale(self))
+        self.graphs.setFixedHeight(line + self._room_for_lines())
+        self.graphs.setVisible(is_cluster and self.height() >= _LOWEST * text_scale(self))
+
+    def _room_for_lines(self) -> int:
+        """Return the height of the graphs without their titles."""
+        if self.height() >= _HIGH:
+            return 70
+        if self.height() >= _LOW:
+            return 54
+        return 42
 
     def _colour_by(self, colouring: TileColoring) -> None:
         remember(_COLOURING, colouring.name)

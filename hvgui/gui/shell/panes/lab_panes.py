@@ -175,6 +175,7 @@ class LabPanes(QObject):
         self.details.tab_wanted.connect(self.show_tab)
         self.details.what_if_wanted.connect(self._open_what_if)
         self.details.health.command_wanted.connect(self._give_by_id)
+        self.details.overview.next_steps.command_wanted.connect(self._give_by_id)
         self.inventory.line.textChanged.connect(self.details.overview.show_filter)
         self.details.snapshot_wanted.connect(self.snapshot_wanted)
         self.details.source_chosen.connect(self._correct)
