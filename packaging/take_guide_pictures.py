@@ -72,7 +72,7 @@ class GuideScene(Scene):
         window = self._app.window
         self._app.open_first(None)
         window.show()
-        self._wait(lambda: bool(window.opening_page.first.cards[2].nodes))
+        self._wait(lambda: bool(window.opening_page.first.cards[3].nodes))
         self._settle(200)
         self._take("welcome", window)
         panes, bridge = self.open_sample("article-lab")

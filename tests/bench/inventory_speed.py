@@ -82,7 +82,7 @@ def open_in_window(path: str) -> None:
     app = Application(application)
     app.window.show_welcome()
     app.window.show()
-    until(lambda: app.window.opening_page.first.cards[2].nodes)
+    until(lambda: app.window.opening_page.first.cards[3].nodes)
     began = time.process_time()
     app.open_first(path)
     until(lambda: app.window.panes is not None)

@@ -26,7 +26,6 @@ TEST_LAB = "R2 (article)"
 TEST_LAB_TITLE = "2008 R2 (test lab)"
 
 _CHECKPOINTS_SINCE = (2012, True)
-_ROLES_SINCE = (2012, False)
 _LEVEL_OF_2019 = 10
 _RELEASE = re.compile(r"(20\d\d)( R2)?")
 
@@ -493,4 +492,4 @@ def _translated(release: str, text: str) -> str:
     version = (int(found[1]), found[2] is not None)
     if version >= _CHECKPOINTS_SINCE:
         text = text.replace("snapshot", "checkpoint").replace("Snapshot", "Checkpoint")
-    return text.replace("Services and applications", "Roles") if version >= _ROLES_SINCE else text
+    return text

@@ -17,7 +17,7 @@ from hvgui.cluster.records.balancing import WatchMode
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.vm_settings import LoadCurve
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.values.units import GIB
+from hvgui.cluster.values.units import GIB, TIB
 from hvgui.exchange.building.cluster_builder import random_guid
 from hvgui.exchange.building.hardware import PROCESSORS
 from hvgui.exchange.building.sample_history import made_up_history
@@ -25,6 +25,12 @@ from hvgui.exchange.building.sample_history import made_up_history
 _DYNAMIC_TAGS = frozenset({"web", "application", "batch", "development", "test"})
 _FIRST_DAY = date(2026, 12, 5)
 """A Saturday, like the first day of a lab without dates."""
+_UNEVEN_PLACES = {
+    "HOST1": ("SQL02", "SQL06", "RDS02", "RDS06", "APP04", "APP08"),
+    "HOST3": ("SQL04", "RDS04"),
+}
+"""The VMs that each node gets from the other one of its site."""
+_VOLUME_TIB = {"Volume1": 8, "Volume2": 10, "Volume3": 8, "Volume4": 12, "TestVolume": 2}
 
 Change = Callable[[ClusterRecord, Random], ClusterRecord]
 
@@ -36,6 +42,8 @@ class SampleEdition(NamedTuple):
     changes: tuple[Change, ...] = ()
     has_title: bool = False
     """Whether programs get this edition when they ask for the sample's title, because it corrects a fault."""
+    warm_up_seconds: int = 0
+    """How far the window skips ahead in a new lab, so that its graphs have something to show."""
 
 
 def _with_dynamic_memory(record: ClusterRecord, _random: Random) -> ClusterRecord:
@@ -74,11 +82,41 @@ def _at_rest(record: ClusterRecord, _random: Random) -> ClusterRecord:
     return replace(record, vms=vms, load_watch=replace(record.load_watch, mode=WatchMode.OFF))
 
 
+def _unevenly_filled(record: ClusterRecord, _random: Random) -> ClusterRecord:
+    """Make it matter which node gets a VM. Either site still has just enough memory for all of them."""
+    owners = {}
+    for node in record.nodes:
+        for vm_name in _UNEVEN_PLACES.get(node.name, ()):
+            owners[vm_name] = node.id
+    nodes = tuple(replace(node, memory_bytes=896 * GIB) for node in record.nodes)
+    vms = tuple(replace(vm, owner=owners.get(vm.name, vm.owner)) for vm in record.vms)
+    return replace(record, nodes=nodes, vms=vms)
+
+
+def _with_uneven_volumes(record: ClusterRecord, _random: Random) -> ClusterRecord:
+    """Make it matter which volume gets a disk."""
+    lun_bytes = {volume.lun: _VOLUME_TIB[volume.name] * TIB for volume in record.volumes}
+    volumes = tuple(replace(volume, size_bytes=lun_bytes[volume.lun]) for volume in record.volumes)
+    luns = tuple(replace(lun, size_bytes=lun_bytes.get(lun.id, lun.size_bytes)) for lun in record.luns)
+    return replace(record, volumes=volumes, luns=luns)
+
+
+def _with_memory_for_builds(record: ClusterRecord, _random: Random) -> ClusterRecord:
+    """Let either node host all VMs, also while BUILD01 compiles."""
+    return replace(record, nodes=tuple(replace(node, memory_bytes=10 * GIB) for node in record.nodes))
+
+
 EDITIONS = {
     "article-lab-2": SampleEdition("article-lab", (_at_rest,), has_title=True),
+    "article-lab-3": SampleEdition("article-lab", (_at_rest, _with_memory_for_builds)),
     "small-business-2": SampleEdition("small-business"),
     "medium-business": SampleEdition("todays-business", (_with_dynamic_memory,)),
     "medium-business-2": SampleEdition("todays-business", (_with_dynamic_memory, _able_to_lose_a_site, _with_history)),
+    "medium-business-3": SampleEdition(
+        "todays-business",
+        (_with_dynamic_memory, _able_to_lose_a_site, _unevenly_filled, _with_uneven_volumes, _with_history),
+        warm_up_seconds=300,
+    ),
     "hyperconverged-2": SampleEdition("hyperconverged"),
     "r2-maximum-2": SampleEdition("r2-maximum"),
     "todays-maximum-2": SampleEdition("todays-maximum"),
@@ -99,6 +137,13 @@ def edition_with_title(name: str) -> str:
 def released_name(name: str) -> str:
     """Return the name under which a sample was first released."""
     return EDITIONS[name].released if name in EDITIONS else name
+
+
+def warm_up_seconds(name: str) -> int:
+    """Return how far the window skips ahead in a new lab of a sample."""
+    if name not in EDITIONS:
+        return 0
+    return EDITIONS[name].warm_up_seconds
 
 
 def as_edition(name: str, released: ClusterRecord, seed: int) -> ClusterRecord:

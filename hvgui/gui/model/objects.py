@@ -108,7 +108,7 @@ _VM = Kind.VM
 _KINDS = {int(kind): kind for kind in Kind}
 """Faster than Kind(number), which is needed for every row of the tree."""
 _ON_NODE = 1 << 52
-"""Set in the key of a VM under its node, because the same VM also appears under Services and applications."""
+"""Set in the key of a VM under its node, because the same VM also appears under Virtual machines."""
 _SEARCH_SHIFT = 53
 """The higher bits hold the number of the saved search that a VM appears under."""
 _OBJECT_MASK = _ON_NODE - 1

@@ -20,7 +20,7 @@ from PySide6.QtCore import QEvent, QObject, QSocketNotifier, Qt, QTimer, Signal
 from PySide6.QtGui import QFileOpenEvent
 from PySide6.QtWidgets import QApplication, QMessageBox
 
-from hvgui.cluster.values.units import format_clock
+from hvgui.cluster.values.units import format_clock, nanoseconds
 from hvgui.gui.model.scheduling import Pacing, Slices, importing
 from hvgui.gui.shell.error_handling import ErrorReporter, GarbageCollector, Log
 from hvgui.gui.shell.main_window import MainWindow
@@ -208,6 +208,7 @@ class Application(QObject):
         self.bridge: Bridge | None = None
         self._argument: str | None = None
         self._wanted = WhatToOpen()
+        self._path_before_saving: Path | None = None
         self._opener = Opener(self)
         self._collector = GarbageCollector(self)
         self._preloader = Preloader(self)
@@ -243,13 +244,24 @@ class Application(QObject):
         page.open_wanted.connect(lambda: self.window.services.open_dialog())  # noqa: PLW0108
         page.create_wanted.connect(lambda: self.window.services.create_lab())  # noqa: PLW0108
         page.table_wanted.connect(lambda: self.window.services.table_dialog())  # noqa: PLW0108
-        page.cluster_wanted.connect(lambda: self.window.services.read_cluster())  # noqa: PLW0108
-        page.connect_wanted.connect(lambda: self.window.services.connect_dialog())  # noqa: PLW0108
-        page.practice_wanted.connect(partial(self.open, WhatToOpen(is_practice=True)))
+        page.own_cluster_wanted.connect(self._ask_about_own_cluster)
         page.guide_wanted.connect(lambda: self.window.services.show_guide())  # noqa: PLW0108
 
     def _open_sample(self, name: str) -> None:
-        self.window.services.open_sample(name)
+        from hvgui.exchange.building.sample_editions import newest_edition  # noqa: PLC0415  not before the first paint
+        from hvgui.gui.shell.sample_copies import open_or_continue  # noqa: PLC0415
+
+        wanted = WhatToOpen(sample=newest_edition(name))
+        controls = self.window.controls
+        if wanted.has_tour:
+            # Its card promises the tour, also if suggestions are turned off.
+            controls.tour.is_wanted = True
+        open_or_continue(wanted, self.open, self.window)
+
+    def _ask_about_own_cluster(self) -> None:
+        from hvgui.gui.shell.own_cluster_dialog import OwnClusterDialog  # noqa: PLC0415  not before it is wanted
+
+        OwnClusterDialog(self.window.services, self.window).open()
 
     def _open_path(self, path: str) -> None:
         self.window.services.open_path(path)
@@ -352,18 +364,30 @@ class Application(QObject):
             session.play()
             # The lab is saved from the start and keeps the user's changes. Reopening the inventory would start over.
             path = session.path
+        if self._wanted.sample:
+            self._begin_sample(self._wanted.sample, session)
         remember_file(str(path))
         self._remember_size()
         origin = self.window.services.origin = origin_of(self._wanted, bridge.name)
         if origin is not None and origin.has_tour:
             self.window.controls.tour.begin()
-        elif self._wanted.sample:
+        elif origin is not None and origin.sample:
             self.window.things_to_try.begin()
         if path != self._wanted.path and bridge.cluster.readings.by_date:
             # Health says what the import has found, and leads to its notes.
             self.window.services.show_tab(Ref(Kind.CLUSTER), "health")
         elif opened.findings:
             self.window.services.show_findings(self._wanted.title, opened.findings, self.window)
+
+    def _begin_sample(self, sample: str, session: ClusterSession) -> None:
+        from hvgui.exchange.building.sample_editions import warm_up_seconds  # noqa: PLC0415  not before the first paint
+        from hvgui.gui.shell.sample_copies import remember_copy  # noqa: PLC0415
+        from hvgui.lab.running.session import Session  # noqa: PLC0415
+
+        remember_copy(sample, session.path)
+        seconds = warm_up_seconds(sample)
+        if seconds and isinstance(session, Session):
+            session.warm_up(nanoseconds(seconds))
 
     def _while_lab_is_open(self, steps: Iterator[None]) -> Iterator[None]:
         """Return steps that build parts of the open lab, and end when it is closed."""
@@ -437,13 +461,19 @@ class Application(QObject):
         from hvgui.exchange.files.atomic_write import with_extension  # noqa: PLC0415  not before the first paint
 
         if self.session is not None and self.bridge is not None:
+            self._path_before_saving = self.session.path
             self.bridge.follow(self.session.save_as(with_extension(path, LAB_SUFFIX)), self._saved)
 
     def _saved(self, future: Future[Path]) -> None:
+        from hvgui.gui.shell.sample_copies import forget_copy  # noqa: PLC0415  not before the first paint
+
         error = future.exception()
         if error is not None:
             self.window.show_message(str(error), "bad")
             return
+        origin = self.window.services.origin
+        if origin is not None and origin.sample and self._path_before_saving is not None:
+            forget_copy(origin.sample, self._path_before_saving)
         remember_file(str(future.result()))
         self._remember_size()
         self.window.controls.show_keeping()

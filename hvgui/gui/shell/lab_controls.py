@@ -17,11 +17,12 @@ from hvgui.gui.model.objects import Ref, existing_refs
 from hvgui.gui.model.scheduling import soon
 from hvgui.gui.model.terms import clock_text, use_terms_for
 from hvgui.gui.model.undo import UndoController
-from hvgui.gui.shell.banners import TryStrip, WindowBand
+from hvgui.gui.shell.banners import WindowBand
 from hvgui.gui.shell.menus.all_commands import BY_ID
 from hvgui.gui.shell.menus.command_registry import CommandRegistry
 from hvgui.gui.shell.menus.time_commands import set_speed
 from hvgui.gui.shell.time_row import TimeRow
+from hvgui.gui.shell.try_strip import TryStrip
 from hvgui.gui.shell.window_services import WindowServices
 from hvgui.gui.style.theme import Colors, Theme
 from hvgui.gui.style.translate import tr

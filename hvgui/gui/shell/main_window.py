@@ -38,11 +38,12 @@ from hvgui.gui.widgets.controls import hbox, spring, vbox
 if TYPE_CHECKING:
     from hvgui.gui.commands.context import CommandContext
     from hvgui.gui.model.bridge import Bridge
-    from hvgui.gui.shell.banners import TryStrip, WindowBand
+    from hvgui.gui.shell.banners import WindowBand
     from hvgui.gui.shell.lab_controls import LabControls
     from hvgui.gui.shell.menus.command_registry import CommandRegistry
     from hvgui.gui.shell.panes.lab_panes import LabPanes
     from hvgui.gui.shell.time_row import TimeRow
+    from hvgui.gui.shell.try_strip import TryStrip
     from hvgui.gui.shell.window_services import WindowServices
 
 _FIRST_SIZE, _LARGEST, _SMALLEST = QSize(1240, 760), QSize(1800, 1100), QSize(1024, 640)
@@ -62,7 +63,7 @@ _MENU_TITLES = (
 """Shown until the menus of `menu_layout` replace them."""
 _COMMAND_MODULES = (
     "hvgui.gui.commands.command",
-    "hvgui.gui.shell.banners",
+    "hvgui.requests.migration.live_migration",
     "hvgui.gui.features.failover.quorum.commands",
     "hvgui.gui.features.nodes.commands",
     "hvgui.gui.features.storage.commands",
@@ -74,6 +75,7 @@ _COMMAND_MODULES = (
     "hvgui.gui.features.history.task_commands",
     "hvgui.gui.shell.menus.window_commands",
     "hvgui.gui.shell.menus.all_commands",
+    "hvgui.gui.shell.try_strip",
     "hvgui.gui.shell.lab_controls",
 )
 _INPUT = (QEvent.Type.ShortcutOverride, QEvent.Type.MouseButtonPress)

@@ -298,7 +298,9 @@ def recent_labs() -> tuple[RecentLab, ...]:
     """Return the recent files, the newest first."""
     sizes, paths = _sizes(), recent_files()
     return tuple(
-        RecentLab(path, distinct_name(path, paths), _when(path), size_text(*sizes[path]) if path in sizes else "")
+        RecentLab(
+            path, distinct_name(path, paths), last_saved_text(path), size_text(*sizes[path]) if path in sizes else ""
+        )
         for path in paths
     )
 
@@ -361,7 +363,8 @@ def name_of(path: str) -> str:
     return own if own == stem or " " in own else own.replace("-", " ").capitalize()
 
 
-def _when(path: str) -> str:
+def last_saved_text(path: str) -> str:
+    """Return `2 hours ago`, or an empty string if the file no longer exists."""
     try:
         changed = Path(path).stat().st_mtime
     except (OSError, ValueError):

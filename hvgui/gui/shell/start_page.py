@@ -58,20 +58,19 @@ SHOWN_IN_SAMPLES = "welcome/things to try"
 SHOWN_AT_START = "welcome/at start"
 """The setting for whether hvgui starts with this page or with the last lab."""
 _SAMPLES = {
-    "todays-business": ("Medium business", "Migrate a VM, fail a node, undo it."),
-    "hyperconverged": ("Hyperconverged cluster", "Fail a drive, and watch the repair."),
-    "article-lab": ("Two-node test lab", "A video keeps playing while its server moves."),
-    "small-business": ("Small business", "See why a busy database is hard to move."),
+    "todays-business": ("Medium business", "Start here: migrate a VM."),
+    "article-lab": ("Tour of the article", "Learn Hyper-V, topic by topic."),
+    "inherited-cluster": ("Inherited cluster", "Find what nobody has fixed."),
+    "hyperconverged": ("Hyperconverged cluster", "Fail a drive, watch the repair."),
+    "small-business": ("Small business", "Try to move a busy database."),
     "todays-maximum": ("Maximum cluster", "Drain one node of 64."),
-    "r2-maximum": ("Maximum cluster (2008 R2)", "See what happens if any two nodes fail."),
+    "r2-maximum": ("Maximum cluster (2008 R2)", "Let any two nodes fail."),
 }
 """The cards in their order, with a title and a thing to try. Reading the samples would delay the first paint."""
-_INHERITED = ("inherited-cluster", "Inherited cluster")
-"""This sample is an import, which takes too long for a picture. Its card is among the ways to bring a cluster."""
 RECORD_MODULES = ("msgspec", "hvgui.cluster.records.vms", "hvgui.cluster.cluster", "hvgui.exchange.building.samples")
 """What a sample needs, in portions that don't hold the window."""
-_COLUMNS, _GAP, _LOGO = 3, 16, 52
-_WIDTH_IN_LINES = 70
+_COLUMNS, _GAP, _LOGO = 4, 16, 52
+_WIDTH_IN_LINES = 78
 
 _PADDING, _PICTURE_HEIGHT, _ICON = 12, 118, 24
 
@@ -87,12 +86,8 @@ class StartPage(QScrollArea):
     """Emitted to select a file."""
     create_wanted = Signal()
     """Emitted to create a lab."""
-    cluster_wanted = Signal()
-    """Emitted to read a real cluster."""
-    connect_wanted = Signal()
-    """Emitted to follow a real cluster."""
-    practice_wanted = Signal()
-    """Emitted to follow the practice cluster."""
+    own_cluster_wanted = Signal()
+    """Emitted to read or follow a real cluster."""
     table_wanted = Signal()
     """Emitted to plan a cluster for the VMs of a table."""
     sample_wanted = Signal(str)
@@ -175,36 +170,17 @@ class StartPage(QScrollArea):
         grid = _grid()
         grid.addWidget(Label(tr("Bring your own"), self._column, role="section"), 0, 0)
         offers: tuple[tuple[str, str, str, str, SignalInstance], ...] = (
-            (
-                tr("Connect to a cluster (Preview)"),
-                tr("Read only until you allow changes"),
-                "connect",
-                "plug-connected",
-                self.connect_wanted,
-            ),
-            (
-                tr("Practice cluster"),
-                tr("Try following on a simulated one"),
-                "practice",
-                "activity",
-                self.practice_wanted,
-            ),
-            (tr("Read a cluster"), tr("With PowerShell. Nothing is changed."), "read", "download", self.cluster_wanted),
-            (tr("Size a cluster"), tr("From RVTools or a list of VMs"), "table", "columns-3", self.table_wanted),
-            (tr("Create lab"), tr("Select nodes, storage and release"), "create", "sitemap", self.create_wanted),
-            (tr("Open a file"), tr("A lab, recording, inventory or table"), "open", "folder-open", self.open_wanted),
+            (tr("Your own cluster"), tr("Read it, or follow it"), "own", "plug-connected", self.own_cluster_wanted),
+            (tr("Size a cluster"), tr("From RVTools or a list"), "table", "columns-3", self.table_wanted),
+            (tr("Create lab"), tr("Select nodes and storage"), "create", "sitemap", self.create_wanted),
+            (tr("Open a file"), tr("Lab, recording or inventory"), "open", "folder-open", self.open_wanted),
         )
         for number, (title, about, name, drawing, signal) in enumerate(offers):
             card = OfferCard(title, about, f"welcome {name}", drawing, self._column)
             card.clicked.connect(signal)
             grid.addWidget(card, 1 + number // 2, number % 2)
-        name, title = _INHERITED
-        about = tr("No cluster at hand? Import this sample, with its history and its problems.")
-        self.inherited = OfferCard(tr(title), about, f"welcome {name}", "history", self._column)
-        self.inherited.clicked.connect(lambda: self.sample_wanted.emit(name))
-        grid.addWidget(self.inherited, 4, 0, 1, 2)
         grid.addWidget(Label(tr("Continue"), self._column, role="section"), 0, 2)
-        grid.addWidget(self._recent(), 1, 2, 4, 1)
+        grid.addWidget(self._recent(), 1, 2, 2, 2)
         return grid
 
     def _recent(self) -> QFrame:
@@ -250,7 +226,7 @@ class StartPage(QScrollArea):
 
     def _load_samples(self) -> Iterator[None]:
         """Load one sample per step."""
-        yield from importing(*RECORD_MODULES, "hvgui.gui.cards.packing")
+        yield from importing(*RECORD_MODULES, "hvgui.gui.shell.sample_preview")
         while (card := self._unloaded()) is not None:
             card.load()
             yield
@@ -356,36 +332,35 @@ class SampleCard(StartCard):
         super().__init__(title, f"welcome {name}", parent)
         self.sample, self._to_try = name, to_try
         self.nodes: tuple[NodeCard, ...] = ()
-        self.facts = ""
+        self.facts = ("", "")
+        """Its release and its size."""
         self._picture: tuple[object, QPixmap] | None = None
 
     def load(self) -> None:
         """Build the sample, for its picture and its size."""
-        from hvgui.exchange.building.samples import sample, sample_infos  # noqa: PLC0415  not before the first paint
-        from hvgui.gui.cards.packing import miniature_of  # noqa: PLC0415
+        from hvgui.gui.shell.sample_preview import preview_of  # noqa: PLC0415  not before the first paint
 
-        self.setToolTip(next(tr(one.description) for one in sample_infos() if one.name == self.sample))
-        record = sample(self.sample)
-        release = record.profile.title.partition(" (")[0].removesuffix(" SP1")
-        size = size_text(len(record.nodes), len(record.vms))
-        self.nodes, self.facts = (
-            miniature_of(record),
-            tr("Windows Server {release}, {size}", release=release, size=size),
-        )
-        self.setAccessibleDescription(f"{self.facts}. {self._to_try}")
+        preview = preview_of(self.sample)
+        release = tr("Windows Server {release}", release=preview.release)
+        size = size_text(len(preview.nodes), preview.vm_count)
+        self.nodes = preview.nodes
+        self.facts = (release, size)
+        self.setToolTip(tr(preview.description))
+        self.setAccessibleDescription(f"{release}, {size}. {self._to_try}")
         self.update()
 
     def sizeHint(self) -> QSize:
-        return QSize(0, _PICTURE_HEIGHT + 3 * (self.line + 3) + 2 * _PADDING + 8)
+        return QSize(0, _PICTURE_HEIGHT + 4 * self.line + 2 * _PADDING + 8)
 
     def paint_contents(self, painter: QPainter, inks: CardStyle) -> None:
         if self.nodes:
             painter.drawPixmap(_PADDING, _PADDING, self._drawn(inks))
-        step = self.line + 3
+        step = self.line
         row = QRectF(_PADDING + 2, _PADDING + _PICTURE_HEIGHT + 8, self.width() - 2 * _PADDING - 2, step)
         write(painter, row, self.text(), inks.title, inks.text, LEFT)
-        write(painter, row.translated(0, step), self.facts, inks.body, inks.muted, LEFT)
-        write(painter, row.translated(0, 2 * step), self._to_try, inks.body, inks.text, LEFT)
+        write(painter, row.translated(0, step), self._to_try, inks.body, inks.text, LEFT)
+        for line, fact in enumerate(self.facts, start=2):
+            write(painter, row.translated(0, line * step), fact, inks.body, inks.muted, LEFT)
 
     def _drawn(self, inks: CardStyle) -> QPixmap:
         """Return the picture. It is cached, because it may have 8,000 tiles."""

@@ -76,3 +76,8 @@ def remember_file(path: str) -> None:
     """Move a file to the top of the recent files."""
     kept = [path, *(one for one in recent_files() if one != path)]
     remember("recent", kept[:_RECENT_MOST])
+
+
+def forget_file(path: str) -> None:
+    """Remove a file from the recent files."""
+    remember("recent", [other for other in recent_files() if other != path])

@@ -111,7 +111,7 @@ class TreeModel(QStandardItemModel):
         return QModelIndex() if item is None else self.index(row, column, item.index())
 
     def index_of_ref(self, ref: Ref) -> QModelIndex:
-        """Return the index of an object. For VMs, this is the one below Services and applications."""
+        """Return the index of an object. For VMs, this is the one below Virtual machines."""
         return self.index_of(tree_key(ref))
 
     def ref_at(self, index: Index) -> Ref | None:
@@ -257,7 +257,7 @@ class TreeModel(QStandardItemModel):
         return False
 
     def _folder_at(self, index: Index) -> int | None:
-        """Return the folder of a row, or 0 for Services and applications, which contains VMs without a folder.
+        """Return the folder of a row, or 0 for Virtual machines, which contains VMs without a folder.
 
         A VM's row stands for the folder that contains it.
         """

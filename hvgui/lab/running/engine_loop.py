@@ -286,6 +286,11 @@ class EngineLoop:
         self._cancel_rehearsal()
         self._stepping, self._skip_to_ns = self._may_go_on(), time_ns
 
+    def warm_up(self, time_ns: int) -> None:
+        """See Session.warm_up."""
+        self._sink.warm_at_ns = time_ns
+        self.skip_to(time_ns)
+
     def answer(self, question: Callable[[World], _T], answer: Future[_T]) -> None:
         """Answer a question about the simulation that is shown. It mustn't change anything."""
         if not answer.set_running_or_notify_cancel():

@@ -36,6 +36,8 @@ SAMPLE_SHARE = 0.03
 """Maximum share of the wall time for samples. With 8,000 VMs, one sample costs up to 4 ms."""
 SKIPPED_AT_ONCE = 30
 """So many samples are calculated and saved in about one slice."""
+_WARM_UP_STEP_SECONDS = 3
+"""The interval of samples while a lab warms up. Those that are saved are too few for a graph of three minutes."""
 _GRAPHED_NS = GRAPHED_SECONDS * NANOSECONDS
 """Of a skip, the window only needs all samples of this last part. The lab file gets the others too."""
 _SPACING_CHANGES_NS = (0, FINE_AGE_NS, *(level.age_ns for level in LEVELS))
@@ -191,6 +193,12 @@ class OutboxSink:
         self.has_skipped = False
         """Whether the performance data of the last second wasn't sent to the window."""
         self._skips_to_ns = self._ticked_ns = 0
+        self.warm_at_ns: int | None = None
+        """The end of the skip that fills the graphs of a new lab."""
+
+    @property
+    def _is_warming_up(self) -> bool:
+        return self._skips_to_ns == self.warm_at_ns
 
     def skips(self, now_ns: int, to_ns: int) -> None:
         """Say where the lab is skipping to. Values that would be thinned out by then aren't calculated at all."""
@@ -210,6 +218,8 @@ class OutboxSink:
     @property
     def every_seconds(self) -> int:
         """See Sink. Until the window is ready for another sample, only the seconds that are saved are needed."""
+        if self._is_warming_up:
+            return _WARM_UP_STEP_SECONDS
         return 1 if self._clock() >= self._sample_at and not self.samples_at_once else self._kept_seconds()
 
     @property
@@ -224,7 +234,7 @@ class OutboxSink:
     def samples_at_once(self) -> int:
         """See SampleSink. Only a skip takes several, and only as far as their interval stays the same."""
         ahead_ns = self._ahead_ns
-        if not ahead_ns:
+        if not ahead_ns or self._is_warming_up:
             return 0
         alike_ns = ahead_ns - max(age_ns for age_ns in _SPACING_CHANGES_NS if age_ns < ahead_ns)
         # The sample that `tick` takes at the end of the jump counts too.
@@ -249,6 +259,9 @@ class OutboxSink:
         kept = self._autosave.keeps and is_due(world.now_ns, self._kept_seconds())
         now = self._clock()
         is_graphed = kept and self._ahead_ns <= _GRAPHED_NS
+        if self._is_warming_up and is_due(world.now_ns, _WARM_UP_STEP_SECONDS):
+            self._outbox.keep_more_samples()
+            is_graphed = True
         shown = (is_graphed or now >= self._sample_at) and self._outbox.takes_next_sample()
         self.has_skipped = not shown
         if not (kept or shown):

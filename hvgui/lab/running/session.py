@@ -236,6 +236,10 @@ class Session(ClusterSession):
         """
         self._post(partial(self._loop.skip_to, time_ns))
 
+    def warm_up(self, time_ns: int) -> None:
+        """Skip the first minutes of a new lab, and send enough samples of them for detailed graphs."""
+        self._post(partial(self._loop.warm_up, time_ns))
+
     def rehearse(self, time_ns: int | None, requests: Sequence[Request]) -> Future[Receipt]:
         """Skip to a moment as `skip_to` does, and make requests exactly then: all or none, as one undo step.
 

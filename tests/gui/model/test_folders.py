@@ -1,4 +1,4 @@
-"""Creating and using folders and saved searches under Services and applications."""
+"""Creating and using folders and saved searches under Virtual machines."""
 
 from __future__ import annotations
 

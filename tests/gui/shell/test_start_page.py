@@ -22,8 +22,9 @@ def test_without_a_lab_every_sample_and_a_file_are_one_click_away(qtbot: QtBot) 
     page.show()
     assert [card.sample for card in page.first.cards if card.isVisible()] == [
         "todays-business",
-        "hyperconverged",
         "article-lab",
+        "inherited-cluster",
+        "hyperconverged",
     ]
     _button(page, "welcome more").click()
     for name in sample_names():
@@ -40,11 +41,14 @@ def test_card_previews_its_sample_after_the_first_paint(qtbot: QtBot) -> None:
     page.show()
     medium = page.first.cards[0]
     assert not medium.nodes
-    qtbot.waitUntil(lambda: all(card.nodes for card in page.first.cards[:3]))
-    assert medium.facts == "Windows Server 2022, 4 nodes, 80 VMs"
-    assert [len(node.tiles) for node in medium.nodes] == [18, 18, 21, 21]
-    assert page.first.cards[1].facts == "Windows Server 2025, 4 nodes, 100 VMs"
-    assert page.first.cards[2].facts == "Windows Server 2008 R2, 2 nodes, 7 VMs"
+    qtbot.waitUntil(lambda: all(card.nodes for card in page.first.cards[:4]))
+    assert [len(node.tiles) for node in medium.nodes] == [24, 12, 23, 19]
+    assert [card.facts for card in page.first.cards[:4]] == [
+        ("Windows Server 2022", "4 nodes, 80 VMs"),
+        ("Windows Server 2008 R2", "2 nodes, 7 VMs"),
+        ("Windows Server 2022", "4 nodes, 62 VMs"),
+        ("Windows Server 2025", "4 nodes, 100 VMs"),
+    ]
     assert not page.first.cards[-1].nodes, "a hidden sample isn't built"
 
 

@@ -44,8 +44,8 @@ def _catch_up(bridge: Bridge, cluster_view: ClusterView) -> None:
 def test_the_branches_begin_with_the_nodes(model: TreeModel, office_facts: ClusterView) -> None:
     assert _below(model, Ref(Kind.CLUSTER)) == [
         "Nodes",
-        "Services and applications",
         "Cluster Shared Volumes",
+        "Virtual machines",
         "Storage",
         "Networks",
         "Virtual switches",

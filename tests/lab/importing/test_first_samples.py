@@ -7,6 +7,8 @@ import pytest
 from hvgui import Lab
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.consistency import inconsistencies
+from hvgui.engine.balancing.planner import Wish, plan
+from hvgui.engine.balancing.score import usual_loads
 from hvgui.exchange.building.sample_editions import newest_edition
 from hvgui.exchange.building.samples import sample
 from hvgui.lab.capacity.report import capacity_report
@@ -33,3 +35,26 @@ def test_only_the_released_test_lab_moves_a_vm_by_itself() -> None:
         before = {vm.name: vm.node.name for vm in lab.vms}
         lab.run(minutes=10)
         assert sum(vm.node.name != before[vm.name] for vm in lab.vms) == moves
+
+
+def test_verdict_of_the_tour_s_lab_stays_good_while_nobody_touches_it() -> None:
+    lab = Lab.sample(newest_edition("article-lab"))
+    for _ in range(20):
+        assert Rating(lab.assess().rating) is Rating.GOOD
+        lab.run(seconds=30)
+
+
+def test_first_sample_has_a_full_node_and_an_empty_one() -> None:
+    cluster = Lab.sample(newest_edition("todays-business")).world.cluster
+    shares = [cluster.assigned_bytes_on(node.id) / node.memory_bytes for node in cluster.nodes.values()]
+    assert min(shares) < 1 / 3 < 2 / 3 < max(shares)
+
+
+def test_balance_proposes_moves_only_if_they_matter() -> None:
+    nearly_even = Lab.sample("medium-business-2")
+    nearly_even.run(minutes=5)
+    cluster = nearly_even.world.cluster
+    assert plan(cluster, usual_loads(cluster)).moves == ()
+    assert plan(cluster, usual_loads(cluster), Wish(most_moves=5)).moves
+    uneven = Lab.sample("medium-business-3").world.cluster
+    assert plan(uneven, usual_loads(uneven)).moves

@@ -32,17 +32,14 @@ def test_first_five_minutes_from_the_first_click_to_the_last(newcomer: Newcomer)
     user.skips_to_next(2)
     strip, panes = window.things_to_try, window.panes
     assert recent_labs()[0].size == "4 nodes, 80 VMs"
-    assert (strip.undo.isEnabled(), strip.undo.toolTip()) == (False, "There is nothing to undo.")
-    assert strip.fail_drive.isHidden(), "it has no pool"
 
     # 2: the first migration has nothing to warn about.
-    assert (strip.migrate.text(), strip.tried) == ("Live migrate FILE01 while its video plays", set())
-    assert f"*{strip.migrate.text()}*" in page
+    assert "**Migrate a VM**" in page
     user.clicks("try migrate")
     dialog = user.sees(MigrateDialog)
     user.until(lambda: dialog.verdict.property("tone") == "good")
     user.clicks("apply", dialog)
-    user.until(lambda: strip.tried == {strip.migrate} and user.vm("FILE01").task is not None)
+    user.until(lambda: strip.tried == {"migrate"} and user.vm("FILE01").task is not None)
     user.clicks("skip ahead", dialog)
     user.skips_until(lambda: dialog.run.is_over)
     assert (dialog.run.went_well, dialog.run.last.result.streams_stalled) == (True, 0)
@@ -54,7 +51,6 @@ def test_first_five_minutes_from_the_first_click_to_the_last(newcomer: Newcomer)
     assert drag_over(cards, dragged, node_ref(host3))
     drop_on(cards, dragged, node_ref(host3))
     user.until(lambda: user.vm("RDS05").task is not None)
-    user.until(strip.undo.isEnabled)
 
     # 4: find it.
     trigger(window.registry.actions["edit.palette"])
@@ -65,7 +61,7 @@ def test_first_five_minutes_from_the_first_click_to_the_last(newcomer: Newcomer)
     user.skips_until(lambda: user.vm("RDS05").owner == host3 and user.vm("RDS05").task is None)
 
     # 5: the failure is shown on the overview, whatever was selected.
-    assert f"*{strip.fail.text()}*" in page
+    assert "**Fail a node**" in page
     host1 = user.node("HOST1").id
     hosted = set(user.cluster.vms_on(host1))
     user.clicks("try failure")
@@ -73,7 +69,6 @@ def test_first_five_minutes_from_the_first_click_to_the_last(newcomer: Newcomer)
     user.clicks("confirm go")
     user.skips_until(lambda: not user.node("HOST1").is_up)
     assert cards.isVisible()
-    user.reads(strip.fail.toolTip, "HOST1 isn't up.")
     failed_ns = user.bridge.time_ns
     user.until(lambda: panes.page.band.can_skip)
     window.services.skip_ahead()
@@ -84,9 +79,8 @@ def test_first_five_minutes_from_the_first_click_to_the_last(newcomer: Newcomer)
     assert {user.cluster.vms[vm].owner for vm in hosted} == {user.node("HOST2").id}
 
     # 6: undo.
-    user.reads(strip.undo.toolTip, "HOST1")
-    user.clicks("try undo")
-    user.until(lambda: user.node("HOST1").is_up and len(strip.tried) == 3)
+    run_command(user.app, "edit.undo")
+    user.until(lambda: user.node("HOST1").is_up and strip.tried == {"migrate", "failure"})
     assert set(user.cluster.vms_on(host1)) == hosted
 
     # A closed strip stays closed.

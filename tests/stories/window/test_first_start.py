@@ -153,7 +153,7 @@ def test_the_hyperconverged_sample_offers_the_drive_failure_of_its_card(qtbot: Q
     assert confirm is not None
     confirm.accept()
     qtbot.waitUntil(lambda: "drive 1 of HCI01 has failed" in panes.page.band.text)
-    assert (strip.tried, panes.refs) == ({strip.fail_drive}, (Ref(Kind.POOL, 0),))
+    assert (strip.tried, panes.refs) == ({"drive failure"}, (Ref(Kind.POOL, 0),))
 
 
 def _page_of_guide(qtbot: QtBot, over: QWidget) -> str:

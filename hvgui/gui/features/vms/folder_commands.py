@@ -78,7 +78,7 @@ COMMANDS = (
         icon="folder",
         run=opens("features.vms.folder_dialogs:new_folder"),
         reason=no_lab,
-        explanation="Creates a folder below Services and applications. Drag virtual machines onto it.",
+        explanation="Creates a folder below Virtual machines. Drag virtual machines onto it.",
     ),
     Command(
         "folder.change",

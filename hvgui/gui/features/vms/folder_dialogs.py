@@ -89,7 +89,7 @@ def delete_folder(ref: Ref, context: CommandContext) -> PageDialog:
     folders = view_of(context).folders
     name, parent = folders.name_of(ref), folders.folders[ref.number].above if ref.kind is Kind.FOLDER else 0
     above = Ref(Kind.FOLDER, parent) if parent else Ref(Kind.SERVICES)
-    place = folders.name_of(above) if parent else tr("Services and applications")
+    place = folders.name_of(above) if parent else tr("Virtual machines")
     about = tr("The contents of {folder} move to {place}.", folder=name, place=place)
     if ref.kind is Kind.SEARCH:
         about = tr("The virtual machines that {search} finds stay where they are.", search=name)
@@ -111,7 +111,7 @@ def delete_folder(ref: Ref, context: CommandContext) -> PageDialog:
 def _places(folders: Folders, without: set[int]) -> dict[int, str]:
     """Return the possible locations of a folder."""
     paths = {number: folders.path_of(number) for number in folders.folders if number not in without}
-    return {0: tr("Services and applications"), **dict(sorted(paths.items(), key=lambda one: one[1].casefold()))}
+    return {0: tr("Virtual machines"), **dict(sorted(paths.items(), key=lambda one: one[1].casefold()))}
 
 
 def save_search(context: CommandContext) -> PageDialog:

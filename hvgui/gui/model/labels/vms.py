@@ -40,14 +40,14 @@ if TYPE_CHECKING:
 
 BRANCHES = {
     Kind.NODES: ("Nodes", "server-2"),
-    Kind.SERVICES: ("Services and applications", "device-desktop"),
     Kind.VOLUMES: ("Cluster Shared Volumes", "stack-2"),
+    Kind.SERVICES: ("Virtual machines", "device-desktop"),
     Kind.STORAGE: ("Storage", "database"),
     Kind.NETWORKS: ("Networks", "network"),
     Kind.SWITCHES: ("Virtual switches", "switch"),
     Kind.EVENTS: ("Cluster Events", "calendar-event"),
 }
-"""The groups in the tree from the top, named as in Failover Cluster Manager, with their icons."""
+"""The groups in the tree from the top, with their icons. The long list of VMs would push the volumes out of view."""
 
 _STEP_SECONDS = 5
 

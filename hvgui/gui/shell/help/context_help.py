@@ -75,6 +75,8 @@ TOPIC_OF_CODE = {
     "shell.following": _FOLLOW,
     "shell.help.about_dialog": "install",
     "shell.help.problem_report": "troubleshooting",
+    "shell.own_cluster_dialog": "import-your-cluster",
+    "shell.sample_copies": "create-a-lab",
     "shell.start_page": "first-five-minutes",
     "vm_settings": _VMS,
     "vm_settings.checkpoints_page": "checkpoints",

@@ -48,6 +48,8 @@ _HEIGHT = 420
 _MIN_LETTERS = 2
 _OPENS_A_LAB = frozenset({"file.sample", "file.recent"})
 """Commands whose entries open another lab immediately."""
+_VM_GROUP_NAMES = ("Virtual machines", "Roles", "Services and applications")
+"""Our name, and those of Failover Cluster Manager."""
 _MOVES = {
     int(Qt.Key.Key_Down): 1,
     int(Qt.Key.Key_Up): -1,
@@ -162,7 +164,11 @@ class PaletteModel(QAbstractListModel):
         self._show([row for _, row in sorted((*found, *pages), key=itemgetter(0))])
 
     def _matches(self, wanted: str) -> list[Ranked]:
-        return [*self._objects(wanted), *filter(None, (_matched(wanted, entry) for entry in self._all))]
+        return [
+            *self._objects(wanted),
+            *self._vm_group(wanted),
+            *filter(None, (_matched(wanted, entry) for entry in self._all)),
+        ]
 
     def _corrected(self, wanted: str) -> str:
         """Return the search with typos corrected to the words of commands and objects, or else of the guide."""
@@ -214,6 +220,21 @@ class PaletteModel(QAbstractListModel):
             for place, (name, ref) in enumerate(self._finder.find(wanted))
             if exists(view.cluster, ref)
         ]
+
+    def _vm_group(self, wanted: str) -> list[Ranked]:
+        """Find the tree's group of VMs by any of its names."""
+        if self._view is None or len(wanted.strip()) < _MIN_LETTERS:
+            return []
+        match = matching_synonym(wanted, _VM_GROUP_NAMES)
+        if match is None:
+            return []
+        close, name = match
+        title = tr("Go to Virtual machines")
+        if name != _VM_GROUP_NAMES[0]:
+            title = f"{title} ({name})"
+        group = Ref(Kind.SERVICES)
+        # After the commands that match equally well.
+        return [((close + 0.5,), ObjectEntry(title, group, cell_icon(self._view, group)))]
 
     def entry(self, row: int) -> Row | None:
         """Return the entry in a row."""

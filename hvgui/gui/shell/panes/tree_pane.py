@@ -35,6 +35,8 @@ _BESIDE_GROUP = 126
 _BESIDE_HINT = 36
 """Margins of the text field."""
 _MAX_MEASURED = 40
+_MAX_LISTED_VMS = 200
+"""More VMs are found with the filter, not by scrolling."""
 _AROUND_TREE = 116
 """Height of the menu bar, the filter and the time row."""
 _TO_MAKE_VMS = ("new-vm.create", "new-vm.from-template", "file.import-vm", "vm.clone")
@@ -180,8 +182,7 @@ class TreePane(QWidget):
     def restore(self) -> None:
         """Restore the expanded and selected rows of this lab.
 
-        A group starts collapsed if its rows would push the nodes, the VM group or the Cluster Shared Volumes out of
-        view.
+        The nodes and the volumes start collapsed if their rows would push the group of VMs out of view.
         """
         # In another lab, the same number refers to a different object.
         is_same = remembered_text("tree/lab") == self._model.cluster_view.bridge.name
@@ -194,6 +195,8 @@ class TreePane(QWidget):
         room = (self.window().height() - _AROUND_TREE) // max(1, self.tree.sizeHintForRow(0)) - 1 - len(groups)
         for key in groups:
             rows = self._rows_below(self._model.index_of(key), frozenset(wanted))
+            if key == tree_key(Ref(Kind.SERVICES)):
+                room = _MAX_LISTED_VMS
             if key in wanted and rows <= room:
                 self.tree.open_at([key])
                 room -= rows
@@ -223,7 +226,7 @@ class TreePane(QWidget):
         self._model.cluster_view.folders.typed = text.strip()
         self.line.show_save()
         if text.strip():
-            # Show the matches below Services and applications, and below the nodes if there are few.
+            # Show the matches below Virtual machines, and below the nodes if there are few.
             folders = [tree_key(Ref(Kind.FOLDER, number)) for number in self._model.cluster_view.folders.folders]
             kinds = (Kind.CLUSTER, Kind.SERVICES, Kind.NODES, Kind.STORAGE, Kind.VOLUMES)
             around = [tree_key(place_ref(place)) for place in places(self._model.cluster_view.cluster)]

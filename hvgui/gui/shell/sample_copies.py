@@ -1,0 +1,80 @@
+"""Remembers the labs that were created from each sample, to continue one and to clear away untouched ones."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from pathlib import Path
+
+from PySide6.QtCore import Qt
+from PySide6.QtWidgets import QMessageBox, QWidget
+
+from hvgui.exchange.building.sample_editions import released_name
+from hvgui.gui.shell.opening import WhatToOpen, last_saved_text
+from hvgui.gui.style.settings import forget_file, remember, remembered_list
+from hvgui.gui.style.translate import tr
+
+_MAX_COPIES = 4
+
+
+def remember_copy(sample: str, path: Path) -> None:
+    """Note a new lab of a sample, and delete the earlier ones on which nobody has worked."""
+    from hvgui.lab.file.untouched import remove_if_untouched  # noqa: PLC0415  the start page doesn't need lab files
+
+    kept = [path]
+    for earlier in _copies(sample):
+        if remove_if_untouched(earlier):
+            forget_file(str(earlier))
+        else:
+            kept.append(earlier)
+    _store(sample, kept[:_MAX_COPIES])
+
+
+def forget_copy(sample: str, path: Path) -> None:
+    """Neither offer nor delete a lab anymore, because the user has saved it under a name of their own."""
+    _store(sample, [copy for copy in _copies(sample) if copy != path])
+
+
+def open_or_continue(wanted: WhatToOpen, open_lab: Callable[[WhatToOpen], None], parent: QWidget) -> None:
+    """Open a sample. If the user has worked on it before, ask whether to continue there."""
+    earlier = _newest_with_work(wanted.sample)
+    if earlier is None:
+        open_lab(wanted)
+        return
+    box = QMessageBox(QMessageBox.Icon.Question, wanted.title, "", parent=parent)
+    box.setObjectName("continue sample")
+    box.setAttribute(Qt.WidgetAttribute.WA_DeleteOnClose)
+    box.setText(tr("Continue where you left {lab}?", lab=wanted.title))
+    when = last_saved_text(str(earlier))
+    box.setInformativeText(tr("You worked on it {when}. If you start over, that lab stays in its file.", when=when))
+    go_on = box.addButton(tr("Continue"), QMessageBox.ButtonRole.AcceptRole)
+    go_on.setObjectName("continue the sample")
+    go_on.clicked.connect(lambda: open_lab(WhatToOpen(path=earlier)))
+    again = box.addButton(tr("Start over"), QMessageBox.ButtonRole.ActionRole)
+    again.setObjectName("start the sample over")
+    again.clicked.connect(lambda: open_lab(wanted))
+    box.addButton(tr("Cancel"), QMessageBox.ButtonRole.RejectRole)
+    box.setDefaultButton(go_on)
+    box.open()
+
+
+def _newest_with_work(sample: str) -> Path | None:
+    copies = _copies(sample)
+    if not copies:
+        return None
+    from hvgui.lab.file.untouched import is_untouched  # noqa: PLC0415  the first click doesn't wait for it
+
+    return next((copy for copy in copies if not is_untouched(copy)), None)
+
+
+def _copies(sample: str) -> list[Path]:
+    """Return the labs of a sample that still exist, the newest first."""
+    paths = map(Path, remembered_list(_setting(sample)))
+    return [path for path in paths if path.is_file()]
+
+
+def _store(sample: str, copies: list[Path]) -> None:
+    remember(_setting(sample), [str(copy) for copy in copies])
+
+
+def _setting(sample: str) -> str:
+    return f"sample copies/{released_name(sample)}"

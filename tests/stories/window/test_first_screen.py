@@ -1,0 +1,136 @@
+"""What a newcomer meets first: the start page, the first sample and its suggestions."""
+
+from __future__ import annotations
+
+from PySide6.QtCore import Qt
+from PySide6.QtWidgets import QDialog, QLineEdit, QPushButton
+
+from hvgui.gui.details.failure_forecast import FailureForecast
+from hvgui.gui.features.overview.small_graphs import Total
+from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
+from hvgui.gui.shell.menus.command_palette import CommandPalette
+from hvgui.gui.style.settings import recent_files
+from hvgui.requests.vms.lifecycle import PauseVm
+from newcomer import Newcomer
+from user_actions import run_command, select_object
+
+FIRST = ("welcome todays-business", "Medium business")
+TOUR = ("welcome article-lab", "Two-node test lab")
+
+
+def test_first_sample_opens_warm_and_keeps_its_graphs_in_a_failure(newcomer: Newcomer) -> None:
+    user = newcomer
+    user.opens(*FIRST)
+    panes = user.app.window.panes
+    graphs, tree = panes.details.overview.graphs, panes.inventory.tree
+    seconds, _ = graphs.totals.series(Total.CPU, 0.0)
+    assert seconds[-1] - seconds[0] >= 180
+    assert len(seconds) >= 30
+    for ref in (node_ref(3), Ref(Kind.VOLUME, 3), vm_ref(user.vm("APP05").id)):
+        assert tree.viewport().rect().intersects(tree.visualRect(panes.model.index_of_ref(ref)))
+
+    panes.activity.toggle()
+    user.clicks("try failure")
+    user.clicks("confirm go")
+    user.skips_until(lambda: panes.page.band.can_skip)
+    assert not panes.activity.is_folded
+    assert graphs.isVisible()
+
+
+def test_suggestions_lead_through_the_four_dialogs_to_the_tour(newcomer: Newcomer) -> None:
+    user, window = newcomer, newcomer.app.window
+    user.opens(*FIRST)
+
+    def next_step() -> str:
+        buttons = window.things_to_try.findChildren(QPushButton)
+        (name,) = (button.objectName() for button in buttons if button.property("role") == "main")
+        return name
+
+    for word in ("migrate", "disk", "import", "memory"):
+        user.clicks(next_step())
+        dialog = user.sees(QDialog)
+        assert word in dialog.windowTitle().lower()
+        dialog.close()
+    user.opens(next_step(), TOUR[1])
+    assert window.controls.tour.isVisible()
+
+
+def test_untouched_copy_is_replaced_and_one_with_work_is_offered(newcomer: Newcomer) -> None:
+    user, app = newcomer, newcomer.app
+    user.opens(*TOUR)
+    untouched = app.session.path
+    app.close_lab()
+    user.opens(*TOUR)
+    worked_on = app.session.path
+    assert not untouched.exists()
+    assert recent_files() == [str(worked_on)]
+
+    app.window.context.submit((PauseVm(user.vm("FS01").id),))
+    user.until(lambda: user.bridge.timeline.commands)
+    app.close_lab()
+    user.clicks(TOUR[0])
+    user.opens("start the sample over", TOUR[1])
+    assert app.session.path != worked_on
+    app.close_lab()
+    user.clicks(TOUR[0])
+    user.clicks("continue the sample")
+    user.until(lambda: app.session)
+    assert app.session.path == worked_on
+    assert app.window.time_row.paused.isVisible()
+
+
+def test_one_card_leads_to_reading_connecting_and_practicing(newcomer: Newcomer) -> None:
+    user = newcomer
+    for card, word in (("welcome read", "Read"), ("welcome connect", "Connect")):
+        user.clicks("welcome own")
+        user.clicks(card)
+        dialog = user.sees(QDialog)
+        assert word in dialog.windowTitle()
+        dialog.close()
+    user.clicks("welcome own")
+    user.clicks("welcome practice")
+    user.until(lambda: user.app.bridge)
+    assert user.bridge.following.is_practice
+
+
+def test_node_has_its_verdict_on_its_first_tab_and_roles_finds_the_vms(newcomer: Newcomer) -> None:
+    user = newcomer
+    user.opens(*TOUR)
+    details = user.app.window.panes.details
+    select_object(user.app, node_ref(0))
+    titles = [details.tabs.tabText(number) for number in range(details.tabs.count())]
+    assert titles == ["Overview", "Virtual machines", "Graphs", "Memory", "Properties"]
+    verdict = user.sees(FailureForecast)
+    user.until(lambda: verdict.said.tone != "muted")
+    assert "NODE1" in verdict.said.verdict
+    select_object(user.app, Ref(Kind.CLUSTER))
+    assert verdict.isHidden()
+
+    run_command(user.app, "edit.palette")
+    typed = user.sees(CommandPalette).findChild(QLineEdit)
+    user.qtbot.keyClicks(typed, "Roles")
+    user.qtbot.keyClick(typed, Qt.Key.Key_Return)
+    user.until(lambda: details.ref == Ref(Kind.SERVICES))
+
+
+def test_whatever_pauses_the_clock_says_so(newcomer: Newcomer) -> None:
+    user, window = newcomer, newcomer.app.window
+    user.opens(*TOUR)
+    paused = window.time_row.paused
+    window.context.submit((PauseVm(user.vm("FS01").id),))
+    user.until(lambda: user.bridge.timeline.undo_title)
+    for command, text in (
+        ("edit.undo", "Clock paused by Undo"),
+        ("time.step", "Clock paused after a step"),
+        ("time.play", "Clock paused"),
+    ):
+        run_command(user.app, command)
+        user.until(paused.isVisible)
+        assert paused.text() == text
+        run_command(user.app, "time.play")
+        user.until(paused.isHidden)
+    window.context.past.look_at(0)
+    user.until(lambda: window.time_row.looking)
+    window.context.past.return_to_present()
+    user.until(paused.isVisible)
+    assert paused.text() == "Clock paused to view the past"
