@@ -1,4 +1,4 @@
-"""Write the tables of the guide that come from the program itself: commands, requests, platforms and inventories.
+"""Write the tables of the guide that come from the program itself: commands, requests, conditions and more.
 
     PYTHON packaging/write_reference.py        with a Python that has hvgui
 
@@ -16,6 +16,7 @@ from collections.abc import Callable
 from pathlib import Path
 
 from reference.commands import command_options
+from reference.conditions import job_conditions
 from reference.inventory import inventory_properties
 from reference.platforms import platform_features, platform_keys, platform_limits
 from reference.requests import request_keys
@@ -27,6 +28,7 @@ TABLES: dict[str, Callable[..., str]] = {
     "requests": request_keys,
     "platform keys": platform_keys,
     "inventory properties": inventory_properties,
+    "conditions": job_conditions,
     "limits": platform_limits,
     "features": platform_features,
 }
