@@ -111,7 +111,9 @@ class CompareWindow(SecondaryWindow):
 
     def _take_world(self, _opening: object) -> None:
         self._ended = None
-        self._build_page()
+        # The window is built in steps, so another moment can arrive before its first page.
+        if self._shown:
+            self._build_page()
 
     def _build_page(self) -> None:
         if self.page is not None:
