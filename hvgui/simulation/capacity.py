@@ -110,10 +110,10 @@ class LabCapacity:
         self._record, self._options = record, options
         self.caveat: str = caveat
         """Set if the real cluster has findings that are gone only in the lab."""
-        self.verdict: str = record.answer.sentence
+        self.verdict: str = record.answer.summary
         self.rating: str = record.answer.rating.name.lower()
         """`good`, `unknown`, `warning` or `bad`."""
-        self.remarks: tuple[str, ...] = tuple(remark.text for remark in record.answer.remarks)
+        self.remarks: tuple[str, ...] = tuple(remark.text for remark in record.answer.reasons)
         self.node_failure: StatedVerdict | None = record.node_failure
         """Whether any one node can fail today."""
         self.today: date = record.today

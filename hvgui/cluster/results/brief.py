@@ -45,6 +45,18 @@ class Brief(msgspec.Struct, frozen=True):
     """The code of the problem that the sentence tells."""
 
     @property
+    def summary(self) -> str:
+        """Return the sentence with the outcome, for places that have no gray line."""
+        return f"{self.sentence} {self.outcome}".rstrip()
+
+    @property
+    def reasons(self) -> tuple[Remark, ...]:
+        """Return all remarks, also the one that has taken the place of the outcome."""
+        if self.outcome:
+            return (Remark(self.rating, self.sentence, self.code), *self.remarks)
+        return self.remarks
+
+    @property
     def text(self) -> str:
         """Return the sentence, the outcome and all remarks, a line each."""
         lines = [self.sentence]
@@ -61,34 +73,46 @@ def brief_of(sentence: str, rating: Rating, remarks: Iterable[Remark] = (), deta
 
 def extended(brief: Brief, remarks: Iterable[Remark] = (), details: Iterable[Detail] = ()) -> Brief:
     """Return the answer with more remarks and details. A remark that is worse than the sentence takes its place."""
-    lead = Remark(brief.rating, brief.sentence, brief.code)
-    others = _worst_first((*brief.remarks, *remarks))
-    outcome = brief.outcome
+    all_remarks = _worst_first((*brief.remarks, *remarks))
+    all_details = tuple(detail for detail in (*brief.details, *details) if detail.lines)
+    brief = replace(brief, remarks=all_remarks, details=all_details)
     # A plain note never changes the color.
-    reasons = [remark for remark in others if remark.rating is not Rating.IN_PROGRESS]
-    if reasons and reasons[0].rating.rank > lead.rating.rank:
-        if outcome or lead.rating.is_trouble:
-            others = _worst_first((lead, *others))
-        else:
-            outcome = lead.text
-        lead = reasons[0]
-    return replace(
-        brief,
-        sentence=lead.text,
-        rating=lead.rating,
-        code=lead.code,
-        outcome=outcome,
-        remarks=tuple(remark for remark in others if remark.text != lead.text),
-        details=tuple(detail for detail in (*brief.details, *details) if detail.lines),
-    )
+    reasons = [remark for remark in all_remarks if remark.rating is not Rating.IN_PROGRESS]
+    if reasons and reasons[0].rating.rank > brief.rating.rank:
+        return _led_by(brief, reasons[0])
+    return replace(brief, remarks=tuple(remark for remark in all_remarks if remark.text != brief.sentence))
 
 
-def _worst_first(remarks: Iterable[Remark]) -> list[Remark]:
+def judged(brief: Brief, verdict: Remark) -> Brief:
+    """Return the answer in the color of a verdict that other places show too, whatever its remarks say.
+
+    If the sentence is better than that, a remark of this color leads, or else the verdict's own words.
+    """
+    brief = replace(brief, remarks=_worst_first(brief.remarks))
+    if verdict.rating.rank <= brief.rating.rank:
+        return replace(brief, rating=verdict.rating)
+    reasons = (remark for remark in brief.remarks if remark.rating is verdict.rating)
+    return _led_by(brief, next(reasons, verdict))
+
+
+def _led_by(brief: Brief, reason: Remark) -> Brief:
+    remarks = [remark for remark in brief.remarks if remark.text != reason.text]
+    outcome = brief.outcome
+    if brief.sentence == reason.text:
+        pass
+    elif outcome or brief.rating.is_trouble:
+        remarks.insert(0, Remark(brief.rating, brief.sentence, brief.code))
+    else:
+        outcome = brief.sentence
+    return Brief(reason.text, reason.rating, _worst_first(remarks), brief.details, outcome, reason.code)
+
+
+def _worst_first(remarks: Iterable[Remark]) -> tuple[Remark, ...]:
     """Return each text once. Remarks that are equally serious keep their order."""
     by_text: dict[str, Remark] = {}
     for remark in sorted(remarks, key=lambda remark: -remark.rating.rank):
         by_text.setdefault(remark.text, remark)
-    return list(by_text.values())
+    return tuple(by_text.values())
 
 
 def varied(statements: Iterable[Statement]) -> list[Statement]:

@@ -285,6 +285,7 @@ class FindingKind(enum.Enum):
     CLIENTS = "clients-notice"
     RULE = "rule-broken"
     OVERLOAD = "overload"
+    LONG_BLACKOUT = "long-blackout"
     NODE_STAYS_DOWN = "node-stays-down"
     OTHER_NODE_FAILS = "other-node-fails"
     OTHER_RUNS = "other-runs"

@@ -26,3 +26,8 @@ class Rating(enum.Enum):
 
 
 _RANKS = {rating: rank for rank, rating in enumerate(Rating)}
+
+
+def worst_rating(*ratings: Rating) -> Rating:
+    """Return the most serious of these ratings."""
+    return max(ratings, key=_RANKS.__getitem__)

@@ -88,11 +88,12 @@ class VmFate(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     """Whether it doesn't recover because a SAN with its disks has failed too."""
     is_cut_off: bool = False
     """Whether it ends on another node, on which it has no connection to one of its networks."""
+    has_long_blackout: bool = False
 
     @property
     def clients_notice(self) -> bool:
         """Return whether the VM's clients notice the interruption."""
-        return bool(self.connections_lost or self.streams_stalled or self.is_cut_off)
+        return bool(self.connections_lost or self.streams_stalled or self.is_cut_off or self.has_long_blackout)
 
 
 class WhatIfOutcome(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):

@@ -60,7 +60,7 @@ def _sparkline(resource: CapacityResource, months: int) -> _Sparkline:
 
 def capacity_html(report: CapacityReport, options: Sequence[CapacityOption], caveat: str = "") -> Iterator[str]:
     """Generate the HTML file in chunks."""
-    months, told = report.question.months, {remark.text for remark in report.answer.remarks}
+    months, told = report.question.months, {remark.text for remark in report.answer.reasons}
     notes = [
         (
             option.refused,

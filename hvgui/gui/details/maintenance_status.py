@@ -13,6 +13,7 @@ from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.assessment import Aspect
 from hvgui.cluster.results.brief import Remark
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.rules.blackout import is_noticed
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import format_seconds, nanoseconds
 from hvgui.gui.details.pool_status import pool_status
@@ -393,7 +394,7 @@ def _drained(view: ClusterView, drain: DrainIncident, took: str) -> Status | Non
         one, many = "{names} is still on it.", "{names} are still on it."
         text = joined(text, counted(len(staying), one, many, names=listed(staying)))
     troubles = remaining_troubles(view, (task.target for task in moves), (Aspect.N_MINUS_1, Aspect.POOL))
-    tone, icon = ("warning", ALERT) if staying or troubles or _lost(moves) else ("good", "circle-check")
+    tone, icon = ("warning", ALERT) if staying or troubles or any(map(is_noticed, moves)) else ("good", "circle-check")
     title = tr("{name} was drained in {span}.", name=node.name, span=took)
     if not node.has_power:
         title = tr("{name} is turned off. It was drained in {span}.", name=node.name, span=took)
@@ -420,7 +421,9 @@ def _maintained(view: ClusterView, maintenance: Maintenance, took: str) -> Statu
             else "{plan} succeeded in {span}."
         )
         title = tr(words, plan=plan.title(), span=took)
-        tone, icon = ("warning", ALERT) if findings or had_downtime or _lost(moves) else ("good", "circle-check")
+        tone, icon = (
+            ("warning", ALERT) if findings or had_downtime or any(map(is_noticed, moves)) else ("good", "circle-check")
+        )
     elif maintenance.ending is Ending.CANCELLED:
         title, tone, icon = tr("{plan} was canceled after {span}.", plan=plan.title(), span=took), "warning", ALERT
     else:

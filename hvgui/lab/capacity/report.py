@@ -10,7 +10,7 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.results.brief import RESTS_ON, Brief, Detail, Remark, brief_of
+from hvgui.cluster.results.brief import RESTS_ON, Brief, Detail, Remark, brief_of, extended, judged
 from hvgui.cluster.results.capacity import (
     SOON_DAYS,
     CapacityCard,
@@ -23,7 +23,7 @@ from hvgui.cluster.results.capacity import (
     SpareFor,
     VmRoom,
 )
-from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.results.rating import Rating, worst_rating
 from hvgui.cluster.results.verdict import (
     ReasonCode,
     StatedVerdict,
@@ -121,16 +121,13 @@ def capacity_report(
     is_judged = bool(counter.cases) or node_failure.value is VerdictValue.UNKNOWN
     verdict = _verdict_for(verdicts, question.spare_for, node_failure) if is_judged else None
     answer = _answer(counter, question, resources, _at_risk(verdicts, question.spare_for, verdict))
-    answer = brief_of(
-        answer.sentence,
-        answer.rating,
-        (*answer.remarks, *replica_remarks(cluster), *_reading_remarks(cluster)),
-        details,
-    )
+    remarks = (*answer.remarks, *replica_remarks(cluster), *_reading_remarks(cluster))
+    answer = replace(brief_of(answer.sentence, answer.rating, details=details), remarks=remarks)
     if verdict is not None:
-        answer = _with_verdict(answer, verdict, counter, resources, question.months)
+        answer = _with_verdict(answer, verdict, counter, resources)
     is_about_obstacle = bool(counter.gaps or not counter.cases or (counter.obstacles and not runway.is_over))
     answer = _with_nearest_date(answer, resources, runway, question, None if is_about_obstacle else first)
+    answer = _in_its_color(answer, verdict, resources, question.months)
     return CapacityReport(
         cluster=cluster.name,
         question=question,
@@ -167,15 +164,25 @@ def _at_risk(verdicts: FailureVerdicts, spare_for: SpareFor, verdict: StatedVerd
     return _AtRisk(spare_for.loss, rating)
 
 
-def _with_verdict(
-    answer: Brief, verdict: StatedVerdict, counter: RoomCounter, resources: Sequence[CapacityResource], months: int
+def _in_its_color(
+    answer: Brief, verdict: StatedVerdict | None, resources: Sequence[CapacityResource], months: int
 ) -> Brief:
     """Return the answer in the color of today's verdict, unless something runs out soon enough to be worse."""
-    if verdict.value is VerdictValue.YES:
-        return _with_yes(answer, counter, resources)
+    if verdict is None or verdict.value is VerdictValue.YES:
+        return extended(answer)
     # What has run out on the nodes is what the verdict is about.
     coming = (resource.runway for resource in resources if resource.is_stored or not resource.runway.is_over)
-    is_urgent = any(runway.rating(months) is Rating.BAD for runway in coming)
+    if any(runway.rating(months) is Rating.BAD for runway in coming):
+        return judged(answer, Remark(Rating.BAD, answer.sentence))
+    return judged(answer, Remark(verdict.rating, verdict.sentence))
+
+
+def _with_verdict(
+    answer: Brief, verdict: StatedVerdict, counter: RoomCounter, resources: Sequence[CapacityResource]
+) -> Brief:
+    """Return the answer with today's verdict. Its rating is still that of the sentence alone."""
+    if verdict.value is VerdictValue.YES:
+        return _with_yes(answer, counter, resources)
     sentence, remarks = answer.sentence, list(answer.remarks)
     if verdict.value is VerdictValue.UNKNOWN and counter.gaps:
         sentence = counter.doubt_sentence(counter.gaps[0])
@@ -194,7 +201,9 @@ def _with_verdict(
         if unread.keys() >= set(counter.obstacles):
             remarks.insert(0, Remark(verdict.rating, verdict.sentence))
         remarks += (Remark(Rating.UNKNOWN, f"{capitalized(clause)}.") for clause in unread.values())
-    return Brief(sentence, Rating.BAD if is_urgent else verdict.rating, tuple(remarks), answer.details)
+    if sentence != answer.sentence:
+        answer = replace(answer, sentence=sentence, rating=verdict.rating)
+    return replace(answer, remarks=tuple(remarks))
 
 
 def _with_yes(answer: Brief, counter: RoomCounter, resources: Sequence[CapacityResource]) -> Brief:
@@ -222,8 +231,9 @@ def _with_nearest_date(
     days, is_in_time = nearest.runway.days, nearest.runway.lasts(question.months)
     when = nearest.runway.text if nearest.kind == "volume" else _with_range(nearest.runway)
     full = f"{_full(nearest, when)}."
+    rating = worst_rating(answer.rating, nearest.runway.rating(question.months))
     if days <= runway.days and not (is_in_time and runway.until is None):
-        return replace(answer, sentence=f"{_assuming(question, full, nearest.runway)} {answer.sentence}")
+        return replace(answer, sentence=f"{_assuming(question, full, nearest.runway)} {answer.sentence}", rating=rating)
     # What has run out already comes first, but doesn't hide what is next.
     return replace(answer, sentence=f"{answer.sentence} {full}") if runway.is_over and not is_in_time else answer
 
@@ -307,7 +317,7 @@ def _answer(
     """Return the sentence on what runs out first, with its remarks."""
     runway, first = first_to_run_out(resources, resources[0].today)
     if not counter.cases:
-        return brief_of(counter.obstacles[0], Rating.WARNING, _volume_remarks(resources, runway, question))
+        return Brief(counter.obstacles[0], Rating.WARNING, tuple(_volume_remarks(resources, runway, question)))
     nearest = _soonest(resources, "volume")
     is_second = nearest is not None and nearest.runway.days < runway.days
     sentence, rating = (
@@ -328,6 +338,7 @@ def _answer(
         condition = "After a fix" if counter.open_obstacles else "Apart from the accepted risk"
         then = f"{condition}, {_lowered(sentence)}" if runway.is_known else sentence
         sentence = f"The cluster can't safely lose {at_risk.loss} today. {then}"
+        rating = worst_rating(rating, at_risk.rating)
     if is_blocked and first is not None and first.is_stored and runway.until is not None:
         # The date of storage leads, and doesn't wait for a fix.
         sentence = f"The cluster can't safely lose {at_risk.loss} today."
@@ -341,7 +352,7 @@ def _answer(
         )
     doubts = dict.fromkeys(resource.doubt for resource in together if resource.doubt and not counter.gaps)
     remarks += [Remark(Rating.UNKNOWN, f"{doubt[0].upper()}{doubt[1:]}.") for doubt in doubts]
-    return brief_of(sentence, rating, remarks)
+    return Brief(sentence, rating, tuple(remarks))
 
 
 def _volume_remarks(

@@ -9,7 +9,7 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.results.assessment import Aspect, Assessment
-from hvgui.cluster.results.brief import Brief, Detail, Remark, brief_of, forecast_remarks, rests_on
+from hvgui.cluster.results.brief import Brief, Detail, Remark, brief_of, forecast_remarks, judged, rests_on
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.verdict import (
     OF_LOAD,
@@ -29,6 +29,7 @@ from hvgui.requests.core.problems import vm_names
 from hvgui.requests.failover_rules.n_minus_1 import LossResult
 from hvgui.requests.failover_rules.reason_text import reason_clause
 from hvgui.requests.verdicts.assessment import assess
+from hvgui.requests.verdicts.failure_text import failure_sentence
 from hvgui.requests.verdicts.failures import FailureVerdicts
 
 _MAX_REASONS = 8
@@ -79,6 +80,7 @@ def failure_brief(
     verdict = None if failure is None else _verdict(before, failure, found)
     stay_offline = sorted(set(found.offline).difference(found.made_room))
     sentence = _sentence(before, found, restarts, stay_offline)
+    rating = Rating.BAD if found.offline or not found.has_quorum else Rating.GOOD
     remarks = [Remark(Rating.IN_PROGRESS, restarts.note)] if restarts.note else []
     if found.made_room and stay_offline:
         names = vm_names(before, found.made_room)
@@ -94,21 +96,24 @@ def failure_brief(
         load = verdict.reason(*OF_LOAD)
         if load and restarts.count and not found.offline and not verdict.reason(ReasonCode.NOT_READ):
             sentence = f"{_restarts_text(restarts)}, but {reason_clause(before, load)}."
+            rating = load.code.verdict.rating
         elif load:
             remarks.append(Remark(load.code.verdict.rating, f"Afterward, {reason_clause(before, load)}."))
     remarks += forecast_remarks(worse.without(*said))
-    rating = Rating.BAD if found.offline or not found.has_quorum else Rating.GOOD
     if verdict is not None and not found.offline and (unread := verdict.reason(ReasonCode.NOT_READ)):
         outcome = _restarts_text(restarts) if restarts.count else "the cluster will keep running"
         sentence = f"If the assumed values are right, {outcome}."
+        rating = Rating.UNKNOWN
         remarks.insert(0, Remark(Rating.UNKNOWN, f"That isn't known, because {reason_clause(before, unread)}."))
     details = (
         Detail("Why offline?", _reasons(after, stay_offline) if found.has_quorum else ()),
         Detail(f"Why {format_seconds(restarts.seconds)}?", restarts.phases),
         rests_on(worse),
     )
-    brief = brief_of(sentence, rating, remarks, details)
-    return brief if verdict is None else replace(brief, rating=verdict.rating)
+    if verdict is None:
+        return brief_of(sentence, rating, remarks, details)
+    brief = replace(brief_of(sentence, rating, details=details), remarks=tuple(remarks))
+    return judged(brief, Remark(verdict.rating, failure_sentence(before, verdict)))
 
 
 def _verdict(before: Cluster, failure: Failure, found: Aftermath) -> FailureVerdict:

@@ -7,8 +7,9 @@ from collections.abc import Callable
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.assessment import Assessment
-from hvgui.cluster.results.brief import Brief, brief_of, forecast_remarks, rests_on
+from hvgui.cluster.results.brief import Brief, Remark, brief_of, forecast_remarks, rests_on
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.rules.blackout import is_noticed
 from hvgui.cluster.values.units import format_bytes, format_seconds
 from hvgui.lab.forecasts.nodes import RATINGS, affects_whole_cluster
 from hvgui.lab.forecasts.vms import snapshot_forecast_text
@@ -47,14 +48,13 @@ def forecast_brief(text: str, forecast: Forecast, worse: Assessment) -> Brief:
     """
     rating = RATINGS[forecast.result]
     interrupts = forecast.snapshots is not None and forecast.snapshots.interrupts
-    is_noticed = forecast.stay_offline or forecast.connections_lost or forecast.streams_stalled or interrupts
-    is_doubted = any(problem.code == "not-read" for problem in forecast.problems)
-    return brief_of(
-        text,
-        Rating.WARNING if rating is Rating.GOOD and (is_noticed or is_doubted) else rating,
-        forecast_remarks(worse),
-        (rests_on(worse),),
-    )
+    has_losses = forecast.stay_offline or forecast.connections_lost or forecast.streams_stalled
+    has_long_blackout = any(task.kind.is_migration and is_noticed(task) for task in forecast.tasks)
+    if rating is Rating.GOOD and (has_losses or has_long_blackout or interrupts):
+        rating = Rating.WARNING
+    unread = [problem for problem in forecast.problems if problem.code == "not-read"]
+    doubts = [Remark(Rating.WARNING, str(problem), problem.code) for problem in unread]
+    return brief_of(text, rating, (*forecast_remarks(worse), *doubts), (rests_on(worse),))
 
 
 def will_fail(message: str) -> str:

@@ -24,6 +24,7 @@ from hvgui.cluster.values.names import list_names, plural
 from hvgui.lab.health.evidence import HealthEvidence
 from hvgui.lab.health.findings.growth import growth_card
 from hvgui.lab.health.parts import CRITICAL, INFO, WARNING, about, count_of, of_cluster, of_vms, some_vms
+from hvgui.lab.maintenance.night import Tried
 from hvgui.lab.what_if.analysis import fault_domain_cases
 from hvgui.requests.checks.drain_checks import not_clustered
 from hvgui.requests.checks.storage_checks import vms_on_san
@@ -35,6 +36,16 @@ from hvgui.requests.verdicts.failure_text import (
 )
 
 _NODE, _NIGHT = "If a node fails", "In a patch night"
+_NIGHT_TROUBLES = {
+    FindingKind.NO_QUORUM: "Quorum is lost",
+    FindingKind.TOO_LONG: "It exceeds the window",
+    FindingKind.RULE: "A rule is broken",
+    FindingKind.LONG_BLACKOUT: "Clients notice a blackout",
+    FindingKind.NODE_STAYS_DOWN: "Each node must come back",
+    FindingKind.OTHER_NODE_FAILS: "No other node may fail",
+    FindingKind.NOTE: "Fix the faults first",
+    FindingKind.ASSUMED: "It may exceed the window",
+}
 _INTERRUPTING = (
     *("local-iso", "local-disk", "one-owner", "not-clustered", "missing-switch", "processors", "cannot-move"),
     *("saved-by-drains", "vm-too-large", "vms-unavailable", "no-restart"),
@@ -147,23 +158,31 @@ def _drive_card(evidence: HealthEvidence) -> HealthCard:
 
 
 def _night_card(evidence: HealthEvidence) -> HealthCard:
-    cluster, tried = evidence.cluster, evidence.night
+    tried = evidence.night
     if tried is None:
         return _night_card_without_night(evidence)
-    night, vms = tried.night, [vm.vm for vm in tried.night.vms if vm.is_interrupted]
-    is_overloaded = any(found.kind is FindingKind.OVERLOAD and found.rating.is_trouble for found in tried.findings)
-    has_fault = any(found.kind is FindingKind.NOTE and found.rating.is_trouble for found in tried.findings)
-    cases = (
-        (night.stopped, Rating.BAD, "It can't be completed"),
-        (night.offline_volumes, Rating.BAD, "Volumes go offline"),
-        (vms, Rating.WARNING, f"{some_vms(cluster, vms)} {plural(len(vms), 'is', 'are')} interrupted"),
-        (is_overloaded, Rating.WARNING, "A node is overloaded"),
-        (evidence.without_quorum, Rating.WARNING, "No vote to spare"),
-        (has_fault, Rating.WARNING, "Fix the faults first"),
-    )
-    rating, answer = next((case[1:] for case in cases if case[0]), (Rating.GOOD, "No VM is interrupted"))
-    detail = "Plan maintenance shows why" if night.stopped else f"Takes {about(night.seconds)}"
-    return HealthCard("patch-night", _NIGHT, rating, answer, detail)
+    if tried.night.stopped:
+        return HealthCard("patch-night", _NIGHT, Rating.BAD, "It can't be completed", "Plan maintenance shows why")
+    rating, answer = _worst_of_night(evidence, tried)
+    return HealthCard("patch-night", _NIGHT, rating, answer, f"Takes {about(tried.night.seconds)}")
+
+
+def _worst_of_night(evidence: HealthEvidence, tried: Tried) -> tuple[Rating, str]:
+    """Return the card's color and answer. Whatever keeps the plan from being green does the same here."""
+    if tried.night.offline_volumes:
+        return Rating.BAD, "Volumes go offline"
+    if vms := [vm.vm for vm in tried.night.vms if vm.is_interrupted]:
+        return Rating.WARNING, f"{some_vms(evidence.cluster, vms)} {plural(len(vms), 'is', 'are')} interrupted"
+    troubles = [finding for finding in tried.findings if finding.rating.is_trouble]
+    kinds = {finding.kind for finding in troubles}
+    if FindingKind.OVERLOAD in kinds:
+        return Rating.WARNING, "A node is overloaded"
+    if evidence.without_quorum:
+        return Rating.WARNING, "No vote to spare"
+    if troubles:
+        worst = max(troubles, key=lambda finding: (finding.rating.rank, finding.kind is FindingKind.NOTE))
+        return worst.rating, _NIGHT_TROUBLES.get(worst.kind, "The plan has a warning")
+    return Rating.GOOD, "No VM is interrupted"
 
 
 def _night_card_without_night(evidence: HealthEvidence) -> HealthCard:

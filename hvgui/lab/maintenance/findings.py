@@ -149,6 +149,9 @@ def new_troubles(before: Iterable[NightFinding], after: Iterable[NightFinding]) 
     vms = {(finding.kind, vm) for finding in earlier if finding.kind in of_vms for vm in finding.vms}
 
     def is_new(finding: NightFinding) -> bool:
+        if finding.kind is FindingKind.LONG_BLACKOUT:
+            # It's what remains of an interruption that a way out removes.
+            return False
         if finding.kind in of_vms:
             return any((finding.kind, vm) not in vms for vm in finding.vms)
         return finding.rating.rank > ranks.get((finding.kind, finding.subject), -1)

@@ -15,11 +15,13 @@ from hvgui.cluster.results.maintenance_plan import (
     NightFinding,
     NightStep,
     OtherRun,
+    VmNight,
     WayOut,
     format_minutes,
     worst_first,
 )
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.rules.blackout import is_long_blackout
 from hvgui.cluster.rules.pool_capacity import ASSUMED_IOPS, without_disk_load
 from hvgui.cluster.values.calendar import DAY_NS, MINUTE_NS, Calendar
 from hvgui.cluster.values.names import list_names
@@ -46,7 +48,7 @@ def with_runs(
     others: Sequence[OtherRun],
 ) -> tuple[NightFinding, ...]:
     """Return the findings with those about the window, the other runs and the VMs that no client misses."""
-    replaced = (FindingKind.TOO_LONG, FindingKind.OTHER_RUNS, FindingKind.UNNOTICED)
+    replaced = (FindingKind.TOO_LONG, FindingKind.OTHER_RUNS, FindingKind.LONG_BLACKOUT, FindingKind.UNNOTICED)
     kept = [
         finding
         for finding in findings
@@ -54,7 +56,7 @@ def with_runs(
     ]
     if night.is_completed:
         kept += (*_too_long(cluster.calendar, choices, night, others), *_in_other_runs(cluster, choices, night, others))
-        kept += (*_repair_estimate(cluster, choices, night, others), *_unnoticed(night, others))
+        kept += (*_repair_estimate(cluster, choices, night, others), *_uninterrupted(night, others))
         kept += _pauses(cluster, choices, night, others)
     return worst_first(tuple(kept))
 
@@ -167,20 +169,39 @@ def _in_other_runs(
             yield replace(finding, subject=rating.name.lower(), advice=advice)
 
 
-def _unnoticed(night: Night, others: Sequence[OtherRun]) -> Iterator[NightFinding]:
-    elsewhere = {vm for run in others for vm in run.interrupted}
-    good = [
-        vm_night
-        for vm_night in night.vms
-        if vm_night.moves and not vm_night.is_interrupted and vm_night.vm not in elsewhere
-    ]
-    if not good or night.offline_volumes:
+def _uninterrupted(night: Night, others: Sequence[OtherRun]) -> Iterator[NightFinding]:
+    """Yield the findings on the VMs that keep their connections in every run."""
+    if night.offline_volumes:
         return
-    has_others = bool(elsewhere) or any(vm_night.is_interrupted for vm_night in night.vms)
+    interrupted = {vm for run in others for vm in run.interrupted}
+    interrupted.update(vm_night.vm for vm_night in night.vms if vm_night.is_interrupted)
+    moved = [vm_night for vm_night in night.vms if vm_night.moves and vm_night.vm not in interrupted]
+    noticed = [vm_night for vm_night in moved if is_long_blackout(vm_night.longest_blackout_seconds)]
+    unnoticed = [vm_night for vm_night in moved if not is_long_blackout(vm_night.longest_blackout_seconds)]
+    if noticed:
+        yield _long_blackouts(noticed)
+    if unnoticed:
+        yield _unnoticed(unnoticed, has_others=bool(interrupted or noticed))
+
+
+def _long_blackouts(noticed: Sequence[VmNight]) -> NightFinding:
+    longest_first = sorted(noticed, key=lambda vm_night: -vm_night.longest_blackout_seconds)
+    names = list_names([vm_night.name for vm_night in longest_first], 3)
+    blackout = format_seconds(longest_first[0].longest_blackout_seconds)
+    return NightFinding(
+        FindingKind.LONG_BLACKOUT,
+        Rating.WARNING,
+        f"Clients of {names} notice a blackout of up to {blackout}, but keep their connections. "
+        "To shorten it, pause heavy work for the night, or migrate over a faster network.",
+        vms=tuple(vm_night.vm for vm_night in noticed),
+    )
+
+
+def _unnoticed(good: Sequence[VmNight], *, has_others: bool) -> NightFinding:
     which = f"{good[0].name} moves" if len(good) == 1 else f"{'The other ' * has_others}{len(good):,} VMs move"
     blackout = format_seconds(max(vm_night.longest_blackout_seconds for vm_night in good))
     text = f"{which} without losing a connection. The longest blackout, in which clients wait, is {blackout}."
-    yield NightFinding(FindingKind.UNNOTICED, Rating.GOOD, text, vms=tuple(vm_night.vm for vm_night in good))
+    return NightFinding(FindingKind.UNNOTICED, Rating.GOOD, text, vms=tuple(vm_night.vm for vm_night in good))
 
 
 def shows(finding: NightFinding, run: OtherRun) -> bool:

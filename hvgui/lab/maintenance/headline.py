@@ -68,6 +68,7 @@ _SHORT = {
     FindingKind.CLIENTS: "",
     FindingKind.RULE: "A rule is broken.",
     FindingKind.OVERLOAD: "",
+    FindingKind.LONG_BLACKOUT: "Clients notice a blackout.",
     FindingKind.NODE_STAYS_DOWN: "If a node doesn't come back, VMs or volumes stay offline.",
     FindingKind.OTHER_NODE_FAILS: "The cluster can't sustain another failure meanwhile.",
     FindingKind.OTHER_RUNS: "Some runs have more problems.",

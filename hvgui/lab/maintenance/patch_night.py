@@ -4,10 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from hvgui.cluster.results.maintenance_plan import MaintenanceChoices
+from hvgui.cluster.results.maintenance_plan import MaintenanceChoices, worst_first
 from hvgui.engine.state.world import World
 from hvgui.lab.maintenance.choices import PlanError, filled_in, window_of
 from hvgui.lab.maintenance.night import Tried, run_night, world_at_start
+from hvgui.lab.maintenance.risks import risk_findings, risks_of
 
 MAX_VMS_OF_NIGHT = 600
 """A patch night moves every VM twice. With more VMs, that is left to Plan maintenance."""
@@ -24,6 +25,9 @@ class _Steps:
 
     def __init__(self, most: int, on_nodes_done: Callable[[int], None]) -> None:
         self._left, self._on_nodes_done, self._nodes_done = most, on_nodes_done, 0
+
+    def allow(self, more: int) -> None:
+        self._left += more
 
     def take(self) -> None:
         self._on_nodes_done(self._nodes_done)
@@ -46,6 +50,12 @@ def patch_night(world: World, on_nodes_done: Callable[[int], None]) -> Tried | N
             start, choices = world, filled_in(world.cluster, world.now_ns, MaintenanceChoices(start_ns=world.now_ns))
         steps = _Steps(_STEPS_OF_NIGHT, on_nodes_done)
         night = run_night(start, choices, steps.take, on_step=steps.count_nodes)
+        findings = night.findings
+        if not any(finding.rating.is_trouble for finding in findings):
+            # The risks take another night, and can only change the color of one that looks good.
+            steps.allow(_STEPS_OF_NIGHT)
+            risks = risks_of(start, steps.take, choices=choices)
+            findings = worst_first((*findings, *risk_findings(start.cluster, choices, risks)))
     except (PlanError, _TooLongError):
         return None
-    return Tried(night.night, night.findings)
+    return Tried(night.night, findings)

@@ -328,14 +328,19 @@ def with_risks(cluster: Cluster, forecast: MaintenanceForecast) -> Rounds[Mainte
     if choices.has_failure or not any(one.steps for one in forecast.night.nodes):
         return forecast
     (risks,) = yield [partial(risks_of, choices=choices)]
-    findings = [
-        *_merged(cluster, choices, risks, FindingKind.NODE_STAYS_DOWN),
-        *_merged(cluster, choices, risks, FindingKind.OTHER_NODE_FAILS),
-    ]
+    findings = risk_findings(cluster, choices, risks)
     findings = yield from _with_rest_of_night(forecast, findings)
     if forecast.night.is_completed:
         findings = yield from _with_remedies(cluster, forecast, risks, findings)
     return replace(forecast, risks=risks, findings=worst_first((*forecast.findings, *findings)))
+
+
+def risk_findings(cluster: Cluster, choices: MaintenanceChoices, risks: Sequence[NodeRisk]) -> list[NightFinding]:
+    """Return what to know about the risks of all nodes."""
+    return [
+        *_merged(cluster, choices, risks, FindingKind.NODE_STAYS_DOWN),
+        *_merged(cluster, choices, risks, FindingKind.OTHER_NODE_FAILS),
+    ]
 
 
 def _with_rest_of_night(forecast: MaintenanceForecast, findings: Sequence[NightFinding]) -> Rounds[list[NightFinding]]:

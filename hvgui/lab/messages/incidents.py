@@ -463,7 +463,7 @@ def is_restarting(cluster: Cluster, task: TaskId | None) -> bool:
 
 
 def is_noticed(cluster: Cluster, task: Task) -> bool:
-    """Return whether clients notice a live migration."""
+    """Return whether a live migration ends connections or stalls a video. A long blackout alone doesn't count."""
     result = task.result
     if result is None:
         return False

@@ -19,6 +19,7 @@ from hvgui.cluster.records.vm_settings import Load, LoadCurve
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.results.assessment import Aspect
 from hvgui.cluster.results.what_if import RoomLeft, VmFate, WhatIfCase, WhatIfKind, WhatIfOutcome
+from hvgui.cluster.rules.blackout import is_long_blackout
 from hvgui.cluster.rules.gaps import gap_clause
 from hvgui.cluster.rules.pool_capacity import has_room_for_repair
 from hvgui.cluster.rules.pool_health import present_outage, repair_progress
@@ -359,7 +360,8 @@ def _moved(task: Task) -> VmFate:
     if result is None:
         return VmFate(task.vm, 0.0, task.target)
     lost, stalled = result.connections_lost, result.streams_stalled
-    return VmFate(task.vm, result.blackout_seconds, task.target, "", lost, stalled)
+    is_long = is_long_blackout(result.blackout_seconds)
+    return VmFate(task.vm, result.blackout_seconds, task.target, "", lost, stalled, has_long_blackout=is_long)
 
 
 # More load

@@ -11,11 +11,13 @@ from hvgui.cluster.records.tasks import Task, TaskKind
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.results.assessment import Aspect, Statement
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.rules.blackout import is_long_blackout
 from hvgui.cluster.rules.quorum import (
     fault_domains,
 )
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import plural
+from hvgui.cluster.values.units import format_seconds
 from hvgui.requests.core.problems import member_names, vm_names
 from hvgui.requests.core.request import node_name
 
@@ -42,7 +44,8 @@ def unavailable_vms(cluster: Cluster) -> Iterator[Statement]:
 
 
 def lost_clients(cluster: Cluster, ended: Iterable[Task]) -> tuple[Statement, ...]:
-    """Return a statement if these tasks have dropped connections or stalled video streams."""
+    """Return a statement if these tasks have dropped connections, stalled video streams or had long blackouts."""
+    blackouts: dict[VmId, float] = {}
     vms: dict[VmId, None] = {}
     for task in ended:
         vm, result = cluster.vms.get(task.vm), task.result
@@ -52,11 +55,23 @@ def lost_clients(cluster: Cluster, ended: Iterable[Task]) -> tuple[Statement, ..
         has_restarted = task.kind is TaskKind.FAILOVER and (vm.clients.connections or vm.clients.video is not None)
         if has_restarted or (result is not None and (result.connections_lost or result.streams_stalled)):
             vms[vm.id] = None
+        elif result is not None and task.kind.is_migration and is_long_blackout(result.blackout_seconds):
+            blackouts[vm.id] = max(result.blackout_seconds, blackouts.get(vm.id, 0.0))
     if not vms:
-        return ()
+        return _long_blackouts(cluster, blackouts)
     names = vm_names(cluster, list(vms))
     sentence, forecast = f"Clients of {names} were interrupted.", f"Clients of {names} will be interrupted."
     return (Statement(Aspect.CLIENTS, Rating.WARNING, "Clients are affected", sentence, forecast, amount=len(vms)),)
+
+
+def _long_blackouts(cluster: Cluster, seconds_by_vm: dict[VmId, float]) -> tuple[Statement, ...]:
+    if not seconds_by_vm:
+        return ()
+    names = vm_names(cluster, list(seconds_by_vm))
+    longest = format_seconds(max(seconds_by_vm.values()))
+    sentence = f"Clients of {names} noticed a blackout of up to {longest}."
+    forecast = f"Clients of {names} will notice a blackout of up to {longest}."
+    return (Statement(Aspect.CLIENTS, Rating.WARNING, "Clients notice", sentence, forecast, amount=len(seconds_by_vm)),)
 
 
 def broken_rules(cluster: Cluster) -> Iterator[Statement]:

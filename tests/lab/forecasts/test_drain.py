@@ -62,7 +62,10 @@ def test_empty_drain_takes_effect_immediately() -> None:
 def test_stopping_a_service_quick_migrates_and_refusal_is_reported() -> None:
     lab = failover_lab(guest(0))
     found = forecast(lab.world, StopClusterService(NODE1))
-    assert found.message.endswith("will move. The cluster will have 2 of 3 votes, and will stop if one more is lost.")
+    assert found.message.endswith(
+        "will move. The cluster will have 2 of 3 votes, and will stop if one more is lost. "
+        "Clients of VM00 will notice a blackout of up to 35 s."
+    )
     lab.ask(CrashNode(NODE1))
     refused = forecast(lab.world, DrainNode(NODE1))
     assert refused.result == "refused"

@@ -356,7 +356,7 @@ def test_failed_query_is_a_finding_that_leaves_the_verdict_alone(where: str, fol
 def test_capacity_says_whether_the_replicas_could_start(folder: Path) -> None:
     def remarks(memory_gib: int) -> list[tuple[Rating, str]]:
         answer = capacity_report(cluster_of(changed(*replica(memory_gib)), folder)).answer
-        return [(remark.rating, remark.text[:31]) for remark in answer.remarks if "replica" in remark.text]
+        return [(remark.rating, remark.text[:31]) for remark in answer.reasons if "replica" in remark.text]
 
     assert remarks(40) == [(Rating.GOOD, "The replica ERP could start whi")]
     # Both nodes together have that much.

@@ -120,7 +120,7 @@ class CapacityPage(QWidget):
         if report is None or answers.is_outdated:
             # The old figures stay, so that the page doesn't jump, but the sentence says that they are old.
             waiting = answers.stopped or (self.options.note.text() if self.applying else tr("Calculating..."))
-            self.answer.show_brief(replace(self.answer.brief, sentence=waiting, rating=Rating.UNKNOWN))
+            self.answer.show_brief(replace(self.answer.brief, sentence=waiting, outcome="", rating=Rating.UNKNOWN))
             self.room.forget()
         elif report is not self._shown or self._caveat != self._health.caveat:
             self._show_report(report)
@@ -160,6 +160,7 @@ class CapacityPage(QWidget):
         """In a low window, leave out a remark, the cards' amounts and another remark, before the answer scrolls."""
         metrics, brief = self.fontMetrics(), self.answer.brief
         wrapped_lines = metrics.horizontalAdvance(brief.sentence) // max(1, self.width() - 6 * _EDGE)
+        wrapped_lines += 2 * bool(brief.outcome)
         spare_lines = self.scroll_area.height() / metrics.height() - _LOW_LINES - wrapped_lines
         is_low = spare_lines < _DETAIL_LINES + _REMARK_LINES * min(AT_FIRST - 1, len(brief.remarks))
         spare_lines -= 0 if is_low else _DETAIL_LINES
@@ -277,7 +278,8 @@ def _brief_of(report: CapacityReport) -> Brief:
     # Readings can only be added to a lab, so the advice differs on a followed cluster.
     advice = MORE_HISTORY if is_simulated() else tr("Enter a growth above the chart.")
     remarks = (replace(one, text=one.text.replace(MORE_HISTORY, advice)) for one in report.answer.remarks)
-    answer = replace(report.answer, remarks=tuple(remarks))
+    sentence = report.answer.sentence.replace(MORE_HISTORY, advice)
+    answer = replace(report.answer, sentence=sentence, remarks=tuple(remarks))
     if (room := report.room) is None:
         return answer
     in_all = tr("As long as nothing fails, the room is {count}.", count=f"{room.in_all:,}")

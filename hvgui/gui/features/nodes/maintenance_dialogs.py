@@ -75,6 +75,7 @@ _AS_FORECAST = {
     FindingKind.VOLUME_OFFLINE: "Volumes went offline.",
     FindingKind.RULE: "A rule was broken.",
     FindingKind.OVERLOAD: "A node was low on memory or overloaded for a time.",
+    FindingKind.LONG_BLACKOUT: "Clients noticed a blackout.",
 }
 _LEFT_IN = {
     PlanStep.WAITING: "{node} hasn't been drained, and stays as it is.",

@@ -10,7 +10,7 @@ from PySide6.QtGui import QKeyEvent, QPalette
 from PySide6.QtWidgets import QFrame, QLineEdit, QProgressBar, QWidget
 
 from hvgui.cluster.records.tasks import TaskKind
-from hvgui.cluster.results.brief import Brief, Detail, Remark, brief_of, rests_on
+from hvgui.cluster.results.brief import Brief, Detail, Remark, brief_of, extended, rests_on
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.verdict import StatedVerdict
 from hvgui.cluster.values.units import format_seconds
@@ -297,8 +297,12 @@ def _brief_of(proposal: StepProposal, bridge: Bridge) -> Brief:
         details.append(Detail("Where the VMs go", step.forecast.moves))
     if forecast is not None:
         details.append(rests_on(forecast.consequences))
-    ratings = [said.rating, *(part.rating for part in (*left_out, proposal.afterward) if part is not None)]
-    return brief_of(said.sentence, max(map(_before_a_step, ratings), key=lambda rating: rating.rank), remarks, details)
+    brief = extended(Brief(said.sentence, _before_a_step(said.rating), outcome=said.outcome), remarks, details)
+    afterward = proposal.afterward
+    if afterward is None or _before_a_step(afterward.rating).rank <= brief.rating.rank:
+        return brief
+    words = tr("Afterward: {verdict}", verdict=afterward.sentence)
+    return extended(brief, [Remark(_before_a_step(afterward.rating), words)])
 
 
 def _forecast_of(proposal: StepProposal, bridge: Bridge) -> Brief:
@@ -310,12 +314,12 @@ def _forecast_of(proposal: StepProposal, bridge: Bridge) -> Brief:
     general = forecast.brief or Brief(forecast.message)
     if goal.kind is RealStepKind.MIGRATE:
         own = verdict_before(forecast, TaskKind.LIVE_MIGRATION, name, goal.target, knows_clients=False)
-        return brief_of(own.sentence, own.rating, general.remarks)
+        return brief_of(own.sentence, own.rating, general.reasons)
     if goal.kind is RealStepKind.SHUT_DOWN:
         words = "{vm} will be off after about {span}, and its clients will be disconnected."
         words = tr(words, vm=name, span=format_seconds(proposal.step.forecast.seconds))
-        return brief_of(words, Rating.WARNING, general.remarks)
+        return brief_of(words, Rating.WARNING, general.reasons)
     if isinstance(proposal.request, ResumeNode) and proposal.request.failback:
         words = "{node} resumes at once. Only the cluster knows which VMs then move back, so their time isn't forecast."
-        return brief_of(tr(words, node=goal.node), Rating.UNKNOWN, general.remarks)
+        return brief_of(tr(words, node=goal.node), Rating.UNKNOWN, general.reasons)
     return general

@@ -141,10 +141,13 @@ class CheckpointAnswer(ForecastPanel):
             super().show_brief(brief)
             return
         warned = " ".join((*self._warnings, self._interrupts))
-        effects = [words for words in sentences_of(brief.sentence) if words not in warned]
+        effects = [words for words in sentences_of(brief.outcome or brief.sentence) if words not in warned]
         remarks = (
             *(Remark(Rating.WARNING, words) for words in (*self._warnings, self._interrupts) if words),
-            *brief.remarks,
+            *brief.reasons,
             *(Remark(Rating.IN_PROGRESS, words) for words in (*notes, *effects)),
         )
-        super().show_brief(brief_of(sentence, brief.rating, remarks, brief.details))
+        # The remarks tell the trouble, so one of them leads.
+        has_reason = any(remark.rating is brief.rating for remark in remarks)
+        rating = Rating.GOOD if has_reason else brief.rating
+        super().show_brief(brief_of(sentence, rating, remarks, brief.details))

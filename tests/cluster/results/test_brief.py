@@ -1,0 +1,37 @@
+"""An answer's sentence comes from a reason of its own color, and nothing that was said is lost."""
+
+from hypothesis import given
+from hypothesis import strategies as st
+
+from hvgui.cluster.results.brief import Brief, Remark, brief_of, extended, judged
+from hvgui.cluster.results.rating import Rating
+
+RATINGS = st.sampled_from(Rating)
+
+
+def remarks_with(ratings, word):
+    return [Remark(rating, f"{word} {number}.", f"{word}-{number}") for number, rating in enumerate(ratings)]
+
+
+@given(RATINGS, st.lists(RATINGS, max_size=4), st.lists(RATINGS, max_size=4))
+def test_sentence_is_the_worst_reason_however_the_answer_was_put_together(own, first, later):
+    first, later = remarks_with(first, "First"), remarks_with(later, "Later")
+    brief = extended(brief_of("It runs.", own, first), later)
+    said = [Remark(own, "It runs."), *first, *later]
+    assert Remark(brief.rating, brief.sentence, brief.code) in said
+    assert all(remark.rating.rank <= brief.rating.rank for remark in said if remark.rating is not Rating.IN_PROGRESS)
+    assert sorted(brief.text.splitlines()) == sorted(remark.text for remark in said)
+
+
+@given(RATINGS, st.lists(RATINGS, max_size=4))
+def test_friendly_sentence_never_takes_the_color_of_a_worse_verdict(rating, others):
+    verdict, remarks = Remark(rating, "The verdict."), remarks_with(others, "Remark")
+    brief = judged(Brief("It runs.", Rating.GOOD, tuple(remarks)), verdict)
+    assert brief.rating is rating
+    assert Remark(rating, brief.sentence, brief.code) in (Remark(Rating.GOOD, "It runs."), verdict, *remarks)
+    assert "It runs." in brief.summary
+
+
+def test_displaced_warning_keeps_its_color():
+    brief = brief_of("Clients notice.", Rating.WARNING, [Remark(Rating.BAD, "No room.")])
+    assert brief == Brief("No room.", Rating.BAD, (Remark(Rating.WARNING, "Clients notice."),))

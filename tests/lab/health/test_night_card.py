@@ -1,0 +1,27 @@
+"""Health's patch night, the plan and a single migration take their colors from one rule."""
+
+import pytest
+
+from hvgui import Lab
+from hvgui.cluster.results.maintenance_plan import FindingKind
+from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.rules.blackout import LONG_BLACKOUT_SECONDS
+from hvgui.lab.maintenance.patch_night import patch_night
+
+
+@pytest.mark.parametrize(("nodes", "rating"), [(2, "warning"), (4, "good")])
+def test_card_has_the_color_of_the_plan(nodes, rating):
+    lab = Lab.new(nodes=nodes, vms=2)
+    card = next(card for card in lab.health().cards if card.key == "patch-night")
+    assert card.rating == rating
+    has_warning = any(finding.rating == "warning" for finding in lab.plan_maintenance().findings)
+    assert has_warning == (rating == "warning")
+
+
+def test_long_blackout_is_amber_in_a_night_although_connections_survive():
+    tried = patch_night(Lab.sample("small-business").world, lambda nodes_done: None)
+    blackouts = {vm.vm: vm.longest_blackout_seconds for vm in tried.night.vms}
+    findings = {finding.kind: finding for finding in tried.findings}
+    assert findings[FindingKind.LONG_BLACKOUT].rating is Rating.WARNING
+    assert min(blackouts[vm] for vm in findings[FindingKind.LONG_BLACKOUT].vms) >= LONG_BLACKOUT_SECONDS
+    assert max(blackouts[vm] for vm in findings[FindingKind.UNNOTICED].vms) < LONG_BLACKOUT_SECONDS
