@@ -24,11 +24,12 @@ from pathlib import Path
 from typing import NamedTuple
 
 from measuring import say, sized
-from workloads import WINDOW_WORKLOADS, Figures
+from workloads import JOB_COMMANDS, WINDOW_WORKLOADS, Figures
 
 TOP = Path(__file__).resolve().parents[2]
 PAGE = TOP / "resources" / "guide" / "9-about-hvgui" / "3-figures.md"
 BASELINE, STORM_BASELINE, COPY_BASELINE = "6c2ffbc3", "8b4551a", "e82f3c26"
+FORECAST_BASELINE = "157cda7a"
 """The commits that the aims refer to."""
 NO_SLOWER = 0.95
 """The aim of work that only has to keep its speed."""
@@ -134,6 +135,15 @@ def table_rows(size: str) -> dict[str, Row]:
             ],
             turns=1,
             baseline=pick(None, BASELINE, None),
+        ),
+        "forecast": Row(
+            [
+                Line(f"First forecast of {job}, {vms} VMs (elapsed)", ("first_forecasts", name), command)
+                for name, vms in (("todays-business", "80"), (large, large_vms))
+                for job, command in JOB_COMMANDS.items()
+            ],
+            turns=1,
+            baseline=FORECAST_BASELINE,
         ),
         "what-if": Row([Line(f"What if each node fails, {cluster(*analyzed)}", ("what_if", *analyzed))], turns=2),
         "validation": Row([Line(f"Validation, {large_vms} VMs", ("validation", large))], turns=2),
@@ -277,7 +287,10 @@ def hardware() -> str:
 
 def caption(asked: argparse.Namespace) -> str:
     """Return the sentences that say what was compared, and on which hardware."""
-    usual = f"`{BASELINE}` (`{STORM_BASELINE}` for live migrations at once, `{COPY_BASELINE}` for copies)"
+    usual = (
+        f"`{BASELINE}` (`{STORM_BASELINE}` for live migrations at once, `{COPY_BASELINE}` for copies, "
+        f"`{FORECAST_BASELINE}` for first forecasts)"
+    )
     before = f"`{asked.against}`" if asked.against else usual
     after = f"commit `{asked.commit}`" if asked.commit else "this version"
     compared = f"*After* is {after}." if asked.alone else f"*Before* is commit {before}, and *After* is {after}."

@@ -38,6 +38,7 @@ from hvgui.lab.messages.frames import AS_FAST_AS_POSSIBLE
 _RUNS = sized(7, 1)
 _BEAT_MS = 10
 _SPAN_SECONDS = 15.0
+_PATIENCE_SECONDS = 60.0
 _SOURCE = Path(__file__).resolve().parents[2]
 _WATCH = """
 import os, sys, time
@@ -169,13 +170,50 @@ class Skip(NamedTuple):
 def skip_seconds(sample: str, spans_hours: Sequence[float]) -> list[Skip]:
     """Skip ahead by each of the spans, with the cluster's page shown."""
     with Opened(sample) as app:
-        app.bridge.session.pause()
-        # The window goes on loading for a second or two.
-        busy_until = -1.0
-        while time.process_time() - busy_until > sized(0.02, 1.0):
-            busy_until = time.process_time()
-            app.wait(0.4)
+        _pause_and_settle(app)
         return [_skip(app, app.bridge.time_ns + round(hours * 3_600e9)) for hours in spans_hours]
+
+
+def _pause_and_settle(app: Opened) -> None:
+    app.bridge.session.pause()
+    # The window goes on loading for a second or two.
+    busy_until = -1.0
+    while time.process_time() - busy_until > sized(0.02, 1.0):
+        busy_until = time.process_time()
+        app.wait(0.4)
+
+
+def first_forecast_seconds(sample: str, commands: Sequence[str]) -> dict[str, float]:
+    """Return the elapsed time from each command on a running VM until its dialog is shown and has a forecast."""
+    with Opened(sample) as app:
+        running = (vm for vm in app.bridge.cluster.vms.values() if vm.is_running)
+        app.window.panes.reveal(Ref(Kind.VM, next(running).id))
+        return {command: min(_first_forecast(app, command) for _ in range(sized(4, 1))) for command in commands}
+
+
+def _first_forecast(app: Opened, command: str) -> float:
+    _pause_and_settle(app)
+    loop, timer, answered = QEventLoop(), QTimer(), []
+
+    def look() -> None:
+        for dialog in QApplication.topLevelWidgets():
+            # Up to 0.5, the dialog itself has the forecast.
+            forecast = getattr(getattr(dialog, "job", dialog), "forecast", None)
+            if dialog.isVisible() and forecast is not None and forecast.preview is not None:
+                answered.append(dialog)
+        if answered or time.perf_counter() > began + _PATIENCE_SECONDS:
+            loop.quit()
+
+    timer.timeout.connect(look)
+    timer.start(2)
+    began = time.perf_counter()
+    app.window.registry.give(import_module("hvgui.gui.shell.menus.all_commands").BY_ID[command])
+    loop.exec()
+    seconds = time.perf_counter() - began
+    timer.stop()
+    assert answered, f"{command} shows no forecast."
+    answered[0].reject()
+    return seconds
 
 
 def _skip(app: Opened, to_ns: int) -> Skip:

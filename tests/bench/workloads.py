@@ -221,6 +221,23 @@ def skip_ahead(source: Path, name: str, hours: float) -> Figures:
     return {"hour": short.elapsed, "value": long.elapsed, "processor": long.processor, "late": long.latest_beat}
 
 
+JOB_COMMANDS = {
+    "Migrate": "vm.live-migrate-ask",
+    "Add disk": "vm.add-disk",
+    "Import": "vm.clone",
+    "Dynamic Memory": "vm.memory",
+}
+
+
+def first_forecasts(source: Path, name: str) -> Figures:
+    """Measure how long each of the four dialogs takes to its first forecast. People wait for the elapsed time."""
+    from window_speed import first_forecast_seconds
+
+    sys.path.insert(0, str(source))
+    seconds = first_forecast_seconds(name, list(JOB_COMMANDS.values()))
+    return {**seconds, "value": sum(seconds.values())}
+
+
 def clicks(source: Path, name: str, *parts: str) -> Figures:
     """Measure the longest hold of the main thread, among the clicks of `selection_speed.py`."""
     from selection_speed import PARTS, hold_seconds
@@ -247,7 +264,7 @@ ENGINE_WORKLOADS = {
     )
 }
 """Each builds its lab, which isn't measured, and returns the work."""
-WINDOW_WORKLOADS = {one.__name__: one for one in (start, skip_ahead, clicks)}
+WINDOW_WORKLOADS = {one.__name__: one for one in (start, skip_ahead, first_forecasts, clicks)}
 """Each measures itself."""
 
 
