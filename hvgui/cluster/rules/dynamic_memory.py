@@ -13,6 +13,8 @@ from collections.abc import Collection
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.labels import label
+from hvgui.cluster.records import vm_settings
+from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vm_settings import MemorySettings
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.values.ids import NodeId, VmId
@@ -25,6 +27,8 @@ BALLOON_BYTES_PER_SECOND = 128.0 * MIB
 """How fast the balloon in a guest reclaims memory. An estimate."""
 HOT_ADD_BYTES_PER_SECOND = 256.0 * MIB
 """How fast a guest accepts memory that is added to it. An estimate."""
+_DISK_TASKS = (TaskKind.ADD_DISKS, TaskKind.EXPAND_DISK, TaskKind.MERGE, TaskKind.STORAGE_MIGRATION)
+_SILENT = vm_settings.MemoryStatus.SILENT
 
 
 class MemoryStatus(enum.Enum):
@@ -75,18 +79,41 @@ def why_it_stands(cluster: Cluster, vm: VirtualMachine) -> str:
             f"Windows Server {cluster.profile.title} doesn't support Dynamic Memory, so {vm.name} keeps its startup "
             "memory."
         )
+    return _why_the_guest_stands(cluster, vm)
+
+
+def _why_the_guest_stands(cluster: Cluster, vm: VirtualMachine) -> str:
     if not vm.guest.integration_components:
         return f"Memory can't be adjusted because integration services aren't installed in the guest of {vm.name}."
     if vm.state is not VmState.RUNNING:
         return f"Memory can't be adjusted because {vm.name} is {label(vm.state)}."
-    if vm.task is not None:
-        return f"Memory isn't adjusted while another operation on {vm.name} is in progress."
+    if is_driver_silent(vm):
+        return f"Memory can't be adjusted because the memory driver in the guest of {vm.name} doesn't answer."
+    if is_held_by_task(cluster, vm):
+        return f"The memory of {vm.name} stays as it is until its current task has finished."
     return ""
 
 
 def takes_part(cluster: Cluster, vm: VirtualMachine) -> bool:
     """Return whether the node can add memory to the VM and remove it at the moment."""
-    return is_dynamic(cluster, vm) and vm.task is None and vm.is_running and vm.guest.integration_components
+    if not is_dynamic(cluster, vm) or not vm.is_running:
+        return False
+    if vm.task is not None and is_held_by_task(cluster, vm):
+        return False
+    return vm.guest.integration_components and vm.memory_status is not _SILENT
+
+
+def is_driver_silent(vm: VirtualMachine) -> bool:
+    """Return whether the guest's memory driver didn't answer when the real VM was read."""
+    return vm.memory_status is _SILENT
+
+
+def is_held_by_task(cluster: Cluster, vm: VirtualMachine) -> bool:
+    """Return whether a task needs the VM's memory to keep its size, as a migration does. Work on its disks doesn't."""
+    if vm.task is None:
+        return False
+    task = cluster.tasks.get(vm.task)
+    return task is None or task.kind not in _DISK_TASKS or task.source != task.target
 
 
 def reclaimable_bytes(cluster: Cluster, node: NodeId) -> int:

@@ -33,7 +33,7 @@ class MemoryColumns(VmColumns):
     """1 plus the buffer: 1.2 for 20 %."""
     weight: Column
     can_change: Mask
-    """Whether its memory can change now. It can't while the VM is off or busy, or if the guest has no balloon."""
+    """Whether its memory can change now. It can't while the VM is off or migrating, or without a balloon."""
     moving: Mask
     """Whether its memory is on the way to its target."""
     visible: Column
@@ -94,8 +94,8 @@ class MemoryColumns(VmColumns):
         return np.maximum(balloon.BAND_SHARE * self.visible, balloon.BAND_BYTES)
 
     def balloons(self, assigned: Column) -> Column:
-        """Return how much memory each guest sees but can't use."""
-        return np.where(self.can_change, np.maximum(self.visible - assigned, 0.0), 0.0)
+        """Return how much memory each guest sees but can't use. A balloon that can't move keeps its size."""
+        return np.where(self.has_dynamic_memory, np.maximum(self.visible - assigned, 0.0), 0.0)
 
     @property
     def any_can_change(self) -> bool:

@@ -12,7 +12,12 @@ from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.maintenance_plan import NightStep
 from hvgui.cluster.values.ids import NodeId, VmId
-from hvgui.exchange.runbook import checks, request_checks, vm_checks
+from hvgui.exchange.runbook import (
+    checks,
+    memory_checks,  # noqa: F401  registers its checks
+    request_checks,
+    vm_checks,
+)
 from hvgui.exchange.runbook.add_disk_checks import commands_with_cleanup
 from hvgui.exchange.runbook.by_request import ByRequest
 from hvgui.exchange.runbook.check_tables import LEFT_BEHIND

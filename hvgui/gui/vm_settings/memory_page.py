@@ -31,15 +31,15 @@ from hvgui.gui.widgets.controls import vbox
 from hvgui.gui.widgets.forms.fields import check_box, memory_size, number
 from hvgui.gui.widgets.forms.quantity_field import format_megabytes
 from hvgui.gui.widgets.message_banner import MessageBanner
-from hvgui.requests.core.problems import Problem, blockers
-from hvgui.requests.vms.memory_and_processors import (
+from hvgui.requests.checks.memory_checks import (
     BUFFER_PERCENT,
     MIN_BYTES,
     WEIGHT,
-    SetMemory,
     resizes_while_running,
     why_not_resized,
 )
+from hvgui.requests.core.problems import Problem, blockers
+from hvgui.requests.vms.memory_and_processors import SetMemory
 
 if TYPE_CHECKING:
     from hvgui.gui.model.bridge import Bridge

@@ -42,6 +42,7 @@ from hvgui.lab.capacity.resources import ResourceFinder, first_to_run_out, today
 from hvgui.lab.capacity.right_sizing import right_sizing
 from hvgui.lab.capacity.waiting_replicas import replica_remarks
 from hvgui.lab.messages.errors import LabError
+from hvgui.requests.checks.memory_checks import MIN_BYTES
 from hvgui.requests.core.problems import capitalized
 from hvgui.requests.failover_rules.usual_peak import has_real_loads
 from hvgui.requests.verdicts.failure_text import (
@@ -51,7 +52,6 @@ from hvgui.requests.verdicts.failure_text import (
 )
 from hvgui.requests.verdicts.failures import FailureVerdicts
 from hvgui.requests.verdicts.vm_room import RoomCounter, most_common_vm
-from hvgui.requests.vms.memory_and_processors import MIN_BYTES
 
 MAX_GROWTH_PERCENT, MAX_MONTHS = 1_000, 120
 MORE_HISTORY = "Add a reading from at least a week earlier or later, or enter a growth."

@@ -8,9 +8,9 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.corrections import with_vm_size
 from hvgui.cluster.values.units import MIB, format_bytes, format_compared_bytes
+from hvgui.requests.checks.memory_checks import MIN_BYTES
 from hvgui.requests.core.problems import Problem
 from hvgui.requests.core.request import FreeVmRequest
-from hvgui.requests.vms.memory_and_processors import MIN_BYTES
 
 MAX_WRITE_BYTES_PER_SECOND = 100e9
 

@@ -19,6 +19,7 @@ from hvgui.cluster.rules.switches import connected, joined_to_switch, switch_nam
 from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, VolumeId
 from hvgui.cluster.values.units import GIB, MIB, format_bytes
 from hvgui.requests.checks.disk_plan import MAX_VHD_BYTES, MIN_BYTES, NewDisk, extension, first_file_bytes, folder
+from hvgui.requests.checks.memory_checks import odd_size_problems
 from hvgui.requests.checks.new_vm_checks import machine_problems, next_id
 from hvgui.requests.checks.real_faults import real_room_problems
 from hvgui.requests.checks.start_checks import start_problems
@@ -101,6 +102,8 @@ class NewVm(Request, frozen=True, tag="new-vm"):
             yield Problem("generation", text, "Select generation 1, or Windows Server 2012 or later.")
         if self.memory_bytes < MIN_MEMORY_BYTES:
             yield Problem("memory", "A virtual machine needs at least 8 MB of memory.", "Enter more memory.")
+        else:
+            yield from odd_size_problems(self.name, "startup", self.memory_bytes)
         if self.vcpus < 1:
             yield Problem("processors", "A virtual machine needs at least 1 processor.", "Enter 1 or more.")
         if self.volume is not None and self.lun is not None:

@@ -12,8 +12,9 @@ from hypothesis import strategies as st
 from msgspec.structs import replace
 
 from engine_world import NODE2
+from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.records.tasks import Phase, TaskState
-from hvgui.cluster.records.vm_settings import Guest
+from hvgui.cluster.records.vm_settings import Guest, MemoryStatus
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules.dynamic_memory import HOT_ADD_BYTES_PER_SECOND, memory_status, pressure, why_it_stands
 from hvgui.cluster.values.ids import NodeId, SanId, VmId
@@ -23,9 +24,11 @@ from hvgui.engine.physics.balloon import BALLOON_BYTES_PER_SECOND, BAND_BYTES, B
 from hvgui.engine.procedures.vms.lifecycle import MAX_WAIT_SECONDS
 from hvgui.engine.saving import saved_world
 from hvgui.engine.state.world import World
+from hvgui.requests.checks.disk_plan import NewDisk
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.quick_migration import MoveVm
 from hvgui.requests.nodes.failures import CrashNode
+from hvgui.requests.storage.disks import AddDisks
 from hvgui.requests.storage.sans import FailSan
 from hvgui.requests.vms.lifecycle import ResetVm, SaveVm, StartVm, TurnOffVm
 from hvgui.requests.vms.memory_and_processors import SetMemory
@@ -356,3 +359,30 @@ def test_nearly_finished_adjustment_continues_after_a_checkpoint() -> None:
     for twin in (lab, other):
         twin.run(3)
     assert _memory(other.world) == _memory(lab.world)
+
+
+def test_memory_follows_the_demand_and_can_be_changed_while_a_disk_is_written() -> None:
+    lab = memory_lab(dynamic_guest(demand_mib=1000))
+    lab.run(30)
+    vm = lab.world.cluster.vms[VmId(0)]
+    disk = NewDisk(name="more", size_bytes=50 * 1024 * MIB, kind=DiskKind.FIXED, volume=vm.disks[0].volume)
+    assert lab.try_to(AddDisks(vm.id, (disk,))).accepted
+    assert lab.try_to(SetMemory(vm.id, replace(vm.memory.settings, buffer_percent=50))).accepted
+    lab.run(10)
+    assert lab.world.cluster.vms[vm.id].task is not None
+    assert assigned_mib(lab) == 1500
+
+
+def test_balloon_keeps_its_size_during_a_migration() -> None:
+    lab = memory_lab(dynamic_guest(demand_mib=2000))
+    lab.run(30)
+    demand(lab, 0, 1000)
+    lab.run(30)
+    assert lab.try_to(LiveMigrate(VmId(0), NODE2)).accepted
+    assert metrics.metrics_sample(lab.world).vm_memory_balloon_bytes[0] == 1200 * MIB
+
+
+def test_guest_whose_driver_is_silent_keeps_its_memory() -> None:
+    lab = memory_lab(replace(dynamic_guest(demand_mib=2000), memory_status=MemoryStatus.SILENT))
+    lab.run(30)
+    assert assigned_mib(lab) == 1024

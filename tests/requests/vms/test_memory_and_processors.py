@@ -70,7 +70,7 @@ def test_changes_allowed_while_the_vm_runs() -> None:
     for cluster in (today, sp1):
         assert not said(cluster, buffer_percent=50, weight=9000)
         assert "Can't change the memory type" in said(cluster, dynamic=False)
-        assert "Can't change the startup memory" in said(today, startup_bytes=1025 * MIB)
+        assert "Can't change the startup memory" in said(today, startup_bytes=1026 * MIB)
     assert not said(today, maximum_bytes=16 * GIB, minimum_bytes=256 * MIB)
     assert "can only be decreased" in said(today, minimum_bytes=600 * MIB)
     assert "only increased" in said(today, maximum_bytes=4 * GIB)

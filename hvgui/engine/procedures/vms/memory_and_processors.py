@@ -10,14 +10,8 @@ from hvgui.cluster.rules.corrections import resized, with_vm_size
 from hvgui.cluster.values.units import format_bytes
 from hvgui.engine.state import register
 from hvgui.engine.state.agenda import handles
-from hvgui.requests.vms.memory_and_processors import (
-    ResizeVm,
-    SetClients,
-    SetLoad,
-    SetMemory,
-    SetProcessors,
-    resizes_while_running,
-)
+from hvgui.requests.checks.memory_checks import resizes_while_running
+from hvgui.requests.vms.memory_and_processors import ResizeVm, SetClients, SetLoad, SetMemory, SetProcessors
 
 if TYPE_CHECKING:
     from hvgui.engine.state.world import World

@@ -36,10 +36,11 @@ from hvgui.gui.widgets.forms.form_page import FormPage
 from hvgui.gui.widgets.forms.request_page import VmWatch
 from hvgui.gui.widgets.live_dialog import LiveDialog
 from hvgui.lab.messages.frames import Receipt
+from hvgui.requests.checks.memory_checks import BUFFER_PERCENT, resizes_while_running
 from hvgui.requests.core.problems import Problem, Severity, blockers
 from hvgui.requests.core.request import Request
 from hvgui.requests.vms.lifecycle import ShutDownVm, StartVm
-from hvgui.requests.vms.memory_and_processors import BUFFER_PERCENT, SetMemory, resizes_while_running
+from hvgui.requests.vms.memory_and_processors import SetMemory
 
 if TYPE_CHECKING:
     from hvgui.gui.model.bridge import Bridge

@@ -1,0 +1,188 @@
+"""The memory settings that Hyper-V refuses: always, or while the VM isn't off."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.labels import label
+from hvgui.cluster.records.vm_settings import MemorySettings
+from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.rules.versions import LARGE_VM_VERSION, RESIZED_MEMORY_VERSION, has_version, version_of
+from hvgui.cluster.values.units import MEMORY_STEP_BYTES, MIB, format_bytes, format_compared_bytes
+from hvgui.requests.checks.host_rules import older_version, restarts_to_move, shrinking_problems
+from hvgui.requests.checks.storage_checks import memory_file_room
+from hvgui.requests.core.problems import Problem
+
+MIN_BYTES = 32 * MIB
+BUFFER_PERCENT = (5, 2000)
+WEIGHT = (0, 10_000)
+"""Ranges of buffer and memory weight, both ends included (Set-VMMemory; WMI)."""
+_SYSTEMS_BEFORE_2016 = (
+    *(f"Windows Server {release}" for release in ("2003", "2008", "2012")),
+    *(f"Windows {name}" for name in ("2000", "NT", "XP", "Vista", "7", "8")),
+)
+"""Guests that can't have memory added or removed while they run."""
+_SHUT_DOWN = "Shut it down first."
+
+
+def sizes_by_name(settings: MemorySettings) -> dict[str, int]:
+    """Return the sizes that count, by the word that a sentence uses for each."""
+    if not settings.dynamic:
+        return {"startup": settings.startup_bytes}
+    return {"startup": settings.startup_bytes, "minimum": settings.least_bytes, "maximum": settings.most_bytes}
+
+
+def setting_problems(cluster: Cluster, vm: VirtualMachine, settings: MemorySettings) -> Iterator[Problem]:
+    """Check that the VM can have these settings at all."""
+    yield from _size_problems(cluster, vm, settings)
+    yield from _order_problems(vm, settings)
+    yield from _range_problems(vm, "buffer", settings.buffer_percent, BUFFER_PERCENT)
+    yield from _range_problems(vm, "weight", settings.weight, WEIGHT)
+    if settings.dynamic:
+        yield from _dynamic_memory_problems(cluster, vm, settings)
+
+
+def _size_problems(cluster: Cluster, vm: VirtualMachine, settings: MemorySettings) -> Iterator[Problem]:
+    limits = cluster.profile.limits
+    limit_bytes = limits.memory_bytes_of(vm.generation)
+    old_sizes = sizes_by_name(vm.memory.settings)
+    for name, size_bytes in sizes_by_name(settings).items():
+        if not MIN_BYTES <= size_bytes <= limit_bytes:
+            size, limit = format_compared_bytes(size_bytes, limit_bytes)
+            supported = f"Windows Server {cluster.profile.title} supports {format_bytes(MIN_BYTES)} to {limit}"
+            if limit_bytes < limits.memory_per_vm_bytes:
+                supported += " in generation 1"
+            yield Problem("memory-range", f"The {name} memory of {vm.name} can't be {size}. {supported}.")
+        elif size_bytes != old_sizes.get(name):  # Only changed sizes are sent.
+            yield from odd_size_problems(vm.name, name, size_bytes)
+    older_limit_bytes = limits.memory_bytes_of(1)
+    if older_limit_bytes < settings.most_bytes <= limit_bytes and not has_version(cluster, vm, LARGE_VM_VERSION):
+        yield older_version(cluster, vm, f"more than {format_bytes(older_limit_bytes)} of memory", LARGE_VM_VERSION)
+
+
+def odd_size_problems(vm_name: str, name: str, size_bytes: int) -> Iterator[Problem]:
+    """Check that one of the `sizes_by_name` is a multiple of 2 MB."""
+    missing_bytes = -size_bytes % MEMORY_STEP_BYTES
+    if missing_bytes:
+        size = f"{size_bytes / MIB:,.6f}".rstrip("0").rstrip(".")
+        text = f"The {name} memory of {vm_name} can't be {size} MB because Hyper-V only takes multiples of 2 MB."
+        yield Problem("memory-step", text, f"Enter {(size_bytes + missing_bytes) // MIB:,} MB.")
+
+
+def _order_problems(vm: VirtualMachine, settings: MemorySettings) -> Iterator[Problem]:
+    if settings.least_bytes > settings.startup_bytes:
+        minimum, startup = format_compared_bytes(settings.least_bytes, settings.startup_bytes)
+        text = f"The minimum memory of {vm.name} can't be {minimum} because its startup memory is {startup}."
+        yield Problem("memory-order", text, "Increase the startup memory, or decrease the minimum.")
+    if settings.most_bytes < settings.startup_bytes:
+        maximum, startup = format_compared_bytes(settings.most_bytes, settings.startup_bytes)
+        text = f"The maximum memory of {vm.name} can't be {maximum} because its startup memory is {startup}."
+        yield Problem("memory-order", text, "Decrease the startup memory, or increase the maximum.")
+
+
+def _range_problems(vm: VirtualMachine, name: str, value: int, allowed: tuple[int, int]) -> Iterator[Problem]:
+    least, most = allowed
+    if not least <= value <= most:
+        yield Problem("memory-range", f"The {name} of {vm.name} must be between {least:,} and {most:,}, not {value:,}.")
+
+
+def _dynamic_memory_problems(cluster: Cluster, vm: VirtualMachine, settings: MemorySettings) -> Iterator[Problem]:
+    refusal = f"{vm.name} can't use Dynamic Memory because"
+    if restarts_to_move(vm):
+        text = f"{refusal} it has {vm.devices[0].name} of its node for its exclusive use."
+        yield Problem("assigned-device", text, "Remove the device first.")
+    yield from shrinking_problems(vm, settings)
+    if not cluster.profile.features.dynamic_memory:
+        text = f"{refusal} Windows Server {cluster.profile.title} doesn't support it."
+        remedy = "Use static memory, or a lab with Windows Server 2008 R2 SP1 or later."
+        yield Problem("no-dynamic-memory", text, remedy)
+
+
+def state_problems(cluster: Cluster, vm: VirtualMachine, settings: MemorySettings) -> Iterator[Problem]:
+    """Check that the change is possible in the VM's present state."""
+    if vm.state in (VmState.OFF, VmState.CRITICAL):
+        return
+    if is_resized_while_running(vm, settings) and cluster.profile.features.resizes_running_memory:
+        yield from _resizing_problems(cluster, vm, settings.startup_bytes)
+        return
+    reason = _why_off_is_needed(cluster, vm, settings)
+    if reason and vm.state is VmState.SAVED:
+        yield Problem("vm-not-off", reason, f"{_SHUT_DOWN} Saving isn't enough.")
+    elif reason:
+        yield Problem("vm-not-off", reason, _SHUT_DOWN)
+
+
+def _why_off_is_needed(cluster: Cluster, vm: VirtualMachine, settings: MemorySettings) -> str:
+    before = vm.memory.settings
+    because = f"of {vm.name} because it is {label(vm.state)}."
+    fixed_parts = []
+    if settings.dynamic != before.dynamic:
+        fixed_parts.append("the memory type")
+    if settings.startup_bytes != before.startup_bytes:
+        fixed_parts.append("the startup memory")
+    if fixed_parts:
+        return f"Can't change {' and '.join(fixed_parts)} {because}"
+    if sizes_by_name(settings) == sizes_by_name(before):
+        return ""
+    if vm.state is VmState.SAVED:
+        return f"Can't change the memory limits {because}"
+    if not cluster.profile.features.minimum_memory:
+        return f"Can't change the memory limits {because} Windows Server {cluster.profile.title} doesn't support this."
+    if settings.least_bytes > before.least_bytes or settings.most_bytes < before.most_bytes:
+        allowed = "its minimum memory can only be decreased and its maximum only increased"
+        return f"While {vm.name} is {label(vm.state)}, {allowed}."
+    return ""
+
+
+def is_resized_while_running(vm: VirtualMachine, settings: MemorySettings) -> bool:
+    """Return whether the settings give a running VM another amount of static memory."""
+    before = vm.memory.settings
+    stays_static = not before.dynamic and not settings.dynamic
+    return vm.is_running and stays_static and settings.startup_bytes != before.startup_bytes
+
+
+def resizes_while_running(cluster: Cluster, vm: VirtualMachine) -> bool:
+    """Return whether a running VM's memory can be changed: static memory, from 2016 on, if its guest supports it."""
+    can_at_all = cluster.profile.features.resizes_running_memory and vm.is_running and not vm.memory.settings.dynamic
+    return can_at_all and why_not_resized(cluster, vm) is None
+
+
+def why_not_resized(cluster: Cluster, vm: VirtualMachine) -> Problem | None:
+    """Return what prevents resizing a running VM's static memory. None: nothing, apart from the release."""
+    if not cluster.profile.features.resizes_running_memory:
+        return None
+    refusal = f"Can't change the memory of {vm.name} while it's running because"
+    if not has_version(cluster, vm, RESIZED_MEMORY_VERSION):
+        needed = f"{RESIZED_MEMORY_VERSION:.1f} or later"
+        text = f"{refusal} that needs configuration version {needed}, and it has {version_of(cluster, vm):.1f}."
+        return Problem("vm-not-off", text, f"{_SHUT_DOWN} Then you can update its configuration version, too.")
+    if not vm.guest.integration_components:
+        return Problem("vm-not-off", f"{refusal} integration services aren't installed in its guest.", _SHUT_DOWN)
+    if vm.guest.system.startswith(_SYSTEMS_BEFORE_2016):
+        text = f"{refusal} {vm.guest.system} doesn't support that. Windows 10, Windows Server 2016 and later do."
+        return Problem("vm-not-off", text, _SHUT_DOWN)
+    return None
+
+
+def _resizing_problems(cluster: Cluster, vm: VirtualMachine, size_bytes: int) -> Iterator[Problem]:
+    refusal = why_not_resized(cluster, vm)
+    if refusal is not None:
+        yield refusal
+        return
+    more_bytes = size_bytes - vm.assigned_bytes
+    free_bytes = max(0, cluster.free_bytes_on(vm.owner))
+    more, free = format_compared_bytes(more_bytes, free_bytes)
+    if more_bytes > free_bytes:
+        text = f"Can't give {vm.name} {more} more memory: {cluster.nodes[vm.owner].name} has {free} free."
+        yield Problem("memory", text, "Enter a smaller size, or move another virtual machine off the node first.")
+    if file_room := memory_file_room(cluster, vm):
+        place, room_bytes = file_room
+        if more_bytes > room_bytes:
+            text = f"Can't give {vm.name} {more} more memory: {place} has no room for its memory file."
+            yield Problem("no-room", text, "Free some space, or enter a smaller size.")
+    used_bytes = round(vm.load.memory.usual * vm.memory.settings.startup_bytes)
+    if more_bytes < 0 and size_bytes < used_bytes:
+        used = format_bytes(used_bytes)
+        text = f"Can't remove that much memory from {vm.name} while it's running: its guest uses {used}."
+        yield Problem("memory-in-use", text, "Enter a larger size, or shut it down first.")
