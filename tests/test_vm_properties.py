@@ -110,7 +110,7 @@ HANDLED_IN = {
     "protection": "export",
     "more_dvds": "",
     "local_files": "export",
-    "tpm_guardians": "",
+    "tpm_guardians": "clone",
     "virtual_sans": "",
     "dvd_slots": "compare clone",
     "are_controllers_read": "compare clone",

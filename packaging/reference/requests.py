@@ -43,6 +43,7 @@ _AFTER_THE_FOLDER = {
     "lun": "a LUN",
     "name": "text",
     "generalised": "true or false",
+    "without_memory": "true or false",
 }
 """The keys of `import-vm` other than its folder, which has to exist before they are read."""
 
@@ -160,6 +161,8 @@ def _asked(name: str, kind: Any, record: ClusterRecord) -> dict[str, str]:
             reader(table, record, record.vms[0])
         else:
             read_field(table, name, kind, record)
+    if name == "export":
+        return {}  # It is read from the same keys as `machine`.
     if name == "machine":
         return table.expected_by_key | _AFTER_THE_FOLDER
     if reader:

@@ -135,5 +135,5 @@ def request_of(kind: str, cluster: Cluster):
         "memory": SetMemory(vm.id, replace(vm.memory.settings, maximum_bytes=2**35)),
         "checkpoint": TakeSnapshot(vm.id, CHECKPOINT_NAME),
         "add disk": AddDisks(vm.id, (NewDisk(DiskKind.DYNAMIC, DISK_NAME, 2**34, volume=0),)),
-        "import": ImportVm(copy, then_start=True),
+        "import": ImportVm(copy, then_start=True, connect_anyway=True),
     }[kind]

@@ -97,7 +97,7 @@ WINDOWS = {
     "ForEach-Object": "Process",
     "Get-CauClusterRole": "",
     "Get-CauRun": "",
-    "Get-ChildItem": "LiteralPath",
+    "Get-ChildItem": "LiteralPath Recurse",
     "Get-CimInstance": "",
     "Get-Content": "LiteralPath",
     "Get-Location": "",

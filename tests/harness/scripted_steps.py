@@ -88,7 +88,7 @@ class ImitatedStepScript:
         """Return what has been done after each changing command."""
         if isinstance(meant, ImportVm):
             alone = replace(meant.machine, highly_available=False)
-            return [ImportVm(replace(alone, name=_EXPORTED_NAME)), ImportVm(alone), ImportVm(meant.machine), meant]
+            return [None, ImportVm(alone), ImportVm(meant.machine), meant]
         if isinstance(meant, DrainNode | ResumeNode):
             return [meant]
         by_id = [vm for vm in cluster.vms.values() if vm.guid.lower() in commands.lower()]
@@ -116,7 +116,7 @@ class RealStepScript:
         for vm, state in zip(cluster.vms.values(), before["vms"], strict=True):
             state["isMoving"] = vm.task is not None and cluster.tasks[vm.task].kind is TaskKind.LIVE_MIGRATION
         if isinstance(meant, ImportVm):
-            _add_export(before, proposal.script, cluster, meant.machine)
+            _add_export(before, proposal.script, cluster, meant)
         quirks = {"freeMegabytes": min(cluster.free_bytes().values()) >> 20} | self.quirks
         quirks |= {} if stop is None else {"interruptAt" if stop.is_killed else "cutAt": stop.changes}
         self._stand_ins.begin(before, proposal.script, cluster.profile.name, **quirks)
@@ -129,13 +129,14 @@ class RealStepScript:
         return Ran(ran.said + "\n", list(_requests_between(before, after, cluster, meant)))
 
 
-def _add_export(state: State, script: str, cluster: Cluster, machine: VirtualMachine) -> None:
+def _add_export(state: State, script: str, cluster: Cluster, request: ImportVm) -> None:
     """Put an export into the folder that the script names."""
     literal = re.search(r"(?m)^\$ExportFolder = '(.*)'$", script)
     assert literal is not None
     folder = re.sub("(['\u2018-\u201b])\\1", r"\1", literal[1])
-    exported = vm_state(cluster, replace(machine, name=_EXPORTED_NAME, guid=_EXPORTED_ID))
-    state["files"]["shared"][f"{folder}\\Virtual Machines\\{_EXPORTED_ID}.vmcx"] = exported
+    guid = request.export.guid or _EXPORTED_ID
+    exported = vm_state(cluster, replace(request.machine, name=_EXPORTED_NAME, guid=guid))
+    state["files"]["shared"][f"{folder}\\Virtual Machines\\{guid}.vmcx"] = exported
 
 
 def _requests_between(before: State, after: State, cluster: Cluster, meant: Request) -> Iterator[Request]:
@@ -187,7 +188,9 @@ def _import_of(new: State, exported: VirtualMachine, owner: int) -> ImportVm:
     disks = tuple(replace(disk, path=drive["file"]) for disk, drive in zip(exported.disks, new["drives"], strict=True))
     priority = Priority(new["role"]["Priority"]) if new["role"] else exported.priority
     machine = replace(exported, name=new["Name"], guid=new["Id"], owner=owner, disks=disks, priority=priority)
-    return ImportVm(replace(machine, highly_available=bool(new["role"])), then_start=new["State"] == "Running")
+    machine = replace(machine, highly_available=bool(new["role"]))
+    is_connected = any(adapter["SwitchName"] for adapter in new["adapters"])
+    return ImportVm(machine, then_start=new["State"] == "Running", connect_anyway=is_connected)
 
 
 @dataclass(eq=False)

@@ -176,6 +176,7 @@ function Get-Members { $Real.nodes.Values.Where({ $_.isMember }) | Sort-Object N
 
 function Get-Machine($View) {
     $vm = $View.of
+    if ($vm -and $Real.planned -contains $vm) { return $vm }
     if ($Real.vms -notcontains $vm -or $vm.ComputerName -ne $View.ComputerName) { throw "$($View.Name) isn't there any more." }
     $vm
 }
@@ -374,6 +375,7 @@ $Commands = @{
         foreach ($start in $Real.quirks.answers.Keys) { if ($b.Prompt -like "$start*") { return $Real.quirks.answers[$start] } }
         $global:Log.Add('by hand')
         if ($Real.quirks.byHand) { $null = & ([scriptblock]::Create($Real.quirks.byHand)) }
+        elseif ($global:Said -and $global:Said[-1] -match 'on its console') { Complete-Sysprep }
         $Real.quirks.answer
     }
     'Invoke-Command' = {
@@ -389,8 +391,8 @@ $Commands = @{
     }
     'Get-ChildItem' = {
         $found = Get-Below (Get-Store $b.LiteralPath) $b.LiteralPath
-        if (-not $found) { throw "$($b.LiteralPath) doesn't exist on $global:RunsOn." }
-        foreach ($path in $found) { @{ FullName = $path } }
+        if (-not $found) { throw [Management.Automation.ItemNotFoundException] "$($b.LiteralPath) doesn't exist on $global:RunsOn." }
+        foreach ($path in $found) { @{ FullName = $path; Length = $Real.sizes[$path] } }
     }
     'Remove-Item' = {
         $path, $store = $b.LiteralPath, (Get-Store $b.LiteralPath)
@@ -424,6 +426,10 @@ $Commands = @{
     'Test-Connection' = { [bool] $Real.nodes[$b.ComputerName].hasPower }
     'Get-CimInstance' = {
         foreach ($node in @($b.ComputerName).ForEach({ Get-ByWinRM $_ })) {
+            if ($b.ClassName -eq 'Msvm_PlannedComputerSystem') {
+                foreach ($planned in $Real.planned.Where({ $_.ComputerName -eq $node.Name })) { @{ Name = $planned.Id; ElementName = $planned.Name } }
+                continue
+            }
             if ($b.ClassName -ne 'Msvm_MigrationJob') { @{ LastBootUpTime = "boot $($node.boots)"; TotalVisibleMemorySize = $node.memoryBytes / 1KB - 1024 }; continue }
             @{ JobState = 7 }
             if ($Real.moves -and $Real.moves[0].hasBegun -and $Real.moves[0].to -eq $node.Name) { @{ JobState = 4 } }
@@ -720,6 +726,7 @@ $Commands = @{
         $Real.vms += $made
     }
     'Remove-VM' = {
+        if ($Real.planned -contains $vm) { $Real.planned = @($Real.planned.Where({ $_ -ne $vm })); return }
         if ($vm.role -or $vm.State -notin 'Off', 'Saved') { throw "$($vm.Name) is clustered or running." }
         if ($vm.layer) { $Real.orphans += $vm.drives.file }
         $Real.vms = @($Real.vms.Where({ $_ -ne $vm }))

@@ -113,6 +113,13 @@ def add_import_arguments(parser: argparse.ArgumentParser) -> None:
     parser.add_argument(
         "--generalised", action="store_true", help="give the guest of a copy a new computer name and SID"
     )
+    parser.add_argument(
+        "--connect-anyway",
+        action="store_true",
+        help="connect a copy that isn't generalized, as --network does; otherwise it stays off the network",
+    )
+    parser.add_argument("--without-memory", action="store_true", help="discard the saved memory")
+    parser.add_argument("--processors", type=int, metavar="N", help="another number of virtual processors")
     parser.add_argument("--json", action="store_true", help="print JSON instead of text")
     parser.set_defaults(run=run_import)
 
@@ -271,14 +278,19 @@ def _choices(options: argparse.Namespace, cluster: Cluster) -> tuple[ImportChoic
         locations: list[Volume | Lun] = [*cluster.volumes.values(), *cluster.luns.values()]
         location = _find_by_name("volume or LUN", options.volume, locations)
         volume, lun = (location.id, None) if isinstance(location, Volume) else (None, location.id)
+    networks = _parse_networks(options.network, cluster)
+    has_chosen_network = any(network is not None for network in networks.values())
     choices = ImportChoices(
         node=nodes[0],
         in_place=options.in_place,
         volume=volume,
         lun=lun,
         local=options.volume.casefold() == _LOCAL,
-        networks=_parse_networks(options.network, cluster),
+        networks=networks,
         generalised=options.generalised,
+        without_memory=options.without_memory,
+        connect_anyway=options.connect_anyway or has_chosen_network,
+        processors=options.processors,
     )
     return choices, nodes
 
@@ -323,7 +335,7 @@ def _run_imports(lab: UnattendedLab, plans: Sequence[ImportPlan]) -> list[_Impor
         for plan in plans:
             receipt = lab.ask(plan.request)
             if receipt.accepted and receipt.task is not None:
-                waiting[TaskId(receipt.task)] = plan
+                waiting[TaskId(receipt.task)] = _with_warnings(plan, receipt.problems)
             else:
                 refused.append((plan, "; ".join(str(problem) for problem in blockers(receipt.problems))))
         _wait(lab, waiting)
@@ -334,6 +346,12 @@ def _run_imports(lab: UnattendedLab, plans: Sequence[ImportPlan]) -> list[_Impor
         raise
     done = [_outcome(plan, lab.cluster, lab.ended.get(task)) for task, plan in waiting.items()]
     return [*done, *(_refused(plan, lab.cluster, why) for plan, why in refused)]
+
+
+def _with_warnings(plan: ImportPlan, problems: Sequence[Problem]) -> ImportPlan:
+    """Return the plan with the warnings of its request among its changes, which already name missing switches."""
+    warnings = [str(problem) for problem in problems if problem.code != "missing-switch"]
+    return msgspec.structs.replace(plan, changed=(*plan.changed, *warnings))
 
 
 def _wait(lab: UnattendedLab, waiting: dict[TaskId, ImportPlan]) -> None:

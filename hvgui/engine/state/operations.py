@@ -398,7 +398,10 @@ def ended_by_now(world: World) -> tuple[EndedTask, ...]:
 
 def _named(world: World, task: Task) -> EndedTask:
     vm = world.cluster.vms.get(task.vm)
-    return EndedTask(task, vm.name if vm is not None else "")
+    if vm is not None:
+        return EndedTask(task, vm.name)
+    # `register.remove_vm` has noted the name, if the VM went away with its task.
+    return world.ended_tasks.get(task.id, EndedTask(task))
 
 
 def ended_task_by_id(ended: Sequence[EndedTask], last_task: int) -> dict[TaskId, EndedTask]:

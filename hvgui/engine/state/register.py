@@ -16,7 +16,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.events import NO_DETAILS, Level
 from hvgui.cluster.records.snapshots import taken_up_again
 from hvgui.cluster.records.storage import Lun, Volume
-from hvgui.cluster.records.tasks import MigrationResult, Phase, Task, TaskKind, TaskState
+from hvgui.cluster.records.tasks import EndedTask, MigrationResult, Phase, Task, TaskKind, TaskState
 from hvgui.cluster.records.vm_settings import Clients, NetworkAdapter
 from hvgui.cluster.records.vms import (
     VirtualMachine,
@@ -138,6 +138,9 @@ def remove_vm(world: World, vm: VmId) -> None:
     world.uncounted_bytes.pop(vm, None)
     world.macs_from.pop(vm, None)
     _recheck_witness(world, world.cluster.vms[vm], None)
+    for news in world.undelivered_events:
+        if isinstance(news, Task) and news.vm == vm:
+            world.ended_tasks[news.id] = EndedTask(news, world.cluster.vms[vm].name)
     world.cluster.remove_vm(vm)
     rules, sets = world.cluster.affinity, world.cluster.group_sets
     if any(vm in rule.vms for rule in rules.rules) or any(vm in group_set.vms for group_set in sets.sets):

@@ -14,16 +14,17 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.snapshots import Snapshot
 from hvgui.cluster.records.storage import Controller, DiskKey, DiskKind, VirtualDisk
 from hvgui.cluster.records.vm_settings import Guest, NetworkAdapter
-from hvgui.cluster.records.vms import VirtualMachine, VmState, computer_name_of, identity_of
+from hvgui.cluster.records.vms import VirtualMachine, VmState, computer_name_of, identity_of, with_discs
 from hvgui.cluster.rules.switches import free_macs, joined_to_switch, possible_switches
 from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, VolumeId
 from hvgui.cluster.values.names import unique_name
 from hvgui.cluster.values.units import one_line
 from hvgui.exchange.export.configuration import file_key
 from hvgui.exchange.export.plan import disk_mark, safe_file_name
-from hvgui.exchange.imports.found_vms import FoundVm, ImportRefusedError
+from hvgui.exchange.imports.found_vms import FoundVm, ImportRefusedError, SourceFormat
 from hvgui.requests.balancing.host_rating import HostRatings
 from hvgui.requests.checks.disk_plan import extension, lun_root
+from hvgui.requests.checks.incoming_vm import ExportFacts, free_folder, without_saved_memory
 from hvgui.requests.checks.new_vm_checks import files_of, next_id
 from hvgui.requests.core.problems import Problem, blockers
 from hvgui.requests.vms.create_and_delete import has_generation_2
@@ -31,6 +32,8 @@ from hvgui.requests.vms.import_and_clone import ImportVm
 
 _Id = TypeVar("_Id", NodeId, NetworkId)
 _NOTHING: Mapping[str, NetworkId | None] = {}
+
+_FOREIGN_FORMATS = (SourceFormat.OVF, SourceFormat.LIBVIRT, SourceFormat.PROXMOX)
 
 MOST = 1_000
 _NUMBER = re.compile(r"#+")
@@ -61,6 +64,10 @@ class ImportChoices(msgspec.Struct, frozen=True, kw_only=True):
     """Whether a copy's guest runs setup again and gets its own computer name and SID."""
     without_memory: bool = False
     """Discard the saved memory and import the VM as off."""
+    connect_anyway: bool = False
+    """Whether a copy that isn't generalized is connected too."""
+    processors: int | None = None
+    """The number of virtual processors. None: as in the export."""
 
     @property
     def restores(self) -> bool:
@@ -73,6 +80,8 @@ class ImportPlan(msgspec.Struct, frozen=True):
 
     request: ImportVm
     changed: tuple[str, ...]
+    repeated: tuple[str, ...] = ()
+    """Those of `changed` that only repeat a choice, or a warning of the request's check."""
 
 
 def plan_import(found: FoundVm, choices: ImportChoices, cluster: Cluster) -> ImportPlan:
@@ -119,6 +128,13 @@ class _Planning:
     def __init__(self, found: FoundVm, choices: ImportChoices, cluster: Cluster) -> None:
         self._choices, self._cluster = choices, cluster
         self._changed: list[str] = []
+        self._export = ExportFacts(
+            guid=found.machine.guid,
+            name=found.machine.name,
+            is_foreign=found.source in _FOREIGN_FORMATS,
+            has_pass_through_disks=any(problem.code == "pass-through" for problem in found.problems),
+        )
+        self._repeated: list[str] = []
         if found.machine.generation == 2 and not has_generation_2(cluster.profile):
             release = f"Windows Server {cluster.profile.title}"
             text = f"{found.machine.name} is a generation 2 VM, which {release} doesn't support"
@@ -134,6 +150,7 @@ class _Planning:
         self._names: dict[str, str] = {}
         """New paths by lowercase old path."""
         self._placed: dict[str, _Home] = {}
+        self._folders: dict[_Home, str] = {}
 
     def _with_version(self, vm: VirtualMachine) -> VirtualMachine:
         """Replace a configuration version that is too old with the platform's. A newer one is refused later."""
@@ -142,6 +159,7 @@ class _Planning:
             return replace(vm, version=0.0)
         if vm.version >= profile.oldest_vm_version:
             return vm
+        self._export = replace(self._export, unsupported_version=vm.version)
         text = f"{vm.name} has configuration version {vm.version:.1f}, which Windows Server {profile.title} doesn't"
         self._changed.append(
             f"{text} support. It is imported with version {profile.vm_version:.1f}. On a real server, you would have "
@@ -153,12 +171,37 @@ class _Planning:
         """Return the request and the changes."""
         before, choices = self._found.machine, self._choices
         vm = replace(before, name=self._name(), owner=choices.node, guid=choices.guid or before.guid)
-        if choices.without_memory and vm.state is VmState.SAVED:
-            vm = replace(vm, state=VmState.OFF, saved_bytes=0)
-            self._changed.append(f"The saved memory of {before.name} isn't imported. The VM will be off.")
+        # Sysprep ends with a shutdown.
+        is_generalized = choices.generalised and not choices.restores
+        if (choices.without_memory or is_generalized) and vm.state is VmState.SAVED:
+            vm = without_saved_memory(vm)
+            self._repeat(f"The saved memory of {before.name} isn't imported. The VM will be off.")
         vm = replace(vm, guest=self._guest(before), adapters=self._adapters(before.adapters))
         vm = self._placed_machine(self._with_owners(vm))
-        return ImportPlan(ImportVm(vm, copies=not choices.in_place), tuple(self._changed))
+        vm = self._without_unreachable_discs(vm)
+        if not choices.restores:
+            vm = replace(vm, role="", is_replica=False)
+        request = ImportVm(
+            vm,
+            copies=not choices.in_place,
+            connect_anyway=choices.connect_anyway,
+            processors=choices.processors,
+            export=self._export,
+        )
+        return ImportPlan(request, tuple(self._changed), tuple(self._repeated))
+
+    def _repeat(self, sentence: str) -> None:
+        self._changed.append(sentence)
+        self._repeated.append(sentence)
+
+    def _without_unreachable_discs(self, vm: VirtualMachine) -> VirtualMachine:
+        reachable = []
+        for disc in vm.discs:
+            if disc.node is None and not disc.is_missing:
+                reachable.append(disc)
+            else:
+                self._changed.append(f"{disc.file_name} is ejected, because it's neither in the export nor shared.")
+        return with_discs(vm, reachable)
 
     # Identity
 
@@ -198,7 +241,8 @@ class _Planning:
                 )
             if names is None and switch and chosen is None and switch not in self._choices.networks:
                 text = f"{adapter.name} was connected to {switch}, which doesn't exist in this cluster"
-                self._changed.append(f"{text}. It is imported without a network.")
+                self._repeat(f"{text}. It is imported without a network.")
+                self._export = replace(self._export, missing_switches=(*self._export.missing_switches, switch))
             arrived = joined_to_switch(self._cluster, adapter, chosen, self._choices.node)
             if names is None and adapter.switch and arrived.switch is None:
                 text = (
@@ -273,17 +317,28 @@ class _Planning:
         ending = ending.lower() if ending.lower() in ("vhd", "avhd", "vhdx", "avhdx") else extension(self._cluster)
         if extension(self._cluster) == "vhd":
             ending = ending.removesuffix("x")
-        folder = f"{home.root}\\{safe_file_name(self._choices.subfolder or name)}"
+        folder = self._folder(home, name)
         stem, path, number = safe_file_name(stem or file), "", 0
         while not path or home.key(path) in self._taken:
             number += 1
             path = f"{folder}\\{stem}{f'-{number}' if number > 1 else ''}.{ending}"
         if number > 1:
+            self._export = replace(self._export, has_equal_file_names=True)
             self._changed.append(
                 f"{one_line(file)[:100]} is renamed to {PureWindowsPath(path).name} because a file with that name "
                 "already exists."
             )
         self._take(key, home, path)
+
+    def _folder(self, home: _Home, name: str) -> str:
+        """Return the VM's own folder in a location."""
+        if home not in self._folders:
+            wanted = f"{home.root}\\{safe_file_name(self._choices.subfolder or name)}"
+            any_disk = VirtualDisk("", 0, volume=home.volume, lun=home.lun, local_node=home.local_node)
+            self._folders[home] = free_folder(self._cluster, wanted, any_disk)
+            if self._folders[home] != wanted:
+                self._changed.append(f"{name} is stored in {self._folders[home]}, because {wanted} has other disks.")
+        return self._folders[home]
 
     def _take(self, key: str, home: _Home, path: str) -> None:
         self._names[key] = path

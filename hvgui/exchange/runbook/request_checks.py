@@ -16,6 +16,7 @@ from hvgui.cluster.records.storage_pool import DriveState, Resiliency, lun_name_
 from hvgui.cluster.rules.switches import switch_named
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import GIB
+from hvgui.exchange.runbook import import_checks  # noqa: F401  registers its checks
 from hvgui.exchange.runbook.check_tables import NEEDS, RESULTS
 from hvgui.exchange.runbook.checks import (
     SUBSYSTEM,

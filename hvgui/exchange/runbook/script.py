@@ -43,6 +43,7 @@ _SINCE_2012 = (
     "since-2012.ps1",
     "add-disk.ps1",
     "pool.ps1",
+    "importing.ps1",
 )
 """The files in `resources/runbook` with functions that need the Hyper-V module."""
 

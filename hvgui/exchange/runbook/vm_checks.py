@@ -55,7 +55,8 @@ from hvgui.requests.storage.disks import AddController, AddDisks, HardwareReques
 from hvgui.requests.storage.expand_disk import ExpandDisk
 from hvgui.requests.vms import lifecycle
 from hvgui.requests.vms.create_and_delete import DeleteVm, NewVm
-from hvgui.requests.vms.import_and_clone import CloneVm, ImportVm, RecordExport, home_folder
+from hvgui.requests.vms.import_and_clone import CloneVm, ImportVm, RecordExport
+from hvgui.requests.vms.import_script import home_folder
 from hvgui.requests.vms.memory_and_processors import ResizeVm, SetMemory
 from hvgui.requests.vms.settings import (
     CHECKPOINTS_IN_POWERSHELL,

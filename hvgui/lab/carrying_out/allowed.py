@@ -24,6 +24,7 @@ from hvgui.requests.migration.live_migration import CancelMigration, LiveMigrate
 from hvgui.requests.nodes.pause_and_drain import DrainNode, ResumeNode
 from hvgui.requests.storage.disks import AddDisks
 from hvgui.requests.vms.import_and_clone import ImportVm
+from hvgui.requests.vms.import_script import REMOVE_PLANNED_VM
 from hvgui.requests.vms.lifecycle import ShutDownVm, StartVm
 from hvgui.requests.vms.memory_and_processors import SetMemory
 from hvgui.requests.vms.snapshots import TakeSnapshot
@@ -55,7 +56,7 @@ _CHANGING_COMMANDS = {
     RealStepKind.IMPORT: (
         "Invoke-Command Compare-VM Import-VM Rename-VM Connect-VMNetworkAdapter Disconnect-VMNetworkAdapter "
         "Set-VMNetworkAdapter Move-VMStorage Add-ClusterVirtualMachineRole Set-ClusterOwnerNode Set-ClusterParameter "
-        "Start-VM"
+        "Remove-VMSavedState Set-VMDvdDrive Set-VMProcessor Test-Path Start-VM"
     ),
 }
 """A second line of defense, in case the step of an allowed request comes to do more, or to need a person."""
@@ -118,7 +119,7 @@ def _too_much(request: Request, cluster: Cluster) -> Iterator[Problem]:
             yield problem("change a replication")
         case AddDisks() if not all(isinstance(disk, NewDisk) and not disk.shared for disk in request.disks):
             yield problem("attach existing, shared or pass-through disks")
-        case ImportVm() if not request.copies or not request.machine.guest.identity:
+        case ImportVm() if not request.copies or not request.incoming(cluster).is_twin:
             yield problem("import a VM other than as an unchanged copy with a new ID")
         case TakeSnapshot() if vm is not None and any(
             each.name.casefold() == request.name.strip().casefold() for each in shown(vm.snapshots)
@@ -144,7 +145,9 @@ def _unread(request: Request, cluster: Cluster) -> Iterator[Problem]:
 
 def objections_to_step(step: RunbookStep, request: Request, cluster: Cluster) -> tuple[Problem, ...]:
     """Return why the commands that were generated for an allowed request mustn't be sent."""
-    code, vm = "\n".join(map(code_of, step.run)), vm_of(request, cluster)
+    # The only VM that a step may remove is the planned one that its own import has created.
+    lines = [line for line in step.run if line.strip() != REMOVE_PLANNED_VM]
+    code, vm = "\n".join(map(code_of, lines)), vm_of(request, cluster)
     is_known = set(_COMMAND.findall(code)) <= set(_CHANGING_COMMANDS[KINDS[type(request)]].split())
     is_by_id = vm is None or quoted(vm.guid) in literals_and_comments(step.run)
     if is_known and is_by_id and not _FORCING.search(code):

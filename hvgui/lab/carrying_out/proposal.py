@@ -151,7 +151,7 @@ def _goal(request: Request, before: Cluster, after: Cluster) -> StepGoal:
     if isinstance(request, DrainNode | ResumeNode):
         return StepGoal(kind, before.nodes[request.node].name)
     if isinstance(request, ImportVm):
-        new = request.machine
+        new = request.incoming(before).vm
         folders = tuple(dict.fromkeys(disk.path.rpartition("\\")[0] for disk in new.disks))
         settings = imported_settings(before, new, is_started=request.then_start)
         return StepGoal(kind, before.nodes[new.owner].name, name=new.name, paths=folders, settings=settings)

@@ -33,6 +33,7 @@ from hvgui.lab.scenarios.vms import FAILOVER_READERS, RESOURCE_READERS, Reader, 
 from hvgui.requests.cancel import CancelRequest
 from hvgui.requests.catalogue import REQUEST_TYPES
 from hvgui.requests.checks.disk_plan import DiskToAdd, ExistingDisk, NewDisk, PassThroughDisk
+from hvgui.requests.checks.incoming_vm import ExportFacts
 from hvgui.requests.checks.new_vm_checks import next_id
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.core.request import Request, vm_name
@@ -40,7 +41,7 @@ from hvgui.requests.nodes.servers import NewServer, ServerLink, ServerPath
 from hvgui.requests.storage.pool import CreateVolume
 from hvgui.requests.storage.shared_volumes import CreateLun
 from hvgui.requests.vms.create_and_delete import NewVm, new_machine
-from hvgui.requests.vms.import_and_clone import CloneVm, ImportVm, cloned
+from hvgui.requests.vms.import_and_clone import CloneVm, ImportVm
 from hvgui.requests.vms.settings import RenameVm
 from hvgui.requests.vms.snapshots import ApplySnapshot, DeleteSnapshot, RenameSnapshot
 
@@ -174,7 +175,15 @@ def _guid(table: Table, record: ClusterRecord, vm: VirtualMachine | None) -> str
     return str(uuid.uuid5(original, table.text("name") or ""))
 
 
-def _machine(table: Table, record: ClusterRecord, vm: VirtualMachine | None) -> VirtualMachine:
+def _machine(table: Table, record: ClusterRecord, _vm: VirtualMachine | None) -> VirtualMachine:
+    return _planned_import(table, record).machine
+
+
+def _export(table: Table, record: ClusterRecord, _vm: VirtualMachine | None) -> ExportFacts:
+    return _planned_import(table, record).export
+
+
+def _planned_import(table: Table, record: ClusterRecord) -> ImportVm:
     """Read the VM in `folder`, next to the scenario, as it would be imported into the initial cluster."""
     folder = table.needed("folder", table.text("folder"))
     found = _found(table, folder)
@@ -186,14 +195,15 @@ def _machine(table: Table, record: ClusterRecord, vm: VirtualMachine | None) -> 
         lun=read_field(table, "lun", LunId, record),
         name=table.text("name") or "",
         generalised=bool(table.flag("generalised")),
+        without_memory=bool(table.flag("without_memory")),
     )
     try:
-        return plan_import(found, choices, Cluster(record)).request.machine
+        return plan_import(found, choices, Cluster(record)).request
     except ImportRefusedError as error:
         raise table.error(str(error), "folder") from None
 
 
-COPY_READERS: dict[str, Reader] = {"guid": _guid, "machine": _machine}
+COPY_READERS: dict[str, Reader] = {"guid": _guid, "machine": _machine, "export": _export}
 
 
 def _volume(table: Table, record: ClusterRecord, vm: VirtualMachine | None) -> VolumeId | None:
@@ -312,10 +322,8 @@ def with_machine_of(record: ClusterRecord, request: object) -> ClusterRecord:
         # An `add-csv` will have made the volume by then. To name the VM, any other place will do.
         request = replace(request, volume=None)
     match request:
-        case ImportVm():
-            machine = request.machine
-        case CloneVm():
-            machine = cloned(cluster, request)
+        case ImportVm() | CloneVm():
+            machine = request.incoming(cluster).vm
         case NewVm():
             machine = new_machine(cluster, request)
     if any(vm.name == machine.name for vm in record.vms):

@@ -21,7 +21,7 @@ from hvgui.cluster.rules.consistency import MAX_FIGURE, inconsistencies, is_vali
 from hvgui.cluster.rules.storage_access import disk_access, is_working, reaches_lun
 from hvgui.cluster.rules.switches import free_macs, mac_text, macs_left, pool_of
 from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, VmId, VolumeId
-from hvgui.cluster.values.units import format_bytes, one_line
+from hvgui.cluster.values.units import format_compared_bytes, one_line
 from hvgui.requests.checks.disk_plan import attached_files, free_bytes, growth_ahead_bytes, overcommitted_text
 from hvgui.requests.checks.start_checks import switch_problems
 from hvgui.requests.core.problems import Problem, blockers, lun_name, volume_name, warning
@@ -324,8 +324,9 @@ def room_problems(
     it."""
     need, name = needs_of(machine)[home], _home_name(cluster, home)
     if need > free_there:
-        text = f"{name} has {format_bytes(max(0, free_there))} of free space, and the files of {machine.name} need "
-        yield Problem("no-room", f"{text}{format_bytes(need)}.", "Free some space, or select another location.")
+        free, needed = format_compared_bytes(max(0, free_there), need)
+        text = f"{name} has {free} of free space, and the files of {machine.name} need {needed}."
+        yield Problem("no-room", text, "Free some space, or select another location.")
         return
     ahead, left = growth_of(machine, home) + growth_there, free_there - need
     if ahead > left:

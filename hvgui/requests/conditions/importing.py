@@ -1,8 +1,235 @@
-"""The conditions of Import."""
+"""The conditions of Import, which also copies a VM of the cluster."""
 
 from __future__ import annotations
 
-from hvgui.requests.conditions.condition import JobConditions
-from hvgui.requests.vms.import_and_clone import ImportVm
+from collections.abc import Callable
 
-IMPORT: JobConditions[ImportVm] = JobConditions("Import", (ImportVm,), ())
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.gaps import Topic
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.rules.vm_hardware import is_imported
+from hvgui.cluster.values.ids import NodeId
+from hvgui.requests.checks.import_checks import node_problems
+from hvgui.requests.checks.incoming_vm import without_saved_memory
+from hvgui.requests.checks.start_checks import switch_problems
+from hvgui.requests.conditions.condition import Condition, Fix, Handling, JobConditions
+from hvgui.requests.core.problems import Problem, blockers
+from hvgui.requests.vms.import_and_clone import CloneVm, ImportVm
+
+ImportRequest = ImportVm | CloneVm
+
+
+def _exported_vm(cluster: Cluster, request: ImportRequest) -> VirtualMachine:
+    if isinstance(request, CloneVm):
+        return cluster.vms[request.vm]
+    return request.machine
+
+
+def _is_copy(cluster: Cluster, request: ImportRequest) -> bool:
+    return isinstance(request, CloneVm) or request.incoming(cluster).is_copy
+
+
+def _can_have_tpm(cluster: Cluster, request: ImportRequest) -> bool:
+    return _exported_vm(cluster, request).generation == 2
+
+
+def _only_the_script_knows(sentence: str) -> Callable[[Cluster, ImportRequest], str]:
+    """Return `why_unknown` for a fact that no inventory has. A lab of one's own has nothing hidden."""
+
+    def why_unknown(cluster: Cluster, _request: ImportRequest) -> str:
+        if is_imported(cluster):
+            return f"{sentence} The script checks this before it imports anything."
+        return ""
+
+    return why_unknown
+
+
+def _why_version_is_unknown(cluster: Cluster, request: ImportRequest) -> str:
+    if isinstance(request, ImportVm) and request.export.is_foreign and is_imported(cluster):
+        return "The files of another hypervisor have no configuration version."
+    return ""
+
+
+def _why_identities_are_unknown(_cluster: Cluster, _request: ImportRequest) -> str:
+    return (
+        "The copy gets its own ID and MAC addresses. Its disks keep their IDs, its BIOS GUID may stay, and applying "
+        "an imported checkpoint brings the original back."
+    )
+
+
+def _why_tpm_is_unknown(cluster: Cluster, request: ImportRequest) -> str:
+    if not is_imported(cluster):
+        return ""
+    if _exported_vm(cluster, request).tpm_guardians:
+        if any(node.tpm_certificates is None for node in cluster.nodes.values()):
+            return "The certificates of some nodes weren't read."
+        return ""
+    if isinstance(request, ImportVm):
+        return "hvgui can't tell from an export whether the VM has a virtual TPM."
+    for gap in cluster.gaps.gaps:
+        is_about_tpms = gap.topic in (Topic.VIRTUAL_TPMS, Topic.UNMATCHED_TPMS)
+        if is_about_tpms and (request.vm in gap.vms or not gap.vms):
+            return "The original's virtual TPM wasn't read."
+    return ""
+
+
+# Fixes
+
+
+def _on_node(request: ImportRequest, node: NodeId) -> ImportRequest:
+    if isinstance(request, CloneVm):
+        return replace(request, to=node)
+    return replace(request, machine=replace(request.machine, owner=node))
+
+
+def _use_another_node(cluster: Cluster, request: ImportRequest, problem: Problem) -> Fix | None:
+    vm = request.incoming(cluster).vm
+    for node in sorted(cluster.nodes, key=cluster.free_bytes_on, reverse=True):
+        # The whole check reads all VMs, so it's only made for one likely node.
+        is_unfit = any(node_problems(cluster, vm, node)) or blockers(switch_problems(cluster, vm, node))
+        if node == vm.owner or is_unfit or not cluster.nodes[node].is_up:
+            continue
+        moved = _on_node(request, node)
+        remaining = moved.check(cluster)
+        if blockers(remaining) or any(other.code == problem.code for other in remaining):
+            return None
+        return Fix(f"Use {cluster.nodes[node].name}", instead=moved)
+    return None
+
+
+def _make_it_fit(cluster: Cluster, request: ImportRequest, problem: Problem) -> Fix | None:
+    if fix := _use_another_node(cluster, request, problem):
+        return fix
+    if problem.code == "too-few-processors":
+        processors = cluster.logical_processors_of(request.incoming(cluster).vm.owner)
+        return Fix(f"Reduce processors to {processors}", instead=replace(request, processors=processors))
+    if problem.code == "will-not-start":
+        return Fix("Leave it off", instead=replace(request, then_start=False))
+    return None
+
+
+def _discard_memory(_cluster: Cluster, request: ImportRequest, _problem: Problem) -> Fix | None:
+    if isinstance(request, CloneVm):
+        return None
+    return Fix("Discard the saved memory", instead=replace(request, machine=without_saved_memory(request.machine)))
+
+
+def _avoid_a_twin(cluster: Cluster, request: ImportRequest, _problem: Problem) -> Fix | None:
+    incoming = request.incoming(cluster)
+    if not incoming.is_twin:
+        return None
+    if request.connect_anyway:
+        return Fix("Keep it disconnected", instead=replace(request, connect_anyway=False))
+    if incoming.vm.guest.is_domain_controller:
+        return None
+    if isinstance(request, CloneVm):
+        return Fix("Generalize the guest", instead=replace(request, generalised=True))
+    guest = replace(request.machine.guest, identity="", computer_name="")
+    machine = replace(without_saved_memory(request.machine), guest=guest)
+    return Fix("Generalize the guest", instead=replace(request, machine=machine))
+
+
+_CONDITIONS: tuple[Condition[ImportRequest], ...] = (
+    Condition(
+        "I1",
+        "The node supports the configuration version",
+        Handling.REFUSES,
+        "Select another node, or create a new VM with the disks.",
+        codes=("vm-version", "old-vm-version"),
+        why_unknown=_why_version_is_unknown,
+        fix=_use_another_node,
+    ),
+    Condition(
+        "I2",
+        "The node has the virtual switches",
+        Handling.REFUSES,
+        "Select a network for each adapter, or another node.",
+        codes=("no-switch", "missing-switch"),
+        fix=_use_another_node,
+    ),
+    Condition(
+        "I3",
+        "All disks and their parents are there",
+        Handling.REFUSES,
+        "Complete the export. Pass-through disks and local ISO files are left out.",
+        codes=("missing-disk", "no-parent", "pass-through"),
+    ),
+    Condition(
+        "I4",
+        "The node has enough processors and memory, also for the checkpoints",
+        Handling.REFUSES,
+        "Select a larger node, or fewer processors.",
+        codes=("too-few-processors", "node-too-small", "will-not-start"),
+        fix=_make_it_fit,
+    ),
+    Condition(
+        "I5",
+        "No saved memory makes it resume as the original",
+        Handling.WARNS,
+        "Discard the saved memory.",
+        codes=("saved-memory",),
+        fix=_discard_memory,
+    ),
+    Condition(
+        "I6",
+        "The guest is generalized before it's connected",
+        Handling.WARNS,
+        "Generalize it. Until then, it stays off the network.",
+        codes=("not-generalised", "copied-controller"),
+        applies=_is_copy,
+        fix=_avoid_a_twin,
+    ),
+    Condition(
+        "I7",
+        "Nothing else that identifies the original matters",
+        Handling.WARNS,
+        "Check software that relies on disk IDs, the BIOS GUID or the TPM.",
+        codes=("copied-tpm", "mac-taken"),
+        applies=_is_copy,
+        why_unknown=_why_identities_are_unknown,
+    ),
+    Condition(
+        "I8",
+        "The nodes can unlock a virtual TPM",
+        Handling.WARNS,
+        "Import its certificates with their private keys on all nodes.",
+        codes=("no-tpm-certificates",),
+        applies=_can_have_tpm,
+        why_unknown=_why_tpm_is_unknown,
+    ),
+    Condition(
+        "I9",
+        "The folder is empty, and its volume has room",
+        Handling.REFUSES,
+        "Enter another name, or select another volume.",
+        codes=("folder-in-use", "file-exists", "same-file-name", "no-room", "no-room-meanwhile", "little-room"),
+        why_unknown=_only_the_script_knows("Files that belong to no VM aren't read."),
+    ),
+    Condition(
+        "I10",
+        "It gets its own name, folder and role instead of Hyper-V's defaults",
+        Handling.REFUSES,
+        "Enter a name that no VM has.",
+        codes=("name-taken", "id-taken"),
+    ),
+    Condition(
+        "I11",
+        "The node can read the right export, and no VM uses its files",
+        Handling.PREVENTS,
+        "Export the VM to a Cluster Shared Volume first.",
+        codes=("foreign-format", "new-id-in-place"),
+        applies=lambda _cluster, request: isinstance(request, ImportVm),
+        why_unknown=_only_the_script_knows("hvgui has read the export on this computer, not on the node."),
+    ),
+    Condition(
+        "I12",
+        "No earlier try has left a planned VM or files",
+        Handling.PREVENTS,
+        "Remove what the script names.",
+        why_unknown=_only_the_script_knows("Planned VMs aren't read."),
+    ),
+)
+
+IMPORT: JobConditions[ImportRequest] = JobConditions("Import", (ImportVm, CloneVm), _CONDITIONS)

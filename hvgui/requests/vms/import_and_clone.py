@@ -10,58 +10,32 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.labels import label
 from hvgui.cluster.records.storage import DiskKind, VirtualDisk, content_mark
 from hvgui.cluster.records.tasks import TaskKind
-from hvgui.cluster.records.vm_settings import Clients, MoveType, NetworkAdapter
-from hvgui.cluster.records.vms import FailoverPolicy, Priority, VirtualMachine, VmState, computer_name_of, identity_of
+from hvgui.cluster.records.vm_settings import Clients
+from hvgui.cluster.records.vms import VirtualMachine, VmState, computer_name_of, identity_of
 from hvgui.cluster.rules.guests import system_of
-from hvgui.cluster.rules.switches import switch_name
 from hvgui.cluster.rules.versions import exports_running_vms
 from hvgui.cluster.values.ids import LunId, NodeId, VmId, VolumeId
 from hvgui.cluster.values.names import unique_name
 from hvgui.cluster.values.units import one_line
 from hvgui.requests.cancel import CancelRequest
 from hvgui.requests.checks.disk_plan import extension, lun_root, shared_file_name
+from hvgui.requests.checks.import_checks import import_problems
+from hvgui.requests.checks.incoming_vm import ExportFacts, IncomingVm, free_folder
 from hvgui.requests.checks.new_vm_checks import machine_problems
-from hvgui.requests.checks.real_faults import real_room_problems
 from hvgui.requests.core.powershell import (
     HAS_FILE,
-    NOTHING,
-    REMOVE_FILE,
     asked,
     comment,
-    get_drive,
     get_vm,
     in_hyper_v_manager,
-    indented,
     is_2012,
-    is_2016,
-    is_on_share,
-    on_host,
-    quoted,
     steps,
     stop_if,
     where_name_is,
-    with_path,
-    without_checkpoints,
 )
-from hvgui.requests.core.problems import Problem, blockers, warning
+from hvgui.requests.core.problems import Problem, warning
 from hvgui.requests.core.request import FreeVmRequest, Request, node_name, vm_name
-from hvgui.requests.failover.failover_policy import SetFailoverPolicy, SetMoveType, SetOwners
-from hvgui.requests.failover.fault_domains import SetPreferredSite
-from hvgui.requests.failover.resiliency import SetVmResiliency
-
-START_NEW = "Get-VM -Id $new.Id -ComputerName $new.ComputerName | Start-VM"
-"""Starts the VM that was imported."""
-
-
-_SWITCH_NOT_FOUND = 33012
-"""The message of Compare-VM for an adapter whose switch the host lacks. Import-VM refuses such a VM."""
-
-_MAKE_DYNAMIC = (
-    "Where-Object { -not $_.DynamicMacAddressEnabled }"
-    " | ForEach-Object { $_ | Set-VMNetworkAdapter -DynamicMacAddress }"
-)
-_LAST_XML_VERSION = 5.0
-"""VMs of later configuration versions have a .vmcx file."""
+from hvgui.requests.vms.import_script import SYSPREP, import_script, in_export_folder
 
 
 class ImportVm(Request, frozen=True, tag="import-vm"):
@@ -75,137 +49,40 @@ class ImportVm(Request, frozen=True, tag="import-vm"):
     """Whether the files are copied to their locations, which takes time. False: they are already there."""
     then_start: bool = False
     """The VM is started once its files are complete."""
+    connect_anyway: bool = False
+    """A copy that isn't generalized is connected too. By default it stays off the network."""
+    processors: int | None = None
+    """The number of virtual processors. None: as in the export."""
+    export: ExportFacts = ExportFacts()
 
     def title(self, cluster: Cluster) -> str:
         del cluster
         return f"Import {one_line(self.machine.name)[:100]}"
 
+    def incoming(self, cluster: Cluster) -> IncomingVm:
+        """Return the VM that this brings into the cluster."""
+        del cluster
+        return IncomingVm(
+            planned=self.machine,
+            export=self.export,
+            is_copy=self._has_new_id(),
+            copies_files=self.copies,
+            then_start=self.then_start,
+            connect_anyway=self.connect_anyway,
+            processors=self.processors,
+        )
+
+    def _has_new_id(self) -> bool:
+        if self.export.guid:
+            return self.export.guid.lower() != self.machine.guid.lower()
+        # Without the export's ID, only the guest tells that this is a copy.
+        return self.copies and identity_of(self.machine) != self.machine.guid.lower()
+
     def check(self, cluster: Cluster) -> tuple[Problem, ...]:
-        return _arrival_problems(cluster, self.machine, then_start=self.then_start)
+        return _arrival_problems(cluster, self.incoming(cluster))
 
     def powershell(self, cluster: Cluster) -> str:
-        """See Request.powershell. The lab doesn't know where the real cluster finds the export."""
-        machine = self.machine
-        folder, node = home_folder(cluster, machine), node_name(cluster, machine.owner)
-        if not is_2012(cluster) or any(disk.lun is not None for disk in machine.disks):
-            step = "Copy the virtual machine" if self.copies else "Move or restore the virtual machine"
-            text = f"In Hyper-V Manager on {node}, import the folder of {machine.name} and select '{step}'."
-            return comment(f"{text} Then add it to the cluster." if machine.highly_available else text)
-        known = any(vm.guid.lower() == machine.guid.lower() for vm in cluster.vms.values())
-        how = f" -Copy {copied_to(folder)}" if self.copies else ""
-        # Hyper-V refuses an ID only if the same node has it.
-        every = (
-            "Get-ClusterNode | Where-Object { $_.State -ne 'Down' } | ForEach-Object { Get-VM -ComputerName $_.Name }"
-        )
-        own_id = steps(
-            "$id = $files[0] -replace '.*\\\\|\\.\\w+$', ''",
-            f"$isTaken = [bool] ({every} | Where-Object {{ $_.Id -eq $id }})",
-            "" if self.copies else stop_if("$isTaken", "The cluster already has a VM with the ID of the export."),
-        )
-        is_new = self.copies and bool(machine.guest.identity or known)
-        how += " -GenerateNewId" if is_new else " -GenerateNewId:$isTaken" if self.copies else ""
-        no_switch = f"$report.Incompatibilities | Where-Object {{ $_.MessageId -eq {_SWITCH_NOT_FOUND} }}"
-        files = "Get-ChildItem -LiteralPath $args[0] | ForEach-Object { $_.FullName }"
-        inside = "($ExportFolder + '\\Virtual Machines')"
-        is_local = "$ExportFolder -notlike '?:\\ClusterStorage\\*' -and $ExportFolder -notlike '\\\\*'"
-        return steps(
-            asked("ExportFolder", f"The folder with the export of {machine.name}, as {node} reaches it"),
-            stop_if(is_local, "A clustered VM can only be registered on a Cluster Shared Volume or a file share.")
-            if machine.highly_available and not self.copies
-            else "",
-            *_in_export_folder(quoted(node), "$files", files, inside),
-            "$files = @($files | Where-Object { $_ -match '\\.(vmcx|xml)$' })",
-            stop_if("$files.Count -ne 1", "The folder Virtual Machines of the export must contain exactly one VM."),
-            "" if is_new else own_id,
-            f"$report = Compare-VM -Path $files[0]{how} {on_host(cluster, machine.owner)}",
-            f"{no_switch} | ForEach-Object {{ Disconnect-VMNetworkAdapter -VMNetworkAdapter $_.Source }}",
-            "$new = Import-VM -CompatibilityReport $report",
-            f"$new | Rename-VM -NewName {quoted(machine.name)}",
-            *(
-                f"$new | Get-VMNetworkAdapter | Select-Object -Index {number} | {_connection(cluster, adapter)}"
-                for number, adapter in enumerate(machine.adapters)
-            ),
-            # Import-VM keeps a static address, which the original still has.
-            *(
-                f"$new | Get-VMNetworkAdapter | Select-Object -Index {number} | {_MAKE_DYNAMIC}"
-                for number, adapter in enumerate(machine.adapters)
-                if not adapter.mac and (is_new or adapter.static_mac)
-            ),
-            settled(cluster, machine, moves_disks=self.copies),
-            START_NEW if self.then_start else "",
-        )
-
-
-def _in_export_folder(host: str, variable: str, command: str, path: str) -> tuple[str, ...]:
-    """Return the lines that keep the output of a command on a path in `$ExportFolder`, which may be a file share."""
-    return (
-        f"if ($ExportFolder -like '\\\\*') {{ {variable} = {with_path('', command, path, is_share=True)} }}",
-        f"else {{ {variable} = {with_path(host, command, path)} }}",
-    )
-
-
-def _connection(cluster: Cluster, adapter: NetworkAdapter) -> str:
-    switch = switch_name(cluster, adapter)
-    return f"Connect-VMNetworkAdapter -SwitchName {quoted(switch)}" if switch else "Disconnect-VMNetworkAdapter"
-
-
-def home_folder(cluster: Cluster, machine: VirtualMachine) -> str:
-    """Return the folder for the files of a new VM: that of its first disk, or else one that every node can access."""
-    first = next((disk.path for disk in machine.disks if "\\" in disk.path), "")
-    root = next((volume.path for volume in cluster.volumes.values() if machine.highly_available), "D:\\Hyper-V")
-    return first.rpartition("\\")[0] or f"{root}\\{machine.name}"
-
-
-def copied_to(folder: str) -> str:
-    """Return the parameters of Import-VM that put all files into one folder. By default they go to a local disk."""
-    kinds = ("VirtualMachinePath", "SnapshotFilePath", "SmartPagingFilePath", "VhdDestinationPath")
-    return " ".join(f"-{kind} {quoted(folder)}" for kind in kinds)
-
-
-def settled(cluster: Cluster, machine: VirtualMachine, *, moves_disks: bool = True) -> str:
-    """Return the commands that finish the imported VM in `$new`. They move disks that belong outside its folder, and
-    create its role.
-    """
-    folder = home_folder(cluster, machine).lower()
-    found = []
-    for disk in machine.disks if moves_disks else ():
-        there = disk.path.rpartition("\\")[0]
-        if there and there.lower() != folder:
-            target = quoted(f"{there}\\") + " + ($file -replace '.*\\\\', '')"
-            found += [
-                f"$drive = {get_drive('$new', disk.slot)}",
-                "$file = [string] $drive.Path",
-                f"$new | Move-VMStorage -Vhds @{{ SourceFilePath = $file; DestinationFilePath = {target} }}",
-            ]
-    if machine.highly_available:
-        found += [
-            f"Add-ClusterVirtualMachineRole -VMId $new.Id -Name {quoted(machine.name)}",
-            *_policy(cluster, machine),
-        ]
-    return steps(*found)
-
-
-def _policy(cluster: Cluster, machine: VirtualMachine) -> tuple[str, ...]:
-    """Return the commands that give a new role the owners, the policy and the other settings that it has in the lab."""
-    vm = VmId(cluster.last_vm_id + 1)
-    policy = SetFailoverPolicy(vm, machine.failover, machine.anti_affinity, priority=machine.priority)
-    owners = SetOwners(vm, machine.preferred_owners, machine.possible_owners)
-    differs: dict[Request, bool] = {
-        policy: policy != SetFailoverPolicy(vm),
-        owners: owners != SetOwners(vm),
-        SetMoveType(vm, machine.move_type): machine.move_type is not MoveType.LIVE,
-        SetVmResiliency(vm, machine.resiliency_seconds): bool(machine.resiliency_seconds),
-        SetPreferredSite(machine.preferred_site, vm): bool(machine.preferred_site),
-    }
-    wishes = [wish for wish, is_needed in differs.items() if is_needed]
-    if not wishes:
-        return ()
-    later = cluster.fork()
-    usual = replace(
-        machine, id=vm, role="", preferred_owners=(), possible_owners=None, anti_affinity=(), preferred_site=""
-    )
-    later.put(replace(usual, failover=FailoverPolicy(), priority=Priority.MEDIUM, resiliency_seconds=0.0))
-    return tuple(text for one in wishes if (text := one.powershell(later)) != NOTHING)
+        return import_script(cluster, self.incoming(cluster))
 
 
 class CancelImport(CancelRequest, frozen=True, tag="cancel-import"):
@@ -251,7 +128,7 @@ class RecordExport(Request, frozen=True, tag="record-export"):
             asked("ExportFolder", f"The folder to export {vm_name(cluster, self.vm)} to, as its node reaches it"),
             f"$vm = {get_vm(cluster, self.vm)}",
             f"{export if self.snapshot_name else '$vm | Export-VM'} -Path $ExportFolder",
-            *_in_export_folder("$vm.ComputerName", "$isThere", HAS_FILE, made),
+            *in_export_folder("$vm.ComputerName", "$isThere", HAS_FILE, made),
             stop_if("-not $isThere", "The export isn't in its folder."),
         )
 
@@ -272,6 +149,27 @@ class CloneVm(FreeVmRequest, frozen=True, tag="clone-vm"):
     """The guest gets a computer name and a SID of its own (sysprep); else it has those of the original."""
     then_start: bool = False
     """The copy is started once its files are complete."""
+    connect_anyway: bool = False
+    """A copy that isn't generalized is connected too. By default it stays off the network."""
+    processors: int | None = None
+    """The number of virtual processors. None: that of the original."""
+
+    def has_its_objects(self, cluster: Cluster) -> bool:
+        """Return whether the original and the location exist, as `incoming` requires."""
+        return self.vm in cluster.vms and not self._missing_home(cluster)
+
+    def incoming(self, cluster: Cluster) -> IncomingVm:
+        """Return the VM that this brings into the cluster."""
+        original = cluster.vms[self.vm]
+        return IncomingVm(
+            planned=cloned(cluster, self),
+            export=ExportFacts(original.guid, original.name),
+            is_copy=True,
+            original=original,
+            then_start=self.then_start,
+            connect_anyway=self.connect_anyway,
+            processors=self.processors,
+        )
 
     def title(self, cluster: Cluster) -> str:
         return f"Copy {vm_name(cluster, self.vm)} as {self.name[:100]}"
@@ -280,7 +178,7 @@ class CloneVm(FreeVmRequest, frozen=True, tag="clone-vm"):
         why_not = self._why_not(cluster, vm)
         if why_not is not None:
             return (why_not,)
-        return (*_arrival_problems(cluster, cloned(cluster, self), then_start=self.then_start), *memory_warnings(vm))
+        return (*_arrival_problems(cluster, self.incoming(cluster)), *memory_warnings(vm))
 
     def _why_not(self, cluster: Cluster, vm: VirtualMachine) -> Problem | None:
         """Return what prevents the clone: the original, the node or the location."""
@@ -303,44 +201,9 @@ class CloneVm(FreeVmRequest, frozen=True, tag="clone-vm"):
 
     def powershell(self, cluster: Cluster) -> str:
         """See Request.powershell. No cmdlet clones a VM: an export and an import with a new ID do."""
-        vm = cluster.vms.get(self.vm)
-        copy = None if vm is None or self._missing_home(cluster) else cloned(cluster, self)
-        # Two nodes can't pass an export on a local disk, and the lab doesn't know the drive letter of a LUN.
-        if (
-            vm is None
-            or copy is None
-            or not is_2012(cluster)
-            or any(disk.lun is not None or disk.local_node not in (None, vm.owner) for disk in copy.disks)
-        ):
-            there = "" if self.to is None else f" on {node_name(cluster, self.to)}"
-            step = f"Export it. Then import the export{there} as a copy with a new ID, and rename it to {self.name}."
-            return in_hyper_v_manager(cluster, self.vm, step)
-        folder = home_folder(cluster, copy)
-        ending = "vmcx" if is_2016(cluster) and not 0.0 < vm.version <= _LAST_XML_VERSION else "xml"
-        remove = f"if ({HAS_FILE}) {{ {REMOVE_FILE} -Recurse }}"
-        is_share = is_on_share(folder)
-        return steps(
-            f"$vm = {get_vm(cluster, vm.id)}",
-            f"$node = {quoted(node_name(cluster, copy.owner))}",
-            f"$export = {quoted(f'{folder} export ')} + [guid]::NewGuid()",
-            "try {",
-            *indented(
-                "$vm | Export-VM -Path $export",
-                f"$file = '{{0}}\\{{1}}\\Virtual Machines\\{{2}}.{ending}' -f $export, $vm.Name, $vm.Id",
-                f"$new = Import-VM -Path $file -Copy -GenerateNewId {copied_to(folder)} -ComputerName $node",
-                f"$new | Rename-VM -NewName {quoted(self.name)}",
-            ),
-            "}",
-            f"finally {{ {with_path('$node', remove, '$export', is_share=is_share)} }}",
-            stop_if(with_path("$node", HAS_FILE, "$export", is_share=is_share), "The export wasn't deleted."),
-            "if ($new.State -eq 'Saved') { $new | Remove-VMSavedState }  # the export of a running VM has its memory",
-            without_checkpoints("$new"),
-            f"$new | Get-VMNetworkAdapter | {_MAKE_DYNAMIC}",
-            "$new | Get-VMDvdDrive | ForEach-Object { Set-VMDvdDrive -VMDvdDrive $_ -Path $null }" if vm.dvd else "",
-            settled(cluster, copy),
-            comment(f"Start {self.name}, run sysprep in it and let it shut down.") if self.generalised else "",
-            START_NEW if self.then_start else "",
-        )
+        if not self.has_its_objects(cluster):
+            return in_hyper_v_manager(cluster, self.vm, f"Export it, and import the export as {self.name}.")
+        return import_script(cluster, self.incoming(cluster))
 
 
 def export_problem(cluster: Cluster, vm: VirtualMachine) -> Problem | None:
@@ -382,9 +245,8 @@ def _state_problem(vm: VirtualMachine, verb: str, may_run: bool) -> Problem | No
     return Problem("wrong-state", text, "Turn it off first.")
 
 
-def _arrival_problems(cluster: Cluster, machine: VirtualMachine, *, then_start: bool) -> tuple[Problem, ...]:
-    found = tuple(dict.fromkeys(machine_problems(cluster, machine)))
-    return (*found, *real_room_problems(cluster, machine.owner)) if then_start and not blockers(found) else found
+def _arrival_problems(cluster: Cluster, incoming: IncomingVm) -> tuple[Problem, ...]:
+    return import_problems(cluster, incoming, machine_problems(cluster, incoming.vm))
 
 
 def memory_warnings(vm: VirtualMachine) -> tuple[Problem, ...]:
@@ -396,12 +258,14 @@ def memory_warnings(vm: VirtualMachine) -> tuple[Problem, ...]:
 
 
 def cloned(cluster: Cluster, wish: CloneVm) -> VirtualMachine:
-    """Return the VM that a clone request creates. The original, the node and the location must exist."""
+    """Return the VM that a clone request plans. The original, the node and the location must exist."""
     vm = cluster.vms[wish.vm]
     owner = vm.owner if wish.to is None else wish.to
     guest = replace(vm.guest, identity="", computer_name="")
     if not wish.generalised:
-        guest = replace(vm.guest, identity=identity_of(vm), computer_name=computer_name_of(vm))
+        # In a runbook, a VM that the lab has made has no ID yet.
+        identity = identity_of(vm) or vm.name
+        guest = replace(vm.guest, identity=identity, computer_name=computer_name_of(vm))
     return VirtualMachine(
         id=vm.id,
         name=wish.name,
@@ -440,6 +304,7 @@ def cloned(cluster: Cluster, wish: CloneVm) -> VirtualMachine:
         storage_pause_seconds=vm.storage_pause_seconds,
         preferred_site=vm.preferred_site,
         move_type=vm.move_type,
+        tpm_guardians=vm.tpm_guardians,
         dvd_slots=vm.dvd_slots,
         are_controllers_read=vm.are_controllers_read,
         allows_nesting=vm.allows_nesting,
@@ -486,7 +351,7 @@ def _free_path(
     cluster: Cluster,
     disk: VirtualDisk,
     home: dict[str, VolumeId | LunId | NodeId | None],
-    folder: str,
+    vm_name: str,
     taken: set[str],
 ) -> str:
     volume, lun = home["volume"], home["lun"]
@@ -497,10 +362,11 @@ def _free_path(
         root = lun_root(LunId(lun))
     stem, _, ending = (disk.path or disk.name).rpartition("\\")[2].rpartition(".")
     ending = extension(cluster) if ending.lower() not in ("vhd", "vhdx") else ending
+    folder = free_folder(cluster, f"{root}\\{vm_name}", replace(disk, **home))
     return unique_name(
-        lambda number: f"{root}\\{folder}\\{stem}-{number}.{ending}",
+        lambda number: f"{folder}\\{stem}-{number}.{ending}",
         lambda path: path.lower() in taken,
-        first=f"{root}\\{folder}\\{stem or ending}.{ending}",
+        first=f"{folder}\\{stem or ending}.{ending}",
     )
 
 
@@ -558,5 +424,4 @@ class Generalise(FreeVmRequest, frozen=True, tag="generalise"):
 
     def powershell(self, cluster: Cluster) -> str:
         """See Request.powershell. No cmdlet works in a guest without an account of that guest."""
-        tool = "C:\\Windows\\System32\\Sysprep\\sysprep.exe /generalize /oobe /shutdown"
-        return comment(f"Sign in to {vm_name(cluster, self.vm)} as an administrator and run {tool}")
+        return comment(f"Sign in to {vm_name(cluster, self.vm)} as an administrator and run {SYSPREP}")

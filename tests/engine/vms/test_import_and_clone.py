@@ -208,6 +208,13 @@ def test_clone_can_use_another_node_and_location() -> None:
     assert [problem.code for problem in away] == ["no-way"]
 
 
+def test_canceled_copy_keeps_its_name_among_the_ended_tasks() -> None:
+    copying = lab()
+    task = copying.ask(clone()).task
+    copying.ask(CancelImport(task))
+    assert copying.world.ended_tasks[task].vm_name == "COPY"
+
+
 def test_clone_merges_snapshots() -> None:
     one = lab()
     one.ask(TakeSnapshot(vm=ORIGINAL, name="before"))
@@ -222,7 +229,7 @@ def test_clone_merges_snapshots() -> None:
 
 def test_clone_duplicates_the_identity_until_generalized() -> None:
     one = Lab(storage_record(off()))
-    one.ask(clone())
+    one.ask(clone(connect_anyway=True))
     one.until_quiet()
     first, second = (one.world.cluster.vms[vm] for vm in (ORIGINAL, COPY))
     assert identity_of(first) == identity_of(second)
@@ -246,12 +253,11 @@ def test_clone_duplicates_the_identity_until_generalized() -> None:
     assert one.codes.count("identity-conflict") == 1
 
 
-def test_duplicate_guests_on_separate_networks_do_not_conflict() -> None:
+def test_copy_that_is_not_generalized_stays_off_the_network() -> None:
     one = Lab(storage_record(off()))
     one.ask(clone())
     one.until_quiet()
-    vm = one.world.cluster.vms[COPY]
-    one.world.cluster.put(replace(vm, adapters=(replace(vm.adapters[0], network=None),)))
+    assert one.world.cluster.vms[COPY].adapters[0].network is None
     for number in (ORIGINAL, COPY):
         one.ask(StartVm(vm=number))
         one.until_quiet()

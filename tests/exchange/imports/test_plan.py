@@ -140,9 +140,9 @@ def test_name_conflicts_and_chosen_locations(tmp_path: Path) -> None:
     choices = replace(COPY, volume=VOLUME2, subfolder="copies", name="WEB")
     plan = valid_plan(found, choices, cluster)
     frozen = plan.request.machine.snapshots[0].disks[1]
-    assert frozen.path == "C:\\ClusterStorage\\Volume2\\copies\\data-2.vhd"
-    assert frozen.name == "data-2.vhd"
-    assert plan.changed == ("data.vhd is renamed to data-2.vhd because a file with that name already exists.",)
+    assert frozen.path == "C:\\ClusterStorage\\Volume2\\copies-2\\data.vhd"
+    assert frozen.name == "data.vhd"
+    assert plan.changed[0].endswith("copies has other disks.")
     assert {disk.volume for disk in plan.request.machine.disks} == {VOLUME2}
     on_lun = valid_plan(found, replace(COPY, lun=OWN), cluster).request.machine.disks[0]
     assert (on_lun.lun, on_lun.volume) == (OWN, None)
@@ -346,7 +346,7 @@ def test_export_import_export_differs_only_where_it_must(
 def test_import_through_the_engine(tmp_path: Path) -> None:
     lab = world_with_snapshots()
     first = exported(lab.world.cluster, tmp_path / "first")
-    plan = valid_plan(found_in(first), replace(COPY, volume=VOLUME2), lab.world.cluster)
+    plan = valid_plan(found_in(first), replace(COPY, connect_anyway=True, volume=VOLUME2), lab.world.cluster)
     lab.ask(plan.request)
     lab.run(600)
     assert [task for task in lab.sink.tasks if task.state is not TaskState.SUCCEEDED] == []

@@ -428,7 +428,7 @@ def test_values_unknown_to_the_lab_are_mandatory_parameters() -> None:
 
 def test_clone_takes_a_fresh_export_and_removes_it_after_a_failure(real: StandInCluster) -> None:
     found = rehearsed(record_of(collected=""), CloneVm(OFF, "Copy", ID))
-    assert start(real, found, fails="Import-VM").commands == ["Export-VM", "Import-VM", "Remove-Item"]
+    assert start(real, found, fails="Import-VM").commands[-3:] == ["Import-VM", "Remove-VM", "Remove-Item"]
     assert differences(real.state(), found.before) == {}
     real.do(f"$Real.quirks.fails = ''; {CHECKPOINT}")
     assert real.run(From=1).code == 0
@@ -485,8 +485,8 @@ def test_import_never_takes_the_id_of_a_vm_on_another_node(copies: bool, real: S
     export = {f"D:\\Export\\Virtual Machines\\{ID}.vmcx": vm_state(found.cluster, imported)}
     found = found._replace(before=found.before | {"files": found.before["files"] | {"NODE2": export}})
     run = start(real, found, f"$Real.vms[3].Id = '{ID}'")
-    assert (run.code, real.state()["harm"]) == (int(not copies), [])
-    assert ("already has a VM with the ID" in run.said) != copies
+    assert (run.code, real.state()["harm"]) == (1, [])
+    assert "already has a VM with the ID" in run.said
 
 
 def test_start_order_keeps_the_boot_loader_of_the_guest(real: StandInCluster) -> None:

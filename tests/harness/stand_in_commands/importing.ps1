@@ -1,26 +1,46 @@
 # Stand-ins that export and import VMs. See ../stand_in_cluster.ps1.
+# $Real.planned has the planned VMs of Compare-VM. The quirk `incompatible` is a finding that nothing mends.
+
+function Get-Incompatibility($Planned) {
+    $node = Get-Server $Planned.ComputerName
+    foreach ($adapter in $Planned.adapters.Where({ $_.SwitchName -and -not $node.switches[$_.SwitchName] })) {
+        @{ MessageId = 33012; Message = "Could not find Ethernet switch '$($adapter.SwitchName)'." }
+    }
+    if ($Real.quirks.incompatible) { @{ MessageId = 40010; Message = $Real.quirks.incompatible } }
+}
+
+function Complete-Sysprep {
+    # What an administrator does who is asked to generalize the VM that was just imported.
+    $copy = $Real.vms[-1]
+    if ($copy.adapters.Where({ $_.SwitchName })) { $Real.harm += "$($copy.Name) was on the network before it was generalized." }
+    $copy.State = 'Off'
+}
 
 $Commands += @{
     'Export-VM' = { Add-File "$($b.Path)\$($vm.Name)\Virtual Machines\$($vm.Id).$(if ($Real.cluster.ClusterFunctionalLevel -gt 8) { 'vmcx' } else { 'xml' })" $vm.ComputerName (ConvertTo-Table $vm) }
     'Export-VMSnapshot' = { $vm = @($b.VMSnapshot)[0].vm; & $Commands['Export-VM'] }
     'Compare-VM' = {
+        if ($b.CompatibilityReport) {
+            $report = $b.CompatibilityReport
+            return @{ VM = $report.VM; bound = $report.bound; Incompatibilities = @(Get-Incompatibility $report.VM.of) }
+        }
         $node = Get-Server $b.ComputerName[0]
         $exported = (Get-Store $b.Path $node.Name)[$b.Path]
         if (-not $exported) { throw "$($node.Name) doesn't find $($b.Path)." }
         $planned = ConvertTo-Table $exported
-        $lost = $planned.adapters.Where({ $_.SwitchName -and -not $node.switches[$_.SwitchName] })
-        @{ planned = $planned; bound = $b; Incompatibilities = @(foreach ($one in $lost) { @{ MessageId = 33012; Source = New-View ([VMNetworkAdapter]) $one } }) }
+        $planned.ComputerName, $planned.role = $node.Name, $null
+        if ($b.GenerateNewId) { $planned.Id = "$(New-Guid)" }
+        if ($planned.State -ne 'Off') { $planned.State = 'Saved' }
+        $Real.planned += @($planned)
+        @{ VM = New-VmView $planned; bound = $b; Incompatibilities = @(Get-Incompatibility $planned) }
     }
     'Import-VM' = {
         $report = if ($b.CompatibilityReport) { $b.CompatibilityReport } else { & $Commands['Compare-VM'] }
-        $b, $made = $report.bound, $report.planned
-        $node = Get-Server $b.ComputerName[0]
-        foreach ($one in $made.adapters.Where({ $_.SwitchName })) { $null = Get-SwitchOn $node.Name $one.SwitchName }
-        if ($b.GenerateNewId) { $made.Id = "$(New-Guid)" }
+        $b, $made = $report.bound, $report.VM.of
+        $node = Get-Server $made.ComputerName
+        if (Get-Incompatibility $made) { throw 'Unable to import the virtual machine due to configuration errors.' }
         if ($Real.vms.Where({ $_.ComputerName -eq $node.Name }).Id -contains $made.Id) { throw 'A VM with this ID exists.' }
         if ($Real.vms.Id -contains $made.Id) { $Real.harm += 'Two VMs have the same ID.' }
-        $made.ComputerName, $made.role = $node.Name, $null
-        if ($made.State -ne 'Off') { $made.State = 'Saved' }
         if ($b.Copy) {
             $made.ConfigurationLocation = if ($b.VirtualMachinePath) { $b.VirtualMachinePath } else { 'C:\ProgramData' }
             foreach ($drive in $made.drives) {
@@ -29,6 +49,7 @@ $Commands += @{
                 $Real.sizes[$copy], $drive.file = $Real.sizes[$drive.file], $copy
             }
         }
+        $Real.planned = @($Real.planned.Where({ $_ -ne $made }))
         $Real.vms += $made
         New-VmView $made
     }

@@ -19,7 +19,7 @@ from hvgui.cluster.rules.switches import free_macs, macs_left
 from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
 from hvgui.cluster.values.units import GIB
 from hvgui.requests.balancing.host_rating import HostRatings
-from hvgui.requests.checks.new_vm_checks import next_id, problems_of_all
+from hvgui.requests.checks.new_vm_checks import machine_problems, next_id, problems_of_all
 from hvgui.requests.core.problems import Problem, blockers
 from hvgui.requests.vms.import_and_clone import ImportVm
 from small_cluster import CLIENTS
@@ -78,7 +78,7 @@ def _one_after_the_other(cluster: Cluster, machines: tuple[VirtualMachine, ...])
     """Return the engine's answer, and its effect."""
     world, found = cluster.fork(), []
     for machine in machines:
-        problems = ImportVm(machine=machine).check(world)
+        problems = tuple(machine_problems(world, machine))
         found.append(problems)
         if blockers(problems):
             continue

@@ -37,7 +37,7 @@ from hvgui.engine.storage.transfers import FileWriting, write
 from hvgui.requests.checks.new_vm_checks import is_unused, needs_of, next_id
 from hvgui.requests.checks.start_checks import start_problems
 from hvgui.requests.core.problems import blockers
-from hvgui.requests.vms.import_and_clone import CloneVm, Generalise, ImportVm, RecordExport, SetTemplate, cloned
+from hvgui.requests.vms.import_and_clone import CloneVm, Generalise, ImportVm, RecordExport, SetTemplate
 
 if TYPE_CHECKING:
     from hvgui.engine.state.world import World
@@ -193,15 +193,16 @@ def remove(world: World, vm: VirtualMachine, *, deletes_files: bool) -> None:
 
 @handles(ImportVm)
 def _import(world: World, request: ImportVm) -> TaskId:
+    machine = request.incoming(world.cluster).vm
     # An adapter without an address gets one from the pool of its node.
-    adapters = (adapter if adapter.mac else replace(adapter, static_mac=False) for adapter in request.machine.adapters)
-    machine = replace(request.machine, adapters=tuple(adapters))
+    adapters = (adapter if adapter.mac else replace(adapter, static_mac=False) for adapter in machine.adapters)
+    machine = replace(machine, adapters=tuple(adapters))
     return begin_import(world, machine, TaskKind.IMPORT, copies=request.copies, then_start=request.then_start)
 
 
 @handles(CloneVm)
 def _clone(world: World, request: CloneVm) -> TaskId:
-    return begin_import(world, cloned(world.cluster, request), TaskKind.CLONE, then_start=request.then_start)
+    return begin_import(world, request.incoming(world.cluster).vm, TaskKind.CLONE, then_start=request.then_start)
 
 
 @handles(RecordExport)

@@ -1,0 +1,99 @@
+"""What a step checks before it imports or copies a VM, and what it names after a failure."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.rules.switches import switch_name
+from hvgui.exchange.runbook.check_tables import LEFT_BEHIND, NEEDS, VM_STATE_NEEDS
+from hvgui.exchange.runbook.checks import left_if
+from hvgui.requests.checks.incoming_vm import IncomingVm, folder_of
+from hvgui.requests.core.powershell import quoted, quoted_list
+from hvgui.requests.core.request import node_name
+from hvgui.requests.vms.import_and_clone import CloneVm, ImportVm
+from hvgui.requests.vms.import_script import export_ids, home_folder, is_by_hand, temporary_export
+
+
+def _scripted(request: ImportVm | CloneVm, cluster: Cluster) -> IncomingVm | None:
+    """Return the incoming VM, unless a person imports it."""
+    if isinstance(request, CloneVm) and not request.has_its_objects(cluster):
+        return None
+    incoming = request.incoming(cluster)
+    if is_by_hand(cluster, incoming):
+        return None
+    return incoming
+
+
+def _own_folders(cluster: Cluster, incoming: IncomingVm) -> list[str]:
+    """Return the folders that only this step writes to. A restored VM may return to a folder that others share."""
+    if not incoming.is_copy:
+        return []
+    folders = [home_folder(cluster, incoming.vm), *map(folder_of, incoming.vm.disks)]
+    if incoming.original is not None:
+        folders.append(temporary_export(cluster, incoming.vm))
+    return list(dict.fromkeys(filter(None, folders)))
+
+
+@NEEDS.register(ImportVm)
+def _export_is_the_right_one(request: ImportVm, cluster: Cluster) -> Iterator[str]:
+    incoming = _scripted(request, cluster)
+    if incoming is None:
+        return
+    node = quoted(node_name(cluster, incoming.vm.owner))
+    check = f"Assert-Export {node} $ExportFolder {quoted(incoming.export.name or incoming.vm.name)}"
+    if incoming.export.guid:
+        check += f" -Id {export_ids(cluster, incoming)}"
+    yield check
+    yield f"Assert-NoVMUses {node} $ExportFolder"
+    if incoming.copies_files:
+        yield f"Assert-ImportFits {quoted(home_folder(cluster, incoming.vm))} (Get-FolderSize {node} $ExportFolder)"
+
+
+@VM_STATE_NEEDS.register(CloneVm)
+def _export_and_copy_fit(request: CloneVm, cluster: Cluster, _original: VirtualMachine) -> Iterator[str]:
+    if incoming := _scripted(request, cluster):
+        folder = quoted(home_folder(cluster, incoming.vm))
+        yield f"Assert-ImportFits {folder} (2 * (Get-DiskFilesSize $vm) + $vm.MemoryAssigned)"
+
+
+@NEEDS.register(ImportVm, CloneVm)
+def _destination_is_ready(request: ImportVm | CloneVm, cluster: Cluster) -> Iterator[str]:
+    incoming = _scripted(request, cluster)
+    if incoming is None:
+        return
+    vm = incoming.vm
+    node = quoted(node_name(cluster, vm.owner))
+    yield f"Assert-NoPlannedVM {node} {quoted(vm.name)}"
+    if vm.highly_available:
+        yield f"Assert-NoRoleNamed {quoted(vm.name)}"
+    if folders := _own_folders(cluster, incoming):
+        yield f"Assert-NoVMUses {node} {quoted_list(folders)}"
+    for folder in folders:
+        yield f"Assert-EmptyFolder {node} {quoted(folder)}"
+    for disk in vm.disks:
+        if incoming.copies_files and folder_of(disk) not in ("", home_folder(cluster, vm)):
+            yield f"Assert-ImportFits {quoted(folder_of(disk))} {disk.file_bytes}"
+    switches = [switch_name(cluster, adapter) for adapter in vm.adapters]
+    if any(switches):
+        yield f"Assert-HasSwitch {node} {quoted_list(filter(None, switches))}"
+
+
+@LEFT_BEHIND.register(ImportVm, CloneVm)
+def _what_is_left(request: ImportVm | CloneVm, cluster: Cluster) -> Iterator[str]:
+    incoming = _scripted(request, cluster)
+    if incoming is None:
+        return
+    vm = incoming.vm
+    node = node_name(cluster, vm.owner)
+    unfinished = f"The VM {vm.name} on {node}, which may lack its role and its networks."
+    if incoming.is_generalized:
+        unfinished += " Don't connect it before it's generalized."
+    yield left_if(f"Get-VMCount {quoted(vm.name)}", unfinished)
+    # A planned VM has the original's name at first.
+    for name in dict.fromkeys((vm.name, incoming.export.name or vm.name)):
+        yield left_if(f"Get-PlannedVM {quoted(node)} {quoted(name)}", f"A planned VM named {name} on {node}.")
+    if incoming.copies_files:
+        for folder in _own_folders(cluster, incoming) or [home_folder(cluster, vm)]:
+            yield left_if(f"Get-FolderFile {quoted(node)} {quoted(folder)}", f"Files of {vm.name} in {folder}.")

@@ -1,0 +1,226 @@
+"""Checks an import or a copy, beyond what `new_vm_checks.py` asks of every new VM."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Mapping
+
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.snapshots import shown
+from hvgui.cluster.records.vms import VirtualMachine, VmState, computer_name_of, has_sid
+from hvgui.cluster.releases.profiles import in_terms_of
+from hvgui.cluster.rules.vm_hardware import is_imported
+from hvgui.cluster.rules.volume_space import StoragePlace
+from hvgui.cluster.values.ids import NodeId
+from hvgui.cluster.values.units import format_compared_bytes
+from hvgui.requests.checks.disk_plan import free_bytes
+from hvgui.requests.checks.host_needs import TPM_STORE, can_unlock_tpm
+from hvgui.requests.checks.host_rules import release_problems, size_problems
+from hvgui.requests.checks.incoming_vm import IncomingVm, file_in_folder, folder_of
+from hvgui.requests.checks.migration_checks import processor_problems
+from hvgui.requests.checks.new_vm_checks import Home, all_disks, needs_of, next_id
+from hvgui.requests.checks.real_faults import real_room_problems
+from hvgui.requests.checks.start_checks import start_problems
+from hvgui.requests.checks.volume_choice import volume_option
+from hvgui.requests.core.problems import Problem, blockers, vm_names, warning
+from hvgui.requests.core.request import node_names
+
+_NEW_VM_INSTEAD = "Create a new VM with copies of its disks there."
+
+
+def import_problems(cluster: Cluster, incoming: IncomingVm, of_new_vm: Iterable[Problem]) -> tuple[Problem, ...]:
+    """Return all problems of an import or a copy. `of_new_vm` are those that it has as any new VM."""
+    problems = tuple(dict.fromkeys(of_new_vm))
+    if incoming.is_copy:
+        # What is said below also knows whether the copy is connected.
+        problems = tuple(problem for problem in problems if problem.code != "not-generalised")
+    if incoming.processors is not None and incoming.processors < 1:
+        text = f"Can't give {incoming.vm.name} {incoming.processors} virtual processors."
+        return (Problem("figures", text, "Enter at least 1."),)
+    if blockers(problems):
+        return problems
+    return (
+        *node_problems(cluster, incoming.vm, incoming.vm.owner),
+        *_folder_problems(cluster, incoming),
+        *_real_cluster_problems(cluster, incoming),
+        *space_problems(cluster, needs_of(incoming.vm)),
+        *_start_problems(cluster, incoming),
+        *_tpm_problems(cluster, incoming.vm),
+        *_saved_memory_problems(cluster, incoming),
+        *_identity_problems(incoming),
+        *_left_out_problems(incoming),
+        *mobility_problems(cluster, incoming.vm),
+        *problems,
+    )
+
+
+def node_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> Iterator[Problem]:
+    """Check that a node supports the VM's version and is large enough for it, also as it is in its checkpoints."""
+    node = cluster.nodes[to]
+    yield from (problem for problem in release_problems(cluster, vm, to) if problem.code == "vm-version")
+    yield from size_problems(cluster, vm, to)
+    if vm.memory.settings.startup_bytes > node.memory_bytes:
+        installed, needed = format_compared_bytes(node.memory_bytes, vm.memory.settings.startup_bytes)
+        text = f"Can't import {vm.name} because it has {needed} of memory, and {node.name} has {installed} in all."
+        yield Problem("node-too-small", text, "Select a larger node, or give the original less memory first.")
+    for checkpoint in shown(vm.snapshots):
+        has_more_processors = checkpoint.vcpus > cluster.logical_processors_of(to)
+        has_more_memory = checkpoint.memory.settings.startup_bytes > node.memory_bytes
+        if has_more_processors or has_more_memory:
+            term = in_terms_of(cluster.profile, "snapshot")
+            text = (
+                f"Can't import {vm.name} because its {term} '{checkpoint.name}' has more processors or memory than "
+                f"{node.name}."
+            )
+            yield Problem("node-too-small", text, f"Select a larger node, or export it without this {term}.")
+
+
+def _folder_problems(cluster: Cluster, incoming: IncomingVm) -> Iterator[Problem]:
+    if not incoming.is_copy or not incoming.copies_files:
+        return
+    disks_by_folder = {folder_of(disk): disk for disk in all_disks(incoming.vm)}
+    for folder, disk in disks_by_folder.items():
+        if other_file := file_in_folder(cluster, folder, disk):
+            text = f"Can't store {incoming.vm.name} in {folder}, because that folder already contains {other_file}."
+            yield Problem("folder-in-use", text, "Enter another name, so that the copy has a folder of its own.")
+
+
+def why_hyper_v_cannot(incoming: IncomingVm) -> Problem | None:
+    """Return a warning if only a lab can import the VM in this way. Its script is then a step by hand."""
+    export, name = incoming.export, incoming.planned.name
+    if export.is_foreign:
+        text = f"A real cluster can't import {name}, because its files aren't an export of Hyper-V."
+        return warning("foreign-format", text, "Convert its disks, and create a new VM with them there.")
+    if export.unsupported_version:
+        text = f"A real cluster can't import {name}, because its version, {export.unsupported_version:.1f}, is too old."
+        return warning("old-vm-version", text, _NEW_VM_INSTEAD)
+    if export.has_equal_file_names:
+        text = f"A real cluster can't import {name}, because two of its files have the same name."
+        return warning("same-file-name", text, _NEW_VM_INSTEAD)
+    if incoming.is_copy and not incoming.copies_files:
+        text = f"A real cluster can't give {name} a new ID without copying its files."
+        return warning("new-id-in-place", text, "Import it as a copy there.")
+    return None
+
+
+def _real_cluster_problems(cluster: Cluster, incoming: IncomingVm) -> Iterator[Problem]:
+    if not is_imported(cluster):
+        return
+    if problem := why_hyper_v_cannot(incoming):
+        yield problem
+    vm = incoming.vm
+    if not incoming.copies_files or not vm.disks or vm.disks[0].volume is None:
+        return
+    volume = cluster.volumes[vm.disks[0].volume]
+    room_bytes = free_bytes(cluster, volume.id, None)
+    if peak_bytes(incoming) > room_bytes:
+        free, needed = format_compared_bytes(room_bytes, peak_bytes(incoming))
+        text = f"The real cluster needs {needed} on {volume.name} while it copies {vm.name}, and {free} is free."
+        yield warning("no-room-meanwhile", text, "Select another volume, or free some space.")
+
+
+def space_problems(cluster: Cluster, needs: Mapping[Home, int]) -> Iterator[Problem]:
+    """Warn of each volume that would be short of space with so many more bytes, by the limits of Health."""
+    for (volume, _lun), needed_bytes in needs.items():
+        if volume is None:
+            continue
+        option = volume_option(cluster, StoragePlace(volume), needed_bytes)
+        if option.concern:
+            yield warning("little-room", option.concern, "Select another volume, or extend this one.")
+        elif not option.is_known:
+            yield warning("room-not-read", f"The free space of {option.name} isn't known.", "Read the cluster again.")
+
+
+def peak_bytes(incoming: IncomingVm) -> int:
+    """Return the space that the script needs beside the first disk: all files go there first, and so does an export."""
+    files_bytes = sum(needs_of(incoming.vm).values()) + incoming.vm.saved_bytes
+    if incoming.original is None:
+        return files_bytes
+    memory_bytes = incoming.original.assigned_bytes + incoming.original.saved_bytes
+    return 2 * files_bytes + memory_bytes
+
+
+def _start_problems(cluster: Cluster, incoming: IncomingVm) -> Iterator[Problem]:
+    if not incoming.then_start:
+        return
+    vm = replace(incoming.vm, id=next_id(cluster))
+    if vm.memory_bytes > cluster.free_bytes_on(vm.owner):
+        for problem in start_problems(cluster, vm):
+            if problem.code == "memory":
+                yield warning("will-not-start", problem.message, "Select another node, or start it later.")
+    yield from real_room_problems(cluster, vm.owner)
+
+
+def _tpm_problems(cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
+    if not vm.tpm_guardians:
+        return
+    hosts = [cluster.nodes[vm.owner]]
+    if vm.highly_available:
+        hosts = [node for node in cluster.nodes.values() if node.is_member]
+    locked = [node.id for node in hosts if not can_unlock_tpm(node, vm)]
+    if locked:
+        text = f"{vm.name} can't start on {node_names(cluster, locked, 3)} without the certificates of its virtual TPM."
+        yield warning("no-tpm-certificates", text, f"Import them with their private keys into '{TPM_STORE}' there.")
+
+
+def _saved_memory_problems(cluster: Cluster, incoming: IncomingVm) -> Iterator[Problem]:
+    vm = incoming.vm
+    if vm.state is not VmState.SAVED:
+        return
+    if processor_problems(cluster, vm, vm.owner):
+        node = cluster.nodes[vm.owner]
+        text = f"{node.name} may refuse the saved memory of {vm.name}, which was saved on other processors."
+        yield warning("saved-memory", text, "Discard the saved memory.")
+    elif incoming.is_copy:
+        text = f"{vm.name} will resume as the original, with its open programs and its addresses."
+        yield warning("saved-memory", text, "Discard the saved memory.")
+
+
+def _identity_problems(incoming: IncomingVm) -> Iterator[Problem]:
+    vm = incoming.vm
+    if not incoming.is_copy:
+        return
+    if vm.guest.is_domain_controller:
+        text = f"{vm.name} is a copy of a domain controller, and those have a cloning procedure of their own."
+        yield warning("copied-controller", text, "Keep it disconnected, or promote a new server instead.")
+    if incoming.is_twin:
+        yield _twin_warning(incoming)
+    if vm.tpm_guardians:
+        text = f"{vm.name} keeps the virtual TPM of the original, with the keys in it."
+        yield warning("copied-tpm", text, "Have the guest's recovery key ready before you replace the TPM.")
+
+
+def _twin_warning(incoming: IncomingVm) -> Problem:
+    vm = incoming.vm
+    identity = f"the original's host name ({computer_name_of(vm)})"
+    remedy = "Give the guest a new host name and new keys first."
+    if has_sid(vm):
+        identity = f"the original's computer name ({computer_name_of(vm)}) and SID"
+        remedy = "Generalize it with Sysprep before both run in the same network."
+    if incoming.stays_disconnected:
+        return warning("not-generalised", f"{vm.name} stays off the network, because it has {identity}.", remedy)
+    return warning("not-generalised", f"{vm.name} will be on the network with {identity}.", remedy)
+
+
+def _left_out_problems(incoming: IncomingVm) -> Iterator[Problem]:
+    name = incoming.vm.name
+    if not incoming.stays_disconnected:
+        for switch in incoming.export.missing_switches:
+            text = f"An adapter of {name} will be disconnected, because this cluster has no switch named {switch}."
+            yield warning("missing-switch", text, "Select a network for it.")
+    if incoming.export.has_pass_through_disks:
+        text = f"{name} will lack the original's pass-through disks, because an export doesn't contain them."
+        yield warning("pass-through", text, "Add a LUN after the import.")
+
+
+def mobility_problems(cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
+    """Warn if the location of a new VM's files keeps it, or other VMs, from moving."""
+    for volume, lun in needs_of(vm):
+        if volume is None and lun is not None and cluster.vms_on_lun(lun):
+            others = vm_names(cluster, cluster.vms_on_lun(lun))
+            text = f"{vm.name} will share {cluster.luns[lun].name} with {others}, so none of them can be live migrated."
+            yield warning("shared-lun", text, "Use a Cluster Shared Volume, or a LUN for each.")
+    if vm.highly_available and any(disk.local_node is not None for disk in vm.disks):
+        text = f"{vm.name} will be stored on its node's local disk, so it can't fail over."
+        yield warning("local-disk", text, "Select a Cluster Shared Volume.")

@@ -1,0 +1,125 @@
+"""A VM that an import or a copy brings into the cluster. Its checks, its script and the lab all start from this."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import dataclass
+from functools import cached_property
+
+import msgspec
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.storage import VirtualDisk
+from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.values.ids import VmId
+from hvgui.cluster.values.names import unique_name
+from hvgui.requests.checks.new_vm_checks import all_disks
+
+
+class ExportFacts(msgspec.Struct, frozen=True, omit_defaults=True):
+    """What an export contains, as far as the imported VM doesn't show it any more."""
+
+    guid: str = ""
+    """The ID of the exported VM. Empty: not known, as in labs of earlier versions."""
+    name: str = ""
+    is_foreign: bool = False
+    """Whether it's in the format of another hypervisor, such as OVF."""
+    unsupported_version: float = 0.0
+    """A configuration version that is too old for the cluster. The lab gives the VM the cluster's own."""
+    missing_switches: tuple[str, ...] = ()
+    """Switches that the cluster lacks, and for which no network was chosen."""
+    has_pass_through_disks: bool = False
+    has_equal_file_names: bool = False
+    """Whether two of its files would meet in one folder. The lab renames one, which Hyper-V can't."""
+
+
+@dataclass(frozen=True)
+class IncomingVm:
+    """One new VM, with the choices that were made for it."""
+
+    planned: VirtualMachine
+    """The VM before `connect_anyway` and `processors` are applied."""
+    export: ExportFacts
+    is_copy: bool
+    """Whether it gets a new ID. Otherwise the exported VM itself is restored."""
+    original: VirtualMachine | None = None
+    """The VM of this cluster that is exported first. None: the export already exists."""
+    copies_files: bool = True
+    then_start: bool = False
+    connect_anyway: bool = False
+    processors: int | None = None
+
+    @property
+    def is_twin(self) -> bool:
+        """Return whether it's a copy whose guest keeps the computer name, SID and IP addresses of the original."""
+        return self.is_copy and bool(self.planned.guest.identity)
+
+    @property
+    def is_generalized(self) -> bool:
+        """Return whether it's a copy whose guest gets an identity of its own."""
+        return self.is_copy and not self.is_twin
+
+    @property
+    def stays_disconnected(self) -> bool:
+        """Return whether it's kept off the network, where it would conflict with the original."""
+        return self.is_twin and not self.connect_anyway
+
+    @cached_property
+    def vm(self) -> VirtualMachine:
+        """Return the VM as the cluster gets it."""
+        vm = self.planned
+        if self.processors not in (None, vm.vcpus):
+            # Saved memory only fits the processors that it was saved with.
+            vm = replace(without_saved_memory(vm), vcpus=self.processors)
+        if self.stays_disconnected:
+            adapters = tuple(replace(adapter, network=None, switch=None) for adapter in vm.adapters)
+            vm = replace(vm, adapters=adapters)
+        return vm
+
+
+def without_saved_memory(vm: VirtualMachine) -> VirtualMachine:
+    """Return the VM as it is after its saved state was deleted."""
+    if vm.state is not VmState.SAVED:
+        return vm
+    return replace(vm, state=VmState.OFF, saved_bytes=0, seen_features=(), booted_vendor="")
+
+
+def folder_of(disk: VirtualDisk) -> str:
+    """Return the folder that contains the file of a disk."""
+    return disk.path.rpartition("\\")[0]
+
+
+def file_in_folder(cluster: Cluster, folder: str, beside: VirtualDisk) -> str:
+    """Return the path of a disk in or below a folder, or nothing. `beside` is any disk on the folder's storage."""
+    prefix = f"{folder.lower()}\\"
+    for disk in _disks_beside(cluster, beside):
+        if disk.path.lower().startswith(prefix) and disk.local_node == beside.local_node:
+            return disk.path
+    return ""
+
+
+def free_folder(cluster: Cluster, wanted: str, beside: VirtualDisk) -> str:
+    """Return the wanted folder, or the same with a number if it has disks. Hyper-V can't rename what it imports."""
+    return unique_name(
+        lambda number: f"{wanted}-{number}",
+        lambda folder: bool(file_in_folder(cluster, folder, beside)),
+        first=wanted,
+    )
+
+
+def _disks_beside(cluster: Cluster, disk: VirtualDisk) -> Iterator[VirtualDisk]:
+    for vm in _vms_beside(cluster, disk):
+        yield from all_disks(cluster.vms[vm])
+    for detached in cluster.detached_disks.values():
+        yield detached.disk
+
+
+def _vms_beside(cluster: Cluster, disk: VirtualDisk) -> tuple[VmId, ...]:
+    if disk.volume is not None:
+        return cluster.vms_on_volume(disk.volume)
+    if disk.lun is not None:
+        return cluster.vms_on_lun(disk.lun)
+    if disk.local_node is not None and disk.local_node in cluster.nodes:
+        return cluster.vms_on(disk.local_node)
+    return ()

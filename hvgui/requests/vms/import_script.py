@@ -1,0 +1,391 @@
+"""The PowerShell of an import, and of a copy, which is an export followed by an import.
+
+1. It finds the export by its ID, and stops if a file would be overwritten.
+2. Compare-VM creates a planned VM, which gets its own name and addresses and is disconnected. So a failure during the
+   long copy never leaves a twin of the original.
+3. Import-VM copies the files, and the VM gets its role.
+4. It's connected last, after a person has generalized it if that was asked for.
+
+Runbooks and real steps check more before they begin: see `exchange/runbook/import_checks.py`.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.vm_settings import DeviceKind, MoveType
+from hvgui.cluster.records.vms import (
+    FailoverPolicy,
+    Priority,
+    VirtualMachine,
+    VmState,
+    has_sid,
+)
+from hvgui.cluster.rules.switches import switch_name
+from hvgui.cluster.values.ids import VmId
+from hvgui.requests.checks.import_checks import why_hyper_v_cannot
+from hvgui.requests.checks.incoming_vm import IncomingVm
+from hvgui.requests.checks.new_vm_checks import all_disks
+from hvgui.requests.core.powershell import (
+    HAS_FILE,
+    NOTHING,
+    REMOVE_FILE,
+    asked,
+    comment,
+    get_drive,
+    get_vm,
+    has_id,
+    is_2012,
+    is_2016,
+    on_file,
+    on_host,
+    quoted,
+    quoted_list,
+    steps,
+    stop_if,
+    with_path,
+    without_checkpoints,
+)
+from hvgui.requests.core.request import Request, node_name
+from hvgui.requests.failover.failover_policy import SetFailoverPolicy, SetMoveType, SetOwners
+from hvgui.requests.failover.fault_domains import SetPreferredSite
+from hvgui.requests.failover.resiliency import SetVmResiliency
+
+_GET_NEW = "Get-VM -Id $new.Id -ComputerName $new.ComputerName"
+START_NEW = f"{_GET_NEW} | Start-VM"
+"""Starts the VM that was imported."""
+REMOVE_PLANNED_VM = "if (@($plannedVMs).Name -contains $planned.Id) { Remove-VM -VM $planned -Force }"
+"""Removes the script's own planned VM after a failure. A VM that was imported after all is no longer in that list."""
+SYSPREP = "C:\\Windows\\System32\\Sysprep\\sysprep.exe /generalize /oobe /shutdown"
+
+_LAST_XML_VERSION = 5.0
+"""VMs of later configuration versions have a .vmcx file."""
+_SYSPREP_MINUTES = 60
+_DEVICE_NOUNS = {DeviceKind.ASSIGNED: "VMAssignableDevice", DeviceKind.PARTITION: "VMGpuPartitionAdapter"}
+
+
+def import_script(cluster: Cluster, incoming: IncomingVm) -> str:
+    """Return the commands, or the instructions for a person where no commands can do it."""
+    if is_by_hand(cluster, incoming):
+        return steps(*map(comment, _instructions(cluster, incoming)))
+    if incoming.original is None:
+        arrival = _from_export(cluster, incoming)
+    else:
+        arrival = _from_original(cluster, incoming, incoming.original)
+    return steps(
+        *arrival,
+        settled(cluster, incoming.vm, moves_disks=incoming.copies_files),
+        *_into_service(cluster, incoming),
+    )
+
+
+def is_by_hand(cluster: Cluster, incoming: IncomingVm) -> bool:
+    """Return whether a person has to do all of it."""
+    disks = incoming.vm.disks
+    if not is_2012(cluster) or why_hyper_v_cannot(incoming) is not None:
+        return True
+    # The lab doesn't know the drive letter of a LUN.
+    if any(disk.lun is not None for disk in disks):
+        return True
+    if incoming.original is None:
+        return False
+    # Two nodes can't pass an export on a local disk.
+    return any(disk.local_node not in (None, incoming.original.owner) for disk in disks)
+
+
+def _instructions(cluster: Cluster, incoming: IncomingVm) -> Iterator[str]:
+    vm = incoming.vm
+    node = node_name(cluster, vm.owner)
+    exported = incoming.export.name or vm.name
+    if incoming.original is not None:
+        yield f"In Hyper-V Manager on {node_name(cluster, incoming.original.owner)}, export {exported}."
+    if obstacle := why_hyper_v_cannot(incoming):
+        yield f"{obstacle} Use {node}."
+    elif incoming.is_copy:
+        yield f"In Hyper-V Manager on {node}, import the folder of {exported} and select 'Copy the virtual machine'."
+    else:
+        yield f"In Hyper-V Manager on {node}, import the folder of {exported} with its own ID."
+    if incoming.copies_files:
+        yield f"Put its files into {home_folder(cluster, vm)}."
+    yield f"Name it {vm.name}."
+    if vm.state is VmState.OFF:
+        yield "Delete its saved state, if it has one."
+    if incoming.processors is not None:
+        yield f"Set its number of virtual processors to {vm.vcpus}."
+    if incoming.is_copy:
+        yield "Disconnect its network adapters, and give them dynamic MAC addresses."
+    if vm.highly_available:
+        yield "Add it to the cluster."
+    if incoming.is_generalized:
+        yield f"Start it. {_how_to_generalize(vm)}"
+    for number, switch in _switches(cluster, vm):
+        yield f"Connect its network adapter {number + 1} to {switch}."
+    if incoming.then_start:
+        yield "Start it."
+
+
+def _block(*lines: str) -> Iterator[str]:
+    """Like `indented`, which would search each line for line breaks. That's slow for hundreds of copies."""
+    return (f"    {line}" for line in lines)
+
+
+# Where the VM comes from
+
+
+def _from_export(cluster: Cluster, incoming: IncomingVm) -> Iterator[str]:
+    """The lab doesn't know where the real cluster finds the export, so it asks."""
+    vm = incoming.vm
+    node = node_name(cluster, vm.owner)
+    exported = incoming.export.name or vm.name
+    yield asked("ExportFolder", f"The folder with the export of {exported}, as {node} reaches it")
+    if vm.highly_available and not incoming.copies_files:
+        is_local = "$ExportFolder -notlike '?:\\ClusterStorage\\*' -and $ExportFolder -notlike '\\\\*'"
+        yield stop_if(is_local, "A clustered VM can only be registered on a Cluster Shared Volume or a file share.")
+    list_files = "Get-ChildItem -LiteralPath $args[0] | ForEach-Object { $_.FullName }"
+    yield from in_export_folder(quoted(node), "$files", list_files, "($ExportFolder + '\\Virtual Machines')")
+    yield "$files = @($files | Where-Object { $_ -match '\\.(vmcx|xml)$' })"
+    yield stop_if("$files.Count -ne 1", "The folder Virtual Machines of the export must contain exactly one VM.")
+    yield "$file = $files[0]"
+    yield "$id = $file -replace '.*\\\\|\\.\\w+$', ''"
+    if incoming.export.guid:
+        yield stop_if(f"{export_ids(cluster, incoming)} -notcontains $id", f"This isn't the export of {exported}.")
+    if not incoming.is_copy:
+        yield from _id_is_free()
+    yield from _files_are_new(cluster, incoming)
+    yield from _import(cluster, incoming)
+
+
+def export_ids(cluster: Cluster, incoming: IncomingVm) -> str:
+    """Return the expression for the IDs that the right export can have."""
+    ids = [quoted(incoming.export.guid)]
+    # If the lab has made the exported VM, only the real cluster knows its ID.
+    namesakes = [vm for vm in cluster.vms.values() if vm.name == incoming.export.name]
+    ids += [f"[string] ({get_vm(cluster, vm.id)}).Id" for vm in namesakes if not has_id(vm)]
+    return f"@({', '.join(ids)})"
+
+
+def in_export_folder(host: str, variable: str, command: str, path: str) -> tuple[str, ...]:
+    """Return the lines that keep the output of a command on a path in `$ExportFolder`, which may be a file share."""
+    return (
+        f"if ($ExportFolder -like '\\\\*') {{ {variable} = {with_path('', command, path, is_share=True)} }}",
+        f"else {{ {variable} = {with_path(host, command, path)} }}",
+    )
+
+
+def _id_is_free() -> Iterator[str]:
+    """Hyper-V refuses an ID only if the same node has it."""
+    yield "$nodes = @(Get-ClusterNode | Where-Object { $_.State -ne 'Down' })"
+    has_the_id = "$nodes | ForEach-Object { Get-VM -ComputerName $_.Name } | Where-Object { $_.Id -eq $id }"
+    yield stop_if(has_the_id, "The cluster already has a VM with the ID of the export. Import it as a copy.")
+
+
+def _files_are_new(cluster: Cluster, incoming: IncomingVm) -> Iterator[str]:
+    if not incoming.copies_files:
+        return
+    for disk in all_disks(incoming.vm):
+        exists = on_file(cluster, incoming.vm.owner, HAS_FILE, disk.path)
+        yield stop_if(exists, f"The file {disk.path} already exists.")
+
+
+def _from_original(cluster: Cluster, incoming: IncomingVm, original: VirtualMachine) -> Iterator[str]:
+    node = incoming.vm.owner
+    export = temporary_export(cluster, incoming.vm)
+    has_export = on_file(cluster, node, HAS_FILE, export)
+    remove_export = on_file(cluster, node, f"if ({HAS_FILE}) {{ {REMOVE_FILE} -Recurse }}", export)
+    ending = "xml"
+    if is_2016(cluster) and not 0.0 < original.version <= _LAST_XML_VERSION:
+        ending = "vmcx"
+    yield f"$vm = {get_vm(cluster, original.id)}"
+    yield from _files_are_new(cluster, incoming)
+    yield stop_if(has_export, f"The folder {export} already exists.")
+    yield "try {"
+    yield from _block(
+        f"$vm | Export-VM -Path {quoted(export)}",
+        f"$file = '{{0}}\\{{1}}\\Virtual Machines\\{{2}}.{ending}' -f {quoted(export)}, $vm.Name, $vm.Id",
+        *_import(cluster, incoming),
+    )
+    yield "}"
+    yield f"finally {{ {remove_export} }}"
+    yield stop_if(has_export, "The export wasn't deleted.")
+    yield without_checkpoints("$new")
+
+
+def temporary_export(cluster: Cluster, copy: VirtualMachine) -> str:
+    """Return the folder into which the original of a copy is exported."""
+    return f"{home_folder(cluster, copy)} export {copy.guid[:8]}"
+
+
+# The import
+
+
+def _import(cluster: Cluster, incoming: IncomingVm) -> Iterator[str]:
+    """Import the configuration in `$file` as the VM `$new`."""
+    host = on_host(cluster, incoming.vm.owner)
+    compare = "Compare-VM -Path $file"
+    if incoming.copies_files:
+        compare += f" -Copy {copied_to(home_folder(cluster, incoming.vm))}"
+    if incoming.is_copy:
+        compare += " -GenerateNewId"
+    yield f"$report = {compare} {host}"
+    yield "$planned = $report.VM"
+    commands = (
+        *_adjust_hardware(incoming),
+        *_adjust_identity(incoming),
+        "if ($report.Incompatibilities) { $report = Compare-VM -CompatibilityReport $report }",
+        "if ($report.Incompatibilities) { throw ($report.Incompatibilities.Message -join ' ') }",
+        "$new = Import-VM -CompatibilityReport $report",
+    )
+    if not incoming.is_copy:
+        # With the export's own ID and perhaps its files, the planned VM isn't the script's alone to remove.
+        yield from commands
+        return
+    list_planned = f"Get-CimInstance -Namespace 'root\\virtualization\\v2' -ClassName Msvm_PlannedComputerSystem {host}"
+    yield "try {"
+    yield from _block(*commands)
+    yield "}"
+    yield "catch {"
+    yield from _block(f"$plannedVMs = @({list_planned})", REMOVE_PLANNED_VM, "throw")
+    yield "}"
+
+
+def _adjust_hardware(incoming: IncomingVm) -> Iterator[str]:
+    vm = incoming.vm
+    if vm.state is VmState.OFF:
+        # The export of a running VM has its memory too, and a saved VM can't be changed.
+        yield "if ($planned.State -eq 'Saved') { $planned | Remove-VMSavedState }"
+    if incoming.export.has_pass_through_disks:
+        without_file = "$planned | Get-VMHardDiskDrive | Where-Object { $_.Path -notmatch '\\.a?vhd[xs]?$' }"
+        yield f"{without_file} | ForEach-Object {{ $_ | Remove-VMHardDiskDrive }}"
+    has_other_disks = f"@($planned | Get-VMHardDiskDrive).Count -ne {len(vm.disks)}"
+    yield stop_if(has_other_disks, "The export has another number of disks than in the forecast.")
+    kept_discs = quoted_list(disc.path for disc in vm.discs)
+    other_discs = f"$planned | Get-VMDvdDrive | Where-Object {{ $_.Path -and @({kept_discs}) -notcontains $_.Path }}"
+    yield f"{other_discs} | ForEach-Object {{ Set-VMDvdDrive -VMDvdDrive $_ -Path $null }}"
+    if incoming.processors is not None:
+        yield f"$planned | Set-VMProcessor -Count {vm.vcpus}"
+    if incoming.original is not None:
+        for noun in dict.fromkeys(_DEVICE_NOUNS[device.kind] for device in incoming.original.devices):
+            yield f"Get-{noun} -VM $planned | ForEach-Object {{ $_ | Remove-{noun} }}"
+
+
+def _adjust_identity(incoming: IncomingVm) -> Iterator[str]:
+    vm = incoming.vm
+    adapters = "$planned | Get-VMNetworkAdapter"
+    yield f"$planned | Rename-VM -NewName {quoted(vm.name)}"
+    yield f"{adapters} | ForEach-Object {{ $_ | Disconnect-VMNetworkAdapter }}"
+    # Import-VM keeps a static address, which the original still has.
+    if incoming.is_copy:
+        static = f"{adapters} | Where-Object {{ -not $_.DynamicMacAddressEnabled }}"
+        yield f"{static} | ForEach-Object {{ $_ | Set-VMNetworkAdapter -DynamicMacAddress }}"
+        return
+    for number, adapter in enumerate(vm.adapters):
+        if adapter.static_mac and not adapter.mac:
+            yield f"{adapters} | Select-Object -Index {number} | Set-VMNetworkAdapter -DynamicMacAddress"
+
+
+def home_folder(cluster: Cluster, machine: VirtualMachine) -> str:
+    """Return the folder for the files of a new VM: that of its first disk, or else one that every node can access."""
+    first = next((disk.path for disk in machine.disks if "\\" in disk.path), "")
+    root = next((volume.path for volume in cluster.volumes.values() if machine.highly_available), "D:\\Hyper-V")
+    return first.rpartition("\\")[0] or f"{root}\\{machine.name}"
+
+
+def copied_to(folder: str) -> str:
+    """Return the parameters of Import-VM that put all files into one folder. By default they go to a local disk."""
+    kinds = ("VirtualMachinePath", "SnapshotFilePath", "SmartPagingFilePath", "VhdDestinationPath")
+    return " ".join(f"-{kind} {quoted(folder)}" for kind in kinds)
+
+
+def settled(cluster: Cluster, machine: VirtualMachine, *, moves_disks: bool = True) -> str:
+    """Return the commands that finish the imported VM in `$new`. They move disks that belong outside its folder, and
+    create its role.
+    """
+    folder = home_folder(cluster, machine).lower()
+    found = []
+    for disk in machine.disks if moves_disks else ():
+        there = disk.path.rpartition("\\")[0]
+        if there and there.lower() != folder:
+            target = quoted(f"{there}\\") + " + ($file -replace '.*\\\\', '')"
+            found += [
+                f"$drive = {get_drive('$new', disk.slot)}",
+                "$file = [string] $drive.Path",
+                f"$new | Move-VMStorage -Vhds @{{ SourceFilePath = $file; DestinationFilePath = {target} }}",
+            ]
+    if machine.highly_available:
+        found += [
+            f"Add-ClusterVirtualMachineRole -VMId $new.Id -Name {quoted(machine.name)}",
+            *_policy(cluster, machine),
+        ]
+    return steps(*found)
+
+
+def _policy(cluster: Cluster, machine: VirtualMachine) -> tuple[str, ...]:
+    """Return the commands that give a new role the owners, the policy and the other settings that it has in the lab."""
+    vm = VmId(cluster.last_vm_id + 1)
+    policy = SetFailoverPolicy(vm, machine.failover, machine.anti_affinity, priority=machine.priority)
+    owners = SetOwners(vm, machine.preferred_owners, machine.possible_owners)
+    differs: dict[Request, bool] = {
+        policy: policy != SetFailoverPolicy(vm),
+        owners: owners != SetOwners(vm),
+        SetMoveType(vm, machine.move_type): machine.move_type is not MoveType.LIVE,
+        SetVmResiliency(vm, machine.resiliency_seconds): bool(machine.resiliency_seconds),
+        SetPreferredSite(machine.preferred_site, vm): bool(machine.preferred_site),
+    }
+    wishes = [wish for wish, is_needed in differs.items() if is_needed]
+    if not wishes:
+        return ()
+    later = cluster.fork()
+    usual = replace(
+        machine, id=vm, role="", preferred_owners=(), possible_owners=None, anti_affinity=(), preferred_site=""
+    )
+    later.put(replace(usual, failover=FailoverPolicy(), priority=Priority.MEDIUM, resiliency_seconds=0.0))
+    return tuple(text for one in wishes if (text := one.powershell(later)) != NOTHING)
+
+
+# The network and the first start
+
+
+def _into_service(cluster: Cluster, incoming: IncomingVm) -> Iterator[str]:
+    if incoming.is_generalized or incoming.stays_disconnected:
+        is_connected = f"{_GET_NEW} | Get-VMNetworkAdapter | Where-Object {{ $_.SwitchName }}"
+        yield stop_if(is_connected, f"{incoming.vm.name} is still connected. Disconnect it before you start it.")
+    if not incoming.is_generalized:
+        yield from _connect_and_start(cluster, incoming)
+        return
+    is_off = f"({_GET_NEW}).State -eq 'Off'"
+    yield START_NEW
+    yield stop_if(is_off, f"{incoming.vm.name} didn't start, so it can't be generalized.")
+    yield comment(_how_to_generalize(incoming.vm))
+    yield f"$end = (Get-Date).AddMinutes({_SYSPREP_MINUTES})"
+    yield f"while (-not ({is_off}) -and (Get-Date) -lt $end) {{ Start-Sleep -Seconds 5 }}"
+    # One block, because a console goes on with the next pasted line after an error.
+    yield "& {"
+    yield from _block(
+        stop_if(f"-not ({is_off})", f"{incoming.vm.name} hasn't shut down, so it stays disconnected."),
+        *_connect_and_start(cluster, incoming),
+    )
+    yield "}"
+
+
+def _how_to_generalize(vm: VirtualMachine) -> str:
+    if has_sid(vm):
+        return f"Sign in to {vm.name} on its console as an administrator, and run {SYSPREP}"
+    return f"Sign in to {vm.name} on its console, give it a new host name, new keys and addresses, and shut it down."
+
+
+def _connect_and_start(cluster: Cluster, incoming: IncomingVm) -> Iterator[str]:
+    for number, switch in _switches(cluster, incoming.vm):
+        adapter = f"$new | Get-VMNetworkAdapter | Select-Object -Index {number}"
+        yield f"{adapter} | Connect-VMNetworkAdapter -SwitchName {quoted(switch)}"
+    if incoming.then_start:
+        yield START_NEW
+
+
+def _switches(cluster: Cluster, vm: VirtualMachine) -> Iterator[tuple[int, str]]:
+    """Yield the index and the switch of each adapter that is connected."""
+    for number, adapter in enumerate(vm.adapters):
+        if switch := switch_name(cluster, adapter):
+            yield number, switch

@@ -1,0 +1,86 @@
+# ----- Imports and copies. These functions only read.
+
+function Get-FolderFile([string] $Node, [string] $Folder) {
+    # The files in and below a folder. A node can't pass the account on to a file server.
+    $list = {
+        try { Get-ChildItem -LiteralPath $args[0] -Recurse -ErrorAction Stop | Where-Object { -not $_.PSIsContainer } }
+        catch [Management.Automation.ItemNotFoundException] { }
+    }
+    if ($Folder -like '\\*') { return & $list $Folder }
+    Invoke-Command -ComputerName $Node -ScriptBlock $list -ArgumentList $Folder
+}
+
+function Assert-Export([string] $Node, [string] $Folder, [string] $Name, [string[]] $Id) {
+    $Folder = $Folder.TrimEnd('\')
+    $files = @(Get-FolderFile $Node "$Folder\Virtual Machines" | Where-Object { $_.FullName -match '\.(vmcx|xml)$' })
+    if ($files.Count -ne 1) { throw "$Node finds $($files.Count) VMs in $Folder\Virtual Machines. Enter the folder with the export of $Name." }
+    $exportedId = $files[0].FullName -replace '.*\\|\.\w+$'
+    if ($Id -and $Id -notcontains $exportedId) {
+        throw "$Folder contains the VM $exportedId, but $Name has the ID $($Id[-1]). Enter the folder with its export."
+    }
+}
+
+function Assert-NoVMUses([string] $Node, [string[]] $Folder) {
+    # A VM that is off doesn't lock its files. The same local path on another node is another folder.
+    foreach ($vm in @(Get-NodeVM (Get-RunningNodes))) {
+        $paths = @($vm | Get-VMHardDiskDrive | ForEach-Object { $_.Path }) + $vm.ConfigurationLocation
+        if ($vm.ComputerName -ne $Node) { $paths = @($paths -match '^(.:\\ClusterStorage|\\)\\') }
+        foreach ($wanted in $Folder) {
+            $prefix = $wanted.TrimEnd('\') + '\'
+            foreach ($path in @($paths | Where-Object { "$_\".StartsWith($prefix, 'OrdinalIgnoreCase') })) {
+                throw "$($vm.Name) uses $path. An export and a copy each need a folder that no VM uses."
+            }
+        }
+    }
+}
+
+function Assert-EmptyFolder([string] $Node, [string] $Folder) {
+    foreach ($file in @(Get-FolderFile $Node $Folder)) {
+        throw "The file $($file.FullName) already exists, perhaps from an earlier try. Empty $Folder, or use another name."
+    }
+}
+
+function Get-PlannedVM([string] $Node, [string] $Name) {
+    Get-CimInstance -ComputerName $Node -Namespace 'root\virtualization\v2' -ClassName Msvm_PlannedComputerSystem |
+        Where-Object { $_.ElementName -eq $Name }
+}
+
+function Assert-NoPlannedVM([string] $Node, [string] $Name) {
+    foreach ($planned in @(Get-PlannedVM $Node $Name)) {
+        throw "$Node has a planned VM named $Name ($($planned.Name)). Wait if it's being imported, and remove it otherwise."
+    }
+}
+
+function Assert-NoRoleNamed([string] $Name) {
+    if (Get-ClusterGroup | Where-Object { $_.Name -eq $Name }) { throw "The cluster already has a role named $Name." }
+}
+
+function Assert-HasSwitch([string] $Node, [string[]] $Name) {
+    $switches = @(Get-VMSwitch -ComputerName $Node | ForEach-Object { $_.Name })
+    foreach ($missing in @($Name | Where-Object { $switches -notcontains $_ })) { throw "$Node has no virtual switch named $missing." }
+}
+
+function Get-FolderSize([string] $Node, [string] $Folder) {
+    $bytes = [long] 0
+    foreach ($file in @(Get-FolderFile $Node $Folder)) { $bytes += $file.Length }
+    $bytes
+}
+
+function Get-DiskFilesSize($VM) {
+    # Of the disks with all their parents.
+    $bytes = [long] 0
+    foreach ($drive in @($VM | Get-VMHardDiskDrive)) {
+        foreach ($path in @(Get-Chain $VM $drive)) { $bytes += (Get-VHD -Path $path -ComputerName $VM.ComputerName).FileSize }
+    }
+    $bytes
+}
+
+function Assert-ImportFits([string] $Folder, [long] $Bytes) {
+    # A volume that runs full pauses the other VMs on it. The cluster doesn't know the space of shares and local disks.
+    foreach ($volume in @(Get-ClusterSharedVolume | ForEach-Object { $_.SharedVolumeInfo })) {
+        $root, $free = $volume.FriendlyVolumeName, $volume.Partition.FreeSpace
+        if (-not $root -or -not $Folder.StartsWith("$root\", 'OrdinalIgnoreCase')) { continue }
+        if ($null -eq $free) { throw "Can't determine the free space of $root." }
+        if ($free -lt $Bytes) { throw ('{0} has {1:0} MB free, and the import needs {2:0} MB.' -f $root, ($free / 1048576), ($Bytes / 1048576)) }
+    }
+}

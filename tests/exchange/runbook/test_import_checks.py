@@ -1,0 +1,122 @@
+"""The script of an import against the stand-in cluster: what it checks, what it sends, and what it leaves."""
+
+from __future__ import annotations
+
+import copy
+from pathlib import Path
+from typing import Any
+
+import pytest
+from msgspec.structs import replace
+
+from hvgui import Lab
+from hvgui.cluster.cluster import Cluster
+from hvgui.exchange.imports.found_vms import SourceFormat
+from hvgui.exchange.runbook.steps import step_of
+from hvgui.requests.vms.import_and_clone import CloneVm
+from import_labs import EXPORT_FOLDER, NEW_ID, import_of, put_export, read_export, vm_named
+from powershell_stand_ins import Run, StandInCluster
+from realistic_inventory import write_realistic_inventory
+from runbook_labs import Rehearsed, rehearsed
+from stand_in_state import differences
+
+FOLDER = "C:\\ClusterStorage\\Volume1\\COPY"
+FULL_VOLUME = f"""
+    $Real.files.shared['{EXPORT_FOLDER}\\disk.vhdx'], $Real.sizes['{EXPORT_FOLDER}\\disk.vhdx'] = 'disk', 100TB
+    $volume = $Real.disks.Values.Where({{ $_.isShared }})[0].SharedVolumeInfo[0]
+    $volume.FriendlyVolumeName, $volume.Partition.FreeSpace = 'C:\\ClusterStorage\\Volume1', 1GB
+"""
+OBSTACLES = {
+    "leftover file": (f"$Real.files.shared['{FOLDER}\\old.vmcx'] = 'disk'", "old.vmcx already exists"),
+    "folder of another VM": (f"$Real.vms[-1].drives[0].file = '{FOLDER}\\a.vhdx'", f"uses {FOLDER}\\a.vhdx"),
+    "folder of a live VM": (f"$Real.vms[-1].ConfigurationLocation = '{EXPORT_FOLDER}'", f"uses {EXPORT_FOLDER}"),
+    "planned VM": ("$Real.planned = @(@{ Name = 'COPY'; Id = 1; ComputerName = 'OAK' })", "has a planned VM"),
+    "role": ("$Real.vms[-1].role.Name = 'COPY'", "already has a role named COPY"),
+    "switch": ("$Real.nodes.OAK.switches.Clear()", "OAK has no virtual switch"),
+    "space": (FULL_VOLUME, "the import needs"),
+}
+
+
+@pytest.fixture(scope="module")
+def grove(tmp_path_factory: pytest.TempPathFactory) -> Cluster:
+    return Lab.load(write_realistic_inventory(tmp_path_factory.mktemp("grove"))).world.cluster
+
+
+@pytest.fixture(scope="module")
+def rehearsal(grove: Cluster, tmp_path_factory: pytest.TempPathFactory) -> Rehearsed:
+    """ERP is imported, generalized and started."""
+    export = read_export(grove, "ERP", tmp_path_factory.mktemp("export"))
+    return rehearsed(grove.record(), replace(import_of(export, grove, processors=2), then_start=True))
+
+
+def run_import(real: StandInCluster, rehearsal: Rehearsed, first: str = "", of: str = "ERP", **quirks: Any) -> Run:
+    """The real export has saved memory, a static address and a local ISO file, none of which the lab has seen."""
+    state = copy.deepcopy(rehearsal.before)
+    exported = put_export(state, rehearsal.cluster, of)
+    exported["adapters"][0]["DynamicMacAddressEnabled"] = False
+    exported["dvds"][0]["disc"] = "D:\\setup.iso"
+    real.begin(state, rehearsal.script, rehearsal.profile, skipsPreflight=True, **quirks)
+    real.do(first)
+    return real.run(ExportFolder=EXPORT_FOLDER)
+
+
+def test_copy_is_changed_before_the_import_and_connected_last(real: StandInCluster, rehearsal: Rehearsed) -> None:
+    run = run_import(real, rehearsal)
+    assert run.code == 0, run.said
+    before_import = run.commands[: run.commands.index("Import-VM")]
+    assert {"Remove-VMSavedState", "Rename-VM", "Set-VMNetworkAdapter"} <= set(before_import)
+    assert run.commands[-4:] == ["Start-VM", "by hand", "Connect-VMNetworkAdapter", "Start-VM"]
+    assert [place for place in differences(real.state(), rehearsal.after) if EXPORT_FOLDER not in place] == []
+
+
+def test_export_of_another_vm_is_refused(real: StandInCluster, rehearsal: Rehearsed) -> None:
+    run = run_import(real, rehearsal, of="WEB")
+    assert (run.code, run.commands) == (1, [])
+    assert "but ERP has the ID" in run.said
+
+
+@pytest.mark.quick_cases("leftover file")
+@pytest.mark.parametrize("obstacle", OBSTACLES)
+def test_obstacle_is_named_before_the_first_change(obstacle: str, real: StandInCluster, rehearsal: Rehearsed) -> None:
+    change, sentence = OBSTACLES[obstacle]
+    run = run_import(real, rehearsal, change)
+    assert (run.code, run.commands) == (1, [])
+    assert sentence in run.said
+
+
+@pytest.mark.thorough
+def test_copy_stays_disconnected_if_sysprep_has_not_run(real: StandInCluster, rehearsal: Rehearsed) -> None:
+    run = run_import(real, rehearsal, byHand="'The administrator only types done.'")
+    assert run.code == 1
+    assert "Connect-VMNetworkAdapter" not in run.commands
+    assert "Left behind: The VM COPY on OAK" in run.said
+    assert f"Files of COPY in {FOLDER}" in run.said
+
+
+@pytest.mark.thorough
+def test_finding_of_compare_vm_is_shown_and_leaves_nothing(real: StandInCluster, rehearsal: Rehearsed) -> None:
+    run = run_import(real, rehearsal, incompatible="Virtual Hard Disk file not found.")
+    assert "failed: Virtual Hard Disk file not found." in run.said
+    assert "Import-VM" not in run.commands
+    assert real.state()["planned"] == []
+    assert "Left behind" not in run.said
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize("connect_anyway", [False, True])
+def test_twin_is_only_connected_on_request(connect_anyway: bool, real: StandInCluster, grove: Cluster) -> None:
+    request = CloneVm(vm_named(grove, "FILES").id, "COPY", NEW_ID, then_start=True, connect_anyway=connect_anyway)
+    copied = rehearsed(grove.record(), request)
+    real.begin(copied.before, copied.script, copied.profile, skipsPreflight=True)
+    run = real.run()
+    assert run.code == 0, run.said
+    assert ("Connect-VMNetworkAdapter" in run.commands) is connect_anyway
+    assert differences(real.state(), copied.after) == {}
+
+
+def test_what_hyper_v_cannot_import_is_a_step_by_hand_with_every_option(grove: Cluster, tmp_path: Path) -> None:
+    export = replace(read_export(grove, "ERP", tmp_path), source=SourceFormat.OVF)
+    step = step_of(replace(import_of(export, grove), then_start=True), grove)
+    assert step.is_by_hand
+    text = " ".join(step.run)
+    assert text.index("Disconnect") < text.index("sysprep") < text.index("Connect its") < text.rindex("Start it")
