@@ -12,7 +12,7 @@ import fractions
 import math
 import os
 import reprlib
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Collection, Iterable, Mapping
 from pathlib import Path
 from typing import Any, TypeVar
 
@@ -20,6 +20,8 @@ import msgspec
 import numpy as np
 
 from hvgui.cluster.records.nodes import Node
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.rules.vm_lookup import vm_reference
 from hvgui.cluster.values.units import one_line, parse_bytes
 from hvgui.simulation.errors import WrongArgumentError
 
@@ -128,6 +130,13 @@ def as_name(name: str, value: object) -> str:
     return as_string(name, value.name if is_named_record(value) else value, "a name")  # type: ignore[attr-defined]
 
 
+def as_vm_reference(name: str, value: object, vms: Collection[VirtualMachine]) -> str:
+    """Return a name or a unique ID. For the record of a VM, it's one that means none of the other `vms`."""
+    if isinstance(value, VirtualMachine):
+        return vm_reference(vms, value)
+    return as_name(name, value)
+
+
 def is_named_record(value: object) -> bool:
     """Return whether a value is a VM, a node or another record with a name."""
     return isinstance(value, Node) or (isinstance(value, msgspec.Struct) and hasattr(value, "name"))
@@ -145,9 +154,11 @@ def as_list(value: Any) -> list[object]:
     return list(value) if is_list(value) else [value]
 
 
-def as_names(name: str, value: object) -> tuple[str, ...]:
-    """Return one name or record, or several, as names."""
-    return tuple(as_name(name, member) for member in as_list(list(value) if isinstance(value, Mapping) else value))
+def as_names(name: str, value: object, vms: Collection[VirtualMachine] = ()) -> tuple[str, ...]:
+    """Return one name or record, or several, as names. For `vms`, see `as_vm_reference`."""
+    if isinstance(value, Mapping):
+        value = list(value)
+    return tuple(as_vm_reference(name, member, vms) for member in as_list(value))
 
 
 def as_path(name: str, value: object) -> Path:

@@ -36,7 +36,7 @@ from hvgui.lab.health.accepted_causes import with_accepted_causes
 from hvgui.lab.health.lab_caveat import lab_caveat
 from hvgui.lab.messages.errors import LabError
 from hvgui.requests.capacity_options import OPTION_HEADINGS, CapacityOption, OptionWish
-from hvgui.simulation.arguments import as_name, as_path, as_size, as_string, as_whole, wrong_argument
+from hvgui.simulation.arguments import as_path, as_size, as_string, as_vm_reference, as_whole, wrong_argument
 from hvgui.simulation.errors import WrongArgumentError
 from hvgui.simulation.records import Records, as_html, as_text
 
@@ -205,7 +205,7 @@ def _option(option: CapacityOption) -> LabOption:
 
 def like_in(cluster: Cluster, like: object, memory: object, vcpus: object, disk: object) -> VmId | NewVmSize | None:
     """Return the VM or the size that the arguments of `Lab.capacity` name. Raises WrongRequestError."""
-    name = "" if like is None else as_name("like", like)
+    name = "" if like is None else as_vm_reference("like", like, cluster.vms.values())
     processors = as_whole("vcpus", 2 if vcpus is None else vcpus, 1)
     disk_bytes = as_size("disk", 0 if disk is None else disk)
     if memory is None and (vcpus is not None or disk is not None):

@@ -13,13 +13,14 @@ from numpy.typing import NDArray
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.metrics import MetricsSample
+from hvgui.cluster.rules.vm_lookup import ambiguous_name_text, vms_called
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.engine.metrics import metrics_sample
 from hvgui.engine.run import advance_to
 from hvgui.engine.state.world import Silent, World
 from hvgui.lab.scenarios.toml_tables import suggestion_text
-from hvgui.simulation.arguments import as_name
-from hvgui.simulation.errors import NotInLabError
+from hvgui.simulation.arguments import as_name, as_vm_reference
+from hvgui.simulation.errors import NotInLabError, WrongRequestError
 
 Columns = dict[str, NDArray[np.float64]]
 MAX_VALUES = 4_000_000
@@ -40,7 +41,14 @@ class Figures:
     True
     """
 
-    def __init__(self, node_ids: dict[str, int], vm_ids: dict[str, int], samples: list[MetricsSample]) -> None:
+    def __init__(
+        self,
+        node_ids: dict[str, int],
+        vm_ids: dict[str, int],
+        samples: list[MetricsSample],
+        vms: tuple[VirtualMachine, ...] = (),
+    ) -> None:
+        self._vms = vms
         self._node_ids, self._vm_ids = node_ids, vm_ids
         self._samples = samples
 
@@ -55,7 +63,13 @@ class Figures:
 
     def vm(self, name: str | VirtualMachine) -> Columns:
         """Return a VM's metrics by name: cpu_share, memory_bytes, memory_demand_bytes, iops ..."""
-        return self._of("vm_", _id_of("VM", name, self._vm_ids))
+        reference = as_vm_reference("name", name, self._vms)
+        vms = vms_called(self._vms, reference)
+        if len(vms) > 1:
+            raise WrongRequestError(ambiguous_name_text(vms))
+        if vms:
+            return self._of("vm_", vms[0].id)
+        return self._of("vm_", _id_of("VM", reference, self._vm_ids))
 
     def _of(self, prefix: str, row: int) -> Columns:
         fields = [name for name in MetricsSample.__struct_fields__ if name.startswith(prefix)]

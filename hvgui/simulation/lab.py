@@ -531,8 +531,7 @@ class Lab(Verbs, Questions):
 
     def node_of(self, vm: str | VirtualMachine) -> LabNode:
         """The node that a VM runs on, or would run on."""
-        name = vm.name if isinstance(vm, VirtualMachine) else vm
-        return self.vms[name].node
+        return self.vms[vm].node
 
     @property
     def events(self) -> Records[Event]:
@@ -555,7 +554,8 @@ class Lab(Verbs, Questions):
         """Processors, memory, network and storage over time, as numpy columns."""
         cluster = self.world.cluster
         nodes = {node.name: int(node.id) for node in cluster.nodes.values()}
-        return Figures(nodes, {vm.name: int(vm.id) for vm in cluster.vms.values()}, self._told.figures.samples)
+        vms = tuple(cluster.vms.values())
+        return Figures(nodes, {vm.name: int(vm.id) for vm in vms}, self._told.figures.samples, vms)
 
     @property
     def recorder(self) -> Recorder:

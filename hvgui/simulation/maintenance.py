@@ -32,6 +32,7 @@ from hvgui.cluster.results.night_comparison import NightComparison
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.verdict import Answer
 from hvgui.cluster.rules.patch_times import MIN_RESTART_SECONDS
+from hvgui.cluster.rules.vm_lookup import vm_reference
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import in_seconds
@@ -146,7 +147,11 @@ def choices_of(cluster: Cluster, now_ns: int, options: MaintenanceOptions) -> Ma
     found |= {field: as_number(key, given[key]) * factor for key, (field, factor) in _SCALED.items() if key in given}
     found |= {key: tuple(nodes[name].id for name in as_names(key, given[key])) for key in _NODE_LISTS if key in given}
     found |= {key: _value(kind, key, given[key]) for key, kind in NAMED_VALUES.items() if key in given}
-    vms = (vm for name in as_names("protect", given.get("protect", ())) for vm in _vms_named(cluster, name))
+    vms = (
+        vm
+        for name in as_names("protect", given.get("protect", ()), cluster.vms.values())
+        for vm in _vms_named(cluster, name)
+    )
     tags = as_names("protect_tags", given.get("protect_tags", ()))
     found |= {"protected_vms": tuple(dict.fromkeys(vms)), "protected_tags": tags}
     window = {key: as_clock(key, given[key]) for key in ("start", "end") if key in given}
@@ -196,7 +201,7 @@ def options_of(cluster: Cluster, now_ns: int, choices: MaintenanceChoices) -> Ma
     if changed & {"start_ns", "end_ns"} and choices.end_ns is not None:
         found["end"] = cluster.calendar.date_and_time(choices.end_ns)
     if choices.protected_vms:
-        found["protect"] = _vm_names(cluster, choices.protected_vms)
+        found["protect"] = _vm_references(cluster, choices.protected_vms)
     if choices.protected_tags:
         found["protect_tags"] = choices.protected_tags
     return cast(MaintenanceOptions, {key: found[key] for key in MaintenanceOptions.__annotations__ if key in found})
@@ -204,6 +209,14 @@ def options_of(cluster: Cluster, now_ns: int, choices: MaintenanceChoices) -> Ma
 
 def _node_names(cluster: Cluster, nodes: Iterable[NodeId]) -> tuple[str, ...]:
     return tuple(cluster.nodes[node].name for node in nodes)
+
+
+def _vm_references(cluster: Cluster, vms: Iterable[VmId]) -> tuple[str, ...]:
+    namesakes: dict[str, list[VirtualMachine]] = {}
+    for machine in cluster.vms.values():
+        namesakes.setdefault(machine.name.casefold(), []).append(machine)
+    machines = (cluster.vms[vm] for vm in vms)
+    return tuple(vm_reference(namesakes[machine.name.casefold()], machine) for machine in machines)
 
 
 def _vm_names(cluster: Cluster, vms: Iterable[VmId]) -> tuple[str, ...]:

@@ -15,7 +15,15 @@ from hvgui.lab.scenarios.fields import choice_names
 from hvgui.lab.scenarios.requests import request_at_this_moment, requests_of, why_without_target
 from hvgui.lab.scenarios.toml_tables import ScenarioError, ScenarioText, Table
 from hvgui.requests.core.request import Request
-from hvgui.simulation.arguments import as_list, as_name, as_stored, as_string, is_list, is_named_record, python_value
+from hvgui.simulation.arguments import (
+    as_list,
+    as_stored,
+    as_string,
+    as_vm_reference,
+    is_list,
+    is_named_record,
+    python_value,
+)
 from hvgui.simulation.errors import WrongArgumentError, WrongRequestError
 from hvgui.simulation.linked_records import LabDrive, LabNode
 
@@ -35,7 +43,7 @@ def requests_named(
         return [_checked(request)]
     request = as_string("request", request, 'the name of a request, such as "live-migrate"')
     # `from` is a Python keyword.
-    given = {key.rstrip("_"): _plain(key, value) for key, value in values.items() if value is not None}
+    given = {key.rstrip("_"): _plain(cluster, key, value) for key, value in values.items() if value is not None}
     table = kind({"do": request, **given}, "", ScenarioText(Path(request), ""))
     try:
         timed = requests_of(table, cluster.record())
@@ -50,17 +58,17 @@ def requests_named(
     return found
 
 
-def _plain(key: str, value: object) -> object:
+def _plain(cluster: Cluster, key: str, value: object) -> object:
     """Return a value as a scenario has it: records by name, choices as words, and Python's own numbers and lists."""
     value = python_value(value)
     if isinstance(value, LabDrive) and key == "drive":
         return value.number
     if is_named_record(value):
-        return as_name(key, value)
+        return as_vm_reference(key, value, cluster.vms.values())
     if isinstance(value, Mapping):
-        return {str(name): _plain(str(name), inner) for name, inner in value.items() if inner is not None}
+        return {str(name): _plain(cluster, str(name), inner) for name, inner in value.items() if inner is not None}
     if is_list(value):
-        return [_plain(key, member) for member in as_list(value)]
+        return [_plain(cluster, key, member) for member in as_list(value)]
     return _single_value(key, value)
 
 

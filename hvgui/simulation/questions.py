@@ -45,11 +45,11 @@ from hvgui.simulation.arguments import (
     as_flag,
     as_function,
     as_list,
-    as_name,
     as_number,
     as_optional_string,
     as_path,
     as_string,
+    as_vm_reference,
     as_whole,
 )
 from hvgui.simulation.capacity import LabCapacity, capacity_of, like_in, spare_named
@@ -185,7 +185,7 @@ class Questions:
         """
         cluster, crashes_only = self.world.cluster, as_flag("crashes_only", crashes_only)
         nodes, watch = min(as_whole("nodes", nodes, 1), max(2, len(cluster.nodes))), as_function("watch", watch)
-        name = "" if like is None else as_name("like", like)
+        name = "" if like is None else as_vm_reference("like", like, cluster.vms.values())
         vm = Records[VirtualMachine]("VM", cluster.vms.values(), {})[name].id if name else None
         cases = cases_of(cluster, nodes, drains=not crashes_only, load=not crashes_only)
         with open_executor(*_workers(processes, scheduler)) as executor:

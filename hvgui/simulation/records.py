@@ -6,9 +6,11 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from html import escape
 from typing import Any, Generic, TypeVar, overload
 
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.rules.vm_lookup import ambiguous_name_text, vms_called
 from hvgui.cluster.values.units import one_line
 from hvgui.lab.scenarios.toml_tables import suggestion_text
-from hvgui.simulation.arguments import as_name, is_named_record, python_value, wrong_argument
+from hvgui.simulation.arguments import as_vm_reference, is_named_record, python_value, wrong_argument
 from hvgui.simulation.errors import NotInLabError, WrongRequestError
 
 T = TypeVar("T")
@@ -35,7 +37,7 @@ class _PrintedColumn:
 
 class Records(Sequence[T], Generic[T]):
     """Records at the time when they were requested. Get one by its position or name: `lab.vms[0]`,
-    `lab.vms["SQL01"]`."""
+    `lab.vms["SQL01"]`. A VM is also found by its unique ID."""
 
     def __init__(
         self,
@@ -50,19 +52,19 @@ class Records(Sequence[T], Generic[T]):
         self._given_as = given_as
 
     @overload
-    def __getitem__(self, which: int | str) -> T: ...
+    def __getitem__(self, which: int | str | VirtualMachine) -> T: ...
 
     @overload
     def __getitem__(self, which: slice) -> Records[T]: ...
 
-    def __getitem__(self, which: int | str | slice) -> T | Records[T]:
+    def __getitem__(self, which: int | str | VirtualMachine | slice) -> T | Records[T]:
         if isinstance(which, str):
             return self._given_as(self._named(which))
         if isinstance(which, slice):
             return Records(self._kind, self._records[which], self._columns, self._given_as)
         if is_named_record(which) and any(isinstance(which, type(first)) for first in self._records[:1]):
             # By name, because the ID of a node is no longer its position after an eviction.
-            return self._given_as(self._named(as_name(self._kind, which)))
+            return self._given_as(self._named(as_vm_reference(self._kind, which, self._records)))
         position = python_value(which)
         if not isinstance(position, int):
             raise wrong_argument(self._kind, which, "a name or a position")
@@ -98,6 +100,11 @@ class Records(Sequence[T], Generic[T]):
         return [[str(column(one)) for column in self._columns.values()] for one in self._records[:MAX_ROWS]]
 
     def _named(self, name: str) -> object:
+        vms = vms_called([record for record in self._records if isinstance(record, VirtualMachine)], name)
+        if len(vms) > 1:
+            raise WrongRequestError(ambiguous_name_text(vms))
+        if vms:
+            return vms[0]
         names = {str(getattr(one, "name", "")): one for one in self._records}
         found = names.get(name) or {known.casefold(): one for known, one in names.items()}.get(name.casefold())
         if found is None:

@@ -29,6 +29,7 @@ from hvgui.cluster.records.snapshots import shown
 from hvgui.cluster.records.storage import Lun, VirtualDisk, Volume
 from hvgui.cluster.records.tasks import Task, TaskState
 from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.rules.vm_lookup import ambiguous_name_text, vms_called
 from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, TaskId, VolumeId
 from hvgui.cluster.values.units import format_bytes, format_clock, one_line
 from hvgui.exchange.export.configuration import file_key
@@ -434,10 +435,9 @@ def run_export(options: argparse.Namespace) -> int:
 
 def _find_vm(cluster: Cluster, name: str) -> VirtualMachine:
     """Return the VM with this unique ID or name, ignoring case."""
-    found = [vm for vm in cluster.vms.values() if vm.guid.lower() == name.lower()]
-    found = found or [vm for vm in cluster.vms.values() if vm.name.casefold() == name.casefold()]
+    found = vms_called(cluster.vms.values(), name)
     if len(found) > 1:
-        raise BadInputError(f"{len(found)} virtual machines are named {one_line(name)}. Use the unique ID instead.")
+        raise BadInputError(ambiguous_name_text(found))
     if not found:
         available = ", ".join(sorted(vm.name for vm in cluster.vms.values())[:8])
         raise BadInputError(

@@ -90,6 +90,8 @@ class DiskChain(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     """How many of them a checkpoint has left."""
     missing_path: str = ""
     """A parent that couldn't be opened."""
+    parents: tuple[str, ...] = ()
+    """The paths of these files, as far as they were read."""
 
 
 class VmProtection(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
@@ -110,6 +112,8 @@ class VmProtection(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     """Whether it runs on a checkpoint's file, and the events that tell of failed checkpoints weren't read."""
     failed_checkpoint_age_seconds: int | None = None
     """Since a checkpoint failed halfway. None: none is known to have."""
+    borrowed_files: tuple[tuple[Slot, str], ...] = ()
+    """The paths of its disks that point to another VM's file without sharing it. The lab simulates separate disks."""
 
     @property
     def is_fragile(self) -> bool:

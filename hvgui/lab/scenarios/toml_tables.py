@@ -12,9 +12,11 @@ import stat
 import tomllib
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from pathlib import Path
-from typing import Protocol, TypeVar
+from typing import Protocol, TypeVar, cast
 
+from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.releases.profiles import PROFILES
+from hvgui.cluster.rules.vm_lookup import ambiguous_name_text, vms_called
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import (
     format_bytes,
@@ -448,7 +450,15 @@ def is_pattern(name: str) -> bool:
 
 
 def find_matching(table: Table, key: str, name: str, kind: str, records: Sequence[N]) -> tuple[N, ...]:
-    """Return all objects with a matching name. Raises ScenarioError if there are none."""
+    """Return all objects with a matching name. A VM also matches its unique ID.
+
+    Raises ScenarioError if there are none, or if several VMs have this very name.
+    """
+    vms = vms_called([record for record in records if isinstance(record, VirtualMachine)], name)
+    if len(vms) > 1:
+        raise table.error(ambiguous_name_text(vms), key)
+    if vms:
+        return (cast("N", vms[0]),)
     found = tuple(record for record in records if record.name == name)
     if found:
         return found

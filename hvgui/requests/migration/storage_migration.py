@@ -14,6 +14,7 @@ from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vm_settings import FileUse, LocalFile
 from hvgui.cluster.records.vms import VirtualMachine, VmState, memory_file_bytes, memory_file_lun, memory_file_volume
 from hvgui.cluster.releases.profiles import capabilities
+from hvgui.cluster.rules.file_users import disk_files
 from hvgui.cluster.rules.live_migration import storage_migration_limit
 from hvgui.cluster.rules.storage_access import disk_access, others_with
 from hvgui.cluster.values.ids import LunId, NodeId, VolumeId
@@ -30,6 +31,7 @@ from hvgui.requests.checks.migration_checks import (
     processor_problems,
     target_problems,
 )
+from hvgui.requests.checks.needed_files import needed_file_problems
 from hvgui.requests.checks.start_checks import dvd_problems
 from hvgui.requests.checks.storage_checks import place_of, slow_storage_problems
 from hvgui.requests.core.azure_arc import ArcLimit
@@ -89,6 +91,7 @@ class MoveStorage(FreeVmRequest, frozen=True, tag="move-storage"):
         if found:
             return
         yield from damaged_chain_problems(vm)
+        yield from needed_file_problems(cluster, vm, disk_files(vm), f"move the storage of {vm.name}")
         yield from self._room(cluster, relocation(cluster, vm, self))
         if self.to is not None and self.takes_vm(vm):
             yield from _beside_its_files(cluster, vm, self.to)
@@ -180,7 +183,7 @@ class MoveStorage(FreeVmRequest, frozen=True, tag="move-storage"):
             return comment(f"In Failover Cluster Manager, add {there} to {vm.role_name} and move its storage there.")
         local = None if self.is_shared else vm.owner if self.to is None else self.to
         known = self.volume is None or self.volume in cluster.volumes
-        path = quoted(_folder(cluster, vm, self.volume, self.lun, local) if known else "PATH")
+        path = quoted(_free_folder(cluster, vm, self, local) if known else "PATH")
         if self.to is None or not self.takes_vm(vm):
             return on_vm(cluster, self.vm, f"Move-VMStorage -DestinationStoragePath {path}", "")
         host = quoted(node_name(cluster, self.to))
@@ -260,16 +263,22 @@ def _beside_its_files(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> Itera
         yield from check(cluster, vm, to)
 
 
-def _folder(
-    cluster: Cluster, vm: VirtualMachine, volume: VolumeId | None, lun: LunId | None, node: NodeId | None
-) -> str:
-    return folder(cluster, vm, NewDisk(DiskKind.DYNAMIC, vm.name, volume=volume, lun=lun, local_node=node))
+def _free_folder(cluster: Cluster, vm: VirtualMachine, wish: MoveStorage, local: NodeId | None) -> str:
+    """Return the VM's new folder. It's a numbered subfolder if a VM of the same name has its files there."""
+    root = folder(cluster, vm, NewDisk(DiskKind.DYNAMIC, vm.name, volume=wish.volume, lun=wish.lun, local_node=local))
+    taken = _files_there(cluster, vm, wish, local)
+    names = [disk.path.rpartition("\\")[2] for disk in disk_files(vm)]
+
+    def is_taken(path: str) -> bool:
+        return any(f"{path}\\{name}".lower() in taken for name in names)
+
+    return unique_name(lambda number: f"{root}\\{number}", is_taken, first=root)
 
 
 def relocation(cluster: Cluster, vm: VirtualMachine, wish: MoveStorage) -> Relocation:
     """Return each of the VM's files, including those of snapshots, with its new location."""
     local = None if wish.is_shared else vm.owner if wish.to is None else wish.to
-    root = _folder(cluster, vm, wish.volume, wish.lun, local)
+    root = _free_folder(cluster, vm, wish, local)
     taken = _files_there(cluster, vm, wish, local)
     files = {disk.key: disk for disk in (*vm.disks, *(one for held in vm.snapshots for one in held.disks))}
     paths: dict[str, str] = {}

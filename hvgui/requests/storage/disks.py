@@ -18,7 +18,9 @@ from hvgui.cluster.records.storage import (
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.releases.profiles import in_terms_of
+from hvgui.cluster.rules.file_users import other_users
 from hvgui.cluster.rules.storage_access import others_with
+from hvgui.cluster.rules.vm_hardware import dvd_slots_of
 from hvgui.cluster.values.units import format_bytes, one_line
 from hvgui.requests.cancel import CancelRequest
 from hvgui.requests.checks.added_disk_warnings import protection_problems
@@ -31,6 +33,7 @@ from hvgui.requests.checks.disk_plan import (
     children_of,
     slot_text,
 )
+from hvgui.requests.checks.needed_files import needed_file_problems, user_names
 from hvgui.requests.checks.real_faults import real_disk_problems
 from hvgui.requests.core.azure_arc import ArcLimit
 from hvgui.requests.core.powershell import (
@@ -195,6 +198,9 @@ class RemoveDisk(HardwareRequest, frozen=True, tag="remove-disk"):
         elif sharers:
             text = f"Can't delete {disk.name} because {sharers[0].name} shares it."
             yield Problem("shared-disk", text, "Remove it without deleting the file.")
+        else:
+            remedy = "Remove it without deleting the file."
+            yield from needed_file_problems(cluster, vm, [disk], f"delete {disk.name}", remedy)
 
     def _warnings(self, vm: VirtualMachine, disk: VirtualDisk) -> list[Problem]:
         found: list[Problem] = []
@@ -266,6 +272,7 @@ class RemoveController(HardwareRequest, frozen=True, tag="remove-controller"):
         if last < 0:
             return (Problem("no-controller", f"{vm.name} has no SCSI controller."),)
         held = [d.name for d in vm.disks if d.controller is Controller.SCSI and d.controller_number == last]
+        held += ["a DVD drive" for slot in dvd_slots_of(vm) if slot[:2] == (Controller.SCSI, last)]
         if not held:
             return ()
         text = f"Can't remove SCSI controller {last} of {vm.name} because it is used by {', '.join(sorted(held)[:3])}."
@@ -316,7 +323,11 @@ class DeleteDetachedDisk(Request, frozen=True, tag="delete-disk-file"):
         children = children_of(cluster, detached.disk.path)
         if children:
             text = f"Can't delete {detached.disk.name} because {children[0]} depends on it."
+            if users := other_users(cluster, self.key, None):
+                text += f" It's needed by {user_names(cluster, users, None)}."
             return (Problem("is-parent", text, "Delete the disks that depend on it first."),)
+        if refusals := needed_file_problems(cluster, None, [detached.disk], f"delete {detached.disk.name}"):
+            return refusals
         size = format_bytes(detached.disk.file_bytes or detached.disk.size_bytes)
         return (warning("data-loss", f"All data on {detached.disk.name} ({size}) will be permanently deleted."),)
 

@@ -30,6 +30,7 @@ from hvgui.cluster.rules.storage_access import others_with
 from hvgui.cluster.values.units import MIB, format_bytes, format_compared_bytes
 from hvgui.requests.cancel import CancelRequest
 from hvgui.requests.checks.disk_plan import MAX_VHD_BYTES, extension, growth_ahead_bytes, overcommitted_text, slot_text
+from hvgui.requests.checks.needed_files import needed_file_problems
 from hvgui.requests.checks.storage_checks import lost_disk, place_of
 from hvgui.requests.core.azure_arc import ArcLimit
 from hvgui.requests.core.powershell import comment, get_drive, get_vm, in_hyper_v_manager, is_2012, steps, stop_if
@@ -191,6 +192,7 @@ def _disk_problems(cluster: Cluster, vm: VirtualMachine, disk: VirtualDisk) -> I
     if sharers := others_with(cluster, disk, vm.id):
         text = f"{refusal} because {sharers[0].name} shares it, which hvgui doesn't simulate."
         yield Problem("shared-disk", text, "Remove it from the other virtual machines first.")
+    yield from needed_file_problems(cluster, vm, [disk], f"expand {disk.name}")
     if lost := lost_disk(cluster, vm.owner, disk):
         yield Problem("no-way", f"{refusal} because {lost}.", "Restore its storage first.")
     if vm.is_running and (why := why_not_while_running(cluster, disk)):

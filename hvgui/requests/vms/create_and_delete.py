@@ -12,7 +12,8 @@ from hvgui.cluster.records.snapshots import file_bytes
 from hvgui.cluster.records.storage import Controller, DiskKind, VirtualDisk
 from hvgui.cluster.records.vm_settings import DvdImage, Guest, GuestMemory, MemorySettings, NetworkAdapter
 from hvgui.cluster.records.vms import VirtualMachine, VmState
-from hvgui.cluster.releases.profiles import Profile
+from hvgui.cluster.releases.profiles import Profile, in_terms_of
+from hvgui.cluster.rules.file_users import disk_files
 from hvgui.cluster.rules.guests import starts_with_uefi, system_of, usual_guest
 from hvgui.cluster.rules.storage_access import others_with
 from hvgui.cluster.rules.switches import connected, joined_to_switch, switch_name
@@ -20,6 +21,7 @@ from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, VolumeId
 from hvgui.cluster.values.units import GIB, MIB, format_bytes
 from hvgui.requests.checks.disk_plan import MAX_VHD_BYTES, MIN_BYTES, NewDisk, extension, first_file_bytes, folder
 from hvgui.requests.checks.memory_checks import odd_size_problems
+from hvgui.requests.checks.needed_files import needed_file_problems, user_names
 from hvgui.requests.checks.new_vm_checks import machine_problems, next_id
 from hvgui.requests.checks.real_faults import real_room_problems
 from hvgui.requests.checks.start_checks import start_problems
@@ -241,7 +243,18 @@ class DeleteVm(FreeVmRequest, frozen=True, tag="delete-vm"):
             text = f"Can't delete {vm.name} because it is {label(vm.state)}."
             yield Problem("wrong-state", text, "Shut it down or turn it off first.")
             return
-        own = [disk for disk in vm.disks if not others_with(cluster, disk, vm.id)]
+        refusals = self._needed_file_problems(cluster, vm)
+        if refusals:
+            yield from refusals
+            return
+        own = []
+        for disk in vm.disks:
+            sharers = others_with(cluster, disk, vm.id)
+            if not sharers:
+                own.append(disk)
+            elif self.delete_files:
+                text = f"{disk.name} will be kept because it's shared with {user_names(cluster, sharers, vm)}."
+                yield warning("shared-file-stays", text)
         size = sum(disk.file_bytes for disk in own if disk.kind is not DiskKind.PHYSICAL)
         size += sum(file_bytes(one) for one in vm.snapshots)
         if self.delete_files and size:
@@ -251,6 +264,18 @@ class DeleteVm(FreeVmRequest, frozen=True, tag="delete-vm"):
             yield warning("files-stay", f"The disk files of {vm.name} will be kept as detached disks.")
         if vm.state is VmState.SAVED:
             yield warning("data-loss", f"The saved state of {vm.name} will be permanently deleted.")
+
+    def _needed_file_problems(self, cluster: Cluster, vm: VirtualMachine) -> tuple[Problem, ...]:
+        # Hyper-V merges the checkpoints of a VM that it deletes, also if the files are kept.
+        slots = {disk.slot for checkpoint in vm.snapshots for disk in checkpoint.disks}
+        merged = [disk for disk in disk_files(vm) if disk.slot in slots]
+        checkpoints = in_terms_of(cluster.profile, "snapshots")
+        refusals = needed_file_problems(cluster, vm, merged, f"delete {vm.name} and merge its {checkpoints}")
+        if refusals or not self.delete_files:
+            return refusals
+        deleted = [replace(disk, shared=False) for disk in vm.disks if not others_with(cluster, disk, vm.id)]
+        remedy = f"Delete {vm.name} without its files."
+        return needed_file_problems(cluster, vm, deleted, f"delete the files of {vm.name}", remedy)
 
     def powershell(self, cluster: Cluster) -> str:
         """See Request.powershell. Files go last: Hyper-V merges those of checkpoints first. Node and paths are

@@ -27,12 +27,14 @@ from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vm_settings import CheckpointType
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.releases.profiles import in_terms_of
+from hvgui.cluster.rules.file_users import disk_files
 from hvgui.cluster.rules.storage_access import disk_access
 from hvgui.cluster.values.ids import LunId, VmId, VolumeId
 from hvgui.cluster.values.units import format_clock, format_compared_bytes
 from hvgui.requests.cancel import CancelRequest
 from hvgui.requests.checks.damaged_chains import damaged_chain_problems
 from hvgui.requests.checks.host_rules import restarts_to_move
+from hvgui.requests.checks.needed_files import needed_file_problems
 from hvgui.requests.checks.storage_checks import place_of
 from hvgui.requests.core.powershell import (
     comment,
@@ -275,6 +277,8 @@ class ApplySnapshot(OneSnapshot, frozen=True, tag="apply-snapshot"):
             yield from _in_reach(cluster, vm, vm.disks)
         yield from _in_reach_there(cluster, vm, one)
         if not self.takes_first:
+            discarded = [disk for disk in vm.disks if disk not in added_since(vm)]
+            yield from needed_file_problems(cluster, vm, discarded, f"discard the current state of {vm.name}")
             text = f"{vm.name} will lose all changes since its last {in_terms_of(cluster.profile, 'snapshot')}."
             yield warning("data-loss", text, "Take a new one first to keep them.")
         yield warning("rests-afterwards", f"{vm.name} {rest_after(one)}")
@@ -404,6 +408,7 @@ class DeleteSnapshot(OneSnapshot, frozen=True, tag="delete-snapshot"):
             )
             return
         yield from _in_reach(cluster, vm, checkpoint.disks)
+        yield from needed_file_problems(cluster, vm, disk_files(vm), f"merge '{checkpoint.name}' of {vm.name}")
         yield from damaged_chain_problems(vm)
         if self.subtree:
             below = len(shown(descendants(vm.snapshots, self.snapshot)))

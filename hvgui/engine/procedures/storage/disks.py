@@ -31,6 +31,7 @@ from hvgui.cluster.records.storage import DetachedDisk, DiskKind, LunUse, Slot, 
 from hvgui.cluster.records.tasks import Phase, TaskKind, TaskState
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules import guests
+from hvgui.cluster.rules.file_users import protection_without, real_path
 from hvgui.cluster.rules.storage_access import others_with
 from hvgui.cluster.values.ids import NodeId, TaskId, VmId, VolumeId
 from hvgui.cluster.values.names import as_file_name, list_names, plural
@@ -243,12 +244,15 @@ def detach(world: World, vm_id: VmId, slot: Slot, *, delete_file: bool) -> None:
     disk = next(other for other in vm.disks if other.slot == slot)
     rest = tuple(other for other in vm.disks if other.slot != slot)
     sharers = others_with(cluster, disk, vm_id)
-    _put(world, replace(vm, disks=rest, scsi_controllers=vm.scsi_controller_count))
+    _put(
+        world,
+        replace(vm, disks=rest, scsi_controllers=vm.scsi_controller_count, protection=protection_without(vm, slot)),
+    )
     if disk.kind is DiskKind.PHYSICAL and disk.lun is not None:
         cluster.put(replace(cluster.luns[disk.lun], use=LunUse.AVAILABLE, contents=disk.contents))
     elif delete_file:
         _deleted(world, disk)
-    elif not sharers:
+    elif not sharers and real_path(vm, disk) == disk.path:
         loose = replace(with_path(world, vm, disk), shared=False, away=False)
         cluster.put(DetachedDisk(loose, vm.name))
     gone = " and its file deleted" if delete_file else ""

@@ -19,6 +19,7 @@ from hvgui.cluster.records.protection import (
 from hvgui.cluster.records.snapshots import checkpoints_below
 from hvgui.cluster.records.storage import Controller, DiskKind, Slot, VirtualDisk
 from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.rules.file_users import disk_files, real_path
 from hvgui.cluster.values.ids import VmId
 from hvgui.exchange.inventory.format.enumerations import (
     BACKING_UP,
@@ -91,6 +92,7 @@ class InventoryProtection:
             is_unreplicated=replication is None and is_among(entry, "ReplicationMode", NO_REPLICATION),
             backup_age_seconds=self._age_seconds(entry.moment("LastSuccessfulBackupTime")),
             is_backing_up=is_among(entry, "OperationalStatus", BACKING_UP),
+            borrowed_files=tuple(_borrowed_files(vm, entry)),
         )
         if not any(disk.kind is DiskKind.DIFFERENCING or _is_checkpoint_file(disk.path) for disk in vm.disks):
             return protection
@@ -165,6 +167,15 @@ def _is_checkpoint_file(path: str) -> bool:
     return path.lower().endswith(CHECKPOINT_FILES)
 
 
+def _borrowed_files(vm: VirtualMachine, entry: PsObject) -> Iterator[tuple[Slot, str]]:
+    if all(disk.path for disk in vm.disks):
+        return
+    for disk, drive in zip(vm.disks, entry.quiet_objects("HardDrives"), strict=False):
+        path = drive.text("Path", longest=LONGEST_PATH)
+        if path and not disk.path and disk.kind is not DiskKind.PHYSICAL:
+            yield disk.slot, path
+
+
 def _chains(
     vm: VirtualMachine, drives: Sequence[tuple[VirtualDisk, PsObject]], *, is_settled: bool
 ) -> Iterator[DiskChain]:
@@ -183,7 +194,9 @@ def _chains(
         hidden = drive.count("HiddenLinks") or max(unlisted, len(files) - 1 - listed)
         missing = drive.text("MissingParent", longest=LONGEST_PATH)
         if hidden or missing:
-            yield DiskChain(disk.slot, hidden, unlisted, missing)
+            own = {file.path.lower() for file in disk_files(vm)}
+            others = tuple(path for path in files if path.lower() not in own)
+            yield DiskChain(disk.slot, hidden, unlisted, missing, others)
 
 
 def _before(collected: datetime, seconds: int | None) -> str | None:
@@ -226,6 +239,12 @@ def chain_table(vm: VirtualMachine, disk: VirtualDisk) -> dict[str, Value]:
     chain = next((chain for chain in vm.protection.chains if chain.slot == disk.slot), DiskChain(disk.slot))
     is_read = disk.kind is DiskKind.DIFFERENCING and not vm.protection.has_unread_chain
     table: dict[str, Value] = {"HiddenLinks": chain.hidden_links} if is_read else {}
+    if real_path(vm, disk) != disk.path:
+        table["Path"] = real_path(vm, disk)
+    if chain.parents and is_read:
+        table["ParentPaths"] = list(chain.parents)
+    elif chain.parents:
+        table["ParentPath"] = chain.parents[0]
     if chain.unlisted_files:
         table["UnlistedFiles"] = chain.unlisted_files
     if chain.missing_path:

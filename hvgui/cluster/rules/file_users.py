@@ -1,0 +1,78 @@
+"""Which VMs need a disk file: as a disk, in a checkpoint, or as the parent of one of those.
+
+Windows only locks the files of VMs that run, so nothing else keeps such a file from being deleted.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.protection import VmProtection
+from hvgui.cluster.records.storage import DiskKey, Slot, VirtualDisk
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.values.ids import VmId
+
+
+def other_users(cluster: Cluster, key: DiskKey, vm: VmId | None) -> tuple[VirtualMachine, ...]:
+    """Return the VMs besides `vm` that need a file."""
+    node, path = key
+    candidates = _users_by_path(cluster).get(comparable_path(path), ())
+    # Deleting a VM doesn't renew the index.
+    users = [cluster.vms[user] for user in candidates if user != vm and user in cluster.vms]
+    # On another node, the path of a local file means another file.
+    return tuple(user for user in users if node in (None, user.owner))
+
+
+def disk_files(vm: VirtualMachine) -> Iterator[VirtualDisk]:
+    """Yield a VM's disks and those of its checkpoints."""
+    yield from vm.disks
+    for checkpoint in vm.snapshots:
+        yield from checkpoint.disks
+
+
+def real_path(vm: VirtualMachine, disk: VirtualDisk) -> str:
+    """Return the path of a VM's disk on the real cluster, where it may be another VM's file."""
+    for slot, path in vm.protection.borrowed_files:
+        if slot == disk.slot:
+            return path
+    return disk.path
+
+
+def protection_without(vm: VirtualMachine, slot: Slot) -> VmProtection:
+    """Return what was read of a VM without the files of a disk that is removed. Another disk may get its slot."""
+    return replace(
+        vm.protection,
+        chains=tuple(chain for chain in vm.protection.chains if chain.slot != slot),
+        borrowed_files=tuple((place, path) for place, path in vm.protection.borrowed_files if place != slot),
+    )
+
+
+def comparable_path(path: str) -> str:
+    """Return one spelling for all paths that Windows takes for the same."""
+    return path.lower().replace("/", "\\").removeprefix("\\\\?\\")
+
+
+def _users_by_path(cluster: Cluster) -> dict[str, list[VmId]]:
+    users: dict[str, list[VmId]]
+    revision, users = cluster.remembered.get(_users_by_path, (None, {}))
+    if revision == cluster.disk_changes:
+        return users
+    users = {}
+    for vm in cluster.vms.values():
+        for path in _needed_paths(vm):
+            users.setdefault(path, []).append(vm.id)
+    cluster.remembered[_users_by_path] = (cluster.disk_changes, users)
+    return users
+
+
+def _needed_paths(vm: VirtualMachine) -> set[str]:
+    paths: list[str] = []
+    for disk in disk_files(vm):
+        paths += (real_path(vm, disk), disk.parent)
+    for chain in vm.protection.chains:
+        if any(disk.slot == chain.slot for disk in vm.disks):
+            paths += chain.parents
+    return {comparable_path(path) for path in paths if path}

@@ -1,0 +1,42 @@
+"""Finds a VM by its unique ID or its name. Hyper-V lets several VMs have one name."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Sequence
+
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.values.names import list_names
+from hvgui.cluster.values.units import one_line
+
+
+def vms_called(vms: Collection[VirtualMachine], text: str) -> list[VirtualMachine]:
+    """Return the VMs with this unique ID, or else with exactly this name, or else with this name in another case."""
+    guid = text.strip("{}").lower()
+    with_id = [vm for vm in vms if guid and vm.guid.lower() == guid]
+    if with_id:
+        return with_id
+    with_name = [vm for vm in vms if vm.name == text]
+    if with_name:
+        return with_name
+    return [vm for vm in vms if vm.name.casefold() == text.casefold()]
+
+
+def ambiguous_name_text(namesakes: Sequence[VirtualMachine]) -> str:
+    """Return the refusal of a name that all of these VMs have."""
+    name = one_line(namesakes[0].name)
+    ids = list_names([vm.guid for vm in namesakes], word="or")
+    return f"{len(namesakes):,} virtual machines are named {name}. Use the unique ID instead: {ids}."
+
+
+def vm_reference(vms: Collection[VirtualMachine], vm: VirtualMachine) -> str:
+    """Return the text that means this VM and no other: its name if that does, or else its unique ID.
+
+    The record may be from before the VM was renamed or deleted.
+    """
+    name = vm.name.casefold()
+    for other in vms:
+        has_name = other.name.casefold() == name
+        has_id = other.guid == vm.guid
+        if has_name != has_id:
+            return vm.guid or vm.name
+    return vm.name

@@ -1,0 +1,88 @@
+"""No request deletes, moves or rewrites a disk file that another VM needs, and the refusal names that VM."""
+
+from __future__ import annotations
+
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from hvgui import Lab
+from hvgui.cluster.rules.file_users import other_users
+from hvgui.lab.following.practice import SimulatedCluster
+from hvgui.simulation import RefusedError
+from realistic_inventory import realistic_inventory, vm_entry, write_realistic_inventory
+
+WAYS = ("same file", "other spelling", "parent", "grandparent")
+
+
+def lab_in_which(user: str, way: str, owner: str, folder: Path) -> Lab:
+    """Return a lab in which one VM needs the first disk of another. Both are off."""
+    content = realistic_inventory()
+    path = vm_entry(content, owner)["HardDrives"][0]["Path"]
+    changes: dict[str, dict[str, Any]] = {
+        "same file": {"Path": path},
+        "other spelling": {"Path": path.upper()},
+        "parent": {"VhdType": "Differencing", "ParentPath": path},
+        "grandparent": {"VhdType": "Differencing", "ParentPaths": [f"{path}.between.vhdx", path]},
+    }
+    vm_entry(content, user)["HardDrives"][0].update(changes[way])
+    lab = Lab.load(write_realistic_inventory(folder, content))
+    lab.turn_off(user)
+    lab.turn_off(owner)
+    return lab
+
+
+@pytest.mark.parametrize("way", WAYS)
+@pytest.mark.parametrize(("user", "owner"), [("ERP", "WIKI"), ("WIKI", "ERP")])
+def test_file_that_another_vm_needs_stays_as_it_is(user: str, way: str, owner: str, tmp_path: Path) -> None:
+    lab = lab_in_which(user, way, owner, tmp_path)
+    elsewhere = next(volume for volume in lab.volumes if volume.id != lab.vms[owner].disks[0].volume)
+    requests: dict[str, dict[str, Any]] = {
+        "delete-vm": {"delete_files": True},
+        "remove-disk": {"slot": "SCSI 0:0", "delete_file": True},
+        "expand-disk": {"slot": "SCSI 0:0", "size": "900 GB"},
+        "move-storage": {"volume": elsewhere},
+    }
+    for request, values in requests.items():
+        with pytest.raises(RefusedError, match=f"because {user} needs C:"):
+            lab.ask(request, vm=owner, **values)
+    lab.ask("delete-vm", vm=user)
+    lab.ask("delete-vm", vm=owner, delete_files=True)
+
+
+@pytest.mark.parametrize("way", WAYS)
+def test_kept_file_can_be_deleted_once_no_vm_needs_it(way: str, tmp_path: Path) -> None:
+    lab = lab_in_which("WIKI", way, "ERP", tmp_path)
+    path = lab.vms["ERP"].disks[0].path
+    lab.ask("delete-vm", vm="ERP")
+    with pytest.raises(RefusedError, match="because WIKI needs"):
+        lab.ask("delete-disk-file", path=path)
+    lab.ask("remove-disk", vm="WIKI", slot="SCSI 0:0")
+    lab.ask("delete-disk-file", path=path)
+
+
+def test_checkpoint_file_that_another_vm_builds_on_is_neither_merged_nor_discarded(tmp_path: Path) -> None:
+    lab = lab_in_which("WIKI", "parent", "FILES", tmp_path)
+    for request, snapshot in (("delete-vm", None), ("delete-snapshot", 2), ("apply-snapshot", 1), ("revert", None)):
+        with pytest.raises(RefusedError, match="because WIKI needs"):
+            lab.ask(request, vm="FILES", snapshot=snapshot)
+
+
+@pytest.mark.parametrize("way", WAYS)
+def test_written_inventory_still_tells_who_needs_a_file(way: str, tmp_path: Path) -> None:
+    lab = lab_in_which("WIKI", way, "ERP", tmp_path)
+    again = tmp_path / "again.json"
+    again.write_bytes(SimulatedCluster(lab.world.cluster.record()).full_reading().inventory)
+    read = Lab.load(again)
+    erp = read.vms["ERP"]
+    assert [vm.name for vm in other_users(read.world.cluster, erp.disks[0].key, erp.id)] == ["WIKI"]
+
+
+def test_same_local_path_on_another_node_is_another_file(tmp_path: Path) -> None:
+    content = realistic_inventory()
+    for name in ("ERP", "SPARE"):
+        vm_entry(content, name)["HardDrives"][0]["Path"] = "D:\\VMs\\system.vhdx"
+    lab = Lab.load(write_realistic_inventory(tmp_path, content))
+    lab.ask("delete-vm", vm="SPARE", delete_files=True)
+    assert "SPARE" not in [vm.name for vm in lab.vms]
