@@ -9,6 +9,7 @@ $wasOnline = @{}       # the IDs of roles that have to stay online
 $joining = @{}         # servers that a step adds to the cluster
 $ownMaintenance = @{}  # nodes whose drives this script put into maintenance mode
 $oldSettings = @{}     # settings as they were before the night
+$stops = @{}           # by the number of a step, what names the VMs that it stops
 $script:homes = @{}    # the IDs of the roles that each drained node had
 $script:noted = @{}    # values that the present step compares afterward
 $script:isContinued = $PSBoundParameters.ContainsKey('From')
@@ -99,10 +100,11 @@ function Test-Left([string] $Sentence, [scriptblock] $Condition) {
 function Invoke-Step([int] $Number, [string] $Title, [string] $Forecast, [scriptblock] $Before, [scriptblock] $Run,
     [scriptblock] $After, [int] $Minutes = 5, [string[]] $Hosts, [string[]] $Outside, [string[]] $TakesDown,
     [string] $Seconds = '0', [string] $Phase, [string[]] $Nodes, [int] $MinutesToEnd, [switch] $TakesNodeOut,
-    [string[]] $Drains, [string[]] $Warnings, [scriptblock] $LeftBehind) {
+    [string[]] $Drains, [string[]] $Warnings, [scriptblock] $LeftBehind, [switch] $StopsVMs, [scriptblock] $Early) {
     if ($script:round -eq 'list') {
         $script:forecasts += "Forecast for step $($Number): $Seconds s | $Phase | $($Nodes -join ', ') | $Title"
         $script:titles += "$Number $Title; "
+        if ($StopsVMs -and $LeftBehind) { $stops[$Number] = $LeftBehind }
         return
     }
     if ($Number -lt $From) { return }
@@ -136,7 +138,7 @@ function Invoke-Step([int] $Number, [string] $Title, [string] $Forecast, [script
     }
     catch {
         Write-Entry "Step $Number failed: $($_.Exception.Message)"
-        if ($script:isChanging -and $LeftBehind) { & $LeftBehind | ForEach-Object { Write-Entry $_ } }
+        Get-LeftBehind | Select-Object -Unique | ForEach-Object { Write-Entry $_ }
         $state = if ($script:isChanging) { 'The step may be partly done.' } else { 'The step changed nothing.' }
         $advice = "$state Nothing after it was run. Fix the cause, then continue with -From $Number."
         if ($Run) { $advice += " If you finish the step by hand instead, continue with -From $($Number + 1)." }
@@ -147,7 +149,7 @@ function Invoke-Step([int] $Number, [string] $Title, [string] $Forecast, [script
     Write-Entry ('Step {0} done after {1:0} s: {2}' -f $Number, (Get-SecondsSince $script:began), $Title)
 }
 
-# The next five functions belong to Invoke-Step, and use its parameters.
+# The next seven functions belong to Invoke-Step, and use its parameters.
 
 function Test-Step {
     if (-not $script:firstStep) { $script:firstStep = $Number }
@@ -159,6 +161,32 @@ function Test-Step {
     if ("$Run" -match 'Restart-Computer|Stop-Computer|Get-WmiObject') { $script:needsDcom = $true }
     try { Assert-Hosts $Hosts $Outside } catch { Add-Failure 'Steps' $_.Exception.Message }
     try { if ($TakesDown) { Assert-Elsewhere $TakesDown } } catch { Add-Failure 'Steps' $_.Exception.Message }
+    # These checks are for the cluster before any step.
+    if ($Early -and $From -le 1 -and -not $script:unfinishedStep) {
+        try { & $Early | Out-Null } catch { Add-Failure "Step $Number" $_.Exception.Message }
+    }
+}
+
+function Get-LeftBehind {
+    if ($script:isChanging -and $LeftBehind) { & $LeftBehind }
+    elseif ($script:isChanging -and $After -and -not $Phase) { Get-PartialResult }
+    foreach ($earlier in @($stops.Keys | Where-Object { $_ -lt $Number } | Sort-Object)) { & $stops[$earlier] }
+    foreach ($name in $script:toDrain) {
+        Test-Left "$name is paused." { Get-ClusterNode | Where-Object { $_.Name -eq $name -and "$($_.State)" -eq 'Paused' } }
+    }
+}
+
+function Get-PartialResult {
+    # Goes through the checks of the result without waiting, and without ending at the first value that differs.
+    $isPreview, $assertValue = $true, ${function:Assert-Value}
+    function Assert-Value([string] $What, $Actual) {
+        try {
+            & $assertValue $What $Actual @args
+            "In place: $What is '$Actual'."
+        }
+        catch { "Not in place: $($_.Exception.Message)" }
+    }
+    try { & $After } catch { "Not in place: $($_.Exception.Message)" }
 }
 
 function Show-Step {

@@ -123,43 +123,6 @@ function Assert-NoLocalVM([string] $Node, [string[]] $Except) {
     foreach ($finding in @(Test-LocalVM $Node $Except)) { throw $finding }
 }
 
-function Get-Chain($VM, $Drive) {
-    # The file of a drive, and then each file that it builds on. Checkpoints may be in any folder and have any name.
-    $path = if ($null -eq $Drive.DiskNumber) { "$($Drive.Path)" }
-    for ($depth = 0; $path -and $depth -lt 1000; $depth++) {
-        $path
-        try { $path = "$((Get-VHD -Path $path -ComputerName $VM.ComputerName | Confirm-One).ParentPath)" }
-        catch { throw "Can't determine the files of $($VM.Name): $($_.Exception.Message)" }
-    }
-}
-
-function Test-SameFile([string] $File, [string[]] $Path) {
-    # A move or an import may have added this folder below the one that the lab shows.
-    $Path -contains $File -or $Path -contains ($File -replace '\\Virtual Hard Disks(?=\\[^\\]*$)')
-}
-
-function Assert-Files($VM, [string[]] $Path, $Drive = @($VM | Get-VMHardDiskDrive)) {
-    # What is left once checkpoints are merged.
-    foreach ($one in $Drive) {
-        $file = @(Get-Chain $VM $one) -notlike '*.avhd*' | Select-Object -First 1
-        if (-not $one.Path -or $null -ne $one.DiskNumber) { continue }
-        if (-not (Test-SameFile $file $Path)) { throw "$($VM.Name) has the disk $(if ($file) { $file } else { $one.Path }), which it didn't have there in the rehearsal." }
-    }
-}
-
-function Assert-Unused([string[]] $Path, [string[]] $On = (Get-RunningNodes), $Except) {
-    # Windows locks the files of a VM only while it runs. A file is also needed as a parent, or by a checkpoint.
-    foreach ($vm in @(Get-NodeVM $On | Where-Object { $_.Id -ne $Except.Id })) {
-        $drives = @($vm | Get-VMHardDiskDrive) + @(Get-VMSnapshot -VM $vm | ForEach-Object { $_.HardDrives })
-        foreach ($drive in @($drives | Where-Object { $_ })) {
-            $files = @($drive.Path)
-            try { Get-Chain $vm $drive | ForEach-Object { $files += $_ } }
-            catch { if (-not (Test-Ignored $vm.Name)) { throw "$($_.Exception.Message) Repair that, or add -Ignore '$($vm.Name)'." } }
-            foreach ($file in @($files | Where-Object { Test-SameFile $_ $Path })) { throw "$($vm.Name) uses $file, which this step would delete." }
-        }
-    }
-}
-
 # ----- Preflight since 2012
 
 function Test-WinRM {

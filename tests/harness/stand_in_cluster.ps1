@@ -26,6 +26,7 @@
 #   freeMegabytes = 24576        the memory that each node has left
 #   noWinRM, noDcom = 'NODE2'    this node doesn't answer that way
 #   meanwhile = '...'            what happens in each pause
+#   lacksImages = $true          no ISO file exists; otherwise all do
 #   readOnly = $true             the current folder takes no files
 #   skipsPreflight = $true       saves half of a short run, where an earlier run has passed it on the same cluster
 #   interruptAt = 5              Ctrl+C comes right after the fifth change, pause or saving of the progress
@@ -386,6 +387,7 @@ $Commands = @{
     'Set-Content' = { if ($Real.quirks.readOnly) { throw 'Access is denied.' }; $Real.notes[$b.LiteralPath] = @($b.Value) }
     'Get-Content' = { $Real.notes[$b.LiteralPath] }
     'Test-Path' = {
+        if ($b.LiteralPath -like '*.iso') { return -not $Real.quirks.lacksImages }
         $store = Get-Store $b.LiteralPath
         $Real.notes.ContainsKey($b.LiteralPath) -or $store.ContainsKey($b.LiteralPath) -or [bool] (Get-Below $store $b.LiteralPath)
     }

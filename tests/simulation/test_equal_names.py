@@ -9,7 +9,7 @@ import pytest
 
 from hvgui import Lab
 from hvgui.cli import main
-from hvgui.simulation import WrongRequestError
+from hvgui.simulation import RefusedError, WrongRequestError
 from powershell_stand_ins import StandInCluster
 from realistic_inventory import realistic_inventory, write_realistic_inventory
 from round_trip import assert_runbook_matches_lab
@@ -63,6 +63,12 @@ def test_record_of_a_deleted_vm_does_not_mean_its_namesake(lab: Lab) -> None:
     with pytest.raises(WrongRequestError, match="wasn't found"):
         lab.turn_off(deleted)
     assert lab.vms["TEST"].is_running
+
+
+def test_vm_cannot_get_the_name_of_the_role_of_a_namesake(lab: Lab) -> None:
+    role = next(vm.role_name for vm in twins(lab) if vm.role_name != "TEST")
+    with pytest.raises(RefusedError, match="the role of TEST is named"):
+        lab.ask("rename-vm", vm="ERP", name=role)
 
 
 def test_command_line_takes_the_id(lab: Lab, tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:

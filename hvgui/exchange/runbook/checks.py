@@ -187,14 +187,14 @@ def new_lines(before: Iterable[str], after: Iterable[str]) -> list[str]:
     return [line for line in after if line not in known]
 
 
-def files_are_unused(cluster: Cluster, disks: Iterable[VirtualDisk], but: str = "") -> Iterator[str]:
-    """Yield checks that no VM uses the files of these disks, except the VM in the variable `but`."""
+def files_are_unused(cluster: Cluster, disks: Iterable[VirtualDisk]) -> Iterator[str]:
+    """Yield checks that no VM uses the files of these disks."""
     by_node: dict[NodeId | None, list[str]] = {}
     for disk in (disk for disk in disks if disk.path and disk.lun is None):
         by_node.setdefault(disk.local_node, []).append(disk.path)
     for node, paths in by_node.items():
         where = "" if node is None else f" -On {quoted(node_name(cluster, node))}"
-        yield f"Assert-Unused {quoted_list(paths)}{where}{f' -Except {but}' if but else ''}"
+        yield f"Assert-Unused {quoted_list(paths)}{where}"
 
 
 def file_is_gone(cluster: Cluster, node: NodeId | None, path: str) -> tuple[str, ...]:

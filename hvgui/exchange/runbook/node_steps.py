@@ -11,6 +11,7 @@ from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import list_names
 from hvgui.exchange.runbook import checks
+from hvgui.exchange.runbook.left_behind import left_behind_by
 from hvgui.exchange.runbook.plan import (
     RunbookStep,
     unattended_commands,
@@ -121,6 +122,8 @@ def batch_drain_step(
         60,
         takes_node_out=True,
         drains=node_names(cluster, nodes),
+        left_behind=tuple(line for stop in stops.values() for line in left_behind_by(stop, cluster)),
+        stops_vms=bool(stops),
         remarks=(warnings := arc_warnings(cluster, stops.values())),
         warnings=warnings,
     )

@@ -109,6 +109,10 @@ class RunbookStep(msgspec.Struct, frozen=True):
     """The nodes that its VMs have to leave. The preflight looks for VMs that can't."""
     left_behind: tuple[str, ...] = ()
     """The lines that name what it has left behind when it fails."""
+    stops_vms: bool = False
+    """Whether those lines also apply when a later step fails."""
+    early: tuple[str, ...] = ()
+    """Those of its conditions that the preflight already checks."""
 
     @property
     def has_forecast(self) -> bool:
@@ -350,6 +354,7 @@ def _with_code(step: RunbookStep, change: Callable[[str, list[str]], str]) -> Ru
         before=changed(step.before),
         run=changed(step.run),
         after=changed(step.after),
+        early=changed(step.early),
         left_behind=changed(step.left_behind),
     )
 

@@ -42,6 +42,7 @@ preflight, such as Settings. The steps still make their own checks."""
 _SINCE_2012 = (
     "since-2012.ps1",
     "add-disk.ps1",
+    "files.ps1",
     "pool.ps1",
     "importing.ps1",
 )
@@ -215,11 +216,19 @@ def _step(step: RunbookStep, seconds_to_end: float) -> Iterator[str]:
         yield f"# {one_line(remark)}"
     forecast = quoted((step_forecast_text(step.forecast) if step.has_forecast else step.duration) + _begin_by(step))
     head = f"Invoke-Step {step.number} {quoted(one_line(step.title))} -Forecast {forecast}"
-    blocks = (("Before", step.before), ("Run", step.run), ("After", step.after), ("LeftBehind", step.left_behind))
+    blocks = (
+        ("Early", step.early),
+        ("Before", step.before),
+        ("Run", step.run),
+        ("After", step.after),
+        ("LeftBehind", step.left_behind),
+    )
     end = f" -Minutes {step.patience_minutes} -Seconds '{step.forecast.seconds:.1f}'"
     end += "" if step.phase is None else f" -Phase {quoted(step.phase.value)}"
     end += f" -MinutesToEnd {math.ceil(seconds_to_end / 60.0)}" if step.begin_by else ""
     end += " -TakesNodeOut" if step.takes_node_out else ""
+    if step.stops_vms:
+        end += " -StopsVMs"
     lists = {"Nodes": step.nodes, "Hosts": step.hosts, "Outside": step.outside, "TakesDown": step.takes_down}
     for name, texts in (*lists.items(), ("Drains", step.drains), ("Warnings", step.warnings)):
         end += f" -{name} {quoted_list(texts)}" if texts else ""

@@ -12,15 +12,17 @@ from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.maintenance_plan import NightStep
 from hvgui.cluster.values.ids import NodeId, VmId
-from hvgui.exchange.runbook import (
+from hvgui.exchange.runbook import (  # noqa: F401  they register their checks
     checks,
-    memory_checks,  # noqa: F401  registers its checks
+    file_checks,
+    memory_checks,
+    name_checks,
     request_checks,
     vm_checks,
 )
 from hvgui.exchange.runbook.add_disk_checks import commands_with_cleanup
 from hvgui.exchange.runbook.by_request import ByRequest
-from hvgui.exchange.runbook.check_tables import LEFT_BEHIND
+from hvgui.exchange.runbook.left_behind import STOPS_VMS, left_behind_by
 from hvgui.exchange.runbook.node_steps import (
     drain_step,
     draining_by_hand,
@@ -44,7 +46,6 @@ from hvgui.requests.core.powershell import (
     comment,
     get_role,
     indented,
-    is_2012,
     quoted,
     steps,
     wherever_it_is,
@@ -200,7 +201,8 @@ def step_of(
         (*_STATES_AFTER.of(request, cluster), *request_checks.cluster_property_checks(run)),
         parameters=prompts_of(text),
         warnings=arc_warnings(cluster, (request,)),
-        left_behind=_left_behind(request, cluster),
+        stops_vms=isinstance(request, STOPS_VMS),
+        left_behind=left_behind_by(request, cluster),
     )
     if isinstance(request, StopClusterService | EvictNode | ShutDownNode):
         step = taking_out(step, request, cluster, stopped)
@@ -231,12 +233,6 @@ def step_of(
         updated = checks.value_is("The pool", "$script:noted.pool", "updated")
         step = replace(step, run=(level, *run[1:], "Save-Value 'updated' -Of 'pool'"), after=(*step.after, updated))
     return with_hosts(step, cluster)
-
-
-def _left_behind(request: Request, cluster: Cluster) -> tuple[str, ...]:
-    if not is_2012(cluster):
-        return ()
-    return tuple(LEFT_BEHIND.of(request, cluster))
 
 
 def _commands(request: Request, cluster: Cluster, now_ns: int, *, is_placed: bool) -> str:

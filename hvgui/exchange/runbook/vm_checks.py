@@ -16,7 +16,6 @@ from hvgui.cluster.records.snapshots import by_id, files, shown, shown_parent
 from hvgui.cluster.records.storage import DiskKind, VirtualDisk, base_disk
 from hvgui.cluster.records.vm_settings import DeviceKind, IntegrationService, MoveType, start_order_of
 from hvgui.cluster.records.vms import VirtualMachine, VmState
-from hvgui.cluster.rules.storage_access import others_with
 from hvgui.cluster.rules.switches import switch_name
 from hvgui.cluster.values.ids import VmId
 from hvgui.exchange.runbook.check_tables import VM_NEEDS, VM_RESULTS, VM_STATE_NEEDS
@@ -25,7 +24,6 @@ from hvgui.exchange.runbook.checks import (
     count_is,
     each_of,
     file_is_gone,
-    files_are_unused,
     is_listed,
     new_lines,
     parameter_of,
@@ -99,7 +97,7 @@ def vm_preconditions(request: Request, cluster: Cluster) -> list[str]:
     lines = [*VM_STATE_NEEDS.of(request, cluster, vm), *VM_NEEDS.of(request, cluster, vm)]
     if not lines:
         return []
-    return [_found(cluster, vm), *lines]
+    return [vm_into_variable(cluster, vm), *lines]
 
 
 def is_as_it_was_read(request: Request, before: Cluster, vm: VirtualMachine, after: Cluster) -> list[str]:
@@ -134,8 +132,15 @@ def _has_as_many_disks(_request: Request, _cluster: Cluster, vm: VirtualMachine)
 
 @VM_NEEDS.register(AddController, RemoveController)
 def _has_as_many_controllers(_request: Request, _cluster: Cluster, vm: VirtualMachine) -> Iterator[str]:
-    # The collector doesn't read their number, so the lab may be wrong. That has to show before anything is changed.
+    # Older inventories don't have their number, so the lab may be wrong.
     yield count_is(f"SCSI controllers of {vm.name}", "$vm | Get-VMScsiController", vm.scsi_controller_count)
+
+
+@VM_NEEDS.register(RemoveController)
+def _controller_is_empty(_request: Request, _cluster: Cluster, vm: VirtualMachine) -> Iterator[str]:
+    last = vm.scsi_controller_count - 1
+    drives = f"($vm | Get-VMScsiController -ControllerNumber {last}{ONE}).Drives | Where-Object {{ $_ }}"
+    yield count_is(f"drives on SCSI controller {last} of {vm.name}", drives, 0)
 
 
 @VM_NEEDS.register(SetAdapter, RemoveAdapter)
@@ -144,33 +149,11 @@ def _has_as_many_adapters(_request: Request, _cluster: Cluster, vm: VirtualMachi
         yield count_is(f"network adapters of {vm.name}", "$vm | Get-VMNetworkAdapter", len(vm.adapters))
 
 
-@VM_NEEDS.register(RemoveDisk, ExpandDisk)
-def _is_the_same_disk(request: RemoveDisk | ExpandDisk, cluster: Cluster, vm: VirtualMachine) -> Iterator[str]:
-    if (disk := request.disk(cluster)) is not None and disk.path and disk.lun is None:
-        yield f"Assert-Files $vm {quoted(_base_of(vm, disk).path)} -Drive ({get_drive('$vm', disk.slot)}{ONE})"
-
-
-@VM_NEEDS.register(DeleteVm)
-def _files_are_its_own(request: DeleteVm, cluster: Cluster, vm: VirtualMachine) -> Iterator[str]:
-    if not request.delete_files:
-        return
-    if paths := quoted_list(_base_of(vm, disk).path for disk in vm.disks if disk.path):
-        yield f"Assert-Files $vm {paths}"
-    own = [_base_of(vm, disk) for disk in vm.disks if not others_with(cluster, disk, vm.id)]
-    yield from files_are_unused(cluster, own, "$vm")
-
-
-def _base_of(vm: VirtualMachine, disk: VirtualDisk) -> VirtualDisk:
+def merged_file(vm: VirtualMachine, disk: VirtualDisk) -> VirtualDisk:
     """Return the file that is left of a disk once all checkpoints of its VM are merged."""
     base = base_disk(files(vm.snapshots, ()), disk)
     # An inventory may lack the files of checkpoints. Hyper-V calls that of data.vhdx data_<ID>.avhdx.
     return replace(base, path=re.sub(r"(?i)(_[0-9a-f-]+)?\.a(vhdx?)$", r".\2", base.path))
-
-
-@VM_NEEDS.register(RemoveDisk)
-def _file_is_its_own(request: RemoveDisk, cluster: Cluster, _vm: VirtualMachine) -> Iterator[str]:
-    if request.delete_file and (disk := request.disk(cluster)) is not None:
-        yield from files_are_unused(cluster, [disk], "$vm")
 
 
 @VM_NEEDS.register(OneSnapshot)
@@ -215,7 +198,7 @@ def vm_result_checks(
             found += new_lines(_settings(before, old, names), _settings(after, new, names))
             found += new_lines(_discs(old, both), _discs(new, both))
     found += VM_RESULTS.of(request, before, new)
-    return [*([_found(after, new), *found] if found else []), *role]
+    return [*([vm_into_variable(after, new), *found] if found else []), *role]
 
 
 @VM_RESULTS.register(DeleteSnapshot)
@@ -257,7 +240,7 @@ def _has_new_name(_request: Request, before: Cluster, vm: VirtualMachine) -> Ite
         yield value_is("The name of the VM", "$vm.ElementName", vm.name, "-Exact")
 
 
-def _found(cluster: Cluster, vm: VirtualMachine) -> str:
+def vm_into_variable(cluster: Cluster, vm: VirtualMachine) -> str:
     """Return the command that puts a VM into `$vm`. A clustered one is searched on all nodes."""
     lookup = get_vm(cluster, vm.id) if is_2012(cluster) else vm_by_wmi(cluster, vm.id, "Msvm_ComputerSystem", "Name")
     return f"$vm = {wherever_it_is(cluster, vm.id, lookup) if vm.highly_available else lookup}{ONE}"
@@ -281,7 +264,7 @@ def _is_gone(request: Request, cluster: Cluster, vm: VirtualMachine) -> Iterator
         others = sum(other.name.casefold() == vm.name.casefold() for other in cluster.vms.values()) - 1
         yield value_is(f"The number of VMs named {vm.name}", f"(Get-VMCount {quoted(vm.name)})", others)
     if isinstance(request, DeleteVm) and request.delete_files:
-        for disk in (_base_of(vm, disk) for disk in vm.disks if not disk.shared and disk.lun is None):
+        for disk in (merged_file(vm, disk) for disk in vm.disks if not disk.shared and disk.lun is None):
             yield from file_is_gone(cluster, disk.local_node, disk.path)
 
 

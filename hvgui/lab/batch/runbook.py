@@ -25,6 +25,8 @@ from hvgui.engine import run
 from hvgui.engine.saving import saved_world
 from hvgui.engine.state.world import Recorder, Silent, World
 from hvgui.exchange.runbook import checks
+from hvgui.exchange.runbook.early_checks import early_checks
+from hvgui.exchange.runbook.left_behind import stopped_by
 from hvgui.exchange.runbook.maintenance_steps import DRAIN, TIMED_PARTS, maintenance_steps
 from hvgui.exchange.runbook.night_settings import with_settings_set_back
 from hvgui.exchange.runbook.plan import FinalNode, Runbook, RunbookStep, StepForecast, with_unique_parameters
@@ -90,6 +92,8 @@ class _Lived(msgspec.Struct):
     """The node that it pauses, if that wasn't paused yet."""
     seconds_alone: float | None = None
     """How long it takes by itself, if it overlapped with another request on its VM."""
+    checks_for_later: list[tuple[_Lived, tuple[str, ...]]] = msgspec.field(default_factory=list)
+    """If it stops a VM: the later requests on the stopped VM, each with the checks that can be made before that."""
 
 
 class _Part(msgspec.Struct):
@@ -383,6 +387,9 @@ class _Past:
         }
         self._asked: list[_Lived] = []
         self._open: list[_Open] = []
+        self._first = first
+        self._stops: dict[VmId, _Open] = {}
+        """The request that stopped each VM last."""
         self._in_turn: dict[VmId, World] = {}
         """For a VM that got a request while it was busy: a copy in which each of its requests waited for the last."""
         self._maintenance: _Maintenance | None = None
@@ -452,6 +459,7 @@ class _Past:
             self._asked.append(asked)
             made = self._world.cluster.last_vm_id
             opened = _Open(asked, meant, before, VmId(made) if made > last_vm else vm)
+            self._note_stops(opened)
             if vm is not None and in_turn is not None and opened.vm == vm:
                 self._make_in_turn(opened, in_turn, vm)
             else:
@@ -540,6 +548,24 @@ class _Past:
         involved = (opened.vm, *(getattr(opened.request, "vms", None) or ()))
         steps, after = opened.asked.steps, self._as_real(world, *involved)
         steps[0] = with_result_checks(steps[0], opened.request, opened.before, after, opened.vm)
+        self._check_early(opened)
+
+    def _note_stops(self, opened: _Open) -> None:
+        if opened.asked.steps[0].stops_vms:
+            for vm in stopped_by(opened.request, opened.before):
+                self._stops[vm.id] = opened
+
+    def _check_early(self, opened: _Open) -> None:
+        """Bring a step's checks forward into the preflight, and to the step that has stopped its VM."""
+        asked, request = opened.asked, opened.request
+        vm = opened.before.vms.get(getattr(request, "vm", VmId(-1)))
+        if vm is None or asked is self._asked[0]:
+            return
+        step = asked.steps[0]
+        asked.steps[0] = replace(step, early=early_checks(request, step, opened.before, self._first))
+        stop = self._stops.get(vm.id)
+        if stop is not None and not vm.is_running:
+            stop.asked.checks_for_later.append((asked, early_checks(request, step, opened.before, stop.before)))
 
     def _as_real(self, world: World, *vms: VmId | None) -> Cluster:
         """Return a copy of the cluster in which these VMs have no IDs that only exist in the lab."""
@@ -622,7 +648,7 @@ class _Past:
                 forecast = self._forecast(began_ns, ended_ns, asked)
                 if asked.seconds_alone is not None:
                     forecast = replace(forecast, seconds=asked.seconds_alone)
-                yield with_forecast(step, forecast)
+                yield with_forecast(_with_checks_for_later(step, asked), forecast)
 
     def _follow_pause(self, asked: _Lived) -> None:
         """Note the nodes that only a failed drain has paused. That is left out, so their resume is too."""
@@ -651,6 +677,15 @@ class _Past:
             clients=sum(vm.clients.connections for vm in vms),
             moves=tuple(_move(cluster, one) for one in found if one.source != one.target),
         )
+
+
+def _with_checks_for_later(step: RunbookStep, asked: _Lived) -> RunbookStep:
+    before = step.before
+    for later, lines in asked.checks_for_later:
+        # The parameters of a step only exist while it's part of the script.
+        if not later.failed and not later.steps[0].parameters:
+            before += lines
+    return replace(step, before=before)
 
 
 def _is_busy(world: World, vm: VmId) -> bool:

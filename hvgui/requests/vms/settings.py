@@ -114,7 +114,16 @@ class RenameVm(FreeVmRequest, frozen=True, tag="rename-vm"):
         elif self.name.casefold() == vm.name.casefold():
             yield from spelling_problems(self.name)
         else:
-            yield from name_problems(cluster, self.name)
+            yield from tuple(name_problems(cluster, self.name)) or self._role_problems(cluster, vm)
+
+    def _role_problems(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
+        if not vm.highly_available:
+            return
+        role = self.role_after(vm)
+        for other in cluster.vms.values():
+            if other.id != vm.id and other.highly_available and other.role_name.casefold() == role.casefold():
+                text = f"Can't rename {vm.name} because the role of {other.name} is named {other.role_name}."
+                yield Problem("name-taken", text, "Enter another name.")
 
     def role_after(self, vm: VirtualMachine) -> str:
         """Return the new name of the VM's role. It keeps a pattern such as VMM's `SCVMM X Resources`."""

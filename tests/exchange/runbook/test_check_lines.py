@@ -17,6 +17,7 @@ from msgspec.structs import replace
 if __name__ == "__main__":
     sys.path.insert(0, str(Path(__file__).parents[2] / "harness"))
 
+import hvgui.exchange.runbook.steps  # noqa: F401  registers the checks of all subjects
 from changed_clusters import NODE1, NODE2, NODE3, change, change_drives, change_nodes, cluster_of, vm_on
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.failover import (

@@ -98,7 +98,7 @@ def test_checkpoint_without_a_name_is_found_by_later_steps(real: StandInCluster)
         (SetAdapter(OFF, 0, ""), "$Real.vms[1].adapters += @{ SwitchName = 'Clients' }", "but 2 were found"),
         (SetDvdDrive(OFF, "\\\\a\\b\\c.iso"), "$Real.vms[1].dvds = @()", "but 0 were found by: Get-VM"),
         (AddController(OFF), "$Real.vms[1].controllers = 2", "SCSI controllers of DB01 is '2', not '1'"),
-        (RemoveSwitch("Migration"), "$Real.nodes.NODE1.switches.Remove('Migration')", "but 0 were found"),
+        (RemoveSwitch("Migration"), "$Real.nodes.NODE1.switches.Remove('Migration')", "on NODE1 is '0', not '1'"),
         (LiveMigrate(RUNS, NODE2, network=MIGRATION), "$Real.networks[1].Name = 'x'", "but 0 were found"),
         (NewVm("New", ID, NODE1, size_bytes=GIB), "$Real.vms[2].Name = 'New'", "VMs named New is '1', not '0'"),
     ],

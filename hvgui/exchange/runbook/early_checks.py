@@ -1,0 +1,52 @@
+"""Brings the checks of a step forward, so that a runbook stops before it shuts a VM down for a step that would fail."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.values.ids import VmId
+from hvgui.exchange.runbook.check_tables import NEEDS, VM_NEEDS
+from hvgui.exchange.runbook.checks import node_is
+from hvgui.exchange.runbook.plan import RunbookStep, with_roles_by_id
+from hvgui.exchange.runbook.step_parts import role_ids
+from hvgui.exchange.runbook.vm_checks import name_is_free, vm_into_variable
+from hvgui.requests.core.powershell import (
+    is_2012,
+)
+from hvgui.requests.core.request import Request
+from hvgui.requests.migration.quick_migration import MoveVm, QuickMigrate
+from hvgui.requests.vms.import_and_clone import CloneVm
+from hvgui.requests.vms.settings import RenameVm
+
+
+def early_checks(request: Request, step: RunbookStep, before: Cluster, earlier: Cluster) -> tuple[str, ...]:
+    """Return the checks of a step on a VM that already hold in an `earlier` cluster. `before` is that of the step.
+
+    A check that steps in between make true either reads differently then, or the request is still refused.
+    """
+    vm = earlier.vms.get(getattr(request, "vm", VmId(-1)))
+    if vm is None or not is_2012(earlier) or not earlier.nodes[vm.owner].is_up:
+        return ()
+    later = before.vms[vm.id]
+    vm = replace(vm, guid=later.guid, state=later.state, assigned_bytes=later.assigned_bytes, task=None)
+    supposed = earlier.fork()
+    supposed.put(vm)
+    if request.refusals(supposed):
+        return ()
+    lines = [line for line in VM_NEEDS.of(request, supposed, vm) if line in step.before]
+    if lines:
+        lines.insert(0, vm_into_variable(supposed, vm))
+    lines += [line for line in _around_vm(request, supposed) if line in step.before]
+    return with_roles_by_id(replace(step, before=tuple(lines)), role_ids(supposed, [vm.id])).before
+
+
+def _around_vm(request: Request, cluster: Cluster) -> Iterator[str]:
+    # The other lines note values for their own step.
+    yield from (line for line in NEEDS.of(request, cluster) if line.startswith("Assert-"))
+    if isinstance(request, CloneVm | RenameVm):
+        yield from name_is_free(cluster, request.name)
+    if isinstance(request, MoveVm | QuickMigrate):
+        yield node_is(cluster, request.to, "Up")

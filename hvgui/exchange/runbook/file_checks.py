@@ -1,0 +1,111 @@
+"""What a script checks before it creates, moves, merges or deletes the files of a VM. See files.ps1."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.storage import DiskKind
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.rules.file_users import real_path
+from hvgui.cluster.rules.storage_access import others_with
+from hvgui.cluster.values.ids import NodeId, VolumeId
+from hvgui.exchange.runbook.check_tables import NEEDS, VM_NEEDS
+from hvgui.exchange.runbook.checks import file_is_gone, value_is
+from hvgui.exchange.runbook.plan import ONE
+from hvgui.exchange.runbook.vm_checks import merged_file
+from hvgui.requests.core.powershell import (
+    HAS_FILE,
+    get_drive,
+    on_file,
+    quoted,
+    quoted_list,
+)
+from hvgui.requests.core.request import Request
+from hvgui.requests.migration.storage_migration import MoveStorage
+from hvgui.requests.storage.disks import RemoveDisk
+from hvgui.requests.storage.expand_disk import ExpandDisk
+from hvgui.requests.vms.create_and_delete import DeleteVm, NewVm, new_machine
+from hvgui.requests.vms.settings import SetDvdDrive
+from hvgui.requests.vms.snapshots import ApplySnapshot, DeleteSnapshot, RevertVm
+
+
+@VM_NEEDS.register(RemoveDisk, ExpandDisk)
+def _is_the_same_disk(request: RemoveDisk | ExpandDisk, cluster: Cluster, vm: VirtualMachine) -> Iterator[str]:
+    disk = request.disk(cluster)
+    if disk is None or disk.kind is DiskKind.PHYSICAL:
+        return
+    drive = f"-Drive ({get_drive('$vm', disk.slot)}{ONE})"
+    if disk.path and disk.lun is None:
+        yield f"Assert-Files $vm {quoted(merged_file(vm, disk).path)} {drive}"
+    if isinstance(request, ExpandDisk):
+        yield "Assert-NoCheckpoint $vm"
+        yield f"Assert-OwnFiles $vm 'change' {drive}"
+    elif request.delete_file:
+        yield "Assert-NoCheckpoint $vm"
+        yield f"Assert-OwnFiles $vm 'delete' {drive}"
+
+
+@VM_NEEDS.register(DeleteVm)
+def _files_are_its_own(request: DeleteVm, cluster: Cluster, vm: VirtualMachine) -> Iterator[str]:
+    if not request.delete_files:
+        yield "Assert-OwnCheckpoints $vm"
+        return
+    paths = [real_path(vm, merged_file(vm, disk)) for disk in vm.disks]
+    if any(paths):
+        yield f"Assert-Files $vm {quoted_list(filter(None, paths))}"
+    check = "Assert-OwnFiles $vm 'delete'"
+    if kept := quoted_list(disk.path for disk in vm.disks if others_with(cluster, disk, vm.id)):
+        check += f" -Kept {kept}"
+    yield check
+
+
+@VM_NEEDS.register(DeleteSnapshot)
+def _merged_files_are_its_own(_request: Request, _cluster: Cluster, _vm: VirtualMachine) -> Iterator[str]:
+    yield "Assert-OwnCheckpoints $vm"
+
+
+@VM_NEEDS.register(ApplySnapshot, RevertVm)
+def _discarded_files_are_its_own(request: Request, _cluster: Cluster, _vm: VirtualMachine) -> Iterator[str]:
+    keeps_state = isinstance(request, ApplySnapshot) and request.takes_first
+    if not keeps_state:
+        yield "Assert-OwnState $vm"
+
+
+@VM_NEEDS.register(MoveStorage)
+def _files_can_move(request: MoveStorage, cluster: Cluster, vm: VirtualMachine) -> Iterator[str]:
+    yield "Assert-OwnFiles $vm 'move'"
+    arriving_bytes = sum(disk.file_bytes for disk in vm.disks if disk.volume != request.volume)
+    yield from _has_space(cluster, request.volume, arriving_bytes)
+
+
+@VM_NEEDS.register(ExpandDisk)
+def _disk_can_grow(request: ExpandDisk, cluster: Cluster, _vm: VirtualMachine) -> Iterator[str]:
+    disk = request.disk(cluster)
+    if disk is not None and disk.kind is DiskKind.FIXED:
+        yield from _has_space(cluster, disk.volume, request.new_bytes - disk.size_bytes)
+
+
+@VM_NEEDS.register(SetDvdDrive)
+def _disc_exists(request: SetDvdDrive, cluster: Cluster, vm: VirtualMachine) -> Iterator[str]:
+    yield from _image_exists(cluster, vm.owner, request.path)
+
+
+@NEEDS.register(NewVm)
+def _files_can_be_created(request: NewVm, cluster: Cluster) -> Iterator[str]:
+    yield from _image_exists(cluster, request.node, request.iso)
+    if request.lun is not None:
+        return
+    for disk in new_machine(cluster, request).disks:
+        yield from file_is_gone(cluster, request.node, disk.path)
+        yield from _has_space(cluster, disk.volume, disk.file_bytes)
+
+
+def _image_exists(cluster: Cluster, node: NodeId, path: str) -> Iterator[str]:
+    if path:
+        yield value_is(f"The existence of {path}", f"({on_file(cluster, node, HAS_FILE, path)})", True)
+
+
+def _has_space(cluster: Cluster, volume: VolumeId | None, needed_bytes: int) -> Iterator[str]:
+    if volume is not None and needed_bytes > 0 and not cluster.volumes[volume].share:
+        yield f"Assert-VolumeSpace {quoted(cluster.volumes[volume].path)} {needed_bytes}"

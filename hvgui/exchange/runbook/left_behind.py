@@ -1,0 +1,101 @@
+"""Names the VMs, roles and files that a failed step leaves behind.
+
+For a step without an entry, the script tells which of its results are in place.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.rules.storage_access import others_with
+from hvgui.cluster.values.ids import VmId
+from hvgui.exchange.runbook.check_tables import LEFT_BEHIND, NEEDS
+from hvgui.exchange.runbook.checks import VM_TYPE, left_if, parameter_of
+from hvgui.exchange.runbook.vm_checks import merged_file
+from hvgui.requests.core.powershell import (
+    HAS_FILE,
+    has_id,
+    is_2012,
+    on_file,
+    quoted,
+    where_name_is,
+)
+from hvgui.requests.core.request import Request, node_name
+from hvgui.requests.migration.live_migration import LiveMigrate
+from hvgui.requests.migration.quick_migration import MoveVm, QuickMigrate
+from hvgui.requests.storage.shared_volumes import LeaveRequest, users_of
+from hvgui.requests.vms.create_and_delete import DeleteVm, NewVm, new_machine
+from hvgui.requests.vms.lifecycle import PauseVm, SaveVm, ShutDownVm, TurnOffVm
+from hvgui.requests.vms.memory_and_processors import ResizeVm
+from hvgui.requests.vms.snapshots import ApplySnapshot, RevertVm
+
+_EXCLUDED = parameter_of(VM_TYPE, "MigrationExcludeNetworks")
+STOPS_VMS = (ShutDownVm, TurnOffVm, SaveVm, PauseVm, ApplySnapshot, RevertVm, LeaveRequest)
+"""Requests that leave VMs stopped. These VMs are also named when a later step fails."""
+
+
+def left_behind_by(request: Request, cluster: Cluster) -> tuple[str, ...]:
+    """Return the lines that name what the step of a request has left behind. They need the Hyper-V module."""
+    if not is_2012(cluster):
+        return ()
+    return tuple(LEFT_BEHIND.of(request, cluster))
+
+
+@LEFT_BEHIND.register(*STOPS_VMS, ResizeVm, MoveVm, QuickMigrate)
+def _stopped_vms(request: Request, cluster: Cluster) -> Iterator[str]:
+    for vm in stopped_by(request, cluster):
+        is_stopped = f"{_on_any_node(vm)} | Where-Object {{ $_.State -ne 'Running' }}"
+        yield left_if(is_stopped, f"{vm.name} was stopped, and isn't running.")
+
+
+def stopped_by(request: Request, cluster: Cluster) -> list[VirtualMachine]:
+    """Return the running VMs that a request of `STOPS_VMS` stops."""
+    vms = [getattr(request, "vm", VmId(-1))]
+    if isinstance(request, LeaveRequest):
+        vms = list(users_of(cluster, request.volume))
+    return [cluster.vms[vm] for vm in vms if vm in cluster.vms and cluster.vms[vm].is_running]
+
+
+@LEFT_BEHIND.register(NewVm)
+def _new_vm_and_disk(request: NewVm, cluster: Cluster) -> Iterator[str]:
+    node = node_name(cluster, request.node)
+    yield left_if(f"Get-VMCount {quoted(request.name)}", f"The VM {request.name} was created on {node}.")
+    for disk in new_machine(cluster, request).disks:
+        if disk.lun is None:
+            yield left_if(on_file(cluster, request.node, HAS_FILE, disk.path), f"The file {disk.path} was created.")
+
+
+@LEFT_BEHIND.register(DeleteVm)
+def _remains_of_vm(request: DeleteVm, cluster: Cluster) -> Iterator[str]:
+    vm = cluster.vms[request.vm]
+    if vm.highly_available:
+        has_no_role = f"{_on_any_node(vm)} | Where-Object {{ -not $_.IsClustered }}"
+        yield left_if(has_no_role, f"{vm.name} still exists, but is no longer clustered.")
+    if not request.delete_files:
+        return
+    for disk in vm.disks:
+        path = merged_file(vm, disk).path
+        if path and disk.lun is None and not others_with(cluster, disk, vm.id):
+            yield left_if(on_file(cluster, disk.local_node, HAS_FILE, path), f"The file {path} wasn't deleted.")
+
+
+@LEFT_BEHIND.register(LiveMigrate)
+def _excluded_networks(request: LiveMigrate, _cluster: Cluster) -> Iterator[str]:
+    if request.network is not None:
+        has_changed = f"[string] {_EXCLUDED} -ne $script:noted.excluded"
+        yield left_if(has_changed, "The networks for live migration weren't set back (MigrationExcludeNetworks).")
+
+
+@NEEDS.register(LiveMigrate)
+def _note_excluded_networks(request: LiveMigrate, _cluster: Cluster) -> Iterator[str]:
+    if request.network is not None:
+        yield f"Save-Value {_EXCLUDED} -Of 'excluded'"
+
+
+def _on_any_node(vm: VirtualMachine) -> str:
+    """Return a lookup that needs no role, and finds nothing once the VM is deleted."""
+    if has_id(vm):
+        return f"Get-NodeVM (Get-RunningNodes) | Where-Object {{ $_.Id -eq {quoted(vm.guid)} }}"
+    return f"Get-NodeVM (Get-RunningNodes) | {where_name_is(vm.name)}"
