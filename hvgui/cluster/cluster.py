@@ -130,6 +130,7 @@ class Cluster:
         "memory_changes",
         "note_changes",
         "remembered",
+        "size_changes",
     )
 
     name: str
@@ -203,6 +204,8 @@ class Cluster:
         """Which VMs there are, or the load of one."""
         self.note_changes = first
         """Which VMs there are, or the notes of one."""
+        self.size_changes = first
+        """The processors or the memory settings of a VM, or that one was added."""
         self.disk_changes = first
         """The disks of a VM, other than by `put_alike`."""
         self.access_changes = first
@@ -408,6 +411,8 @@ class Cluster:
             self.load_changes += 1
         if before is None or before.notes != vm.notes:
             self.note_changes += 1
+        if before is None or before.memory is not vm.memory or before.vcpus != vm.vcpus:
+            self.size_changes += 1
         if before is None or before.guest is not vm.guest or before.guid != vm.guid:
             self._copies.count(before, vm)
         if before is None or before.adapters is not vm.adapters:

@@ -26,6 +26,11 @@ function Get-Merge($VM, [string[]] $On) {
     }
 }
 
+function Assert-NoBackup($VM) {
+    $status = "$((Get-VM -Id $VM.Id -ComputerName $VM.ComputerName).OperationalStatus)"
+    if ($status -match 'BackingUp|32776') { throw "$($VM.Name) is being backed up. Try again when the backup has ended." }
+}
+
 function Wait-Merge($VM, [string[]] $On, [switch] $JustAsked) {
     # A checkpoint is gone before its merge has ended, and perhaps before that shows.
     if ($JustAsked -and -not (Get-Merge $VM $On)) { Start-Sleep -Seconds 10 }

@@ -131,6 +131,8 @@ class Topic(enum.Enum):
     """What neither an answer nor a finding depends on, such as past events."""
     OTHER = "other"
     """Whatever else the import had to assume or leave out."""
+    NUMA = "numa"
+    """Whether VMs that exceed a NUMA node run on nodes without NUMA spanning."""
 
 
 class GapCause(enum.Enum):
@@ -209,6 +211,7 @@ class BadState(enum.Enum):
     POOL = "pool"
     VIRTUAL_DISK = "virtual disk"
     REPAIR = "repair"
+    SWITCH_NOT_EXTERNAL = "switch not external"
 
     @property
     def is_of_pool(self) -> bool:
@@ -248,7 +251,7 @@ class ReportedFault(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
         if self.kind is BadState.ADAPTER_DOWN:
             return self.amount == 0
         is_hyper_v_stopped = self.kind is BadState.SERVICE_STOPPED and self.part.lower() == "vmms"
-        return is_hyper_v_stopped or self.kind is BadState.VOLUME_PAUSED
+        return is_hyper_v_stopped or self.kind in (BadState.VOLUME_PAUSED, BadState.SWITCH_NOT_EXTERNAL)
 
 
 class Check(enum.Enum):
@@ -270,6 +273,7 @@ class Check(enum.Enum):
     ISCSI = "iscsi"
     VOLUME_ACCESS = "volume access"
     HEALTH_SERVICE = "health service"
+    MIGRATION_ENABLED = "migration enabled"
 
 
 class FactGaps(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):

@@ -34,6 +34,8 @@ class MigrationSettings(msgspec.Struct, frozen=True, omit_defaults=True):
     """The networks that live migrations use, in the order in which they are tried (`MigrationNetworkOrder`, without
     `MigrationExcludeNetworks`); empty: all, in the usual order. A VM's own order takes precedence.
     """
+    excludes_all_networks: bool = False
+    """Whether `MigrationExcludeNetworks` leaves no network. Only a real cluster can be set up like that."""
 
 
 class PlanState(enum.Enum):

@@ -57,6 +57,7 @@ TOPICS: dict[Topic, TopicRules] = {
     Topic.INSTALLATION_OPTIONS: TopicRules(_NODES, (), "the installation option"),
     Topic.NODE_CONDITION: TopicRules(_NODES, (), "some health data"),
     Topic.NODE_FAULT: TopicRules(_NODES, _MOVES, "the effect of the fault"),
+    Topic.NUMA: TopicRules(_NODES, _MOVES, "the fit of large VMs in the NUMA nodes"),
     Topic.CLUSTER_CONDITION: TopicRules(_CLUSTER, (), "some health data of the cluster"),
     Topic.SETUP: TopicRules(_CLUSTER, (), "how the real cluster is set up"),
     Topic.VMS: TopicRules(_NODES, (*_MOVES, Question.SPACE), "the list of VMs"),

@@ -5,7 +5,7 @@ A gap is open for as long as the lab has the value that the import assumed, unle
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Collection, Iterable, Iterator
 
 from msgspec.structs import replace
 
@@ -19,9 +19,10 @@ from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.results.assessment import OPEN_QUESTION_NOTE, UNKNOWN_MEMORY_NOTE, UNREPORTED_MEMORY_NOTE
 from hvgui.cluster.rules.earlier_gaps import earlier_gaps
 from hvgui.cluster.rules.gap_topics import TOPICS, About
+from hvgui.cluster.rules.numa import numa_gap
 from hvgui.cluster.rules.quorum import is_pair_without_witness
 from hvgui.cluster.rules.sources import ENTERED, SIZES, Subject, is_tried, origin_of
-from hvgui.cluster.values.ids import NodeId
+from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import list_names
 
 QUESTIONS: dict[Topic, tuple[Question, ...]] = {topic: rules.questions for topic, rules in TOPICS.items()}
@@ -49,6 +50,7 @@ _REMEDIES = {
     Topic.TABLE_QUESTION: "Settle the question in the VM's notes, and remove that note.",
     Topic.LIVE_MIGRATION: "Turn on live migration in the node's Hyper-V settings, and read the cluster again.",
     Topic.NODE_FAULT: "Fix the fault, and read the cluster again.",
+    Topic.NUMA: "Allow NUMA spanning there and read the cluster again, or make the VM smaller.",
     Topic.SETUP: "Validate the real cluster, or import its inventory.",
     Topic.POOL: "Read the cluster again with the current collector, once its pool is healthy.",
 }
@@ -63,6 +65,24 @@ def doubts(cluster: Cluster, *questions: Question) -> tuple[FactGap, ...]:
     """Return the open gaps that could change the answer to one of these questions."""
     asked = (gap for gap in _all_gaps(cluster) if gap.cause is not GapCause.NOT_ASKED)
     return _still_open(cluster, (gap for gap in asked if not set(questions).isdisjoint(QUESTIONS[gap.topic])))
+
+
+def open_gaps_of(cluster: Cluster, topics: Collection[Topic], nodes: Collection[NodeId], vm: VmId) -> Iterator[FactGap]:
+    """Yield the open gaps on some topics, as far as they concern these nodes, this VM or the whole cluster."""
+    for gap in _all_gaps(cluster):
+        if gap.topic not in topics:
+            continue
+        part = gap
+        if gap.nodes:
+            part = replace(gap, nodes=tuple(node for node in nodes if node in gap.nodes), vms=())
+            if not part.nodes:
+                continue
+        elif gap.vms:
+            if vm not in gap.vms:
+                continue
+            part = replace(gap, vms=(vm,))
+        if any(gap is noted for noted in _noted_gaps(cluster)) or _open_part(cluster, part):
+            yield part
 
 
 def doubt_on_voting_node(cluster: Cluster) -> FactGap | None:
@@ -137,6 +157,8 @@ def _all_gaps(cluster: Cluster) -> Iterator[FactGap]:
     faulty = {fault.name for fault in recorded.faults if fault.may_stop_vms}
     if faulty and (nodes := tuple(node.id for node in cluster.nodes.values() if node.name in faulty)):
         yield FactGap(Topic.NODE_FAULT, GapCause.MISSING, nodes)
+    if of_numa := numa_gap(cluster):
+        yield of_numa
     is_doubted = cluster.pool_doubt or any(fault.kind.is_of_pool for fault in recorded.faults)
     if is_doubted and not any(gap.topic is Topic.POOL for gap in recorded.gaps):
         yield FactGap(Topic.POOL, GapCause.MISSING)
@@ -200,6 +222,9 @@ def gap_clause(cluster: Cluster, gap: FactGap) -> str:
     names = _names(cluster, gap)
     if gap.cause is GapCause.UNANSWERED:
         return _unanswered_clause(cluster, gap, names)
+    if gap.topic is Topic.NUMA:
+        large = _names(cluster, replace(gap, nodes=())) or "a VM"
+        return f"NUMA spanning is off on {names or 'a node'}, where {large} may not fit a NUMA node"
     clauses = {
         Topic.NODE: f"{names or 'a node'} couldn't be read",
         Topic.TABLE_QUESTION: f"a question about the imported table is open (see the notes of {names})",

@@ -13,6 +13,8 @@ from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.releases.profiles import MigrationTimings, Transport, capabilities
 from hvgui.cluster.values.ids import NodeId
 
+LIVE_WORKGROUPS_FROM = 12
+"""The functional level from which nodes without a domain can live migrate."""
 _PART_OF_PROCESSORS = 0.25
 """The maximum share of a node's logical processors that one migration uses for compression."""
 _COMPRESSION, _SMB = Transport.COMPRESSION, Transport.SMB

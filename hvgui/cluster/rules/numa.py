@@ -2,9 +2,16 @@
 
 from __future__ import annotations
 
-from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.cluster import Cluster, remembered
+from hvgui.cluster.records.gaps import FactGap, GapCause, Topic
 from hvgui.cluster.records.nodes import Node, NumaNode
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.rules.versions import release_of
 from hvgui.cluster.rules.vm_hardware import is_imported
+from hvgui.cluster.values.ids import NodeId, VmId
+
+_LIMITS_PROCESSORS_FROM = 12
+"""The functional level of Windows Server 2025."""
 
 
 def largest_numa_node(node: Node) -> NumaNode:
@@ -27,3 +34,63 @@ def are_numa_nodes_known(cluster: Cluster, node: Node) -> bool:
 def is_numa_spanning_known(cluster: Cluster, node: Node) -> bool:
     """Return whether it is known if VMs on the node can span NUMA nodes. By default, they can."""
     return node.numa_spanning is not None or not is_imported(cluster)
+
+
+def exceeds_numa_memory(node: Node, memory_bytes: int) -> bool:
+    """Return whether the server has so much memory, but none of its NUMA nodes."""
+    return largest_numa_node(node).memory_bytes < memory_bytes <= node.memory_bytes
+
+
+def exceeds_numa_processors(cluster: Cluster, node: Node, vcpus: int) -> bool:
+    """Return the same for processors. Earlier releases let them share those of one NUMA node."""
+    if release_of(cluster, node.id).functional_level < _LIMITS_PROCESSORS_FROM:
+        return False
+    return largest_numa_node(node).logical_processors < vcpus <= node.processor.logical
+
+
+@remembered
+def nodes_without_spanning(cluster: Cluster) -> tuple[Node, ...]:
+    """Return the members on which NUMA spanning is off."""
+    return tuple(node for node in cluster.nodes.values() if node.numa_spanning is False and node.is_member)
+
+
+def nodes_too_narrow_for(cluster: Cluster, vm: VirtualMachine) -> tuple[NodeId, ...]:
+    """Return the other possible owners of a VM that don't let it span the NUMA nodes that it needs."""
+    narrow = []
+    for node in nodes_without_spanning(cluster):
+        if node.id == vm.owner or (vm.possible_owners is not None and node.id not in vm.possible_owners):
+            continue
+        memory_bytes = max(vm.memory_bytes, vm.memory.settings.startup_bytes)
+        if exceeds_numa_memory(node, memory_bytes) or exceeds_numa_processors(cluster, node, vm.vcpus):
+            narrow.append(node.id)
+    return tuple(narrow)
+
+
+def numa_gap(cluster: Cluster) -> FactGap | None:
+    """Return the doubt about running VMs for which a node is too narrow. Failovers in the lab ignore NUMA."""
+    if not nodes_without_spanning(cluster):
+        return None
+    smallest_bytes = min(largest_numa_node(node).memory_bytes for node in nodes_without_spanning(cluster))
+    fewest = min(largest_numa_node(node).logical_processors for node in nodes_without_spanning(cluster))
+    nodes: set[NodeId] = set()
+    vms = []
+    for vm in map(cluster.vms.get, _vms_larger_than(cluster, smallest_bytes, fewest)):
+        if vm is None or not vm.highly_available or not vm.state.holds_memory:
+            continue
+        if narrow := nodes_too_narrow_for(cluster, vm):
+            nodes.update(narrow)
+            vms.append(vm.id)
+    if not vms:
+        return None
+    return FactGap(Topic.NUMA, GapCause.MISSING, tuple(sorted(nodes)), tuple(vms))
+
+
+def _vms_larger_than(cluster: Cluster, startup_bytes: int, vcpus: int) -> list[VmId]:
+    """All VMs are only searched again when a node or the size of a VM has changed."""
+    large: list[VmId]
+    revision, large = cluster.remembered.get(_vms_larger_than, (None, []))
+    if revision != cluster.size_changes:
+        vms = cluster.vms.values()
+        large = [vm.id for vm in vms if vm.memory.settings.startup_bytes > startup_bytes or vm.vcpus > vcpus]
+        cluster.remembered[_vms_larger_than] = (cluster.size_changes, large)
+    return large

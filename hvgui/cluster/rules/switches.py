@@ -11,6 +11,7 @@ import msgspec
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster, LinkKey, remembered
+from hvgui.cluster.records.gaps import BadState
 from hvgui.cluster.records.network import Network, NetworkRole, SwitchKind, VirtualSwitch
 from hvgui.cluster.records.tasks import Phase
 from hvgui.cluster.records.vm_settings import NetworkAdapter
@@ -52,6 +53,19 @@ def switch_named(cluster: Cluster, name: str) -> VirtualSwitch | None:
     if found is None:
         found = next((default_switch(one) for one in cluster.networks.values() if one.name == name), None)
     return None if found is None or found.nodes == () else found
+
+
+def switch_kind_on(cluster: Cluster, switch: VirtualSwitch, node: NodeId) -> SwitchKind:
+    """Return the kind that a switch has on one node. A real one can have lost its uplink there."""
+    for fault in cluster.gaps.faults:
+        if fault.kind is BadState.SWITCH_NOT_EXTERNAL and (fault.name, fault.part) == (
+            cluster.nodes[node].name,
+            switch.name,
+        ):
+            if fault.state == SwitchKind.INTERNAL.value:
+                return SwitchKind.INTERNAL
+            return SwitchKind.PRIVATE
+    return switch.kind
 
 
 def joined_to_switch(

@@ -22,6 +22,7 @@ from hvgui.cluster.records.tasks import Task
 from hvgui.cluster.records.vms import Failback, VirtualMachine, VmState
 from hvgui.cluster.results.metrics import Column
 from hvgui.cluster.rules.live_migration import migration_timings
+from hvgui.cluster.rules.numa import nodes_too_narrow_for, nodes_without_spanning
 from hvgui.cluster.rules.quorum import storage_site
 from hvgui.cluster.rules.storage_access import is_working, reaches_lun, volume_access
 from hvgui.cluster.rules.switches import NetworkOutages, lacking_switches, loses_networks, lost_networks
@@ -339,6 +340,7 @@ class Reach:
         self._has_sites = cluster.profile.failures.preferred_site and any(san.site for san in cluster.sans.values())
         self._switches_differ = any(switch.nodes is not None for switch in cluster.switches.values())
         self._logical = np.array([cluster.logical_processors_of(node.id) for node in nodes], dtype=np.int64)
+        self._has_narrow_nodes = bool(nodes_without_spanning(cluster))
         self._fewest_processors = min(self._logical.tolist(), default=0)
         self._outages = NetworkOutages(cluster)
         self._starts: list[Mask] = []
@@ -356,6 +358,9 @@ class Reach:
         ruled = self._in_domains(vm) if self._cluster.affinity.rules else None
         vcpus = vm.vcpus if vm.vcpus > self._fewest_processors else 0
         cut, avoided, offline = cuts = self._cut_off(vm) if self._outages.nodes else ((), (), ())
+        if self._has_narrow_nodes:
+            cut = (*cut, *nodes_too_narrow_for(self._cluster, vm))
+            cuts = (cut, avoided, offline)
         needs = needs_key(vm)
         claims = (vm.possible_owners, wanted, vendor, seen, homes, switches, version, ruled, needs, vcpus, cuts)
         number = self._classes.get(claims)

@@ -306,7 +306,9 @@ def _cluster(root: PsObject, measured: Measurements, findings: Findings) -> tupl
         quorum=with_preferred_site(quorum_of(root, storage.luns, profile, findings), about),
         heartbeat=heartbeat_of(about, profile, findings),
         switches=switches.records,
-        migration=msgspec.structs.replace(migration_of(root, profile, findings), networks=of_cluster),
+        migration=msgspec.structs.replace(
+            migration_of(root, profile, findings), networks=of_cluster, excludes_all_networks=networks.excludes_all
+        ),
         resiliency=resiliency_of(about),
         auto_balancer=balancer_of(about),
         affinity=affinity_of(about),
@@ -348,6 +350,8 @@ def _modern_files(vms: list[PsObject]) -> bool:
 def _name_migration_network(record: ClusterRecord, findings: Findings) -> None:
     """Say which network live migrations use, if the inventory doesn't, and there is a faster one."""
     if record.migration.networks or any(vm.migration_networks for vm in record.vms):
+        return
+    if record.migration.excludes_all_networks:
         return
     speeds: dict[NetworkId, float] = {}
     for link in record.links:

@@ -15,7 +15,7 @@ from hvgui.cluster.rules.dynamic_memory import why_it_stands
 from hvgui.cluster.rules.gaps import is_only_assumed
 from hvgui.cluster.rules.live_migration import live_migration_default
 from hvgui.cluster.rules.pool_capacity import max_nodes
-from hvgui.cluster.rules.switches import every_switch
+from hvgui.cluster.rules.switches import every_switch, switch_kind_on
 from hvgui.cluster.rules.versions import platform_title, system_of
 from hvgui.cluster.values.ids import LunId, SanId, VolumeId
 from hvgui.cluster.values.units import format_bytes, format_link_speed, format_rate, format_seconds
@@ -285,7 +285,11 @@ def _ties(cluster: Cluster, node: Node) -> tuple[Section, ...]:
         ),
         (
             tr("Virtual switches"),
-            tuple((one.name, tr(KIND_TEXTS[one.kind])) for one in every_switch(cluster) if one.is_on(node.id)),
+            tuple(
+                (switch.name, tr(KIND_TEXTS[switch_kind_on(cluster, switch, node.id)]))
+                for switch in every_switch(cluster)
+                if switch.is_on(node.id)
+            ),
         ),
         (
             tr("Storage" if cluster.pool.exists else "Storage paths"),

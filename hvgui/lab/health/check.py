@@ -36,6 +36,7 @@ from hvgui.lab.health.findings.bound_vms import bound_vm_findings
 from hvgui.lab.health.findings.capacity import capacity_findings
 from hvgui.lab.health.findings.conditions import condition_findings, symptom_keys, vms_on_one_connection
 from hvgui.lab.health.findings.growth import growth_findings
+from hvgui.lab.health.findings.migration_networks import migration_network_findings
 from hvgui.lab.health.findings.pool_findings import pool_findings
 from hvgui.lab.health.findings.present import present_findings, without_volume
 from hvgui.lab.health.findings.replication import replication_findings
@@ -156,6 +157,7 @@ def findings_of(evidence: HealthEvidence) -> list[HealthFinding]:
         *pool_findings(evidence),
         *quorum_findings(evidence),
         *setting_findings(evidence.cluster),
+        *migration_network_findings(evidence.cluster),
         *condition_findings(evidence.cluster),
         *bound,
         *capacity_findings(evidence, explained),

@@ -56,7 +56,7 @@ from hvgui.lab.messages.incidents import is_noticed
 from hvgui.requests.checks.damaged_chains import emptied_node_problems, fragile_vms
 from hvgui.requests.checks.drain_checks import bound_vms
 from hvgui.requests.checks.maintenance_checks import interruption_text, interruptions
-from hvgui.requests.checks.real_faults import real_night_problems
+from hvgui.requests.checks.real_faults import real_night_notes, real_night_problems
 from hvgui.requests.core.problems import by_priority, capitalized, vm_names
 from hvgui.requests.core.request import node_name, node_names
 from hvgui.requests.verdicts.assessment import worsened
@@ -511,6 +511,8 @@ def _real_faults(cluster: Cluster, night: Night) -> Iterator[NightFinding]:
     nodes = [result.node for result in night.nodes if result.node in cluster.nodes]
     for problem in real_night_problems(cluster, nodes):
         yield NightFinding(FindingKind.NOTE, Rating.WARNING, str(problem), subject=problem.code)
+    for problem in real_night_notes(cluster, nodes):
+        yield NightFinding(FindingKind.NOTE, Rating.IN_PROGRESS, str(problem), subject=problem.code)
     if has_lost_witness(cluster):
         text = "The witness is unavailable, so the cluster stops sooner while a node is down. Restore it first."
         yield NightFinding(FindingKind.NOTE, Rating.WARNING, text, subject="witness")

@@ -58,6 +58,7 @@ _SENTENCES_BY_TEST: dict[str, dict[BadState, str]] = {
         BadState.FILE_SYSTEM_ERRORS: "{name} had recently reported a damaged file system",
     },
     "cluster.vm-networks": {
+        BadState.SWITCH_NOT_EXTERNAL: "The virtual switch {part} wasn't external on {name}",
         BadState.MAC_DUPLICATE: "{name} shared the MAC address {part} with another virtual machine",
         BadState.MAC_RANGE: "{name} didn't have its own range of MAC addresses",
     },

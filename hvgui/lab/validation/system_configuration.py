@@ -11,6 +11,7 @@ from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.releases.profiles import capabilities
 from hvgui.cluster.results.validation import Category, ValidationFinding
 from hvgui.cluster.rules.consistency import beyond_limits
+from hvgui.cluster.rules.live_migration import LIVE_WORKGROUPS_FROM
 from hvgui.cluster.rules.misconfigurations import Misconfiguration
 from hvgui.cluster.rules.versions import has_next, needs_slat, next_release, release_of, runs_version, version_of
 from hvgui.cluster.values.units import format_bytes
@@ -27,7 +28,7 @@ from hvgui.lab.validation.definitions import (
     warning_finding,
 )
 
-_WORKGROUPS_FROM, _LIVE_WORKGROUPS_FROM = 9, 12
+_WORKGROUPS_FROM = 9
 """The functional levels from which a cluster needs no domain (2016), and can live migrate VMs without one (2025)."""
 _COMPARED: dict[str, tuple[bases.Bases, Misconfiguration | None]] = {
     "uneven-releases": (bases.RELEASES, Misconfiguration.RELEASE),
@@ -114,7 +115,7 @@ def _domain(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
         if subject.knows(bases.DOMAIN, node) or Misconfiguration.DOMAIN.value in node.set_up_wrongly
     ]
     if level >= _WORKGROUPS_FROM and len(nodes) == len(subject.nodes) and not any(node.domain for node in nodes):
-        if level < _LIVE_WORKGROUPS_FROM:
+        if level < LIVE_WORKGROUPS_FROM:
             text = "No node is joined to a domain. Virtual machines can't live migrate in such a cluster before Windows"
             yield warning_finding(
                 subject.cluster.name, f"{text} Server 2025.", "Join all nodes to the same domain.", code="workgroup"

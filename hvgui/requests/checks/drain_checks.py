@@ -20,6 +20,7 @@ from hvgui.requests.checks.host_rules import (
     size_problems,
 )
 from hvgui.requests.checks.migration_checks import (
+    excluded_network_problems,
     group_problems,
     inner_switch_problems,
     memory_problems,
@@ -27,6 +28,7 @@ from hvgui.requests.checks.migration_checks import (
     storage_problems,
     target_problems,
 )
+from hvgui.requests.checks.numa_checks import numa_problems
 from hvgui.requests.checks.start_checks import dvd_problems, switch_problems
 from hvgui.requests.checks.stays import MAX_NAMED, Stay, StayCode, refused_stay, stay_for
 from hvgui.requests.core.problems import Problem, blockers, vm_names, warning
@@ -121,7 +123,7 @@ def bound_vms(cluster: Cluster, node: NodeId) -> dict[VmId, Stay]:
             switches,
             vm.dvd,
             needs_key(vm),
-            bool(_drain_switch_problems(cluster, vm)),
+            bool(_live_only_problems(cluster, vm)),
             vm.version,
             vm.vcpus,
             vm.id if is_hard and cluster.affinity.naming(vm.id) else None,
@@ -160,9 +162,10 @@ def _bound_by_others(cluster: Cluster, vm: VirtualMachine) -> Stay | None:
             *need_problems(cluster, vm, node),
             *gpu_problems(cluster, vm, node),
             *size_problems(cluster, vm, node),
+            *numa_problems(cluster, vm, node),
             *release_problems(cluster, vm, node),
             *_rule_problems(cluster, vm, node),
-            *_drain_switch_problems(cluster, vm),
+            *_live_only_problems(cluster, vm),
         )
         processors = () if restarts_to_move(vm) else processor_problems(cluster, vm, node)
         problems = blockers((*processors, *lacking))
@@ -172,9 +175,9 @@ def _bound_by_others(cluster: Cluster, vm: VirtualMachine) -> Stay | None:
     return refused_stay(cluster, vm, obstacles)
 
 
-def _drain_switch_problems(cluster: Cluster, vm: VirtualMachine) -> tuple[Problem, ...]:
-    """Return the adapter that fails a VM's live migration, unless a drain moves the VM in another way."""
-    problems = inner_switch_problems(cluster, vm)
+def _live_only_problems(cluster: Cluster, vm: VirtualMachine) -> tuple[Problem, ...]:
+    """Return what fails every live migration of a VM, unless a drain moves the VM in another way."""
+    problems = inner_switch_problems(cluster, vm) or excluded_network_problems(cluster, vm)
     return problems if problems and not (vm.devices or is_saved_by_drains(cluster, vm)) else ()
 
 
@@ -197,7 +200,7 @@ def _in_the_way(cluster: Cluster, vm: VirtualMachine, node: NodeId) -> Problem |
     if restarts_to_move(vm):
         checks = tuple(check for check in checks if check is not processor_problems)
     firsts = (found[0] for check in checks if (found := blockers(tuple(check(cluster, vm, node)))))
-    return next(chain(firsts, _drain_switch_problems(cluster, vm)), None)
+    return next(chain(firsts, _live_only_problems(cluster, vm)), None)
 
 
 def pool_problems(cluster: Cluster) -> tuple[Problem, ...]:

@@ -6,15 +6,17 @@ from collections.abc import Iterable, Iterator
 
 from hvgui.cluster.cluster import Cluster, remembered
 from hvgui.cluster.labels import label
-from hvgui.cluster.records.network import SLOW_LINK, Network, NetworkRole
+from hvgui.cluster.records.network import GIGABIT, SLOW_LINK, Network, NetworkRole
 from hvgui.cluster.records.nodes import Node, NodeState
 from hvgui.cluster.records.settings import SETS_HOSTS
+from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.storage import LunUse, VirtualDisk, Volume
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.releases.profiles import capabilities
 from hvgui.cluster.rules.connectivity import are_joined
 from hvgui.cluster.rules.live_migration import live_migration_default, storage_migration_limit
+from hvgui.cluster.rules.sources import origin_of
 from hvgui.cluster.rules.storage_access import (
     Access,
     is_open_to_all,
@@ -27,7 +29,7 @@ from hvgui.cluster.rules.switches import loses_networks, protected_inner_adapter
 from hvgui.cluster.rules.switchless import seconds_to_find
 from hvgui.cluster.rules.versions import binding_features
 from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, VmId
-from hvgui.cluster.values.units import format_bytes, format_link_speed, format_seconds
+from hvgui.cluster.values.units import format_compared_bytes, format_link_speed, format_seconds
 from hvgui.requests.checks.host_needs import local_file_problems, need_problems
 from hvgui.requests.checks.host_rules import (
     device_problems,
@@ -39,6 +41,7 @@ from hvgui.requests.checks.host_rules import (
     size_problems,
     without_affinity_rules,
 )
+from hvgui.requests.checks.numa_checks import numa_problems
 from hvgui.requests.checks.start_checks import (
     dvd_problems,
     joint_reserve_problems,
@@ -53,6 +56,9 @@ from hvgui.requests.core.problems import Problem, blockers, busy_problem, held_b
 from hvgui.requests.core.request import node_name, vm_name
 
 _AT_REST = (VmState.OFF, VmState.SAVED, VmState.CRITICAL)
+_FAST_ENOUGH = 10 * GIGABIT
+"""From this speed on, a still faster network is probably kept for storage on purpose."""
+_MUCH_FASTER = 2.0
 
 VM_PROBLEM_CODES = frozenset({"no-such-vm", "busy", "not-clustered", "not-running", "in-between"})
 """Codes of problems that a VM has on every node, so a search for a node can stop at the first one."""
@@ -90,6 +96,8 @@ def target_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tuple[P
     found += virtualisation_problems(node, vm)
     found += switch_problems(cluster, vm, to)
     found += rule_problems(cluster, vm, to)
+    if node.numa_spanning is False and _runs_after_move(vm):
+        found += numa_problems(cluster, vm, to)
     if vm.possible_owners is not None and to not in vm.possible_owners:
         found.append(
             Problem(
@@ -173,11 +181,11 @@ def memory_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tuple[P
     free, wanted = cluster.free_bytes_on(to), vm.memory_bytes
     if wanted <= free:
         return ()
+    available, needed = format_compared_bytes(max(0, free), wanted)
     return (
         Problem(
             "memory",
-            f"{vm.name} needs {format_bytes(wanted)} of memory, and {node_name(cluster, to)} has "
-            f"{format_bytes(max(0, free))} available.",
+            f"{vm.name} needs {needed} of memory, and {node_name(cluster, to)} has {available} available.",
             f"Free memory on {node_name(cluster, to)}, or select another node.",
         ),
     )
@@ -268,6 +276,8 @@ def network_order(cluster: Cluster, vm: VirtualMachine) -> tuple[Network, ...]:
 
     This is the VM's own order if it has one, or else the cluster's configured order, or else the default order.
     """
+    if cluster.migration.excludes_all_networks and vm.highly_available:
+        return ()
     order = vm.migration_networks or cluster.migration.networks
     chosen = tuple(filter(None, map(cluster.networks.get, order))) if order else ()
     return chosen or usual_networks(cluster)
@@ -365,6 +375,8 @@ def network_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId, wanted: N
         return ()
     network = migration_network(cluster, vm, to, wanted)
     if network is None:
+        if wanted is None and (excluded := excluded_network_problems(cluster, vm)):
+            return excluded
         which = f"{cluster.networks[wanted].name} doesn't connect" if wanted is not None else "No network connects"
         return (
             Problem(
@@ -378,8 +390,10 @@ def network_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId, wanted: N
     if wanted is None and (seconds := seconds_to_find(cluster, network_order(cluster, vm), network.id)):
         text = f"The migration begins an estimated {format_seconds(seconds)} late, because the cluster tries the direct"
         found += (warning("late-network", f"{text} networks of other nodes before {network.name}."),)
-    links = cluster.links
-    slowest = min(links[(vm.owner, network.id)].bytes_per_second, links[(to, network.id)].bytes_per_second)
+    slowest = speed_between(cluster, vm.owner, to, network)
+    # In a lab of one's own, the default order is part of what it shows.
+    if slowest < _FAST_ENOUGH and wanted is None and (cluster.migration.networks or cluster.gaps.is_recorded):
+        found += _faster_network_problems(cluster, vm, to, network)
     if slowest >= SLOW_LINK:
         return found
     return (
@@ -391,6 +405,51 @@ def network_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId, wanted: N
             "Select a faster network if there is one.",
         ),
     )
+
+
+def excluded_network_problems(cluster: Cluster, vm: VirtualMachine) -> tuple[Problem, ...]:
+    """Check that the cluster's settings leave a network for live migration."""
+    if not cluster.migration.excludes_all_networks or not vm.highly_available:
+        return ()
+    text = f"Can't live migrate {vm.name} because every network is excluded from live migration."
+    return (Problem("networks-excluded", text, "Allow a network in the migration settings."),)
+
+
+def speed_between(cluster: Cluster, source: NodeId, to: NodeId, network: Network) -> float:
+    """Return the bytes per second of the slower link of two nodes on a network."""
+    links = cluster.links
+    return min(links[(source, network.id)].bytes_per_second, links[(to, network.id)].bytes_per_second)
+
+
+def faster_network(cluster: Cluster, source: NodeId, to: NodeId, used: Network) -> Network | None:
+    """Return a much faster network that two nodes could migrate over, if the one in use is slow."""
+    speed = speed_between(cluster, source, to, used)
+    if speed >= _FAST_ENOUGH:
+        return None
+    faster = _fastest_network(cluster, source, to)
+    if faster is None or speed_between(cluster, source, to, faster) <= _MUCH_FASTER * speed:
+        return None
+    origins = (origin_of(cluster, Input.LINK_SPEED, cluster.links[(node, used.id)]) for node in (source, to))
+    if any(origin is not None and origin.source.is_guess for origin in origins):
+        return None
+    return faster
+
+
+@remembered
+def _fastest_network(cluster: Cluster, source: NodeId, to: NodeId) -> Network | None:
+    usable = (network for network in cluster.networks.values() if network.role is not NetworkRole.NONE)
+    joining = (network for network in usable if are_joined(cluster, network.id, source, to))
+    accepted = (network for network in joining if not _who_refuses(cluster, network, (source, to)))
+    return max(accepted, key=lambda network: speed_between(cluster, source, to, network), default=None)
+
+
+def _faster_network_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId, used: Network) -> tuple[Problem, ...]:
+    faster = faster_network(cluster, vm.owner, to, used)
+    if faster is None:
+        return ()
+    slow, fast = (format_link_speed(speed_between(cluster, vm.owner, to, network)) for network in (used, faster))
+    text = f"The migration uses {used.name} at {slow}, although {faster.name} has {fast}."
+    return (warning("faster-network", text, f"Use {faster.name}, or put it first in the migration settings."),)
 
 
 def _ends(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> str:
@@ -580,14 +639,14 @@ def _room_problems(
     free = cluster.free_bytes_on(to)
     if not running or wanted + own <= free:
         return ()
+    available, needed = format_compared_bytes(max(0, free), wanted + own)
     text = (
-        f"{vm.name} and the virtual machines on the same LUN need {format_bytes(wanted + own)} of memory, and "
-        f"{node_name(cluster, to)} has"
+        f"{vm.name} and the virtual machines on the same LUN need {needed} of memory, and {node_name(cluster, to)} has"
     )
     return (
         Problem(
             "group-memory",
-            f"{text} {format_bytes(max(0, free))} available.",
+            f"{text} {available} available.",
             "Shut down some of them, or free memory on the node.",
         ),
     )

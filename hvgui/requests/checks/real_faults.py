@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Iterator
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from itertools import chain, islice
 
 from hvgui.cluster.cluster import Cluster
@@ -10,12 +10,27 @@ from hvgui.cluster.records.gaps import BadState, Question, ReportedFault, Topic
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.gaps import doubt_on_free_memory, doubts, gap_clause, gap_remedy, is_assumed_off, open_faults
+from hvgui.cluster.rules.numa import nodes_too_narrow_for
+from hvgui.cluster.rules.quorum import members
 from hvgui.cluster.rules.sources import ENTERED, origin_of
+from hvgui.cluster.rules.switches import switch_name
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.names import list_names
+from hvgui.requests.checks.move_warnings import (
+    backup_problems,
+    later_start_problems,
+    migration_off_problems,
+    missing_iso_problems,
+    workgroup_problems,
+)
+from hvgui.requests.checks.numa_checks import NUMA, numa_problems
 from hvgui.requests.core.problems import Problem, warning
 
 REAL_FAULT = "real-fault"
+DOUBT_CODES = frozenset(
+    {REAL_FAULT, NUMA, "no-migration-listener", "other-firmware", "switch-not-external", "no-uplink", "migration-off"}
+)
+"""The warnings that a move may fail on the real cluster, which another target may not have."""
 _ADVICE = "Follow the advice in Health first."
 _READ_DISKS = "If it has any, read the cluster again."
 _KERBEROS_SECONDS = 300
@@ -37,6 +52,8 @@ _AT_RESTART = {
     BadState.FIRMWARE: "the firmware of {who} differs from that of the other nodes",
 }
 _CLAUSES = _AT_EITHER_END | _AT_DESTINATION | _AT_RESTART
+_OWN_CODES = {BadState.NO_MIGRATION_LISTENER: "no-migration-listener"}
+_OF_UPLINKS = (BadState.SWITCH_NOT_EXTERNAL, BadState.ADAPTER_DOWN)
 _OF_THE_VM = (Topic.NODE, Topic.VM_MEMORY)
 
 
@@ -51,32 +68,108 @@ def real_migration_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) ->
     """Yield a warning for each reason why the real live migration may not go as in the lab."""
     if not cluster.gaps.is_recorded:
         return
-    source, destination = cluster.nodes[vm.owner].name, cluster.nodes[to].name
-    faults = (
-        fault
-        for fault in _faults(cluster)
-        if (fault.kind in _AT_DESTINATION and fault.name == destination)
-        or (fault.kind in _AT_EITHER_END and fault.name in ("", source, destination) and fault.vm in (None, vm.id))
-    )
-    for clause in _clauses(cluster, faults):
-        yield warning(REAL_FAULT, f"On the real cluster this may fail, because {clause}.", _ADVICE)
+    yield from _live_problems(cluster, (vm,), vm.owner, (to,))
     yield from real_move_problems(cluster, vm, to)
     if problem := next(_size_problems(cluster, vm), None):
         yield problem
     elif _has_unread_disks(cluster, vm):
+        destination = cluster.nodes[to].name
         text = f"No disks of {vm.name} were read, so it isn't known whether {destination} can reach them."
         yield warning("not-read", text, _READ_DISKS)
 
 
 def real_move_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> Iterator[Problem]:
-    """Yield a warning if a move of any kind may need more memory than the real node has free."""
+    """Yield a warning if a move of any kind may not go as in the lab."""
+    if cluster.gaps.is_recorded:
+        yield from _any_move_problems(cluster, (vm,), (to,))
     yield from _state_problems(cluster, vm)
     if vm.state.holds_memory:
         yield from real_room_problems(cluster, to)
 
 
+def real_drain_problems(cluster: Cluster, node: NodeId) -> Iterator[Problem]:
+    """Yield the warnings of the migrations that empty a node. The real cluster chooses their targets itself."""
+    if not cluster.gaps.is_recorded:
+        return
+    vms = _moving_vms(cluster, (node,))
+    if not vms:
+        return
+    targets = [other for other in members(cluster) if other != node and cluster.nodes[other].takes_vms]
+    yield from _live_problems(cluster, vms, node, targets)
+    narrow = ((vm, target) for vm in vms for target in nodes_too_narrow_for(cluster, vm) if target in targets)
+    for vm, target in islice(narrow, 1):
+        for problem in numa_problems(cluster, vm, target):
+            yield warning(NUMA, problem.message, "Allow NUMA spanning there, or migrate it elsewhere first.")
+    yield from _any_move_problems(cluster, vms, targets)
+
+
+def _moving_vms(cluster: Cluster, nodes: Iterable[NodeId]) -> list[VirtualMachine]:
+    vms = (cluster.vms[vm] for node in nodes for vm in cluster.vms_on(node))
+    return [vm for vm in vms if vm.highly_available and vm.state.holds_memory]
+
+
+def _live_problems(
+    cluster: Cluster, vms: Sequence[VirtualMachine], source: NodeId, targets: Sequence[NodeId]
+) -> Iterator[Problem]:
+    yield from migration_off_problems(cluster, (source, *targets))
+    yield from workgroup_problems(cluster, (source, *targets))
+    faults = _faults(cluster)
+    if not faults:
+        return
+    source_name = cluster.nodes[source].name
+    target_names = [cluster.nodes[node].name for node in targets]
+    concerned_vms = {None, *(vm.id for vm in vms)}
+    by_code: dict[str, list[ReportedFault]] = {}
+    for fault in faults:
+        is_at_target = fault.kind in _AT_DESTINATION and fault.name in target_names
+        is_at_an_end = fault.kind in _AT_EITHER_END and fault.name in ("", source_name, *target_names)
+        if (is_at_target or is_at_an_end) and fault.vm in concerned_vms:
+            by_code.setdefault(_OWN_CODES.get(fault.kind, REAL_FAULT), []).append(fault)
+    for code, of_code in by_code.items():
+        for clause in _clauses(cluster, of_code):
+            yield warning(code, f"On the real cluster this may fail, because {clause}.", _ADVICE)
+    yield from _firmware_problems(faults, source_name, target_names)
+
+
+def _firmware_problems(faults: Iterable[ReportedFault], source: str, targets: Sequence[str]) -> Iterator[Problem]:
+    """Only the nodes with an unusual version have a fault."""
+    versions = {fault.name: fault.state or fault.name for fault in faults if fault.kind is BadState.FIRMWARE}
+    different = [target for target in targets if versions.get(target) != versions.get(source)]
+    if different:
+        text = f"The real cluster may refuse this, because {source} has other firmware than {list_names(different)}."
+        yield warning("other-firmware", text, "Install the same firmware, or test the move with Compare-VM.")
+
+
+def _any_move_problems(cluster: Cluster, vms: Sequence[VirtualMachine], targets: Sequence[NodeId]) -> Iterator[Problem]:
+    yield from _uplink_problems(cluster, vms, targets)
+    yield from backup_problems(cluster, vms)
+    yield from missing_iso_problems(cluster, vms)
+    yield from later_start_problems(cluster, vms)
+
+
+def _uplink_problems(cluster: Cluster, vms: Sequence[VirtualMachine], targets: Sequence[NodeId]) -> Iterator[Problem]:
+    """Warn of switches that lead nowhere on a target."""
+    for fault in _uplink_faults(cluster):
+        if all(cluster.nodes[node].name != fault.name for node in targets):
+            continue
+        if fault.kind is BadState.ADAPTER_DOWN:
+            text = f"VMs may have no network on {fault.name}, where a virtual switch has lost the link of {fault.part}."
+            yield warning("no-uplink", text, "Restore the link first.")
+            continue
+        using = [vm.name for vm in vms if any(switch_name(cluster, adapter) == fault.part for adapter in vm.adapters)]
+        if using:
+            text = f"{list_names(using)} would have no network on {fault.name}, where {fault.part} isn't external."
+            yield warning("switch-not-external", text, "Bind that switch to its network adapters first.")
+
+
+def _uplink_faults(cluster: Cluster) -> list[ReportedFault]:
+    return [fault for fault in cluster.gaps.faults if fault.kind in _OF_UPLINKS and fault.may_stop_vms]
+
+
 def real_start_problems(cluster: Cluster, vm: VirtualMachine, on: NodeId) -> Iterator[Problem]:
-    """Yield the first reason why it isn't known whether the real VM can start on a node."""
+    """Yield what the real node has against a start, and the first reason why it isn't known whether it has room."""
+    yield from numa_problems(cluster, vm, on, starts=True)
+    yield from _uplink_problems(cluster, (vm,), (on,))
     reasons = chain(_state_problems(cluster, vm), _size_problems(cluster, vm), real_room_problems(cluster, on))
     yield from islice(reasons, 1)
 
@@ -118,15 +211,24 @@ def _has_unread_disks(cluster: Cluster, vm: VirtualMachine) -> bool:
 
 def real_night_problems(cluster: Cluster, nodes: Collection[NodeId]) -> Iterator[Problem]:
     """Yield a warning for each fault that can disturb the real maintenance of these nodes. VMs go to any node."""
-    members = {node.name for node in cluster.nodes.values() if node.is_member}
+    names = {node.name for node in cluster.nodes.values() if node.is_member}
     restarted = {cluster.nodes[node].name for node in nodes}
     faults = (
-        fault
-        for fault in _faults(cluster)
-        if fault.name in (restarted if fault.kind in _AT_RESTART else {"", *members})
+        fault for fault in _faults(cluster) if fault.name in (restarted if fault.kind in _AT_RESTART else {"", *names})
     )
     for clause in _clauses(cluster, faults):
         yield warning(REAL_FAULT, f"The real night can go wrong, because {clause}.", _ADVICE)
+    if cluster.gaps.is_recorded:
+        yield from workgroup_problems(cluster, nodes)
+        yield from missing_iso_problems(cluster, _moving_vms(cluster, nodes))
+
+
+def real_night_notes(cluster: Cluster, nodes: Collection[NodeId]) -> Iterator[Problem]:
+    """Yield the warnings of migrations that don't make a night worse: they're over by then, or only matter later."""
+    if cluster.gaps.is_recorded:
+        vms = _moving_vms(cluster, nodes)
+        yield from backup_problems(cluster, vms)
+        yield from later_start_problems(cluster, vms)
 
 
 def _faults(cluster: Cluster) -> list[ReportedFault]:

@@ -122,6 +122,8 @@ _CLAUSES = {
         "other VMs have reserved the processors of {nodes}",
         "other VMs have reserved the processors of {nodes}",
     ),
+    "numa": ("it exceeds a NUMA node of {nodes}", "it exceeds the NUMA nodes of {nodes}"),
+    "networks-excluded": ("no network is allowed for live migration", "no network is allowed for live migration"),
     "no-gpu": ("{nodes} doesn't have a free GPU", "{nodes} don't have a free GPU"),
     "no-switch": ("{nodes} doesn't have its virtual switch", "{nodes} don't have its virtual switch"),
     "too-many-vms": ("{nodes} can't run more virtual machines", "{nodes} can't run more virtual machines"),
@@ -137,6 +139,8 @@ _CHANGES_OF_VM = {
 _HELP_ON_NODE = {
     "no-tpm-certificates": "Import the certificates on {node}",
     "no-virtual-san": "Create the virtual SAN on {node}",
+    "networks-excluded": "Allow a network for live migration",
+    "numa": "Allow NUMA spanning on {node}",
     "paused": "Resume {node}",
     "memory": "Free memory on {node}",
 }

@@ -2,7 +2,284 @@
 
 from __future__ import annotations
 
-from hvgui.requests.conditions.condition import JobConditions
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.gaps import Check, Topic
+from hvgui.cluster.records.vms import VmState
+from hvgui.cluster.rules.vm_hardware import is_imported
+from hvgui.requests.conditions import migration_fixes as fixes
+from hvgui.requests.conditions import migration_unknowns as unknowns
+from hvgui.requests.conditions.condition import Condition, Handling, JobConditions
+from hvgui.requests.conditions.migration_unknowns import Migration
 from hvgui.requests.migration.live_migration import LiveMigrate
+from hvgui.requests.migration.quick_migration import MoveVm, QuickMigrate
 
-MIGRATE: JobConditions[LiveMigrate] = JobConditions("Migrate", (LiveMigrate,), ())
+
+def _is_live(_cluster: Cluster, request: Migration) -> bool:
+    return isinstance(request, LiveMigrate)
+
+
+def _keeps_memory(_cluster: Cluster, request: Migration) -> bool:
+    return not isinstance(request, MoveVm)
+
+
+def _runs_there(cluster: Cluster, request: Migration) -> bool:
+    if isinstance(request, MoveVm) and request.then_start:
+        return True
+    return cluster.vms[request.vm].state not in (VmState.OFF, VmState.SAVED)
+
+
+def _is_real(cluster: Cluster, _request: Migration) -> bool:
+    """What the simulation doesn't have can only go wrong on a real cluster."""
+    return is_imported(cluster)
+
+
+def _is_real_and_live(cluster: Cluster, request: Migration) -> bool:
+    return is_imported(cluster) and isinstance(request, LiveMigrate)
+
+
+def _is_live_on_azure_local(cluster: Cluster, request: Migration) -> bool:
+    return isinstance(request, LiveMigrate) and cluster.nodes[request.to].installation.system.startswith("Azure")
+
+
+_CONDITIONS: tuple[Condition[Migration], ...] = (
+    Condition(
+        "M1",
+        "The target has enough memory",
+        Handling.REFUSES,
+        "Free memory there, or select another node.",
+        codes=("memory", "group-memory"),
+        applies=_runs_there,
+        why_unknown=unknowns.memory,
+    ),
+    Condition(
+        "M2",
+        "The target's processor has the features that the guest uses",
+        Handling.REFUSES,
+        "Turn on processor compatibility, or use Move.",
+        codes=("processor-features", "processor-vendor"),
+        applies=_keeps_memory,
+        why_unknown=unknowns.unread(Topic.PROCESSOR_MODELS, Topic.VM_PROCESSORS),
+    ),
+    Condition(
+        "M3",
+        "Both nodes have the same firmware and microcode",
+        Handling.WARNS,
+        "Update the nodes alike, or use Move.",
+        codes=("other-firmware",),
+        applies=_is_real_and_live,
+        why_unknown=unknowns.always("Microcode and processor mitigations aren't read."),
+    ),
+    Condition(
+        "M4",
+        "The target runs the VM's configuration version",
+        Handling.REFUSES,
+        "Select a node with a newer release.",
+        codes=("vm-version",),
+        why_unknown=unknowns.version,
+    ),
+    Condition(
+        "M5",
+        "The target has the VM's virtual switches",
+        Handling.REFUSES,
+        "Add a switch of the same name.",
+        codes=("no-switch",),
+        why_unknown=unknowns.unread(Topic.SWITCHES, Topic.VM_ADAPTERS),
+        fix=fixes.add_switch,
+    ),
+    Condition(
+        "M6",
+        "An external switch is external on the target too",
+        Handling.WARNS,
+        "Bind it to its adapters again.",
+        codes=("switch-not-external",),
+        applies=_is_real,
+        why_unknown=unknowns.unread(Topic.SWITCHES, Topic.VM_ADAPTERS),
+    ),
+    Condition(
+        "M7",
+        "Protected networks are connected on the target",
+        Handling.REFUSES,
+        "Restore the link, or turn off Protected network.",
+        codes=("protected-inner-switch", "network-down", "no-uplink"),
+        why_unknown=unknowns.unread(Topic.SWITCHES, Topic.VM_ADAPTERS, Topic.NETWORKS),
+        fix=fixes.unprotect,
+    ),
+    Condition(
+        "M8",
+        "The target can access the VM's files",
+        Handling.REFUSES,
+        "Move them to shared storage, or eject the disc.",
+        codes=("local-disk", "local-file", "local-dvd", "no-path", "volume-away"),
+        why_unknown=unknowns.unread(
+            Topic.VM_DISKS,
+            Topic.VM_FOLDERS,
+            Topic.DVD_DRIVES,
+            Topic.DISK_CHAINS,
+            Topic.MISSING_PARENTS,
+            Topic.UNSHARED_DISKS,
+            Topic.VOLUMES,
+            Topic.VOLUME_STATES,
+            Topic.NODE_FAULT,
+        ),
+        fix=fixes.eject,
+    ),
+    Condition(
+        "M9",
+        "The target can open the VM's ISO files",
+        Handling.WARNS,
+        "Eject the disc.",
+        codes=("missing-iso",),
+        applies=_is_real,
+        why_unknown=unknowns.discs,
+        fix=fixes.eject,
+    ),
+    Condition(
+        "M10",
+        "The target has the certificates of a virtual TPM",
+        Handling.REFUSES,
+        "Import both with their private keys.",
+        codes=("no-tpm-certificates",),
+        applies=_is_real,
+        why_unknown=unknowns.tpm,
+    ),
+    Condition(
+        "M11",
+        "No device or virtual SAN ties the VM to its node",
+        Handling.REFUSES,
+        "Equip the nodes alike, or move it while it's off.",
+        codes=("assigned-device", "bound-device", "no-virtual-san", "no-gpu"),
+        why_unknown=unknowns.unread(Topic.VM_DEVICES, Topic.NODE_DEVICES, Topic.FIBRE_CHANNEL, Topic.VIRTUAL_SANS),
+    ),
+    Condition(
+        "M12",
+        "The target is up, and owners and rules allow it",
+        Handling.REFUSES,
+        "Resume it, change the owners, or select another node.",
+        codes=(
+            "not-possible-owner",
+            "paused",
+            "node-down",
+            "service-hangs",
+            "affinity",
+            "anti-affinity",
+            "anti-affinity-conflict",
+        ),
+        why_unknown=unknowns.unread(
+            Topic.NODE_STATES, Topic.ROLES, Topic.POSSIBLE_OWNERS, Topic.CONFIGURATION_OWNERS, Topic.AFFINITY_RULES
+        ),
+        fix=fixes.allow_target,
+    ),
+    Condition(
+        "M13",
+        "The VM isn't being backed up",
+        Handling.WARNS,
+        "Wait. The script checks again before it moves the VM.",
+        codes=("backing-up",),
+        applies=_is_real,
+        why_unknown=unknowns.unchecked("the status of the VMs", Check.VM_OPERATIONS),
+    ),
+    Condition(
+        "M14",
+        "Both nodes can take another live migration",
+        Handling.REFUSES,
+        "Wait, or queue it.",
+        codes=("will-wait", "node-busy"),
+        applies=_is_live,
+        why_unknown=unknowns.unread(Topic.MIGRATION_SETTINGS),
+    ),
+    Condition(
+        "M15",
+        "Live migration is turned on for both nodes",
+        Handling.WARNS,
+        "Run Enable-VMMigration there.",
+        codes=("migration-off",),
+        applies=_is_real_and_live,
+        why_unknown=unknowns.unchecked("that setting", Check.MIGRATION_ENABLED),
+    ),
+    Condition(
+        "M16",
+        "A network for live migration connects the nodes",
+        Handling.REFUSES,
+        "Allow a network, or restore its link.",
+        codes=("no-network", "networks-excluded"),
+        applies=_is_live,
+        why_unknown=unknowns.unread(Topic.NETWORKS, Topic.MIGRATION_SETTINGS),
+        fix=fixes.allow_networks,
+    ),
+    Condition(
+        "M17",
+        "The target accepts connections on TCP port 6600",
+        Handling.WARNS,
+        "Check its firewall and local policy.",
+        codes=("no-migration-listener",),
+        applies=_is_real_and_live,
+        why_unknown=unknowns.port,
+    ),
+    Condition(
+        "M18",
+        "Clocks, the cluster's names and recent events show no fault",
+        Handling.WARNS,
+        "Follow the advice in Health.",
+        codes=("real-fault",),
+        applies=_is_real_and_live,
+        why_unknown=unknowns.unchecked("some of them", Check.CLOCKS, Check.NETWORK_NAMES, Check.ERRORS),
+    ),
+    Condition(
+        "M19",
+        "The nodes are in a domain, or run Windows Server 2025",
+        Handling.WARNS,
+        "Use quick migration.",
+        codes=("workgroup",),
+        applies=_is_real_and_live,
+        why_unknown=unknowns.workgroup,
+    ),
+    Condition(
+        "M20",
+        "The VM can span NUMA nodes, or fits one",
+        Handling.REFUSES,
+        "Allow NUMA spanning, or make the VM smaller.",
+        codes=("numa",),
+        applies=_runs_there,
+        why_unknown=unknowns.numa,
+    ),
+    Condition(
+        "M21",
+        "The network is fast enough for this guest",
+        Handling.FORECASTS,
+        "Use a faster network, or a quiet hour.",
+        codes=("slow-network", "faster-network", "hosts-refuse"),
+        applies=_is_live,
+        why_unknown=unknowns.unread(Topic.LINK_SPEEDS, Topic.NETWORKS),
+        fix=fixes.use_faster_network,
+    ),
+    Condition(
+        "M22",
+        "The target's uplink carries the VM's subnet and VLAN",
+        Handling.CANNOT_KNOW,
+        "Move the VM back, and check the physical switch.",
+        applies=_is_real,
+        why_unknown=unknowns.uplink,
+    ),
+    Condition(
+        "M23",
+        "The guest keeps its network settings and time at its next start",
+        Handling.WARNS,
+        "Give Linux a static MAC address. Turn on time synchronization.",
+        codes=("dynamic-mac", "no-time-sync"),
+        applies=_is_real,
+        why_unknown=unknowns.guest,
+        fix=fixes.prepare_guest,
+    ),
+    Condition(
+        "M24",
+        "Azure Local has the fixes for its known migration faults",
+        Handling.CANNOT_KNOW,
+        "Update it, or use quick migration.",
+        applies=_is_live_on_azure_local,
+        why_unknown=unknowns.always(
+            "Its version isn't read. On 24H2 before 12.2605, VMs that a local account made can fail."
+        ),
+    ),
+)
+
+MIGRATE: JobConditions[Migration] = JobConditions("Migrate", (LiveMigrate, QuickMigrate, MoveVm), _CONDITIONS)

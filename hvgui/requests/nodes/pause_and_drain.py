@@ -23,6 +23,7 @@ from hvgui.requests.checks.drain_checks import (
 from hvgui.requests.checks.host_rules import class_conflict
 from hvgui.requests.checks.migration_checks import live_migration_limit, overridden_limit
 from hvgui.requests.checks.pool_checks import drain_problems
+from hvgui.requests.checks.real_faults import real_drain_problems
 from hvgui.requests.core.powershell import get, is_2012, on_node, on_role, quoted, steps
 from hvgui.requests.core.problems import Problem, vm_names, warning
 from hvgui.requests.core.request import NodeRequest, node_name
@@ -74,6 +75,7 @@ class DrainNode(NodeRequest, frozen=True, tag="drain-node"):
             *drain_save_problems(cluster, self.node, stays),
             *drain_restart_problems(cluster, self.node, stays),
             *pool_problems(cluster),
+            *real_drain_problems(cluster, self.node),
             *_limit_problems(cluster, self.node),
         )
 

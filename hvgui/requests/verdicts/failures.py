@@ -43,7 +43,7 @@ MAX_PAIRS = 150
 _PLACED_FOR_PAIRS = 500
 
 _OF_WITNESS = (Topic.QUORUM, Topic.WITNESS_STATE)
-_OF_OWN_FAILOVER = (Topic.VM_DISKS, Topic.UNSHARED_DISKS, Topic.POSSIBLE_OWNERS)
+_OF_OWN_FAILOVER = (Topic.VM_DISKS, Topic.UNSHARED_DISKS, Topic.POSSIBLE_OWNERS, Topic.NUMA)
 """Gaps on some VMs that only matter if their own node fails."""
 OF_ROOM = (Topic.NODE, Topic.NODES, Topic.NODE_MEMORY, Topic.NODE_PROCESSORS)
 """Gaps that leave open how much the nodes have."""

@@ -23,6 +23,7 @@ def _set_migration(world: World, request: SetMigrationSettings) -> None:
     changed = {name: value for name, value in msgspec.structs.asdict(request).items() if value is not None}
     world.cluster.put(replace(world.cluster.migration, **changed))
     if request.networks is not None:
+        world.cluster.put(replace(world.cluster.migration, excludes_all_networks=False))
         # The cluster's order applies. Orders that VMs have from 2008 R2, where each had its own, no longer count.
         for vm in [vm for vm in world.cluster.vms.values() if vm.migration_networks]:
             world.cluster.put(replace(vm, migration_networks=()))

@@ -15,6 +15,7 @@ _OF_HOSTS = {
     Check.FIRMWARE: "Bios.SMBIOSBIOSVersion",
     Check.ADAPTERS: "NetAdapters.MediaConnectState",
     Check.MIGRATION_PORTS: "MigrationPorts",
+    Check.MIGRATION_ENABLED: "VMHost.VirtualMachineMigrationEnabled",
     Check.MAC_RANGES: "VMHost.MacAddressMinimum",
     Check.ISCSI: "IscsiSessions",
 }

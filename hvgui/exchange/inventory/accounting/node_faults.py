@@ -9,10 +9,13 @@ from typing import TypeVar
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import BadState, ReportedFault
+from hvgui.cluster.records.network import SwitchKind
 from hvgui.cluster.records.nodes import Node
+from hvgui.cluster.rules.switches import switch_named, vms_on_switch
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import GIB
 from hvgui.exchange.inventory.accounting.parts import ImportedParts
+from hvgui.exchange.inventory.format.enumerations import SWITCH_KINDS
 from hvgui.exchange.inventory.format.powershell_json import PsObject
 
 T = TypeVar("T", bound=Hashable)
@@ -40,6 +43,7 @@ def node_faults(cluster: Cluster, parts: ImportedParts) -> Iterator[ReportedFaul
         yield from _services(node, host, uses_iscsi=uses_iscsi)
         yield from _system_drive(node, host)
         yield from _lost_adapters(cluster, node, host, used_switches)
+        yield from _unbound_switches(cluster, node, host)
     yield from _clocks(hosts)
     yield from _firmware(hosts)
     yield from _packet_sizes(cluster, hosts)
@@ -74,6 +78,17 @@ def _system_drive(node: Node, host: PsObject) -> Iterator[ReportedFault]:
     is_azure_local = "azure" in host.child("OperatingSystem").text("Caption").lower()
     if free_bytes is not None and free_bytes < (_MIN_FREE_BYTES_OF_AZURE_LOCAL if is_azure_local else _MIN_FREE_BYTES):
         yield ReportedFault(BadState.SYSTEM_DRIVE_FULL, node.name, amount=free_bytes)
+
+
+def _unbound_switches(cluster: Cluster, node: Node, host: PsObject) -> Iterator[ReportedFault]:
+    """Yield the switches with VMs that are external on another node, but not on this one."""
+    for entry in host.quiet_objects("Switches"):
+        kind = entry.one_of(SWITCH_KINDS, "SwitchType")
+        if kind is None or kind is SwitchKind.EXTERNAL:
+            continue
+        switch = switch_named(cluster, entry.text("Name"))
+        if switch is not None and switch.kind is SwitchKind.EXTERNAL and vms_on_switch(cluster, switch.name):
+            yield ReportedFault(BadState.SWITCH_NOT_EXTERNAL, node.name, state=kind.value, part=switch.name)
 
 
 def _lost_adapters(cluster: Cluster, node: Node, host: PsObject, used_switches: set[str]) -> Iterator[ReportedFault]:
@@ -115,7 +130,7 @@ def _firmware(hosts: Hosts) -> Iterator[ReportedFault]:
         if version := host.child("Bios").text("SMBIOSBIOSVersion"):
             by_hardware.setdefault((node.model, node.processor.model), {})[node.name] = version
     for versions in by_hardware.values():
-        yield from (ReportedFault(BadState.FIRMWARE, name) for name in _unusual(versions))
+        yield from (ReportedFault(BadState.FIRMWARE, name, state=versions[name]) for name in _unusual(versions))
 
 
 def _packet_sizes(cluster: Cluster, hosts: Hosts) -> Iterator[ReportedFault]:

@@ -9,6 +9,8 @@ from hvgui.exchange.inventory.format.powershell_json import Value
 
 _IN_NOTES = (Topic.VM_MEMORY, Topic.TABLE_QUESTION)
 """These are written with the notes of their VMs."""
+_DERIVED = (Topic.NODE_FAULT, Topic.NUMA)
+"""These follow from other sections."""
 
 
 def gap_sections(cluster: Cluster) -> dict[str, Value]:
@@ -22,7 +24,7 @@ def gap_sections(cluster: Cluster) -> dict[str, Value]:
             "Volumes": [cluster.volumes[volume].name for volume in gap.volumes],
         }
         for gap in open_gaps(cluster)
-        if gap.topic not in _IN_NOTES and gap.topic is not Topic.NODE_FAULT  # That follows from `faults`.
+        if gap.topic not in _IN_NOTES and gap.topic not in _DERIVED
     ]
     faults: list[Value] = [
         {

@@ -193,6 +193,7 @@ _IS_OR_NOT = {
     "enabled": "enabled",
     "domain controller": "a domain controller",
     "compatibility": "in processor compatibility mode",
+    "no migration network": "without a network for live migration",
     "numa spanning": "set to span NUMA nodes",
     "nesting": "set up for nested virtualization",
 }

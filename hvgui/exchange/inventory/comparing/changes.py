@@ -81,6 +81,7 @@ _FIELDS_OF_FACTS = {
     "smb limit": "smb_limit_share",
     "move threshold": "move_type_threshold",
     "migration networks": "migration.networks",
+    "no migration network": "excludes_all_networks",
     "resiliency level": "resiliency.level",
     "resiliency period": "default_period_seconds",
     "quarantine duration": "quarantine_seconds",

@@ -520,7 +520,7 @@ def settings_of_cluster(record: ClusterRecord) -> dict[str, Value]:
         told["SMBBandwidthLimitFactor"] = round(migration.smb_limit_share * _PARTS)
     if migration.move_type_threshold is not None:
         told["MoveTypeThreshold"] = migration.move_type_threshold
-    if migration.networks:
+    if migration.networks or migration.excludes_all_networks:
         told["MigrationNetworkOrder"] = ";".join(map(id_of_network, migration.networks))
         others = (one.id for one in record.networks if one.id not in migration.networks)
         told["MigrationExcludeNetworks"] = ";".join(map(id_of_network, others))

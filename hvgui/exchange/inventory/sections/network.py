@@ -68,7 +68,10 @@ class InventoryNetworks:
                 "networks", "The inventory contains no cluster networks. One client network was assumed on every node."
             )
             self.records = [Network(NetworkId(0), "Cluster Network 1", has_gateway=True)]
-        self.migration_order = self._migration_order(root.child("cluster"), named)
+        order = self._migration_order(root.child("cluster"), named)
+        self.excludes_all = order == ()
+        """Whether no network is left for live migration."""
+        self.migration_order = order or ()
         """The live migration networks in order of preference, if an administrator chose them. Otherwise empty."""
         self.links = self._links(interfaces)
         self._network_of_adapter: dict[str, NetworkId] = {}
@@ -92,8 +95,8 @@ class InventoryNetworks:
         )
         return chosen.id
 
-    def _migration_order(self, cluster: PsObject, named: dict[str, PsObject]) -> tuple[NetworkId, ...]:
-        """MigrationNetworkOrder, or else the cluster's usual order, without MigrationExcludeNetworks."""
+    def _migration_order(self, cluster: PsObject, named: dict[str, PsObject]) -> tuple[NetworkId, ...] | None:
+        """MigrationNetworkOrder, or else the usual order, without MigrationExcludeNetworks. None: neither is set."""
         by_id = {one.text("Id").lower(): NetworkId(row) for row, one in enumerate(named.values()) if one.has("Id")}
         chosen = _ids_in(cluster.text("MigrationNetworkOrder", longest=_LONGEST_ORDER))
         excluded = _ids_in(cluster.text("MigrationExcludeNetworks", longest=_LONGEST_ORDER))
@@ -105,12 +108,13 @@ class InventoryNetworks:
                     "left out.",
                 )
         if not chosen and not excluded:
-            return ()
+            return None
         usable = [one for one in self.records if one.role is not NetworkRole.NONE]
         usual = sorted(usable, key=lambda one: (one.has_gateway, -one.metric, one.id))
         order = dict.fromkeys([by_id[one] for one in chosen if one in by_id] or [one.id for one in usual])
         barred = {by_id[one] for one in excluded if one in by_id}
-        return tuple(network for network in order if network not in barred)
+        allowed = tuple(network for network in order if network not in barred)
+        return allowed or tuple(network.id for network in usual if network.id not in barred)
 
     def _named_like(self, switch: str) -> NetworkId | None:
         """Return the network whose adapter (`vEthernet (Client)`) or whose own name contains the switch's name."""
@@ -272,10 +276,16 @@ class InventorySwitches:
             self._by_name[name] = self._made(name, kind, one, node)
             return
         if before.kind is not kind:
-            text = f"The virtual switch {name} is {label(kind)} on this node and {label(before.kind)} on another node. "
-            self._findings.doubt(
-                self._node_names[node], f"{text}It was assumed to be {label(before.kind)} on all nodes."
-            )
+            text = f"The virtual switch {name} is {label(kind)} on this node and {label(before.kind)} on another node."
+            if SwitchKind.EXTERNAL in (kind, before.kind):
+                # The record describes the external ones. Each other node gets a fault: see `node_faults`.
+                self._findings.note(self._node_names[node], text)
+            else:
+                self._findings.doubt(
+                    self._node_names[node], f"{text} It was assumed to be {label(before.kind)} on all nodes."
+                )
+            if kind is SwitchKind.EXTERNAL:
+                before = replace(self._made(name, kind, one, node), nodes=before.nodes)
         self._by_name[name] = replace(before, nodes=(*(before.nodes or ()), node))
 
     def _made(self, name: str, kind: SwitchKind, one: PsObject, node: NodeId) -> VirtualSwitch:

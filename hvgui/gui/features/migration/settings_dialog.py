@@ -109,6 +109,8 @@ def _networks(cluster: Cluster) -> tuple[Field[_Order], Callable[[], _Order | No
     ]
     order = tuple(network.id for network in usual)
     shown = chosen or order
+    if cluster.migration.excludes_all_networks:
+        shown = ()
     field = network_check_list("migration networks", tr("Networks for live migration"), listed, shown)
 
     def changed() -> _Order | None:

@@ -64,6 +64,8 @@ def bound_vm_findings(evidence: HealthEvidence) -> list[HealthFinding]:
         found += _missing_switch(evidence, switch, nodes)
     found += lacking_on_nodes(evidence, clustered)
     told = {thing.id for finding in found for thing in finding.objects if thing.kind == "vm"}
+    if cluster.migration.excludes_all_networks:  # That has a finding of its own.
+        told |= {vm for vm, stay in evidence.bound.items() if "networks-excluded" in dict(stay.obstacles)}
     found += _held_otherwise(evidence, [vm for vm in evidence.bound if vm not in told], nodes)
     return [*found, *_saved_by_drains(evidence), *missed_later(cluster, clustered)]
 

@@ -6,7 +6,7 @@ import enum
 from typing import NamedTuple
 
 from hvgui.cluster.records.gaps import BadState
-from hvgui.lab.health.parts import INFO, WARNING
+from hvgui.lab.health.parts import CRITICAL, INFO, WARNING
 from hvgui.requests.health.report import HealthSeverity, Urgency
 
 
@@ -119,6 +119,14 @@ _OF_NETWORKS = {
         "Check the adapter, its cable and its switch port.",
         Urgency.NOW,
         Each.NODE,
+    ),
+    BadState.SWITCH_NOT_EXTERNAL: ConditionWording(
+        "The virtual switch {parts} isn't external on {who}",
+        "It is on other nodes. VMs that run or fail over there have no network.",
+        "Bind the switch to its network adapters again.",
+        Urgency.NOW,
+        Each.PART,
+        CRITICAL,
     ),
     BadState.PACKET_SIZE: ConditionWording(
         "{who} {has} another packet size on {parts} than other nodes",
