@@ -184,7 +184,7 @@ function Get-Machine($View) {
 
 function New-VmView($Vm) {
     New-View ([VirtualMachine]) $Vm @{
-        OperationalStatus = @('Ok') + @(if ($Vm.merging) { 'MergingDisks' })
+        OperationalStatus = @('Ok') + @(if ($Vm.merging) { 'MergingDisks' }) + @(if ($Vm.backingUp) { 'BackingUpVirtualMachine' })
         MemoryAssigned = if ($Vm.State -in 'Running', 'Paused') { $Vm.memory.Startup } else { 0 }
         IsClustered = [bool] $Vm.role
         Uptime = [timespan]::FromSeconds($Real.seconds - $Vm.started)

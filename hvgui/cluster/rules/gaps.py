@@ -222,9 +222,6 @@ def gap_clause(cluster: Cluster, gap: FactGap) -> str:
     names = _names(cluster, gap)
     if gap.cause is GapCause.UNANSWERED:
         return _unanswered_clause(cluster, gap, names)
-    if gap.topic is Topic.NUMA:
-        large = _names(cluster, replace(gap, nodes=())) or "a VM"
-        return f"NUMA spanning is off on {names or 'a node'}, where {large} may not fit a NUMA node"
     clauses = {
         Topic.NODE: f"{names or 'a node'} couldn't be read",
         Topic.TABLE_QUESTION: f"a question about the imported table is open (see the notes of {names})",
@@ -235,6 +232,9 @@ def gap_clause(cluster: Cluster, gap: FactGap) -> str:
         Topic.UNMATCHED_TPMS: f"the virtual TPM of {names or 'a VM'} has no certificates on its own node",
         Topic.LIVE_MIGRATION: f"live migration is turned off on {names or 'a node'}",
     }
+    if gap.topic is Topic.NUMA:
+        large = _names(cluster, replace(gap, nodes=())) or "a VM"
+        clauses[Topic.NUMA] = f"NUMA spanning is off on {names or 'a node'}, where {large} may not fit a NUMA node"
     if gap.topic in clauses:
         return clauses[gap.topic]
     if gap.topic is Topic.POOL and cluster.pool_doubt:

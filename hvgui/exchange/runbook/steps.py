@@ -7,6 +7,7 @@ from collections.abc import Collection, Iterator
 
 from msgspec.structs import replace
 
+import hvgui.exchange.runbook.migration_checks  # noqa: F401 - it registers its checks
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.vms import VirtualMachine

@@ -31,7 +31,7 @@ from hvgui.cluster.rules.switches import NetworkOutages, macs_left
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import format_bytes, format_rate
 from hvgui.requests.checks.new_vm_checks import no_mac, owner_problems, reach_problems
-from hvgui.requests.checks.real_faults import doubtful_destinations
+from hvgui.requests.checks.real_faults import DOUBT_CODES, doubtful_destinations, has_doubtful_targets, is_doubtful_for
 from hvgui.requests.checks.start_checks import max_vcpus
 from hvgui.requests.core.problems import Problem, blockers, warning
 from hvgui.requests.core.request import Request, node_name
@@ -144,13 +144,16 @@ class HostRatings:
 
         No checks are run.
         """
+        doubtful = set(self._doubtful)
+        if has_doubtful_targets(self._cluster):
+            doubtful.update(node for node in self._cluster.nodes if is_doubtful_for(self._cluster, machine, node))
 
         def rank(node: NodeId) -> tuple[float, float, NodeId]:
             left = min(one.share for one in self._main(machine, node))
             stars = stars_of(left, self.policy) - APART_STARS * hosts_anti_affined(self._cluster, machine, node)
             if self._outages.network(machine, node):
                 stars = -math.inf
-            elif node in self._unread or node in self._doubtful:
+            elif node in self._unread or node in doubtful:
                 stars = min(stars, MIN_STARS)
             return -stars, -left if self.policy is Policy.SPREAD else left, node
 
@@ -182,6 +185,9 @@ class HostRatings:
             stars -= COVER_STARS
             names = ", ".join(node_name(cluster, one) for one in uncovered[:3])
             explanation += f", but the other nodes could no longer host all virtual machines of {names} if it failed"
+        for problem in problems:
+            if problem.code in DOUBT_CODES:
+                stars, explanation = MIN_STARS, problem.message.removesuffix(".")
         if clause := self._doubtful.get(node):
             stars, explanation = MIN_STARS, f"A live migration may fail, because {clause}"
         if gap := self._unread.get(node):

@@ -448,7 +448,7 @@ def _faster_network_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId, u
     if faster is None:
         return ()
     slow, fast = (format_link_speed(speed_between(cluster, vm.owner, to, network)) for network in (used, faster))
-    text = f"The migration uses {used.name} at {slow}, although {faster.name} has {fast}."
+    text = f"Live migration uses {used.name} at {slow}, although {faster.name} has {fast}."
     return (warning("faster-network", text, f"Use {faster.name}, or put it first in the migration settings."),)
 
 

@@ -10,12 +10,13 @@ from hvgui.cluster.records.gaps import BadState, Question, ReportedFault, Topic
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.gaps import doubt_on_free_memory, doubts, gap_clause, gap_remedy, is_assumed_off, open_faults
-from hvgui.cluster.rules.numa import nodes_too_narrow_for
+from hvgui.cluster.rules.numa import nodes_too_narrow_for, nodes_without_spanning
 from hvgui.cluster.rules.quorum import members
 from hvgui.cluster.rules.sources import ENTERED, origin_of
 from hvgui.cluster.rules.switches import switch_name
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.names import list_names
+from hvgui.requests.checks.migration_checks import network_problems
 from hvgui.requests.checks.move_warnings import (
     backup_problems,
     later_start_problems,
@@ -27,9 +28,7 @@ from hvgui.requests.checks.numa_checks import NUMA, numa_problems
 from hvgui.requests.core.problems import Problem, warning
 
 REAL_FAULT = "real-fault"
-DOUBT_CODES = frozenset(
-    {REAL_FAULT, NUMA, "no-migration-listener", "other-firmware", "switch-not-external", "no-uplink", "migration-off"}
-)
+DOUBT_CODES = frozenset({NUMA, "other-firmware", "switch-not-external", "no-uplink", "migration-off"})
 """The warnings that a move may fail on the real cluster, which another target may not have."""
 _ADVICE = "Follow the advice in Health first."
 _READ_DISKS = "If it has any, read the cluster again."
@@ -64,6 +63,32 @@ def doubtful_destinations(cluster: Cluster) -> dict[NodeId, str]:
     return {ids[fault.name]: next(_clauses(cluster, [fault])) for fault in faults if fault.name in ids}
 
 
+def has_doubtful_targets(cluster: Cluster) -> bool:
+    """Return whether `is_doubtful_for` can be true at all."""
+    return bool(
+        _node_faults(cluster) or nodes_without_spanning(cluster) or any(migration_off_problems(cluster, cluster.nodes))
+    )
+
+
+def is_doubtful_for(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> bool:
+    """Return whether a migration would get one of the `DOUBT_CODES`, without making its other checks."""
+    problems = chain(numa_problems(cluster, vm, to), migration_off_problems(cluster, (to,)))
+    if faults := _node_faults(cluster):
+        of_firmware = _firmware_problems(faults, cluster.nodes[vm.owner].name, (cluster.nodes[to].name,))
+        problems = chain(problems, of_firmware, _uplink_problems(cluster, (vm,), (to,)))
+    return any(problems)
+
+
+def _node_faults(cluster: Cluster) -> list[ReportedFault]:
+    """Return the faults of firmware and uplinks. They're kept, because thousands of VMs can have faults too."""
+    faults: list[ReportedFault]
+    gaps, faults = cluster.remembered.get(_node_faults, (None, []))
+    if gaps is not cluster.gaps:
+        faults = [fault for fault in cluster.gaps.faults if fault.kind in (BadState.FIRMWARE, *_OF_UPLINKS)]
+        cluster.remembered[_node_faults] = (cluster.gaps, faults)
+    return faults
+
+
 def real_migration_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> Iterator[Problem]:
     """Yield a warning for each reason why the real live migration may not go as in the lab."""
     if not cluster.gaps.is_recorded:
@@ -96,6 +121,8 @@ def real_drain_problems(cluster: Cluster, node: NodeId) -> Iterator[Problem]:
         return
     targets = [other for other in members(cluster) if other != node and cluster.nodes[other].takes_vms]
     yield from _live_problems(cluster, vms, node, targets)
+    of_networks = (problem for target in targets for problem in network_problems(cluster, vms[0], target, None))
+    yield from islice((problem for problem in of_networks if problem.code == "faster-network"), 1)
     narrow = ((vm, target) for vm in vms for target in nodes_too_narrow_for(cluster, vm) if target in targets)
     for vm, target in islice(narrow, 1):
         for problem in numa_problems(cluster, vm, target):
@@ -163,7 +190,7 @@ def _uplink_problems(cluster: Cluster, vms: Sequence[VirtualMachine], targets: S
 
 
 def _uplink_faults(cluster: Cluster) -> list[ReportedFault]:
-    return [fault for fault in cluster.gaps.faults if fault.kind in _OF_UPLINKS and fault.may_stop_vms]
+    return [fault for fault in _node_faults(cluster) if fault.kind in _OF_UPLINKS and fault.may_stop_vms]
 
 
 def real_start_problems(cluster: Cluster, vm: VirtualMachine, on: NodeId) -> Iterator[Problem]:

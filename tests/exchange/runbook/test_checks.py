@@ -179,6 +179,13 @@ def test_merge_is_awaited_whoever_began_it(later: Request, real: StandInCluster)
     assert (run.code, real.state()["harm"], "Waiting: Hyper-V is merging" in run.said) == (0, [], True), run.said
 
 
+def test_vm_is_not_moved_during_a_backup_that_began_after_the_reading(real: StandInCluster) -> None:
+    run = start(real, lab(LiveMigrate(RUNS, NODE2)), "$Real.vms[0].backingUp = $true")
+    assert run.code != 0
+    assert f"{NAME} is being backed up" in run.said
+    assert real.state()["vms"][0]["ComputerName"] == "NODE1"
+
+
 def test_merges_that_have_to_wait_are_checked_and_timed_one_after_the_other(real: StandInCluster) -> None:
     given = (TakeSnapshot(RUNS, "first"), TakeSnapshot(RUNS, "second"))
     requests = (MoveCoordinator(VOLUME1, NODE3), DeleteSnapshot(RUNS, 1), DeleteSnapshot(RUNS, 2))
