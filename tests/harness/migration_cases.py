@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from copy import deepcopy
 from pathlib import Path
 from typing import Any, NamedTuple
 
@@ -46,7 +47,7 @@ class MigrationCase(NamedTuple):
 
 
 def of_vm(name: str = "ERP", **values: Any) -> Change:
-    return lambda content: vm_entry(content, name).update(values)
+    return lambda content: vm_entry(content, name).update(deepcopy(values))
 
 
 def of_host(part: str = "", name: str = "ELM", **values: Any) -> Change:
@@ -59,13 +60,13 @@ def of_host(part: str = "", name: str = "ELM", **values: Any) -> Change:
         if isinstance(entries, dict):
             entries = [entries]
         for entry in entries:
-            entry.update(values)
+            entry.update(deepcopy(values))
 
     return change
 
 
 def _of_row(section: str, row: int, **values: Any) -> Change:
-    return lambda content: content[section][row].update(values)
+    return lambda content: content[section][row].update(deepcopy(values))
 
 
 def _excluding(*rows: int) -> Change:

@@ -246,8 +246,9 @@ def _migration_types(cluster: Cluster, vm: VirtualMachine, drain: Drain) -> tupl
         return (LiveMigrate if is_live else QuickMigrate, MoveVm)
     if not is_live or vm.move_type is MoveType.QUICK or (is_maintenance and is_saved_by_drains(cluster, vm)):
         return (QuickMigrate,)
-    # The cluster only learns of such an adapter when the migration fails, and then leaves the VM where it is.
-    return (LiveMigrate,) if is_maintenance and protected_inner_adapters(cluster, vm) else (LiveMigrate, QuickMigrate)
+    # The cluster only learns of these when the migration fails, and then leaves the VM where it is.
+    fails = is_maintenance and (cluster.migration.excludes_all_networks or protected_inner_adapters(cluster, vm))
+    return (LiveMigrate,) if fails else (LiveMigrate, QuickMigrate)
 
 
 def _migrates_live(cluster: Cluster, drain: Drain) -> bool:

@@ -202,7 +202,7 @@ def night_findings(evidence: HealthEvidence, others: Collection[HealthFinding]) 
         return
     kinds = {finding.kind for finding in others}
     if (
-        not kinds.isdisjoint(("node", "quorum", "single-node", "no-reserve", "no-spare-vote"))
+        not kinds.isdisjoint(("node", "quorum", "single-node", "no-reserve", "no-spare-vote", "no-migration-network"))
         or evidence.without_quorum
         or any(finding.kind == "storage" and finding.severity is CRITICAL for finding in others)
     ):

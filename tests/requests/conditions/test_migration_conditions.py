@@ -105,7 +105,7 @@ def test_older_inventory_stays_quiet_and_says_what_it_cannot_tell(tmp_path: Path
     assert unknown_keys(cluster) - NEVER_KNOWN == {"M13", "M15", "M19", "M20", "M23"}
 
 
-@pytest.mark.quick_cases("M6")
+@pytest.mark.thorough
 @pytest.mark.parametrize("name", [name for name, case in CASES.items() if not case.is_busy])
 def test_no_failed_query_lets_a_broken_condition_pass(name: str, tmp_path: Path) -> None:
     passing = []
