@@ -9,7 +9,7 @@ from typing import Any
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.vm_settings import DeviceKind, HostDevice, MemoryStatus
+from hvgui.cluster.records.vm_settings import DeviceKind, HostDevice, ReportedMemoryStatus
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.values.units import GIB, MIB
 from hvgui.requests.vms.memory_and_processors import SetMemory
@@ -72,7 +72,7 @@ CASES = (
     MemoryCase("Y3", "SPARE", _DYNAMIC, "GPU partition", _GPU, is_refused=True, fix=_STATIC),
     MemoryCase("Y4", "NESTED", {"startup_bytes": 10 * GIB}, "resizing its memory fails"),
     MemoryCase("Y4", "WEB", _WIDER, "doesn't follow the demand", _with(allows_nesting=True), fix=_STATIC),
-    MemoryCase("Y5", "WEB", _WIDER, "doesn't answer", _with(memory_status=MemoryStatus.SILENT)),
+    MemoryCase("Y5", "WEB", _WIDER, "doesn't answer", _with(memory_status=ReportedMemoryStatus.SILENT)),
     MemoryCase("Y6", "WIKI", {"maximum_bytes": 50_000 * MIB}, "multiple of 128 MB", fix="Round up"),
     MemoryCase("Y6", "WIKI", {"minimum_bytes": 128 * MIB}, "may end processes", fix="Keep 512 MB"),
     MemoryCase("Y8", "SPARE", _DYNAMIC | {"startup_bytes": 160 * GIB}, "virtual NUMA", fix=_STATIC),

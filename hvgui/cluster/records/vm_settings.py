@@ -239,7 +239,7 @@ class MemorySettings(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
         return (self.maximum_bytes or self.startup_bytes) if self.dynamic else self.startup_bytes
 
 
-class MemoryStatus(enum.Enum):
+class ReportedMemoryStatus(enum.Enum):
     """What Hyper-V says about the memory of a running VM with Dynamic Memory."""
 
     OK = "OK"

@@ -36,9 +36,9 @@ from hvgui.cluster.records.vm_settings import (
     IntegrationService,
     Load,
     LocalFile,
-    MemoryStatus,
     MoveType,
     NetworkAdapter,
+    ReportedMemoryStatus,
     Scheduling,
     StartDevice,
     StopAction,
@@ -237,7 +237,7 @@ class VirtualMachine(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     """Whether `scsi_controllers` was read from a real cluster."""
     allows_nesting: bool | None = None
     """Whether its guest can run Hyper-V (`ExposeVirtualizationExtensions`). None: that wasn't read."""
-    memory_status: MemoryStatus | None = None
+    memory_status: ReportedMemoryStatus | None = None
     """As it was read. None: it wasn't, or the VM wasn't running with Dynamic Memory then."""
 
     @property

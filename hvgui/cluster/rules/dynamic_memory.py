@@ -13,9 +13,8 @@ from collections.abc import Collection
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.labels import label
-from hvgui.cluster.records import vm_settings
 from hvgui.cluster.records.tasks import TaskKind
-from hvgui.cluster.records.vm_settings import MemorySettings
+from hvgui.cluster.records.vm_settings import MemorySettings, ReportedMemoryStatus
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import MIB
@@ -28,7 +27,7 @@ BALLOON_BYTES_PER_SECOND = 128.0 * MIB
 HOT_ADD_BYTES_PER_SECOND = 256.0 * MIB
 """How fast a guest accepts memory that is added to it. An estimate."""
 _DISK_TASKS = (TaskKind.ADD_DISKS, TaskKind.EXPAND_DISK, TaskKind.MERGE, TaskKind.STORAGE_MIGRATION)
-_SILENT = vm_settings.MemoryStatus.SILENT
+_SILENT = ReportedMemoryStatus.SILENT
 
 
 class MemoryStatus(enum.Enum):

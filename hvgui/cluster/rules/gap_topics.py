@@ -57,7 +57,6 @@ TOPICS: dict[Topic, TopicRules] = {
     Topic.INSTALLATION_OPTIONS: TopicRules(_NODES, (), "the installation option"),
     Topic.NODE_CONDITION: TopicRules(_NODES, (), "some health data"),
     Topic.NODE_FAULT: TopicRules(_NODES, _MOVES, "the effect of the fault"),
-    Topic.NUMA: TopicRules(_NODES, _MOVES, "the fit of large VMs in the NUMA nodes"),
     Topic.CLUSTER_CONDITION: TopicRules(_CLUSTER, (), "some health data of the cluster"),
     Topic.SETUP: TopicRules(_CLUSTER, (), "how the real cluster is set up"),
     Topic.VMS: TopicRules(_NODES, (*_MOVES, Question.SPACE), "the list of VMs"),
@@ -114,5 +113,6 @@ TOPICS: dict[Topic, TopicRules] = {
     Topic.UNKNOWN_QUERY: TopicRules(_CLUSTER, tuple(Question), "a part of the cluster"),
     Topic.DETAILS: TopicRules(_CLUSTER, (), "past events or other details"),
     Topic.OTHER: TopicRules(_CLUSTER, (), "other values of the inventory", "correct the values in a lab"),
+    Topic.NUMA: TopicRules(_NODES, _MOVES, "the fit of large VMs in the NUMA nodes"),
 }
 """The failure of a node asks several questions: failover, quorum and storage."""

@@ -18,7 +18,7 @@ from pathlib import Path
 import msgspec
 
 from hvgui.cluster.records.gaps import BadState, GapCause, Topic
-from hvgui.cluster.records.vm_settings import Guest, IntegrationService, MemoryStatus
+from hvgui.cluster.records.vm_settings import Guest, IntegrationService, ReportedMemoryStatus
 from hvgui.cluster.rules.guests import system_of
 from hvgui.exchange.findings import Findings
 from hvgui.exchange.inventory.accounting.parts import WRITTEN_BY_HVGUI
@@ -425,9 +425,9 @@ def _guest_system(_names: ReplacedNames, text: str) -> str | None:
 
 
 def _memory_status(_names: ReplacedNames, text: str) -> str:
-    if not text or any(text == status.value for status in MemoryStatus):
+    if not text or any(text == status.value for status in ReportedMemoryStatus):
         return text
-    return MemoryStatus.OTHER.value
+    return ReportedMemoryStatus.OTHER.value
 
 
 def _named(kind: str) -> Rule:

@@ -7,7 +7,6 @@ from collections.abc import Collection, Iterator
 
 from msgspec.structs import replace
 
-import hvgui.exchange.runbook.migration_checks  # noqa: F401 - it registers its checks
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.vms import VirtualMachine
@@ -17,6 +16,7 @@ from hvgui.exchange.runbook import (  # noqa: F401  they register their checks
     checks,
     file_checks,
     memory_checks,
+    migration_checks,
     name_checks,
     request_checks,
     vm_checks,

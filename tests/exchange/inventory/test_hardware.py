@@ -12,7 +12,7 @@ from hvgui import Lab
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import NumaNode
 from hvgui.cluster.records.storage import Controller
-from hvgui.cluster.records.vm_settings import MemoryStatus
+from hvgui.cluster.records.vm_settings import ReportedMemoryStatus
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.guests import is_linux
 from hvgui.cluster.rules.numa import are_numa_nodes_known
@@ -58,16 +58,16 @@ def test_realistic_inventory_is_sound_and_in_the_collectors_format(tmp_path: Pat
 @pytest.mark.parametrize(
     ("name", "word", "demand_bytes", "status"),
     [
-        ("WEB", "OK", GIB, MemoryStatus.OK),
-        ("WEB", "Niedrig", GIB, MemoryStatus.OTHER),
-        ("WEB", "", GIB, MemoryStatus.OTHER),
-        ("WEB", "", 0, MemoryStatus.SILENT),
+        ("WEB", "OK", GIB, ReportedMemoryStatus.OK),
+        ("WEB", "Niedrig", GIB, ReportedMemoryStatus.OTHER),
+        ("WEB", "", GIB, ReportedMemoryStatus.OTHER),
+        ("WEB", "", 0, ReportedMemoryStatus.SILENT),
         ("WEB", None, 0, None),
         ("ERP", "", 0, None),
     ],
 )
 def test_memory_status(
-    name: str, word: str | None, demand_bytes: int, status: MemoryStatus | None, tmp_path: Path
+    name: str, word: str | None, demand_bytes: int, status: ReportedMemoryStatus | None, tmp_path: Path
 ) -> None:
     content = realistic_inventory()
     vm_entry(content, name).update(MemoryStatus=word, MemoryDemand=demand_bytes)

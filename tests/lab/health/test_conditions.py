@@ -59,6 +59,7 @@ def sound(*, has_pool: bool = False) -> Json:
             ],
             MigrationPorts=[{"LocalPort": 6600}],
         )
+        entry["VMHost"]["VirtualMachineMigrationEnabled"] = True
         entry["VMHost"]["MacAddressMinimum"] = f"00155D0A0{number}00"
         inventory["errorLogs"].append({"ComputerName": name, "Events": []})
         inventory["volumeStates"].append({"Name": "Cluster Disk 2", "Node": name, "StateInfo": "Direct"})
@@ -174,6 +175,9 @@ WARNINGS: list[tuple[str, str, Change]] = [
     ("witness-in-dfs", "DFS", setting("quorum", SharePath="\\\\WERK.example\\shares\\witness")),
     ("strict-heartbeats", "only 5 s", setting("cluster", SameSubnetThreshold=5)),
 ]
+CRITICAL: list[tuple[str, str, Change]] = [
+    ("switch-not-external", "HV2", setting("hosts.1.Switches.0", SwitchType="Private")),
+]
 NOTES: list[tuple[str, str, Change]] = [
     ("vm-busy", "Kessel", setting("vms.0", OperationalStatus=["InService", "BackingUpVirtualMachine"])),
     ("vm-short-of-memory", "Kessel", pressure(160)),
@@ -239,12 +243,16 @@ def test_sound_cluster_has_all_facts_and_no_fault(folder: Path) -> None:
 
 
 def test_every_condition_is_tested() -> None:
-    assert {kind.value.replace(" ", "-") for kind in CONDITIONS} <= {kind for kind, _, _ in (*WARNINGS, *NOTES)}
+    assert {kind.value.replace(" ", "-") for kind in CONDITIONS} <= {
+        kind for kind, _, _ in (*CRITICAL, *WARNINGS, *NOTES)
+    }
 
 
-@pytest.mark.parametrize(("kind", "words", "change"), [*WARNINGS, *NOTES])
+@pytest.mark.parametrize(("kind", "words", "change"), [*CRITICAL, *WARNINGS, *NOTES])
 def test_condition_is_one_finding(kind: str, words: str, change: Change, folder: Path) -> None:
     severity = "info" if (kind, words, change) in NOTES else "warning"
+    if (kind, words, change) in CRITICAL:
+        severity = "critical"
     new = new_findings(change, folder)
     assert [(finding.kind, finding.severity.value) for finding in new] == [(kind, severity)]
     assert words in new[0].title

@@ -99,7 +99,7 @@ def test_memory_that_is_held_for_others_is_not_free(cluster: Cluster) -> None:
     cluster.put(msgspec.structs.replace(other, reserved_bytes=22 * GIB + 1))
     (problem,) = request.check(cluster)
     assert problem.code == "memory"
-    assert "VM00 needs 4 GB of memory, and NODE2 has 4 GB available" in str(problem)
+    assert "VM00 needs 4,294,967,296 B of memory, and NODE2 has 4,294,967,295 B available" in str(problem)
 
 
 def test_processors_of_another_vendor_or_with_fewer_features(cluster: Cluster) -> None:

@@ -12,7 +12,7 @@ from msgspec.structs import replace
 
 from hvgui.cluster.records.nodes import Node, NumaNode
 from hvgui.cluster.records.storage import Slot
-from hvgui.cluster.records.vm_settings import MemoryStatus
+from hvgui.cluster.records.vm_settings import ReportedMemoryStatus
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import MIB
@@ -22,7 +22,7 @@ from hvgui.exchange.inventory.format.powershell_json import LONGEST_NOTE, PsObje
 _MAX_SCSI_CONTROLLERS = 4
 _LAST_LOCATION = 63
 _MAX_NUMA_MEGABYTES = 2**32
-_MEMORY_STATUSES = {status.value.lower(): status for status in MemoryStatus}
+_MEMORY_STATUSES = {status.value.lower(): status for status in ReportedMemoryStatus}
 
 
 def with_host_hardware(node: Node, host: PsObject | None) -> Node:
@@ -90,15 +90,15 @@ def _dvd_slots(entry: PsObject) -> tuple[Slot, ...] | None:
     return tuple(dict.fromkeys(slots))
 
 
-def _memory_status(vm: VirtualMachine, entry: PsObject) -> MemoryStatus | None:
+def _memory_status(vm: VirtualMachine, entry: PsObject) -> ReportedMemoryStatus | None:
     if not vm.is_running or not vm.memory.settings.dynamic or not entry.has("MemoryStatus"):
         return None
     word = entry.text("MemoryStatus").lower()
     if word:
-        return _MEMORY_STATUSES.get(word, MemoryStatus.OTHER)
+        return _MEMORY_STATUSES.get(word, ReportedMemoryStatus.OTHER)
     if entry.quietly().memory("MemoryDemand"):
-        return MemoryStatus.OTHER
-    return MemoryStatus.SILENT
+        return ReportedMemoryStatus.OTHER
+    return ReportedMemoryStatus.SILENT
 
 
 def if_read(name: str, value: Value) -> dict[str, Value]:
