@@ -11,6 +11,7 @@ first disk is the boot disk, and every other disk has one NTFS volume with the n
 from __future__ import annotations
 
 from collections.abc import Iterable
+from functools import lru_cache
 
 import msgspec
 from msgspec.structs import replace
@@ -101,7 +102,12 @@ def usual_guest(profile: Profile) -> Guest:
 def system_of(guest: Guest) -> GuestSystem:
     """Return what is known about a guest's operating system. An unknown one is assumed to have no integration
     services."""
-    text = guest.system.lower()
+    return _system_named(guest.system)
+
+
+@lru_cache(maxsize=256)
+def _system_named(name: str) -> GuestSystem:
+    text = name.lower()
     if any(word in text for word in _DISTRIBUTIONS):
         return _LINUX
     return next((system for system in GUEST_SYSTEMS if text.startswith(system.name.lower())), _UNKNOWN)

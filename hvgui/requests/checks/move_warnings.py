@@ -23,6 +23,13 @@ _TIME = IntegrationService.TIME
 _MAX_NAMED = 3
 
 
+def has_own_warnings(vm: VirtualMachine) -> bool:
+    """Return whether a warning on discs, backups or the guest can concern the VM. Most VMs have none."""
+    return (
+        vm.dvd is not None or vm.protection.is_backing_up or _TIME in vm.services_off or _is_linux_with_dynamic_mac(vm)
+    )
+
+
 def missing_iso_problems(cluster: Cluster, vms: Sequence[VirtualMachine]) -> Iterator[Problem]:
     """Warn of discs whose files are gone. The target has to open them again."""
     missing = {vm.id: disc for vm in vms for disc in vm.discs if disc.is_missing}

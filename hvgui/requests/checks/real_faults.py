@@ -19,6 +19,7 @@ from hvgui.cluster.values.names import list_names
 from hvgui.requests.checks.migration_checks import network_problems
 from hvgui.requests.checks.move_warnings import (
     backup_problems,
+    has_own_warnings,
     later_start_problems,
     migration_off_problems,
     missing_iso_problems,
@@ -93,7 +94,8 @@ def real_migration_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) ->
     """Yield a warning for each reason why the real live migration may not go as in the lab."""
     if not cluster.gaps.is_recorded:
         return
-    yield from _live_problems(cluster, (vm,), vm.owner, (to,))
+    if _may_have_live_problems(cluster):
+        yield from _live_problems(cluster, (vm,), vm.owner, (to,))
     yield from real_move_problems(cluster, vm, to)
     if problem := next(_size_problems(cluster, vm), None):
         yield problem
@@ -105,7 +107,7 @@ def real_migration_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) ->
 
 def real_move_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> Iterator[Problem]:
     """Yield a warning if a move of any kind may not go as in the lab."""
-    if cluster.gaps.is_recorded:
+    if cluster.gaps.is_recorded and (has_own_warnings(vm) or _node_faults(cluster)):
         yield from _any_move_problems(cluster, (vm,), (to,))
     yield from _state_problems(cluster, vm)
     if vm.state.holds_memory:
@@ -133,6 +135,17 @@ def real_drain_problems(cluster: Cluster, node: NodeId) -> Iterator[Problem]:
 def _moving_vms(cluster: Cluster, nodes: Iterable[NodeId]) -> list[VirtualMachine]:
     vms = (cluster.vms[vm] for node in nodes for vm in cluster.vms_on(node))
     return [vm for vm in vms if vm.highly_available and vm.state.holds_memory]
+
+
+def _may_have_live_problems(cluster: Cluster) -> bool:
+    """Return whether `_live_problems` can find anything. That's kept, because plans check thousands of migrations."""
+    gaps, answer = cluster.remembered.get(_may_have_live_problems, (None, False))
+    if gaps is not cluster.gaps:
+        has_faults = any(fault.kind in _CLAUSES for fault in cluster.gaps.faults)
+        has_workgroup = any(node.is_in_workgroup for node in cluster.nodes.values())
+        answer = has_faults or has_workgroup or any(migration_off_problems(cluster, cluster.nodes))
+        cluster.remembered[_may_have_live_problems] = (cluster.gaps, answer)
+    return bool(answer)
 
 
 def _live_problems(
