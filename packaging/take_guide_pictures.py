@@ -19,6 +19,7 @@ from pictures.failures import FailureScene, PoolScene
 from pictures.following import FollowingScene
 from pictures.overview import OverviewScene
 from pictures.scene import Scene
+from pictures.volume import VolumeScene
 from PySide6.QtCore import QEvent, QSettings
 from PySide6.QtWidgets import QApplication, QWidget
 
@@ -234,7 +235,15 @@ class GuideScene(Scene):
         window.resize(size)
 
 
-SCENES: tuple[type[Scene], ...] = (GuideScene, FailureScene, PoolScene, OverviewScene, ContextMenuScene, FollowingScene)
+SCENES: tuple[type[Scene], ...] = (
+    GuideScene,
+    FailureScene,
+    PoolScene,
+    VolumeScene,
+    OverviewScene,
+    ContextMenuScene,
+    FollowingScene,
+)
 """The first one shows the start page, so no lab may have been opened before it."""
 
 

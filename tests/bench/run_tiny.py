@@ -39,6 +39,7 @@ RUNS = {
     "one_answer.py --clusters 2": "0 disagree",
     "every_place_agrees.py --clusters 2 --less 0": "0 disagree",
     "overview_speed.py": "unavailable",
+    "volume_speed.py": "a frame",
     "random_runbooks.py --sequences 1": "sequences ended wrong",
     "recording.py --days 0.05 --nodes 2 --vms 8": "any moment",
     "runbook_nights.py --first 1 --every 999": "runs ended wrong",

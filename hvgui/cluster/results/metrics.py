@@ -188,7 +188,8 @@ class MeasuredDisks(msgspec.Struct, frozen=True, eq=False):
 
     disks: Mapping[VmId, tuple[VirtualDisk, ...]]
     bytes_per_second: Mapping[str, float]
-    """By `disk_key`."""
+    """By `disk_key`, like the following."""
+    iops: Mapping[str, float] = {}
 
     def of(self, vm: VmId) -> dict[Slot, float]:
         """Return the bytes per second that each disk of a VM reads and writes. NaN: it wasn't measured."""

@@ -1,4 +1,4 @@
-"""Whether the size and the use of a volume are known, or only assumed by its import."""
+"""Whether the size, the use and the speed of a volume are known, or only assumed by its import."""
 
 from __future__ import annotations
 
@@ -8,12 +8,19 @@ from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.storage import Volume
 from hvgui.cluster.rules.gaps import doubts
 from hvgui.cluster.rules.sources import origin_of
+from hvgui.cluster.values.ids import LunId
 
 
 def is_size_known(cluster: Cluster, volume: Volume) -> bool:
     """Return whether the size of a volume was read or given."""
     origin = origin_of(cluster, Input.VOLUME_SIZE, volume)
     return not volume.is_size_assumed and not (origin and origin.source.is_guess)
+
+
+def is_speed_known(cluster: Cluster, lun: LunId) -> bool:
+    """Return whether the speed of a LUN's storage system, on which its latency depends, is more than a guess."""
+    origin = origin_of(cluster, Input.STORAGE_SPEED, cluster.sans[cluster.luns[lun].san])
+    return origin is None or not origin.source.is_guess
 
 
 def unread_volumes(cluster: Cluster) -> list[FactGap]:

@@ -14,7 +14,6 @@ from hvgui.cluster.records.balancing import WatchMode
 from hvgui.cluster.records.network import VirtualSwitch
 from hvgui.cluster.rules.quorum import nodes_in, sans_in
 from hvgui.cluster.rules.switches import every_switch, vms_on_switch
-from hvgui.cluster.values.ids import LunId, VolumeId
 from hvgui.gui.details.graphs_tab import GraphsTab, GraphTopic
 from hvgui.gui.details.lazy_tab import LazyTab
 from hvgui.gui.features.capacity.tab import CapacityTab
@@ -54,11 +53,11 @@ from hvgui.gui.tables.storage_columns import (
     POOL_VOLUME_TABLE,
     VOLUME_TABLE,
 )
+from hvgui.gui.tables.stored_files import STORED_FILE_TABLE, StoredFileTable, stored_file_rows
 from hvgui.gui.tables.table_model import TableKind
 from hvgui.gui.tables.table_view import TableView
 from hvgui.gui.tables.vm_columns import VM_TABLE
 from hvgui.gui.widgets.controls import vbox
-from hvgui.requests.checks.storage_checks import vms_above
 
 if TYPE_CHECKING:
     from hvgui.gui.commands.context import CommandContext
@@ -69,6 +68,7 @@ if TYPE_CHECKING:
     from hvgui.gui.features.network.map_tab import NetworkMapTab
     from hvgui.gui.features.overview.tab import OverviewTab
     from hvgui.gui.features.storage.pool.tab import PoolTab
+    from hvgui.gui.features.storage.volume.tab import VolumeTab
     from hvgui.gui.features.vms.checkpoints.tab import SnapshotsTab
 
 Rows = Callable[[Ref, ClusterView], Iterable[Ref]]
@@ -90,6 +90,8 @@ class DetailsPane(QWidget):
     tab_wanted = Signal(object, str)
     """See OverviewTab.tab_wanted."""
     what_if_wanted = Signal()
+    command_wanted = Signal(str)
+    """Emitted with the ID of a command for the object that is shown."""
     source_chosen = Signal(object)
     """See SummaryTab.source_chosen."""
     event_area_built = Signal(object)
@@ -126,6 +128,8 @@ class DetailsPane(QWidget):
         remember(f"details/tab/{Kind.CLUSTER.name}", self.overview.objectName())
         self.pool: PoolTab | None = None
         """Built when a pool is first shown."""
+        self.volume: VolumeTab | None = None
+        """Built when a volume or a LUN is first shown."""
         self._summary = LazyTab("summary", self._new_summary_tab, home)
         self._graphs: dict[GraphTopic, GraphsTab] = {}
         self._snapshots: SnapshotsTab | None = None
@@ -166,11 +170,16 @@ class DetailsPane(QWidget):
             self._remove_tabs()
         if PAGES[ref.kind].overview:
             self.overview.show_ref(ref)
+        if PAGES[ref.kind].volume:
+            self._volume_tab().show_ref(ref)
         if is_other_kind:
             self._build_tabs()
         page = PAGES[ref.kind]
         for kind, rows in (*page.tables, *page.own_tables):
-            self._models[kind.id].show_scope(scope(rows, ref))
+            model = self._models[kind.id]
+            if isinstance(model, StoredFileTable):
+                model.storage = ref
+            model.show_scope(scope(rows, ref))
         for tab in self._graphs.values():
             tab.show_ref(ref)
         if page.snapshots:
@@ -284,6 +293,8 @@ class DetailsPane(QWidget):
             yield self.capacity, tr("Capacity")
         if page.pool:
             yield self._pool_tab(), tr("Overview")
+        if page.volume:
+            yield self._volume_tab(), tr("Summary")
         if page.summary:
             yield self._summary, tr("Summary")
         for kind, _ in page.tables:
@@ -364,12 +375,15 @@ class DetailsPane(QWidget):
 
     def _table(self, kind: TableKind) -> TableView:
         if kind.id not in self.tables:
-            model = self._models[kind.id] = RecordTable(kind, self._cluster_view, self)
+            model_class = StoredFileTable if kind is STORED_FILE_TABLE else RecordTable
+            model = self._models[kind.id] = model_class(kind, self._cluster_view, self)
             view = self.tables[kind.id] = TableView(model, self._home)
             self._forward_selection(view)
         return self.tables[kind.id]
 
-    def _forward_selection(self, tab: TableView | OverviewTab | NetworkMapTab | QuorumTab | TipsTab) -> None:
+    def _forward_selection(
+        self, tab: TableView | OverviewTab | NetworkMapTab | QuorumTab | TipsTab | VolumeTab
+    ) -> None:
         tab.chosen.connect(self.chosen)
         tab.opened.connect(self.opened)
         tab.menu_wanted.connect(self.menu_wanted)
@@ -440,6 +454,20 @@ class DetailsPane(QWidget):
             self.pool.cards.menu_wanted.connect(self.menu_wanted)
         return self.pool
 
+    def _volume_tab(self) -> VolumeTab:
+        if self.volume is None:
+            from hvgui.gui.features.storage.volume.tab import VolumeTab  # noqa: PLC0415  not before it is wanted
+
+            self.volume = VolumeTab(self._context, self._cluster_view, self._home)
+            self._forward_selection(self.volume)
+            self.volume.finding_wanted.connect(self.show_finding)
+            self.volume.command_wanted.connect(self.command_wanted)
+            self.volume.graphs.clicked.connect(self._open_graphs)
+        return self.volume
+
+    def _open_graphs(self) -> None:
+        self.open_tab(GraphTopic.FIGURES.value)
+
     def _open_card(self, ref: Ref) -> None:
         """Open a node of the pool, or show a drive in its table."""
         if ref.kind is not Kind.DRIVE:
@@ -462,7 +490,8 @@ class DetailsPane(QWidget):
         current = self.tabs.currentWidget()
         # On the pages of an imported cluster, a forecast has to say if a fix is only in the lab.
         is_imported = bool(self._cluster_view.cluster.readings.by_date)
-        has_badge = Depth.FIRST_LOOK if PAGES[self._ref.kind].health or is_imported else Depth.NONE
+        page = PAGES[self._ref.kind]
+        has_badge = Depth.FIRST_LOOK if page.health or page.volume or is_imported else Depth.NONE
         self._cluster_view.health.watch(Depth.COMPLETE if current is self.health else has_badge)
         for one, view in self.tables.items():
             self._models[one].set_shown(view is (current.table if isinstance(current, DisksTab) else current))
@@ -491,6 +520,8 @@ class ObjectTabs(msgspec.Struct, frozen=True):
     capacity: bool = False
     pool: bool = False
     """Whether the first tab is the overview of the pool."""
+    volume: bool = False
+    """Whether the first tab is the picture of a volume or LUN."""
     summary: bool = False
     properties: bool = False
     """Whether the summary is the last tab instead, named Properties."""
@@ -518,25 +549,13 @@ def _vms_on(ref: Ref, cluster_view: ClusterView) -> Iterable[Ref]:
     return map(vm_ref, cluster_view.cluster.vms_on(ref.node))
 
 
-def _vms_on_volume(ref: Ref, cluster_view: ClusterView) -> Iterable[Ref]:
-    return map(vm_ref, cluster_view.cluster.vms_on_volume(VolumeId(ref.number)))
-
-
-def _vms_on_lun(ref: Ref, cluster_view: ClusterView) -> Iterable[Ref]:
-    return map(vm_ref, vms_above(cluster_view.cluster, LunId(ref.number)))
-
-
 def _disks(ref: Ref, cluster_view: ClusterView) -> Iterable[Ref]:
     vm = cluster_view.cluster.vms.get(ref.vm)
     return () if vm is None else (disk_ref(vm.id, disk.slot) for disk in vm.disks)
 
 
 def _files(ref: Ref, cluster_view: ClusterView) -> Iterable[Ref]:
-    """Return all detached disks, or those on a volume or LUN."""
-    for key, one in cluster_view.cluster.detached_disks.items():
-        disk = one.disk
-        if ref.kind is Kind.STORAGE or (disk.volume if ref.kind is Kind.VOLUME else disk.lun) == ref.number:
-            yield file_ref(key)
+    return map(file_ref, cluster_view.cluster.detached_disks)
 
 
 def _all_nodes(ref: Ref, cluster_view: ClusterView) -> Iterable[Ref]:
@@ -606,6 +625,7 @@ def scope(rows: Rows, ref: Ref) -> Callable[[ClusterView], Iterable[Ref]]:
     return partial(rows, ref)
 
 
+_STORAGE_TABS = ObjectTabs(((STORED_FILE_TABLE, stored_file_rows),), volume=True, graphs=True, properties=True)
 PAGES: dict[Kind, ObjectTabs] = {
     Kind.CLUSTER: ObjectTabs(
         overview=True,
@@ -623,9 +643,9 @@ PAGES: dict[Kind, ObjectTabs] = {
     Kind.STORAGE: ObjectTabs(((LUN_TABLE, _luns), (FILE_TABLE, _files))),
     Kind.SAN: ObjectTabs(((LUN_TABLE, _luns),), summary=True, graphs=True),
     Kind.POOL: ObjectTabs(((DRIVE_TABLE, _drives), (POOL_VOLUME_TABLE, _pool_volumes)), pool=True, graphs=True),
-    Kind.LUN: ObjectTabs(((VM_TABLE, _vms_on_lun),), ((FILE_TABLE, _files),), summary=True, graphs=True),
+    Kind.LUN: _STORAGE_TABS,
     Kind.VOLUMES: ObjectTabs(((VOLUME_TABLE, _volumes),)),
-    Kind.VOLUME: ObjectTabs(((VM_TABLE, _vms_on_volume),), ((FILE_TABLE, _files),), summary=True, graphs=True),
+    Kind.VOLUME: _STORAGE_TABS,
     Kind.NETWORKS: ObjectTabs(((NETWORK_TABLE, _networks),), map=True),
     Kind.NETWORK: ObjectTabs(((LINK_TABLE, _links),), map=True),
     Kind.SWITCHES: ObjectTabs(((SWITCH_TABLE, _switches),)),

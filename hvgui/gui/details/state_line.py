@@ -6,11 +6,13 @@ from typing import NamedTuple
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import NodeState
+from hvgui.cluster.records.storage import Volume
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules.gaps import is_memory_unread
 from hvgui.cluster.rules.pool_capacity import capacity
 from hvgui.cluster.rules.quorum import members
 from hvgui.cluster.rules.versions import releases_title
+from hvgui.cluster.rules.volume_facts import is_use_known
 from hvgui.cluster.values.calendar import format_date
 from hvgui.cluster.values.ids import LunId, SanId, VolumeId
 from hvgui.cluster.values.units import format_bytes, format_link_speed, in_seconds
@@ -30,7 +32,7 @@ from hvgui.gui.model.labels.network import (
 from hvgui.gui.model.labels.nodes import as_shown
 from hvgui.gui.model.labels.pool_states import pool_text
 from hvgui.gui.model.labels.releases import upgrade_text
-from hvgui.gui.model.labels.storage import coordinator_text, lun_text, use_text, volume_text
+from hvgui.gui.model.labels.storage import lun_text, use_text, volume_text
 from hvgui.gui.model.labels.vms import is_pending, node_name, shows_unmonitored, vm_status
 from hvgui.gui.model.objects import Kind, Ref, place_at
 from hvgui.gui.model.terms import is_simulated
@@ -181,14 +183,23 @@ def _switch(cluster: Cluster, ref: Ref) -> StateLine:
     return StateLine(rest) if is_everywhere else StateLine(rest, f"{switch_state(cluster, ref)}.", "warning")
 
 
+def _volume(cluster: Cluster, volume: Volume) -> StateLine:
+    """Only trouble is named. A green state would contradict the verdict of a volume that is full."""
+    san = cluster.sans[cluster.luns[volume.lun].san].name
+    where = tr("On {san}. {path}", san=san, path=volume.path)
+    if is_use_known(cluster, volume):
+        where = tr("{size} on {san}. {path}", size=format_bytes(volume.size_bytes), san=san, path=volume.path)
+    state, tone = volume_text(cluster, volume)
+    if tone == "good":
+        return StateLine(where)
+    return _toned(state, tone, where)
+
+
 def _thing(cluster_view: ClusterView, ref: Ref) -> StateLine:
     cluster = cluster_view.cluster
     match ref.kind:
         case Kind.VOLUME:
-            volume = cluster.volumes[VolumeId(ref.number)]
-            state, tone = volume_text(cluster, volume)
-            coordinator = coordinator_text(cluster, volume)
-            return _toned(state, tone, tr("{path}, coordinated by {node}.", path=volume.path, node=coordinator))
+            return _volume(cluster, cluster.volumes[VolumeId(ref.number)])
         case Kind.LUN:
             lun = cluster.luns[LunId(ref.number)]
             state, tone = lun_text(cluster, lun)

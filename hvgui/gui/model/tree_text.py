@@ -136,6 +136,9 @@ def _storage_icon(cluster_view: ClusterView, ref: Ref) -> tuple[str, str]:
     cluster = cluster_view.cluster
     if ref.kind is Kind.VOLUME:
         tone = cluster_view.of_hardware(volumes_text)[VolumeId(ref.number)][1]
+        volume = cluster.volumes[VolumeId(ref.number)]
+        if tone == "good" and fullness(volume).is_trouble and is_use_known(cluster, volume):
+            tone = fullness(volume).value
         return ("stack-2", "text" if tone == "good" else tone)
     if ref.kind is Kind.LUN:
         tone = lun_text(cluster, cluster.luns[LunId(ref.number)])[1]

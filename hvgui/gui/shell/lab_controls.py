@@ -13,7 +13,7 @@ from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.opens import discard_assemblies
 from hvgui.gui.features.nodes.random_failure_commands import band_text
-from hvgui.gui.model.objects import Ref, existing_refs
+from hvgui.gui.model.objects import Ref, existing_refs, vm_ref
 from hvgui.gui.model.scheduling import soon
 from hvgui.gui.model.terms import clock_text, use_terms_for
 from hvgui.gui.model.undo import UndoController
@@ -121,6 +121,7 @@ class LabControls(QObject):
         panes.snapshot_wanted.connect(self._ask_snapshot)
         panes.tip_asked.connect(self.services.answer_tip)
         panes.dropped.connect(self._ask_dropped)
+        panes.dropped_on_volume.connect(self._ask_storage_migration)
         panes.cancel_wanted.connect(self._cancel)
         panes.time_wanted.connect(self._go_to)
         panes.command_wanted.connect(self.registry.give)
@@ -313,6 +314,9 @@ class LabControls(QObject):
             self._warn(self.context.past_reason)
             return
         self.services.ask_migration(vms, TaskKind.LIVE_MIGRATION, node)
+
+    def _ask_storage_migration(self, vms: tuple[VmId, ...], volume: Ref) -> None:
+        self._give_on("vm.move-storage", (*map(vm_ref, vms), volume))
 
     def _cancel(self, ref: Ref) -> None:
         self._give_on("task.cancel", (ref,))

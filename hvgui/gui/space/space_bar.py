@@ -25,6 +25,7 @@ _MIN_JOB_WIDTH = 7.0
 """A job's part stays visible, however small it is."""
 _MIN_VOLUME_SHARE = 0.8
 """The volume keeps this share of the width, however far beyond its end the disks can grow."""
+_MIN_LABEL_LETTERS = 12
 _OF_JOB = (PartKind.NEW, PartKind.FOCUS, PartKind.LEAVING)
 _DASHED = (PartKind.NEW, PartKind.LEAVING)
 
@@ -147,9 +148,9 @@ class SpaceBar(SpotPicture):
         unlabeled = []
         for part, rect in self._boxes():
             ink = self._paint_box(painter, part, rect.adjusted(0.75, 1, -0.75, -1))
-            if text_width(inks.small, format_bytes(part.size_bytes)) + 4 <= rect.width():
+            if self._label_width(part) <= rect.width():
                 self._paint_label(painter, part, rect, ink)
-            elif part.kind in _OF_JOB:
+            elif part.kind in _OF_JOB or self._focus is None:
                 unlabeled.append(f"{part.label}: {format_bytes(part.size_bytes)}")
         if size is not None:
             self._paint_growth(painter, whole.right())
@@ -157,7 +158,9 @@ class SpaceBar(SpotPicture):
         below = QRectF(0, self.height() - inks.line, self.width(), inks.line)
         write(painter, below, self.caption, inks.small, inks.muted, RIGHT)
         below.setWidth(below.width() - text_width(inks.small, self.caption) - 12)
-        write(painter, below, ", ".join(unlabeled), inks.small, inks.accent, LEFT)
+        while len(unlabeled) > 1 and text_width(inks.small, ", ".join(unlabeled)) > below.width():
+            unlabeled.pop()
+        write(painter, below, ", ".join(unlabeled), inks.small, inks.text, LEFT)
 
     def _paint_box(self, painter: QPainter, part: SpacePart, rect: QRectF) -> QColor:
         """Paint the box of a part, and return the color for its text."""
@@ -194,6 +197,11 @@ class SpaceBar(SpotPicture):
         painter.setBrush(Qt.BrushStyle.NoBrush)
         painter.drawRoundedRect(rect.adjusted(0.75, 0.75, -0.75, -0.75), 3, 3)
         return ink
+
+    def _label_width(self, part: SpacePart) -> int:
+        """A long name may be shortened, but not until it can't be recognized."""
+        texts = (part.label[:_MIN_LABEL_LETTERS], format_bytes(part.size_bytes))
+        return max(text_width(self.inks.small, text) for text in texts) + 4
 
     def _paint_label(self, painter: QPainter, part: SpacePart, rect: QRectF, ink: QColor) -> None:
         inks = self.inks

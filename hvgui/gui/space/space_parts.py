@@ -5,7 +5,7 @@ from __future__ import annotations
 import enum
 import heapq
 from collections.abc import Collection, Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from operator import attrgetter
 
 from hvgui.cluster.cluster import Cluster
@@ -14,7 +14,7 @@ from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.style.translate import counted, tr
 
-_MAX_NAMED_VMS = 8
+_MIN_NAMED_VMS, _MAX_NAMED_VMS = 4, 8
 _NOTICEABLE_SHARE = 0.002
 """Less than this isn't worth a look: the file system and the VMs' configurations take some space too."""
 
@@ -89,20 +89,22 @@ def space_picture(
 ) -> SpacePicture:
     """Return the parts. With a `focus`, all other VMs are gathered, and otherwise those below `min_share`."""
     file_bytes = sum(map(attrgetter("total_bytes"), use.vms)) + use.detached_bytes
+    memory_bytes = sum(map(attrgetter("memory_bytes"), use.vms))
+    growth_bytes = sum(map(attrgetter("growth_bytes"), use.vms))
     used_bytes = whole_bytes = file_bytes
     if use.size is not None:
         used_bytes, whole_bytes = use.size.used_bytes, use.size.size_bytes
-    unexplained_bytes = max(0, used_bytes - file_bytes)
-    growth_bytes = sum(map(attrgetter("growth_bytes"), use.vms))
+    unexplained_bytes = used_bytes - file_bytes
 
     # Booked files belong to no VM while they are written, and to their VM afterward. They must be drawn only once.
     attached_bytes = 0
-    if change.is_booked and change.done_share < 1.0 and unexplained_bytes >= change.added_bytes:
-        unexplained_bytes -= change.added_bytes
-    elif change.is_booked:
-        attached_bytes = change.added_bytes
-    else:
+    could_be_unattached = unexplained_bytes != 0 and unexplained_bytes + memory_bytes >= change.added_bytes
+    if not change.is_booked:
         used_bytes += change.added_bytes
+    elif change.done_share < 1.0 and could_be_unattached:
+        unexplained_bytes -= change.added_bytes
+    else:
+        attached_bytes = change.added_bytes
     if not attached_bytes:
         growth_bytes += max(0, change.max_bytes - change.added_bytes)
 
@@ -112,7 +114,9 @@ def space_picture(
     else:
         others, own = _others_and_focus(cluster, use.vms, frozenset(focus), attached_bytes, change)
         parts = [others, *without_vm, own]
-    parts = [part for part in parts if part.size_bytes > 0]
+    # Memory files are only calculated. If the used space doesn't include them, the gathered VMs get what is left of it.
+    excess_bytes = min(-unexplained_bytes, memory_bytes)
+    parts = [_fitted(part, excess_bytes) for part in parts if part.size_bytes > 0]
     if change.added_bytes or change.max_bytes:
         parts.append(SpacePart(PartKind.NEW, change.label, change.added_bytes, _growth_note(change)))
     if use.size is not None:
@@ -120,10 +124,19 @@ def space_picture(
     return SpacePicture(tuple(parts), use.size, used_bytes, growth_bytes)
 
 
+def _fitted(part: SpacePart, excess_bytes: int) -> SpacePart:
+    if part.kind is not PartKind.GATHERED or not 0 < excess_bytes < part.size_bytes:
+        return part
+    return replace(part, size_bytes=part.size_bytes - excess_bytes)
+
+
 def _largest_vms(cluster: Cluster, vms: list[VmSpace], min_bytes: float) -> Iterator[SpacePart]:
     """Yield the VMs that are large enough for a label, each with its checkpoints, and then the rest together."""
     largest = heapq.nlargest(_MAX_NAMED_VMS, vms, key=attrgetter("total_bytes"))
     named = [space for space in largest if space.total_bytes >= min_bytes]
+    if len(named) < _MIN_NAMED_VMS:
+        # On a volume that is mostly free, the largest are still told apart. Their labels go below the bar.
+        named = [space for space in largest[:_MIN_NAMED_VMS] if space.total_bytes >= min_bytes / 10]
     if len(named) == len(vms) - 1:
         named = largest
     for space in named:

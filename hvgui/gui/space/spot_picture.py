@@ -5,7 +5,16 @@ from __future__ import annotations
 from typing import NamedTuple
 
 from PySide6.QtCore import QEvent, QPoint, QRectF, Qt, Signal
-from PySide6.QtGui import QAccessible, QContextMenuEvent, QHelpEvent, QKeyEvent, QMouseEvent, QPainter, QPaintEvent
+from PySide6.QtGui import (
+    QAccessible,
+    QContextMenuEvent,
+    QFocusEvent,
+    QHelpEvent,
+    QKeyEvent,
+    QMouseEvent,
+    QPainter,
+    QPaintEvent,
+)
 from PySide6.QtWidgets import QToolTip, QWidget
 
 from hvgui.gui.cards.card_style import CardStyle, box
@@ -13,6 +22,7 @@ from hvgui.gui.model.objects import Ref
 from hvgui.gui.style.accessibility import set_accessible_role
 from hvgui.gui.style.theme import colors
 
+_MOVED_BY_USER = (Qt.FocusReason.MouseFocusReason, Qt.FocusReason.TabFocusReason, Qt.FocusReason.BacktabFocusReason)
 _KEY_STEPS = {Qt.Key.Key_Left: -1, Qt.Key.Key_Up: -1, Qt.Key.Key_Right: 1, Qt.Key.Key_Down: 1}
 
 
@@ -31,6 +41,8 @@ class SpotPicture(QWidget):
     """Emitted with the Ref of a spot that was clicked."""
     menu_wanted = Signal(object, object)
     """Emitted with the Ref of a spot and a position on the screen."""
+    spot_left = Signal()
+    """Emitted when the spot whose menu may have been opened loses the focus."""
 
     def __init__(self, name: str, spoken: str, parent: QWidget | None = None) -> None:
         super().__init__(parent)
@@ -106,7 +118,15 @@ class SpotPicture(QWidget):
             return
         spot = self._spot_at(event.pos())
         if spot is not None and spot.ref is not None:
+            self._focused = self.spots().index(spot)
+            self.setFocus()
+            self.update()
             self.menu_wanted.emit(spot.ref, event.globalPos())
+
+    def focusOutEvent(self, event: QFocusEvent) -> None:
+        super().focusOutEvent(event)
+        if event.reason() in _MOVED_BY_USER:
+            self.spot_left.emit()
 
     def open_menu(self) -> None:
         """Ask for the menu of the spot that has the focus."""
@@ -126,6 +146,7 @@ class SpotPicture(QWidget):
 
     def _focus_next(self, step: int) -> None:
         self._focused += step
+        self.spot_left.emit()
         if spot := self._focused_spot():
             QToolTip.showText(self.mapToGlobal(spot.rect.bottomLeft().toPoint()), spot.tooltip, self)
         self.update()

@@ -9,6 +9,7 @@ import numpy as np
 from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.rules.volume_facts import is_speed_known
 from hvgui.cluster.rules.volume_space import StoragePlace, place_size
 from hvgui.cluster.values.ids import VmId
 from hvgui.gui.graphs.axes import Quantity
@@ -130,6 +131,8 @@ class VolumeEffect(QWidget):
             return tr("The free space of {volume} wasn't read.", volume=place.name_in(cluster))
         if self._is_followed:
             return tr("Latency isn't measured on a followed cluster.")
+        if place.volume in cluster.volumes and not is_speed_known(cluster, cluster.volumes[place.volume].lun):
+            return tr("The latency is simulated, with an assumed speed of the storage.")
         return ""
 
 

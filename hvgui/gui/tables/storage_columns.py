@@ -14,6 +14,7 @@ from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.guests import bus_order, disk_at
 from hvgui.cluster.rules.pool_capacity import drive_used_bytes
 from hvgui.cluster.rules.pool_health import repair_progress
+from hvgui.cluster.rules.volume_facts import is_use_known
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.labels.failover import place_of
@@ -34,6 +35,7 @@ from hvgui.gui.style.translate import tr
 from hvgui.gui.tables.table_model import Column, LiveNumber, Number, TableKind
 from hvgui.requests.checks.disk_plan import slot_text
 from hvgui.requests.core.problems import capitalized
+from hvgui.requests.verdicts.storage_statements import fullness
 
 FILE_TABLE = TableKind(
     id="detached disks",
@@ -105,9 +107,21 @@ def _volume_icon(view: ClusterView, volume: Volume) -> tuple[str, str]:
     return "stack-2", "text" if tone == "good" else tone
 
 
-def _volume_free(_view: ClusterView, volume: Volume) -> tuple[int, float]:
-    free = max(0, volume.size_bytes - volume.used_bytes)
-    return free, free / volume.size_bytes if volume.size_bytes else 0.0
+def _volume_free_bytes(view: ClusterView, volume: Volume) -> int | None:
+    if not is_use_known(view.cluster, volume):
+        return None
+    return max(0, volume.size_bytes - volume.used_bytes)
+
+
+def _volume_used_share(view: ClusterView, volume: Volume) -> float | None:
+    if not is_use_known(view.cluster, volume):
+        return None
+    return volume.used_bytes / max(1, volume.size_bytes)
+
+
+def _fullness_tint(_view: ClusterView, volume: Volume) -> str:
+    rating = fullness(volume)
+    return rating.value if rating.is_trouble else ""
 
 
 VOLUME_TABLE = TableKind(
@@ -124,7 +138,8 @@ VOLUME_TABLE = TableKind(
         ),
         Column("coordinator", "Coordinator", lambda view, volume: coordinator_text(view.cluster, volume), 14),
         Number("size", "Capacity", lambda _, volume: volume.size_bytes, 10, format_bytes),
-        LiveNumber("free", "Free", _volume_free, 15, lambda free: f"{format_bytes(free[0])} ({percent(free[1])})"),
+        LiveNumber("used", "Used", _volume_used_share, 7, percent, tint=_fullness_tint),
+        LiveNumber("free", "Free", _volume_free_bytes, 9, format_bytes),
         LiveNumber(
             "iops",
             "IOPS",
@@ -172,6 +187,7 @@ POOL_VOLUME_TABLE = TableKind(
             format_bytes,
             explanation="What the volume takes of the pool, with all copies",
         ),
+        _OF_VOLUME["used"],
         _OF_VOLUME["free"],
         Column("repair", "Repair", _of_pool(_repair), 30, live=True, per_mille=_of_pool(_repair_bar), takes_rest=True),
         *(replace(_OF_VOLUME[one], shown=False) for one in ("coordinator", "iops", "path")),

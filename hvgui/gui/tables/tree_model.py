@@ -67,6 +67,7 @@ _FLAGS = Qt.ItemFlag.NoItemFlags
 _FLAGS = Qt.ItemFlag.ItemIsEnabled | Qt.ItemFlag.ItemIsSelectable
 _FLAGS_BY_KIND = {
     Kind.NODE: _FLAGS | Qt.ItemFlag.ItemIsDropEnabled,
+    Kind.VOLUME: _FLAGS | Qt.ItemFlag.ItemIsDropEnabled,
     Kind.SERVICES: _FLAGS | Qt.ItemFlag.ItemIsDropEnabled,
     Kind.FOLDER: _FLAGS | Qt.ItemFlag.ItemIsDropEnabled | Qt.ItemFlag.ItemIsDragEnabled,
 }
@@ -78,6 +79,8 @@ _ROOT = tree_key(Ref(Kind.CLUSTER))
 class TreeModel(QStandardItemModel):
     """The cluster as a tree that follows `ClusterView`."""
 
+    dropped_on_volume = Signal(object, object)
+    """Emitted with VMs and the Ref of the volume that they were dropped on."""
     vms_dropped = Signal(object, object)
     """Emitted with VMs and the node that they were dropped on."""
 
@@ -235,14 +238,18 @@ class TreeModel(QStandardItemModel):
         return Qt.DropAction.MoveAction | Qt.DropAction.CopyAction
 
     def canDropMimeData(self, data: QMimeData, action: Qt.DropAction, row: int, column: int, parent: Index) -> bool:
-        """Allow VMs on nodes and in other folders, and folders in other folders."""
+        """Allow VMs on nodes, on other volumes and in other folders, and folders in other folders."""
+        if self._to_store(data, parent):
+            return True
         if self._node_at(parent) is not None:
             return bool(vms_of_mime(data))
         folder = self._folder_at(parent)
         return folder is not None and bool(self._to_file(data, folder) or _folders_of_mime(data) - {folder})
 
     def dropMimeData(self, data: QMimeData, action: Qt.DropAction, row: int, column: int, parent: Index) -> bool:
-        """Report that VMs were dropped on a node. A dialog then asks how to migrate them."""
+        """Report that VMs were dropped on a node or a volume. A dialog then asks how to migrate them."""
+        if to_store := self._to_store(data, parent):
+            self.dropped_on_volume.emit(to_store, self.ref_at(parent))
         node = self._node_at(parent)
         vms = vms_of_mime(data)
         if node is not None and vms:
@@ -255,6 +262,14 @@ class TreeModel(QStandardItemModel):
             for number in _folders_of_mime(data):
                 folders.put_folder(number, folder)
         return False
+
+    def _to_store(self, data: QMimeData, index: Index) -> tuple[VmId, ...]:
+        """Return the dragged VMs that have disks elsewhere, if the row is a volume."""
+        ref = self.ref_at(index)
+        if ref is None or ref.kind is not Kind.VOLUME:
+            return ()
+        vms = filter(None, map(self._cluster_view.cluster.vms.get, vms_of_mime(data)))
+        return tuple(vm.id for vm in vms if any(disk.volume != ref.number for disk in vm.disks))
 
     def _folder_at(self, index: Index) -> int | None:
         """Return the folder of a row, or 0 for Virtual machines, which contains VMs without a folder.

@@ -71,7 +71,9 @@ def measured_sample(record: ClusterRecord, reading: LightReading, time_ns: int) 
         volume_free_bytes=free,
         vm_owner_node=owners,
         disks=MeasuredDisks(
-            {vm.id: vm.disks for vm in record.vms}, {key: disk.bytes_per_second for key, disk in rates.items()}
+            {vm.id: vm.disks for vm in record.vms},
+            {key: disk.bytes_per_second for key, disk in rates.items()},
+            {key: disk.iops for key, disk in rates.items()},
         ),
         vm_copy_bytes_per_second=vms.unknown(),
     )

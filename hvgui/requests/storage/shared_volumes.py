@@ -13,7 +13,7 @@ from hvgui.cluster.records.storage import Lun, LunUse, Volume, VolumeState
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.rules.storage_access import is_working, reaches_lun, redirection_networks
 from hvgui.cluster.rules.versions import is_in_upgrade
-from hvgui.cluster.values.ids import NodeId, SanId, VmId, VolumeId
+from hvgui.cluster.values.ids import LunId, NodeId, SanId, VmId, VolumeId
 from hvgui.cluster.values.units import GIB, TIB, format_bytes, one_line
 from hvgui.requests.checks.disk_plan import available_problems, with_frozen_files
 from hvgui.requests.checks.host_rules import coordinator_problems
@@ -292,6 +292,11 @@ class CreateLun(Request, frozen=True, tag="create-lun"):
         if not san.up:
             found.append(Problem("san-down", f"{san.name} has failed.", "Restore it first."))
         return (*found, *upgrade_warnings(cluster))
+
+
+def next_lun_id(cluster: Cluster) -> LunId:
+    """Return the ID that `CreateLun` gives to its LUN."""
+    return LunId(max(cluster.luns, default=-1) + 1)
 
 
 def _name_problems(cluster: Cluster, name: str) -> tuple[Problem, ...]:

@@ -9,7 +9,7 @@ from __future__ import annotations
 from typing import TypeVar
 
 from PySide6.QtCore import Qt
-from PySide6.QtWidgets import QDialog, QMenu, QTreeWidget
+from PySide6.QtWidgets import QDialog, QTreeWidget
 from pytestqt.qtbot import QtBot
 
 from hvgui.cluster.records.storage import Controller, DiskKind, LunUse, Slot, VolumeState
@@ -25,8 +25,6 @@ from hvgui.gui.features.storage.disks.disk_management import DiskManagement
 from hvgui.gui.features.storage.disks.partition_bars import DiskSelection
 from hvgui.gui.model.objects import Kind, Ref, disk_ref, node_ref, vm_ref
 from hvgui.gui.shell.application import Application
-from hvgui.gui.shell.menus.all_commands import BY_ID
-from hvgui.gui.shell.menus.command_menus import ChoiceMenu
 from hvgui.requests.migration.quick_migration import MoveVm
 from user_actions import label_text, press, run_command, select_object, trigger, visible_page, visible_widget
 
@@ -138,14 +136,6 @@ def test_a_new_lun_becomes_a_volume(qtbot: QtBot, app: Application) -> None:
     qtbot.waitUntil(lambda: panes.model.index_of_ref(Ref(Kind.VOLUME, 3)).isValid())
 
 
-def _submenu(app: Application, ref: Ref, command: str) -> QMenu:
-    """The submenu entries of a command for an object in the tree."""
-    select_object(app, ref)
-    submenu = ChoiceMenu(BY_ID[command], app.window.registry, app.window)
-    submenu.aboutToShow.emit()
-    return submenu
-
-
 def test_a_path_fails_and_the_volume_is_seen_as_redirected(qtbot: QtBot, app: Application) -> None:
     assert app.bridge is not None
     cluster = app.bridge.cluster
@@ -168,9 +158,14 @@ def test_a_path_fails_and_the_volume_is_seen_as_redirected(qtbot: QtBot, app: Ap
     app.window.time_row.speed_wanted.emit(60.0)
     qtbot.waitUntil(lambda: _redirected(app) > 0)
     select_object(app, Ref(Kind.VOLUME, 0))
-    menu = _submenu(app, Ref(Kind.VOLUME, 0), "volume.move")
-    assert [action.isEnabled() for action in menu.actions()].count(True) == 1, "not there, and not without a path"
-    menu.window().close()
+    run_command(app, "volume.settings")
+    page = visible_page(app, "volume settings")
+    able = []
+    for candidate in cluster.nodes:
+        page["coordinator"].value = candidate
+        able.append(not page.why_not())
+    assert able.count(True) == 1, "not there, and not without a path"
+    page.window().close()
     select_object(app, Ref(Kind.SAN, 0))
     run_command(app, "san.paths")
     page = visible_page(app, "storage paths")

@@ -67,8 +67,7 @@ def test_storage_moves_and_rules_are_set_from_the_menus(qtbot: QtBot, app: Appli
     assert move is not None
     move(app.window.context)
     page = visible_widget(app, RequestPage)
-    assert page.forecast is not None
-    forecast = page.forecast
+    forecast = page.answer
     qtbot.waitUntil(lambda: forecast.text.startswith("All 2 together will take about"))
     page.window().close()
 

@@ -25,6 +25,7 @@ from hvgui.gui.features.network.map_tab import NetworkMapTab
 from hvgui.gui.features.storage.disks.add_disk_dialog import AddDiskDialog
 from hvgui.gui.features.storage.disks.disk_draft import DiskSource
 from hvgui.gui.features.storage.disks.disk_management import DiskManagement
+from hvgui.gui.features.storage.volume.tab import VolumeTab
 from hvgui.gui.features.vms.checkpoints.dialogs import ApplyPage
 from hvgui.gui.features.vms.checkpoints.tab import SnapshotsTab
 from hvgui.gui.features.vms.import_export.export_dialog import ExportPage
@@ -34,6 +35,7 @@ from hvgui.gui.features.vms.processor_comparison import ProcessorComparison
 from hvgui.gui.model.objects import Kind, Ref, vm_ref
 from hvgui.gui.shell.tour.strip import TourStrip
 from hvgui.gui.shell.tour.topics import TOPICS
+from hvgui.gui.space.reach import NodeRoute
 from hvgui.gui.style.plain_text import without_mnemonic
 from hvgui.gui.style.settings import recent_files
 from hvgui.gui.vm_settings.window import SettingsWindow, UnsavedSettings
@@ -298,7 +300,13 @@ def _with_and_without_csv(user: Newcomer) -> None:
     _step(user, 1)
     dialog = user.sees(StorageComparison)
     user.reads(lambda: _texts(dialog), "saves")
+    assert [node.route for node in dialog.without_csv.reach.nodes] == [NodeRoute.DIRECT, NodeRoute.NOT_OWNER]
     dialog.window().close()
+    target = next(node.name for node in user.cluster.nodes.values() if node.id != user.vm("FS01").owner)
+    _step(user, 2)
+    picture = user.sees(VolumeTab).reach_picture
+    user.reads(lambda: picture.reach.sentence, f"Only {target} can")
+    user.until(lambda: not user.cluster.tasks)
 
 
 def _enable_csv(user: Newcomer) -> None:
@@ -313,6 +321,8 @@ def _enable_csv(user: Newcomer) -> None:
     page["luns to add"].value = (next(lun.id for lun in user.cluster.luns.values() if lun.use is LunUse.AVAILABLE),)
     user.clicks("apply", page.window())
     _note(user, "as C:\\ClusterStorage\\Volume1.")
+    _step(user, 3)
+    assert user.sees(VolumeTab).reach_picture.reach.sentence == "2 nodes can read and write it at once."
 
 
 def _the_lab(user: Newcomer) -> None:

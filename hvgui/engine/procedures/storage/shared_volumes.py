@@ -33,6 +33,7 @@ from hvgui.requests.storage.shared_volumes import (
     TurnOffRedirectedAccess,
     TurnOnMaintenance,
     TurnOnRedirectedAccess,
+    next_lun_id,
     users_of,
 )
 
@@ -141,7 +142,7 @@ def bring_online(world: World, volume_id: VolumeId) -> None:
 def create_lun(world: World, san: SanId, name: str, size_bytes: int) -> None:
     """Create a LUN as available storage."""
     cluster = world.cluster
-    lun = Lun(LunId(max(cluster.luns, default=-1) + 1), name.strip(), san, size_bytes)
+    lun = Lun(next_lun_id(cluster), name.strip(), san, size_bytes)
     able = (node for node in cluster.nodes if is_working(cluster, node) and reaches_lun(cluster, node, lun))
     cluster.put(replace(lun, owner=next(able, None)))
     world.log_event(

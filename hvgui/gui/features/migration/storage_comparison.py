@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+from PySide6.QtWidgets import QWidget
+
 from hvgui.cluster.records.tasks import TaskKind
-from hvgui.cluster.results.brief import Remark, brief_of
+from hvgui.cluster.results.brief import Detail, Remark, brief_of
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import format_seconds
@@ -12,8 +14,11 @@ from hvgui.gui.graphs.colors import ColorRole
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.labels.states import TASK_KINDS
 from hvgui.gui.model.migration import MigrationDraft, request_for
+from hvgui.gui.space.reach import NodeReach, NodeRoute, StorageReach
+from hvgui.gui.space.reach_picture import ReachPicture
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.answer_view import AnswerView
+from hvgui.gui.widgets.controls import hbox, vbox
 from hvgui.gui.widgets.forecast_panel import ForecastAsker, OtherStorage
 from hvgui.gui.widgets.forms.fields import choice
 from hvgui.gui.widgets.forms.form_page import FieldRow, FormPage
@@ -25,7 +30,7 @@ _WAYS = tuple(
     for kind in (TaskKind.LIVE_MIGRATION, TaskKind.QUICK_MIGRATION)
     for variant in (Variant.SHARED_VOLUME, Variant.OWN_LUN)
 )
-_BARS = BarStyle(34, 16, label_width=170, min_width=480, min_height=7 * 34)
+_BARS = BarStyle(28, 16, label_width=170, min_width=480, min_height=7 * 28)
 
 
 class StorageComparison(FormPage):
@@ -42,7 +47,13 @@ class StorageComparison(FormPage):
         self.forecasts: list[Forecast] = []
         """Those that have arrived, in the order of the bars."""
         self.bars = BarChart("four ways", tr("Downtime of four migrations"), _BARS, self)
-        self.answer = AnswerView(self, "gain", self.bars)
+        self._owner = cluster.nodes[cluster.vms[vm].owner].name
+        self._node_names = others
+        self.with_csv, self.without_csv = ReachPicture(self), ReachPicture(self)
+        pictures = QWidget(self)
+        side_by_side = hbox((self.with_csv, 1), (self.without_csv, 1), spacing=40)
+        pictures.setLayout(vbox((side_by_side, 1), self.bars, margins=0, spacing=10))
+        self.answer = AnswerView(self, "gain", pictures)
         self.column.addWidget(self.answer, 1)
         self.asker = ForecastAsker(bridge, self)
         self.asker.answered.connect(self._answered)
@@ -60,21 +71,34 @@ class StorageComparison(FormPage):
         self.answer.show_sentence(tr("Calculating the forecasts..."))
         self.asker.drop()
         if target is not None:
+            self._show_reach(self._node_names[target])
             drafts = ((MigrationDraft(kind, (vm,), queue=True), variant) for kind, variant in _WAYS)
             self.asker.put(*(OtherStorage(request_for(draft, vm, target), variant) for draft, variant in drafts))
+
+    def _show_reach(self, target: str) -> None:
+        """Draw why they differ: the target already reaches a shared volume, and has to wait for a LUN."""
+        both = (NodeReach(self._owner, NodeRoute.DIRECT), NodeReach(target, NodeRoute.DIRECT))
+        self.with_csv.show_reach(StorageReach(tr("Cluster Shared Volume"), both))
+        only_owner = (
+            NodeReach(self._owner, NodeRoute.DIRECT, role=tr("Owner")),
+            NodeReach(target, NodeRoute.NOT_OWNER),
+        )
+        self.without_csv.show_reach(StorageReach(tr("Dedicated LUN"), only_owner))
 
     def _answered(self, _question: OtherStorage, forecast: Forecast) -> None:
         self.forecasts.append(forecast)
         if len(self.forecasts) < len(_WAYS):
             return
         downtimes = [one.blackout_seconds.middle if one.blackout_seconds else 0.0 for one in self.forecasts]
+        # Each kind has its own scale. Beside a quick migration, both live ones would be specks.
+        longest = {TaskKind.LIVE_MIGRATION: max(downtimes[:2]), TaskKind.QUICK_MIGRATION: max(downtimes[2:])}
         self.bars.show_bars(
             [
                 ChartBar(
                     tr(variant.value),
                     seconds,
                     _outcome(answer, seconds),
-                    max(downtimes),
+                    longest[kind],
                     ColorRole.MAIN if variant is Variant.SHARED_VOLUME else ColorRole.SECOND,
                     heading=tr(TASK_KINDS[kind]) if variant is Variant.SHARED_VOLUME else "",
                     is_bold=variant is self._own,
@@ -90,7 +114,10 @@ class StorageComparison(FormPage):
         words = (
             "The Cluster Shared Volume saves {live} of downtime with live migration, and {quick} with quick migration."
         )
-        self.answer.show_sentence(tr(words, live=live, quick=quick), Rating.IN_PROGRESS)
+        ways = zip(_WAYS, self.forecasts, strict=True)
+        lines = (f"{tr(TASK_KINDS[kind])} {tr(variant.value)}: {_effects(answer)}." for (kind, variant), answer in ways)
+        details = (Detail("Duration and clients", tuple(lines)),)
+        self.answer.show_brief(brief_of(tr(words, live=live, quick=quick), Rating.IN_PROGRESS, details=details))
 
     def _failed(self, sentence: str) -> None:
         self.asker.drop()
@@ -103,8 +130,13 @@ class StorageComparison(FormPage):
 def _outcome(forecast: Forecast, downtime_seconds: float) -> str:
     if forecast.duration_seconds is None:
         return tr("not possible")
-    downtime, duration = format_seconds(downtime_seconds), format_seconds(forecast.duration_seconds.middle)
-    parts = [tr("down for {downtime} of {duration}", downtime=downtime, duration=duration)]
+    return tr("down for {downtime}", downtime=format_seconds(downtime_seconds))
+
+
+def _effects(forecast: Forecast) -> str:
+    parts = []
+    if forecast.duration_seconds is not None:
+        parts.append(tr("takes {duration}", duration=format_seconds(forecast.duration_seconds.middle)))
     if forecast.streams_stalled:
         parts.append(tr("video stalls for {length}", length=format_seconds(forecast.stall_seconds)))
     if forecast.connections_lost:

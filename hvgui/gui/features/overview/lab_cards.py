@@ -95,6 +95,8 @@ class LabCards(CardsView):
     """VMs can be dragged from here, from the tree and from tables. A drop on a node migrates them, and a drop on a
     volume moves their storage."""
 
+    dropped_on_volume = Signal(object, object)
+    """Emitted with VMs and the Ref of the volume that they were dropped on."""
     migration_wanted = Signal(object, object)
     """Emitted with the VMs that were dropped on a followed cluster's node, and that node."""
 
@@ -226,6 +228,8 @@ class LabCards(CardsView):
         event.setAccepted(bool(requests))
         if requests and target is not None and target.kind is Kind.NODE and self._view.bridge.following is not None:
             self.migration_wanted.emit(vms, target.node)  # The dialog has the forecast, and leads to a lab.
+        elif requests and target is not None and target.kind is Kind.VOLUME and self._view.bridge.following is None:
+            self.dropped_on_volume.emit(vms, target)
         else:
             self._view.bridge.submit_all(requests)
 

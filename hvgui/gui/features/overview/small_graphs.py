@@ -3,22 +3,21 @@
 from __future__ import annotations
 
 import enum
-import math
 from collections.abc import Iterable
 from concurrent.futures import Future
-from itertools import groupby
 
 import msgspec
 import numpy as np
-from PySide6.QtCore import QObject, QPointF, QRectF, Qt, Signal
-from PySide6.QtGui import QContextMenuEvent, QKeyEvent, QPainter, QPaintEvent, QPen, QPolygonF
-from PySide6.QtWidgets import QAbstractButton, QMenu, QSizePolicy, QWidget
+from PySide6.QtCore import QObject, Qt, Signal
+from PySide6.QtGui import QColor, QContextMenuEvent
+from PySide6.QtWidgets import QMenu, QWidget
 
 from hvgui.cluster.records.tasks import Task, TaskKind
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.values.ids import TaskId, VmId
 from hvgui.cluster.values.units import NANOSECONDS, in_seconds, nanoseconds
-from hvgui.gui.cards.card_style import LEFT, RIGHT, CardStyle, box, faded, text_width, write
+from hvgui.gui.cards.card_style import CardStyle
+from hvgui.gui.cards.graph_card import GraphCard
 from hvgui.gui.cards.layout import GAP
 from hvgui.gui.graphs.axes import Quantity
 from hvgui.gui.graphs.ring_buffers import GAP_SECONDS, RowRing, Series, gap_moments, with_breaks
@@ -28,7 +27,6 @@ from hvgui.gui.model.lab_questions import LabQuestions
 from hvgui.gui.model.labels.states import part_of
 from hvgui.gui.model.terms import is_simulated
 from hvgui.gui.model.undo import holds_until
-from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import hbox
 from hvgui.lab.messages.frames import FigureHistory, Frame
@@ -74,60 +72,25 @@ STYLES = {
 }
 
 
-class SmallGraph(QAbstractButton):
-    """A title, the latest value, and the last minutes as a line. A click enlarges it."""
+class SmallGraph(GraphCard):
+    """The last minutes of a total. A click enlarges it."""
 
     def __init__(self, total: Total, parent: QWidget) -> None:
         super().__init__(parent)
-        self.total, self.figure, self.title = total, "", ""
-        self._points: list[tuple[float, float]] = []
-        """Shares of the width and the height. A height of NaN interrupts the line."""
-        self.when_empty = tr("No data yet")
         self.setObjectName(f"graph of {total.name.lower()}")
-        self.setSizePolicy(QSizePolicy.Policy.Expanding, QSizePolicy.Policy.Expanding)
-        self.setFocusPolicy(Qt.FocusPolicy.TabFocus)
-        self.setCursor(Qt.CursorShape.PointingHandCursor)
+        self.show_line(total, "", [])
 
     def show_line(self, total: Total, figure: str, points: list[tuple[float, float]], covered: str = "") -> None:
         """Show other values. `covered`: of how many nodes they are, if not of all."""
-        title = ", ".join(filter(None, (tr(STYLES[total].title), covered)))
-        if (total, title, figure, points) != (self.total, self.title, self.figure, self._points):
-            self.total, self.title, self.figure, self._points = total, title, figure, points
-            self.setAccessibleName(f"{title}: {figure}")
-            self.setToolTip(tr("{meaning} Click to enlarge.", meaning=tr(STYLES[total].meaning)))
-            self.update()
+        self.total = total
+        self.setToolTip(tr("{meaning} Click to enlarge.", meaning=tr(STYLES[total].meaning)))
+        self.show_graph(", ".join(filter(None, (tr(STYLES[total].title), covered))), figure, points)
 
-    def paintEvent(self, event: QPaintEvent) -> None:
-        inks, painter, whole = CardStyle(colors(), self.font()), QPainter(self), QRectF(self.rect())
-        painter.setRenderHint(QPainter.RenderHint.Antialiasing)
-        box(painter, whole, 6, inks.card, inks.accent if self.hasFocus() else inks.border, 1 + self.hasFocus())
-        row = QRectF(10, 6, whole.width() - 20, inks.line)
-        write(painter, row, self.figure, inks.bold, inks.text, RIGHT)
-        title = row.adjusted(0, 0, -text_width(inks.bold, self.figure) - 6, 0)
-        words = self.title or tr(STYLES[self.total].title)
-        is_cut = text_width(inks.small, words) > title.width()
-        write(painter, title, words.removesuffix(tr(" nodes")) if is_cut else words, inks.small, inks.muted, LEFT)
-        area = QRectF(row.left(), row.bottom() + 4, row.width(), whole.height() - row.bottom() - 12)
-        colour = {Total.MIGRATION: inks.migration, Total.CLIENTS: inks.tone("bad")}.get(self.total, inks.accent)
-        pieces = (piece for is_gap, piece in groupby(self._points, lambda point: math.isnan(point[1])) if not is_gap)
-        for piece in pieces if len(self._points) > 1 else ():
-            line = [QPointF(area.left() + x * area.width(), area.bottom() - y * area.height()) for x, y in piece]
-            painter.setPen(Qt.PenStyle.NoPen)
-            painter.setBrush(faded(colour, 0.16))
-            feet = QPointF(line[-1].x(), area.bottom()), QPointF(line[0].x(), area.bottom())
-            painter.drawPolygon(QPolygonF([*line, *feet]))
-            painter.setPen(QPen(colour, 1.5, Qt.PenStyle.SolidLine, Qt.PenCapStyle.RoundCap, Qt.PenJoinStyle.RoundJoin))
-            painter.drawPolyline(QPolygonF(line))
-        if len(self._points) <= 1:
-            write(painter, area, self.when_empty, inks.small, inks.muted, LEFT)
-        painter.end()
+    def line_color(self, inks: CardStyle) -> QColor:
+        return {Total.MIGRATION: inks.migration, Total.CLIENTS: inks.tone("bad")}.get(self.total, inks.accent)
 
-    def keyPressEvent(self, event: QKeyEvent) -> None:
-        """Enlarge the graph with Enter."""
-        if event.key() in (Qt.Key.Key_Return, Qt.Key.Key_Enter):
-            self.click()
-        else:
-            super().keyPressEvent(event)
+    def short_title(self) -> str:
+        return self.title.removesuffix(tr(" nodes"))
 
     def contextMenuEvent(self, event: QContextMenuEvent) -> None:
         """Offer to enlarge the graph. The large one can be copied and saved."""

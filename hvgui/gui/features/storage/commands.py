@@ -7,10 +7,9 @@ from functools import partial
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import DetachedDisk
 from hvgui.cluster.values.ids import LunId, SanId, VolumeId
-from hvgui.gui.commands.command import LUN, SAN, STORAGE_MENU, Command, MenuEntry
+from hvgui.gui.commands.command import LUN, SAN, STORAGE_MENU, Command
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.opens import opens
-from hvgui.gui.commands.request_commands import entry
 from hvgui.gui.model.labels.releases import is_of_2008
 from hvgui.gui.model.objects import Kind, Ref, record_of
 from hvgui.gui.style.translate import tr
@@ -28,7 +27,6 @@ from hvgui.requests.storage.sans import (
 from hvgui.requests.storage.shared_volumes import (
     AddFileShare,
     EnableSharedVolumes,
-    MoveCoordinator,
     RemoveSharedVolume,
     VolumeRequest,
 )
@@ -62,18 +60,22 @@ def _one_to_extend(context: CommandContext) -> Ref | None:
     return refs[0] if len(refs) == 1 else None
 
 
-def _volume_nodes(context: CommandContext) -> tuple[MenuEntry, ...]:
+def _one_volume(context: CommandContext) -> VolumeId | None:
     volumes = _numbers(VOLUME, context)
-    now = context.cluster.volumes[VolumeId(volumes[0])].coordinator
-    return tuple(
-        entry(
-            context,
-            node.name,
-            [MoveCoordinator(VolumeId(volume), node.id) for volume in volumes],
-            checked=node.id == now or None,
-        )
-        for node in context.cluster.nodes.values()
-    )
+    if len(volumes) != 1 or volumes[0] not in context.cluster.volumes:
+        return None
+    return VolumeId(volumes[0])
+
+
+def _nothing_to_move(context: CommandContext) -> str:
+    volume = _one_volume(context)
+    if volume is None:
+        return tr("Select one volume.")
+    if not context.cluster.vms_on_volume(volume):
+        return tr("No virtual machine is stored on {volume}.", volume=context.cluster.volumes[volume].name)
+    if len(context.cluster.volumes) == 1:
+        return tr("This cluster has no other volume. Add one first.")
+    return ""
 
 
 def _numbers(kinds: frozenset[Kind], context: CommandContext) -> tuple[int, ...]:
@@ -131,7 +133,7 @@ COMMANDS = (
         "stack-2",
         run=opens("features.storage.dialogs:add_storage"),
         reason=_not_to_add,
-        explanation="Adds LUNs from available storage to Cluster Shared Volumes.",
+        explanation="Adds a Cluster Shared Volume, on available storage or on a new LUN.",
     ),
     Command(
         "volume.extend",
@@ -144,13 +146,16 @@ COMMANDS = (
         explanation="Makes a volume or a LUN larger while it's in use.",
     ),
     Command(
-        "volume.move",
-        "Move coordinator",
+        "volume.move-off",
+        "Move VMs off...",
         STORAGE_MENU,
         VOLUME,
-        "arrow-move-right",
-        choices=_volume_nodes,
-        explanation="Makes another node the coordinator. Disk access pauses for about a second.",
+        "transfer",
+        run=opens("features.storage.volume.move_off:move_vms_off", _one_volume),
+        reason=_nothing_to_move,
+        needs=lambda release: release.storage_migrations_per_node > 0,
+        explanation="Proposes storage migrations that free space on the volume, with a forecast.",
+        followed=True,
     ),
     Command(
         "volume.remove",

@@ -22,11 +22,12 @@ from hvgui.gui.widgets.forms.fields import check_box, choice, options, quantity,
 from hvgui.gui.widgets.forms.form_page import multiple_objects_note
 from hvgui.gui.widgets.forms.lists import ListedRow, row_checks
 from hvgui.gui.widgets.forms.quantity_field import SIZE
-from hvgui.gui.widgets.forms.request_page import RequestPage, changes
+from hvgui.gui.widgets.forms.request_page import RequestPage, Requests, changes
 from hvgui.gui.widgets.message_banner import MessageBanner
 from hvgui.requests.core.problems import Problem, blockers
 from hvgui.requests.core.request import Request
 from hvgui.requests.storage.shared_volumes import (
+    MAX_LUN_BYTES,
     AddSharedVolume,
     BringVolumeOnline,
     CreateLun,
@@ -38,8 +39,10 @@ from hvgui.requests.storage.shared_volumes import (
     TurnOnMaintenance,
     TurnOnRedirectedAccess,
     VolumeRequest,
+    next_lun_id,
 )
 
+_NEW_LUN_BYTES = 500 * GIB
 _STATES = {
     VolumeState.DIRECT: ("&Direct access", "Each node uses its own storage path."),
     VolumeState.REDIRECTED: ("&Redirected access", "Nodes access the volume through the coordinator."),
@@ -92,8 +95,13 @@ def enable_shared_volumes(context: CommandContext) -> RequestPage:
 
 
 def add_storage(context: CommandContext) -> RequestPage:
-    """Return the dialog that lists the cluster's LUNs. Those that can't be added come last, with the reason."""
+    """Return the dialog that lists the cluster's LUNs. Those that can't be added come last, with the reason.
+
+    Without available storage, it creates a LUN too.
+    """
     cluster = context.cluster
+    if _sans(cluster) and all(AddSharedVolume(lun).refusals(cluster) for lun in cluster.luns):
+        return _add_storage_on_new_lun(context)
     found = [
         (lun, AddSharedVolume(lun.id).check(cluster))
         for lun in sorted(cluster.luns.values(), key=lambda one: name_key(one.name))
@@ -133,6 +141,27 @@ def add_storage(context: CommandContext) -> RequestPage:
     return page
 
 
+def _add_storage_on_new_lun(context: CommandContext) -> RequestPage:
+    # As large as the largest volume, so that it can relieve any of them.
+    size_bytes = max((volume.size_bytes for volume in context.cluster.volumes.values()), default=_NEW_LUN_BYTES)
+    fields, creation = _lun_fields(context, size_bytes)
+    about = tr(
+        "There is no available storage, so a new LUN is created. All nodes will access it as a folder below "
+        "C:\\ClusterStorage. On a real cluster, create the LUN with the management tools of the SAN."
+    )
+    title = tr("Add storage")
+    return _NewStoragePage(context, title, fields, creation, name="add storage", verb=title, about=about)
+
+
+class _NewStoragePage(RequestPage):
+    """Only checks the creation of the LUN, because the request that adds it can't be checked before it exists."""
+
+    def pressed(self) -> bool:
+        addition = AddSharedVolume(next_lun_id(self.context.cluster))
+        self.context.submit((*self.requests(), addition), starts_clock=True)
+        return True
+
+
 def _row(lun: Lun, problems: tuple[Problem, ...]) -> ListedRow:
     """Return a row. If the disk can't be added, its tooltip also says what to do."""
     hindered = blockers(problems)
@@ -167,17 +196,12 @@ def volume_settings(volumes: tuple[VolumeId, ...], context: CommandContext) -> R
 
 def new_lun(context: CommandContext) -> RequestPage:
     """Return the dialog for the selected storage system. The LUN is presented to all nodes as available storage."""
-    cluster = context.cluster
-    sans = {one.id: one.name for one in cluster.sans.values() if not cluster.pool.is_san(one.id)}
-    selected = next((SanId(ref.number) for ref in context.chosen(frozenset({Kind.SAN}))), next(iter(sans)))
-    san = choice("lun san", tr("Storage system"), selected, sans)
-    name = text("lun name", tr("Name"), _free_name(cluster))
-    capacity = quantity("lun size", tr("Capacity"), 500 * GIB, SIZE)
+    fields, creation = _lun_fields(context, _NEW_LUN_BYTES)
     return RequestPage(
         context,
         tr("New LUN"),
-        (name, san, capacity),
-        lambda: (CreateLun(san.value, name.value, int(capacity.value)),),
+        fields,
+        creation,
         name="new lun",
         verb=tr("Create"),
         about=tr(
@@ -185,6 +209,22 @@ def new_lun(context: CommandContext) -> RequestPage:
             "of the SAN."
         ),
     )
+
+
+def _sans(cluster: Cluster) -> dict[SanId, str]:
+    """Return the storage systems that can have LUNs, those that work first."""
+    sans = sorted(cluster.sans.values(), key=lambda san: not san.up)
+    return {san.id: san.name for san in sans if not cluster.pool.is_san(san.id)}
+
+
+def _lun_fields(context: CommandContext, size_bytes: int) -> tuple[tuple[QWidget, ...], Requests]:
+    """Return the fields for a new LUN, and the function that makes its request."""
+    sans = _sans(context.cluster)
+    selected = next((SanId(ref.number) for ref in context.chosen(frozenset({Kind.SAN}))), next(iter(sans)))
+    san = choice("lun san", tr("Storage system"), selected, sans)
+    name = text("lun name", tr("Name"), _free_name(context.cluster))
+    capacity = quantity("lun size", tr("Capacity"), min(size_bytes, MAX_LUN_BYTES), SIZE)
+    return (name, san, capacity), lambda: (CreateLun(san.value, name.value, int(capacity.value)),)
 
 
 def _free_name(cluster: Cluster) -> str:

@@ -56,6 +56,7 @@ TOPIC_OF_CODE = {
     "features.storage.disks": "disks",
     "features.storage.disks.expand_disk_dialog": "disks#Expand a disk",
     "features.storage.extend_dialog": f"{_STORAGE}#Extend a volume or a pool",
+    "features.storage.volume.move_off": f"{_STORAGE}#Relieve a full volume",
     "features.storage.pool": _POOL,
     "features.storage.vhd_dialogs": "disk-files",
     "features.vms": _VMS,

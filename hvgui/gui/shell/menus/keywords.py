@@ -65,8 +65,9 @@ KEYWORDS: dict[str, tuple[str, ...]] = {
     "network.lose-heartbeats": ("Stop heartbeat loss",),
     "volume.settings": (
         *("Turn on redirected access", "Turn off redirected access", "exclusive access", "End maintenance mode"),
-        *("Take this resource offline", "Bring this resource online"),
+        *("Take this resource offline", "Bring this resource online", "Move coordinator"),
     ),
+    "volume.move-off": ("full volume", "free space", "empty volume"),
     "csv.add": ("Add to Cluster Shared Volumes",),
     "lun.settings": ("Present to", "LUN masking", "Move this disk to another node"),
     "san.settings": ("Set latency", "Connect over", "iSCSI", "Turn off persistent reservations", "Site and rack"),

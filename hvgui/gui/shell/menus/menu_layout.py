@@ -126,7 +126,7 @@ CONTEXT_MENUS: dict[Kind, Layout] = {
     Kind.NODE: _NODE,
     Kind.CLUSTER: _CLUSTER,
     Kind.VOLUME: (
-        *("volume.extend", "volume.move", "file.import-vm", LINE),
+        *("volume.extend", "volume.move-off", "file.import-vm", LINE),
         *("lun.fail", "volume.remove", LINE, "volume.settings"),
     ),
     Kind.SERVICES: (*_NEW_VMS, "new-vm.from-template", LINE, "folder.new", "search.save", *_EXPORT),
@@ -191,7 +191,7 @@ MENU_BAR: dict[str, Layout] = {
     command.CLUSTER_MENU: _CLUSTER,
     command.NODE_MENU: (*_NODE, LINE, _submenu("Site or rack", "sitemap", *_PLACE)),
     command.STORAGE_MENU: (
-        *(*_NEW_STORAGE, "lun.create", LINE, "volume.move", "volume.remove", "volume.settings", LINE),
+        *(*_NEW_STORAGE, "lun.create", LINE, "volume.move-off", "volume.remove", "volume.settings", LINE),
         _submenu("Pool", "database", "pool.add-drives", *_DRIVE, LINE, "pool.settings"),
         _submenu("LUN", "disc", *_LUN[1:]),
         _submenu("Storage system", "database", *_SAN),

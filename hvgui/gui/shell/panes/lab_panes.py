@@ -60,6 +60,8 @@ class LabPanes(QObject):
     """See ObjectBand.way_chosen."""
     dropped = Signal(object, object)
     """Emitted with the VMs and the node that they were dropped on."""
+    dropped_on_volume = Signal(object, object)
+    """Emitted with the VMs and the Ref of the volume that they were dropped on."""
     said = Signal(str, str)
     """Emitted with a message for the window and its tone."""
     cancel_wanted = Signal(object)
@@ -174,6 +176,7 @@ class LabPanes(QObject):
         self.details.opened.connect(self.reveal)
         self.details.tab_wanted.connect(self.show_tab)
         self.details.what_if_wanted.connect(self._open_what_if)
+        self.details.command_wanted.connect(self._give_by_id)
         self.details.health.command_wanted.connect(self._give_by_id)
         self.details.overview.next_steps.command_wanted.connect(self._give_by_id)
         self.inventory.line.textChanged.connect(self.details.overview.show_filter)
@@ -187,6 +190,8 @@ class LabPanes(QObject):
         self.events.opened.connect(self.reveal)
         self._connect_events(self.event_area)
         self.details.event_area_built.connect(self._connect_events)
+        self.model.dropped_on_volume.connect(self.dropped_on_volume)
+        self.details.overview.cards.dropped_on_volume.connect(self.dropped_on_volume)
         self.model.vms_dropped.connect(self.dropped)
         self.details.overview.cards.migration_wanted.connect(self.dropped)
         for view in (self.inventory.tree, self.details, self.tasks):

@@ -442,6 +442,7 @@ BUTTONS: dict[Kind, tuple[HeaderButton, ...]] = {
     ),
     Kind.VOLUME: (
         _button("volume.extend", "Extend"),
+        _button("volume.move-off", "Move VMs off"),
         _button("volume.settings", "Settings", goes_last=True),
     ),
     Kind.NETWORKS: (

@@ -1,4 +1,4 @@
-"""The tree at the left: paints its rows, and lets VMs be dragged onto nodes and folders.
+"""The tree at the left: paints its rows, and lets VMs be dragged onto nodes, volumes and folders.
 
 A row is a single cell, so that long names can use the space that the state doesn't need.
 """

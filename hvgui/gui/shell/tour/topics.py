@@ -80,6 +80,21 @@ def _shared_volumes(cluster: Cluster) -> Ref:
     return Ref(Kind.VOLUMES if cluster.has_shared_volumes else Kind.STORAGE)
 
 
+def _storage_of_file_server(cluster: Cluster) -> Ref:
+    for disk in needs.vm_named(cluster, "FS01").disks:
+        if disk.volume is not None:
+            return Ref(Kind.VOLUME, disk.volume)
+        if disk.lun is not None:
+            return Ref(Kind.LUN, disk.lun)
+    return Ref(Kind.STORAGE)
+
+
+def _newest_volume(cluster: Cluster) -> Ref:
+    if not cluster.volumes:
+        return _shared_volumes(cluster)
+    return Ref(Kind.VOLUME, max(cluster.volumes))
+
+
 def _running(name: str) -> tuple[Need, ...]:
     return (needs.nodes_up, needs.running(name))
 
@@ -321,6 +336,15 @@ TOPICS = (
                 (*_FS01_READY, needs.no_physical_disk),
                 command="cluster.compare#csv",
             ),
+            TourStep(
+                "Migrate FS01 at 10×, and watch its LUN",
+                _storage_of_file_server,
+                _FS01_READY,
+                tab="volume",
+                request=lambda cluster: needs.to_other_node(cluster, "FS01"),
+                done_by=_LIVE,
+                speed=10.0,
+            ),
         ),
     ),
     TourTopic(
@@ -343,6 +367,7 @@ TOPICS = (
                 command="csv.add",
                 done_by=AddSharedVolume,
             ),
+            TourStep("Show how both nodes reach it", _newest_volume, tab="volume"),
         ),
         notes.shared_volumes,
     ),

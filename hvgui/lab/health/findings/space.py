@@ -11,10 +11,10 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.snapshots import CheckpointPurpose, Snapshot, deleted, files, grown_bytes, shown
-from hvgui.cluster.records.storage import DiskKind, Volume, VolumeState
+from hvgui.cluster.records.snapshots import CheckpointPurpose, Snapshot, deleted, grown_bytes, shown
+from hvgui.cluster.records.storage import DiskKind, Volume
 from hvgui.cluster.records.tasks import TaskKind
-from hvgui.cluster.records.vms import VirtualMachine, memory_file_bytes, memory_file_volume
+from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.releases.profiles import in_terms_of
 from hvgui.cluster.results.capacity import CapacityQuestion, CapacityResource
 from hvgui.cluster.results.rating import Rating
@@ -37,15 +37,19 @@ from hvgui.lab.health.parts import (
     count_of,
     key_of,
     of_vm,
+    of_vms,
     of_volume,
     offered,
     some_vms,
 )
+from hvgui.requests.checks.storage_checks import without_room
 from hvgui.requests.core.request import Request
 from hvgui.requests.health.report import HealthFinding, HealthFix, HealthObject, Urgency
+from hvgui.requests.migration.moving_off import ROOMY, propose_moves, spare_bytes_by_volume, stored_bytes
 from hvgui.requests.migration.storage_migration import MoveStorage
 from hvgui.requests.storage.extend_volume import ExtendVolume
 from hvgui.requests.verdicts.storage_statements import fullness
+from hvgui.requests.vms.lifecycle import ResumeVm
 from hvgui.requests.vms.snapshots import DeleteSnapshot, MergeSnapshots, merging_of, why_pending
 
 OLD_DAYS, LARGE_BYTES = 7, 100 * GIB
@@ -56,8 +60,6 @@ _BACKUP_NAME = re.compile("backup|recovery", re.IGNORECASE)
 RISE_WARNING_DAYS, RISE_DAYS = 180, 730
 """A rise that hasn't ended is a warning, or a note, if it would use up what is left in so many days."""
 _FIND_CAUSE = "Find out what is growing there, such as a checkpoint, a log or a copy job."
-_ROOMY = NEARLY_FULL - 0.02
-"""How full a fix leaves a volume at most."""
 _MAX_MOVES = 30
 
 
@@ -92,10 +94,12 @@ def space_findings(evidence: HealthEvidence) -> Iterator[HealthFinding]:
         vm for vm in cluster.vms.values() if vm.snapshots and vm.can_run and not vm.protection.is_fragile
     ]
     olds = [old for vm in with_checkpoints if (old := _old_checkpoints(evidence, vm))]
+    paused = [vm for vm in cluster.vms.values() if vm.lacks_room]
     for volume in cluster.volumes.values():
         evidence.pause()
         if found := _full_volume(cluster, volume, [old for old in olds if old.volume == volume.id]):
             yield found
+        yield from _left_paused(cluster, volume, paused)
     yield from (_old_checkpoint(cluster, old) for old in olds)
     told = {old.vm.id for old in olds}
     for vm in with_checkpoints:
@@ -105,9 +109,9 @@ def space_findings(evidence: HealthEvidence) -> Iterator[HealthFinding]:
 
 def roomiest_volume(cluster: Cluster, vm: VirtualMachine) -> Volume | None:
     """Return the volume with the most room for a VM's files, if they don't make it nearly full."""
-    room = _room(cluster)
+    room = spare_bytes_by_volume(cluster)
     best = max(room, key=room.__getitem__, default=None)
-    return cluster.volumes[best] if best is not None and room[best] >= _stored_bytes(cluster, vm) else None
+    return cluster.volumes[best] if best is not None and room[best] >= stored_bytes(cluster, vm) else None
 
 
 def _full_volume(cluster: Cluster, volume: Volume, olds: Sequence[_Old]) -> HealthFinding | None:
@@ -164,6 +168,25 @@ def _full_volume(cluster: Cluster, volume: Volume, olds: Sequence[_Old]) -> Heal
     )
 
 
+def _left_paused(cluster: Cluster, volume: Volume, paused: Sequence[VirtualMachine]) -> Iterator[HealthFinding]:
+    """Yield the finding on VMs that a full volume has paused. They don't resume by themselves once it has room."""
+    stored_here = (vm for vm in paused if any(disk.volume == volume.id for disk in vm.disks))
+    vms = [vm.id for vm in stored_here if not without_room(cluster, vm)]
+    if not vms:
+        return
+    names = some_vms(cluster, vms)
+    yield HealthFinding(
+        key_of("left-paused", volume.name),
+        CRITICAL,
+        f"{names} {plural(len(vms), 'is', 'are')} still paused for lack of space",
+        f"{volume.name} has room now, but a VM doesn't resume by itself.",
+        (*of_vms(cluster, vms), of_volume(volume)),
+        offered(cluster, "Resume", f"Resume {names}.", [ResumeVm(vm) for vm in vms]),
+        Urgency.NOW,
+        len(vms),
+    )
+
+
 def _gain_text(rise: UseRise) -> str:
     return f"has grown by {format_bytes(rise.per_day * rise.days)} in {rise.days:,.0f} days"
 
@@ -200,7 +223,7 @@ def _free_space(cluster: Cluster, volume: Volume, olds: Sequence[_Old], growth_b
         return _by_hand(volume)
     olds = [old for old in olds if _merges_now(cluster, old)]
     free_bytes = volume.size_bytes - volume.used_bytes
-    wanted_bytes = max(round((1 - _ROOMY) * volume.size_bytes), growth_bytes) - sum(old.freed_bytes for old in olds)
+    wanted_bytes = max(round((1 - ROOMY) * volume.size_bytes), growth_bytes) - sum(old.freed_bytes for old in olds)
     lacking_bytes = max(wanted_bytes, _merge_room_bytes(olds)) - free_bytes
     moves = _moves_away(cluster, volume, lacking_bytes, {old.vm.id for old in olds})
     if moves is None or not (moves or olds):
@@ -266,46 +289,16 @@ def _move_text(cluster: Cluster, moves: Sequence[MoveStorage]) -> str:
     return f"Move the storage of {some_vms(cluster, [move.vm for move in moves])} to {where}"
 
 
-def _room(cluster: Cluster) -> dict[VolumeId, int]:
-    """Return what each volume can take before it would be a finding itself."""
-    room = {}
-    for volume in cluster.volumes.values():
-        if volume.state is VolumeState.DIRECT and cluster.luns[volume.lun].up:
-            growth = volume_trend(cluster.readings, volume.name)
-            growth_bytes = growth.gain(WARNING_DAYS + 1) if growth else 0.0
-            kept_bytes = round(max((1 - _ROOMY) * volume.size_bytes, growth_bytes))
-            room[volume.id] = room_bytes(cluster, volume) - kept_bytes
-    return room
-
-
-def _stored_bytes(cluster: Cluster, vm: VirtualMachine, volume: VolumeId | None = None) -> int:
-    """Return the size of a VM's files, or of those on one volume."""
-    disks = (disk for disk in files(vm.snapshots, vm.disks).values() if volume in (None, disk.volume))
-    memory_bytes = memory_file_bytes(cluster.profile, vm) if volume in (None, memory_file_volume(vm)) else 0
-    return sum(disk.file_bytes for disk in disks) + memory_bytes
-
-
 def _moves_away(
     cluster: Cluster, volume: Volume, lacking_bytes: int, staying: Collection[VmId]
 ) -> list[MoveStorage] | None:
     """Return few and small moves that free so much on a volume. None: the other volumes can't take that."""
     if lacking_bytes <= 0:
         return []
-    room = {other: free for other, free in _room(cluster).items() if other != volume.id}
-    there = (cluster.vms[vm] for vm in cluster.vms_on_volume(volume.id) if vm not in staying)
-    sizes = {vm.id: _stored_bytes(cluster, vm, volume.id) for vm in there if not vm.protection.is_fragile}
-    largest_first = sorted(filter(sizes.__getitem__, sizes), key=lambda vm: -sizes[vm])
-    moves: list[MoveStorage] = []
-    while lacking_bytes > 0 and largest_first and room and len(moves) < _MAX_MOVES:
-        enough = [vm for vm in largest_first if sizes[vm] >= lacking_bytes]
-        vm, target = enough[-1] if enough else largest_first[0], max(room, key=room.__getitem__)
-        largest_first.remove(vm)
-        move, whole_bytes = MoveStorage(vm, target), _stored_bytes(cluster, cluster.vms[vm])
-        if whole_bytes <= room[target] and not move.refusals(cluster):
-            moves.append(move)
-            room[target] -= whole_bytes
-            lacking_bytes -= sizes[vm]
-    return moves if lacking_bytes <= 0 else None
+    proposal = propose_moves(cluster, volume.id, lacking_bytes, _MAX_MOVES, staying)
+    if proposal.lacking_bytes:
+        return None
+    return proposal.moves
 
 
 # Checkpoints

@@ -1,0 +1,83 @@
+"""A small graph on a card: a title, the latest value, and a line. It's painted without pyqtgraph."""
+
+from __future__ import annotations
+
+import math
+from itertools import groupby
+
+from PySide6.QtCore import QPointF, QRectF, Qt
+from PySide6.QtGui import QColor, QKeyEvent, QPainter, QPaintEvent, QPen, QPolygonF
+from PySide6.QtWidgets import QAbstractButton, QSizePolicy, QWidget
+
+from hvgui.gui.cards.card_style import LEFT, RIGHT, CardStyle, box, faded, text_width, write
+from hvgui.gui.style.theme import colors
+from hvgui.gui.style.translate import tr
+
+
+class GraphCard(QAbstractButton):
+    """A click or Enter leads to a larger graph."""
+
+    def __init__(self, parent: QWidget) -> None:
+        super().__init__(parent)
+        self.title = self.figure = ""
+        self.when_empty = tr("No data yet")
+        self._points: list[tuple[float, float]] = []
+        self._tone = "accent"
+        self.setSizePolicy(QSizePolicy.Policy.Expanding, QSizePolicy.Policy.Expanding)
+        self.setFocusPolicy(Qt.FocusPolicy.TabFocus)
+        self.setCursor(Qt.CursorShape.PointingHandCursor)
+
+    def show_graph(self, title: str, figure: str, points: list[tuple[float, float]], tone: str = "accent") -> None:
+        """Show other values. Points are shares of the width and the height. A height of NaN interrupts the line."""
+        if (title, figure, points, tone) != (self.title, self.figure, self._points, self._tone):
+            self.title, self.figure, self._points, self._tone = title, figure, points, tone
+            self.setAccessibleName(f"{title}: {figure}")
+            self.update()
+
+    def line_color(self, inks: CardStyle) -> QColor:
+        """Return the color of the line."""
+        return inks.tone(self._tone)
+
+    def short_title(self) -> str:
+        """Return the title for a card that is too narrow for all of it."""
+        return self.title
+
+    def paintEvent(self, event: QPaintEvent) -> None:
+        inks, whole = CardStyle(colors(), self.font()), QRectF(self.rect())
+        row = QRectF(10, 6, whole.width() - 20, inks.line)
+        title_area = row.adjusted(0, 0, -text_width(inks.bold, self.figure) - 6, 0)
+        line_area = QRectF(row.left(), row.bottom() + 4, row.width(), whole.height() - row.bottom() - 12)
+        title = self.title
+        if text_width(inks.small, title) > title_area.width():
+            title = self.short_title()
+        with QPainter(self) as painter:
+            painter.setRenderHint(QPainter.RenderHint.Antialiasing)
+            box(painter, whole, 6, inks.card, inks.border)
+            if self.hasFocus():
+                box(painter, whole, 6, None, inks.accent, 2)
+            write(painter, row, self.figure, inks.bold, inks.text, RIGHT)
+            write(painter, title_area, title, inks.small, inks.muted, LEFT)
+            if len(self._points) > 1:
+                self._paint_line(painter, line_area, self.line_color(inks))
+            else:
+                write(painter, line_area, self.when_empty, inks.small, inks.muted, LEFT)
+
+    def _paint_line(self, painter: QPainter, area: QRectF, color: QColor) -> None:
+        left, bottom, width, height = area.left(), area.bottom(), area.width(), area.height()
+        for is_gap, piece in groupby(self._points, lambda point: math.isnan(point[1])):
+            if is_gap:
+                continue
+            line = [QPointF(left + x * width, bottom - y * height) for x, y in piece]
+            feet = QPointF(line[-1].x(), bottom), QPointF(line[0].x(), bottom)
+            painter.setPen(Qt.PenStyle.NoPen)
+            painter.setBrush(faded(color, 0.16))
+            painter.drawPolygon(QPolygonF([*line, *feet]))
+            painter.setPen(QPen(color, 1.5, Qt.PenStyle.SolidLine, Qt.PenCapStyle.RoundCap, Qt.PenJoinStyle.RoundJoin))
+            painter.drawPolyline(QPolygonF(line))
+
+    def keyPressEvent(self, event: QKeyEvent) -> None:
+        """Let Enter do the same as a click."""
+        if event.key() in (Qt.Key.Key_Return, Qt.Key.Key_Enter):
+            self.click()
+        else:
+            super().keyPressEvent(event)

@@ -1,0 +1,115 @@
+"""Draws the VMs that keep a volume busy, each with a bar and its figures."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Callable
+from typing import NamedTuple
+
+from PySide6.QtCore import QRectF, QSize
+from PySide6.QtGui import QPainter
+from PySide6.QtWidgets import QSizePolicy, QWidget
+
+from hvgui.cluster.values.units import format_rate, format_seconds
+from hvgui.gui.cards.card_style import CENTER, LEFT, RIGHT, box, faded, text_width, write
+from hvgui.gui.features.storage.volume.traffic import BUSIEST, BusyRow
+from hvgui.gui.model.objects import vm_ref
+from hvgui.gui.space.spot_picture import PictureSpot, SpotPicture
+from hvgui.gui.style.translate import tr
+
+_BAR_HEIGHT, _MIN_BAR_WIDTH = 6, 24
+
+
+class _FigureColumn(NamedTuple):
+    title: str
+    value: Callable[[BusyRow], float]
+    words: Callable[[float], str]
+
+    def text(self, row: BusyRow) -> str:
+        if math.isnan(self.value(row)):
+            return ""
+        return self.words(self.value(row))
+
+
+_LATENCY = _FigureColumn("Latency", lambda row: row.latency_seconds, format_seconds)
+_COLUMNS = (
+    _FigureColumn("IOPS", lambda row: row.iops, "{:,.0f}".format),
+    _FigureColumn("Traffic", lambda row: row.bytes_per_second, format_rate),
+    _LATENCY,
+)
+
+
+class BusyList(SpotPicture):
+    """A column without any measurement is left out."""
+
+    def __init__(self, parent: QWidget) -> None:
+        super().__init__("busy list", tr("Who keeps it busy"), parent)
+        self.setSizePolicy(QSizePolicy.Policy.Expanding, QSizePolicy.Policy.Expanding)
+        self.rows: tuple[BusyRow, ...] = ()
+        self.when_empty = ""
+
+    def show_rows(self, rows: tuple[BusyRow, ...], when_empty: str) -> None:
+        """Draw these rows, or else the text."""
+        self.rows = rows
+        self.when_empty = when_empty
+        self.show_change()
+
+    def minimumSizeHint(self) -> QSize:
+        return QSize(260, (BUSIEST + 2) * (self.inks.line + 3))
+
+    def _row_rect(self, number: int) -> QRectF:
+        heading_height = self.inks.line + 4
+        height = min((self.height() - heading_height) // (BUSIEST + 1), 3 * self.inks.line)
+        return QRectF(0, heading_height + number * height, self.width(), height)
+
+    def spots(self) -> list[PictureSpot]:
+        if not self.rows:
+            return [PictureSpot(QRectF(self.rect()), self.when_empty)]
+        spots = []
+        for number, row in enumerate(self.rows):
+            figures = ", ".join(f"{tr(column.title)} {column.text(row)}" for column in _COLUMNS if column.text(row))
+            spot = PictureSpot(self._row_rect(number), f"{row.name}: {figures}.")
+            if row.vm is not None:
+                spot = spot._replace(ref=vm_ref(row.vm))
+            spots.append(spot)
+        return spots
+
+    def paint(self, painter: QPainter) -> None:
+        inks = self.inks
+        if not self.rows:
+            write(painter, QRectF(self.rect()), self.when_empty, inks.body, inks.muted, CENTER)
+            return
+        right = float(self.width())
+        column_width = text_width(inks.body, "88.8 MB/s") + 18
+        for column in reversed(_COLUMNS):
+            if any(map(column.text, self.rows)):
+                right -= column_width
+                self._paint_column(painter, column, right, column_width)
+        name_width = min(right, max(text_width(inks.body, row.name) for row in self.rows) + 16)
+        for number, row in enumerate(self.rows):
+            rect = self._row_rect(number)
+            painter.fillRect(QRectF(0, rect.top(), rect.width(), 1), inks.border)
+            rect.setWidth(name_width)
+            if row.vm is None:
+                write(painter, rect, row.name, inks.body, inks.muted, LEFT)
+                continue
+            write(painter, rect, row.name, inks.body, inks.accent, LEFT)
+            bar = QRectF(name_width, rect.center().y() - _BAR_HEIGHT / 2, right - name_width, _BAR_HEIGHT)
+            if bar.width() >= _MIN_BAR_WIDTH:
+                self._paint_bar(painter, bar, row)
+
+    def _paint_column(self, painter: QPainter, column: _FigureColumn, left: float, width: float) -> None:
+        inks = self.inks
+        write(painter, QRectF(left, 0, width, inks.line), tr(column.title), inks.small, inks.muted, RIGHT)
+        for number, row in enumerate(self.rows):
+            rect = self._row_rect(number)
+            color = inks.text
+            if column is _LATENCY and row.is_redirected:
+                color = inks.tone("warning")
+            write(painter, QRectF(left, rect.top(), width, rect.height()), column.text(row), inks.body, color, RIGHT)
+
+    def _paint_bar(self, painter: QPainter, bar: QRectF, row: BusyRow) -> None:
+        highest_iops = max(other.iops for other in self.rows if other.vm is not None)
+        box(painter, bar, _BAR_HEIGHT / 2, faded(self.inks.muted, 0.25))
+        bar.setWidth(bar.width() * row.iops / max(1.0, highest_iops))
+        box(painter, bar, _BAR_HEIGHT / 2, self.inks.accent)

@@ -1,0 +1,146 @@
+"""The small real-time graphs of a volume or LUN. One whose quantity wasn't measured is left out."""
+
+from __future__ import annotations
+
+from typing import NamedTuple
+
+import numpy as np
+from PySide6.QtCore import Signal
+from PySide6.QtWidgets import QWidget
+
+from hvgui.cluster.records.storage import Volume
+from hvgui.cluster.rules.past_use import past_use_of
+from hvgui.cluster.rules.volume_facts import is_speed_known, is_use_known
+from hvgui.cluster.values.ids import LunId
+from hvgui.cluster.values.units import format_bytes
+from hvgui.gui.cards.graph_card import GraphCard
+from hvgui.gui.features.storage.volume.traffic import StorageTraffic
+from hvgui.gui.graphs.axes import Quantity
+from hvgui.gui.graphs.history import history_of
+from hvgui.gui.graphs.ring_buffers import GAP_SECONDS, Series, gap_moments, with_breaks
+from hvgui.gui.model.bridge import Bridge
+from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.controls import hbox
+
+_MIN_SECONDS, _MAX_SECONDS = 10.0, 110.0
+"""A large cluster keeps each second for two minutes."""
+_PAST_DAYS = 90
+
+
+class _GraphSource(NamedTuple):
+    title: str
+    column: str
+    quantity: Quantity
+    tone: str = "accent"
+
+
+_OF_VOLUME = (
+    _GraphSource("Operations", "volume_iops", Quantity.OPERATIONS),
+    _GraphSource("Latency", "volume_latency_seconds", Quantity.LATENCY),
+    _GraphSource("Redirected", "volume_redirected_bytes_per_second", Quantity.RATE, "warning"),
+)
+_OF_FOLLOWED_VOLUME = (_OF_VOLUME[0], _GraphSource("Traffic", "volume_direct_bytes_per_second", Quantity.RATE))
+_OF_LUN = (
+    _GraphSource("Operations", "lun_iops", Quantity.OPERATIONS),
+    _GraphSource("Latency", "lun_latency_seconds", Quantity.LATENCY),
+    _GraphSource("Traffic", "lun_bytes_per_second", Quantity.RATE),
+)
+
+
+class VolumeGraphs(QWidget):
+    """The used space, and up to three graphs of the load."""
+
+    clicked = Signal()
+
+    def __init__(self, bridge: Bridge, parent: QWidget) -> None:
+        super().__init__(parent)
+        self._bridge = bridge
+        self._history = history_of(bridge)
+        self.cards = [GraphCard(self) for _ in range(4)]
+        for card in self.cards:
+            card.setToolTip(tr("Opens the Graphs tab."))
+            card.clicked.connect(self.clicked)
+        self.setLayout(hbox(*((card, 1) for card in self.cards), margins=0, spacing=10))
+
+    def show_storage(self, volume: Volume | None, lun: LunId, traffic: StorageTraffic) -> None:
+        """Draw the last minutes of a volume, or else of a LUN."""
+        use_card, *load_cards = self.cards
+        shown = []
+        row: int = lun
+        if volume is not None:
+            row = volume.id
+            if is_use_known(self._bridge.cluster, volume):
+                self._show_use(use_card, volume)
+                shown.append(use_card)
+        for card, source in zip(load_cards, self._sources(volume, lun, traffic), strict=False):
+            times, values = self._recent(source.column, row)
+            if len(times) or self._bridge.following is None:
+                self._show_load(card, source, times, values)
+                shown.append(card)
+        for card in self.cards:
+            card.setVisible(card in shown)
+        self.setVisible(bool(shown))
+
+    def _sources(self, volume: Volume | None, lun: LunId, traffic: StorageTraffic) -> list[_GraphSource]:
+        is_followed = self._bridge.following is not None
+        if volume is None:
+            sources = list(_OF_LUN)
+        elif is_followed:
+            sources = list(_OF_FOLLOWED_VOLUME)
+        else:
+            sources = list(_OF_VOLUME)
+        if not is_speed_known(self._bridge.cluster, lun):
+            sources = [source for source in sources if source.quantity is not Quantity.LATENCY]
+        if is_followed or not traffic.unmeasured_count:
+            return sources
+        if not traffic.rows:
+            return []
+        return [source._replace(title=tr("{graph}, partly assumed", graph=source.title)) for source in sources]
+
+    def _recent(self, column: str, row: int) -> tuple[Series, Series]:
+        since_seconds = self._history.now_seconds - _MAX_SECONDS
+        times, values = self._history.line_of(column, row, since_seconds)
+        is_recent = times >= since_seconds
+        times, values = times[is_recent], values[is_recent]
+        if self._bridge.following is None or not len(times):
+            return times, values
+        if self._history.now_seconds - times[-1] > 4 * GAP_SECONDS:
+            times, values = np.append(times, self._history.now_seconds), np.append(values, np.nan)
+        return with_breaks(times, values, gap_moments(times))
+
+    def _show_use(self, card: GraphCard, volume: Volume) -> None:
+        figure = format_bytes(volume.used_bytes)
+        days = past_use_of(self._bridge.cluster, volume).days
+        past = [(day.toordinal(), used) for day, used in days if (days[-1][0] - day).days <= _PAST_DAYS]
+        if len(past) > 1 and past[-1][0] - past[0][0] > 1:
+            span_days = past[-1][0] - past[0][0]
+            day_numbers, used_bytes = np.array([*past, (past[-1][0], volume.used_bytes)], dtype=float).T
+            points = _points(day_numbers, used_bytes, span_days, volume.size_bytes)
+            card.show_graph(tr("Used, last {days} days", days=span_days), figure, points)
+            return
+        # The samples don't have the size, without which the past use of an extended volume isn't known.
+        times, free_bytes = self._recent("volume_free_bytes", volume.id)
+        figure = format_bytes(max(0, volume.size_bytes - volume.used_bytes))
+        card.show_graph(tr("Free space"), figure, _points(times, free_bytes, _MIN_SECONDS, volume.size_bytes))
+
+    def _show_load(self, card: GraphCard, source: _GraphSource, times: Series, values: Series) -> None:
+        if source.quantity is Quantity.LATENCY:
+            # 0 stands for storage that no node can access.
+            values = np.where(values > 0.0, values, np.nan)
+        figure = "–"
+        if len(values) and not np.isnan(values[-1]):
+            figure = source.quantity.words(float(values[-1]))
+        top = 1.4 * float(np.fmax.reduce(values, initial=0.0))
+        tone = source.tone
+        if not top:
+            tone = "muted"
+        card.show_graph(tr(source.title), figure, _points(times, values, _MIN_SECONDS, top), tone)
+
+
+def _points(times: Series, values: Series, min_span: float, top: float) -> list[tuple[float, float]]:
+    """Return a line as shares of a card's width and height."""
+    if not len(times):
+        return []
+    across = 1.0 - (times[-1] - times) / max(min_span, times[-1] - times[0])
+    heights = np.minimum(1.0, values / max(top, 1e-9))
+    return list(zip(across.tolist(), heights.tolist(), strict=True))

@@ -1,0 +1,248 @@
+"""The Summary tab of a volume or LUN. It arranges the pictures, and keeps them up to date while it is visible."""
+
+from __future__ import annotations
+
+from functools import partial
+
+from PySide6.QtCore import QPoint, QTimer, Signal
+from PySide6.QtGui import QHideEvent, QPainter, QPaintEvent, QShowEvent
+from PySide6.QtWidgets import QFrame, QScrollArea, QSizePolicy, QWidget
+
+from hvgui.cluster.records.storage import Lun, Volume
+from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.rules.volume_space import StoragePlace, rating_of_share
+from hvgui.cluster.values.ids import LunId
+from hvgui.cluster.values.units import format_percent
+from hvgui.gui.cards.panels import Panel, ToneIcon, page_color
+from hvgui.gui.commands.context import CommandContext
+from hvgui.gui.features.storage.volume.busy_list import BusyList
+from hvgui.gui.features.storage.volume.graphs import VolumeGraphs
+from hvgui.gui.features.storage.volume.traffic import StorageTraffic, TrafficMeter
+from hvgui.gui.features.storage.volume.verdict import volume_verdict
+from hvgui.gui.graphs.history import history_of
+from hvgui.gui.model.cluster_view import ClusterView
+from hvgui.gui.model.labels.states import part_of
+from hvgui.gui.model.objects import Kind, Ref, exists
+from hvgui.gui.space.reach import lun_reach, volume_reach
+from hvgui.gui.space.reach_picture import ReachPicture
+from hvgui.gui.space.space_bar import SpaceBar
+from hvgui.gui.style.reduced_motion import wants_less_motion
+from hvgui.gui.style.translate import counted, tr
+from hvgui.gui.tables.stored_files import storage_place_at
+from hvgui.gui.widgets.controls import Label, Part, WrappedLabel, hbox, spring, vbox
+from hvgui.gui.widgets.fix_question import fix_question
+from hvgui.gui.widgets.message_banner import MessageBanner
+from hvgui.requests.health.report import HealthFinding, HealthFix
+from hvgui.requests.migration.storage_migration import MoveStorage
+
+_GAP = 10
+_DOT_MS = 50
+_MIN_GRAPH_HEIGHT = 64
+
+
+class _PageGround(QWidget):
+    def paintEvent(self, event: QPaintEvent) -> None:
+        with QPainter(self) as painter:
+            painter.fillRect(event.rect(), page_color())
+
+
+class VolumeTab(QScrollArea):
+    """A LUN that has a volume on it shows that volume."""
+
+    chosen = Signal(object)
+    """Emitted with the objects that the next menu is about."""
+    opened = Signal(object)
+    menu_wanted = Signal(object)
+    finding_wanted = Signal(str)
+    """Emitted with the key of a finding of the Health tab."""
+    command_wanted = Signal(str)
+    """Emitted with the ID of a command for the volume."""
+
+    def __init__(self, context: CommandContext, cluster_view: ClusterView, parent: QWidget) -> None:
+        super().__init__(parent)
+        self.setObjectName("volume")
+        self.setAccessibleName(tr("Summary"))
+        self.setWidgetResizable(True)
+        self.setFrameShape(QFrame.Shape.NoFrame)
+        self._context = context
+        self._view = cluster_view
+        self._ref = Ref(Kind.CLUSTER)
+        self._place = StoragePlace()
+        self._meter = TrafficMeter(self._place, LunId(0))
+        self._health_basis: tuple[object, ...] | None = None
+        self._dots = QTimer(self)
+        self._dots.setObjectName("move dots")
+        self._dots.setInterval(_DOT_MS)
+        self._lay_out()
+        for picture in (self.space_bar, self.reach_picture, self.busy_list):
+            picture.setMouseTracking(True)
+            picture.opened.connect(self.opened)
+            picture.menu_wanted.connect(self._open_menu)
+            picture.spot_left.connect(self._choose_volume_again)
+        self._dots.timeout.connect(self.reach_picture.move_dots)
+        cluster_view.refreshed.connect(self.refresh)
+        cluster_view.health.changed.connect(self.refresh)
+        cluster_view.bridge.pace_changed.connect(self._animate)
+        history_of(cluster_view.bridge).past_came.connect(self.refresh)
+
+    def _lay_out(self) -> None:
+        page = _PageGround(self.viewport())
+        self.verdict = MessageBanner(page, "object band", "volume verdict")
+        self.verdict.setSizePolicy(QSizePolicy.Policy.Preferred, QSizePolicy.Policy.Maximum)
+        self.verdict.setMinimumHeight(2 * self.fontMetrics().lineSpacing() + 16)
+
+        self.space_bar = SpaceBar(page, bar_lines=3.3)
+        self.used = Label(role="strong", name="used space")
+        self._space_panel = _panel(page, tr("What takes the space"), self.used, self.space_bar)
+
+        self.reach_picture = ReachPicture(page)
+        self._reach_sign = ToneIcon(page, pixels=16)
+        self._reach_sentence = WrappedLabel(name="reach sentence")
+        sentence = hbox(self._reach_sign, (self._reach_sentence, 1), spacing=6)
+        reach_panel = _panel(page, tr("How the nodes reach it"), spring(), sentence, (self.reach_picture, 1))
+
+        self.busy_list = BusyList(page)
+        self._unmeasured = Label(role="small", name="unmeasured vms")
+        busy_panel = _panel(page, tr("Who keeps it busy"), self._unmeasured, (self.busy_list, 1))
+
+        self.graphs = VolumeGraphs(self._view.bridge, page)
+        self.graphs.setMinimumHeight(_MIN_GRAPH_HEIGHT)
+        middle = hbox((reach_panel, 1), (busy_panel, 1), spacing=_GAP)
+        rows = (self.verdict, self._space_panel, (middle, 7), (self.graphs, 4))
+        page.setLayout(vbox(*rows, margins=(16, _GAP, 16, _GAP), spacing=_GAP))
+        self.setWidget(page)
+
+    def show_ref(self, ref: Ref) -> None:
+        """Show a volume or a LUN."""
+        self._ref = ref
+        self.refresh()
+
+    def showEvent(self, event: QShowEvent) -> None:
+        super().showEvent(event)
+        self.refresh()
+
+    def hideEvent(self, event: QHideEvent) -> None:
+        super().hideEvent(event)
+        self._dots.stop()
+
+    def refresh(self, *_: object) -> None:
+        """Show the cluster as it is now."""
+        cluster = self._view.cluster
+        if not self.isVisible() or self._ref.kind is Kind.CLUSTER or not exists(cluster, self._ref):
+            return
+        place = storage_place_at(cluster, self._ref)
+        volume = None
+        if place.volume is None:
+            lun = cluster.luns[LunId(self._ref.number)]
+        else:
+            volume = cluster.volumes[place.volume]
+            lun = cluster.luns[volume.lun]
+        if place != self._place:
+            self._place = place
+            self._meter = TrafficMeter(place, lun.id)
+            self._health_basis = None
+        traffic = self._meter.traffic_in(cluster, self._view.sample)
+        self._show_space()
+        self._show_reach(volume, lun, traffic)
+        self._show_busy_vms(traffic)
+        self.graphs.show_storage(volume, lun.id, traffic)
+        self._show_verdict(volume, lun)
+        self._hurry_health()
+        self._animate()
+
+    # The pictures
+
+    def _show_space(self) -> None:
+        self.space_bar.show_place(self._view.cluster, self._place)
+        picture = self.space_bar.picture
+        # What is on a witness, a pass-through disk or an unassigned LUN isn't known.
+        self._space_panel.setVisible(self._place.volume is not None or picture.taken_bytes > 0)
+        if picture.size is None:
+            self.used.clear()
+            return
+        amount = part_of(picture.size.used_bytes, picture.size.size_bytes)
+        self.used.setText(tr("{amount}, {share} used", amount=amount, share=format_percent(picture.size.used_share)))
+
+    def _show_reach(self, volume: Volume | None, lun: Lun, traffic: StorageTraffic) -> None:
+        if volume is None:
+            reach = lun_reach(self._view.cluster, lun, traffic.node_bytes_per_second)
+        else:
+            reach = volume_reach(self._view.cluster, volume, traffic.node_bytes_per_second)
+        self.reach_picture.show_reach(reach)
+        self._reach_sign.show_tone(reach.rating.value)
+        self._reach_sentence.setText(reach.sentence)
+
+    def _show_busy_vms(self, traffic: StorageTraffic) -> None:
+        count = traffic.unmeasured_count
+        when_empty = tr("No running VM is stored here.")
+        if count:
+            when_empty = tr("The disk load of its VMs wasn't measured.")
+        self.busy_list.show_rows(traffic.rows, when_empty)
+        self._unmeasured.setText(counted(count, "{count} VM wasn't measured", "{count} VMs weren't measured"))
+        self._unmeasured.setVisible(bool(count and traffic.rows))
+
+    def _animate(self, *_: object) -> None:
+        has_traffic = any(node.bytes_per_second for node in self.reach_picture.reach.nodes)
+        is_moving = has_traffic and self._view.bridge.pace.playing and self.isVisible()
+        if not is_moving or wants_less_motion():
+            self._dots.stop()
+        elif not self._dots.isActive():
+            self._dots.start()
+
+    def _open_menu(self, ref: Ref, position: QPoint) -> None:
+        self.chosen.emit((ref,))
+        self.menu_wanted.emit(position)
+
+    def _choose_volume_again(self) -> None:
+        self.chosen.emit(())
+
+    # The verdict
+
+    def _hurry_health(self) -> None:
+        """Health takes its time when only the clock has run. It has to look at once if the pictures change color."""
+        size, reach = self.space_bar.picture.size, self.reach_picture.reach
+        before = self._health_basis
+        self._health_basis = (size and rating_of_share(size.used_share), reach.rating, reach.copies)
+        if before not in (None, self._health_basis):
+            self._view.health.check_again()
+
+    def _show_verdict(self, volume: Volume | None, lun: Lun) -> None:
+        cluster, health = self._view.cluster, self._view.health
+        verdict = volume_verdict(cluster, health.report, volume, lun, self.space_bar.picture, self.reach_picture.reach)
+        if health.error and not verdict.rating.is_trouble:
+            verdict = verdict._replace(sentence=health.error, rating=Rating.UNKNOWN)
+        details = ""
+        if verdict.finding is None:
+            self.verdict.withdraw_remedy()
+        else:
+            details = " ".join(verdict.finding.details)
+            self._offer_remedy(verdict.finding)
+        self.verdict.show_message(verdict.sentence, verdict.rating.value, details, is_answer=health.report is not None)
+
+    def _offer_remedy(self, finding: HealthFinding) -> None:
+        fix = finding.fix
+        only_moves = all(isinstance(request, MoveStorage) for request in fix.requests)
+        if not fix.requests or self._view.health.is_outdated or self._context.past_reason:
+            self.verdict.offer_remedy(tr("Show in Health"), partial(self.finding_wanted.emit, finding.key))
+        elif only_moves and finding.kind == "volume-full" and self._ref.kind is Kind.VOLUME:
+            self.verdict.offer_remedy(tr("Move VMs off..."), partial(self.command_wanted.emit, "volume.move-off"))
+        elif fix.question:
+            self.verdict.offer_remedy(f"{fix.label.removesuffix('...')}...", partial(self._ask_about_fix, fix))
+        else:
+            self.verdict.offer_remedy(fix.label, partial(self._make_fix, fix))
+
+    def _make_fix(self, fix: HealthFix) -> None:
+        self._context.submit(fix.requests, starts_clock=True)
+
+    def _ask_about_fix(self, fix: HealthFix) -> None:
+        dialog = fix_question(fix, self._context.parent)
+        dialog.accepted.connect(partial(self._make_fix, fix))
+        self.destroyed.connect(dialog.reject)
+        dialog.open()
+
+
+def _panel(parent: QWidget, title: str, beside_title: Part, *contents: Part) -> Panel:
+    panel = Panel(parent)
+    heading = hbox(Label(title, role="section"), spring(), beside_title)
+    panel.setLayout(vbox(heading, *contents, margins=(12, 8, 12, 8), spacing=6))
+    return panel

@@ -1,0 +1,137 @@
+"""The sentence at the top of a volume's page: Health's worst finding on it, or else how long its space lasts."""
+
+from __future__ import annotations
+
+from typing import NamedTuple
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.storage import Lun, LunUse, Volume
+from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.rules.past_use import past_use_of
+from hvgui.cluster.rules.volume_facts import is_size_known
+from hvgui.cluster.rules.volume_space import PlaceSize, rating_of_share
+from hvgui.cluster.values.calendar import span_text
+from hvgui.cluster.values.units import format_bytes, format_percent
+from hvgui.gui.space.reach import StorageReach
+from hvgui.gui.space.space_parts import SpacePicture
+from hvgui.gui.style.translate import tr
+from hvgui.requests.health.report import HealthFinding, HealthReport, HealthSeverity
+
+_FORESEEABLE_DAYS = 3 * 365
+_LUN_SENTENCES = {
+    LunUse.AVAILABLE: "{lun} is available storage. Add it to Cluster Shared Volumes, so that all nodes can use it.",
+    LunUse.WITNESS: "{lun} is the disk witness. It has a vote in the quorum, and stores no VMs.",
+}
+
+
+class VolumeVerdict(NamedTuple):
+    """A sentence with its color, and the finding that it tells."""
+
+    sentence: str
+    rating: Rating
+    finding: HealthFinding | None = None
+
+
+def worst_finding(cluster: Cluster, report: HealthReport, volume: Volume | None, lun: Lun) -> HealthFinding | None:
+    """Return the most serious finding on a volume or on the storage below it. Accepted risks come last."""
+    subjects: set[tuple[str, int]] = {("lun", lun.id), ("san", lun.san)}
+    if volume is not None:
+        subjects.add(("volume", volume.id))
+    is_in_pool = cluster.pool.is_san(lun.san)
+
+    def is_about_it(finding: HealthFinding) -> bool:
+        if is_in_pool and any(thing.kind == "pool" for thing in finding.objects):
+            return True
+        return any((thing.kind, thing.id) in subjects for thing in finding.objects)
+
+    serious = (finding for finding in report.findings if finding.severity is not HealthSeverity.INFO)
+    return min(
+        filter(is_about_it, serious),
+        key=lambda finding: (finding.is_accepted, -finding.severity.rating.rank),
+        default=None,
+    )
+
+
+def volume_verdict(
+    cluster: Cluster,
+    report: HealthReport | None,
+    volume: Volume | None,
+    lun: Lun,
+    space: SpacePicture,
+    reach: StorageReach,
+) -> VolumeVerdict:
+    """Return the verdict on a volume, or else on a LUN. Without a report, it is never good."""
+    finding = None
+    if report is not None:
+        finding = worst_finding(cluster, report, volume, lun)
+    # Health answers a moment later than the pictures, and the verdict must never be better than they are.
+    if reach.rating is Rating.BAD and (finding is None or finding.severity is not HealthSeverity.CRITICAL):
+        return VolumeVerdict(f"{reach.name}: {reach.sentence}", reach.rating)
+    if finding is not None:
+        return _of_finding(finding)
+    if trouble := _visible_trouble(space.size, reach):
+        return trouble
+    if volume is None:
+        sentence = _LUN_SENTENCES.get(
+            lun.use, "{lun} belongs to one node at a time, so its VMs can only move together."
+        )
+        return VolumeVerdict(tr(sentence, lun=lun.name), Rating.IN_PROGRESS)
+    if report is None:
+        return VolumeVerdict(tr("Checking {volume}...", volume=volume.name), Rating.UNKNOWN)
+    return _with_caveats(_how_long_it_lasts(cluster, volume, space), report, reach)
+
+
+def _of_finding(finding: HealthFinding) -> VolumeVerdict:
+    sentence = f"{finding.title}. {finding.consequence}"
+    if finding.is_accepted:
+        return VolumeVerdict(tr("Accepted risk: {finding}", finding=sentence), Rating.UNKNOWN, finding)
+    return VolumeVerdict(f"{sentence} {finding.fix.advice}", finding.severity.rating, finding)
+
+
+def _visible_trouble(size: PlaceSize | None, reach: StorageReach) -> VolumeVerdict | None:
+    if size is not None and rating_of_share(size.used_share).is_trouble:
+        sentence = tr("{volume} is {share} full.", volume=reach.name, share=format_percent(size.used_share))
+        return VolumeVerdict(sentence, Rating.WARNING)
+    if reach.rating.is_trouble:
+        return VolumeVerdict(reach.sentence, reach.rating)
+    if not all(reach.copies):
+        return VolumeVerdict(tr("Not all copies of {volume} are complete.", volume=reach.name), Rating.WARNING)
+    return None
+
+
+def _how_long_it_lasts(cluster: Cluster, volume: Volume, space: SpacePicture) -> VolumeVerdict:
+    if space.size is None or not is_size_known(cluster, volume):
+        sentence = tr(
+            "The size of {volume} wasn't read, so it isn't known how long its space lasts.", volume=volume.name
+        )
+        return VolumeVerdict(sentence, Rating.UNKNOWN)
+    room_bytes = space.size.room_bytes
+    trend = past_use_of(cluster, volume).trend
+    rating = Rating.GOOD
+    if trend is not None:
+        days = trend.days_until_used(room_bytes)
+        outlook = tr("At its present growth, that lasts for years.")
+        if days is not None and days < _FORESEEABLE_DAYS:
+            outlook = tr("At its present growth, that lasts about {time}.", time=span_text(days))
+    elif cluster.collected:
+        outlook = tr("How long that lasts isn't known. A second reading, a week or more later, shows it.")
+        rating = Rating.UNKNOWN
+    elif not cluster.vms_on_volume(volume.id):
+        outlook = tr("No VM is stored on it yet.")
+    elif space.growth_bytes <= room_bytes:
+        outlook = tr("That's enough for all its disks to grow to their full size.")
+    else:
+        outlook = tr("Its disks can outgrow that, and it isn't known how soon.")
+        rating = Rating.UNKNOWN
+    room = tr("{volume} has room for {size} more.", volume=volume.name, size=format_bytes(room_bytes))
+    return VolumeVerdict(f"{room} {outlook}", rating)
+
+
+def _with_caveats(verdict: VolumeVerdict, report: HealthReport, reach: StorageReach) -> VolumeVerdict:
+    for real in report.only_in_lab:
+        if real.key.partition(":")[2] == reach.name.casefold():
+            sentence = tr("On the real cluster: {title}. In the lab: {lab}", title=real.title, lab=verdict.sentence)
+            return VolumeVerdict(sentence, Rating.IN_PROGRESS)
+    if reach.rating is Rating.UNKNOWN and verdict.rating is Rating.GOOD:
+        return VolumeVerdict(f"{reach.sentence} {verdict.sentence}", Rating.UNKNOWN)
+    return verdict

@@ -1,0 +1,105 @@
+"""The Files tab of a volume or LUN: a row for each VM and each detached disk, the largest first."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from typing import NamedTuple
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.storage import DetachedDisk
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.rules.volume_space import StoragePlace, VmSpace, vm_space
+from hvgui.cluster.values.ids import LunId, VmId, VolumeId
+from hvgui.cluster.values.units import format_bytes
+from hvgui.gui.model.cluster_view import ClusterView
+from hvgui.gui.model.labels.vms import node_name, vm_icon, vm_status
+from hvgui.gui.model.objects import Kind, Ref, file_ref, vm_ref
+from hvgui.gui.model.tree import name_key
+from hvgui.gui.style.translate import tr
+from hvgui.gui.tables.record_table import RecordTable
+from hvgui.gui.tables.table_model import Column, Drawing, Number, TableKind
+
+
+def storage_place_at(cluster: Cluster, ref: Ref) -> StoragePlace:
+    """Return where the files of a volume or LUN are. Those of a LUN with a volume are on that volume."""
+    if ref.kind is Kind.VOLUME:
+        return StoragePlace(VolumeId(ref.number))
+    for volume in cluster.volumes.values():
+        if volume.lun == ref.number:
+            return StoragePlace(volume.id)
+    return StoragePlace(lun=LunId(ref.number))
+
+
+def stored_file_rows(ref: Ref, cluster_view: ClusterView) -> Iterable[Ref]:
+    """Return the VMs and the detached disks of a volume or LUN, the largest first."""
+    cluster = cluster_view.cluster
+    place = storage_place_at(cluster, ref)
+    sizes = {vm_ref(vm): vm_space(cluster, cluster.vms[vm], place).total_bytes for vm in place.vms_in(cluster)}
+    for key, detached in cluster.detached_disks.items():
+        if place.holds(detached.disk):
+            sizes[file_ref(key)] = detached.disk.file_bytes
+    return sorted(sizes, key=sizes.__getitem__, reverse=True)
+
+
+class StoredFiles(NamedTuple):
+    """One row: the files of a VM in this place, or a detached disk."""
+
+    name: str
+    space: VmSpace
+    file_names: str
+    vm: VirtualMachine | None = None
+
+
+class StoredFileTable(RecordTable):
+    """Its sizes only count the files on the volume or LUN that is shown."""
+
+    storage = Ref(Kind.VOLUME)
+
+    def record(self, row: Ref) -> StoredFiles | None:
+        record = super().record(row)
+        if record is None:
+            return None
+        if isinstance(record, DetachedDisk):
+            return StoredFiles(record.disk.name, VmSpace(VmId(-1), record.disk.file_bytes, 0, 0, 0), record.disk.path)
+        cluster = self._cluster_view.cluster
+        place = storage_place_at(cluster, self.storage)
+        file_names = ", ".join(disk.name for disk in record.disks if place.holds(disk))
+        return StoredFiles(record.name, vm_space(cluster, record, place), file_names, record)
+
+
+def _icon(view: ClusterView, row: StoredFiles) -> Drawing:
+    if row.vm is None:
+        return "device-floppy", "warning"
+    return vm_icon(view.cluster, row.vm)
+
+
+def _state(view: ClusterView, row: StoredFiles) -> str:
+    if row.vm is None:
+        return tr("Detached disk")
+    return vm_status(view.cluster, row.vm)
+
+
+def _owner(view: ClusterView, row: StoredFiles) -> str | None:
+    if row.vm is None:
+        return None
+    return node_name(view.cluster, row.vm.owner)
+
+
+STORED_FILE_TABLE = TableKind(
+    id="files",
+    rows="Files",
+    columns=(
+        Column("name", "Name", lambda _, row: row.name, 18, order=name_key, icon=_icon, is_name=True),
+        Column("state", "State", _state, 14),
+        Column("owner", "Owner node", _owner, order=name_key),
+        Number("total", "Total", lambda _, row: row.space.total_bytes or None, 9, format_bytes),
+        Number("disks", "Disks", lambda _, row: row.space.disk_bytes or None, 9, format_bytes),
+        Number("checkpoints", "Snapshots", lambda _, row: row.space.checkpoint_bytes or None, 12, format_bytes),
+        Number("memory", "Memory file", lambda _, row: row.space.memory_bytes or None, 12, format_bytes),
+        Number("growth", "Can grow by", lambda _, row: row.space.growth_bytes or None, 12, format_bytes),
+        Column("files", "Files", lambda _, row: row.file_names, 30, takes_rest=True),
+    ),
+    sorted_by=None,
+    can_drag=True,
+    empty="No files of virtual machines are stored here.",
+)

@@ -1,0 +1,80 @@
+"""The parts of the space bar add up to the volume, and each file is drawn once."""
+
+from __future__ import annotations
+
+import pytest
+from msgspec.structs import replace
+
+from hvgui.cluster.records.snapshots import Snapshot
+from hvgui.cluster.records.storage import DetachedDisk, DiskKind
+from hvgui.cluster.rules.volume_space import SpaceLedger, StoragePlace
+from hvgui.cluster.values.units import GIB
+from hvgui.gui.space.space_parts import PartKind, SpaceChange, space_picture
+from space_labs import add_foreign_files, cluster_with, guest_of
+from storage_labs import VOLUME1, disk
+
+
+def _picture(cluster, *more):
+    return space_picture(cluster, SpaceLedger(StoragePlace(VOLUME1)).use_in(cluster), *more)
+
+
+def _gigabytes(picture):
+    return [(part.kind.name, part.size_bytes / GIB) for part in picture.parts]
+
+
+def test_small_vms_are_gathered_and_space_without_a_vm_stands_apart():
+    cluster = cluster_with(guest_of(0, 100), guest_of(1, 300), guest_of(2, 4), guest_of(3, 4))
+    cluster.put(DetachedDisk(disk(9)))
+    add_foreign_files(cluster, 60)
+    picture = _picture(cluster)
+    assert _gigabytes(picture) == [
+        ("VM", 300),
+        ("VM", 100),
+        ("GATHERED", 8),
+        ("NO_VM", 10),
+        ("NO_VM", 50),
+        ("FREE", 556),
+    ]
+    assert "may be needed" in picture.parts[4].tooltip
+    assert picture.growth_bytes == 400 * GIB
+
+
+def test_checkpoint_is_what_was_written_since_and_not_the_frozen_disk():
+    vm = guest_of(0, 300)
+    cluster = cluster_with(vm)
+    changes = replace(
+        vm.disks[0], kind=DiskKind.DIFFERENCING, path="a.avhd", parent=vm.disks[0].path, file_bytes=70 * GIB
+    )
+    cluster.put(replace(vm, disks=(changes,), snapshots=(Snapshot(1, "Old", 0, vm.disks, 1, vm.memory),)))
+    add_foreign_files(cluster, 70)
+    assert _gigabytes(_picture(cluster)) == [("VM", 300), ("CHECKPOINT", 70), ("FREE", 654)]
+
+
+def test_shared_disk_counts_once():
+    shared = (replace(guest_of(0, 202).disks[0], shared=True),)
+    picture = _picture(cluster_with(*(replace(guest_of(number, 9), disks=shared) for number in range(2))))
+    assert _gigabytes(picture) == [("VM", 202), ("VM", 2), ("FREE", 820)]
+    assert picture.growth_bytes == 100 * GIB
+
+
+@pytest.mark.parametrize(("attached", "unattached"), [(0, 0), (0, 50), (50, 0)], ids=["draft", "written", "attached"])
+def test_new_files_look_the_same_in_each_phase(attached, unattached):
+    cluster = cluster_with(guest_of(0, 100 + attached), guest_of(1, 300))
+    add_foreign_files(cluster, unattached)
+    picture = _picture(cluster, SpaceChange(50 * GIB, is_booked=bool(attached or unattached)), (0,))
+    assert _gigabytes(picture) == [("GATHERED", 300), ("FOCUS", 100), ("NEW", 50), ("FREE", 574)]
+
+
+def test_nothing_is_free_when_the_new_files_dont_fit():
+    picture = _picture(cluster_with(guest_of(0, 1000)), SpaceChange(50 * GIB), ())
+    assert picture.parts[-1].kind is PartKind.NEW
+
+
+def test_ledger_only_counts_changed_vms_again():
+    cluster = cluster_with(guest_of(0, 100), guest_of(1, 300))
+    ledger = SpaceLedger(StoragePlace(VOLUME1))
+    before = ledger.use_in(cluster).vms
+    cluster.put_alike(guest_of(1, 310))
+    after = ledger.use_in(cluster).vms
+    assert after[0] is before[0]
+    assert after[1].total_bytes == 310 * GIB

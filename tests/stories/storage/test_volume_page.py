@@ -1,0 +1,195 @@
+"""The page of a volume on a SAN, on a pool, and on an imported and a followed cluster. A full volume is cured."""
+
+from __future__ import annotations
+
+import math
+
+import numpy as np
+import pytest
+from PySide6.QtCore import Qt
+from PySide6.QtGui import QContextMenuEvent
+from PySide6.QtWidgets import QApplication, QMenu
+
+from collected_inventories import cluster_of
+from cut_text import cut_texts
+from full_volume import adds_storage, fills_volume, looks_at_volume, moves_vms_off
+from hvgui.cluster.records.storage import DetachedDisk
+from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.values.units import GIB, NANOSECONDS
+from hvgui.exchange.building.samples import sample
+from hvgui.gui.features.storage.volume.traffic import steady_order
+from hvgui.gui.model.objects import Kind, Ref, vm_ref
+from hvgui.gui.space.move_page import MoveFilesPage
+from hvgui.gui.tables.tree_model import vms_as_mime
+from hvgui.requests.nodes.failures import CrashNode
+from hvgui.requests.storage.sans import FailPath, FailSan
+from newcomer import Newcomer
+from realistic_inventory import realistic_inventory
+from space_labs import cluster_with, guest_of
+from storage_labs import SAN, SPARE, SPARE2, VOLUME1, VOLUME2, disk
+from user_actions import run_command, select_object
+
+
+@pytest.fixture
+def user_of(qtbot, furnished):
+    def open_lab(record):
+        user = Newcomer(qtbot, furnished(record))
+        user.app.window.resize(1280, 800)
+        user.holds_clock()
+        user.skips_to(2 * NANOSECONDS)
+        return user
+
+    return open_lab
+
+
+def _graphs(tab):
+    return [card.title for card in tab.graphs.cards if card.isVisible()]
+
+
+def _cells(user, table, *columns):
+    user.app.window.panes.details.open_tab(f"table {table}")
+    model = user.app.window.panes.details.tables[table].model()
+    numbers = [[column.id for column in model.columns].index(column) for column in columns]
+    return [tuple(model.index(row, number).data() for number in numbers) for row in range(model.rowCount())]
+
+
+def test_full_volume_is_cured_with_defaults_only(user_of):
+    cluster = cluster_with(guest_of(0, 800), guest_of(1, 190), guest_of(2, 800, VOLUME2))
+    del cluster.luns[SPARE], cluster.luns[SPARE2]
+    user = user_of(cluster.record())
+    fills_volume(user, VOLUME1)
+    user.clicks("header volume.move-off")
+    page = user.sees(MoveFilesPage)
+    assert "Add storage, or extend Volume1" in page.why_not()
+    page.window().close()
+
+    added = adds_storage(user)
+    moves_vms_off(user, VOLUME1)
+
+    assert user.cluster.vms_on_volume(added) == (1,)
+    select_object(user.app, Ref(Kind.VOLUMES))
+    assert _cells(user, "volumes", "used") == [("79 %",), ("78 %",), ("19 %",)]
+
+
+def test_one_undo_takes_back_the_new_volume_and_its_lun(user_of):
+    cluster = cluster_with()
+    del cluster.luns[SPARE], cluster.luns[SPARE2]
+    user = user_of(cluster.record())
+    adds_storage(user)
+    user.until(user.app.window.registry.actions["edit.undo"].isEnabled)
+    run_command(user.app, "edit.undo")
+    user.until(lambda: user.cluster.luns.keys() == cluster.luns.keys())
+
+
+def test_vm_that_the_full_volume_has_paused_is_resumed_from_the_verdict(user_of):
+    user = user_of(cluster_with(guest_of(0, 800, growth=1e6), guest_of(1, 214), guest_of(2, 10)).record())
+    verdict = looks_at_volume(user, VOLUME1).verdict
+    user.skips_until(lambda: user.cluster.vms[0].lacks_room, 60)
+    user.reads(verdict.words.text, "100 % full", "is paused")
+    user.clicks("header volume.move-off")
+    page = user.sees(MoveFilesPage)
+    page["vms to move"].value = (0, 2)
+    assert page["vms to move"].value == (2,)
+    user.reads(lambda: page.answer.brief.sentence, "That isn't enough", "99 % full")
+    assert page.answer.brief.rating is Rating.WARNING
+    page["vms to move"].value = (1,)
+    user.clicks("apply", page.window())
+    user.skips_until(lambda: user.cluster.vms_on_volume(VOLUME2), 600)
+    user.reads(verdict.words.text, "still paused")
+    user.reads(verdict.remedy_button.text, "Resume")
+    user.clicks("remedy", verdict)
+    user.until(lambda: user.cluster.vms[0].is_running)
+
+
+def test_page_shows_files_traffic_and_failures_of_a_san(qtbot, user_of):
+    cluster = cluster_with(guest_of(0, 100), guest_of(1, 300), guest_of(2, 50, VOLUME2))
+    cluster.put(DetachedDisk(disk(9)))
+    user = user_of(cluster.record())
+    tab, details = looks_at_volume(user, VOLUME1), user.app.window.panes.details
+    user.reads(tab.verdict.words.text, "has room for 624 GB more")
+    assert [details.tabs.tabText(number) for number in range(4)] == ["Summary", "Files", "Graphs", "Properties"]
+    assert _graphs(tab) == ["Free space", "Operations", "Latency", "Redirected"]
+    assert [row.vm for row in tab.busy_list.rows] == [1, 0]
+    assert sum(row.iops for row in tab.busy_list.rows) == pytest.approx(user.bridge.latest.volume_iops[VOLUME1])
+    assert cut_texts(tab) == []
+
+    user.bridge.submit(FailPath(node=1, san=SAN))
+    user.skips_to(10 * NANOSECONDS)
+    user.until(lambda: tab.busy_list.rows[0].latency_seconds > tab.busy_list.rows[1].latency_seconds)
+    assert "has no path, and goes through" in tab.reach_picture.reach.sentence
+    user.bridge.submit(FailSan(SAN))
+    user.until(lambda: tab.verdict.property("tone") == "bad")
+    assert _cells(user, "files", "total") == [("300 GB",), ("100 GB",), ("10 GB",)]
+
+
+def test_part_of_the_bar_has_the_menu_of_its_vm_and_leads_to_it(qtbot, user_of):
+    user = user_of(cluster_with(guest_of(0, 100), guest_of(1, 300)).record())
+    bar, window = looks_at_volume(user, VOLUME1).space_bar, user.app.window
+    point = bar.spots()[0].rect.center().toPoint()
+    QApplication.sendEvent(bar, QContextMenuEvent(QContextMenuEvent.Reason.Mouse, point, bar.mapToGlobal(point)))
+    user.sees(QMenu).close()
+    assert window.context.refs == (vm_ref(1),)
+    qtbot.keyClick(bar, Qt.Key.Key_Right)
+    assert window.context.refs == (Ref(Kind.VOLUME, VOLUME1),)
+    qtbot.keyClick(bar, Qt.Key.Key_Return)
+    user.until(lambda: window.panes.details.ref == vm_ref(0))
+
+
+def test_vm_dropped_on_a_volume_opens_its_storage_migration(user_of):
+    user = user_of(sample("todays-business"))
+    tree, vm = user.app.window.panes.model, user.vm("WEB01")
+    smallest = min(user.cluster.volumes.values(), key=lambda volume: volume.size_bytes)
+    drop = (vms_as_mime((vm.id,)), Qt.DropAction.MoveAction, -1, -1)
+    assert not tree.canDropMimeData(*drop, tree.index_of_ref(Ref(Kind.VOLUME, vm.disks[0].volume)))
+    row = tree.index_of_ref(Ref(Kind.VOLUME, smallest.id))
+    assert tree.flags(row) & Qt.ItemFlag.ItemIsDropEnabled
+    tree.dropMimeData(*drop, row)
+    page = user.sees(MoveFilesPage)
+    assert page.picture.headings[1].text().startswith(f"{smallest.name}: from")
+    leaving, arriving = (
+        next(part for part in bar.picture.parts if part.label == "WEB01") for bar in page.picture.bars[:2]
+    )
+    assert leaving.size_bytes == arriving.size_bytes > GIB
+    assert not user.cluster.tasks
+    page.window().close()
+
+
+def test_volume_of_a_pool_shows_the_copy_that_a_failed_node_takes_along(user_of):
+    user = user_of(sample("hyperconverged"))
+    tab = looks_at_volume(user, VOLUME1)
+    assert tab.reach_picture.reach.copies == (True, True, True)
+    user.bridge.submit(CrashNode(1))
+    user.skips_to(30 * NANOSECONDS)
+    user.until(lambda: tab.reach_picture.reach.copies == (True, True, False))
+    assert tab.verdict.property("tone") in ("warning", "bad")
+
+
+def test_imported_volume_draws_no_assumed_load_and_promises_no_time(user_of, tmp_path):
+    user = user_of(cluster_of(realistic_inventory(), tmp_path).record())
+    tab = looks_at_volume(user, VOLUME1)
+    user.reads(tab.verdict.words.text, "How long that lasts isn't known")
+    assert tab.verdict.property("tone") == "muted"
+    assert tab.busy_list.accessibleDescription() == "The disk load of its VMs wasn't measured."
+    assert _graphs(tab) == ["Free space"]
+    assert not any(node.bytes_per_second for node in tab.reach_picture.reach.nodes)
+
+
+def test_followed_volume_has_measured_traffic_and_no_latency(qtbot, follow):
+    followed = follow(sample("todays-business"))
+    user = Newcomer(qtbot, followed.app)
+    tab = looks_at_volume(user, VOLUME1)
+    followed.read(10)
+    user.until(lambda: tab.busy_list.rows)
+    assert all(row.iops > 0 and math.isnan(row.latency_seconds) for row in tab.busy_list.rows)
+    assert _graphs(tab) == ["Free space", "Operations", "Traffic"]
+    run_command(user.app, "volume.move-off")
+    page = user.sees(MoveFilesPage)
+    assert page.next_text == "&Rehearse..."
+    page["vms to move"].value = page["vms to move"].value[-1:]
+    user.reads(lambda: page.answer.text, "take about")
+    page.window().close()
+
+
+def test_busy_vms_only_change_places_for_a_clear_lead():
+    assert steady_order([0, 1], [1, 0], np.array([100.0, 110.0])) == [0, 1]
+    assert steady_order([0, 1], [1, 0], np.array([100.0, 150.0])) == [1, 0]
