@@ -24,8 +24,10 @@ from PySide6.QtCore import QEvent, QSettings
 from PySide6.QtWidgets import QApplication, QWidget
 
 from hvgui.cli.window import draw_off_screen
+from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.values.ids import VmId
+from hvgui.cluster.values.units import GIB
 from hvgui.exchange.export.plan import plan_export
 from hvgui.exchange.export.writing import export_vm
 from hvgui.gui.details.failure_forecast import FailureForecast
@@ -33,7 +35,7 @@ from hvgui.gui.features.balancing.optimize.window import PlanWindow
 from hvgui.gui.features.capacity.tab import CapacityTab
 from hvgui.gui.features.migration.live_migration_dialog import MigrateDialog
 from hvgui.gui.features.nodes.maintenance_window import MaintenanceWindow
-from hvgui.gui.features.storage.disks.add_disk_dialog import AddDiskDialog
+from hvgui.gui.features.storage.disks.add_disk.dialog import AddDiskDialog
 from hvgui.gui.features.vms.import_export.import_dialog import ImportDialog
 from hvgui.gui.features.vms.memory.dynamic_memory_dialog import DynamicMemoryDialog
 from hvgui.gui.model.objects import vm_ref
@@ -148,10 +150,9 @@ class GuideScene(Scene):
         dialog = self._app.window.findChild(AddDiskDialog)
         assert dialog is not None  # noqa: S101
         dialog.resize(960, 648)
-        self._wait(lambda: dialog.forecast.is_current)
-        dialog.accept()
-        self._wait(lambda: dialog.now_seconds > (dialog.began_seconds or 0.0) + 4.5)
-        session.pause()
+        dialog.form["disk kind"].value = DiskKind.FIXED
+        dialog.form["disk size"].value = 1000 * GIB
+        self._wait(lambda: dialog.job.forecast.is_current)
         self._settle(600)
         self._take("add-disk", dialog)
         dialog.close()

@@ -10,6 +10,8 @@ import time
 from collections.abc import Callable
 from pathlib import Path
 
+from hvgui.gui.features.storage.disks.add_disk.dialog import AddDiskDialog, add_disk_dialog
+
 sys.path.insert(0, str(Path(__file__).parents[1] / "harness"))
 
 from measuring import say, sized
@@ -29,7 +31,6 @@ from hvgui.engine.run import advance_to, apply
 from hvgui.engine.state.world import Recorder
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.opens import built
-from hvgui.gui.features.storage.disks.add_disk_dialog import AddDiskDialog, add_disk_dialog
 from hvgui.gui.features.storage.disks.disk_management import DiskManagement
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.cluster_view import ClusterView

@@ -33,7 +33,7 @@ from hvgui.gui.features.health.what_if.panel import WhatIfPanel
 from hvgui.gui.features.migration.live_migration_dialog import MigrateDialog
 from hvgui.gui.features.new_lab.import_cluster import ReadBy
 from hvgui.gui.features.nodes.maintenance_window import MaintenanceWindow
-from hvgui.gui.features.storage.disks.add_disk_dialog import AddDiskDialog
+from hvgui.gui.features.storage.disks.add_disk.dialog import AddDiskDialog
 from hvgui.gui.features.vms.import_export.export_dialog import ExportPage
 from hvgui.gui.features.vms.import_export.import_dialog import ImportDialog
 from hvgui.gui.features.vms.memory.dynamic_memory_dialog import DynamicMemoryDialog
@@ -382,7 +382,7 @@ class Tour:
         if (opened := self._dialog("vm.add-disk", AddDiskDialog)) is None:
             return "unavailable"
         dialog, vm = opened
-        dialog.form["disk size"].value = "2 GB"
+        dialog.form["disk size"].value = 2 * GIB
         if not self._go(dialog):
             return "refused"
         added = self.cluster.vms[vm.id].disks[len(vm.disks) :]

@@ -12,6 +12,7 @@ import enum
 import msgspec
 from msgspec.structs import replace
 
+from hvgui.cluster.records.storage import DiskKind, Slot, VirtualDisk
 from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, TaskId, VmId, VolumeId
 
 KEPT = 100
@@ -119,6 +120,31 @@ class MigrationResult(msgspec.Struct, frozen=True, omit_defaults=True, gc=False)
     compressed: bool = False
 
 
+class AddedDisks(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
+    """What a task adds to its VM. With this, its dialog can be opened at any time."""
+
+    disks: tuple[VirtualDisk, ...] = ()
+    created: tuple[VirtualDisk, ...] = ()
+    """Those of the disks whose files are new."""
+    controllers: int = 0
+    formats: bool = False
+    """Whether the guest formats any of them."""
+    attached_ns: int | None = None
+
+    @property
+    def slots(self) -> frozenset[Slot]:
+        """Return where the disks are attached."""
+        return frozenset(disk.slot for disk in self.disks)
+
+    @property
+    def writing_bytes(self) -> int:
+        """Return how much must be written before they can be attached."""
+        return sum(disk.file_bytes for disk in self.created if disk.kind is DiskKind.FIXED)
+
+
+NO_ADDED_DISKS = AddedDisks()
+
+
 class Task(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     """One task. `message` describes its progress, or why it finished as it did."""
 
@@ -139,6 +165,7 @@ class Task(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     pass_number: int = 0
     message: str = ""
     result: MigrationResult | None = None
+    added_disks: AddedDisks | None = None
 
     @property
     def can_cancel(self) -> bool:

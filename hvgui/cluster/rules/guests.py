@@ -10,7 +10,7 @@ first disk is the boot disk, and every other disk has one NTFS volume with the n
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from functools import lru_cache
 
 import msgspec
@@ -203,7 +203,7 @@ def arrived_disk(vm: VirtualMachine, disk: VirtualDisk) -> VirtualDisk:
 
     Volumes keep their letters and mount folders if these are free, or get other letters while any are available.
     """
-    if disk.contents is None:
+    if disk.contents is None or not disk.contents.partitions:
         return disk
     taken, mounted = set(used_letters(vm)), mount_points(vm)
     parts: list[Partition] = []
@@ -228,6 +228,18 @@ def formatted(vm: VirtualMachine, disk: VirtualDisk) -> DiskContents:
     letter, or none after Z."""
     letter = next((one for one in free_letters(vm) if one in LETTERS[2:]), "")
     return with_one_volume(disk.size_bytes, letter)
+
+
+def with_added_disks(vm: VirtualMachine, disks: Sequence[VirtualDisk], *, formats: bool) -> VirtualMachine:
+    """Return the VM with more disks and their drive letters. With `formats`, the blank ones have a volume."""
+    vm = with_known_disks(vm)
+    # Volumes that have letters keep them, so they come first.
+    for disk in sorted(disks, key=is_blank):
+        arrived = arrived_disk(vm, disk)
+        if formats and is_blank(disk):
+            arrived = replace(disk, contents=formatted(vm, disk))
+        vm = replace(vm, disks=(*vm.disks, arrived))
+    return vm
 
 
 def _offered() -> str:

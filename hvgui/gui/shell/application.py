@@ -92,7 +92,7 @@ _PRELOADED_DIALOGS = (
     "hvgui.gui.features.migration.live_migration_graphs",
     "hvgui.gui.features.migration.draft_page",
     "hvgui.gui.features.migration.live_migration_dialog",
-    "hvgui.gui.features.storage.disks.add_disk_dialog",
+    "hvgui.gui.features.storage.disks.add_disk.dialog",
     "hvgui.gui.features.vms.memory.dynamic_memory_dialog",
     "hvgui.exchange.export.plan",
     "hvgui.exchange.vhd.image",

@@ -8,11 +8,18 @@ from typing import Any
 from hvgui.cluster.records.tasks import Task
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.opens import OpenMode, Steps, finish_assemblies, open_in_steps
+from hvgui.gui.features.storage.disks.add_disk import dialog as add_disk
+from hvgui.gui.features.storage.disks.add_disk.job import AddDiskJob
+from hvgui.gui.features.storage.disks.expand_disk import dialog as expand_disk
+from hvgui.gui.features.storage.disks.expand_disk.job import ExpandDiskJob
 from hvgui.gui.jobs.dialog import JobDialog
 from hvgui.gui.jobs.job import Job, job_with_task
 from hvgui.gui.model.bridge import Bridge
 
-DIALOGS: dict[type[Job[Any]], Callable[[Any, CommandContext], Steps]] = {}
+DIALOGS: dict[type[Job[Any]], Callable[[Any, CommandContext], Steps]] = {
+    AddDiskJob: add_disk.dialog_of_job,
+    ExpandDiskJob: expand_disk.dialog_of_job,
+}
 """For each kind of job, the function that builds a dialog around one."""
 
 

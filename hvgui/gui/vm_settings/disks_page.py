@@ -60,7 +60,7 @@ class AttachedDisksPage(SettingsPage):
             write=str,
         )
         self.off(self.controllers)
-        self.grid = SlotGrid(can_choose=False)
+        self.grid = SlotGrid()
         self.card(tr("Controller locations"), self.grid)
         self.refresh()
 

@@ -85,5 +85,5 @@ def _shared_files(plan: DiskPlan) -> Iterator[Problem]:
     remedy = "Back it up from inside the guest."
     if is_2016(plan.cluster):
         remedy = "Use a VHD Set instead."
-    text = f"The shared disk {list_names(names, 2)} can't be backed up from the host, or expanded while it's in use."
+    text = f"The shared disk {list_names(names, 2)} can't be backed up from the host."
     yield warning("shared-vhdx", text, remedy)

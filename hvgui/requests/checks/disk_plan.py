@@ -28,15 +28,17 @@ from hvgui.cluster.records.storage import (
     VirtualDisk,
     VolumeState,
 )
+from hvgui.cluster.records.tasks import AddedDisks
 from hvgui.cluster.records.vm_settings import FileUse, LocalFile
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules import guests
+from hvgui.cluster.rules.file_users import other_users
 from hvgui.cluster.rules.storage_access import disk_access, is_working, reaches_lun, shared_disk
 from hvgui.cluster.rules.thin_volumes import room_bytes
 from hvgui.cluster.rules.vm_hardware import are_controllers_known, are_dvd_slots_known, dvd_slots_of
 from hvgui.cluster.rules.volume_space import StoragePlace
 from hvgui.cluster.values.ids import LunId, NodeId, VmId, VolumeId
-from hvgui.cluster.values.names import as_file_name
+from hvgui.cluster.values.names import as_file_name, plural
 from hvgui.cluster.values.units import GIB, MIB, format_bytes, format_compared_bytes, one_line
 from hvgui.requests.checks.volume_choice import volume_option
 from hvgui.requests.core.powershell import is_2016
@@ -201,13 +203,11 @@ class DiskPlan:
 
     def outcome(self, *, formats: bool) -> VirtualMachine:
         """Return the VM as it will be, with the drive letters of its new volumes."""
-        vm = guests.with_known_disks(self.vm)
-        for disk in self.disks:
-            vm = replace(vm, disks=(*vm.disks, guests.arrived_disk(vm, disk)))
-        for disk in self.blank if formats else ():
-            done = replace(disk, contents=guests.formatted(vm, disk))
-            vm = replace(vm, disks=tuple(done if one.slot == disk.slot else one for one in vm.disks))
-        return vm
+        return guests.with_added_disks(self.vm, self.disks, formats=formats)
+
+    def summary(self, *, formats: bool) -> AddedDisks:
+        """Return what a task keeps of the plan."""
+        return AddedDisks(tuple(self.disks), self.made, self.controllers, formats and bool(self.blank))
 
     def _add(self, one: DiskToAdd) -> None:
         match one:
@@ -316,7 +316,7 @@ class DiskPlan:
         if other is not None:
             return self._of_others(other)
         if detached is None:
-            return None, [self._not_detached(existing.key)]
+            return None, [self._unavailable_file(existing.key)]
         disk = detached.disk
         children = children_of(self.cluster, disk.path)
         if children:
@@ -325,14 +325,15 @@ class DiskPlan:
                 "disk."
             )
             return None, [Problem("is-parent", text, "Create a differencing disk based on it instead.")]
+        # On a real cluster, two VMs can name one file, and only one of them may have given it up.
+        if other_users(self.cluster, disk.key, None):
+            return None, [self._unavailable_file(disk.key)]
         return replace(disk, shared=existing.shared), self._reach_problems(disk)
 
-    def _not_detached(self, key: DiskKey) -> Problem:
-        for vm in self.cluster.vms.values():
-            for disk in _files_of(vm):
-                if key[1] and (disk.key == key or disk.parent.lower() == key[1]):
-                    text = f"Can't attach {one_line(key[1])} because {vm.name} uses it."
-                    return Problem("no-such-disk", text, "Use a copy of it, or select another disk.")
+    def _unavailable_file(self, key: DiskKey) -> Problem:
+        if users := other_users(self.cluster, key, None):
+            text = f"Can't attach {one_line(key[1])} because {users[0].name} uses it."
+            return Problem("no-such-disk", text, "Use a copy of it, or select another disk.")
         return Problem("no-such-disk", f"The detached disk {one_line(key[1])} wasn't found.", "Select another disk.")
 
     def _of_others(self, disk: VirtualDisk) -> tuple[VirtualDisk | None, list[Problem]]:
@@ -457,13 +458,19 @@ class DiskPlan:
             free, name = free_bytes(self.cluster, volume, lun), _home_name(self.cluster, volume, lun)
             if need > free:
                 free_text, needed_text = format_compared_bytes(max(0, free), need)
-                text = f"{name} has {free_text} of free space, and these disks need {needed_text}."
+                disks_need = plural(self._wanted_count, "the disk needs", "these disks need")
+                text = f"{name} has {free_text} of free space, and {disks_need} {needed_text}."
                 yield Problem(
                     "no-room", text, "Select a dynamically expanding disk, a smaller size, or another location."
                 )
                 continue
-            if concern := volume_option(self.cluster, StoragePlace(volume, lun), need).concern:
-                yield warning("nearly-full", concern, "Select another location, or extend this one.")
+            option = volume_option(self.cluster, StoragePlace(volume, lun), need)
+            if option.concern:
+                yield warning("nearly-full", option.concern, "Select another location, or extend this one.")
+            if not option.is_known:
+                text = f"The free space of {name} wasn't read, so it isn't known whether the disks fit."
+                yield warning("not-read", text, "Look that up first, or select another location.")
+                continue
             could = sum(
                 d.size_bytes - d.file_bytes for d in self.disks if (d.volume, d.lun) == (volume, lun) and d.path
             )

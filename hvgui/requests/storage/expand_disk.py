@@ -27,11 +27,13 @@ from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.releases.profiles import in_terms_of
 from hvgui.cluster.rules.guests import disk_at, is_linux, with_known_disks
 from hvgui.cluster.rules.storage_access import others_with
+from hvgui.cluster.rules.volume_space import StoragePlace
 from hvgui.cluster.values.units import MIB, format_bytes, format_compared_bytes
 from hvgui.requests.cancel import CancelRequest
 from hvgui.requests.checks.disk_plan import MAX_VHD_BYTES, extension, growth_ahead_bytes, overcommitted_text, slot_text
 from hvgui.requests.checks.needed_files import needed_file_problems
 from hvgui.requests.checks.storage_checks import lost_disk, place_of
+from hvgui.requests.checks.volume_choice import volume_option
 from hvgui.requests.core.azure_arc import ArcLimit
 from hvgui.requests.core.powershell import comment, get_drive, get_vm, in_hyper_v_manager, is_2012, steps, stop_if
 from hvgui.requests.core.problems import Problem, blockers, warning
@@ -133,7 +135,10 @@ class ExpandDisk(HardwareRequest, frozen=True, tag="expand-disk"):
                 needed, free = format_compared_bytes(needed_bytes, free_bytes)
                 text = f"{disk.name} needs another {needed}, and {name} has"
                 yield Problem("no-room", f"{text} {free} free.", f"Extend {name} first.")
-            elif ahead_bytes > free_bytes - needed_bytes:
+                return
+            if concern := volume_option(cluster, StoragePlace.of(disk), needed_bytes).concern:
+                yield warning("nearly-full", concern, f"Extend {name} first.")
+            if ahead_bytes > free_bytes - needed_bytes:
                 text = overcommitted_text(name, ahead_bytes, free_bytes - needed_bytes)
                 yield warning("overcommitted", text, "If it becomes full, its virtual machines are paused.")
 

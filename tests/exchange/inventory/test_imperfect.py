@@ -18,8 +18,7 @@ from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.values.units import GIB, TIB
 from hvgui.exchange.inventory.reading import read_inventory
-from hvgui.gui.features.storage.disks.disk_draft import free_name
-from hvgui.requests.checks.disk_plan import NewDisk, folder
+from hvgui.requests.checks.disk_plan import NewDisk, folder, free_disk_name
 from imperfect_inventories import imperfect_readings
 
 MONDAY_MORNING = datetime(2026, 3, 2, 10, 30, tzinfo=UTC)
@@ -60,7 +59,7 @@ def test_new_disk_gets_a_valid_path_when_the_vm_has_an_odd_name(made: MadeUpClus
     made.vms[0].name = "a/b: <c>"
     cluster = Cluster(_read(inventory(made), tmp_path))
     (vm,), (volume,) = cluster.vms.values(), cluster.volumes
-    name = free_name(cluster, vm, set())
+    name = free_disk_name(cluster, vm)
     assert name == "a_b_ _c_-disk2"
     assert folder(cluster, vm, NewDisk(DiskKind.DYNAMIC, name, volume=volume)).endswith(r"Volume1\a_b_ _c_")
 

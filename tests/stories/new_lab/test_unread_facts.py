@@ -7,7 +7,7 @@ import pytest
 from every_place import drawn_inventory, lab_of
 from hvgui.cluster.values.ids import NodeId
 from hvgui.gui.features.migration.live_migration_dialog import MigrateDialog
-from hvgui.gui.features.storage.disks.add_disk_dialog import AddDiskDialog
+from hvgui.gui.features.storage.disks.add_disk.dialog import AddDiskDialog
 from hvgui.gui.features.vms.memory.dynamic_memory_dialog import DynamicMemoryDialog
 from hvgui.gui.model.objects import vm_ref
 from hvgui.gui.widgets.host_rating import TargetList
@@ -38,7 +38,7 @@ def _open(app, node, command, kind):
 )
 def test_verdict_names_what_is_assumed(qtbot, app, node, command, kind, words):
     dialog = _open(app, node, command, kind)
-    qtbot.waitUntil(lambda: words in label_text(dialog, "verdict"))
+    qtbot.waitUntil(lambda: words in str(dialog.answer.brief) + label_text(dialog, "verdict"))
 
 
 def test_migrate_promises_no_free_memory_on_its_node(qtbot, app):

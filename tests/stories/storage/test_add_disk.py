@@ -4,25 +4,33 @@ from __future__ import annotations
 
 import pytest
 from msgspec.structs import replace
-from PySide6.QtCore import Qt
 from PySide6.QtWidgets import QPushButton
 
+from disk_cases import CASES, Grove, fill_volume1
 from every_place import drawn_inventory, lab_of
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import Controller, DiskKind
 from hvgui.cluster.records.vms import VmState
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.guests import guest_disks, is_linux
-from hvgui.cluster.values.units import GIB
+from hvgui.cluster.values.units import GIB, TIB
 from hvgui.engine.procedures.storage.disks import FORMAT_BYTES_PER_SECOND
 from hvgui.exchange.building.samples import sample
-from hvgui.gui.features.storage.disks.add_disk_dialog import AddDiskDialog, DiskOverview
+from hvgui.gui.commands.opens import built
+from hvgui.gui.features.storage.disks.add_disk.dialog import AddDiskDialog, add_disk_dialog
+from hvgui.gui.features.storage.disks.add_disk.entries import DiskEntry, DiskSource
+from hvgui.gui.features.storage.disks.add_disk.job import draft_of
 from hvgui.gui.features.storage.disks.controller_grid import SlotGrid
-from hvgui.gui.features.storage.disks.disk_draft import DiskSource, DraftDisk
+from hvgui.gui.features.storage.disks.disk_overview import DiskOverview
 from hvgui.gui.features.storage.disks.tab import DisksTab
 from hvgui.gui.model.objects import disk_ref, vm_ref
+from hvgui.gui.space.space_parts import PartKind
+from hvgui.gui.widgets.step_list import StepState
+from hvgui.requests.nodes.failures import CrashNode
 from hvgui.requests.storage.disks import RemoveDisk
 from hvgui.requests.vms.lifecycle import TurnOffVm
 from live_dialogs import assert_in_view, assert_moves, assert_working, last_value, pause, right_click
+from round_trip import assert_runbook_matches_lab
 from user_actions import cluster_of, label_text, main_button, press, run_command, select_object, visible_widget
 
 SAMPLE = "article-lab"
@@ -35,17 +43,25 @@ def vm_named(app, name="FS01"):
 
 def until_verdict(qtbot, dialog, text):
     def says():
-        assert text in label_text(dialog, "verdict")
+        assert text in " ".join(dialog.answer.text.splitlines())
 
     qtbot.waitUntil(says)
 
 
-def click_slot(qtbot, dialog, slot):
-    qtbot.mouseClick(dialog.grid, Qt.MouseButton.LeftButton, pos=dialog.grid.place_of(slot).center().toPoint())
+def cards_of(dialog):
+    return [(card.controller, card.title) for card in dialog.graphs.slots.cards]
 
 
-def opened(app):
-    select_object(app, vm_ref(vm_named(app).id))
+def new_space(dialog):
+    return [part.size_bytes for part in dialog.graphs.space.picture.parts if part.kind is PartKind.NEW]
+
+
+def step_states(dialog):
+    return [step.state for step in dialog.form.steps.steps]
+
+
+def opened(app, name="FS01"):
+    select_object(app, vm_ref(vm_named(app, name).id))
     run_command(app, "vm.add-disk")
     return visible_widget(app, AddDiskDialog)
 
@@ -57,38 +73,42 @@ def test_new_disk_is_forecast_added_and_measured(qtbot, furnished, lab, name):
     right_click(qtbot, app, vm_ref(vm.id), "Add disk...")
     dialog = visible_widget(app, AddDiskDialog)
     qtbot.keyClicks(dialog.form["disk size"].control, "0.25 TB")
-    until_verdict(qtbot, dialog, f"{name} will detect the disk immediately. Formatting will take about 8 s.")
-    assert_in_view(qtbot, dialog, dialog.chart)
-    assert [slot for slot, cell in dialog.grid.cells.items() if cell.is_new] == [(SCSI, 0, 1)]
-    assert dialog.guest_disks.rows[-1].text == "New Volume (F:), 256 GB"
-    assert "Format-Volume" in dialog.command.commands
-    assert not len(dialog.chart.curve("Disk 2").measured[0])
-    forecast = dict(zip(*dialog.chart.curve("Disk 2").forecast, strict=True))
+    until_verdict(qtbot, dialog, "The disk will be ready in about 8 s.")
+    assert_in_view(qtbot, dialog, dialog.graphs.activity, 80)
+    assert cards_of(dialog)[-1] == ("SCSI 0", "1  New disk")
+    assert dialog.graphs.guest_disks.rows[-1].text == "New Volume (F:), 256 GB"
+    assert "Format-Volume" in dialog.buttons.powershell.commands
+    assert not len(dialog.graphs.activity.curve("Disk 2").measured[0])
+    forecast = dict(zip(*dialog.graphs.activity.curve("Disk 2").forecast, strict=True))
     assert max(forecast.values()) == FORMAT_BYTES_PER_SECOND
     assert vm_named(app, name).disks == vm.disks
     # The clock is paused, and the main button starts it.
     bridge.session.set_speed(8)
     press(qtbot, dialog)
-    assert_moves(qtbot, dialog.chart)
-    until_verdict(qtbot, dialog, f"The disk was added to {name}. It took 8 s. The guest can use F: now.")
+    assert_moves(qtbot, dialog.graphs.activity)
+    until_verdict(qtbot, dialog, f"The disk was added to {name}. The guest can use F: now. It took 8 s.")
     qtbot.waitUntil(lambda: bridge.latest.time_ns > 10e9)
     pause(qtbot, dialog)
-    assert_in_view(qtbot, dialog, dialog.chart)
+    assert_in_view(qtbot, dialog, dialog.graphs.activity, 80)
     disks, rates = guest_disks(vm_named(app, name)), bridge.latest.disks.of(vm.id)
     assert (disks[2].disk.size_bytes, disks[2].contents.partitions[0].letter) == (256 * GIB, "F")
-    drawn = [last_value(dialog.chart, f"Disk {one.number}") for one in disks]
+    drawn = [last_value(dialog.graphs.activity, f"Disk {one.number}") for one in disks]
     assert drawn == [rates[one.disk.slot] for one in disks]
     assert min(drawn) > 0
     assert sum(drawn) == pytest.approx(bridge.latest.vm_iops[vm.id] * vm.load.disk_bytes_per_io)
-    measured = {at: value for at, value in zip(*dialog.chart.curve("Disk 2").measured, strict=True) if at in forecast}
+    measured = {
+        at: value for at, value in zip(*dialog.graphs.activity.curve("Disk 2").measured, strict=True) if at in forecast
+    }
     assert len(measured) > 1
     assert measured == {at: pytest.approx(forecast[at]) for at in measured}
     qtbot.waitUntil(lambda: app.window.panes.task_model.rowCount() == 1)
-    roles = {curve.name: curve.role for curve in dialog.chart.curves}
+    roles = {curve.name: curve.role for curve in dialog.graphs.activity.curves}
     press(qtbot, dialog)
     dialog.redraw()
-    assert {name: dialog.chart.curve(name).role for name in roles} == roles, "the next disk takes no other's color"
-    assert len({curve.role for curve in dialog.chart.curves}) == len(dialog.chart.curves)
+    assert {name: dialog.graphs.activity.curve(name).role for name in roles} == roles, (
+        "the next disk takes no other's color"
+    )
+    assert len({curve.role for curve in dialog.graphs.activity.curves}) == len(dialog.graphs.activity.curves)
 
 
 def test_pass_through_disk_leaves_a_row_in_tasks_and_undo_returns_to_the_form(qtbot, app):
@@ -96,7 +116,7 @@ def test_pass_through_disk_leaves_a_row_in_tasks_and_undo_returns_to_the_form(qt
     dialog.form["disk source"].value = DiskSource.WHOLE_LUN
     dialog.form["format disk"].value = False
     until_verdict(qtbot, dialog, "FS01 will detect the disk immediately. It won't be initialized.")
-    assert_in_view(qtbot, dialog, dialog.chart)
+    assert_in_view(qtbot, dialog, dialog.graphs.activity, 80)
     assert not dialog.form_area.verticalScrollBar().maximum()
     press(qtbot, dialog)
     until_verdict(qtbot, dialog, "The disk was added to FS01. Initialize it in Disk Management.")
@@ -110,15 +130,15 @@ def test_pass_through_disk_leaves_a_row_in_tasks_and_undo_returns_to_the_form(qt
 
 def test_controllers_are_added_only_with_the_main_button_and_only_while_the_vm_is_off(qtbot, app):
     dialog = opened(app)
-    dialog.form["disk size"].value, dialog.form["number of disks"].value = "1 GB", 63
+    dialog.form["disk size"].value, dialog.form["number of disks"].value = GIB, 63
     until_verdict(qtbot, dialog, "FS01 has free locations for 15 of these 63 disks.")
     assert not main_button(dialog).isEnabled()
     app.bridge.session.set_speed(600)
-    press(qtbot, dialog, "shut down")
+    press(qtbot, dialog, "remedy")
     until_verdict(qtbot, dialog, "FS01 will detect the 63 disks when it starts. 3 SCSI controllers will be added.")
     assert (vm_named(app).state, vm_named(app).scsi_controller_count) == (VmState.OFF, 1)
-    assert label_text(dialog, "disk count") == "64 of 64 SCSI disks"
-    assert_in_view(qtbot, dialog, dialog.chart)
+    assert len(dialog.graphs.slots.spots()) == 6, "similar drives are gathered"
+    assert_in_view(qtbot, dialog, dialog.graphs.activity, 80)
     press(qtbot, dialog)
     until_verdict(qtbot, dialog, "63 disks were added to FS01.")
     vm = vm_named(app)
@@ -131,10 +151,10 @@ def test_closing_takes_back_a_selected_controller(qtbot, app):
     dialog = opened(app)
     assert not dialog.form["format disk"].value
     dialog.form["number of disks"].value = 2
-    click_slot(qtbot, dialog, (SCSI, 1, 0))
+    dialog.form["disk slot"].value = (SCSI, 1, 0)
     until_verdict(qtbot, dialog, "A SCSI controller will be added.")
-    assert [disk.slot for disk in dialog.form.request().disks] == [(SCSI, 1, 0), (SCSI, 1, 1)]
-    assert dialog.command.commands.count("add a SCSI controller") == 1
+    assert [disk.slot for disk in dialog.job.draft.requests[0].disks] == [(SCSI, 1, 0), (SCSI, 1, 1)]
+    assert dialog.buttons.powershell.commands.count("add a SCSI controller") == 1
     press(qtbot, dialog, "cancel")
     assert vm_named(app).scsi_controller_count == 1
 
@@ -142,27 +162,28 @@ def test_closing_takes_back_a_selected_controller(qtbot, app):
 def test_different_disks_are_canceled_together_and_the_form_keeps_them(qtbot, app):
     dialog = opened(app)
     form = dialog.form
-    form["disk kind"].value, form["disk size"].value = DiskKind.FIXED, "20 GB"
-    form.several.set_open(True)
-    form.add_another()
+    form["disk kind"].value, form["disk size"].value = DiskKind.FIXED, 20 * GIB
+    form.more.set_open(True)
+    form.add_entry()
+    press(qtbot, dialog, "disks of vm")
     listed = ["FS01-disk3, 20 GB", "FS01-disk4, 100 GB"]
-    assert [form.list.item(row).text() for row in range(form.list.count())] == listed
-    until_verdict(qtbot, dialog, "The 2 disks will be ready after about 3 min")
+    assert [form.entry_list.item(row).text() for row in range(form.entry_list.count())] == listed
+    until_verdict(qtbot, dialog, "The 2 disks will be ready in about 3 min")
     press(qtbot, dialog)
     until_verdict(qtbot, dialog, "FS01-disk3.vhd is being written. About")
     assert_working(qtbot, dialog)
     dialog.bridge.session.skip_to(dialog.bridge.time_ns + 10 * 10**9)
-    qtbot.waitUntil(lambda: bool(dialog.chart.curves[-1].measured[1].any()))
-    press(qtbot, dialog, "cancel task")
+    qtbot.waitUntil(lambda: bool(dialog.graphs.activity.curves[-1].measured[1].any()))
+    press(qtbot, dialog, "cancel job")
     until_verdict(qtbot, dialog, "was canceled. No files were created.")
-    written = dialog.chart.curve("Not added")
+    written = dialog.graphs.activity.curve("Not added")
     assert written.measured[1].any()
-    assert len(vm_named(app).disks) == len(dialog.guest_disks.rows) == 2
+    assert len(vm_named(app).disks) == len(dialog.graphs.guest_disks.rows) == 2
     press(qtbot, dialog)
-    assert [form.list.item(row).text() for row in range(form.list.count())] == listed
+    assert [form.entry_list.item(row).text() for row in range(form.entry_list.count())] == listed
     assert main_button(dialog).text() == "&Add 2 disks"
-    qtbot.waitUntil(lambda: dialog.chart.curves[-1].name == "Disks 2 to 3")
-    *_, canceled, planned = dialog.chart.curves
+    qtbot.waitUntil(lambda: dialog.graphs.activity.curves[-1].name == "Disks 2 to 3")
+    *_, canceled, planned = dialog.graphs.activity.curves
     assert (canceled.role, canceled.measured[1].max()) == (written.role, written.measured[1].max())
     assert not len(planned.measured[0])
 
@@ -173,7 +194,7 @@ def test_removed_disk_is_offered_as_a_file_and_as_a_parent_and_is_never_formatte
     dialog.form["disk source"].value = DiskSource.EXISTING
     until_verdict(qtbot, dialog, "The guest will recognize E: with the data on it.")
     assert label_text(dialog, "about the file") == "100 GB on LUN FS01"
-    assert not dialog.form.request().format
+    assert not dialog.job.draft.requests[0].format
     dialog.form["disk source"].value, dialog.form["disk kind"].value = DiskSource.NEW, DiskKind.DIFFERENCING
     press(qtbot, dialog)
     until_verdict(qtbot, dialog, "The disk was added to FS01. The guest can use E: now.")
@@ -183,22 +204,17 @@ def test_removed_disk_is_offered_as_a_file_and_as_a_parent_and_is_never_formatte
 def test_disabled_choices_give_a_reason(qtbot, app):
     dialog = opened(app)
     form = dialog.form
-    assert "Can't change IDE disks" in dialog.grid.cells[Controller.IDE, 1, 0].reason
-    assert "while the VM is off" in dialog.grid.cells[SCSI, 1, 0].reason
-    click_slot(qtbot, dialog, (SCSI, 1, 0))
-    assert form.request().disks[0].slot is None
-    form["disk size"].value = "90 TB"
+    assert {choice.value[:2] for choice in form["disk slot"].control.choices[1:]} == {(SCSI, 0)}
+    form["disk size"].value = 90 * TIB
     qtbot.waitUntil(lambda: "between 3 MB and 1.99 TB" in label_text(dialog, "verdict"))
     assert not main_button(dialog).isEnabled()
-    form["disk size"].value = "large"
+    form["disk size"].control.setText("large")
     until_verdict(qtbot, dialog, "'large'")
-    form["disk size"].value, form["disk name"].value = "10 GB", "a/b"
+    form["disk size"].value, form["disk name"].value = 10 * GIB, "a/b"
     assert form.more.is_open
     form["disk name"].value = "logs"
-    click_slot(qtbot, dialog, (SCSI, 0, 1))
-    for key in (Qt.Key.Key_Right, Qt.Key.Key_Right, Qt.Key.Key_Right, Qt.Key.Key_Space):
-        qtbot.keyClick(dialog.grid, key)
-    assert form.request().disks[0].slot == (SCSI, 0, 4)
+    form["disk size"].control.setText("50")
+    assert dialog.job.draft.requests[0].disks[0].size_bytes == 50 * GIB
 
 
 def test_disks_tab_adds_another_disk_while_one_is_selected(qtbot, app):
@@ -226,7 +242,7 @@ def test_disks_tab_adds_another_disk_while_one_is_selected(qtbot, app):
     ("name", "names"), [("data", ["data-1", "data-2"]), ("log09", ["log09", "log10"]), ("", ["", ""])]
 )
 def test_names_of_several_disks_are_numbered(name, names):
-    assert DraftDisk(name=name, count=2).names() == names
+    assert DiskEntry(name=name, count=2).names() == names
 
 
 def test_forecast_is_not_green_for_a_vm_whose_disks_were_not_read(qtbot, furnished, tmp_path):
@@ -236,7 +252,7 @@ def test_forecast_is_not_green_for_a_vm_whose_disks_were_not_read(qtbot, furnish
     select_object(app, vm_ref(vm_named(app, inventory["vms"][0]["Name"]).id))
     run_command(app, "vm.add-disk")
     dialog = visible_widget(app, AddDiskDialog)
-    until_verdict(qtbot, dialog, "will detect the disk")
+    until_verdict(qtbot, dialog, "No disks of")
     assert dialog.verdict.property("tone") == "warning"
 
 
@@ -254,3 +270,95 @@ def test_linux_has_no_drive_letters_and_missing_controllers_take_one_row(qtbot):
     assert (disks.rows[1].caption, disks.rows[1].text) == ("sdb", "Data, 60 GB")
     assert disks.rows[2].text.startswith("sdc to sdab, ")
     assert max(number for kind, number, _ in grid.cells if kind is SCSI) == vm.scsi_controller_count
+
+
+def test_poor_volume_is_mended_and_the_runbook_does_what_the_lab_did(qtbot, furnished, real, tmp_path):
+    app = furnished(Grove(tmp_path, fill_volume1).cluster.record())
+    right_click(qtbot, app, vm_ref(vm_named(app, "MAIL").id), "Add disk...")
+    dialog = visible_widget(app, AddDiskDialog)
+    form = dialog.form
+    qtbot.keyClicks(form["disk size"].control, "1000")
+    form["disk kind"].value = DiskKind.FIXED
+    form["format disk"].value = False
+    assert [option.name for option in form.volumes.options] == ["Volume2", "Volume1", "Local disk of ASH"]
+    form["disk place"].value = form.volumes.options[1].place
+    until_verdict(qtbot, dialog, "other VMs wait longer for their disks.")
+    assert label_text(dialog, "verdict").startswith("Volume1 would be 99")
+    assert dialog.verdict.property("tone") == "warning"
+    assert cards_of(dialog) == [("SCSI 0", "0  System"), ("SCSI 0", "1  DVD"), ("SCSI 0", "2  New disk")]
+    assert new_space(dialog) == [pytest.approx(1000 * GIB)]
+    assert_in_view(qtbot, dialog, dialog.graphs.effect.latency, 48)
+    assert dialog.graphs.effect.free_space.curves[0].forecast[1][-1] == pytest.approx(24 * GIB, rel=0.01)
+
+    for remedy in ("Use Volume2", "Replicate it too"):
+        qtbot.waitUntil(lambda remedy=remedy: dialog.verdict.remedy_button.text() == remedy)
+        press(qtbot, dialog, "remedy")
+    qtbot.waitUntil(lambda: dialog.verdict.property("tone") == "good")
+    press(qtbot, dialog)
+    until_verdict(qtbot, dialog, "is being written")
+    assert step_states(dialog) == [StepState.CURRENT, StepState.PENDING]
+    assert not form.volumes.isVisible()
+    assert_moves(qtbot, dialog.graphs.effect.latency)
+    press(qtbot, dialog, "skip ahead")
+    until_verdict(qtbot, dialog, "The disk was added to MAIL.")
+    assert step_states(dialog) == [StepState.DONE, StepState.DONE]
+    pause(qtbot, dialog)
+    run = assert_runbook_matches_lab(real, app)
+    assert run.commands == ["New-VHD", "Add-VMHardDiskDrive", "Set-VMReplication"]
+
+
+def test_best_volume_follows_the_size_and_a_filled_volume_does_not_end_in_green(qtbot, furnished, tmp_path):
+    dialog = opened(furnished(Grove(tmp_path, fill_volume1).cluster.record()), "ERP")
+    form = dialog.form
+    until_verdict(qtbot, dialog, "will be ready")
+    assert (dialog.answer.brief.rating, dialog.answer.brief.remarks) == (Rating.GOOD, ())
+    assert "Unknown: The guest puts the disk to use." in " ".join(dialog.answer.brief.details[0].lines)
+    own_volume = form.volumes.chosen
+    form["disk kind"].value = DiskKind.FIXED
+    form["disk size"].value = 9 * TIB
+    until_verdict(qtbot, dialog, "of free space, and the disk needs 9 TB.")
+    form["disk size"].value = 500 * GIB
+    assert dialog.job.place == form.volumes.chosen != own_volume
+    form["disk place"].value = own_volume
+    until_verdict(qtbot, dialog, "Volume1 would be 87")
+    qtbot.waitUntil(lambda: dialog.job.forecast.is_current)
+    press(qtbot, dialog)
+    until_verdict(qtbot, dialog, "is being written")
+    press(qtbot, dialog, "skip ahead")
+    until_verdict(qtbot, dialog, "The disk was added to ERP.")
+    assert label_text(dialog, "verdict").startswith("Volume1 is 87")
+
+
+@pytest.mark.quick_cases("D1-place-taken", "D8-*")
+@pytest.mark.parametrize("case", CASES, ids=lambda case: f"{case.key}-{case.code}")
+def test_answer_leads_with_each_condition_and_offers_its_fix(qtbot, furnished, tmp_path, case):
+    grove = Grove(tmp_path, case.spoil)
+    request = case.ask(grove)
+    app = furnished(grove.cluster.record())
+    dialog = built(add_disk_dialog(request.vm, app.window.context))
+    dialog.show()
+    # The form itself avoids some of these requests.
+    dialog.job.set_draft(draft_of(cluster_of(app), request))
+    dialog.redraw()
+    assert case.words in label_text(dialog, "verdict")
+    assert dialog.answer.brief.rating.is_trouble
+    assert main_button(dialog).isEnabled() is not case.is_refused
+    button = dialog.verdict.remedy_button
+    assert (button is not None and button.isVisibleTo(dialog)) is (case.fix is not None)
+    dialog.close()
+
+
+def test_job_that_was_started_elsewhere_opens_with_its_disks_and_its_volume(qtbot, furnished, tmp_path):
+    grove = Grove(tmp_path)
+    app = furnished(grove.cluster.record())
+    app.bridge.submit(grove.adding("SQL", kind=DiskKind.FIXED, size_bytes=200 * GIB, formats=True))
+    qtbot.waitUntil(lambda: bool(cluster_of(app).tasks))
+    dialog = opened(app, "SQL")
+    qtbot.waitUntil(lambda: dialog.form.steps.steps[0].seconds is not None)
+    assert dialog.form.steps.steps[0].explanation == "Writes 200 GB to Volume1"
+    assert new_space(dialog) == [pytest.approx(200 * GIB)]
+    assert cards_of(dialog)[2:] == [("SCSI 0", "2  New disk"), ("SCSI 1", "0  Data"), ("SCSI 2", "No drives")]
+    app.bridge.submit(CrashNode(grove.vm("SQL").owner))
+    until_verdict(qtbot, dialog, "Adding a disk to SQL failed")
+    assert step_states(dialog) == [StepState.STOPPED, StepState.PENDING, StepState.PENDING]
+    assert new_space(dialog) == []

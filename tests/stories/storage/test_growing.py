@@ -6,15 +6,16 @@ from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.units import GIB, TIB
 from hvgui.exchange.building.samples import sample
-from hvgui.gui.features.storage.disks.expand_disk_dialog import ExpandDiskDialog
+from hvgui.gui.features.storage.disks.expand_disk.dialog import ExpandDiskDialog
 from hvgui.gui.model.objects import Kind, Ref, disk_ref, node_ref, vm_ref
 from hvgui.gui.shell.menus.all_commands import BY_ID
+from hvgui.gui.space.space_parts import PartKind
 from hvgui.gui.widgets.dialogs import PageDialog
 from hvgui.requests.checks.disk_plan import NewDisk
 from hvgui.requests.storage.disks import AddDisks
 from hvgui.requests.storage.extend_volume import ExtendVolume
 from live_dialogs import assert_in_view
-from user_actions import cluster_of, label_text, main_button, press, run_command, select_object, visible_widget
+from user_actions import cluster_of, main_button, press, run_command, select_object, visible_widget
 
 
 def vm_named(app, name):
@@ -23,7 +24,7 @@ def vm_named(app, name):
 
 def until_verdict(qtbot, dialog, text):
     def says():
-        assert text in label_text(dialog, "verdict")
+        assert text in " ".join(dialog.answer.text.splitlines())
 
     qtbot.waitUntil(says)
 
@@ -49,12 +50,13 @@ def test_fixed_disk_of_running_vm_is_forecast_and_expanded_and_undo_returns_to_t
     dialog = opened(app, disk_ref(vm.id, vm_named(app, "SQL01").disks[-1].slot), "vm.expand-disk", ExpandDiskDialog)
     dialog.form["disk size"].value = 3 * GIB
     until_verdict(qtbot, dialog, "Writing the new 2 GB will take about")
-    assert_in_view(qtbot, dialog, dialog.chart)
-    assert [row.more_bytes for row in (dialog.guest_disks.rows[-1], dialog.space.rows[0])] == [2 * GIB] * 2
-    assert "Resize-VHD" in dialog.command.commands
+    assert_in_view(qtbot, dialog, dialog.graphs.activity)
+    assert dialog.graphs.guest_disks.rows[-1].more_bytes == 2 * GIB
+    assert [part.size_bytes for part in dialog.graphs.space.picture.parts if part.kind is PartKind.NEW] == [2 * GIB]
+    assert "Resize-VHD" in dialog.buttons.powershell.commands
     app.bridge.session.set_speed(60)
     press(qtbot, dialog)
-    until_verdict(qtbot, dialog, "The disk was expanded to 3 GB. It took")
+    until_verdict(qtbot, dialog, "The disk was expanded to 3 GB. F: has")
     assert vm_named(app, "SQL01").disks[-1].size_bytes == 3 * GIB
     qtbot.waitUntil(app.window.registry.actions["edit.undo"].isEnabled)
     run_command(app, "edit.undo")
@@ -63,8 +65,8 @@ def test_fixed_disk_of_running_vm_is_forecast_and_expanded_and_undo_returns_to_t
     app.bridge.session.set_speed(1)
     dialog.form["disk size"].value = 4 * TIB
     press(qtbot, dialog)
-    qtbot.waitUntil(dialog.stop.isVisible)
-    press(qtbot, dialog, "cancel task")
+    qtbot.waitUntil(dialog.buttons.stop.isEnabled)
+    press(qtbot, dialog, "cancel job")
     until_verdict(qtbot, dialog, "was canceled. The disk keeps its size.")
 
 
@@ -76,7 +78,7 @@ def test_vm_of_2008_r2_is_shut_down_first(qtbot, furnished):
     until_verdict(qtbot, dialog, "requires Windows Server 2012 R2 or later")
     assert not main_button(dialog).isEnabled()
     app.bridge.session.set_speed(600)
-    press(qtbot, dialog, "shut down")
+    press(qtbot, dialog, "remedy")
     qtbot.waitUntil(main_button(dialog).isEnabled)
 
 

@@ -17,10 +17,10 @@ from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.rules.guests import guest_disks
 from hvgui.cluster.rules.storage_access import volume_state
 from hvgui.cluster.values.ids import LunId, SanId, VmId, VolumeId
-from hvgui.cluster.values.units import TIB
+from hvgui.cluster.values.units import GIB, TIB
 from hvgui.gui.features.migration.storage_comparison import StorageComparison
-from hvgui.gui.features.storage.disks.add_disk_form import AddDisksPage
-from hvgui.gui.features.storage.disks.disk_draft import DiskSource
+from hvgui.gui.features.storage.disks.add_disk.entries import DiskSource
+from hvgui.gui.features.storage.disks.add_disk.form import AddDiskForm
 from hvgui.gui.features.storage.disks.disk_management import DiskManagement
 from hvgui.gui.features.storage.disks.partition_bars import DiskSelection
 from hvgui.gui.model.objects import Kind, Ref, disk_ref, node_ref, vm_ref
@@ -55,9 +55,9 @@ def test_a_disk_is_added_used_removed_and_found_again(qtbot: QtBot, app: Applica
     cluster, vm = app.bridge.cluster, _sql(app)
     select_object(app, vm_ref(vm))
     run_command(app, "vm.add-disk")
-    page = visible_widget(app, AddDisksPage)
+    page = visible_widget(app, AddDiskForm)
     page["disk name"].value = "journal"
-    page["disk size"].value = "20 GB"
+    page["disk size"].value = 20 * GIB
     page["format disk"].value = False
     press(qtbot, page)
     qtbot.waitUntil(lambda: len(cluster.vms[vm].disks) == 3)
@@ -88,7 +88,7 @@ def test_a_disk_is_added_used_removed_and_found_again(qtbot: QtBot, app: Applica
     app.window.context.refs = (vm_ref(vm),)
     app.window.registry.refresh()
     run_command(app, "vm.add-disk")
-    page = visible_widget(app, AddDisksPage)
+    page = visible_widget(app, AddDiskForm)
     page["disk source"].value = DiskSource.EXISTING
     page["disk slot"].value = (Controller.SCSI, 0, 9)
     press(qtbot, page)

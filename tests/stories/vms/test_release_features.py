@@ -10,7 +10,7 @@ from hvgui.cluster.records.vm_settings import CheckpointType
 from hvgui.cluster.releases.profiles import Transport
 from hvgui.cluster.values.ids import NetworkId, NodeId, VmId
 from hvgui.gui.features.analysis.release_comparison import ReleaseComparison
-from hvgui.gui.features.storage.disks.disk_draft import DiskSource
+from hvgui.gui.features.storage.disks.add_disk.entries import DiskSource
 from hvgui.gui.model.objects import node_ref, vm_ref
 from hvgui.gui.shell.application import Application
 from hvgui.gui.shell.menus.all_commands import BY_ID

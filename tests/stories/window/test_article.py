@@ -22,8 +22,8 @@ from hvgui.gui.features.migration.comparison import MigrationComparison
 from hvgui.gui.features.migration.live_migration_dialog import MigrateDialog
 from hvgui.gui.features.migration.storage_comparison import StorageComparison
 from hvgui.gui.features.network.map_tab import NetworkMapTab
-from hvgui.gui.features.storage.disks.add_disk_dialog import AddDiskDialog
-from hvgui.gui.features.storage.disks.disk_draft import DiskSource
+from hvgui.gui.features.storage.disks.add_disk.dialog import AddDiskDialog
+from hvgui.gui.features.storage.disks.add_disk.entries import DiskSource
 from hvgui.gui.features.storage.disks.disk_management import DiskManagement
 from hvgui.gui.features.storage.volume.tab import VolumeTab
 from hvgui.gui.features.vms.checkpoints.dialogs import ApplyPage

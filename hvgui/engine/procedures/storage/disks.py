@@ -163,6 +163,8 @@ def _attach_all(world: World, procedure: AddDisksProcedure) -> None:
         return
     attach(world, vm.id, plan, replicates=procedure.replicate, holds_space=procedure.holds_space)
     procedure = replace(procedure, holds_space=False)
+    attached = replace(plan.summary(formats=procedure.format), attached_ns=world.now_ns)
+    world.cluster.put(replace(world.cluster.tasks[procedure.task], added_disks=attached))
     if not (procedure.format and plan.blank):
         _end(world, procedure, TaskState.SUCCEEDED, "succeeded")
         return
@@ -316,6 +318,7 @@ def _add_disks(world: World, request: AddDisks) -> TaskId | None:
         attach(world, vm.id, plan, replicates=request.replicate)
         return None
     task = register.open_task(world, TaskKind.ADD_DISKS, vm, vm.owner, Phase.CREATING_DISKS)
+    world.cluster.put(replace(world.cluster.tasks[task], added_disks=plan.summary(formats=request.format)))
     begun = procedure_fields(world, task, vm, vm.owner)
     wanted = {"disks": request.disks, "controllers": request.controllers, "format": request.format}
     add(world, AddDisksProcedure(**begun | wanted, files=files, replicate=request.replicate))

@@ -54,7 +54,7 @@ TOPIC_OF_CODE = {
     "features.overview": "overview",
     "features.storage": _STORAGE,
     "features.storage.disks": "disks",
-    "features.storage.disks.expand_disk_dialog": "disks#Expand a disk",
+    "features.storage.disks.expand_disk": "disks#Expand a disk",
     "features.storage.extend_dialog": f"{_STORAGE}#Extend a volume or a pool",
     "features.storage.volume.move_off": f"{_STORAGE}#Relieve a full volume",
     "features.storage.pool": _POOL,

@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 from hvgui.cluster.labels import label
+from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vms import VmState
 from hvgui.gui.commands.command import VM, VM_MENU, Command
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.opens import OpenMode, opens, the_vm
 from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.style.translate import tr
-from hvgui.requests.core.problems import blockers, busy_problem
+from hvgui.requests.core.problems import blockers, busy_problem, held_by
 from hvgui.requests.storage.disks import RemoveDisk
 from hvgui.requests.storage.guest_disks import guest_problems
 
@@ -21,9 +22,12 @@ def _not_to_add(context: CommandContext) -> str:
     if vm_id is None:
         return tr("Select one virtual machine.")
     vm = context.cluster.vms[vm_id]
-    # On a followed cluster, the dialog is also where somebody else's job on the disks is watched.
-    if vm.task is not None and (context.bridge is None or context.bridge.following is None):
-        return str(busy_problem(context.cluster, vm, vm.task))
+    # The dialog also shows disks that are being added, and on a followed cluster anybody's job on the VM.
+    task = held_by(context.cluster, vm)
+    is_adding = task in context.cluster.tasks and context.cluster.tasks[task].kind is TaskKind.ADD_DISKS
+    is_followed = context.bridge is not None and context.bridge.following is not None
+    if task is not None and not is_adding and not is_followed:
+        return str(busy_problem(context.cluster, vm, task))
     if vm.state not in (VmState.RUNNING, VmState.OFF):
         return tr("Can't add disks to {vm} because it is {state}.", vm=vm.name, state=label(vm.state))
     return ""
@@ -73,7 +77,7 @@ COMMANDS = (
         VM,
         "file-plus",
         "Ctrl+D",
-        run=opens("features.storage.disks.add_disk_dialog:add_disk_dialog", the_vm, place=OpenMode.BESIDE),
+        run=opens("features.storage.disks.add_disk.dialog:add_disk_dialog", the_vm, place=OpenMode.BESIDE),
         reason=_not_to_add,
         explanation="Adds new, existing or pass-through disks, even while the VM runs.",
         followed=True,
@@ -94,7 +98,7 @@ COMMANDS = (
         VM_MENU,
         VM | DISK,
         "whole",
-        run=opens("features.storage.disks.expand_disk_dialog:expand_disk_dialog", _vm_or_disk, place=OpenMode.BESIDE),
+        run=opens("features.storage.disks.expand_disk.dialog:expand_disk_dialog", _vm_or_disk, place=OpenMode.BESIDE),
         reason=_not_to_expand,
         explanation="Makes a virtual hard disk larger. From 2012 R2 on, the VM can keep running.",
     ),

@@ -1,10 +1,10 @@
-"""A VM's controllers, one row of cells each: what is in use, where new disks will go, and why a place can't be used."""
+"""A VM's controllers, one row of cells each: what is in use, and why a place can't be used."""
 
 from __future__ import annotations
 
 from dataclasses import dataclass
 
-from PySide6.QtCore import QEvent, QPoint, QRectF, QSize, Qt, Signal
+from PySide6.QtCore import QEvent, QPoint, QRectF, QSize, Qt
 from PySide6.QtGui import QColor, QFont, QFontMetrics, QHelpEvent, QKeyEvent, QMouseEvent, QPainter, QPaintEvent, QPen
 from PySide6.QtWidgets import QSizePolicy, QToolTip, QWidget
 
@@ -12,6 +12,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.labels import label
 from hvgui.cluster.records.storage import Controller, Slot
 from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.rules.vm_hardware import dvd_slots_of
 from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import tr
 from hvgui.requests.checks.disk_plan import bus_problem, places, slot_text
@@ -28,13 +29,11 @@ def caption_width(widget: QWidget) -> int:
 
 @dataclass(frozen=True)
 class SlotCell:
-    """A controller location with its disk, if any, and the reason why it can't be selected, if any."""
+    """A controller location with its disk, if any, and the reason why it can't take a disk, if any."""
 
     slot: Slot
     holder: str = ""
     reason: str = ""
-    is_new: bool = False
-    """Its disk is about to be added."""
 
     @property
     def words(self) -> str:
@@ -65,38 +64,28 @@ class SlotGrid(QWidget):
     Only the first 16 or 32 of 64 locations are shown if that is enough.
     """
 
-    chosen = Signal(object)
-    """Emitted with a Slot, which may be on a controller that has yet to be added."""
-
-    def __init__(self, *, can_choose: bool = True) -> None:
+    def __init__(self) -> None:
         super().__init__()
         self.setObjectName("slots")
         self.setAccessibleName(tr("Controller locations"))
         self.setSizePolicy(QSizePolicy.Policy.Expanding, QSizePolicy.Policy.Fixed)
         self.setFocusPolicy(Qt.FocusPolicy.StrongFocus)
-        self._can_choose = can_choose
         self._rows: tuple[_ControllerRow, ...] = ()
         self._cursor = (0, 0)
 
     def show_vm(self, cluster: Cluster, vm: VirtualMachine, planned: VirtualMachine | None = None) -> None:
-        """Draw the controllers of a VM. Disks and controllers that only `planned` has are dashed."""
-        rows = _rows(cluster, vm, planned or vm, can_choose=self._can_choose)
+        """Draw the controllers of a VM. Those that only `planned` has stand out."""
+        rows = _rows(cluster, vm, planned or vm)
         if rows == self._rows:
             return
         self._rows = rows
-        new = ((y, x) for y, row in enumerate(rows) for x, cell in enumerate(row.cells) if cell.is_new)
-        self._move_cursor(*next(new, self._cursor))
+        self._move_cursor(*self._cursor)
         self.updateGeometry()
 
     @property
     def cells(self) -> dict[Slot, SlotCell]:
         """The cells that are drawn."""
         return {cell.slot: cell for row in self._rows for cell in row.cells}
-
-    def place_of(self, slot: Slot) -> QRectF:
-        """Return the rectangle of a location."""
-        cells = ((y, x, cell) for y, row in enumerate(self._rows) for x, cell in enumerate(row.cells))
-        return next(self._box(y, x) for y, x, cell in cells if cell.slot == slot)
 
     def _at(self, point: QPoint) -> tuple[int, int] | None:
         every = ((y, x) for y, row in enumerate(self._rows) for x in range(len(row.cells)))
@@ -157,12 +146,10 @@ class SlotGrid(QWidget):
         """Cells differ by a pixel, so the narrowest one of a row decides whether all or none show their numbers."""
         scheme = colors()
         edge, fill, ink = scheme.border, scheme.base if cell.reason else scheme.window, scheme.muted
-        if cell.is_new:
-            edge, fill, ink = scheme.accent, scheme.blue_band, scheme.accent
-        elif cell.holder:
+        if cell.holder:
             edge, fill, ink = scheme.accent, scheme.accent, scheme.on_accent
         # Dashes around very narrow cells would only be noise.
-        is_dashed = (cell.is_new or (bool(cell.reason) and not cell.holder)) and box.width() > box.height() / 2
+        is_dashed = bool(cell.reason) and not cell.holder and box.width() > box.height() / 2
         painter.setPen(QPen(QColor(edge), 1, Qt.PenStyle.DashLine if is_dashed else Qt.PenStyle.SolidLine))
         painter.setBrush(QColor(fill))
         radius = min(4.0, box.width() / 4)
@@ -184,17 +171,14 @@ class SlotGrid(QWidget):
         found = self._at(event.position().toPoint())
         if found is not None and event.button() is Qt.MouseButton.LeftButton:
             self._move_cursor(*found)
-            self._choose()
 
     def keyPressEvent(self, event: QKeyEvent) -> None:
-        """Move between cells with the arrow keys, and select with Space."""
+        """Move between cells with the arrow keys."""
         keys = Qt.Key
         steps = {keys.Key_Left: (0, -1), keys.Key_Right: (0, 1), keys.Key_Up: (-1, 0), keys.Key_Down: (1, 0)}
         step = steps.get(keys(event.key()))
         if step is not None and self._rows:
             self._move_cursor(self._cursor[0] + step[0], self._cursor[1] + step[1])
-        elif event.key() in (keys.Key_Space, keys.Key_Select) and self._rows:
-            self._choose()
         else:
             super().keyPressEvent(event)
 
@@ -204,12 +188,6 @@ class SlotGrid(QWidget):
         self._cursor = (y, x)
         self.setAccessibleDescription(self._rows[y].cells[x].words)
         self.update()
-
-    def _choose(self) -> None:
-        y, x = self._cursor
-        cell = self._rows[y].cells[x]
-        if self._can_choose and not cell.reason and (cell.is_new or not cell.holder):
-            self.chosen.emit(cell.slot)
 
     def event(self, event: QEvent) -> bool:
         """Show a tooltip for each cell."""
@@ -224,16 +202,12 @@ class SlotGrid(QWidget):
         return super().event(event)
 
 
-def _rows(
-    cluster: Cluster, vm: VirtualMachine, planned: VirtualMachine, *, can_choose: bool
-) -> tuple[_ControllerRow, ...]:
+def _rows(cluster: Cluster, vm: VirtualMachine, planned: VirtualMachine) -> tuple[_ControllerRow, ...]:
     limits = cluster.profile.limits
-    held, names = {disk.slot for disk in vm.disks}, {disk.slot: disk.name for disk in planned.disks}
+    names = dict.fromkeys(dvd_slots_of(vm), tr("DVD drive"))
+    names.update((disk.slot, disk.name) for disk in vm.disks)
     reasons = {kind: str(bus_problem(vm, kind) or "") for kind in Controller}
-    cells = [
-        SlotCell(slot, names.get(slot, ""), reasons[slot[0]], slot in names and slot not in held)
-        for slot in places(cluster, planned)
-    ]
+    cells = [SlotCell(slot, names.get(slot, ""), reasons[slot[0]]) for slot in places(cluster, planned)]
     most, shown = limits.disks_per_scsi_controller, _MIN_COLUMNS
     while shown <= 1 + max((slot[2] for slot in names), default=0):
         shown *= 2
@@ -251,16 +225,6 @@ def _rows(
         rows.append(_ControllerRow(caption, own[:shown], columns, rest, number >= vm.scsi_controller_count))
     if count < limits.scsi_controllers:  # One row stands for all that can still be added.
         reason = "" if is_off else tr("Controllers can be added while the VM is off")
-        note = reason or (tr("Click to add this controller with the disk") if can_choose else "")
         cell = SlotCell((Controller.SCSI, count, 0), reason=reason)
-        rows.append(_ControllerRow(f"{label(Controller.SCSI)} {count}", (cell,), 1, note))
+        rows.append(_ControllerRow(f"{label(Controller.SCSI)} {count}", (cell,), 1, reason))
     return tuple(rows)
-
-
-def scsi_count_text(cluster: Cluster, vm: VirtualMachine) -> str:
-    """Describe how many SCSI disks a VM has out of the maximum."""
-    limits = cluster.profile.limits
-    count = sum(disk.controller is Controller.SCSI for disk in vm.disks)
-    return tr(
-        "{count} of {most} SCSI disks", count=count, most=limits.scsi_controllers * limits.disks_per_scsi_controller
-    )

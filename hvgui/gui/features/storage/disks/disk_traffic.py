@@ -17,6 +17,7 @@ from hvgui.gui.graphs.colors import ColorRole
 from hvgui.gui.graphs.history import GraphHistory
 from hvgui.gui.graphs.plot import Line
 from hvgui.gui.style.translate import tr
+from hvgui.lab.forecasts.preview import DiskMetric
 
 _OLD_DISKS = (ColorRole.MAIN, ColorRole.SECOND, ColorRole.THIRD)
 """If the VM has more disks, the last color stands for the rest."""
@@ -95,6 +96,11 @@ class DiskTraffic:
         first, last = ([(at, 0.0)] if math.isfinite(at) else [] for at in (group.since_seconds, group.until_seconds))
         times, rates = np.array([*first, *points, *last]).reshape(-1, 2).T
         return times, rates
+
+
+def disk_metrics(vm: VirtualMachine, groups: Sequence[DiskGroup]) -> tuple[DiskMetric, ...]:
+    """Return what a preview has to record for these curves."""
+    return tuple(DiskMetric(vm.id, group.present) for group in groups if group.present)
 
 
 def disk_names(vm: VirtualMachine, disks: Sequence[GuestDisk]) -> str:

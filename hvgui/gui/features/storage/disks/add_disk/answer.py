@@ -1,0 +1,166 @@
+"""What the dialog says at its top, for each phase of the job. The worst reason comes first."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from msgspec.structs import replace
+
+from hvgui.cluster.labels import label
+from hvgui.cluster.records.storage import Slot
+from hvgui.cluster.results.brief import RESTS_ON, Brief, Detail, Remark, brief_of, extended
+from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.rules.guests import guest_disks, is_blank
+from hvgui.cluster.rules.protection import unreplicated_disks
+from hvgui.cluster.values.names import list_names
+from hvgui.cluster.values.units import format_bytes, format_percent
+from hvgui.gui.features.storage.disks.add_disk.job import AddDiskJob
+from hvgui.gui.features.storage.disks.disk_overview import drive_letters
+from hvgui.gui.features.storage.disks.writing_answers import (
+    forecast_seconds,
+    problem_remarks,
+    progress_answer,
+    time_taken,
+    unfinished_answer,
+    without_duration,
+)
+from hvgui.gui.jobs.phase import JobPhase
+from hvgui.gui.model.labels.jobs import format_time_left
+from hvgui.gui.model.measured import jobs_of, running_job_text, silence_text
+from hvgui.gui.space.volume_effect import slowed_vm_count
+from hvgui.gui.style.translate import counted, tr
+from hvgui.requests.checks.volume_choice import volume_option
+
+
+def answer_of(job: AddDiskJob) -> Brief:
+    """Return the answer for the job's phase."""
+    measured_job = running_job_text(jobs_of(job.bridge, job.vm.id))
+    if measured_job and not job.phase.is_over:
+        return Brief(measured_job, Rating.IN_PROGRESS)
+    if job.phase is JobPhase.DRAFTING:
+        return _draft_answer(job)
+    if job.phase.is_active:
+        adding = counted(len(job.added.disks), "Adding the disk...", "Adding {count} disks...")
+        return progress_answer(job.parts[0], adding)
+    if job.phase is JobPhase.DONE:
+        return _result(job)
+    return unfinished_answer(job)
+
+
+# Before it's sent
+
+
+def _draft_answer(job: AddDiskJob) -> Brief:
+    if job.draft.input_error:
+        return Brief(job.draft.input_error, Rating.BAD)
+    problems = problem_remarks(job.draft)
+    if not job.draft.requests:
+        return brief_of("", Rating.UNKNOWN, problems)
+    assumptions = Detail(RESTS_ON, tuple(_assumptions(job)))
+    answer = extended(_when_ready(job), (*_doubts(job), *problems), (assumptions,))
+    # If a warning leads, the time has moved to the gray line.
+    gray_line = " ".join((answer.outcome, *_side_effects(job)))
+    return replace(answer, outcome=gray_line.strip())
+
+
+def _when_ready(job: AddDiskJob) -> Brief:
+    added = job.added
+    count = len(added.disks)
+    if added.writing_bytes or added.formats:
+        seconds = forecast_seconds(job.forecast)
+        if seconds is None:
+            return without_duration(job.forecast, added.writing_bytes)
+        words = ("The disk will be ready in about {time}.", "The {count} disks will be ready in about {time}.")
+        return Brief(counted(count, *words, time=format_time_left(seconds)), Rating.GOOD)
+    if job.vm.is_running:
+        words = ("{vm} will detect the disk immediately.", "{vm} will detect the {count} disks immediately.")
+    else:
+        words = ("{vm} will detect the disk when it starts.", "{vm} will detect the {count} disks when it starts.")
+    return Brief(counted(count, *words, vm=job.vm.name), Rating.GOOD)
+
+
+def _doubts(job: AddDiskJob) -> Iterator[Remark]:
+    """Yield what speaks against the draft, although its check can't know it."""
+    if silence := silence_text(job.cluster, (job.vm.owner,)):
+        yield Remark(Rating.WARNING, silence)
+    preview = job.forecast.preview
+    if preview is None or not job.forecast.is_current or not preview.tasks:
+        return
+    for later in preview.vms:
+        if later.id == job.vm.id and later.state is not job.vm.state:
+            words = tr("{vm} will be {state} by the time this is done.", vm=later.name, state=label(later.state))
+            yield Remark(Rating.WARNING, words)
+
+
+def _side_effects(job: AddDiskJob) -> Iterator[str]:
+    added = job.added
+    if slowed := _slowed_neighbors(job):
+        yield counted(
+            slowed,
+            "Meanwhile, another VM waits longer for its disks.",
+            "Meanwhile, {count} other VMs wait longer for their disks.",
+        )
+    if added.controllers:
+        yield counted(added.controllers, "A SCSI controller will be added.", "{count} SCSI controllers will be added.")
+    blank_slots = {disk.slot for disk in added.disks if is_blank(disk)}
+    if letters := _letters_at(job, added.slots - blank_slots):
+        yield tr("The guest will recognize {letters} with the data on it.", letters=letters)
+    if blank_slots and not added.formats and job.vm.is_running:
+        yield counted(len(blank_slots), "It won't be initialized.", "They won't be initialized.")
+    if added.formats and not added.writing_bytes:
+        yield tr("That is how long the guest takes to format.")
+
+
+def _slowed_neighbors(job: AddDiskJob) -> int:
+    if not job.added.writing_bytes or not job.forecast.is_current:
+        return 0
+    return slowed_vm_count(job.cluster, job.place, job.forecast.line, own=job.vms)
+
+
+def _assumptions(job: AddDiskJob) -> Iterator[str]:
+    if job.added.writing_bytes:
+        size = format_bytes(job.added.writing_bytes)
+        yield tr("All {size} are written, as fast as the storage allows. ReFS or a SAN may skip that.", size=size)
+        yield tr("A fixed-size disk takes its whole space on a volume from the start.")
+    if job.added.formats:
+        yield tr("The time for formatting is an estimate.")
+    if job.vm.guest.is_system_assumed:
+        yield tr("The guest is assumed to run Windows.")
+    yield tr("The forecast spreads the guest's load evenly over its formatted disks.")
+
+
+# After its end
+
+
+def _result(job: AddDiskJob) -> Brief:
+    count = max(1, len(job.added.disks))
+    sentences = [counted(count, "The disk was added to {vm}.", "{count} disks were added to {vm}.", vm=job.vm.name)]
+    letters = _letters_at(job, job.new_slots)
+    new_disks = [disk for disk in job.vm.disks if disk.slot in job.new_slots]
+    if job.vm.is_running and letters:
+        sentences.append(tr("The guest can use {letters} now.", letters=letters))
+    elif job.vm.is_running and any(map(is_blank, new_disks)):
+        sentences.append(counted(count, "Initialize it in Disk Management.", "Initialize them in Disk Management."))
+    answer = brief_of(" ".join(sentences), Rating.GOOD, _lasting_trouble(job))
+    return replace(answer, outcome=f"{answer.outcome} {time_taken(job.task)}".strip())
+
+
+def _lasting_trouble(job: AddDiskJob) -> Iterator[Remark]:
+    """A job that has filled its volume doesn't end in green."""
+    volume = volume_option(job.cluster, job.place, 0)
+    if job.added.created and volume.concern:
+        share = format_percent(volume.share_after)
+        words = "{volume} is {share} full now, with {size} left."
+        yield Remark(Rating.WARNING, tr(words, volume=volume.name, share=share, size=format_bytes(volume.left_bytes)))
+    unreplicated = [disk.name for disk in unreplicated_disks(job.vm) if disk.slot in job.new_slots]
+    if unreplicated:
+        disks = list_names(unreplicated, 2)
+        yield Remark(Rating.WARNING, tr("The replica of {vm} lacks {disks}.", vm=job.vm.name, disks=disks))
+
+
+def _letters_at(job: AddDiskJob, slots: frozenset[Slot]) -> str:
+    """Return the drive letters of some disks. Those of a real guest aren't known."""
+    if not slots or not job.venue.is_simulated:
+        return ""
+    vm = job.vm_afterward
+    return drive_letters(vm, [seen for seen in guest_disks(vm) if seen.disk.slot in slots])

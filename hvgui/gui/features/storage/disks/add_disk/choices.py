@@ -1,0 +1,113 @@
+"""What the lists of the form offer: places, slots, files and LUNs."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterator
+from typing import NamedTuple
+
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.storage import Controller, DiskKey, DiskKind, LunUse, Slot, VirtualDisk
+from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.rules.storage_access import lun_access
+from hvgui.cluster.rules.volume_space import StoragePlace
+from hvgui.cluster.values.ids import LunId
+from hvgui.cluster.values.units import format_bytes
+from hvgui.gui.model.labels.storage import place_text
+from hvgui.gui.model.tree import name_key
+from hvgui.gui.style.translate import tr
+from hvgui.requests.checks.disk_plan import available_problems, likely_dvd_slots, places, slot_text
+from hvgui.requests.checks.volume_choice import VolumeOption, volume_options
+
+
+def ranked_places(cluster: Cluster, vm: VirtualMachine, needed_bytes: int) -> list[VolumeOption]:
+    """Return where the VM could have new files, best first."""
+    options = volume_options(cluster, needed_bytes, vm.owner, vm, _storage_places(cluster, vm))
+    # A disk that fits on no volume must not slip onto the node's own disk, only because that has no known size.
+    return sorted(options, key=lambda option: option.place.is_local and not option.home_of)
+
+
+def _storage_places(cluster: Cluster, vm: VirtualMachine) -> Iterator[StoragePlace]:
+    yield from map(StoragePlace, cluster.volumes)
+    for lun in cluster.luns.values():
+        is_for_files = lun.use in (LunUse.AVAILABLE, LunUse.VM) and not _is_passed_through(cluster, lun.id)
+        if is_for_files and lun_access(cluster, vm.owner, lun).is_there:
+            yield StoragePlace(lun=lun.id)
+    yield StoragePlace(local_node=vm.owner)
+
+
+def _is_passed_through(cluster: Cluster, lun: LunId) -> bool:
+    for vm in cluster.vms_on_lun(lun):
+        if any(disk.lun == lun and disk.kind is DiskKind.PHYSICAL for disk in cluster.vms[vm].disks):
+            return True
+    return False
+
+
+def taken_slots(cluster: Cluster, vm: VirtualMachine) -> frozenset[Slot]:
+    """Return the slots of the VM's disks and DVD drives."""
+    return likely_dvd_slots(cluster, vm).union(disk.slot for disk in vm.disks)
+
+
+def free_slots(cluster: Cluster, vm: VirtualMachine) -> list[Slot]:
+    """Return the slots that can take a disk now. While the VM is off, those of new controllers are among them."""
+    taken = taken_slots(cluster, vm)
+    if vm.state is not VmState.OFF:
+        return [slot for slot in places(cluster, vm) if slot not in taken and slot[0] is Controller.SCSI]
+    fully_equipped = replace(vm, scsi_controllers=cluster.profile.limits.scsi_controllers)
+    return [slot for slot in places(cluster, fully_equipped) if slot not in taken]
+
+
+def slot_choices(cluster: Cluster, vm: VirtualMachine) -> dict[Slot | None, str]:
+    """Return the titles of the free slots."""
+    titles: dict[Slot | None, str] = {None: tr("Next free location")}
+    controller_count = vm.scsi_controller_count
+    for slot in free_slots(cluster, vm):
+        bus, controller_number, _ = slot
+        if bus is Controller.SCSI and controller_number >= controller_count:
+            titles[slot] = tr("{slot}, new controller", slot=slot_text(slot))
+        else:
+            titles[slot] = slot_text(slot)
+    return titles
+
+
+def lun_choices(cluster: Cluster) -> dict[LunId | None, str]:
+    """Return the titles of the LUNs that nothing uses."""
+    titles: dict[LunId | None, str] = {}
+    for lun in sorted(cluster.luns.values(), key=lambda lun: name_key(lun.name)):
+        if not available_problems(cluster, lun):
+            titles[lun.id] = f"{lun.name}, {format_bytes(lun.size_bytes)}"
+    return titles or {None: tr("None available")}
+
+
+class OfferedFile(NamedTuple):
+    """An existing disk file."""
+
+    disk: VirtualDisk
+    title: str
+    description: str
+
+
+def offered_files(cluster: Cluster, vm: VirtualMachine) -> list[OfferedFile]:
+    """Return the files that no VM has, and the shared disks of other VMs."""
+    disks = {key: detached.disk for key, detached in cluster.detached_disks.items()}
+    sharers: dict[DiskKey, str] = {}
+    own_files = {disk.key for disk in vm.disks}
+    for other in cluster.vms.values():
+        for disk in other.disks:
+            if disk.shared and disk.key not in own_files:
+                disks[disk.key] = disk
+                sharers[disk.key] = other.name
+
+    name_counts = Counter(disk.name for disk in disks.values())
+    files = []
+    for disk in sorted(disks.values(), key=lambda disk: (disk.shared, name_key(disk.name))):
+        title = disk.name
+        if name_counts[disk.name] > 1:
+            title = disk.path
+        description = tr("{size} on {place}", size=format_bytes(disk.size_bytes), place=place_text(cluster, disk))
+        if disk.key in sharers:
+            description = tr("{disk}, shared with {vm}", disk=description, vm=sharers[disk.key])
+        files.append(OfferedFile(disk, title, description))
+    return files

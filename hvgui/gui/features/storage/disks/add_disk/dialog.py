@@ -1,0 +1,65 @@
+"""The Add disk dialog. It only connects the form, the job, the answer and the graphs."""
+
+from __future__ import annotations
+
+from hvgui.cluster.results.brief import Brief
+from hvgui.cluster.values.ids import VmId
+from hvgui.gui.commands.context import CommandContext
+from hvgui.gui.commands.opens import Steps
+from hvgui.gui.features.storage.disks.add_disk.answer import answer_of
+from hvgui.gui.features.storage.disks.add_disk.form import AddDiskForm
+from hvgui.gui.features.storage.disks.add_disk.graphs import AddDiskGraphs
+from hvgui.gui.features.storage.disks.add_disk.job import AddDiskDraft, AddDiskJob
+from hvgui.gui.features.storage.disks.add_disk.steps import steps_of
+from hvgui.gui.jobs.dialog import JobDialog
+from hvgui.gui.jobs.phase import JobPhase
+from hvgui.requests.core.request import Request
+from hvgui.requests.storage.disks import AddDisks
+
+
+def add_disk_dialog(vm: VmId, context: CommandContext) -> Steps:
+    """Build the dialog for a VM."""
+    if context.bridge is None:
+        raise RuntimeError("no lab is open")
+    return dialog_of_job(AddDiskJob(context.bridge, (vm,)), context)
+
+
+def dialog_of_job(job: AddDiskJob, context: CommandContext) -> Steps:
+    """Build the dialog for a job in any phase. The window responds between the steps."""
+    form = AddDiskForm(context, job.vm.id, reaches_guest=job.venue.is_simulated)
+    yield form
+    graphs = AddDiskGraphs(job)
+    yield graphs
+    return AddDiskDialog(context, job, form, graphs)
+
+
+class AddDiskDialog(JobDialog[AddDiskJob]):
+    """Shows what the form would do, and then follows the job."""
+
+    def __init__(self, context: CommandContext, job: AddDiskJob, form: AddDiskForm, graphs: AddDiskGraphs) -> None:
+        super().__init__(context, job, form, graphs)
+        self.form = form
+        self.graphs = graphs
+
+    def read_draft(self) -> AddDiskDraft:
+        return self.form.read_draft()
+
+    def brief(self) -> Brief:
+        return answer_of(self.job)
+
+    def draw(self) -> None:
+        self.graphs.draw()
+        if self.job.phase is not JobPhase.DRAFTING:
+            self.form.steps.show_steps(steps_of(self.job))
+
+    def show_phase(self) -> None:
+        self.form.show_steps(self.job.phase is not JobPhase.DRAFTING)
+
+    def reset_form(self, *, was_done: bool) -> None:
+        # Disks stay attached if only their formatting is canceled.
+        if was_done or self.form.names_attached_disk():
+            self.form.propose_another()
+
+    def fill_form(self, request: Request) -> None:
+        if isinstance(request, AddDisks):
+            self.form.show_request(request)

@@ -1,0 +1,286 @@
+"""The form: which disks a VM is to get, and where. Its fields show one entry of a list, which mostly has only one."""
+
+from __future__ import annotations
+
+from contextlib import suppress
+
+from msgspec.structs import replace
+from PySide6.QtCore import QSignalBlocker
+from PySide6.QtWidgets import QWidget
+
+from hvgui.cluster.labels import label
+from hvgui.cluster.records.storage import DiskKey, DiskKind
+from hvgui.cluster.values.ids import VmId
+from hvgui.gui.commands.context import CommandContext
+from hvgui.gui.features.storage.disks.add_disk.choices import (
+    OfferedFile,
+    lun_choices,
+    offered_files,
+    ranked_places,
+    slot_choices,
+)
+from hvgui.gui.features.storage.disks.add_disk.entries import DiskEntry, DiskSource, entries_like, request_for
+from hvgui.gui.features.storage.disks.add_disk.job import AddDiskDraft, draft_of
+from hvgui.gui.features.storage.disks.job_form import DiskJobForm
+from hvgui.gui.model.labels.jobs import solve_first
+from hvgui.gui.space.volume_chooser import VolumeChooser, volume_field
+from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.controls import Explanation, Label, hbox, spring, tool_button, vbox
+from hvgui.gui.widgets.forms.fields import check_box, choice, number, quantity, sentence, text
+from hvgui.gui.widgets.forms.form_page import form_of
+from hvgui.gui.widgets.forms.lists import text_listing
+from hvgui.gui.widgets.forms.quantity_field import SIZE
+from hvgui.gui.widgets.forms.section import Section
+from hvgui.gui.widgets.step_list import StepList
+from hvgui.requests.checks.added_disk_warnings import can_replicate_new_disks
+from hvgui.requests.checks.disk_plan import free_disk_name
+from hvgui.requests.storage.disks import AddDisks
+from hvgui.requests.storage.guest_disks import guest_problems
+
+_KINDS = {
+    DiskKind.DYNAMIC: "Dynamically expanding",
+    DiskKind.FIXED: "Fixed size",
+    DiskKind.DIFFERENCING: "Differencing",
+}
+_MAX_EQUAL_DISKS = 64
+_LIST_HEIGHT = 68
+_CODES_OF_MORE_OPTIONS = frozenset({"name", "file-exists", "twice", "place-taken", "shared-place", "shared-bus"})
+
+
+class AddDiskForm(DiskJobForm):
+    """Asks for all disks and controllers in one request, so that either all are attached, or none."""
+
+    def __init__(self, context: CommandContext, vm: VmId, *, reaches_guest: bool) -> None:
+        """`reaches_guest`: whether the guest can be told to format a disk. A real one can't."""
+        super().__init__(context, vm, tr("Add disk to {vm}", vm=context.cluster.vms[vm].name), "add disks")
+        self._reaches_guest = reaches_guest
+        self._entries = [DiskEntry(name=free_disk_name(self.cluster, self.vm))]
+        self._row = 0
+        self._files: list[OfferedFile] = []
+        self._could_format = True
+        self._wanted_format = True
+        self.volumes = VolumeChooser(max_rows=4)
+        self.more = Section(tr("More options"), "more options", self._more_rows())
+        self._about_file = Explanation(self._file_description, name="about the file")
+        self._field_rows = form_of((*self._disk_rows(), *self._guest_rows(), self.more))
+        self.steps = StepList(self)
+        self.add_rows((Explanation(self._state_text, name="vm state", role=""), self._field_rows, self.steps))
+        self.begins_at = self["disk size"]
+        self.show_steps(False)
+        self._read_fields()
+
+    # The rows. `sets` names the attribute of the entry that a field stands for.
+
+    def _disk_rows(self) -> tuple[QWidget, ...]:
+        entry = self.entry
+        sources = {source: tr(source.value) for source in DiskSource}
+        kinds = {kind: tr(title) for kind, title in _KINDS.items()}
+        return (
+            choice("disk source", tr("&Disk"), entry.source, sources, sets="source"),
+            quantity("disk size", tr("&Size"), entry.size_bytes, SIZE, sets="size_bytes", shown=self._has_size),
+            choice("disk kind", tr("&Type"), entry.kind, kinds, sets="kind", shown=self._is_new),
+            choice("disk parent", tr("Pa&rent"), "", {}, sets="parent", shown=self._has_parent),
+            choice("disk file", tr("&File"), None, {}, sets="file", shown=self._is_existing),
+            self._about_file,
+            choice("disk lun", tr("&LUN"), None, {}, sets="lun", shown=self._is_whole_lun),
+            volume_field("disk place", tr("Store &on, best first"), self.volumes, sets="place", shown=self._is_new),
+        )
+
+    def _guest_rows(self) -> tuple[QWidget, ...]:
+        self._format = check_box(
+            "format disk",
+            tr("&Initialize and format it in the guest"),
+            True,
+            tip=tr("Creates one volume with a file system on each blank disk."),
+            shown=self._has_disks_to_format,
+            disabled_reason=self._why_not_format,
+        )
+        self._replicate = check_box(
+            "replicate disk",
+            tr("Add it to the repli&cation"),
+            False,
+            tip=tr("Otherwise, the replica of this VM lacks the disk."),
+            shown=self._can_replicate,
+        )
+        return self._format, self._replicate
+
+    def _more_rows(self) -> tuple[QWidget, ...]:
+        return (
+            text("disk name", tr("Nam&e"), self.entry.name, sets="name", shown=self._is_new),
+            choice("disk slot", tr("Attac&h to"), None, {}, sets="slot"),
+            number("number of disks", tr("Nu&mber"), 1, (1, _MAX_EQUAL_DISKS), sets="count", shown=self._is_new),
+            check_box("shared disk", tr("Share it &with other VMs"), False, sets="is_shared", shown=self._can_share),
+            Label(tr("Add several different disks"), role="muted"),
+            self._list_row(),
+        )
+
+    def _list_row(self) -> QWidget:
+        self.entry_list = text_listing("disks to add", tr("Disks to add"))
+        self.entry_list.setFixedHeight(_LIST_HEIGHT)
+        self.entry_list.currentRowChanged.connect(self._show_entry)
+        add = tool_button("file-plus", tr("Add a different disk to the list"), "another disk", self.add_entry)
+        self._remove = tool_button("x", tr("Remove this disk from the list"), "take out", self._remove_entry)
+        row = QWidget()
+        row.setLayout(hbox((self.entry_list, 1), vbox(add, self._remove, spring(), spacing=2), margins=0))
+        return row
+
+    # What the rows show
+
+    def _is_new(self) -> bool:
+        return self.entry.is_new
+
+    def _has_size(self) -> bool:
+        return self.entry.has_size
+
+    def _has_parent(self) -> bool:
+        return self.entry.has_parent
+
+    def _is_existing(self) -> bool:
+        return self.entry.source is DiskSource.EXISTING
+
+    def _is_whole_lun(self) -> bool:
+        return self.entry.source is DiskSource.WHOLE_LUN
+
+    def _can_share(self) -> bool:
+        if not self.cluster.profile.features.shared_disks:
+            return False
+        if self._is_existing():
+            return self.entry.file in self.cluster.detached_disks
+        return self.entry.has_size
+
+    def _can_replicate(self) -> bool:
+        return can_replicate_new_disks(self.cluster, self.vm)
+
+    def _has_disks_to_format(self) -> bool:
+        return self._reaches_guest and any(entry.is_blank(self.cluster) for entry in self._entries)
+
+    def _why_not_format(self) -> str:
+        return " ".join(map(str, guest_problems(self.vm)))
+
+    def _state_text(self) -> str:
+        if self.vm.is_running:
+            return tr("{vm} keeps running while disks are added.", vm=self.vm.name)
+        return tr("{vm} is {state}.", vm=self.vm.name, state=label(self.vm.state))
+
+    def _file_description(self) -> str:
+        for file in self._files:
+            if self._is_existing() and file.disk.key == self.entry.file:
+                return file.description
+            if self._has_parent() and file.disk.path == self.entry.parent:
+                return file.description
+        return ""
+
+    def show_steps(self, is_sent: bool) -> None:
+        """Show the job's steps in place of the fields, or the fields again."""
+        self._field_rows.setVisible(not is_sent)
+        self.steps.setVisible(is_sent)
+
+    # The list of entries
+
+    @property
+    def entry(self) -> DiskEntry:
+        """The entry that the fields show."""
+        return self._entries[self._row]
+
+    def add_entry(self) -> None:
+        """Add a disk with its own values to the list."""
+        taken = [name for entry in self._entries for name in entry.names()]
+        self._entries.append(DiskEntry(name=free_disk_name(self.cluster, self.vm, taken)))
+        self._show_entry(len(self._entries) - 1)
+
+    def _remove_entry(self) -> None:
+        del self._entries[self._row]
+        self._show_entry(min(self._row, len(self._entries) - 1))
+
+    def _show_entry(self, row: int) -> None:
+        self._row = max(0, row)
+        self._offer_choices()
+        self.show_record(self.entry)
+        self.recheck()
+
+    def _show_list(self) -> None:
+        with QSignalBlocker(self.entry_list):
+            while self.entry_list.count() > len(self._entries):
+                self.entry_list.takeItem(0)
+            while self.entry_list.count() < len(self._entries):
+                self.entry_list.addItem("")
+            for row, entry in enumerate(self._entries):
+                self.entry_list.item(row).setText(entry.title(self.cluster))
+            self.entry_list.setCurrentRow(self._row)
+        self._remove.setVisible(len(self._entries) > 1)
+
+    def names_attached_disk(self) -> bool:
+        """Return whether the VM already has a disk with the name in the form."""
+        return any(disk.name.rpartition(".")[0] in self.entry.names() for disk in self.vm.disks)
+
+    def propose_another(self) -> None:
+        """Offer a disk like the last one, with a free name and slot, on the volume that is best now."""
+        self._entries = [replace(self.entry, name=free_disk_name(self.cluster, self.vm), slot=None, place=None)]
+        self._show_entry(0)
+
+    def show_request(self, request: AddDisks) -> None:
+        """Take over what a remedy has changed in the form's request."""
+        self._entries = entries_like(self._entries, request)
+        with self.filling():
+            self._replicate.value = request.replicate
+        self._show_entry(self._row)
+
+    # From the fields to a draft
+
+    def read_draft(self) -> AddDiskDraft:
+        """Bring the form up to date with the cluster, and check what it asks for."""
+        self._read_fields()
+        place = None
+        if self.entry.is_new:
+            place = self.entry.place
+        try:
+            self.require_readable_fields()
+            request = request_for(self.cluster, self.vm, self._entries)
+        except ValueError as error:
+            return AddDiskDraft(obstacle=solve_first(), input_error=sentence(error), place=place)
+        formats = self._format.value and self._has_disks_to_format()
+        replicates = self._replicate.value and self._can_replicate()
+        draft = draft_of(self.cluster, replace(request, format=formats, replicate=replicates), place)
+        if any(problem.code in _CODES_OF_MORE_OPTIONS for problem in draft.problems):
+            self.more.set_open(True)
+        return draft
+
+    def _read_fields(self) -> None:
+        # The lists depend on the entry, and may then select something else: a larger disk has another best volume.
+        self._update_entry()
+        self._offer_choices()
+        self._update_entry()
+        self._follow_guest()
+        self._show_list()
+        self.refresh()
+        self._about_file.setVisible(bool(self._about_file.text()))
+
+    def _update_entry(self) -> None:
+        values = {}
+        for field in self.fields:
+            if "sets" in field.details:
+                with suppress(ValueError):  # The entry keeps its last valid value.
+                    values[field.details["sets"]] = field.value
+        self._entries[self._row] = replace(self.entry, **values)
+
+    def _offer_choices(self) -> None:
+        """Only the lists in view are filled, because finding files and free LUNs goes through all VMs."""
+        self["disk slot"].offer(slot_choices(self.cluster, self.vm))
+        if self._is_new():
+            self.volumes.offer(ranked_places(self.cluster, self.vm, self.entry.needed_bytes))
+        if self._is_whole_lun():
+            self["disk lun"].offer(lun_choices(self.cluster))
+        if self._is_existing() or self._has_parent():
+            self._files = offered_files(self.cluster, self.vm)
+            files: dict[DiskKey | None, str] = {file.disk.key: file.title for file in self._files}
+            parents = {file.disk.path: file.title for file in self._files if not file.disk.shared}
+            self["disk file"].offer(files or {None: tr("None available")})
+            self["disk parent"].offer(parents or {"": tr("None available")})
+
+    def _follow_guest(self) -> None:
+        """Clear the check box while the guest can't format, and restore it afterward."""
+        if self._could_format:
+            self._wanted_format = self._format.value
+        self._could_format = not self._why_not_format()
+        with self.filling():
+            self._format.value = self._wanted_format and self._could_format

@@ -1,0 +1,178 @@
+"""The job of adding disks: its draft, what it forecasts, and how far its disks are. It has no widgets."""
+
+from __future__ import annotations
+
+import math
+from dataclasses import dataclass
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.storage import Slot
+from hvgui.cluster.records.tasks import NO_ADDED_DISKS, AddedDisks, Task, TaskKind
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.rules.guests import with_added_disks
+from hvgui.cluster.rules.volume_space import StoragePlace
+from hvgui.cluster.values.ids import VmId
+from hvgui.gui.features.storage.disks.disk_traffic import DiskGroup, DiskTraffic, disk_metrics
+from hvgui.gui.graphs.history import history_of
+from hvgui.gui.jobs.draft import CheckedRequest, Draft
+from hvgui.gui.jobs.job import Job
+from hvgui.gui.jobs.phase import JobPhase
+from hvgui.gui.model.bridge import Bridge
+from hvgui.gui.model.labels.jobs import solve_first
+from hvgui.gui.space.volume_effect import effect_metrics
+from hvgui.gui.style.translate import tr
+from hvgui.lab.forecasts.preview import PreviewQuestion
+from hvgui.lab.messages.frames import Frame
+from hvgui.requests.core.problems import blockers
+from hvgui.requests.storage.disks import AddDisks
+
+
+@dataclass(frozen=True, kw_only=True)
+class AddDiskDraft(Draft):
+    """What the form asks for."""
+
+    added: AddedDisks = NO_ADDED_DISKS
+    """As far as it can be worked out, even if the request is refused."""
+    place: StoragePlace | None = None
+    """The one that is selected in the form."""
+    input_error: str = ""
+    """Why the fields give no request."""
+
+
+def draft_of(cluster: Cluster, request: AddDisks, place: StoragePlace | None = None) -> AddDiskDraft:
+    """Check a request, and work out its disks."""
+    problems = request.check(cluster)
+    checks = (CheckedRequest(request, problems),)
+    added = request.plan(cluster).summary(formats=request.format)
+    if blockers(problems):
+        return AddDiskDraft(checks=checks, added=added, place=place, obstacle=solve_first())
+    return AddDiskDraft(checks=checks, added=added, place=place, requests=(request,))
+
+
+class AddDiskJob(Job[AddDiskDraft]):
+    """Adds disks to one VM, with one request."""
+
+    empty_draft = AddDiskDraft()
+    task_kinds = (TaskKind.ADD_DISKS,)
+    send_text = "&Add disk"
+    cancel_text = "Ca&ncel adding"
+    again_text = "&Add another disk"
+
+    def __init__(self, bridge: Bridge, vms: tuple[VmId, ...] = ()) -> None:
+        super().__init__(bridge, vms)
+        self.traffic = DiskTraffic()
+        self._afterward: VirtualMachine | None = None
+        self._afterward_basis: object = None
+        bridge.world_replaced.connect(self._forget_other_moment)
+
+    @property
+    def verb(self) -> str:
+        count = len(self.added.disks)
+        if count > 1:
+            return tr("&Add {count} disks", count=count)
+        return super().verb
+
+    # Its disks
+
+    @property
+    def vm(self) -> VirtualMachine:
+        """The VM as it is now."""
+        return self.cluster.vms[self.vms[0]]
+
+    @property
+    def task(self) -> Task | None:
+        """None before it's sent, and if it takes no time."""
+        if not self.parts:
+            return None
+        return self.parts[0].task
+
+    @property
+    def added(self) -> AddedDisks:
+        """What it adds. That's empty for somebody else's job on a real cluster, whose readings don't tell."""
+        if self.task is not None and self.task.added_disks is not None:
+            return self.task.added_disks
+        return self.draft.added
+
+    @property
+    def is_attached(self) -> bool:
+        """Whether the VM has got the disks. It keeps them if their formatting is canceled."""
+        return self.phase is JobPhase.DONE or self.added.attached_ns is not None
+
+    @property
+    def has_added_nothing(self) -> bool:
+        """Whether it has ended without attaching the disks."""
+        return self.phase.is_over and not self.is_attached
+
+    @property
+    def new_slots(self) -> frozenset[Slot]:
+        """Where its disks are, or will be."""
+        if self.has_added_nothing:
+            return frozenset()
+        return self.added.slots
+
+    @property
+    def vm_afterward(self) -> VirtualMachine:
+        """The VM with the disks and controllers that are still to come."""
+        if self.phase.is_over or self.is_attached:
+            return self.vm
+        # A reading can show a real disk before its step has ended.
+        taken = {disk.slot for disk in self.vm.disks}
+        coming = [disk for disk in self.added.disks if disk.slot not in taken]
+        # Finding letters for 64 disks takes too long to repeat for each frame.
+        basis = (self.vm, coming, self.added.formats)
+        if self._afterward is None or basis != self._afterward_basis:
+            self._afterward = with_added_disks(self.vm, coming, formats=self.added.formats)
+            self._afterward_basis = basis
+        return self._afterward
+
+    @property
+    def done_share(self) -> float:
+        """How far the current step is, 0..1."""
+        if self.phase.is_over:
+            return 1.0
+        if self.task is None:
+            return 0.0
+        part = self.parts[0]
+        if part.progress is None or part.progress.phase is not self.task.phase:
+            return 0.0
+        return part.done_share
+
+    @property
+    def place(self) -> StoragePlace:
+        """The volume or LUN that the graphs are about."""
+        if self.draft.place is not None:
+            return self.draft.place
+        disks = self.added.created or self.added.disks or self.vm.disks
+        if not disks:
+            return StoragePlace(local_node=self.vm.owner)
+        return StoragePlace.of(max(disks, key=lambda disk: disk.file_bytes))
+
+    # Its forecast and its measurements
+
+    def traffic_groups(self) -> list[DiskGroup]:
+        """Return the disks that share a curve."""
+        return self.traffic.groups(self.vm_afterward, self.added.slots, self.began_seconds)
+
+    def question(self) -> PreviewQuestion | None:
+        metrics = (*disk_metrics(self.vm, self.traffic_groups()), *effect_metrics(self.cluster, self.place))
+        if self.phase is JobPhase.DRAFTING:
+            return PreviewQuestion(self.draft.requests, metrics, self.vms)
+        if self.phase.is_active and self.task is not None and self.venue.is_simulated:
+            return PreviewQuestion((), metrics, self.vms, awaited=(self.task.id,))
+        return None
+
+    def follow(self, frame: Frame) -> None:
+        del frame
+        self.traffic.take_points(history_of(self.bridge), self.vms[0])
+
+    def start_over(self) -> None:
+        """Keep the curve of these disks, so that the next ones get another color."""
+        if self.phase.is_over and self.began_seconds is not None:
+            until_seconds = math.inf
+            if self.has_added_nothing:
+                until_seconds = self.now_seconds
+            self.traffic.remember(self.added.slots, self.began_seconds, until_seconds)
+        super().start_over()
+
+    def _forget_other_moment(self) -> None:
+        self.traffic.return_to(self.now_seconds)

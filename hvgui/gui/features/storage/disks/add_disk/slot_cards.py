@@ -1,0 +1,234 @@
+"""What is in each slot of a VM, as one row of cards. If they don't fit, similar ones are gathered."""
+
+from __future__ import annotations
+
+import enum
+from collections.abc import Collection, Iterator, Sequence
+from itertools import groupby
+from typing import NamedTuple
+
+from PySide6.QtCore import QRectF, QSize, Qt
+from PySide6.QtGui import QColor, QPainter, QPen
+from PySide6.QtWidgets import QSizePolicy, QWidget
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.labels import label
+from hvgui.cluster.records.storage import Controller, Slot
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.rules.guests import bus_order, guest_disks
+from hvgui.cluster.rules.vm_hardware import are_dvd_slots_known
+from hvgui.cluster.values.units import format_bytes
+from hvgui.gui.cards.card_style import LEFT, box, text_width, write
+from hvgui.gui.space.spot_picture import PictureSpot, SpotPicture
+from hvgui.gui.style.icons import pixmap
+from hvgui.gui.style.translate import tr
+from hvgui.requests.checks.disk_plan import likely_dvd_slots, slot_text
+
+_MIN_CARD_LINES = 5.2
+_MAX_CARD_LINES = 7.6
+"""The width of a card, in heights of a line."""
+_GAP = 6
+_CONTROLLER_GAP = 8
+_PADDING = 7
+_ICON_SIZE = 16
+_MAX_TOOLTIP_LINES = 8
+
+
+class CardKind(enum.Enum):
+    """What a card stands for. The value is its icon."""
+
+    DISK = "database"
+    DVD = "disc"
+    NEW = "circle-plus"
+    EMPTY = "circle"
+
+
+class SlotCard(NamedTuple):
+    """One drive, or several from its slot on."""
+
+    slot: Slot
+    kind: CardKind
+    title: str
+    detail: str
+    tooltip: str
+    size_bytes: int = 0
+
+    @property
+    def controller(self) -> str:
+        """Such as `SCSI 0`. The four slots of IDE count as one controller."""
+        return _controller_of(self.slot)
+
+
+def _controller_of(slot: Slot) -> str:
+    bus, controller_number, _ = slot
+    if bus is Controller.IDE:
+        return label(bus)
+    return f"{label(bus)} {controller_number}"
+
+
+def slot_cards(cluster: Cluster, vm: VirtualMachine, new_slots: Collection[Slot]) -> list[SlotCard]:
+    """Return a card for each disk, each DVD drive and each empty SCSI controller, in the order of their slots."""
+    cards = [*_disk_cards(vm, new_slots), *_dvd_cards(cluster, vm)]
+    used_controllers = {card.controller for card in cards}
+    for controller_number in range(vm.scsi_controller_count):
+        slot = (Controller.SCSI, controller_number, 0)
+        if _controller_of(slot) not in used_controllers:
+            tooltip = tr("SCSI controller {number} has no drives.", number=controller_number)
+            cards.append(SlotCard(slot, CardKind.EMPTY, tr("No drives"), "", tooltip))
+    return sorted(cards, key=lambda card: bus_order(card.slot))
+
+
+def _disk_cards(vm: VirtualMachine, new_slots: Collection[Slot]) -> Iterator[SlotCard]:
+    for seen in guest_disks(vm):
+        disk = seen.disk
+        kind = CardKind.DISK
+        name = tr("Data")
+        if disk.slot in new_slots:
+            kind = CardKind.NEW
+            name = tr("New disk")
+        elif any(partition.boot for partition in seen.contents.partitions):
+            name = tr("System")
+        size = format_bytes(disk.size_bytes)
+        tooltip = f"{slot_text(disk.slot)}: {disk.name}, {size}."
+        yield SlotCard(disk.slot, kind, _title(disk.slot, name), size, tooltip, disk.size_bytes)
+
+
+def _dvd_cards(cluster: Cluster, vm: VirtualMachine) -> Iterator[SlotCard]:
+    slots = likely_dvd_slots(cluster, vm)
+    if not are_dvd_slots_known(cluster, vm):
+        detail = tr("Assumed")
+    elif not vm.discs:
+        detail = tr("Empty")
+    elif len(slots) == 1:
+        detail = vm.discs[0].file_name
+    else:
+        detail = ""  # It isn't recorded which drive has which disc.
+    for slot in slots:
+        tooltip = tr("{slot}: DVD drive. {detail}", slot=slot_text(slot), detail=detail)
+        yield SlotCard(slot, CardKind.DVD, _title(slot, tr("DVD")), detail, tooltip)
+
+
+def _title(slot: Slot, name: str) -> str:
+    bus, controller_number, location = slot
+    if bus is Controller.IDE:
+        return f"{controller_number}:{location}  {name}"
+    return f"{location}  {name}"
+
+
+def gathered(cards: Sequence[SlotCard], max_count: int) -> list[SlotCard]:
+    """Return fewer cards, if there are too many: one for each kind on a controller, or else for old and new drives."""
+    if len(cards) <= max_count:
+        return list(cards)
+    by_kind: dict[tuple[str, CardKind], list[SlotCard]] = {}
+    by_age: dict[tuple[str, bool], list[SlotCard]] = {}
+    for card in cards:
+        by_kind.setdefault((card.controller, card.kind), []).append(card)
+        by_age.setdefault((card.controller, card.kind is CardKind.NEW), []).append(card)
+    if len(by_kind) <= max_count:
+        return [_as_one_card(similar) for similar in by_kind.values()]
+    return [_as_one_card(similar) for similar in by_age.values()]
+
+
+def _as_one_card(cards: Sequence[SlotCard]) -> SlotCard:
+    first = cards[0]
+    if len(cards) == 1:
+        return first
+    title = tr("{count} drives", count=len(cards))
+    if first.kind is CardKind.NEW:
+        title = tr("{count} new", count=len(cards))
+    lines = [card.tooltip for card in cards[:_MAX_TOOLTIP_LINES]]
+    if len(cards) > len(lines):
+        lines.append(tr("and {count} more", count=len(cards) - len(lines)))
+    detail = ""
+    if size_bytes := sum(card.size_bytes for card in cards):
+        detail = format_bytes(size_bytes)
+    return SlotCard(first.slot, first.kind, title, detail, "\n".join(lines), size_bytes)
+
+
+class SlotCards(SpotPicture):
+    """The controllers side by side, each with its name above its cards."""
+
+    def __init__(self, parent: QWidget | None = None) -> None:
+        super().__init__("slots", tr("Controllers and their drives"), parent)
+        self.setSizePolicy(QSizePolicy.Policy.Expanding, QSizePolicy.Policy.Fixed)
+        self.cards: list[SlotCard] = []
+        self._is_attached = False
+        self._slots_per_controller = 0
+
+    def show_vm(self, cluster: Cluster, vm: VirtualMachine, new_slots: Collection[Slot], *, is_attached: bool) -> None:
+        """Show a VM with its new disks, which are dashed until they are attached."""
+        cards = slot_cards(cluster, vm, new_slots)
+        if cards == self.cards and is_attached == self._is_attached:
+            return
+        self.cards = cards
+        self._is_attached = is_attached
+        self._slots_per_controller = cluster.profile.limits.disks_per_scsi_controller
+        self.show_change()
+
+    def sizeHint(self) -> QSize:
+        return QSize(240, 3 * self.inks.line + 2 * _PADDING)
+
+    def _boxes(self) -> list[tuple[SlotCard, QRectF]]:
+        line = self.inks.line
+        controller_count = len({card.controller for card in self.cards})
+        room = self.width() + _GAP - _CONTROLLER_GAP * (controller_count - 1)
+        cards = gathered(self.cards, int(room / (_MIN_CARD_LINES * line)))
+        step = int(min(_MAX_CARD_LINES * line + _GAP, room / max(1, len(cards))))
+        top = line + 4
+        boxes = []
+        left = 0
+        for _, of_controller in groupby(cards, key=lambda card: card.controller):
+            for card in of_controller:
+                boxes.append((card, QRectF(left, top, step - _GAP, self.height() - top)))
+                left += step
+            left += _CONTROLLER_GAP
+        return boxes
+
+    def spots(self) -> list[PictureSpot]:
+        return [PictureSpot(rect, card.tooltip) for card, rect in self._boxes()]
+
+    def paint(self, painter: QPainter) -> None:
+        areas: dict[str, QRectF] = {}
+        for card, rect in self._boxes():
+            self._paint_card(painter, card, rect)
+            areas[card.controller] = rect.united(areas.get(card.controller, rect))
+        for controller, area in areas.items():
+            self._paint_heading(painter, controller, QRectF(area.left(), 0, area.width(), self.inks.line))
+
+    def _paint_heading(self, painter: QPainter, controller: str, line: QRectF) -> None:
+        inks = self.inks
+        write(painter, line, controller, inks.bold, inks.text, LEFT)
+        if controller == label(Controller.IDE):
+            return
+        drives = [card for card in self.cards if card.controller == controller and card.kind is not CardKind.EMPTY]
+        free = tr("{count} free", count=self._slots_per_controller - len(drives))
+        rest = line.adjusted(text_width(inks.bold, controller) + _GAP, 0, 0, 0)
+        if text_width(inks.small, free) <= rest.width():
+            write(painter, rest, free, inks.small, inks.muted, LEFT)
+
+    def _paint_card(self, painter: QPainter, card: SlotCard, rect: QRectF) -> None:
+        inks = self.inks
+        self._paint_frame(painter, card, rect)
+        title_color = inks.text
+        tint = "muted"
+        if card.kind is CardKind.NEW:
+            title_color = inks.accent
+            tint = "accent"
+        line = QRectF(rect.left() + _PADDING, rect.top() + 5, rect.width() - _PADDING - 2, inks.line)
+        has_room_for_icon = rect.width() >= (_MAX_CARD_LINES - 1) * inks.line
+        if has_room_for_icon:
+            painter.drawPixmap(line.topLeft(), pixmap(card.kind.value, tint, _ICON_SIZE))
+            line.setLeft(line.left() + _ICON_SIZE + _GAP)
+        write(painter, line, card.title, inks.small_bold, title_color, LEFT)
+        write(painter, line.translated(0, inks.line), card.detail, inks.small, inks.muted, LEFT)
+
+    def _paint_frame(self, painter: QPainter, card: SlotCard, rect: QRectF) -> None:
+        inks = self.inks
+        if card.kind is not CardKind.NEW:
+            box(painter, rect, 5, QColor(inks.scheme.window), inks.border)
+        elif self._is_attached:
+            box(painter, rect, 5, QColor(inks.scheme.blue_band), inks.accent)
+        else:
+            painter.setPen(QPen(inks.accent, 1, Qt.PenStyle.DashLine))
+            painter.setBrush(Qt.BrushStyle.NoBrush)
+            painter.drawRoundedRect(rect.adjusted(0.5, 0.5, -0.5, -0.5), 5, 5)

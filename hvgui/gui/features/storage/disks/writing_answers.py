@@ -1,0 +1,88 @@
+"""What Add disk and Expand disk both say about a task that writes to a disk file."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from hvgui.cluster.records.tasks import Phase, Task, TaskState
+from hvgui.cluster.results.assessment import Assessment
+from hvgui.cluster.results.brief import Brief, Remark
+from hvgui.cluster.results.metrics import MigrationProgress
+from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.values.units import format_bytes, format_rate, in_seconds
+from hvgui.gui.jobs.draft import Draft
+from hvgui.gui.jobs.job import Job
+from hvgui.gui.jobs.part import JobPart
+from hvgui.gui.jobs.phase import JobPhase
+from hvgui.gui.model.labels.jobs import format_time_left
+from hvgui.gui.model.labels.remarks import remarks_of
+from hvgui.gui.model.live_preview import LivePreview
+from hvgui.gui.style.translate import tr
+from hvgui.lab.forecasts.forecast_text import will_fail
+from hvgui.requests.core.problems import blockers
+
+_RATINGS_OF_ENDS = {JobPhase.FAILED: Rating.BAD, JobPhase.CANCELED: Rating.WARNING}
+
+
+def forecast_seconds(forecast: LivePreview) -> float | None:
+    """Return how long the draft takes. None: `without_duration` says why that isn't known."""
+    preview = forecast.preview
+    if preview is None or not forecast.is_current:
+        return None
+    if any(task.state is not TaskState.SUCCEEDED for task in preview.tasks):
+        return None
+    return preview.duration_seconds
+
+
+def without_duration(forecast: LivePreview, writing_bytes: int) -> Brief:
+    """Return the answer for a draft whose forecast is still to come, fails, or doesn't reach the end."""
+    preview = forecast.preview
+    if preview is None or not forecast.is_current:
+        return Brief(forecast.failure or tr("Calculating how long this will take..."))
+    if preview.refusals:
+        return Brief(str(preview.refusals[0]), Rating.BAD)
+    for task in preview.tasks:
+        if task.state is not TaskState.SUCCEEDED:
+            return Brief(will_fail(task.message), Rating.BAD)
+    size = format_bytes(writing_bytes)
+    return Brief(tr("Writing {size} will take longer than the forecast period.", size=size))
+
+
+def problem_remarks(draft: Draft) -> list[Remark]:
+    """Return the draft's refusals, or else its warnings."""
+    problems = blockers(draft.problems) or draft.problems
+    if any(problem.code == "nearly-full" for problem in problems):
+        # That goes without saying then, and the space bar shows it.
+        problems = tuple(problem for problem in problems if problem.code != "overcommitted")
+    return list(remarks_of(problems, Assessment()))
+
+
+def progress_answer(part: JobPart, before_task: str) -> Brief:
+    """Return what the task is doing, and how long that will go on."""
+    if part.task is None:
+        return Brief(before_task, Rating.IN_PROGRESS)
+    return Brief(f"{part.task.message}.", Rating.IN_PROGRESS, outcome=_time_left(part.task, part.progress))
+
+
+def _time_left(task: Task, progress: MigrationProgress | None) -> str:
+    if progress is None or progress.phase is not task.phase or progress.seconds_left_high is None:
+        return ""
+    time = format_time_left(progress.seconds_left_high)
+    if task.phase is Phase.FORMATTING:
+        return tr("About {time} left.", time=time)
+    return tr("About {time} left at {rate}.", time=time, rate=format_rate(progress.link_bytes_per_second))
+
+
+def unfinished_answer(job: Job[Any]) -> Brief:
+    """Return why a job has ended without success."""
+    task = job.parts[0].task
+    if task is None:
+        return Brief(tr("It isn't known how this has ended."))
+    return Brief(f"{task.message.removesuffix('.')}.", _RATINGS_OF_ENDS.get(job.phase, Rating.UNKNOWN))
+
+
+def time_taken(task: Task | None) -> str:
+    """Return the sentence on how long a finished task took. Empty if there was none."""
+    if task is None or task.ended_ns is None:
+        return ""
+    return tr("It took {time}.", time=format_time_left(in_seconds(task.ended_ns - task.asked_ns)))
