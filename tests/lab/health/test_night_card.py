@@ -11,7 +11,9 @@ from hvgui.lab.maintenance.patch_night import patch_night
 
 @pytest.mark.parametrize(("nodes", "rating"), [(2, "warning"), (4, "good")])
 def test_card_has_the_color_of_the_plan(nodes, rating):
-    lab = Lab.new(nodes=nodes, vms=1)
+    lab = Lab.new(nodes=nodes, vms=2)
+    for vm in list(lab.vms):
+        lab.ask("set-failover-policy", vm=vm, priority="medium")
     card = next(card for card in lab.health().cards if card.key == "patch-night")
     assert card.rating == rating
     has_warning = any(finding.rating == "warning" for finding in lab.plan_maintenance().findings)
