@@ -162,7 +162,7 @@ function Test-Step {
     try { Assert-Hosts $Hosts $Outside } catch { Add-Failure 'Steps' $_.Exception.Message }
     try { if ($TakesDown) { Assert-Elsewhere $TakesDown } } catch { Add-Failure 'Steps' $_.Exception.Message }
     # These checks are for the cluster before any step.
-    if ($Early -and $From -le 1 -and -not $script:unfinishedStep) {
+    if ($Early -and $From -le 1 -and -not $script:unfinishedStep -and -not (Test-Ignored "Step $Number")) {
         try { & $Early | Out-Null } catch { Add-Failure "Step $Number" $_.Exception.Message }
     }
 }

@@ -102,10 +102,20 @@ def rehearsed(
     record: ClusterRecord, *requests: Request, given: tuple[Request, ...] = (), waits: bool = True
 ) -> Rehearsed:
     """Rehearse requests. Those in `given` happen beforehand. With `waits`, each waits for the previous one."""
+    return rehearsed_in(lab_after(record, given), *requests, waits=waits)
+
+
+def lab_after(record: ClusterRecord, given: tuple[Request, ...]) -> Lab:
+    """Return a lab in which these requests have finished."""
     lab = Lab(record)
     for request in given:
         lab.ask(request)
         _finish(lab)
+    return lab
+
+
+def rehearsed_in(lab: Lab, *requests: Request, waits: bool = True) -> Rehearsed:
+    """Rehearse requests in a lab, which they change."""
     start, commands = lab.fork(), []
     for number, request in enumerate(requests):
         commands.append(LoggedRequest(number, lab.world.now_ns, request))

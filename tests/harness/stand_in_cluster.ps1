@@ -700,6 +700,7 @@ $Commands = @{
         if ($b.NetAdapterName) { Set-Adapters $one.node $one.of $b.NetAdapterName }
         if ($b.SwitchType) { $one.of.adapters, $one.of.AllowManagementOS = @(), $false }
         Set-Present $b $one.of 'SwitchType', 'AllowManagementOS'
+        if (-not $one.of.AllowManagementOS -and $one.of.SwitchType -ne 'Internal') { $one.of.vlan = 0 }
     }
     'Set-VMSwitchTeam' = { $one = $b.VMSwitch[0]; Set-Adapters $one.node $one.of $b.NetAdapterName }
     'Remove-VMSwitch' = { $one = $b.VMSwitch[0]; $one.node.switches.Remove($one.Name) }

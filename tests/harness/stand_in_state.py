@@ -13,7 +13,7 @@ from typing import Any
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.network import SwitchKind
+from hvgui.cluster.records.network import SwitchKind, VirtualSwitch
 from hvgui.cluster.records.nodes import Node, NodeState
 from hvgui.cluster.records.quorum import QuorumModel
 from hvgui.cluster.records.snapshots import Snapshot, files, shown, shown_parent
@@ -227,13 +227,20 @@ def _node(cluster: Cluster, node: Node) -> State:
                 "Name": one.name,
                 "SwitchType": _word(one.kind.value),
                 "AllowManagementOS": one.kind is SwitchKind.EXTERNAL and one.host_shares,
-                "vlan": one.host_vlan,
+                "vlan": _host_vlan(one),
                 "adapters": list(one.team or [f"Port {one.network}"]) if one.kind is SwitchKind.EXTERNAL else [],
             }
             for one in possible_switches(cluster)
             if one.is_on(node.id)
         },
     }
+
+
+def _host_vlan(switch: VirtualSwitch) -> int:
+    """The VLAN is a setting of the host's adapter, which not every switch has."""
+    if switch.kind is SwitchKind.PRIVATE or (switch.kind is SwitchKind.EXTERNAL and not switch.host_shares):
+        return 0
+    return switch.host_vlan
 
 
 def _disk(cluster: Cluster, lun: Any) -> State:

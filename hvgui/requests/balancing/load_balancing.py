@@ -19,6 +19,7 @@ from hvgui.cluster.records.balancing import (
     WatchMode,
 )
 from hvgui.cluster.releases.profiles import capabilities
+from hvgui.cluster.values.units import format_percent
 from hvgui.requests.core.powershell import NOTHING, comment, is_2012, steps
 from hvgui.requests.core.problems import Problem, warning
 from hvgui.requests.core.request import Request, node_name, vm_name
@@ -60,11 +61,21 @@ class SetLoadWatch(Request, frozen=True, tag="set-load-watch"):
         if not is_2012(cluster):
             return comment("PRO tips of System Center do this. Windows Server has no cmdlet for it.")
         watch = self.load_watch
-        power = " Turn on power optimization." if watch.saves_power else ""
-        return comment(
-            f"In Virtual Machine Manager, set dynamic optimization of the host group to {label(watch.mode)}, with an "
-            f"aggressiveness of {watch.aggressiveness}.{power}"
-        )
+        return steps(*map(comment, _optimization_by_hand(watch)))
+
+
+def _optimization_by_hand(watch: LoadWatch) -> Iterator[str]:
+    yield (
+        f"In Virtual Machine Manager, set dynamic optimization of the host group to {label(watch.mode)}, with an "
+        f"aggressiveness of {watch.aggressiveness}."
+    )
+    processors, memory, disks, network = map(format_percent, watch.limits)
+    yield f"Allow a use of {processors} (CPU), {memory} (memory), {disks} (disk) and {network} (network)."
+    if not watch.saves_power:
+        return
+    yield "Turn on power optimization."
+    if watch.power.from_hour is not None and watch.power.until_hour is not None:
+        yield f"Schedule it from hour {watch.power.from_hour:g} to hour {watch.power.until_hour:g} of each day."
 
 
 def impossible(watch: LoadWatch) -> tuple[Problem, ...]:

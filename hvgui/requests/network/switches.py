@@ -172,7 +172,9 @@ class SetSwitch(Request, frozen=True, tag="set-switch"):
         if made.kind is SwitchKind.EXTERNAL and (made.host_shares, made.kind) != (before.host_shares, before.kind):
             sharing = f"Set-VMSwitch -AllowManagementOS {truth(made.host_shares)}"
             found.append(_on_each(cluster, nodes, f"{switch} | {sharing}"))
-        if made.host_vlan != before.host_vlan and has_host_adapter(made):
+        # An adapter that the host gets only now has no VLAN yet.
+        present_vlan = before.host_vlan if has_host_adapter(before) else 0
+        if made.host_vlan != present_vlan and has_host_adapter(made):
             found.append(_host_vlan(cluster, self.switch, made.host_vlan, nodes))
         if made.name != before.name:
             found.append(_on_each(cluster, nodes, f"{switch} | Rename-VMSwitch -NewName {quoted(made.name)}"))

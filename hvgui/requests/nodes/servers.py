@@ -28,10 +28,11 @@ from hvgui.cluster.values.ids import NetworkId, NodeId, SanId
 from hvgui.cluster.values.units import format_bytes, format_link_speed, one_line
 from hvgui.requests.checks.pool_checks import removal_problems
 from hvgui.requests.core.powershell import comment, is_2012, quoted, steps
-from hvgui.requests.core.problems import Problem, lun_name, vm_names, warning
+from hvgui.requests.core.problems import Problem, lun_name, san_name, vm_names, warning
 from hvgui.requests.core.request import NodeRequest, Request, node_name
 from hvgui.requests.nodes.shutdown import shutdown_problems
 
+_WITHOUT_SLAT = "Turn off second level address translation in its firmware."
 MAX_SERVERS = 128
 """Maximum servers in a lab, members or not: twice the nodes of the largest cluster."""
 _MIN_SPEED, _MAX_SPEED = 1_000.0, 1e12
@@ -287,9 +288,22 @@ class NewServer(Request, frozen=True, tag="new-server"):
         add = f"Add-WindowsFeature {features} -Restart"
         return steps(
             comment(f"Put {name} into the rack: {self.hardware(cluster)}"),
+            *map(comment, self._setup_by_hand(cluster)),
             (comment(f"Join it to the domain: {join}") if later else by_hand) if joins else "",
             comment(f"Install its roles: {install}" if later else f"On {name}, install its roles: {add}"),
+            "" if self.has_power else comment("Shut it down."),
         )
+
+    def _setup_by_hand(self, cluster: Cluster) -> Iterator[str]:
+        for path in self.paths or ():
+            speed = f" at {format_link_speed(path.bytes_per_second)}" if path.bytes_per_second else ""
+            yield f"Connect it to {san_name(cluster, path.san)}{speed}."
+        if self.like is not None:
+            yield f"Set it up like {node_name(cluster, self.like)}."
+        if not self.uses_slat:
+            yield _WITHOUT_SLAT
+        if not self.hardware_virtualisation:
+            yield "Turn off hardware virtualization in its firmware."
 
     def hardware(self, cluster: Cluster) -> str:
         """Return the hardware in one line."""
@@ -514,4 +528,7 @@ class ReplaceProcessors(Request, frozen=True, tag="replace-processors"):
             yield warning("mixed-vendors", text)
 
     def powershell(self, cluster: Cluster) -> str:
-        return comment(f"{self.title(cluster)} while it is shut down.")
+        replacement = comment(f"{self.title(cluster)} while it is shut down.")
+        if self.uses_slat:
+            return replacement
+        return steps(replacement, comment(_WITHOUT_SLAT))

@@ -153,8 +153,16 @@ class CreatePartition(GuestDiskRequest, frozen=True, tag="create-partition"):
     def powershell(self, cluster: Cluster) -> str:
         size = f"-Size {self.size_bytes}" if self.size_bytes else "-UseMaximumSize"
         letter = f" -DriveLetter {quoted(self.letter)}" if self.letter else ""
-        form = f" | Format-Volume -FileSystem {quoted(self.file_system)}" if self.file_system else ""
-        return comment(f"{self.inside(cluster)}: New-Partition -DiskNumber {self.number(cluster)} {size}{letter}{form}")
+        command = f"New-Partition -DiskNumber {self.number(cluster)} {size}{letter}"
+        if self.mount_path:
+            command += f" | Add-PartitionAccessPath -AccessPath {quoted(self.mount_path)} -PassThru"
+        if self.file_system:
+            command += f" | {_format_volume(self.file_system, self.label)}"
+        return comment(f"{self.inside(cluster)}: {command}")
+
+
+def _format_volume(file_system: str, volume_label: str) -> str:
+    return f"Format-Volume -FileSystem {quoted(file_system)} -NewFileSystemLabel {quoted(volume_label)}"
 
 
 class PartitionRequest(GuestDiskRequest, frozen=True):
@@ -208,7 +216,7 @@ class FormatPartition(PartitionRequest, frozen=True, tag="format-partition"):
         disk, number = self.number(cluster), self.number_on_disk
         return comment(
             f"{self.inside(cluster)}: Get-Partition -DiskNumber {disk} -PartitionNumber {number}"
-            f" | Format-Volume -FileSystem {quoted(self.file_system)}"
+            f" | {_format_volume(self.file_system, self.label)}"
         )
 
 
@@ -236,12 +244,13 @@ class ChangeDriveLetter(PartitionRequest, frozen=True, tag="change-drive-letter"
 
     def powershell(self, cluster: Cluster) -> str:
         where = f"-DiskNumber {self.number(cluster)} -PartitionNumber {self.number_on_disk}"
+        commands = []
         if self.letter:
-            return comment(f"{self.inside(cluster)}: Set-Partition {where} -NewDriveLetter {quoted(self.letter)}")
+            commands.append(f"Set-Partition {where} -NewDriveLetter {quoted(self.letter)}")
         if self.mount_path:
-            return comment(
-                f"{self.inside(cluster)}: Add-PartitionAccessPath {where} -AccessPath {quoted(self.mount_path)}"
-            )
+            commands.append(f"Add-PartitionAccessPath {where} -AccessPath {quoted(self.mount_path)}")
+        if commands:
+            return comment(f"{self.inside(cluster)}: {'; '.join(commands)}")
         return comment(
             f"{self.inside(cluster)}: Get-Partition {where} | Remove-PartitionAccessPath -AccessPath (its letter)"
         )

@@ -11,6 +11,7 @@ from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, SanId
 from hvgui.cluster.values.units import format_link_speed, format_seconds
 from hvgui.requests.checks.pool_checks import san_only_problems
 from hvgui.requests.checks.storage_checks import loss_warnings, vms_above, vms_on_san
+from hvgui.requests.core.powershell import comment
 from hvgui.requests.core.problems import Problem, capitalized, lun_name, san_name, warning
 from hvgui.requests.core.request import Request, node_name, node_names
 from hvgui.requests.network.cluster_networks import latency_problems, network_name
@@ -203,8 +204,6 @@ class SetSanLatency(SanRequest, frozen=True, tag="set-san-latency"):
 class SetSanNetwork(SanRequest, frozen=True, tag="set-san-network"):
     """Set the network over which the nodes access an iSCSI target: a cluster network, or a separate one."""
 
-    cmdlet = "# on each node: connect the iSCSI initiator to {san} over the adapters of that network"
-
     network: NetworkId | None = None
     """None: a network that carries nothing else."""
 
@@ -221,11 +220,12 @@ class SetSanNetwork(SanRequest, frozen=True, tag="set-san-network"):
             return ()
         return loss_warnings(cluster, vms_on_san(cluster, san.id), replace(san, network=self.network))
 
+    def powershell(self, cluster: Cluster) -> str:
+        return comment(f"{self.title(cluster)} in the iSCSI initiator of each node.")
+
 
 class SetReservations(SanRequest, frozen=True, tag="set-reservations"):
     """Set whether a storage system supports SCSI-3 persistent reservations, which a cluster needs."""
-
-    cmdlet = "# In the management tool for {san}, set SCSI-3 persistent reservations."
 
     supported: bool
 
@@ -243,11 +243,12 @@ class SetReservations(SanRequest, frozen=True, tag="set-reservations"):
             )
         return ()
 
+    def powershell(self, cluster: Cluster) -> str:
+        return comment(f"{self.title(cluster)} in its management tool.")
+
 
 class PresentLun(LunRequest, frozen=True, tag="present-lun"):
     """Set the nodes to which a storage system presents a LUN (LUN masking)."""
-
-    cmdlet = "# In the SAN's management tool, present {lun} to the nodes. Then run Update-HostStorageCache on each."
 
     nodes: tuple[NodeId, ...] | None = None
     """None: all nodes, including future ones."""
@@ -266,3 +267,10 @@ class PresentLun(LunRequest, frozen=True, tag="present-lun"):
         if wanted == lun.paths:
             return (Problem("so-already", f"{lun.name} is already presented to exactly these nodes."),)
         return loss_warnings(cluster, vms_above(cluster, lun.id), replace(lun, paths=wanted))
+
+    def powershell(self, cluster: Cluster) -> str:
+        nodes = "all nodes"
+        if self.nodes is not None:
+            nodes = node_names(cluster, self.nodes, len(self.nodes)) or "no node"
+        present = f"In the SAN's management tool, present {lun_name(cluster, self.lun)} to {nodes}."
+        return comment(f"{present} Then run Update-HostStorageCache on each node.")

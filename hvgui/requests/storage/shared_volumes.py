@@ -121,7 +121,8 @@ class AddFileShare(LunRequest, frozen=True, tag="add-file-share"):
         return available_problems(cluster, lun)
 
     def powershell(self, cluster: Cluster) -> str:
-        return comment(f"On the file server {self.server}, share a folder of {lun_name(cluster, self.lun)} with SMB.")
+        lun = lun_name(cluster, self.lun)
+        return comment(f"On the file server {self.server}, share a folder of {lun} with SMB as {self.path(cluster)}.")
 
 
 class VolumeRequest(Request, frozen=True):
@@ -267,11 +268,14 @@ class CreateLun(Request, frozen=True, tag="create-lun"):
     """Create a LUN on a SAN and present it to every node as available storage. On a real cluster, the SAN's own tools
     do this."""
 
-    cmdlet = "# Create the LUN on {san}. Then run: Get-ClusterAvailableDisk | Add-ClusterDisk"
+    cmdlet = "# Create the LUN {name} with {size} on {san}. Then run: Get-ClusterAvailableDisk | Add-ClusterDisk"
 
     san: SanId
     name: str
     size_bytes: int
+
+    def names(self, cluster: Cluster) -> dict[str, str]:
+        return {**super().names(cluster), "name": self.name, "size": format_bytes(self.size_bytes)}
 
     def title(self, cluster: Cluster) -> str:
         return f"Create {self.name or 'a LUN'} on {san_name(cluster, self.san)}"

@@ -42,7 +42,7 @@ from hvgui.requests.core.powershell import (
     with_path,
     without_checkpoints,
 )
-from hvgui.requests.core.problems import Problem, lun_name, warning
+from hvgui.requests.core.problems import Problem, lun_name, volume_name, warning
 from hvgui.requests.core.request import FreeVmRequest, Request, node_name, vm_name
 from hvgui.requests.vms.settings import home_of, image_problems
 
@@ -132,11 +132,7 @@ class NewVm(Request, frozen=True, tag="new-vm"):
         """See Request.powershell. The disk is made first: then the same command creates the VM in every release."""
         name, host = quoted(self.name), on_host(cluster, self.node)
         if not is_2012(cluster) or self.lun is not None:  # the lab doesn't know the drive letter of a LUN
-            size = f"{self.memory_bytes // MIB:,} MB of memory and a disk of {self.size_bytes // GIB:,} GB"
-            size += "" if self.lun is None else f" on {lun_name(cluster, self.lun)}"
-            then = " Then add it to the cluster." if self.is_clustered else ""
-            where = f"In Hyper-V Manager on {node_name(cluster, self.node)}"
-            return comment(f"{where}, create {self.name} with {size}.{then}")
+            return steps(*map(comment, self._by_hand(cluster)))
         is_there = self.volume is None or self.volume in cluster.volumes
         disk = new_machine(cluster, self).disks[0].path if self.size_bytes and is_there else ""
         create = f"New-VM -Name {name} -MemoryStartupBytes {self.memory_bytes} -Generation {self.generation}"
@@ -158,6 +154,32 @@ class NewVm(Request, frozen=True, tag="new-vm"):
             f"Add-ClusterVirtualMachineRole -VMName {name}" if self.is_clustered else "",
             f"{vm} | Start-VM" if self.then_start else "",
         )
+
+    def _by_hand(self, cluster: Cluster) -> Iterator[str]:
+        where = f"In Hyper-V Manager on {node_name(cluster, self.node)}"
+        yield f"{where}, create {self.name} with {self.memory_bytes // MIB:,} MB of memory."
+        if has_generation_2(cluster.profile):
+            yield f"Select generation {self.generation}."
+        if self.size_bytes:
+            kind = "fixed size" if self.is_fixed else "dynamically expanding"
+            yield f"Give it a {kind} disk of {format_bytes(self.size_bytes)} on {self._place(cluster)}."
+        if self.vcpus != 1:
+            yield f"Give it {self.vcpus} virtual processors."
+        if switch := switch_name(cluster, _adapter(cluster, self)):
+            yield f"Connect it to {switch}."
+        if self.iso:
+            yield f"Insert {self.iso} in its DVD drive."
+        if self.is_clustered:
+            yield "Then add it to the cluster."
+        if self.then_start:
+            yield "Start it."
+
+    def _place(self, cluster: Cluster) -> str:
+        if self.lun is not None:
+            return lun_name(cluster, self.lun)
+        if self.volume is not None:
+            return volume_name(cluster, self.volume)
+        return "a local disk"
 
     @property
     def is_clustered(self) -> bool:

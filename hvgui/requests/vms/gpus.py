@@ -179,8 +179,13 @@ class SetGpus(NodeRequest, frozen=True, tag="set-gpus"):
 
     def powershell(self, cluster: Cluster) -> str:
         name = node_name(cluster, self.node)
+        install = comment(f"Change the GPUs in {name} to {self.count} × {self.name}.")
         if not self.partitions:
-            return comment(f"Install the GPUs in {name}.")
+            return install
         if capabilities(cluster.profile).functional_level < first_level_of(DeviceKind.PARTITION, is_clustered=True):
             return comment(f"Windows Server {cluster.profile.title} can't give virtual machines parts of a GPU.")
-        return f"Set-VMHostPartitionableGpu {on_host(cluster, self.node)} -PartitionCount {self.partitions}"
+        divide = f"Set-VMHostPartitionableGpu {on_host(cluster, self.node)} -PartitionCount {self.partitions}"
+        node = cluster.nodes.get(self.node)
+        if node is not None and (node.gpu_count, node.gpu_name) == (self.count, self.name):
+            return divide
+        return steps(install, divide)

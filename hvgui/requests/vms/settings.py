@@ -230,6 +230,9 @@ class SetDvdDrive(FreeVmRequest, frozen=True, tag="set-dvd-drive"):
         elif not self.path:
             if vm.dvd is None:
                 yield Problem("nothing-to-do", f"The DVD drive of {vm.name} is already empty.")
+        elif vm.generation == 1 and vm.dvd_slots == () and vm.state is not VmState.OFF:
+            text = f"Can't insert a disc because {vm.name} has no DVD drive, and can only get one while it's off."
+            yield Problem("vm-not-off", text, "Shut it down first.")
         else:
             yield from self._path_problems(cluster, vm)
 
@@ -261,7 +264,7 @@ class SetDvdDrive(FreeVmRequest, frozen=True, tag="set-dvd-drive"):
         # A VM of generation 2 is created without a drive.
         add = f"if (-not ({drives})) {{ {get_vm(cluster, self.vm)} | Add-VMDvdDrive }}"
         return steps(
-            add if is_empty and vm is not None and vm.generation == 2 else "",
+            add if is_empty and vm is not None and (vm.generation == 2 or vm.dvd_slots == ()) else "",
             f"{drives} | Where-Object {{ {which} }} | {_FIRST} | Set-VMDvdDrive -Path {quoted(self.path)}",
         )
 

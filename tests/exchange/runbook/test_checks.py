@@ -523,14 +523,14 @@ def test_script_asks_for_an_adapter_that_the_lab_made_up(real: StandInCluster) -
     assert differences(real.state(), found.after) == {}
 
 
-def test_disk_on_a_lun_gets_no_file_check() -> None:
+def test_disk_on_a_lun_is_not_checked_by_its_path_in_the_lab() -> None:
     vm = machine(1, "DB01", 1, VmState.OFF)
     vm = replace(vm, disks=(vm.disks[0], replace(vm.disks[1], volume=None, lun=SPARE, path="F:\\Data\\data.vhdx")))
     before, delete = Cluster(record_of(vms=(vm,))), DeleteVm(OFF, True)
-    unused = [line for line in preconditions(delete, before) if line.startswith("Assert-Unused")]
+    assert "Assert-OwnFiles $vm 'delete'" in preconditions(delete, before)
     gone = vm_result_checks(delete, vm, before, OFF, Cluster(record_of(vms=())))
     added = vm_result_checks(SetNotes(OFF, ""), replace(vm, disks=()), before, OFF, before)
-    for lines in (unused, gone, added):
+    for lines in (gone, added):
         assert "Volume1" in "".join(lines) and "F:" not in "".join(lines)
 
 

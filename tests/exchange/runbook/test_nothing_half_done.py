@@ -8,6 +8,7 @@ import pytest
 from msgspec.structs import replace
 
 from engine_world import MIGRATION, NODE1, NODE2
+from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.network import SwitchKind
 from hvgui.cluster.records.storage import Controller, DiskKind
 from hvgui.cluster.values.units import GIB
@@ -167,3 +168,14 @@ def test_other_steps_tell_which_results_are_in_place(real: StandInCluster) -> No
     run = run_after(real, rehearsal, "$Real.quirks.fails = 'Set-VMNetworkAdapterVlan'")
     assert "In place: The list of switches is 'Migration'." in run.said
     assert "Not in place: The list of VLANs is '', not '20'." in run.said
+
+
+def test_drive_that_is_added_for_a_disc_keeps_its_slot(real: StandInCluster) -> None:
+    first, *others = record_of().vms
+    without_drive = replace(first, dvd_slots=())
+    insert = SetDvdDrive(RUNS, "D:\\a.iso")
+    assert insert.refusals(Cluster(record_of(vms=(without_drive,))))[0].code == "vm-not-off"
+    record = record_of(vms=(replace(without_drive, generation=2), *others))
+    rehearsal = rehearsed(record, insert, AddDisks(RUNS, (NewDisk(DiskKind.DYNAMIC, "more", GIB, volume=VOLUME1),)))
+    run = run_after(real, rehearsal, "")
+    assert (run.code, differences(real.state(), rehearsal.after)) == (0, {}), run.said

@@ -9,6 +9,7 @@ from msgspec.structs import replace
 from hvgui.cluster.labels import label
 from hvgui.cluster.records.vm_settings import AutomaticActions, DvdImage, Guest
 from hvgui.cluster.records.vms import computer_name_of, discs_to_eject, with_discs
+from hvgui.cluster.rules.vm_hardware import dvd_slots_of
 from hvgui.engine.state import register
 from hvgui.engine.state.agenda import handles
 from hvgui.requests.vms.settings import (
@@ -84,7 +85,11 @@ def set_dvd_drive(world: World, request: SetDvdDrive) -> None:
     image = DvdImage(path, home_of(world.cluster, vm, path)) if path else None
     ejected = discs_to_eject(vm)
     discs = [disc for disc in vm.discs if disc not in ejected] if image is None else [image, *vm.more_dvds]
-    register.keep_vm(world, with_discs(vm, discs))
+    changed = with_discs(vm, discs)
+    if image is not None and vm.dvd_slots == ():
+        # The real VM gets a drive for the disc, whose slot no disk can have afterward.
+        changed = replace(changed, dvd_slots=dvd_slots_of(replace(changed, dvd_slots=None)))
+    register.keep_vm(world, changed)
     # A VM that found no node for its disc may find one now.
     world.retry_failed_vms()
     if image is None:
