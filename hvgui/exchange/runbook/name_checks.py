@@ -27,10 +27,11 @@ from hvgui.requests.vms.settings import RenameVm
 
 
 @VM_NEEDS.register(AddAdapter, SetAdapter)
-def _switch_exists(request: AddAdapter | SetAdapter, _cluster: Cluster, vm: VirtualMachine) -> Iterator[str]:
-    if request.switch:
-        switches = f"Get-VMSwitch -ComputerName $vm.ComputerName | {where_name_is(request.switch)}"
-        yield count_is(f"switches named {request.switch} on the node of {vm.name}", switches, 1)
+def _switch_exists(request: AddAdapter | SetAdapter, cluster: Cluster, vm: VirtualMachine) -> Iterator[str]:
+    switch = switch_named(cluster, request.switch or "")
+    if switch is not None and switch.is_on(vm.owner):
+        switches = f"Get-VMSwitch -ComputerName $vm.ComputerName | {where_name_is(switch.name)}"
+        yield count_is(f"switches named {switch.name} on the node of {vm.name}", switches, 1)
 
 
 @VM_NEEDS.register(RenameVm)

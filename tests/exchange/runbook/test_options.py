@@ -28,6 +28,7 @@ from hvgui.requests.core.request import Request
 from hvgui.requests.failover.failover_policy import (
     SetOwners,
 )
+from hvgui.requests.failover.quorum import SetNodeVote
 from hvgui.requests.network.adapters import AddAdapter, RemoveAdapter
 from hvgui.requests.network.cluster_networks import SetNetworkRole
 from hvgui.requests.network.switches import AddSwitch, RemoveSwitch, SetSwitch
@@ -69,7 +70,8 @@ _UNUSED_NETWORK = (RemoveSwitch("Migration"), SetNetworkRole(MIGRATION, NetworkR
 _NO_SWITCHES = (TurnOffVm(RUNS), TurnOffVm(ALONE), RemoveSwitch("Migration"), RemoveSwitch("Clients"))
 _SWITCH = AddSwitch("VMs", network=MIGRATION)
 _BOUND = (SetOwners(RUNS, possible=(NODE1,)),)
-_COPY = ImportVm(IMPORTED, export=ExportFacts(record_of().vms[OFF].guid, "DB01"))
+_TWIN = replace(IMPORTED, guest=replace(IMPORTED.guest, identity=_OFF_VM.guid))
+_COPY = ImportVm(_TWIN, export=ExportFacts(_OFF_VM.guid, "DB01"))
 _FAILS_BACK = replace(IMPORTED, failover=FailoverPolicy(failback=Failback.BETWEEN_HOURS, from_hour=22, to_hour=4))
 
 MORE_CASES = (
@@ -92,7 +94,7 @@ MORE_CASES = (
     Case(PatchNodes((NODE1,), offline_seconds=1.0, unmovable=Unmovable.SAVE), _BOUND),
     Case(PatchNodes((NODE1,), offline_seconds=1.0), has_pool=True),
     Case(UpgradeNodes((NODE1,), offline_seconds=1.0, unmovable=Unmovable.SAVE), _BOUND, "2022"),
-    Case(UpgradeNodes((NODE1, NODE2), offline_seconds=1.0), profile="2022", changes={"vms": ()}),
+    Case(UpgradeNodes((NODE1, NODE2), offline_seconds=1.0), (SetNodeVote(NODE1),), "2022", changes={"vms": ()}),
     Case(UpgradeNodes((NODE1,), offline_seconds=1.0), profile="2022", has_pool=True),
 )
 """Labs in which options matter that make no difference in the cases of the round trip."""
