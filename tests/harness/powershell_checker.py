@@ -81,6 +81,8 @@ def check_powershell(text: str, profile: str) -> None:
 
 @functools.lru_cache(maxsize=4096)
 def _parsed(text: str) -> tree_sitter.Node:
+    # Unlike PowerShell, the grammar only knows `4mb`.
+    text = re.sub(r"(?<=\d)MB\b", "mb", text)
     # The grammar requires at least one statement besides comments.
     root = tree_sitter.Parser(_LANGUAGE).parse(f"{text}\n$null".encode()).root_node
     if root.has_error:

@@ -122,7 +122,7 @@ WINDOWS = {
     "Remove-Computer": "ComputerName Force",
     "Remove-Item": "LiteralPath Recurse",
     "Restart-Computer": "ComputerName Force",
-    "Select-Object": "Index First Last Skip ExpandProperty Property",
+    "Select-Object": "Unique Index First Last Skip ExpandProperty Property",
     "Set-Service": "ComputerName Name StartupType",
     "Set-SmbBandwidthLimit": "",
     "Sort-Object": "Property",
@@ -151,7 +151,7 @@ WINDOWS_SINCE_2012 = {
     "Set-SmbBandwidthLimit": "CimSession Category BytesPerSecond",
 }
 """What PowerShell 3 and the modules of 2012 added."""
-SWITCHES = {"Force", "Restart", "Wait", "Sum", "Recurse", "Physical", "Quiet"}
+SWITCHES = {"Unique", "Force", "Restart", "Wait", "Sum", "Recurse", "Physical", "Quiet"}
 """Parameters of those that take no value."""
 
 

@@ -242,7 +242,7 @@ def test_only_files_outside_of_dedicated_luns_are_checked(disk: VirtualDisk, is_
     deleted, added = on_vm(DeleteVm(0, delete_files=True), vm, None), on_vm(NOTES, replace(VM, disks=()), vm)
     detached = around(DeleteDetachedDisk(disk.key), lab(detached_disks=(DetachedDisk(disk),)))
     for lines, words in (
-        (deleted, "Assert-Unused"),
+        (detached, "Assert-Unused"),
         (deleted, "existence"),
         (added, "Assert-Below"),
         (detached, "exist"),

@@ -46,7 +46,7 @@ FAULTS = {
     "$Real.pool.drives = $Real.pool.drives.Where({ $_.node -ne 'NODE1' })": "failed (Pool): Can't determine",
     "$Real.pool.faults = @{ Reason = 'A cable is loose.' }": "failed (Faults): A cable is loose.",
     "$Real.updater.isRunning = $true": "failed (Updater): Cluster-Aware Updating is updating this cluster now.",
-    "$Real.vms[0].dvds[0].disc = 'D:\\a.iso'": "failed (Drains): ",
+    "$Real.vms[0].dvds += @{ slot = 'SCSI 0:9'; disc = 'D:\\a.iso' }": "failed (Drains): ",
     "$Real.vms[0].role.Name = 'New'": "warning (VMs): Not in the lab: New.",
     "$Real.vms[1].role = $null": "warning (VMs): Only in the lab: ",
     "$Real.vms[2].ComputerName = 'NODE9'": "warning (VMs): On another node than in the lab: ",
