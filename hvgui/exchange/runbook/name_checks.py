@@ -52,7 +52,8 @@ def _vm_can_be_created(request: NewVm, cluster: Cluster) -> Iterator[str]:
 @NEEDS.register(AddSwitch)
 def _switch_name_is_free(request: AddSwitch, cluster: Cluster) -> Iterator[str]:
     """Hyper-V would create a second switch of this name."""
-    made, existing = request.made(cluster), switch_named(cluster, request.name)
+    made = request.made(cluster)
+    existing = switch_named(cluster, request.name)
     for node in cluster.nodes:
         has_it = existing is not None and existing.is_on(node)
         if made.is_on(node) and not has_it:

@@ -56,6 +56,7 @@ def _name(case: Case) -> str:
 def _begin(real: StandInCluster, found: Rehearsed, case: Case, **quirks: Any) -> None:
     state = found.before
     if isinstance(case.request, ImportVm):
+        state = state | {"sizes": state["sizes"] | {disk.path: disk.size_bytes for disk in case.request.machine.disks}}
         # The export was made elsewhere, and is stored on the node's local disk.
         exported = vm_state(found.cluster, replace(case.request.machine, name="Original"))
         exported["adapters"][0]["SwitchName"] = "Of another cluster"
