@@ -107,7 +107,7 @@ _LABELS: dict[enum.Enum, str] = {
     Phase.QUEUED: "queued",
     Phase.SETUP: "being set up",
     Phase.COPYING: "copying memory",
-    Phase.BLACKOUT: "paused for the switchover",
+    Phase.BLACKOUT: "in its blackout",
     Phase.ARP: "updating network switches",
     Phase.SAVING: "being saved",
     Phase.MOVING_OWNERSHIP: "moving to its new owner",

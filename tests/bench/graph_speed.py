@@ -25,8 +25,8 @@ from hvgui.cluster.values.ids import NodeId, VmId  # noqa: E402
 from hvgui.cluster.values.units import NANOSECONDS  # noqa: E402
 from hvgui.gui.graphs.graph_panel import REFRESH_MS, GraphPanel  # noqa: E402
 from hvgui.gui.graphs.history import MetricHistory, history_of  # noqa: E402
-from hvgui.gui.graphs.live_migration_panel import LiveMigrationPanel  # noqa: E402
 from hvgui.gui.graphs.metric_panels import NodePanel, VmPanel  # noqa: E402
+from hvgui.gui.graphs.migration_drawing import LiveMigrationPanel  # noqa: E402
 from hvgui.gui.model.bridge import Bridge  # noqa: E402
 from hvgui.lab.messages.frames import Frame, Pace  # noqa: E402
 from scripted_session import Script, ScriptedSession, live_task, play, sample  # noqa: E402

@@ -7,7 +7,7 @@ from PySide6.QtWidgets import QDialog, QWidget
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.gui.commands.opens import built
-from hvgui.gui.features.migration.live_migration_dialog import migrate_dialog
+from hvgui.gui.features.migration.migrate.dialog import migrate_dialog
 from hvgui.gui.model.bridge import Bridge
 
 

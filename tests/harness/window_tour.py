@@ -30,7 +30,7 @@ from hvgui.gui.commands.command import Command, plan, verdict
 from hvgui.gui.commands.opens import is_assembling
 from hvgui.gui.features.balancing.optimize.window import PlanWindow
 from hvgui.gui.features.health.what_if.panel import WhatIfPanel
-from hvgui.gui.features.migration.live_migration_dialog import MigrateDialog
+from hvgui.gui.features.migration.migrate.dialog import MigrateDialog
 from hvgui.gui.features.new_lab.import_cluster import ReadBy
 from hvgui.gui.features.nodes.maintenance_window import MaintenanceWindow
 from hvgui.gui.features.storage.disks.add_disk.dialog import AddDiskDialog

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Protocol
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
-from hvgui.cluster.records.tasks import TaskKind
+from hvgui.cluster.records.tasks import Task, TaskKind
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.gui.model.objects import Kind, Ref
 from hvgui.requests.core.request import Request
@@ -136,6 +136,15 @@ class Window(Protocol):
 
     def ask_migration(self, vms: tuple[VmId, ...], kind: TaskKind, target: NodeId | None) -> None:
         """Open the migration dialog."""
+
+    def compare_migrations(self, vm: VmId, target: NodeId | None, recorded: Task | None) -> None:
+        """Show live and quick migration side by side. One that was `recorded` stands for its type."""
+
+    def open_job(self, task: Task) -> bool:
+        """Open a task in the dialog of its job. Return False if it has none."""
+
+    def open_latest_job(self, vm: VmId) -> None:
+        """Open the running job of a VM, or else its last one."""
 
     def can_skip_ahead(self) -> bool:
         """Return whether the band shows a wait that can be skipped."""

@@ -15,6 +15,7 @@ from hvgui.cluster.records.storage_pool import Health
 from hvgui.cluster.records.tasks import MigrationResult, Phase, Task, TaskKind, TaskState
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.rules.blackout import is_noticed
 from hvgui.cluster.rules.pool_health import health, present_outage
 from hvgui.cluster.rules.storage_access import Access, needed_disks, volume_access, volume_state
 from hvgui.cluster.values.ids import LunId, SanId, VolumeId
@@ -23,14 +24,15 @@ from hvgui.gui.details.maintenance_status import failback_result, maintenance_in
 from hvgui.gui.details.outage_status import outage_in_progress, outage_result
 from hvgui.gui.details.pool_status import in_storage_maintenance, pool_status, weak_drives_status
 from hvgui.gui.details.status import ALERT, ONLY_SHOW, Status, StatusAction, joined, listed, notes, sentence
+from hvgui.gui.jobs.finding import JOB_TASK_KINDS, has_job
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.labels.balancing import RESOURCES, move_text
 from hvgui.gui.model.labels.failover import following_text
 from hvgui.gui.model.labels.following import is_unanswered
 from hvgui.gui.model.labels.nodes import is_joining
-from hvgui.gui.model.labels.states import PHASES, TASK_KINDS, is_noticed
+from hvgui.gui.model.labels.states import PHASES, TASK_KINDS
 from hvgui.gui.model.labels.storage import lun_text, volume_text
-from hvgui.gui.model.labels.vms import conflict_text, has_passes, is_pending, node_name, rough_time_left
+from hvgui.gui.model.labels.vms import conflict_text, has_passes, is_pending, node_name, pass_text, rough_time_left
 from hvgui.gui.model.migration import steps_of
 from hvgui.gui.model.objects import Kind, Ref, vm_ref
 from hvgui.gui.model.terms import clock_text
@@ -223,8 +225,8 @@ def task_status(cluster_view: ClusterView, task: Task) -> Status:
     cluster = cluster_view.cluster
     progress = cluster_view.progress.get(task.id)
     ways: list[StatusAction] = []
-    if task.kind.is_migration:
-        ways.append(StatusAction(tr("Show graph"), "vm.show-migration", (vm_ref(task.vm),)))
+    if has_job(cluster_view.bridge, task):
+        ways.append(StatusAction(tr("Show graph"), "vm.show-job", (vm_ref(task.vm),)))
     if task.can_cancel and (cluster_view.bridge.following is None or task.kind is TaskKind.LIVE_MIGRATION):
         ways.append(StatusAction(tr("Cancel"), "task.cancel", (vm_ref(task.vm),)))
     return Status(
@@ -246,7 +248,9 @@ def _ended(cluster: Cluster, task: Task) -> Status:
     """Describe how a task of a VM ended."""
     title = _task_title(cluster, task)
     me = (vm_ref(task.vm),)
-    ways = (StatusAction(tr("Show graph"), "vm.show-migration", me),) if task.kind.is_migration and task.result else ()
+    ways: tuple[StatusAction, ...] = ()
+    if task.kind in JOB_TASK_KINDS:
+        ways = (StatusAction(tr("Show graph"), "vm.show-job", me),)
     if task.kind in _COMPARED and task.state is TaskState.SUCCEEDED:
         ways = (*ways, StatusAction(tr("Compare live and quick"), "cluster.compare", me))
     if task.state is TaskState.UNKNOWN:
@@ -258,7 +262,7 @@ def _ended(cluster: Cluster, task: Task) -> Status:
         return Status(ended.format(title=title), sentence(task.message), tone, icon, ways=ways)
     tone, icon = ("warning", ALERT) if is_noticed(task) else ("good", "circle-check")
     if task.result is None:
-        return Status(task.message.removesuffix("."), _work_done(cluster, task), tone, icon)
+        return Status(task.message.removesuffix("."), _work_done(cluster, task), tone, icon, ways=ways)
     return Status(tr("{title}: succeeded", title=title), _result(task.result), tone, icon, ways=ways)
 
 
@@ -275,14 +279,14 @@ def _work_done(cluster: Cluster, task: Task) -> str:
 
 def _result(result: MigrationResult) -> str:
     took = tr("It took {span}.", span=format_seconds(result.duration_seconds))
-    pause = tr("The virtual machine was paused for {span}.", span=format_seconds(result.blackout_seconds))
+    blackout = tr("The blackout was {span}.", span=format_seconds(result.blackout_seconds))
     lost = result.connections_lost
     clients = (
         counted(lost, "{count} client lost its connection.", "{count} clients lost their connections.")
         if lost
         else tr("No client lost its connection.")
     )
-    return joined(took, pause, clients, tr("The video was interrupted.") if result.streams_stalled else "")
+    return joined(took, blackout, clients, tr("The video was interrupted.") if result.streams_stalled else "")
 
 
 def _task_title(cluster: Cluster, task: Task) -> str:
@@ -308,10 +312,8 @@ def _task_text(cluster_view: ClusterView, task: Task) -> str:
     if task.message and (task.state is TaskState.QUEUED or not has_passes(task)):
         return sentence(task.message)
     if task.phase is Phase.COPYING and progress is not None:
-        rest = format_bytes(progress.remaining_memory_bytes or progress.rest_bytes)
-        if task.pass_number > 1:
-            return tr("Copying changed memory, {rest} left. Clients stay connected.", rest=rest)
-        return tr("Copying memory, {rest} left. Clients stay connected.", rest=rest)
+        words = "Pass {number}: {left}. Clients stay connected."
+        return tr(words, number=max(1, progress.pass_number), left=pass_text(progress))
     if task.kind in (TaskKind.SNAPSHOT, TaskKind.APPLY_SNAPSHOT) and task.phase is Phase.SAVING:
         return tr("New data goes to differencing disks from now on.")
     return tr(_MEANINGS[task.phase]) if task.phase in _MEANINGS else tr("{phase}.", phase=tr(PHASES[task.phase]))
@@ -324,7 +326,7 @@ _RUNNING_TITLES = {
 }
 _MEANINGS = {
     Phase.QUEUED: "It begins when other tasks have finished.",
-    Phase.BLACKOUT: "The VM is paused while its last changes are copied.",
+    Phase.BLACKOUT: "Blackout: the VM doesn't run while its last changes are copied.",
     Phase.SAVING: "Its memory is written to disk. Clients can't reach it until it runs again.",
     Phase.READING: "Its memory is read from disk. Then it continues where it was saved.",
     Phase.SHUTTING_DOWN: "The guest is stopping its services. Clients lose their connections.",

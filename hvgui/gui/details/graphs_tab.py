@@ -27,21 +27,19 @@ class GraphTopic(enum.Enum):
     """The subject of a graphs tab. The value is its name in the settings."""
 
     FIGURES = "graphs"
-    MIGRATION = "migration graphs"
     MEMORY = "memory graphs"
     GLANCE = "graphs at a glance"
 
 
 _NAMES = {
     GraphTopic.FIGURES: "Graphs",
-    GraphTopic.MIGRATION: "Graphs of the migration",
     GraphTopic.MEMORY: "Memory",
     GraphTopic.GLANCE: "Processor and memory",
 }
 
 
 class GraphsTab(QWidget):
-    """Graphs of the selected object. For a virtual machine there are also graphs of its migration."""
+    """Graphs of the selected object."""
 
     def __init__(self, bridge: Bridge, topic: GraphTopic = GraphTopic.FIGURES, parent: QWidget | None = None) -> None:
         super().__init__(parent)
@@ -95,12 +93,10 @@ class GraphsTab(QWidget):
             self._scroll.setWidget(self._panel)
 
     def _made(self, ref: Ref) -> QWidget:
-        from hvgui.gui.graphs import live_migration_panel, metric_panels  # noqa: PLC0415  300 ms, which the first paint must not wait for
+        from hvgui.gui.graphs import metric_panels  # noqa: PLC0415  300 ms, which the first paint must not wait for
 
         if self._topic is GraphTopic.MEMORY:
             return _host_memory(self._bridge, ref)
-        if self._topic is GraphTopic.MIGRATION:
-            return live_migration_panel.LiveMigrationPanel(self._bridge, ref.vm)
         if self._topic is GraphTopic.GLANCE:
             cluster = self._bridge.cluster
             shown = cluster.nodes.get(ref.node) if ref.kind is Kind.NODE else cluster.vms.get(ref.vm)

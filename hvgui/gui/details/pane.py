@@ -39,7 +39,6 @@ from hvgui.gui.model.objects import (
     vm_ref,
 )
 from hvgui.gui.model.scheduling import importing
-from hvgui.gui.model.terms import is_simulated
 from hvgui.gui.style.settings import remember, remembered_text
 from hvgui.gui.style.translate import tr
 from hvgui.gui.tables.network_columns import CONNECTED_VM_TABLE, LINK_TABLE, NETWORK_TABLE, SWITCH_TABLE
@@ -308,8 +307,6 @@ class DetailsPane(QWidget):
     def _topic_tabs_of(self, page: ObjectTabs) -> Iterator[tuple[QWidget, str]]:
         if page.graphs:
             yield self._graphs_tab(GraphTopic.FIGURES), tr("Graphs")
-        if page.migration and is_simulated():  # A measured migration opens in the Migrate dialog.
-            yield self._graphs_tab(GraphTopic.MIGRATION), tr("Migration")
         if page.memory:
             yield self._graphs_tab(GraphTopic.MEMORY), tr("Memory")
         if page.snapshots:
@@ -526,7 +523,6 @@ class ObjectTabs(msgspec.Struct, frozen=True):
     properties: bool = False
     """Whether the summary is the last tab instead, named Properties."""
     graphs: bool = False
-    migration: bool = False
     memory: bool = False
     snapshots: bool = False
     quorum: bool = False
@@ -653,6 +649,6 @@ PAGES: dict[Kind, ObjectTabs] = {
     Kind.LINK: ObjectTabs(summary=True),
     Kind.EVENTS: ObjectTabs(events=True),
     Kind.NODE: ObjectTabs(((VM_TABLE, _vms_on),), overview=True, properties=True, graphs=True, memory=True),
-    Kind.VM: ObjectTabs(own_tables=((DISK_TABLE, _disks),), summary=True, graphs=True, migration=True, snapshots=True),
+    Kind.VM: ObjectTabs(own_tables=((DISK_TABLE, _disks),), summary=True, graphs=True, snapshots=True),
 }
 """The tabs of every kind of object in the tree."""

@@ -28,7 +28,7 @@ SKIP = "time.skip"
 SHOW_DRAIN = "show drain"
 """The command of the button that opens the latest drain of a followed cluster's node."""
 ALERT = "alert-triangle"
-ONLY_SHOW = frozenset({"vm.show-migration", "cluster.compare", "cluster.maintenance-result", "view.tasks", SHOW_DRAIN})
+ONLY_SHOW = frozenset({"vm.show-job", "cluster.compare", "cluster.maintenance-result", "view.tasks", SHOW_DRAIN})
 """Commands of buttons that change nothing."""
 _MAX_TROUBLES = 12
 

@@ -15,7 +15,7 @@ from hvgui.gui.graphs.chart import Chart
 from hvgui.gui.graphs.colors import ColorRole
 from hvgui.gui.graphs.graph_panel import GraphPanel
 from hvgui.gui.graphs.history import GraphHistory, StoredMetrics
-from hvgui.gui.graphs.live_migration_panel import blackout_bands, draw_stream, series_of, stream_style
+from hvgui.gui.graphs.migration_drawing import blackout_bands, draw_stream, series_of, stream_style
 from hvgui.gui.graphs.plot import EMPTY_LINE, ChartStyle, Drawing, LineStyle
 from hvgui.gui.graphs.ring_buffers import Series
 from hvgui.gui.style.translate import tr

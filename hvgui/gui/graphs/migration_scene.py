@@ -11,7 +11,7 @@ from msgspec.structs import replace
 from hvgui.cluster.records.tasks import Phase, Task, TaskKind, TaskState
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.releases.profiles import MigrationTimings
-from hvgui.cluster.values.ids import NodeId
+from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import format_bytes, in_seconds
 from hvgui.gui.graphs.history import history_of
 from hvgui.gui.graphs.migration_series import MigrationSeries, saved_after_seconds
@@ -22,7 +22,7 @@ from hvgui.gui.widgets.step_list import ListedStep, StepState
 
 if TYPE_CHECKING:
     from hvgui.gui.model.bridge import Bridge
-    from hvgui.lab.forecasts.preview import Preview
+    from hvgui.lab.forecasts.preview import Metric, Preview
 
 _ALMOST = 0.99
 """A step isn't shown as completed until it is."""
@@ -58,6 +58,11 @@ class MigrationScene:
         if self.expected is None or self.expected.ended_ns is None:
             return None
         return self.asked_ns(now_ns) + self.expected.ended_ns - self.expected.asked_ns
+
+
+def metrics_of(vm: VmId, source: NodeId) -> tuple[Metric, Metric]:
+    """Return the metrics that the graphs need from a preview: the source's network and the VM's memory."""
+    return ("node_sent_bytes_per_second", source), ("vm_memory_bytes", vm)
 
 
 def step_moments(scene: MigrationScene, whole: MigrationSeries | None, timings: MigrationTimings) -> tuple[float, ...]:
@@ -98,7 +103,7 @@ def _explanations(bridge: Bridge, scene: MigrationScene, whole: MigrationSeries 
     values = {"vm": scene.vm.name, "node": node, "memory": format_bytes(scene.vm.memory_bytes)}
     if scene.kind is TaskKind.QUICK_MIGRATION:
         return (
-            tr("Pauses {vm} and writes {memory} to storage", **values),
+            tr("Blackout: writes {memory} to storage", **values),
             tr("{node} reads it back", **values),
             tr("Resumes {vm} and sends an ARP packet", **values),
         )
@@ -106,10 +111,10 @@ def _explanations(bridge: Bridge, scene: MigrationScene, whole: MigrationSeries 
         if whole is not None and whole.blackout is None and not scene.vm.state.holds_memory:
             return tr("Not needed: it isn't running"), tr("{node} takes over its disks", **values), tr("Not needed")
         return tr("Its clients are disconnected"), tr("{node} takes over its disks", **values), tr("The guest boots")
-    switch, most = tr("Pauses {vm} and sends the rest", **values), bridge.cluster.profile.pass_rule.max_passes
+    switch, most = tr("Blackout: sends the rest", **values), bridge.cluster.profile.pass_rule.max_passes
     if whole is not None and whole.passes and whole.blackout is not None:
         rest = format_bytes(whole.passes[-1].rest_bytes or 0.0)
-        switch = tr("Pauses {vm} and sends {rest}", rest=rest, **values)
+        switch = tr("Blackout: sends the last {rest}", rest=rest, **values)
     return (
         tr("Reserves {memory} on {node}", **values),
         tr("All of it, while {vm} keeps running", **values),

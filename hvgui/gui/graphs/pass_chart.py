@@ -76,7 +76,7 @@ def bars_of(series: MigrationSeries | None, *, is_forecast: bool = False) -> tup
     if series.blackout is not None and series.passes:
         rest = _bar_bytes(series.passes[-1].rest_bytes or 0.0)
         sent = 0.0 if is_forecast else 1.0
-        bars.append(PassBar(tr("Paused"), rest, series.blackout_seconds, sent, True, threshold))
+        bars.append(PassBar(tr("Blackout"), rest, series.blackout_seconds, sent, True, threshold))
     return tuple(bars)
 
 
@@ -115,7 +115,9 @@ class PassChart(QWidget):
         self.setAccessibleName(tr("Memory to copy in each pass"))
         self.bars: tuple[PassBar, ...] = ()
         self._vm, self._empty, self._stop = "", "", ""
-        self.setToolTip(tr("Filled: sent. Dashed: forecast. The last bar is sent while the VM is paused."))
+        self.setToolTip(
+            tr("Filled: sent. Dashed: forecast. The last bar is sent in the blackout, while the VM doesn't run.")
+        )
         self.setMinimumSize(240, self.height_for(PLOT_HEIGHT // 4))
         self.setSizePolicy(QSizePolicy.Policy.Expanding, QSizePolicy.Policy.Expanding)
 
@@ -166,7 +168,7 @@ class PassChart(QWidget):
         if not self.bars or not self.bars[-1].threshold_bytes:
             return
         size, room = format_bytes(self.bars[-1].threshold_bytes), row.width() - 1.3 * metrics.horizontalAdvance(title)
-        words = tr("Threshold: below {size}, {vm} is paused", size=size, vm=self._vm)
+        words = tr("Threshold: below {size}, {vm} switches over", size=size, vm=self._vm)
         if not self._vm or metrics.horizontalAdvance(words) + _SAMPLE + _GAP > room:
             words = tr("Threshold {size}", size=size)
         write(painter, row, words, colors().text, is_right=True)

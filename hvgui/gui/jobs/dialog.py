@@ -155,6 +155,7 @@ class JobDialog(GraphDialog, Generic[J]):
             self.verdict.offer_remedy(fix.label, partial(self.apply_fix, fix))
 
     def _take_phase(self) -> None:
+        self._close_if_vms_are_gone()
         if not self._can_show_job:
             return
         if self.job.phase is JobPhase.SENT:

@@ -14,6 +14,7 @@ from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import NANOSECONDS, in_seconds, nanoseconds
 from hvgui.gui.jobs.draft import Draft
+from hvgui.gui.jobs.finding import JOB_OBJECT_NAME, jobs_in
 from hvgui.gui.jobs.lab_venue import LabVenue
 from hvgui.gui.jobs.part import JobPart
 from hvgui.gui.jobs.phase import JobPhase, phase_of_whole
@@ -58,6 +59,7 @@ class Job(QObject, Generic[D]):
     def __init__(self, bridge: Bridge, vms: tuple[VmId, ...] = ()) -> None:
         """`vms`: the VMs that it changes. A job that creates VMs has none."""
         super().__init__(bridge)
+        self.setObjectName(JOB_OBJECT_NAME)
         self.bridge = bridge
         self.vms = vms
         self.phase = JobPhase.DRAFTING
@@ -102,6 +104,13 @@ class Job(QObject, Generic[D]):
     def has_measurements(self) -> bool:
         """Whether its answer describes the readings of a real cluster, which say more than the state of the step."""
         return False
+
+    def has_task(self, task: Task) -> bool:
+        """Return whether a task is a part of its work."""
+        return any(part.has_task(task) for part in self.parts)
+
+    def focus_on(self, vm: VmId) -> None:
+        """Bring one of its VMs into view. A job that shows one VM at a time overrides this."""
 
     # Drafting
 
@@ -219,7 +228,7 @@ class Job(QObject, Generic[D]):
         if phase.is_active and self._crash_message:
             phase = JobPhase.UNKNOWN
         self._enter(phase)
-        self._ask_for_forecast()
+        self.ask_for_forecasts()
         self.changed.emit()
 
     def _enter(self, phase: JobPhase) -> None:
@@ -231,10 +240,16 @@ class Job(QObject, Generic[D]):
         self.phase = phase
         self.phase_changed.emit()
 
-    def _ask_for_forecast(self) -> None:
+    @property
+    def wants_forecasts(self) -> bool:
+        """Whether a forecast can be made, and would be seen."""
+        return self.is_watched and not self.why_frozen() and not self.has_lost_its_vms
+
+    def ask_for_forecasts(self) -> None:
+        """Ask the `question`, unless the forecast that was sent is kept."""
         if self.forecast.held_seconds is not None:
             return
-        if self.is_watched and not self.why_frozen() and not self.has_lost_its_vms:
+        if self.wants_forecasts:
             self.forecast.ask(self.question())
         else:
             self.forecast.ask(None)
@@ -277,7 +292,7 @@ class Job(QObject, Generic[D]):
     def unwatch(self) -> None:
         """Go on in the background. A draft is discarded."""
         self.is_watched = False
-        self._ask_for_forecast()
+        self.ask_for_forecasts()
         if self.phase is JobPhase.DRAFTING:
             self.deleteLater()
         idle_jobs = [job for job in jobs_in(self.bridge) if not job.is_watched and not job.phase.is_active]
@@ -343,16 +358,3 @@ def _venue_for(job: Job[Any]) -> Venue:
     from hvgui.gui.jobs.real_venue import RealVenue  # noqa: PLC0415  a lab doesn't need it
 
     return RealVenue(job)
-
-
-def jobs_in(bridge: Bridge) -> list[Job[Any]]:
-    """Return the jobs that are shown, running or recently finished, oldest first."""
-    return [child for child in bridge.children() if isinstance(child, Job)]
-
-
-def job_with_task(bridge: Bridge, task: Task) -> Job[Any] | None:
-    """Return the job that a task belongs to, if it's still kept."""
-    for job in reversed(jobs_in(bridge)):
-        if any(part.has_task(task) for part in job.parts):
-            return job
-    return None

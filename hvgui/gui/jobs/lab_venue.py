@@ -84,6 +84,9 @@ class LabVenue(Venue):
             self._has_new_answers = False
             self._job.update()
 
+    def wait_until(self, time_ns: int) -> None:
+        self._bridge.session.skip_to(time_ns)
+
     def cancel(self, cancellations: Sequence[Request]) -> None:
         self._bridge.submit_all(cancellations)
 

@@ -49,13 +49,17 @@ def _while_active(job: Job[Any]) -> Offers:
     cancel_text = tr(job.cancel_text)
     if len(job.draft.requests) > 1:
         cancel_text = tr("Cancel &all")
+    cancel = job.venue.cancel_offer(cancel_text, job.why_not_cancel(job.parts))
+    hint = job.why_frozen() or job.venue.hint()
+    if not hint and cancel is not None and job.phase is JobPhase.RUNNING:
+        hint = cancel.why_not
     return Offers(
         # It stays in view, so that no other button takes its place under the pointer.
         main=Offer(tr(job.again_text), why_not=tr("Wait until this has ended.")),
         close=Offer(tr("Run in &background"), tip=tr("Closes this dialog. Double-click the task to return.")),
-        cancel=job.venue.cancel_offer(cancel_text, job.why_not_cancel(job.parts)),
+        cancel=cancel,
         skip=_skip_offer(job),
-        hint=job.why_frozen() or job.venue.hint(),
+        hint=hint,
     )
 
 

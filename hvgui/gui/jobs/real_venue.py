@@ -67,6 +67,10 @@ class RealVenue(Venue):
         self._wanted_draft = draft
         self._wanted = self._bridge.want_step(draft.requests[0], draft.confirmation_text)
 
+    def wait_until(self, time_ns: int) -> None:
+        """hvgui never schedules a real step, so a lab shows how it would go then."""
+        self._bridge.hand_to_lab(WantedRehearsal(self._job.draft.requests, time_ns, asks_first=True))
+
     def cancel(self, cancellations: Sequence[Request]) -> None:
         self._wanted_cancellation = self._bridge.want_step(cancellations[0])
 

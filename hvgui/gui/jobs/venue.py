@@ -45,6 +45,10 @@ class Venue(QObject):
     def ask_for_real_step(self) -> None:
         """Open the confirmation that carries out the draft on the real cluster. A lab has none."""
 
+    def wait_until(self, time_ns: int) -> None:
+        """Go to a later moment, at which the draft is expected to do better."""
+        raise NotImplementedError
+
     def cancel(self, cancellations: Sequence[Request]) -> None:
         """Pass on requests that cancel tasks."""
         raise NotImplementedError

@@ -72,7 +72,7 @@ SWITCHING_OVER = (Phase.BLACKOUT, Phase.STARTING, Phase.ARP)
 
 
 @dataclass(frozen=True)
-class MigrationDraft:
+class MigrationChoices:
     """The values in the dialog."""
 
     kind: TaskKind
@@ -116,54 +116,56 @@ def cpu_shares(sample: MetricsSample | None) -> dict[NodeId, float]:
     return {NodeId(row): float(share) for row, share in enumerate(sample.node_cpu_share)}
 
 
-def request_for(draft: MigrationDraft, vm: VmId, to: NodeId) -> Migration:
+def request_for(choices: MigrationChoices, vm: VmId, to: NodeId) -> Migration:
     """Return the request that migrates a VM to a node with these values."""
-    if draft.kind is TaskKind.LIVE_MIGRATION:
-        return LiveMigrate(vm, to, draft.network, draft.queue, ignore_affinity_rules=draft.ignores_rules)
-    return KINDS[draft.kind](vm=vm, to=to, ignore_affinity_rules=draft.ignores_rules)
+    if choices.kind is TaskKind.LIVE_MIGRATION:
+        return LiveMigrate(vm, to, choices.network, choices.queue, ignore_affinity_rules=choices.ignores_rules)
+    return KINDS[choices.kind](vm=vm, to=to, ignore_affinity_rules=choices.ignores_rules)
 
 
-def plan(draft: MigrationDraft, cluster: Cluster, shares: dict[NodeId, float]) -> tuple[PlannedMigration, ...]:
+def plan(choices: MigrationChoices, cluster: Cluster, shares: dict[NodeId, float]) -> tuple[PlannedMigration, ...]:
     """Return the plan for each VM. Each one takes the previous ones into account."""
-    return tuple(one for one in planning(draft, cluster, shares) if one is not None)
+    return tuple(one for one in planning(choices, cluster, shares) if one is not None)
 
 
 def planning(
-    draft: MigrationDraft, cluster: Cluster, shares: dict[NodeId, float], earlier: Iterable[PlannedMigration] = ()
+    choices: MigrationChoices, cluster: Cluster, shares: dict[NodeId, float], earlier: Iterable[PlannedMigration] = ()
 ) -> Iterator[PlannedMigration | None]:
     """Plan with one check per step. Yields a VM's plan, or None after a node that can't host it. The cluster of the
     first step is used throughout. A VM keeps its target of an `earlier` plan while that can host it, so that a varying
     load doesn't start the forecast again and again."""
     kept = {plan.vm: plan.request.to for plan in earlier if plan.request is not None}
-    several = len(draft.vms) > 1
+    several = len(choices.vms) > 1
     world = cluster.fork() if several else cluster
-    for vm in draft.vms:
-        for one in _planned(draft, world, vm, shares, kept.get(vm)):
+    for vm in choices.vms:
+        for one in _planned(choices, world, vm, shares, kept.get(vm)):
             if several and one is not None and one.request is not None and not one.is_blocked:
                 world.put(msgspec.structs.replace(world.vms[vm], owner=one.request.to))
             yield one
 
 
 def _planned(
-    draft: MigrationDraft, world: Cluster, vm: VmId, shares: dict[NodeId, float], kept: NodeId | None
+    choices: MigrationChoices, world: Cluster, vm: VmId, shares: dict[NodeId, float], kept: NodeId | None
 ) -> Iterator[PlannedMigration | None]:
     if vm not in world.vms:
         gone = Problem("no-such-vm", tr("This virtual machine is no longer in the cluster."), tr("Close the dialog."))
         yield PlannedMigration(vm, None, (gone,))
-    elif draft.target is not None:
-        request = request_for(draft, vm, draft.target)
+    elif choices.target is not None:
+        request = request_for(choices, vm, choices.target)
         yield PlannedMigration(vm, request, request.check(world))
     else:
-        yield from _planned_to_best(draft, world, vm, sorted(_ranked(world, vm, shares), key=lambda node: node != kept))
+        yield from _planned_to_best(
+            choices, world, vm, sorted(_ranked(world, vm, shares), key=lambda node: node != kept)
+        )
 
 
 def _planned_to_best(
-    draft: MigrationDraft, world: Cluster, vm: VmId, nodes: list[NodeId]
+    choices: MigrationChoices, world: Cluster, vm: VmId, nodes: list[NodeId]
 ) -> Iterator[PlannedMigration | None]:
     """Return the first of these nodes without errors. Others aren't checked."""
     obstacles: list[tuple[Problem, ...]] = []
     for node in nodes:
-        request = request_for(draft, vm, node)
+        request = request_for(choices, vm, node)
         problems = request.check(world)
         hindered = blockers(problems)
         if not hindered:
@@ -187,11 +189,11 @@ def _ranked(world: Cluster, vm: VmId, shares: dict[NodeId, float]) -> list[NodeI
     return HostRatings(world, shares).ranked(world.vms[vm])
 
 
-def suits(draft: MigrationDraft, cluster: Cluster, node: NodeId) -> Iterator[bool]:
+def suits(choices: MigrationChoices, cluster: Cluster, node: NodeId) -> Iterator[bool]:
     """Return for each VM whether it could migrate to the node on its own."""
-    for vm in draft.vms:
+    for vm in choices.vms:
         if vm in cluster.vms and cluster.vms[vm].owner != node:
-            yield not blockers(request_for(draft, vm, node).check(cluster))
+            yield not blockers(request_for(choices, vm, node).check(cluster))
 
 
 def possible_kind(cluster: Cluster, vms: tuple[VmId, ...], wanted: TaskKind) -> TaskKind:

@@ -6,19 +6,24 @@ from collections.abc import Callable
 from typing import Any
 
 from hvgui.cluster.records.tasks import Task
+from hvgui.cluster.values.ids import VmId
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.opens import OpenMode, Steps, finish_assemblies, open_in_steps
+from hvgui.gui.features.migration.migrate import dialog as migrate_dialog
+from hvgui.gui.features.migration.migrate.job import MigrateJob
 from hvgui.gui.features.storage.disks.add_disk import dialog as add_disk
 from hvgui.gui.features.storage.disks.add_disk.job import AddDiskJob
 from hvgui.gui.features.storage.disks.expand_disk import dialog as expand_disk
 from hvgui.gui.features.storage.disks.expand_disk.job import ExpandDiskJob
 from hvgui.gui.jobs.dialog import JobDialog
-from hvgui.gui.jobs.job import Job, job_with_task
+from hvgui.gui.jobs.finding import job_with_task, latest_work_on
+from hvgui.gui.jobs.job import Job
 from hvgui.gui.model.bridge import Bridge
 
 DIALOGS: dict[type[Job[Any]], Callable[[Any, CommandContext], Steps]] = {
     AddDiskJob: add_disk.dialog_of_job,
     ExpandDiskJob: expand_disk.dialog_of_job,
+    MigrateJob: migrate_dialog.dialog_of_job,
 }
 """For each kind of job, the function that builds a dialog around one."""
 
@@ -31,10 +36,27 @@ def open_job(context: CommandContext, task: Task) -> bool:
     job = job_with_task(context.bridge, task) or _job_from_task(context.bridge, task)
     if job is None or job.has_lost_its_vms:
         return False
+    _open(job, task.vm, context)
+    return True
+
+
+def open_latest_job(context: CommandContext, vm: VmId) -> None:
+    """Open the running job of a VM, or else its last one."""
+    if context.bridge is None:
+        return
+    finish_assemblies()
+    work = latest_work_on(context.bridge, vm)
+    if isinstance(work, Task):
+        open_job(context, work)
+    elif work is not None:
+        _open(work, vm, context)
+
+
+def _open(job: Job[Any], shown_vm: VmId, context: CommandContext) -> None:
+    job.focus_on(shown_vm)
     dialog = _open_dialog_of(job, context) or DIALOGS[type(job)](job, context)
     vms = [vm for vm in job.vms if vm in context.cluster.vms]
     open_in_steps(context, dialog, OpenMode.BESIDE, vms)
-    return True
 
 
 def _job_from_task(bridge: Bridge, task: Task) -> Job[Any] | None:

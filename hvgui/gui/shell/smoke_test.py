@@ -25,7 +25,7 @@ from hvgui.gui.shell.application import Application, prepare
 from hvgui.gui.shell.opening import LAB_SUFFIX
 
 if TYPE_CHECKING:
-    from hvgui.gui.features.migration.results import MigrationRun
+    from hvgui.gui.jobs.part import JobPart
 
 _LOOK_MS = 20
 _PATIENCE_SECONDS = 90.0
@@ -112,7 +112,7 @@ class SmokeScenario(QObject):
 
     def _migration(self) -> Iterator[Step]:
         from hvgui.gui.commands.opens import is_assembling  # noqa: PLC0415
-        from hvgui.gui.features.migration.live_migration_dialog import MigrateDialog  # noqa: PLC0415  brings graphs along
+        from hvgui.gui.features.migration.migrate.dialog import MigrateDialog  # noqa: PLC0415  brings graphs along
         from hvgui.lab.messages.frames import AS_FAST_AS_POSSIBLE  # noqa: PLC0415
 
         bridge, window = self._app.bridge, self._app.window
@@ -125,33 +125,32 @@ class SmokeScenario(QObject):
         if dialog is None:
             raise SmokeError("The migration dialog didn't open.")
         name = bridge.cluster.vms[vm].name
-        page = dialog.page
-        yield f"a forecast for {name}", lambda: bool(page.startable()) and page.startable()[0].forecast is not None
+        job = dialog.job
+        yield f"a forecast for {name}", lambda: job.ranges.of(job.draft.request_for(vm)) is not None
         if not bridge.session.forecasts_in_processes:
             raise SmokeError("Forecasts don't run in a separate process, because none can be started on this computer.")
         self._log(f"The forecast for {name} came from a separate process.")
-        dialog.migrate_button.click()
+        dialog.buttons.main.click()
         bridge.session.set_speed(AS_FAST_AS_POSSIBLE)
         bridge.session.play()
-        yield f"{name} to arrive", lambda: dialog.runs is not None and dialog.runs.are_over
-        for run in dialog.runs.runs if dialog.runs is not None else ():
-            self._log(self._arrived(run))
+        yield f"{name} to arrive", lambda: job.phase.is_over
+        self._log(self._arrived(job.parts[0]))
         yield "its graph", lambda: dialog.graphs.memory.is_open
         dialog.close()
 
-    def _arrived(self, run: MigrationRun) -> str:
+    def _arrived(self, part: JobPart) -> str:
         """Return the result of the migration. Raises SmokeError unless the VM is running on its target."""
-        bridge, task = self._app.bridge, run.last
+        bridge, task = self._app.bridge, part.task
         if bridge is None or task is None or task.state is not TaskState.SUCCEEDED:
-            why = run.refused or (task.message if task is not None else "")
-            raise SmokeError(f"The live migration of {run.name} failed: {why or 'no reason was given.'}")
-        vm, target = bridge.cluster.vms[run.vm], bridge.cluster.nodes[task.target]
+            why = part.refusal or (task.message if task is not None else "")
+            raise SmokeError(f"The live migration of {part.vm_name} failed: {why or 'no reason was given.'}")
+        vm, target = bridge.cluster.vms[task.vm], bridge.cluster.nodes[task.target]
         if vm.owner != target.id or vm.state is not VmState.RUNNING:
             raise SmokeError(
-                f"The live migration of {run.name} succeeded, but the virtual machine isn't running on {target.name}."
+                f"The live migration of {part.vm_name} succeeded, but the virtual machine isn't running on {target.name}."
             )
         took = format_seconds(task.result.duration_seconds) if task.result is not None else "no time"
-        return f"{run.name} was migrated to {target.name} in {took} of simulated time."
+        return f"{part.vm_name} was migrated to {target.name} in {took} of simulated time."
 
     def _next(self) -> None:
         try:

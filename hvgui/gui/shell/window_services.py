@@ -10,7 +10,7 @@ from PySide6.QtCore import QObject, Qt, Signal
 from PySide6.QtGui import QContextMenuEvent, QGuiApplication
 from PySide6.QtWidgets import QApplication, QDialog, QMessageBox, QWidget
 
-from hvgui.cluster.records.tasks import TaskKind
+from hvgui.cluster.records.tasks import Task, TaskKind
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.exchange.building.sample_editions import newest_edition
 from hvgui.gui.commands.command import Command
@@ -403,8 +403,27 @@ class WindowServices(QObject):
         """Open the migration dialog."""
         context = self._window.context
         if context.bridge is not None and vms:
-            build = import_named("features.migration.live_migration_dialog:migrate_dialog")
-            open_in_steps(context, build(self._window, context.bridge, vms, kind, target), OpenMode.BESIDE, vms)
+            build = import_named("features.migration.migrate.dialog:migrate_dialog")
+            open_in_steps(context, build(vms, kind, target, context), OpenMode.BESIDE, vms)
+
+    def compare_migrations(self, vm: VmId, target: NodeId | None, recorded: Task | None) -> None:
+        """Show live and quick migration side by side."""
+        from hvgui.gui.shell.compare_window import compare_window  # noqa: PLC0415  not before it is wanted
+
+        if (bridge := self._window.context.bridge) is not None:
+            compare_window(self._window, bridge).compare("migration", vm, None, target, recorded)
+
+    def open_job(self, task: Task) -> bool:
+        """Open a task in the dialog of its job. Return False if it has none."""
+        from hvgui.gui.shell.job_dialogs import open_job  # noqa: PLC0415  not before it is wanted
+
+        return open_job(self._window.context, task)
+
+    def open_latest_job(self, vm: VmId) -> None:
+        """Open the running job of a VM, or else its last one."""
+        from hvgui.gui.shell.job_dialogs import open_latest_job  # noqa: PLC0415  not before it is wanted
+
+        open_latest_job(self._window.context, vm)
 
     def import_vm(self, path: str, target: NodeId | None) -> None:
         """Open the import dialog, optionally with a path."""

@@ -257,14 +257,14 @@ def _end_text(outcome: JobOutcome | DrainOutcome) -> str:
         return f"{title} was canceled after {took}."
     if outcome.state is TaskState.FAILED:
         return f"{title} failed after {took}. {error}".rstrip()
-    pause = "" if pause_seconds is None else f", with a pause of {format_seconds(pause_seconds)}"
+    pause = "" if pause_seconds is None else f", with a blackout of {format_seconds(pause_seconds)}"
     return f"{title} took {took}{pause}.{_forecast_text(outcome.forecast)}"
 
 
 def _result_text(outcome: JobOutcome, result: MigrationResult) -> str:
     """A task's row has its title already, and needs the room for the forecast."""
     took, pause = format_seconds(result.duration_seconds), format_seconds(result.blackout_seconds)
-    return f"Took {took}, paused for {pause}.{_forecast_text(outcome.forecast)}"
+    return f"Took {took}, blackout {pause}.{_forecast_text(outcome.forecast)}"
 
 
 def _forecast_text(forecast: FixedForecast | None) -> str:

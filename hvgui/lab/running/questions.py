@@ -42,6 +42,7 @@ from hvgui.requests.capacity_options import CapacityOption, OptionWish
 from hvgui.requests.health.report import FixTrial, HealthFinding, HealthReport
 
 if TYPE_CHECKING:
+    from hvgui.lab.forecasts.migration_remedies import MigrationRemedy, Migrations
     from hvgui.lab.forecasts.preview import Preview, PreviewQuestion
     from hvgui.lab.maintenance.background import PlanInProgress, PlanRunner
     from hvgui.lab.what_if.background import Study, StudyRunner
@@ -181,6 +182,11 @@ class QuestionsOnCopies(ABC):
         """Return the performance data that requests would lead to. Each open dialog has its own preview, so the caller
         cancels the one that it no longer needs."""
         return self._long(LongQuestions(self._pool, self._reader), partial(worker_calls.preview, question=question))
+
+    def migration_remedy(self, migrations: Migrations) -> Future[MigrationRemedy | None]:
+        """Return what would best spare the clients of these migrations. The caller cancels an outdated question."""
+        work = partial(worker_calls.migration_remedy, migrations=migrations)
+        return self._long(LongQuestions(self._pool, self._reader), work)
 
     def on_each_release(self, question: MishapQuestion) -> Future[tuple[ReleaseCourse, ...]]:
         """Return what a failure would do to the cluster on each release of Windows Server. A newer call cancels an

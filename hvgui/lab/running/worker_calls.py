@@ -27,6 +27,7 @@ if TYPE_CHECKING:
         WhatIfOutcome,
     )
     from hvgui.cluster.values.ids import NodeId, VmId
+    from hvgui.lab.forecasts.migration_remedies import MigrationRemedy, Migrations
     from hvgui.lab.forecasts.preview import Preview, PreviewQuestion
     from hvgui.lab.messages.frames import Milestones
     from hvgui.lab.workers.process_pool import ProgressCallback
@@ -122,6 +123,13 @@ def preview(data: bytes, on_progress: ProgressCallback, *, question: PreviewQues
     from hvgui.lab.forecasts.preview import preview_from
 
     return preview_from(data, on_progress, question=question)
+
+
+def migration_remedy(data: bytes, on_progress: ProgressCallback, *, migrations: Migrations) -> MigrationRemedy | None:
+    """Return the change that best spares the clients of migrations."""
+    from hvgui.lab.forecasts.migration_remedies import best_remedy
+
+    return best_remedy(saved_world.restore(data), migrations, lambda: on_progress(0.0))
 
 
 def destinations(data: bytes, on_progress: ProgressCallback) -> dict[VmId, NodeId]:

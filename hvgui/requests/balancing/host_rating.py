@@ -30,6 +30,7 @@ from hvgui.cluster.rules.gaps import doubt_on_free_memory, doubts, gap_clause, g
 from hvgui.cluster.rules.switches import NetworkOutages, macs_left
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import format_bytes, format_rate
+from hvgui.requests.balancing.drawbacks import DrawbackCheck, Drawbacks
 from hvgui.requests.checks.new_vm_checks import no_mac, owner_problems, reach_problems
 from hvgui.requests.checks.real_faults import DOUBT_CODES, doubtful_destinations, has_doubtful_targets, is_doubtful_for
 from hvgui.requests.checks.start_checks import max_vcpus
@@ -51,6 +52,8 @@ HEADROOM = 0.1
 """When packing, a node that would have less than this left gets at most one star."""
 APART_STARS = 2.0
 """Stars that a node loses if it hosts a VM that this VM should be kept apart from."""
+SITE_STARS = 1.0
+"""Stars that the target of a migration loses if it isn't in the VM's site."""
 COVER_STARS = 1.0
 """Stars that a node loses if hosting the VM would cost some node its N-1 capacity."""
 MIN_STARS = 0.5
@@ -110,9 +113,17 @@ class HostRatings:
 
     def each_target(self, vm: VirtualMachine, asked: PlacementQuestion) -> Iterator[Target]:
         """Yield the targets of `for_migration` one by one, unsorted."""
+        check = DrawbackCheck(self._cluster, vm)
         for node in self._cluster.nodes:
-            if node != vm.owner:
-                yield self._rated(vm, node, asked(node).check(self._cluster), leaves=vm.state.holds_memory)
+            if node == vm.owner:
+                continue
+            target = self._rated(vm, node, asked(node).check(self._cluster), leaves=vm.state.holds_memory)
+            if target.is_suitable:
+                target = _with_drawbacks(target, check.of(node, target.left, may_fail=self._may_fail(vm, node)))
+            yield target
+
+    def _may_fail(self, vm: VirtualMachine, node: NodeId) -> bool:
+        return node in self._unread or node in self._doubtful or bool(self._outages.network(vm, node))
 
     def for_start(self, vm: VirtualMachine) -> tuple[Target, ...]:
         """Return all nodes on which a VM that isn't running could be started, its own included."""
@@ -136,8 +147,16 @@ class HostRatings:
             yield target
 
     def ranked(self, vm: VirtualMachine) -> list[NodeId]:
-        """Return the nodes except the VM's owner in the order of `order_for`. This is fast enough for many VMs."""
-        return [node for node in self.order_for(vm) if node != vm.owner]
+        """Return the targets of a migration, best first, without running checks. This is fast enough for many VMs."""
+        check = DrawbackCheck(self._cluster, vm)
+
+        def rank(node: NodeId) -> tuple[bool, tuple[bool, ...], float, float, NodeId]:
+            left_share = min(left.share for left in self._main(vm, node))
+            is_cut_off = bool(self._outages.network(vm, node))
+            drawbacks = check.of(node, left_share, may_fail=node in self._unread or node in self._doubtful)
+            return is_cut_off, drawbacks.rank, -stars_of(left_share, self.policy), _place(left_share, self.policy), node
+
+        return sorted((node for node in self._cluster.nodes if node != vm.owner), key=rank)
 
     def order_for(self, machine: VirtualMachine) -> list[NodeId]:
         """Return all nodes, best first, rated only by memory, processors and anti-affinity classes.
@@ -501,6 +520,14 @@ class Target(msgspec.Struct, frozen=True):
     """False: more nodes may belong to `uncovered`, which only What if can tell."""
     node_failure: StatedVerdict | None = None
     """Whether any one node can fail with the VM here. None: the node isn't suitable."""
+    drawbacks: Drawbacks = Drawbacks()
+    """Only the targets of a migration have any."""
+
+    @property
+    def standing(self) -> tuple[bool, bool, tuple[bool, ...], float]:
+        """Return the key that sorts the best node first. Nodes that differ only a little in room have the same."""
+        is_cut_off = any(problem.code == _NETWORK_DOWN for problem in self.problems)
+        return not self.is_suitable, is_cut_off, self.drawbacks.rank, -self.stars
 
     @property
     def is_suitable(self) -> bool:
@@ -517,17 +544,32 @@ def stars_of(left: float, policy: Policy) -> float:
     return min(5.0, max(MIN_STARS, round((1.0 - left + HEADROOM) * 10) / 2))
 
 
+def _with_drawbacks(target: Target, drawbacks: Drawbacks) -> Target:
+    """A drawback that the rating hasn't counted yet costs stars, and is added to the explanation."""
+    is_counted = any(problem.code == "kept-apart" for problem in target.problems)
+    if is_counted or not drawbacks.text:
+        return replace(target, drawbacks=drawbacks)
+    lost_stars = SITE_STARS
+    if drawbacks.has_partner:
+        lost_stars = APART_STARS
+    stars = max(MIN_STARS, target.stars - lost_stars)
+    return replace(target, drawbacks=drawbacks, stars=stars, explanation=f"{target.explanation}. {drawbacks.text}")
+
+
 def best_first(rated: list[Target]) -> tuple[Target, ...]:
-    """Return the sort key for nodes, best first."""
+    """Return the nodes, best first. One that a drawback has set back has no more stars than those before it."""
+    ordered: list[Target] = []
+    for target in sorted(rated, key=lambda target: (target.standing, _place(target.left, target.policy), target.node)):
+        if ordered and target.stars > ordered[-1].stars:
+            ordered.append(replace(target, stars=ordered[-1].stars))
+        else:
+            ordered.append(target)
+    return tuple(ordered)
 
-    def rank(target: Target) -> tuple[bool, float, bool, float, NodeId]:
-        is_cut_off = any(one.code == _NETWORK_DOWN for one in target.problems)
-        return not target.is_suitable, -target.stars, is_cut_off, _place(target), target.node
 
-    return tuple(sorted(rated, key=rank))
-
-
-def _place(target: Target) -> float:
+def _place(left_share: float, policy: Policy) -> float:
     """Return the order of nodes with equal stars: for load balancing the one with more capacity left first, for
     resource maximization the one with less."""
-    return -target.left if target.policy is Policy.SPREAD else target.left
+    if policy is Policy.SPREAD:
+        return -left_share
+    return left_share

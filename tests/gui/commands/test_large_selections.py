@@ -30,7 +30,7 @@ from hvgui.gui.commands import availability
 from hvgui.gui.commands.availability import FEW
 from hvgui.gui.commands.command import verdict
 from hvgui.gui.features.migration import draft_page, live_migration_form
-from hvgui.gui.features.migration.live_migration_dialog import MigrateDialog
+from hvgui.gui.features.migration.migrate.dialog import MigrateDialog
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.objects import Kind, Ref, vm_ref
 from hvgui.gui.model.scheduling import Slices

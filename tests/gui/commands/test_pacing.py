@@ -19,7 +19,7 @@ from hvgui.gui.cards import canvas
 from hvgui.gui.cards.picture import CardGroup, ClusterPicture, NodeCard
 from hvgui.gui.commands.opens import Assembly, finish_assemblies, is_assembling
 from hvgui.gui.features.migration import live_migration_form
-from hvgui.gui.features.migration.live_migration_dialog import MigrateDialog
+from hvgui.gui.features.migration.migrate.dialog import MigrateDialog
 from hvgui.gui.features.overview import tab as overview_tab
 from hvgui.gui.features.vms.import_export import import_plan
 from hvgui.gui.features.vms.import_export.import_plan import CopyDraft, CopyPlanning, Guids

@@ -25,8 +25,8 @@ from hvgui.gui.graphs.chart import Chart
 from hvgui.gui.graphs.colors import ColorRole
 from hvgui.gui.graphs.graph_panel import GraphPanel
 from hvgui.gui.graphs.history import history_of
-from hvgui.gui.graphs.live_migration_panel import LiveMigrationPanel
 from hvgui.gui.graphs.metric_panels import NodePanel, VmPanel
+from hvgui.gui.graphs.migration_drawing import LiveMigrationPanel
 from hvgui.gui.graphs.plot import _anchor
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.style.theme import DARK, LIGHT, Theme, palette
@@ -65,7 +65,7 @@ def seconds(count: int, begin: int = 0) -> Iterator[Frame]:
 
 
 def test_the_first_window_does_not_wait_for_the_plotter() -> None:
-    code = "import hvgui.gui.graphs.metric_panels, hvgui.gui.features.migration.live_migration_dialog, sys\n"
+    code = "import hvgui.gui.graphs.metric_panels, hvgui.gui.features.migration.migrate.dialog, sys\n"
     code += "print('pyqtgraph' in sys.modules)"
     told = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, check=True)
     assert told.stdout.strip() == "False"

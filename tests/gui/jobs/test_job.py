@@ -9,7 +9,8 @@ from hvgui.cluster.records.changes import Changes
 from hvgui.cluster.records.tasks import Phase, TaskKind, TaskState
 from hvgui.cluster.results.rating import Rating
 from hvgui.gui.jobs.draft import Draft
-from hvgui.gui.jobs.job import Job, job_with_task
+from hvgui.gui.jobs.finding import job_with_task
+from hvgui.gui.jobs.job import Job
 from hvgui.gui.jobs.offers import offers_of
 from hvgui.gui.jobs.phase import JobPhase, phase_of_whole
 from hvgui.gui.model.bridge import Bridge

@@ -10,7 +10,7 @@ from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.values.ids import NodeId, VmId
-from hvgui.gui.model.migration import MigrationDraft, plan, planning, possible_kind, suits
+from hvgui.gui.model.migration import MigrationChoices, plan, planning, possible_kind, suits
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.quick_migration import QuickMigrate
 from scripted_session import live_task
@@ -24,7 +24,7 @@ def cluster_of(vms: int, nodes: int = 3, gigabytes: int = 4) -> Cluster:
 
 
 def test_one_vm_to_one_node_over_one_network() -> None:
-    draft = MigrationDraft(LIVE, (VmId(0),), NodeId(2), MIGRATION, queue=True)
+    draft = MigrationChoices(LIVE, (VmId(0),), NodeId(2), MIGRATION, queue=True)
     (planned,) = plan(draft, cluster_of(1), {})
     assert planned.request == LiveMigrate(vm=VmId(0), to=NodeId(2), network=MIGRATION, queue=True)
     assert not planned.is_blocked
@@ -32,26 +32,26 @@ def test_one_vm_to_one_node_over_one_network() -> None:
 
 def test_a_quick_migration_takes_no_network() -> None:
     (planned,) = plan(
-        MigrationDraft(TaskKind.QUICK_MIGRATION, (VmId(0),), NodeId(1), MIGRATION, queue=True), cluster_of(1), {}
+        MigrationChoices(TaskKind.QUICK_MIGRATION, (VmId(0),), NodeId(1), MIGRATION, queue=True), cluster_of(1), {}
     )
     assert planned.request == QuickMigrate(vm=VmId(0), to=NodeId(1))
 
 
 def test_best_for_each_spreads_the_vms_as_the_nodes_fill() -> None:
-    planned = plan(MigrationDraft(LIVE, tuple(VmId(n) for n in range(6)), queue=True), cluster_of(6, gigabytes=8), {})
+    planned = plan(MigrationChoices(LIVE, tuple(VmId(n) for n in range(6)), queue=True), cluster_of(6, gigabytes=8), {})
     targets = [one.request.to for one in planned if one.request is not None]
     assert sorted(targets) == [1, 1, 1, 2, 2, 2]
 
 
 def test_best_target_stays_while_the_load_varies() -> None:
-    draft, cluster, busy = MigrationDraft(LIVE, (VmId(0), VmId(1)), queue=True), cluster_of(2), {NodeId(1): 0.9}
+    draft, cluster, busy = MigrationChoices(LIVE, (VmId(0), VmId(1)), queue=True), cluster_of(2), {NodeId(1): 0.9}
     first = plan(draft, cluster, {})
     assert plan(draft, cluster, busy) != first
     assert tuple(planning(draft, cluster, busy, first)) == first
 
 
 def test_vm_that_no_longer_fits_after_the_others_is_named() -> None:
-    draft = MigrationDraft(LIVE, tuple(VmId(n) for n in range(3)), NodeId(1), queue=True)
+    draft = MigrationChoices(LIVE, tuple(VmId(n) for n in range(3)), NodeId(1), queue=True)
     first, second, third = plan(draft, cluster_of(3, gigabytes=12), {})
     assert not first.is_blocked
     assert not second.is_blocked
@@ -62,7 +62,7 @@ def test_vm_that_no_longer_fits_after_the_others_is_named() -> None:
 
 def test_planning_does_not_modify_the_cluster() -> None:
     cluster = cluster_of(3)
-    plan(MigrationDraft(LIVE, tuple(VmId(n) for n in range(3)), queue=True), cluster, {})
+    plan(MigrationChoices(LIVE, tuple(VmId(n) for n in range(3)), queue=True), cluster, {})
     assert cluster.vms_on(NodeId(0)) == (VmId(0), VmId(1), VmId(2))
     assert not cluster.drain_changes()
 
@@ -70,17 +70,17 @@ def test_planning_does_not_modify_the_cluster() -> None:
 def test_a_node_that_is_busy_blocks_unless_the_draft_may_queue() -> None:
     cluster = cluster_of(2)
     cluster.put(live_task())
-    impatient, patient = (MigrationDraft(LIVE, (VmId(1),), NodeId(1), queue=queue) for queue in (False, True))
+    impatient, patient = (MigrationChoices(LIVE, (VmId(1),), NodeId(1), queue=queue) for queue in (False, True))
     assert plan(impatient, cluster, {})[0].is_blocked
     assert not plan(patient, cluster, {})[0].is_blocked
-    assert plan(MigrationDraft(LIVE, (VmId(1),), queue=True), cluster, {})[0].request is not None
+    assert plan(MigrationChoices(LIVE, (VmId(1),), queue=True), cluster, {})[0].request is not None
 
 
 def test_where_every_node_refuses_the_reason_is_given() -> None:
     cluster = cluster_of(1)
     for node in (1, 2):
         cluster.put(msgspec.structs.replace(cluster.nodes[NodeId(node)], state=NodeState.PAUSED))
-    (planned,) = plan(MigrationDraft(LIVE, (VmId(0),)), cluster, {})
+    (planned,) = plan(MigrationChoices(LIVE, (VmId(0),)), cluster, {})
     assert planned.request is None
     assert planned.is_blocked
     assert "No node can host VM00: NODE2 can't host" in planned.problems[0].message
@@ -91,19 +91,19 @@ def test_the_reason_comes_from_the_node_with_the_fewest_obstacles() -> None:
     cluster.put(msgspec.structs.replace(cluster.vms[VmId(0)], possible_owners=(NodeId(0), NodeId(2))))
     for node in (1, 2):
         cluster.put(msgspec.structs.replace(cluster.nodes[NodeId(node)], state=NodeState.PAUSED))
-    (planned,) = plan(MigrationDraft(LIVE, (VmId(0),)), cluster, {})
+    (planned,) = plan(MigrationChoices(LIVE, (VmId(0),)), cluster, {})
     assert "NODE3 can't host" in planned.problems[0].message
 
 
 def test_a_vm_that_is_gone_and_a_cluster_of_one_node() -> None:
-    assert plan(MigrationDraft(LIVE, (VmId(9),)), cluster_of(1), {})[0].is_blocked
-    assert plan(MigrationDraft(LIVE, (VmId(0),)), cluster_of(1, nodes=1), {})[0].is_blocked
+    assert plan(MigrationChoices(LIVE, (VmId(9),)), cluster_of(1), {})[0].is_blocked
+    assert plan(MigrationChoices(LIVE, (VmId(0),)), cluster_of(1, nodes=1), {})[0].is_blocked
 
 
 def test_number_of_vms_that_each_node_can_host() -> None:
     cluster = cluster_of(2)
     cluster.put(msgspec.structs.replace(cluster.vms[VmId(1)], possible_owners=(NodeId(0), NodeId(2))))
-    draft = MigrationDraft(LIVE, (VmId(0), VmId(1)), queue=True)
+    draft = MigrationChoices(LIVE, (VmId(0), VmId(1)), queue=True)
     assert [sum(suits(draft, cluster, NodeId(node))) for node in range(3)] == [0, 1, 2]
 
 

@@ -30,7 +30,7 @@ from hvgui.gui.widgets.forms.paged_form import PagedForm
 from hvgui.shipped import shipped_file
 from stand_in import StandInSession
 
-_ELSEWHERE = {"vm.show-migration", "view.menu"}  # a button of the band, and only a key
+_ELSEWHERE = {"view.menu"}  # only a key
 """Commands that aren't in any menu because they are offered elsewhere."""
 _CLUSTER, _VOLUME = Ref(Kind.CLUSTER), Ref(Kind.VOLUME, 0)
 

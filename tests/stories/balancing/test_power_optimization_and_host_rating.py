@@ -20,7 +20,7 @@ from hvgui.cluster.records.vm_settings import LoadCurve
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.gui.features.balancing.properties import power_rows
-from hvgui.gui.features.migration.live_migration_dialog import MigrateDialog
+from hvgui.gui.features.migration.migrate.dialog import MigrateDialog
 from hvgui.gui.model.labels.nodes import node_look, node_state
 from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
 from hvgui.gui.shell.application import Application

@@ -8,7 +8,7 @@ from hvgui.cluster.records.failover import AffinityKind, AffinityRule, GroupSet,
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.values.ids import VmId, VolumeId
 from hvgui.gui.details.properties import properties
-from hvgui.gui.features.migration.live_migration_dialog import MigrateDialog
+from hvgui.gui.features.migration.migrate.dialog import MigrateDialog
 from hvgui.gui.model.objects import Kind, Ref, vm_ref
 from hvgui.gui.shell.application import Application
 from hvgui.gui.shell.menus.all_commands import BY_ID

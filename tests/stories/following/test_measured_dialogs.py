@@ -109,7 +109,7 @@ def test_migration_without_counters_has_only_percentage_and_network_and_outlives
     )
     _migrate(followed, "SQL01", "HV03")
     followed.read(20)
-    dialog = _open(followed, "SQL01", "vm.show-migration")
+    dialog = _open(followed, "SQL01", "vm.show-job")
     assert re.search(r"Hyper-V reports \d+ %.*Its passes weren't measured", _text(dialog))
     graphs = dialog.graphs
     assert [chart.isVisible() for chart in (graphs.passes, graphs.memory, graphs.network)] == [False, False, True]

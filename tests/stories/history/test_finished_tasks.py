@@ -14,7 +14,7 @@ from pytestqt.qtbot import QtBot
 
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import in_seconds
-from hvgui.gui.graphs.live_migration_panel import LiveMigrationPanel
+from hvgui.gui.graphs.migration_drawing import LiveMigrationPanel
 from hvgui.gui.graphs.migration_series import MigrationSeries
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.objects import vm_ref

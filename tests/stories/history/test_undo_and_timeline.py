@@ -25,7 +25,7 @@ from hvgui.gui.commands.command import verdict
 from hvgui.gui.features.history.branch_dialogs import BranchesDialog, BranchNameDialog, DeleteBranchDialog
 from hvgui.gui.features.history.recover_dialog import RecoverDialog
 from hvgui.gui.features.history.timeline import TimelineStrip
-from hvgui.gui.features.migration.live_migration_dialog import MigrateDialog
+from hvgui.gui.features.migration.migrate.dialog import MigrateDialog
 from hvgui.gui.graphs.history import history_of
 from hvgui.gui.graphs.metric_panels import VmPanel
 from hvgui.gui.model.bridge import Bridge

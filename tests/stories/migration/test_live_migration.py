@@ -29,8 +29,8 @@ from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import GIB, MIB, nanoseconds
 from hvgui.exchange.building.samples import sample
 from hvgui.gui.features.migration.comparison import MigrationComparison
-from hvgui.gui.features.migration.live_migration_dialog import MigrateDialog
-from hvgui.gui.features.migration.results import ForecastComparison
+from hvgui.gui.features.migration.migrate.dialog import MigrateDialog
+from hvgui.gui.features.migration.migrate.figures import ForecastComparison
 from hvgui.gui.graphs.colors import ColorRole
 from hvgui.gui.graphs.history import history_of
 from hvgui.gui.model.bridge import Bridge

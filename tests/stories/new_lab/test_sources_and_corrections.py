@@ -20,7 +20,7 @@ from hvgui.cluster.results.maintenance_plan import MaintenanceChoices
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import GIB
 from hvgui.gui.details.properties import _processor_model, properties
-from hvgui.gui.features.migration.live_migration_dialog import MigrateDialog
+from hvgui.gui.features.migration.migrate.dialog import MigrateDialog
 from hvgui.gui.features.migration.past_migrations_dialog import AccuracyChart
 from hvgui.gui.features.nodes.maintenance_form import remember_choices, remembered_choices
 from hvgui.gui.features.vms.import_export.import_dialog import ImportDialog

@@ -6,7 +6,7 @@ import pytest
 
 from every_place import drawn_inventory, lab_of
 from hvgui.cluster.values.ids import NodeId
-from hvgui.gui.features.migration.live_migration_dialog import MigrateDialog
+from hvgui.gui.features.migration.migrate.dialog import MigrateDialog
 from hvgui.gui.features.storage.disks.add_disk.dialog import AddDiskDialog
 from hvgui.gui.features.vms.memory.dynamic_memory_dialog import DynamicMemoryDialog
 from hvgui.gui.model.objects import vm_ref

@@ -19,7 +19,7 @@ from hvgui.gui.details.current_status import status_of
 from hvgui.gui.features.analysis.validation_dialog import ValidationDialog
 from hvgui.gui.features.balancing.tips_tab import TipsTab
 from hvgui.gui.features.migration.comparison import MigrationComparison
-from hvgui.gui.features.migration.live_migration_dialog import MigrateDialog
+from hvgui.gui.features.migration.migrate.dialog import MigrateDialog
 from hvgui.gui.features.migration.storage_comparison import StorageComparison
 from hvgui.gui.features.network.map_tab import NetworkMapTab
 from hvgui.gui.features.storage.disks.add_disk.dialog import AddDiskDialog

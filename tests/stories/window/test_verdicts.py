@@ -9,7 +9,7 @@ from pytestqt.qtbot import QtBot
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.values.ids import NodeId
 from hvgui.exchange.building.samples import sample
-from hvgui.gui.features.migration.live_migration_dialog import MigrateDialog
+from hvgui.gui.features.migration.migrate.dialog import MigrateDialog
 from hvgui.gui.features.nodes.drain_dialog import DrainForecast
 from hvgui.gui.model.objects import node_ref, vm_ref
 from hvgui.gui.shell.application import Application

@@ -26,7 +26,7 @@ _CARDS_A_TURN = 6
 """Cards built per batch. The rest follow shortly, so the window stays responsive with one card per node."""
 _STATES = (TipState.UNDER_WAY, TipState.OPEN, TipState.DISMISSED)
 
-_MEMORY, _GRAPHS, _MIGRATION = "memory graphs", "graphs", "migration graphs"
+_MEMORY, _GRAPHS = "memory graphs", "graphs"
 """Names of tabs in the details pane."""
 
 
@@ -190,5 +190,7 @@ def _show(what: str, tip: Tip, context: CommandContext) -> None:
         context.window.show_tab(node_ref(tip.node), of_node)
     elif what == "show-target" and tip.target is not None:
         context.window.show_tab(node_ref(tip.target), of_node)
+    elif what == "show-migration" and tip.vm is not None:
+        context.window.open_latest_job(tip.vm)
     elif tip.vm is not None:
-        context.window.show_tab(vm_ref(tip.vm), _MIGRATION if what == "show-migration" else _GRAPHS)
+        context.window.show_tab(vm_ref(tip.vm), _GRAPHS)

@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.gui.commands.command import TASK, TASK_MENU, VM_OR_TASK, Command
+from hvgui.gui.commands.command import TASK, TASK_MENU, VM, VM_MENU, VM_OR_TASK, Command
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.real_steps import with_real_step
+from hvgui.gui.commands.request_commands import not_one_vm
+from hvgui.gui.jobs.finding import latest_work_on
 from hvgui.gui.model.cancellations import cancellation_of
 from hvgui.gui.model.objects import Kind, Ref, vm_ref
 from hvgui.gui.style.translate import tr
@@ -36,7 +38,31 @@ def _show_vm(context: CommandContext) -> None:
         context.window.reveal(vm_ref(vm))
 
 
+def _why_no_job(context: CommandContext) -> str:
+    if context.bridge is None or context.one_vm is None:
+        return not_one_vm(context)
+    if latest_work_on(context.bridge, context.one_vm) is None:
+        return tr("This virtual machine has no recent migration, new disk, import or change of memory.")
+    return ""
+
+
+def _show_job(context: CommandContext) -> None:
+    if context.one_vm is not None:
+        context.window.open_latest_job(context.one_vm)
+
+
 COMMANDS = (
+    Command(
+        "vm.show-job",
+        "Show progress or result",
+        VM_MENU,
+        VM,
+        "activity",
+        run=_show_job,
+        reason=_why_no_job,
+        changes=False,
+        explanation="Opens the VM's latest migration, new disk, import or change of memory with its graphs.",
+    ),
     with_real_step(
         Command(
             "task.cancel",

@@ -12,6 +12,7 @@ from PySide6.QtWidgets import QWidget
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.settings import PlanStep
 from hvgui.cluster.records.tasks import MigrationResult, Operation, Phase, Task, TaskKind, TaskState
+from hvgui.cluster.rules.blackout import is_noticed
 from hvgui.cluster.rules.pool_health import RepairProgress, rebalance_progress, repair_progress
 from hvgui.cluster.values.ids import TaskId
 from hvgui.cluster.values.units import format_bytes, format_seconds, in_seconds
@@ -236,7 +237,7 @@ def _noticed(result: MigrationResult) -> list[str]:
     """Describe how clients were affected by the migration."""
     parts = []
     if result.blackout_seconds > 0:
-        parts.append(tr("paused {span}", span=format_seconds(result.blackout_seconds)))
+        parts.append(tr("blackout {span}", span=format_seconds(result.blackout_seconds)))
     if result.streams_stalled:
         parts.append(tr("stream stalled for {span}", span=format_seconds(result.stall_seconds)))
     if result.connections_lost:
@@ -334,7 +335,7 @@ def task_values(result: MigrationResult) -> str:
     """Summarize a migration's result in one line."""
     parts = [
         format_seconds(result.duration_seconds),
-        tr("paused {span}", span=format_seconds(result.blackout_seconds)),
+        tr("blackout {span}", span=format_seconds(result.blackout_seconds)),
         tr("{size} sent", size=format_bytes(result.sent_bytes)),
     ]
     if not result.converged:
@@ -351,9 +352,9 @@ def _state_icon(_view: ClusterView, row: TaskRow) -> tuple[str, str]:
     task = row.task
     if isinstance(task, Task) and task.state is TaskState.RUNNING and task.kind.is_migration:
         return MIGRATING_ICON
-    result = task.result if isinstance(task, Task) and task.state is TaskState.SUCCEEDED else None
-    is_noticed = result is not None and (result.connections_lost or result.streams_stalled)
-    return ("alert-triangle", "warning") if is_noticed else _STATE_ICONS[task.state]
+    if isinstance(task, Task) and task.state is TaskState.SUCCEEDED and is_noticed(task):
+        return ("alert-triangle", "warning")
+    return _STATE_ICONS[task.state]
 
 
 def _tint(_view: ClusterView, row: TaskRow) -> str:

@@ -13,7 +13,6 @@ from hvgui.cluster.values.ids import VmId
 from hvgui.gui.commands.command import VM, VM_MENU, Command
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.opens import opens
-from hvgui.gui.commands.request_commands import not_one_vm
 from hvgui.gui.model.objects import Ref, vm_ref
 from hvgui.gui.style.translate import tr
 from hvgui.requests.checks.migration_checks import VM_PROBLEM_CODES
@@ -26,11 +25,6 @@ _FIXED_IN_DIALOG = frozenset(
     {"local-dvd", "not-possible-owner", "local-disk", "no-switch", "local-file", "protected-inner-switch"}
 )
 """Codes of the problems that the Migrate dialog has a button for, so they don't keep it from opening."""
-
-
-def _show_graph(context: CommandContext) -> None:
-    if context.one_vm is not None:
-        context.window.show_tab(vm_ref(context.one_vm), "migration graphs")
 
 
 def _ask(kind: TaskKind, context: CommandContext) -> None:
@@ -97,17 +91,6 @@ COMMANDS = (
         run=partial(_ask, TaskKind.MOVE),
         objections=partial(_to_any_node, MoveVm),
         explanation="Takes the VM offline and brings it online on another node.",
-    ),
-    Command(
-        "vm.show-migration",
-        "Show migration graph",
-        VM_MENU,
-        VM,
-        "activity",
-        run=_show_graph,
-        reason=not_one_vm,
-        changes=False,
-        explanation="Shows the data sent in each pass and the effect on clients.",
     ),
 )
 

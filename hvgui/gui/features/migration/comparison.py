@@ -13,13 +13,14 @@ from PySide6.QtCore import QSignalBlocker, Signal
 from PySide6.QtWidgets import QComboBox, QFrame, QGridLayout, QWidget
 
 from hvgui.cluster.records.tasks import MigrationResult, Task, TaskKind, TaskState
+from hvgui.cluster.rules.blackout import is_long_blackout
 from hvgui.cluster.values.ids import NodeId, TaskId, VmId
 from hvgui.cluster.values.units import format_bytes, format_seconds
 from hvgui.gui.graphs.axes import Clock, Quantity, Ticks, time_ticks
 from hvgui.gui.graphs.colors import ColorRole
 from hvgui.gui.graphs.history import history_of
 from hvgui.gui.graphs.live_chart import Curve, LiveChart
-from hvgui.gui.graphs.live_migration_panel import (
+from hvgui.gui.graphs.migration_drawing import (
     forecast_series,
     pause_bands,
     stall_bands,
@@ -27,9 +28,9 @@ from hvgui.gui.graphs.live_migration_panel import (
 from hvgui.gui.graphs.migration_series import MigrationSeries, series_of_ended
 from hvgui.gui.graphs.plot import EMPTY_LINE, Drawing, Line, ShadedBand
 from hvgui.gui.graphs.recordings import StallSpan, StreamTrack
-from hvgui.gui.model.labels.states import TASK_KINDS, is_long_pause
+from hvgui.gui.model.labels.states import TASK_KINDS
 from hvgui.gui.model.labels.vms import node_name
-from hvgui.gui.model.migration import MigrationDraft, cpu_shares, request_for, suits
+from hvgui.gui.model.migration import MigrationChoices, cpu_shares, request_for, suits
 from hvgui.gui.model.terms import clock_text
 from hvgui.gui.style.layout_items import add_layout
 from hvgui.gui.style.theme import set_tone
@@ -86,7 +87,7 @@ class MigrationComparison(Page):
         cluster = self._bridge.cluster
         if self._vm not in cluster.vms:
             return None
-        draft = MigrationDraft(TaskKind.LIVE_MIGRATION, (self._vm,), queue=True)
+        draft = MigrationChoices(TaskKind.LIVE_MIGRATION, (self._vm,), queue=True)
         # The quick order, because rating every node of a large cluster would hold the window.
         nodes = HostRatings(cluster, cpu_shares(self._bridge.latest)).ranked(cluster.vms[self._vm])
         suitable = (node for node in nodes if all(suits(draft, cluster, node)))
@@ -132,7 +133,7 @@ class MigrationComparison(Page):
         if self._target is None:
             side.show_message(tr("This cluster has no other node."), "bad")
             return None
-        request = request_for(MigrationDraft(side.kind, (self._vm,), queue=True), self._vm, self._target)
+        request = request_for(MigrationChoices(side.kind, (self._vm,), queue=True), self._vm, self._target)
         if self._ended is not None and cluster.vms[self._vm].owner != self._ended.source:
             cluster = cluster.fork()
             cluster.put(replace(cluster.vms[self._vm], owner=self._ended.source))
@@ -250,7 +251,7 @@ class MigrationFigures(QWidget):
         grid.setVerticalSpacing(0)
         grid.setHorizontalSpacing(14)
         self._values: list[Label] = []
-        for column, name in enumerate((tr("Downtime"), tr("Duration"), tr("Data copied"), tr("Connections lost"))):
+        for column, name in enumerate((tr("Blackout"), tr("Duration"), tr("Data copied"), tr("Connections lost"))):
             self._values.append(Label("–", self, role="figure"))
             grid.addWidget(Label(name, self, role="muted"), 0, column)
             grid.addWidget(self._values[-1], 1, column)
@@ -402,9 +403,9 @@ def _verdict(result: MigrationResult | None, *, has_video: bool) -> tuple[str, s
     if notices(result):
         return tr("Clients notice: {clients}.", clients=clients), "warning"
     # The two kinds stand side by side, so the same pause gets the same answer in both.
-    if is_long_pause(TaskKind.LIVE_MIGRATION, result.blackout_seconds):
+    if is_long_blackout(result.blackout_seconds):
         pause = format_seconds(result.blackout_seconds)
-        return tr("Clients notice a pause of {pause}: {clients}.", pause=pause, clients=clients), "warning"
+        return tr("Clients notice a blackout of {pause}: {clients}.", pause=pause, clients=clients), "warning"
     return tr("Clients don't notice: {clients}.", clients=clients), "good"
 
 

@@ -15,8 +15,7 @@ from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.units import format_seconds, in_seconds
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.opens import OpenMode, open_in_steps
-from hvgui.gui.features.migration.followed_dialog import open_measured_migration
-from hvgui.gui.features.migration.measured_migration import compared_with_forecast
+from hvgui.gui.features.migration.migrate.measured import compared_with_forecast
 from hvgui.gui.graphs.axes import Quantity
 from hvgui.gui.graphs.colors import ColorRole
 from hvgui.gui.graphs.live_chart import Curve, LiveChart
@@ -24,11 +23,10 @@ from hvgui.gui.graphs.plot import EMPTY_LINE, Line
 from hvgui.gui.model.labels.jobs import format_time_left
 from hvgui.gui.model.labels.states import TASK_STATES
 from hvgui.gui.style.translate import counted, tr
-from hvgui.gui.widgets.answer_view import AnswerView
 from hvgui.gui.widgets.controls import WrappedLabel
-from hvgui.gui.widgets.dialogs import Page
+from hvgui.gui.widgets.dialogs import BottomRow, Page
 from hvgui.gui.widgets.forms.lists import listing
-from hvgui.gui.widgets.live_dialog import LiveDialog
+from hvgui.gui.widgets.graph_dialog import GraphDialog
 from hvgui.lab.messages.measured_work import MeasuredDrain, MeasuredJob
 
 if TYPE_CHECKING:
@@ -145,7 +143,7 @@ def _texts_of(job: MeasuredJob) -> tuple[str, str, str, str]:
     return outcome.vm_name, outcome.target, forecast, took
 
 
-class DrainDialog(LiveDialog):
+class DrainDialog(GraphDialog):
     """Shows one drain, whoever has started it."""
 
     page: DrainPage
@@ -153,17 +151,21 @@ class DrainDialog(LiveDialog):
     def __init__(self, context: CommandContext, bridge: Bridge, operation: Operation) -> None:
         self._context, self.operation = context, operation
         self.chart = LiveChart(tr("VMs that have moved"), Quantity.COUNT, has_readings=True)
-        self.answer = AnswerView(None, "verdict", self.chart)
+        self.bridge = bridge
         self._moves: list[MeasuredJob] = []
         page = DrainPage(operation.subject)
-        super().__init__(context.parent, bridge, page, form_width=_LIST_WIDTH, answer=self.answer)
+        super().__init__(context.parent, page, self.chart, _LIST_WIDTH)
+        self.buttons = BottomRow(self, only_close=True)
+        # Enter opens the selected migration.
+        self.buttons.cancel.setAutoDefault(False)
+        self.buttons.cancel.setDefault(False)
+        self.lay_out(self.buttons)
         page.moves.itemActivated.connect(self._open_migration)
-
-    @property
-    def shows_form(self) -> bool:
-        return False
+        bridge.frame_arrived.connect(self.redraw_soon)
+        bridge.destroyed.connect(self.close_at_once)
 
     def redraw(self) -> None:
+        now_seconds = in_seconds(self.bridge.time_ns)
         work, node = self.bridge.session.measured_work, self.operation.node
         drain = None if node is None else work.drain(node, self.operation.asked_ns)
         self._moves = [] if drain is None else work.moves_of(drain)
@@ -172,13 +174,13 @@ class DrainDialog(LiveDialog):
         if drain is None:
             subject, brief = "", Brief(tr("This drain isn't known at the moment that is shown."))
         else:
-            course = DrainCourse(drain, self._moves, self.bridge.cluster, self.now_seconds)
-            measured, ahead = course.lines(self.now_seconds)
+            course = DrainCourse(drain, self._moves, self.bridge.cluster, now_seconds)
+            measured, ahead = course.lines(now_seconds)
             curves = (
                 Curve(tr("Measured"), ColorRole.MAIN, measured, filled=True, stepped=True),
                 Curve(tr("Forecast"), ColorRole.LIMIT, forecast=ahead, stepped=True, keeps_forecast=True),
             )
-            self.chart.show_curves(curves, self.now_seconds, span=course.span)
+            self.chart.show_curves(curves, now_seconds, span=course.span)
             words = "{node} is being drained" if drain.operation.ended_ns is None else "Migrations from {node}"
             subject, brief = tr(words, node=drain.operation.subject), course.brief()
         self.page.subject.setText(subject)
@@ -186,7 +188,7 @@ class DrainDialog(LiveDialog):
             self.answer.show_brief(brief)
 
     def _open_migration(self, item: QTreeWidgetItem) -> None:
-        open_measured_migration(self._context, self._moves[self.page.moves.indexOfTopLevelItem(item)].task)
+        self._context.window.open_job(self._moves[self.page.moves.indexOfTopLevelItem(item)].task)
 
 
 def open_measured_drain(context: CommandContext, operation: Operation) -> None:

@@ -13,7 +13,7 @@ from hvgui.gui.graphs.bar_chart import BarChart, BarStyle, ChartBar
 from hvgui.gui.graphs.colors import ColorRole
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.labels.states import TASK_KINDS
-from hvgui.gui.model.migration import MigrationDraft, request_for
+from hvgui.gui.model.migration import MigrationChoices, request_for
 from hvgui.gui.space.reach import NodeReach, NodeRoute, StorageReach
 from hvgui.gui.space.reach_picture import ReachPicture
 from hvgui.gui.style.translate import counted, tr
@@ -46,7 +46,7 @@ class StorageComparison(FormPage):
         self._vm, self._own = vm, variant_of(cluster.record(), cluster.vms[vm])
         self.forecasts: list[Forecast] = []
         """Those that have arrived, in the order of the bars."""
-        self.bars = BarChart("four ways", tr("Downtime of four migrations"), _BARS, self)
+        self.bars = BarChart("four ways", tr("Blackout of four migrations"), _BARS, self)
         self._owner = cluster.nodes[cluster.vms[vm].owner].name
         self._node_names = others
         self.with_csv, self.without_csv = ReachPicture(self), ReachPicture(self)
@@ -72,7 +72,7 @@ class StorageComparison(FormPage):
         self.asker.drop()
         if target is not None:
             self._show_reach(self._node_names[target])
-            drafts = ((MigrationDraft(kind, (vm,), queue=True), variant) for kind, variant in _WAYS)
+            drafts = ((MigrationChoices(kind, (vm,), queue=True), variant) for kind, variant in _WAYS)
             self.asker.put(*(OtherStorage(request_for(draft, vm, target), variant) for draft, variant in drafts))
 
     def _show_reach(self, target: str) -> None:
@@ -112,7 +112,7 @@ class StorageComparison(FormPage):
             return
         live, quick = (format_seconds(max(0.0, own - shared)) for shared, own in (downtimes[:2], downtimes[2:]))
         words = (
-            "The Cluster Shared Volume saves {live} of downtime with live migration, and {quick} with quick migration."
+            "The Cluster Shared Volume saves {live} of blackout with live migration, and {quick} with quick migration."
         )
         ways = zip(_WAYS, self.forecasts, strict=True)
         lines = (f"{tr(TASK_KINDS[kind])} {tr(variant.value)}: {_effects(answer)}." for (kind, variant), answer in ways)
@@ -130,7 +130,7 @@ class StorageComparison(FormPage):
 def _outcome(forecast: Forecast, downtime_seconds: float) -> str:
     if forecast.duration_seconds is None:
         return tr("not possible")
-    return tr("down for {downtime}", downtime=format_seconds(downtime_seconds))
+    return tr("blackout {downtime}", downtime=format_seconds(downtime_seconds))
 
 
 def _effects(forecast: Forecast) -> str:

@@ -14,7 +14,7 @@ from hvgui.gui.features.overview.small_graphs import SmallGraphs, Total
 from hvgui.gui.features.overview.top_line import ClusterVerdict, ColorChooser, TileColoring, VerdictLine
 from hvgui.gui.model.cluster_view import ClusterView, Refresh
 from hvgui.gui.model.folders import SearchFilter
-from hvgui.gui.model.objects import Kind, Ref, vm_ref
+from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.model.scheduling import Pacing, soon
 from hvgui.gui.style.settings import remember, remembered_text
 from hvgui.gui.style.theme import text_scale
@@ -170,10 +170,13 @@ class OverviewTab(QWidget):
         self._refresh()
 
     def _open(self, ref: Ref) -> None:
-        if ref.kind is not Kind.TASK:
-            self.opened.emit(ref)
-        elif ref.task in self._view.cluster.tasks:
-            self.tab_wanted.emit(vm_ref(self._view.cluster.tasks[ref.task].vm), "migration graphs")
+        """A tile that is moving leads to its migration, like its arrow."""
+        cluster = self._view.cluster
+        if ref.kind is Kind.VM and ref.vm in cluster.vms:
+            task_id = cluster.vms[ref.vm].task
+            if task_id is not None and task_id in cluster.tasks and cluster.tasks[task_id].kind.is_migration:
+                ref = Ref(Kind.TASK, task_id)
+        self.opened.emit(ref)
 
     def _follow_verdict(self, verdict: ClusterVerdict) -> None:
         if verdict.finding:

@@ -28,8 +28,8 @@ from hvgui.gui.features.vms.console_screen import (
 )
 from hvgui.gui.graphs.client_video import SIZE, PlayedVideo, paint_video, played_video
 from hvgui.gui.graphs.history import history_of
-from hvgui.gui.graphs.live_migration_panel import forecast_series, series_of
 from hvgui.gui.graphs.metric_panels import StreamPanel
+from hvgui.gui.graphs.migration_drawing import forecast_series, series_of
 from hvgui.gui.graphs.migration_scene import MigrationScene, steps_in_words
 from hvgui.gui.graphs.pass_chart import PassChart, bars_of, with_forecast
 from hvgui.gui.model.labels.states import TASK_KINDS, TASK_STATES

@@ -93,7 +93,7 @@ def _in_migration(task: Task, target: str) -> GuestScreen | None:
     """Return the screen during a migration, or None if the guest keeps running."""
     if task.kind is TaskKind.LIVE_MIGRATION:
         if task.phase in (Phase.BLACKOUT, Phase.STARTING):
-            title = tr("Paused briefly. It continues on {node}.", node=target)
+            title = tr("Blackout. It continues on {node}.", node=target)
             return GuestScreen(ScreenKind.GUEST, title, is_frozen=True)
         return None
     if task.phase not in (Phase.SAVING, Phase.MOVING_OWNERSHIP, Phase.READING):

@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
 from hvgui.cluster.records.nodes import NodeState
-from hvgui.cluster.records.tasks import Phase, Task, TaskKind, TaskState
+from hvgui.cluster.records.tasks import Phase, TaskKind, TaskState
 from hvgui.cluster.records.vm_settings import WEEK_HOURS, CurveKind, LoadCurve
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.rules.dynamic_memory import MemoryStatus
@@ -170,22 +170,3 @@ def rate_or_dash(bytes_per_second: float) -> str:
 def first_names(names: Sequence[str]) -> str:
     """Return the first few names, followed by an ellipsis if there are more."""
     return ", ".join(names[:_MAX_NAMED]) + ("…" if len(names) > _MAX_NAMED else "")
-
-
-def is_long_pause(kind: TaskKind, pause_seconds: float) -> bool:
-    """Return whether users feel the pause of a live migration, even if their connections survive."""
-    return kind is TaskKind.LIVE_MIGRATION and pause_seconds >= _LONG_PAUSE_SECONDS
-
-
-def is_noticed(task: Task) -> bool:
-    """Return whether clients notice a task that has ended."""
-    return has_losses(task) or (task.result is not None and is_long_pause(task.kind, task.result.blackout_seconds))
-
-
-def has_losses(task: Task | None) -> bool:
-    """Return whether a task has cost clients their connections or their video. It then never has a good tone."""
-    return (
-        task is not None
-        and task.result is not None
-        and bool(task.result.connections_lost or task.result.streams_stalled)
-    )

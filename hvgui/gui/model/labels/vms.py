@@ -15,7 +15,7 @@ from hvgui.cluster.rules.gaps import is_assumed_off
 from hvgui.cluster.rules.pool_health import drive_name
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import list_names
-from hvgui.cluster.values.units import format_seconds, in_seconds
+from hvgui.cluster.values.units import format_bytes, format_seconds, in_seconds
 from hvgui.gui.model.labels.states import (
     CONFLICT_ICON,
     MIGRATING_ICON,
@@ -147,6 +147,22 @@ def pass_per_mille(progress: MigrationProgress) -> int:
     """Return how much of this pass has been sent, 0..1000."""
     whole = progress.pass_sent_bytes + progress.rest_bytes
     return 1000 if whole <= 0 else min(1000, progress.pass_sent_bytes * 1000 // whole)
+
+
+def pass_text(progress: MigrationProgress) -> str:
+    """Return what a pass has left, which agrees with its percentage, and what the guest has changed behind it.
+
+    Together they are the memory that the target lacks.
+    """
+    if not progress.pass_memory_bytes:
+        return tr("{left} left", left=format_bytes(progress.rest_bytes))
+    left_bytes = progress.pass_memory_bytes * (1000 - pass_per_mille(progress)) // 1000
+    changed_bytes = progress.remaining_memory_bytes - left_bytes
+    words = "{left} of {whole} left"
+    if changed_bytes > progress.pass_memory_bytes // 100:
+        words = "{left} of {whole} left, and {changed} changed again"
+    whole = format_bytes(progress.pass_memory_bytes)
+    return tr(words, left=format_bytes(left_bytes), whole=whole, changed=format_bytes(max(0, changed_bytes)))
 
 
 def time_left(progress: MigrationProgress | None) -> str:

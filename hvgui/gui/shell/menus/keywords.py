@@ -10,6 +10,7 @@ KEYWORDS: dict[str, tuple[str, ...]] = {
         "Migrate now to",
     ),
     "vm.quick-migrate": ("move", "quick migration", "ARP"),
+    "vm.show-job": ("Show migration graph", "job", "background"),
     "vm.move": ("cold migration",),
     "vm.add-disk": ("hot add", "hot plug", "new disk", "VHDX", "pass-through"),
     "disk.remove": ("hot remove",),

@@ -54,7 +54,7 @@ _NEW_STORAGE = ("pool.new-volume", "csv.enable", "csv.add")
 
 _VM: Layout = (
     *("vm.connect", LINE),
-    *("vm.live-migrate-ask", "vm.quick-migrate", "task.cancel", LINE),
+    *("vm.live-migrate-ask", "vm.quick-migrate", "vm.show-job", "task.cancel", LINE),
     *("vm.add-disk", "vm.memory", "vm.snapshot", "vm.clone", LINE),
     _submenu(
         "Power",

@@ -28,7 +28,7 @@ from hvgui.gui.style.translate import tr
 from hvgui.gui.tables.table_view import TableView
 from hvgui.gui.tables.tree_model import TreeModel
 from hvgui.gui.widgets.controls import vbox
-from hvgui.lab.messages.measured_work import MeasuredDrain, MeasuredJob, MeasuredWork
+from hvgui.lab.messages.measured_work import MeasuredDrain, MeasuredWork
 
 if TYPE_CHECKING:
     from hvgui.gui.commands.command import Command
@@ -161,11 +161,7 @@ class LabPanes(QObject):
             self.inventory.tree.choose(ref)
 
     def show_tab(self, ref: Ref, tab: str) -> None:
-        """Select an object in the tree and open one of its tabs. A measured migration has a dialog instead."""
-        if tab == "migration graphs" and self.cluster_view.bridge.following is not None:
-            if not self._open_measured(self._measured_work.migration(ref.vm)):
-                self.said.emit(tr("No migration of this virtual machine has been measured."), "info")
-            return
+        """Select an object in the tree and open one of its tabs."""
         self.reveal(ref)
         if self.details.ref == ref:
             self.details.open_tab(tab)
@@ -173,7 +169,7 @@ class LabPanes(QObject):
     def _connect(self) -> None:
         self.inventory.tree.chosen.connect(self._chosen_in_tree)
         self.details.chosen.connect(self._chosen_in_table)
-        self.details.opened.connect(self.reveal)
+        self.details.opened.connect(self._open)
         self.details.tab_wanted.connect(self.show_tab)
         self.details.what_if_wanted.connect(self._open_what_if)
         self.details.command_wanted.connect(self._give_by_id)
@@ -263,19 +259,31 @@ class LabPanes(QObject):
         self.activity.show_titles(tasks, self._unseen.title)
         self.model.show_unseen(*self._unseen.gravest)
 
+    def _open(self, ref: Ref) -> None:
+        if ref.kind is Kind.TASK:
+            self._open_task(ref)
+        else:
+            self.reveal(ref)
+
     def _open_task(self, ref: Ref) -> None:
-        """Show a task's details, even if its object was deleted."""
+        """Show a task in the dialog of its job or its drain. Any other task has only its details."""
         from hvgui.gui.features.history.task_details import open_task_details  # noqa: PLC0415  not before it is wanted
 
         row = self.task_model.record(ref)
-        moves = (job for job in self._measured_work.jobs if job.task.id == ref.task and job.task.kind.is_migration)
-        drains = (drain for drain in self._measured_work.drains if drain.operation.id == ref.task)
-        if row is not None and not self._open_measured(next(moves, None) or next(drains, None)):
+        task = self.cluster_view.bridge.task_log.find(ref.task)
+        if task is None and row is not None and isinstance(row.task, Task):
+            task = row.task
+        if task is not None and self._context.window.open_job(task):
+            return
+        drains = [drain for drain in self._measured_work.drains if drain.operation.id == ref.task]
+        if drains:
+            self._open_drain(drains[0])
+        elif row is not None:
             open_task_details(self.cluster_view, row, self.events.model.known.values(), self._context)
 
     def _take_way(self, way: StatusAction) -> None:
         if way.command == SHOW_DRAIN:
-            self._open_measured(self._measured_work.drain(way.refs[0].node))
+            self._open_drain(self._measured_work.drain(way.refs[0].node))
         else:
             self.way_chosen.emit(way)
 
@@ -283,13 +291,11 @@ class LabPanes(QObject):
     def _measured_work(self) -> MeasuredWork:
         return self.cluster_view.bridge.session.measured_work
 
-    def _open_measured(self, work: MeasuredJob | MeasuredDrain | None) -> bool:
-        """Open a migration or a drain of a followed cluster. Returns False if there is none."""
-        if isinstance(work, MeasuredJob):
-            import_named("features.migration.followed_dialog:open_measured_migration")(self._context, work.task)
-        elif work is not None:
-            import_named("features.migration.measured_drain:open_measured_drain")(self._context, work.operation)
-        return work is not None
+    def _open_drain(self, drain: MeasuredDrain | None) -> None:
+        from hvgui.gui.features.migration.measured_drain import open_measured_drain  # noqa: PLC0415  a lab has none
+
+        if drain is not None:
+            open_measured_drain(self._context, drain.operation)
 
     def _there(self, refs: tuple[Ref, ...]) -> tuple[Ref, ...]:
         """Return the objects that still exist. Views refresh a few times a second, so they may show deleted ones."""

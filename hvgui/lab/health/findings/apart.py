@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterator, Sequence
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.failover import AffinityKind
 from hvgui.cluster.records.vms import Priority, VirtualMachine
 from hvgui.cluster.results.assessment import Aspect, Statement
+from hvgui.cluster.rules.domain_controllers import may_be_controller, name_stem
 from hvgui.lab.health.evidence import HealthEvidence
 from hvgui.lab.health.parts import INFO, WARNING, about, key_of, of_node, of_vms, offered, some_vms
 from hvgui.requests.checks.host_rules import affinity_conflict
@@ -18,8 +18,6 @@ from hvgui.requests.failover.failover_policy import SetFailoverPolicy
 from hvgui.requests.health.report import HealthFinding, HealthFix, Urgency
 from hvgui.requests.migration.live_migration import LiveMigrate
 
-_NUMBERED = re.compile(r"(.*?[^\W\d_])[-_ .]?\d{1,3}")
-_CONTROLLER = re.compile(r"(?:^|[^a-z])(?:ad|adds|addc|[pb]?dc)$")
 _CONTROLLERS = "domain controllers"
 _MAX_GUESSED = 3
 """More VMs with the same name on one node are a farm or a test, and not a pair."""
@@ -35,18 +33,12 @@ def apart_findings(evidence: HealthEvidence) -> Iterator[HealthFinding]:
     controllers = _controllers(running)
     groups: dict[str, list[VirtualMachine]] = {_CONTROLLERS: controllers}
     for vm in running:
-        if (stem := _stem(vm)) and vm.priority > Priority.LOW and all(vm is not other for other in controllers):
+        if (stem := name_stem(vm)) and vm.priority > Priority.LOW and all(vm is not other for other in controllers):
             groups.setdefault(stem, []).append(vm)
     for name, vms in groups.items():
         is_few = len(vms) <= _MAX_GUESSED or name == _CONTROLLERS
         if is_few and _share_a_node(vms) and not _is_ruled(cluster, vms):
             yield _together(evidence, name, vms)
-
-
-def _stem(vm: VirtualMachine) -> str:
-    """Return a VM's name without its number. Empty: it has none."""
-    numbered = _NUMBERED.fullmatch(vm.name.partition(".")[0].casefold())
-    return numbered[1] if numbered else ""
 
 
 def _share_a_node(vms: Sequence[VirtualMachine]) -> bool:
@@ -60,8 +52,8 @@ def _controllers(running: Sequence[VirtualMachine]) -> list[VirtualMachine]:
         return known
     by_stem: dict[str, list[VirtualMachine]] = {}
     for vm in running:
-        if vm.guest.is_domain_controller or (_CONTROLLER.search(_stem(vm)) and not vm.guest.is_no_controller):
-            by_stem.setdefault(_stem(vm), []).append(vm)
+        if may_be_controller(vm):
+            by_stem.setdefault(name_stem(vm), []).append(vm)
     guessed = [vm for vms in by_stem.values() for vm in vms]
     if _share_a_node(guessed):
         return guessed

@@ -21,8 +21,8 @@ from hvgui.cluster.records.tasks import Phase, TaskKind, TaskState
 from hvgui.cluster.values.ids import NodeId, TaskId, VmId
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.gui.features.balancing.optimize.plan_sheet import Tiles
-from hvgui.gui.features.migration.live_migration_dialog import MigrateDialog
-from hvgui.gui.features.migration.live_migration_form import steady_order
+from hvgui.gui.features.migration.migrate.dialog import MigrateDialog
+from hvgui.gui.features.migration.migrate.form import steady_order
 from hvgui.gui.graphs.history import history_of
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.style.application_style import fit_on_screen

@@ -9,12 +9,12 @@ from hvgui.cluster.records.tasks import MigrationResult, TaskKind, TaskState
 from hvgui.cluster.results.assessment import Aspect, Assessment, Statement
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.units import format_seconds
-from hvgui.gui.features.migration.results import (
+from hvgui.gui.features.migration.migrate.figures import (
     centered_on,
     compare,
     span_text,
 )
-from hvgui.gui.features.migration.verdicts import verdict_after, verdict_before, verdict_of_several
+from hvgui.gui.features.migration.migrate.sentences import verdict_after, verdict_before, verdict_of_several
 from hvgui.gui.model.labels.remarks import remarks_of
 from hvgui.lab.messages.frames import Span
 from hvgui.requests.core.problems import warning

@@ -13,7 +13,7 @@ from hvgui.cluster.records.vm_settings import Clients, VideoStream
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.results.metrics import StreamProgress
 from hvgui.cluster.values.ids import NodeId, TaskId
-from hvgui.gui.features.migration.live_migration_dialog import MigrateDialog
+from hvgui.gui.features.migration.migrate.dialog import MigrateDialog
 from hvgui.gui.features.vms.console import ConsoleWindow
 from hvgui.gui.features.vms.console_screen import ScreenKind, guest_screen
 from hvgui.gui.graphs.client_video import PlayedVideo

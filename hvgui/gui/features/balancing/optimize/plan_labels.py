@@ -12,13 +12,14 @@ from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.results.balance_plan import BalancePlan, LeftOut, NodeBalance, PlannedMove
 from hvgui.cluster.results.brief import Brief, Detail, Remark, brief_of, forecast_remarks, rests_on, sentences_of
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.rules.blackout import is_noticed
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_bytes, format_seconds, in_seconds
 from hvgui.gui.features.balancing.optimize.plan_run import MoveRun, PlanRun, PlanStatus, told
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.labels.sources import with_guesses
-from hvgui.gui.model.labels.states import PHASES, TASK_STATES, has_losses
+from hvgui.gui.model.labels.states import PHASES, TASK_STATES
 from hvgui.gui.model.labels.vms import node_name, task_step
 from hvgui.gui.model.tree import name_key
 from hvgui.gui.model.undo import reason_of
@@ -256,7 +257,11 @@ def plan_status_text(run: PlanRun, bridge: Bridge, changed: tuple[str, ...]) -> 
         case PlanStatus.FAILED:
             return f"{run.reason} " + tr(_AGAIN), "bad"
         case PlanStatus.DONE:
-            losses = f" {tr('Clients were affected.')}" if any(has_losses(move.last) for move in run.moves) else ""
+            losses = (
+                f" {tr('Clients were affected.')}"
+                if any(move.last is not None and is_noticed(move.last) for move in run.moves)
+                else ""
+            )
             return _done(run) + losses, "warning" if run.balanced or losses else "good"
     return _ready(run, changed)
 
@@ -359,7 +364,9 @@ def status(run: MoveRun) -> str:
 def look(run: MoveRun) -> tuple[str, str]:
     """Return the icon and tint of a move."""
     if run.went_well:
-        return ("alert-triangle", "warning") if has_losses(run.last) else ("circle-check", "good")
+        return (
+            ("alert-triangle", "warning") if run.last is not None and is_noticed(run.last) else ("circle-check", "good")
+        )
     if run.is_over:
         cancelled = run.is_skipped or (run.last is not None and run.last.state is TaskState.CANCELLED)
         return ("x", "muted") if cancelled else ("circle-x", "bad")

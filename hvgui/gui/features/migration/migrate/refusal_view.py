@@ -10,13 +10,14 @@ from PySide6.QtWidgets import QFrame, QLabel, QPushButton, QWidget
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.gui.model.labels.vms import node_name
-from hvgui.gui.model.migration import MigrationDraft, PlannedMigration, request_for
+from hvgui.gui.model.migration import MigrationChoices, PlannedMigration, request_for
 from hvgui.gui.style.icons import pixmap
 from hvgui.gui.style.plain_text import escape_mnemonic
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import WrappedLabel, push_button, spring, vbox
 from hvgui.gui.widgets.fix_question import fix_question
 from hvgui.lab.health.findings.bound_vms import migration_fixes
+from hvgui.requests.conditions.condition import Fix
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.health.report import HealthFix
 
@@ -33,7 +34,7 @@ class RefusalView(QFrame):
         super().__init__(parent)
         self.setProperty("role", "card")
         self._bridge = bridge
-        self._planned: PlannedMigration | None = None
+        self._shown: tuple[PlannedMigration, Fix | None] | None = None
         self._fixes: list[HealthFix] = []
         self._sign = QLabel(self)
         self.heading = WrappedLabel(parent=self, role="strong", name="refusal")
@@ -53,25 +54,26 @@ class RefusalView(QFrame):
             label.setAlignment(Qt.AlignmentFlag.AlignCenter)
         self.setLayout(column)
 
-    def show_refusal(self, draft: MigrationDraft, planned: PlannedMigration) -> None:
-        """Show a blocked plan of a VM that is in the cluster."""
-        if planned is self._planned:
+    def show_refusal(self, choices: MigrationChoices, planned: PlannedMigration, beside_answer: Fix | None) -> None:
+        """Show a blocked plan of a VM that is in the cluster. The remedy `beside_answer` gets no second button."""
+        if (planned, beside_answer) == self._shown:
             return
+        self._shown = (planned, beside_answer)
         cluster = self._bridge.cluster
         vm = cluster.vms[planned.vm]
-        self._planned, self._fixes = planned, _fixes_of(cluster, draft, planned)[:_MAX_FIXES]
+        self._fixes = _fixes_of(cluster, choices, planned)[:_MAX_FIXES]
         self._sign.setPixmap(pixmap("server-2", "muted", _SIGN_SIZE))
         self.heading.setText(tr("{vm} stays on {node}", vm=vm.name, node=node_name(cluster, vm.owner)))
-        for number, (advice, button) in enumerate(zip(self._advice, self.buttons, strict=True)):
-            fix = self._fixes[number] if number < len(self._fixes) else HealthFix("")
-            advice.setText(fix.advice)
-            advice.setVisible(bool(fix.advice))
-            button.setText(escape_mnemonic(fix.label + "..." * bool(fix.question)))
-            button.setVisible(bool(fix.requests))
-        if any(fix.requests for fix in self._fixes):
+        for widget in (*self._advice, *self.buttons):
+            widget.hide()
+        for fix, advice, button in zip(self._fixes, self._advice, self.buttons, strict=False):
+            if not _does_the_same(fix, beside_answer):
+                _show_fix(fix, advice, button)
+        if any(not button.isHidden() for button in self.buttons):
             self._note.setText(tr("This changes only the lab, and you can undo it."))
         else:
-            self._note.setText("" if planned.is_there else tr("The forecast appears as soon as it can migrate."))
+            self._note.setText(tr("The forecast appears as soon as it can migrate."))
+        self._note.setVisible(not planned.is_there)
 
     def _ask(self, number: int) -> None:
         fix = self._fixes[number]
@@ -86,12 +88,32 @@ class RefusalView(QFrame):
         self._bridge.submit_all(fix.requests, starts_clock=True)
 
 
-def _fixes_of(cluster: Cluster, draft: MigrationDraft, planned: PlannedMigration) -> list[HealthFix]:
+def _does_the_same(fix: HealthFix, other: Fix | None) -> bool:
+    if other is None or not other.first:
+        return False
+    return set(map(type, fix.requests)) == set(map(type, other.first))
+
+
+def _show_fix(fix: HealthFix, advice: QLabel, button: QPushButton) -> None:
+    label = fix.label
+    if fix.question:
+        label += "..."
+    advice.setText(fix.advice)
+    advice.setVisible(bool(fix.advice))
+    button.setText(escape_mnemonic(label))
+    button.setVisible(bool(fix.requests))
+
+
+def _fixes_of(cluster: Cluster, choices: MigrationChoices, planned: PlannedMigration) -> list[HealthFix]:
     """Return the fixes for the target or, if there is none, for the node with the fewest obstacles."""
     vm = cluster.vms[planned.vm]
+    if planned.is_there:
+        return []
     if planned.request is not None:
-        return [] if planned.is_there else migration_fixes(cluster, vm, planned.request.to, planned.problems)
+        return migration_fixes(cluster, vm, planned.request.to, planned.problems)
     others = (node for node in cluster.nodes if node != vm.owner)
-    obstacles = {node: blockers(request_for(draft, vm.id, node).check(cluster)) for node in others}
-    nearest = min(obstacles, key=lambda node: len(obstacles[node]), default=None)
-    return [] if nearest is None else migration_fixes(cluster, vm, nearest, obstacles[nearest])
+    obstacles = {node: blockers(request_for(choices, vm.id, node).check(cluster)) for node in others}
+    if not obstacles:
+        return []
+    nearest = min(obstacles, key=lambda node: len(obstacles[node]))
+    return migration_fixes(cluster, vm, nearest, obstacles[nearest])

@@ -8,12 +8,18 @@ from typing import NamedTuple
 from PySide6.QtCore import QSize, Signal
 from PySide6.QtWidgets import QWidget
 
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.ids import VmId
 from hvgui.gui.model.scheduling import soon
 from hvgui.gui.tables.table_model import Column, TableKind, TableModel
 from hvgui.gui.tables.table_view import TableView
 
-_SIGNS = {"muted": "hourglass", "bad": "circle-x", "warning": "alert-triangle", "good": "circle-check"}
+_SIGNS = {
+    Rating.UNKNOWN: "hourglass",
+    Rating.BAD: "circle-x",
+    Rating.WARNING: "alert-triangle",
+    Rating.GOOD: "circle-check",
+}
 _MAX_VM_SHARE, _MAX_TARGET_SHARE, _CELL_PADDING = 0.32, 0.4, 24
 
 _Row = tuple[VmId, str]
@@ -24,7 +30,7 @@ class VmRowText(NamedTuple):
 
     target: str = "–"
     status: str = ""
-    tone: str = ""
+    rating: Rating | None = None
     """Puts an icon before the status."""
     per_mille: int | None = None
     """The progress of a running migration."""
@@ -35,8 +41,10 @@ RowTextOf = Callable[[VmId], VmRowText]
 
 
 def _sign(text_of: RowTextOf, row: _Row) -> tuple[str, str] | None:
-    tone = text_of(row[0]).tone
-    return (_SIGNS[tone], tone) if tone else None
+    rating = text_of(row[0]).rating
+    if rating is None:
+        return None
+    return _SIGNS[rating], rating.value
 
 
 MIGRATION_TABLE = TableKind(

@@ -12,21 +12,21 @@ from PySide6.QtGui import QResizeEvent
 from PySide6.QtWidgets import QSizePolicy, QWidget
 
 from hvgui.cluster.records.tasks import Task, TaskKind, TaskState
-from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import format_bytes, format_seconds, in_seconds
 from hvgui.gui.features.migration.comparison import forecast_stream
-from hvgui.gui.features.migration.measured_migration import MeasuredMigration
-from hvgui.gui.features.migration.route_picture import Leg, RoutePicture, Station
+from hvgui.gui.features.migration.migrate.measured import MeasuredMigration
+from hvgui.gui.features.migration.migrate.route_picture import Leg, RoutePicture, Station
 from hvgui.gui.graphs.axes import Quantity
 from hvgui.gui.graphs.colors import ColorRole
 from hvgui.gui.graphs.history import history_of
 from hvgui.gui.graphs.live_chart import Curve, LiveChart
-from hvgui.gui.graphs.live_migration_panel import (
+from hvgui.gui.graphs.migration_drawing import (
     pause_bands,
     series_of,
     stall_bands,
 )
-from hvgui.gui.graphs.migration_scene import MigrationScene, step_moments, steps_in_words
+from hvgui.gui.graphs.migration_scene import MigrationScene, metrics_of, step_moments, steps_in_words
 from hvgui.gui.graphs.migration_series import MigrationSeries, series_of_ended
 from hvgui.gui.graphs.pass_chart import PLOT_HEIGHT, PassChart, bars_of, with_forecast
 from hvgui.gui.graphs.plot import EMPTY_LINE, Line, ShadedBand
@@ -51,11 +51,6 @@ _UPPER_SHARE, _UPPER_SHARE_OF_FOUR = 0.52, 0.38
 _NETWORK_SHARE = 0.58
 _MIN_GRAPH_HEIGHT, _HEIGHT_FOR_ALL = 110, 640
 """With less room than the first, only the passes are shown. With the second, all graphs are."""
-
-
-def metrics_of(vm: VmId, source: NodeId) -> tuple[Metric, Metric]:
-    """Return the metrics that the graphs need from a preview: the source's network and the VM's memory."""
-    return ("node_sent_bytes_per_second", source), ("vm_memory_bytes", vm)
 
 
 class MigrationGraphs(QWidget):

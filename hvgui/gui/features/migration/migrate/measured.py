@@ -10,12 +10,12 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.tasks import Phase, TaskKind, TaskState
 from hvgui.cluster.results.brief import Brief, Remark, brief_of
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.rules.blackout import is_long_blackout
 from hvgui.cluster.values.units import format_bytes, format_percent, format_seconds, in_seconds
 from hvgui.exchange.following.happenings import FixedForecast, JobOutcome
 from hvgui.gui.graphs.pass_chart import PassBar
 from hvgui.gui.graphs.plot import EMPTY_LINE, Line
 from hvgui.gui.model.labels.jobs import format_time_left
-from hvgui.gui.model.labels.states import is_long_pause
 from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.model.migration import step_titles
 from hvgui.gui.style.translate import tr
@@ -95,10 +95,12 @@ class MeasuredMigration:
                 f"{self.task.message} {stayed}".rstrip(), ratings.get(self.task.state, Rating.UNKNOWN), remarks
             )
         pause_seconds = self.outcome.blackout_seconds
-        words = "{vm} moved in {span}." if pause_seconds is None else "{vm} moved in {span} and was paused for {pause}."
+        words = (
+            "{vm} moved in {span}." if pause_seconds is None else "{vm} moved in {span}, with a blackout of {pause}."
+        )
         words = tr(words, span=format_seconds(self.seconds), pause=format_seconds(pause_seconds or 0.0), **self._names)
         compared = compared_with_forecast(self.seconds, self.forecast, is_over=True)
-        rating = Rating.WARNING if is_long_pause(self.task.kind, pause_seconds or 0.0) else Rating.GOOD
+        rating = Rating.WARNING if is_long_blackout(pause_seconds or 0.0) else Rating.GOOD
         return brief_of(f"{words} {compared}".rstrip(), rating, remarks)
 
     def _progress_text(self) -> str:

@@ -7,6 +7,11 @@ from typing import TYPE_CHECKING, cast
 
 from PySide6.QtCore import QObject, Signal
 
+from hvgui.cluster.records.changes import Changes
+from hvgui.cluster.records.network import Link
+from hvgui.cluster.records.nodes import Node
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.gui.model.lab_questions import REST_MS
 from hvgui.gui.model.standing_question import StandingQuestion
@@ -25,9 +30,10 @@ class RangeForecasts(QObject):
 
     changed = Signal()
 
-    def __init__(self, bridge: Bridge, parent: QObject) -> None:
+    def __init__(self, bridge: Bridge, vms: tuple[VmId, ...], parent: QObject) -> None:
         super().__init__(parent)
         self._bridge = bridge
+        self._vms = frozenset(vms)
         self.failure = ""
         """Why the forecast couldn't be calculated."""
         self._wanted: Request | None = None
@@ -35,14 +41,17 @@ class RangeForecasts(QObject):
         self._fresh: set[Request] = set()
         """The others are still shown while they are refreshed, but not after a change."""
         self.question = StandingQuestion("forecast again", bridge, self, self._send, rest_ms=REST_MS)
-        self.question.outdated.connect(self._forget_unless_resting)
+        self.question.outdated.connect(self._forget)
         self.question.answered.connect(self._keep)
         self.question.failed.connect(self._fail)
         bridge.frame_arrived.connect(self._refresh_as_time_passes)
+        bridge.cluster_changed.connect(self._take_changes)
 
     def of(self, request: Request | None) -> Forecast | None:
         """Return the latest forecast of a request."""
-        return None if request is None else self._known.get(request)
+        if request is None:
+            return None
+        return self._known.get(request)
 
     def ask(self, request: Request | None) -> None:
         """Forecast this request unless that is done, or stop forecasting."""
@@ -65,12 +74,18 @@ class RangeForecasts(QObject):
         self._fresh.clear()
         self.question.ask()
 
-    def _forget_unless_resting(self) -> None:
-        """The request that starts the migration is a change too, and its forecast is still shown beside the result."""
+    def _forget(self) -> None:
         self._fresh.clear()
-        if self._wanted is not None:
-            self._known.clear()
-            self.changed.emit()
+        self._known.clear()
+        self.changed.emit()
+
+    def _take_changes(self, changes: Changes) -> None:
+        if self._wanted is None and not self._known:
+            return
+        if any(isinstance(record, Link | Node) for record in changes.records):
+            self.discard()
+        elif any(isinstance(record, VirtualMachine) and record.id in self._vms for record in changes.records):
+            self.refresh()
 
     def _refresh_as_time_passes(self) -> None:
         if self._bridge.time_ns - self.question.asked_ns > NANOSECONDS:

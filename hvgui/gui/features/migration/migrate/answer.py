@@ -1,0 +1,240 @@
+"""The answer of the Migrate dialog in each phase: which sentence is due, its findings, and its links."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from functools import partial
+from itertools import islice
+
+from msgspec.structs import replace
+
+from hvgui.cluster.records.tasks import TaskKind, TaskState
+from hvgui.cluster.results.assessment import Assessment
+from hvgui.cluster.results.brief import Brief, Detail, Remark, brief_of, extended, rests_on
+from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.values.ids import NodeId
+from hvgui.cluster.values.units import format_seconds, in_seconds
+from hvgui.gui.features.migration.migrate import sentences
+from hvgui.gui.features.migration.migrate.figures import ForecastComparison, centered_on, compare, whole_seconds
+from hvgui.gui.features.migration.migrate.job import MigrateJob
+from hvgui.gui.features.migration.migrate.sentences import CLIENTS_NOTICE, with_remarks
+from hvgui.gui.features.migration.migrate.speed import speed_text
+from hvgui.gui.jobs.phase import JobPhase
+from hvgui.gui.model.labels.jobs import format_time_left
+from hvgui.gui.model.labels.remarks import remarks_of
+from hvgui.gui.model.labels.vms import node_name
+from hvgui.gui.model.measured import silence_text
+from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.step_list import ListedStep
+from hvgui.requests.core.problems import Problem, blockers
+from hvgui.requests.core.request import vm_name
+
+_MAX_FINDINGS = 50
+
+
+def answer_of(job: MigrateJob, steps: Sequence[ListedStep] = ()) -> Brief:
+    """Return the answer. `steps` are those of the VM in view, which explain its duration."""
+    if job.has_measurements:
+        return _as_measured(job)
+    if job.phase is JobPhase.DRAFTING:
+        brief = _before(job)
+    elif job.is_for_several:
+        brief = _of_several_sent(job)
+    else:
+        brief = _of_one_sent(job)
+    return extended(brief, details=_details(job, steps))
+
+
+def _as_measured(job: MigrateJob) -> Brief:
+    measured = job.measured()
+    if measured is None:
+        return Brief(tr("This migration isn't known at the moment that is shown."))
+    return measured.brief()
+
+
+# Before it is sent
+
+
+def _before(job: MigrateJob) -> Brief:
+    if job.is_for_several and not job.due_count:
+        return Brief(tr("All of these VMs are already on that node. Select another one."), Rating.BAD)
+    problems = tuple(islice(_problems(job), _MAX_FINDINGS))
+    if problems and not job.draft.requests:
+        return brief_of("", Rating.UNKNOWN, remarks_of(blockers(problems), Assessment()))
+    findings = [*remarks_of(problems, _consequences(job)), *_doubts(job)]
+    brief = with_remarks(_forecast(job), findings)
+    if brief.rating is Rating.GOOD:
+        return _unless_capacity_is_unchecked(job, brief)
+    return _with_effect_of_remedy(job, brief)
+
+
+def _problems(job: MigrateJob) -> Iterator[Problem]:
+    """Yield those of the VMs that can't migrate first, so that the limit on findings never hides a refusal."""
+    for plan in job.draft.troubled_plans:
+        if not (plan.is_there and job.is_for_several):
+            yield from plan.problems
+
+
+def _forecast(job: MigrateJob) -> Brief:
+    if job.is_for_several:
+        return _forecast_of_several(job)
+    forecast = job.forecast_of(job.shown_vm)
+    request = job.draft.request_for(job.shown_vm)
+    if forecast is None or request is None:
+        return Brief(job.ranges.failure or tr("Calculating the forecast..."))
+    vm = vm_name(job.cluster, request.vm)
+    node = node_name(job.cluster, request.to)
+    return sentences.verdict_before(forecast, job.kind, vm, node, knows_clients=job.venue.is_simulated)
+
+
+def _forecast_of_several(job: MigrateJob) -> Brief:
+    if job.draft.is_checking or job.forecast.is_coming:
+        return Brief(tr("Calculating the forecast for {whole} VMs...", whole=job.due_count))
+    tasks = tuple(job.expected_tasks.values())
+    count = len(job.draft.requests)
+    if len(tasks) >= count:
+        name_of = partial(vm_name, job.cluster)
+        return sentences.several_before(tasks, job.due_count, name_of, knows_clients=job.venue.is_simulated)
+    words = tr(
+        "{count} of {whole} VMs can start, but how long they take isn't known.", count=count, whole=job.due_count
+    )
+    if job.preview is not None and job.preview.refusals:
+        return brief_of(words, Rating.UNKNOWN, remarks_of(blockers(job.preview.refusals), Assessment()))
+    why = job.forecast.failure or tr("There are too many migrations to forecast them together.")
+    return Brief(words, outcome=why)
+
+
+def _consequences(job: MigrateJob) -> Assessment:
+    """Return what the migrations would make worse. Only the preview knows all VMs, and so N-1 capacity."""
+    if job.preview is not None:
+        return job.preview.consequences
+    alone = job.ranges.of(job.draft.request_for(job.shown_vm))
+    if alone is not None and alone.result == "succeeded":
+        return alone.consequences
+    return Assessment()
+
+
+def _doubts(job: MigrateJob) -> Iterator[Remark]:
+    if job.venue.is_simulated:
+        return
+    nodes: list[NodeId] = []
+    for request in job.draft.requests:
+        if request.vm in job.cluster.vms:
+            nodes += [job.cluster.vms[request.vm].owner, request.to]
+    if silence := silence_text(job.cluster, nodes):
+        yield Remark(Rating.UNKNOWN, silence)
+
+
+def _unless_capacity_is_unchecked(job: MigrateJob, good_news: Brief) -> Brief:
+    if job.preview is not None and job.preview.duration_seconds is not None:
+        return good_news
+    if job.forecast.is_coming:
+        return replace(good_news, rating=Rating.UNKNOWN)
+    return with_remarks(good_news, [Remark(Rating.UNKNOWN, tr("N-1 capacity wasn't checked."))])
+
+
+def _with_effect_of_remedy(job: MigrateJob, brief: Brief) -> Brief:
+    """Say in the gray line what the button beside "Clients will notice" would gain."""
+    if brief.code != CLIENTS_NOTICE:
+        return brief
+    remedy = job.remedies.best
+    if remedy is not None:
+        words = "{circumstance}, the blackout would be {blackout}."
+        effect = tr(words, circumstance=remedy.circumstance, blackout=format_seconds(remedy.blackout_seconds))
+    elif job.remedies.has_found_nothing and job.kind is TaskKind.LIVE_MIGRATION:
+        effect = tr("No better network, transport or hour was found.")
+    else:
+        return brief
+    return replace(brief, outcome=f"{brief.outcome} {effect}")
+
+
+# After it is sent
+
+
+def _of_one_sent(job: MigrateJob) -> Brief:
+    part = job.parts[0]
+    task = part.task
+    if task is None:
+        return Brief(tr("The migration of {vm} is being requested.", vm=part.vm_name))
+    node = node_name(job.cluster, task.target)
+    if job.phase.is_over:
+        brief = sentences.verdict_after(task, part.vm_name, node)
+        if any(figure.inside is False for figure in figures_of(job)):
+            return replace(brief, outcome=tr("The result is outside the range of the forecast."))
+        return brief
+    scene = job.scene()
+    if scene is None or scene.expected is None:
+        return sentences.verdict_without_forecast(task, part.vm_name, node)
+    now_ns = job.bridge.time_ns
+    end_ns = scene.end_ns(now_ns) or now_ns
+    forecast = centered_on(None, scene.expected, scene.vm.clients.connections)
+    return sentences.verdict_during(task, forecast, end_ns - now_ns, part.vm_name, node)
+
+
+def _of_several_sent(job: MigrateJob) -> Brief:
+    ended_tasks = [part.task for part in job.parts if part.task is not None and part.phase.is_over]
+    refusals = [Remark(Rating.BAD, part.refusal) for part in job.parts if part.refusal]
+    names = {part.vm: part.vm_name for part in job.parts}
+    if job.phase.is_over:
+        return with_remarks(sentences.several_after(ended_tasks, job.due_count, names.__getitem__), refusals)
+    troubles = sentences.troubles_so_far(ended_tasks, names.__getitem__)
+    return brief_of(_progress_of_several(job), Rating.IN_PROGRESS, (*refusals, *troubles))
+
+
+def _progress_of_several(job: MigrateJob) -> str:
+    parts_left = [part for part in job.parts if part.phase.is_active]
+    moving = sum(part.task is not None and part.task.state is TaskState.RUNNING for part in parts_left)
+    progress = tr(
+        "{moved} of {count} VMs moved so far: {moving} in progress, {queued} queued.",
+        moved=sum(part.phase is JobPhase.DONE for part in job.parts),
+        count=job.due_count,
+        moving=moving,
+        queued=len(parts_left) - moving,
+    )
+    end_ns = job.expected_end_ns()
+    if end_ns is None:
+        return progress
+    time_left = tr("About {left} left.", left=format_time_left(in_seconds(end_ns - job.bridge.time_ns)))
+    return f"{time_left} {progress}"
+
+
+# The links
+
+
+def figures_of(job: MigrateJob) -> tuple[ForecastComparison, ...]:
+    """Return the values of a single VM's forecast, beside those of its result."""
+    vm = job.cluster.vms.get(job.shown_vm)
+    if vm is None or job.is_for_several:
+        return ()
+    forecast = job.forecast_of(vm.id)
+    has_forecast = forecast is not None and forecast.result == "succeeded"
+    if not has_forecast and job.phase is not JobPhase.DONE:
+        return ()
+    has_video = vm.clients.video is not None and job.kind is not TaskKind.MOVE  # A move ends the stream.
+    return compare(forecast, job.shown_task, job.kind, has_video=has_video, knows_clients=job.venue.is_simulated)
+
+
+def _details(job: MigrateJob, steps: Sequence[ListedStep]) -> Iterator[Detail]:
+    yield from _why_so_long(job, steps)
+    figures = tuple(figure.text for figure in figures_of(job))
+    if job.phase is not JobPhase.DONE:
+        yield Detail("Range of the forecast", figures)
+    elif job.forecast_of(job.shown_vm) is None:
+        yield Detail("Result", figures)
+    else:
+        yield Detail("Result and forecast", figures)
+    if job.phase is JobPhase.DRAFTING:
+        yield rests_on(_consequences(job))
+
+
+def _why_so_long(job: MigrateJob, steps: Sequence[ListedStep]) -> Iterator[Detail]:
+    scene = job.scene()
+    if scene is None or job.is_for_several:
+        return
+    task = scene.expected or scene.task
+    if task is None or task.state is not TaskState.SUCCEEDED:
+        return
+    lines = [step.text for step in steps]
+    if speed := speed_text(job, scene):
+        lines.append(speed)
+    yield Detail(tr("Why {duration}?", duration=format_seconds(whole_seconds(task))), tuple(lines))

@@ -1,0 +1,302 @@
+"""The Migrate dialog: live migration, quick migration or move of one VM or many, from forecast to result."""
+
+from __future__ import annotations
+
+from itertools import islice
+
+from PySide6.QtCore import QSize, Qt
+from PySide6.QtGui import QResizeEvent
+from PySide6.QtWidgets import QCheckBox
+
+from hvgui.cluster.records.tasks import TaskKind
+from hvgui.cluster.results.brief import Brief
+from hvgui.cluster.rules.calibration import accuracy_line
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.gui.commands.context import CommandContext
+from hvgui.gui.commands.opens import Steps
+from hvgui.gui.features.migration.migrate.answer import answer_of
+from hvgui.gui.features.migration.migrate.draft import MigrateDraft
+from hvgui.gui.features.migration.migrate.form import MigrateForm
+from hvgui.gui.features.migration.migrate.graphs import MigrationGraphs
+from hvgui.gui.features.migration.migrate.job import SOME_OF_THEM, MigrateJob
+from hvgui.gui.features.migration.migrate.page import MigratePage, title_of
+from hvgui.gui.features.migration.migrate.refusal_view import RefusalView
+from hvgui.gui.features.migration.migrate.sentences import CLIENTS_NOTICE
+from hvgui.gui.features.migration.past_migrations_dialog import open_past_migrations
+from hvgui.gui.graphs.history import history_of
+from hvgui.gui.graphs.migration_scene import MigrationScene
+from hvgui.gui.jobs.button_row import show_offer
+from hvgui.gui.jobs.dialog import JobDialog
+from hvgui.gui.jobs.part import JobPart
+from hvgui.gui.jobs.phase import JobPhase
+from hvgui.gui.jobs.venue import Offer
+from hvgui.gui.model.labels.sources import with_guesses
+from hvgui.gui.model.migration import Migration, SlowMotion
+from hvgui.gui.style.application_style import fit_on_screen
+from hvgui.gui.style.settings import remember, remembered_bytes
+from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.controls import link_button, push_button, with_name
+from hvgui.gui.widgets.graph_dialog import FORM_WIDTH, SIZE
+from hvgui.requests.conditions.condition import Fix
+from hvgui.requests.core.request import Request
+
+_GEOMETRY_KEY = "migrate/window"
+_LARGEST_AT_FIRST = QSize(1_400, 940)
+_SHARE_OF_SCREEN = 0.87
+_WIDTH_WITH_LIST = 420
+_SHARE_OF_LEFT_SIDE = 0.31
+_MARGINS_OF_LEFT_SIDE = 48
+_NODES_PER_STEP = 6
+
+
+def migrate_dialog(vms: tuple[VmId, ...], kind: TaskKind, target: NodeId | None, context: CommandContext) -> Steps:
+    """Build the dialog for a new migration. Without a `target`, the best node is proposed."""
+    if context.bridge is None:
+        raise RuntimeError("no lab is open")
+    return _building(MigrateJob(context.bridge, vms), kind, target, context)
+
+
+def dialog_of_job(job: MigrateJob, context: CommandContext) -> Steps:
+    """Build the dialog for a migration that is running or has ended."""
+    target = None
+    if job.shown_task is not None and not job.is_for_several:
+        target = job.shown_task.target
+    return _building(job, job.kind, target, context)
+
+
+def _building(job: MigrateJob, kind: TaskKind, target: NodeId | None, context: CommandContext) -> Steps:
+    form = MigrateForm(job.bridge, job.vms, kind, target)
+    yield form
+    page = MigratePage(job, form)
+    yield page
+    if form.rates_in_steps and job.phase is JobPhase.DRAFTING:
+        yield from islice(form.rating(), 0, None, _NODES_PER_STEP)
+        yield None
+    return MigrateDialog(context, job, page)
+
+
+class MigrateDialog(JobDialog[MigrateJob]):
+    """Shows the forecast, then draws the migration over it, and finally compares the result with it."""
+
+    page: MigratePage
+    remembers_size = True
+
+    def __init__(self, context: CommandContext, job: MigrateJob, page: MigratePage) -> None:
+        self.graphs = MigrationGraphs(job.bridge)
+        form_width = FORM_WIDTH
+        if job.is_for_several:
+            form_width = _WIDTH_WITH_LIST
+        super().__init__(context, job, page, self.graphs, form_width)
+        self._plain_brief = Brief("")
+        self._brief_with_guesses = Brief("")
+        self._recordings = history_of(job.bridge).migrations
+        self._recorded_vm = job.shown_vm
+        self._recordings.watch(self._recorded_vm)
+        self._slow_motion = SlowMotion(job.bridge, job.shown_vm, self)
+        self._add_to_answer()
+        self._add_buttons()
+        self._restore_size()
+
+    def _add_to_answer(self) -> None:
+        column = self.answer.column
+        self.refusal = RefusalView(self.bridge, self.answer)
+        self.refusal.hide()
+        column.insertWidget(column.indexOf(self.graphs), self.refusal, 1)
+        self.accuracy = link_button("", "accuracy", self._open_past_migrations)
+        self.accuracy.setToolTip(tr("Compares the forecasts with the real times of past live migrations."))
+        self.accuracy.hide()
+        column.addWidget(self.accuracy, 0, Qt.AlignmentFlag.AlignLeft)
+
+    def _add_buttons(self) -> None:
+        self.compare_button = push_button("", "compare", self.compare, self)
+        self.cancel_selected_button = push_button("", "cancel selected", self._cancel_selected, self)
+        self.slow_motion_box = with_name(QCheckBox(tr("&Slow motion"), self), "slow motion")
+        self.slow_motion_box.setToolTip(
+            tr("Slows down the simulation from shortly before the blackout until the VM runs on the other node.")
+        )
+        self.slow_motion_box.toggled.connect(self._slow_motion.turn)
+        for widget in (self.compare_button, self.cancel_selected_button, self.slow_motion_box):
+            self.buttons.add_own(widget)
+        count = len(self.job.vms)
+        self.buttons.reserve_width([tr(SOME_OF_THEM, count=count, whole=count)])
+
+    # The form
+
+    def read_draft(self) -> MigrateDraft:
+        return self.page.planner.draft
+
+    def show_phase(self) -> None:
+        is_drafting = self.job.phase is JobPhase.DRAFTING
+        self.page.form.setVisible(is_drafting)
+        if not is_drafting:
+            self.page.rest()
+        self.redraw()
+
+    def reset_form(self, *, was_done: bool) -> None:
+        self.page.wake(keeps_target=not was_done)
+
+    def fill_form(self, request: Request) -> None:
+        if isinstance(request, Migration):
+            self.page.form.take_choices_of(request)
+
+    # The answer
+
+    def brief(self) -> Brief:
+        brief = answer_of(self.job, self.graphs.steps)
+        if self.job.phase is not JobPhase.DRAFTING:
+            return brief
+        if brief != self._plain_brief:  # Listing the guesses goes through all VMs.
+            self._plain_brief = brief
+            self._brief_with_guesses = with_guesses(brief, self.job.cluster)
+        return self._brief_with_guesses
+
+    def remedy_for(self, brief: Brief) -> Fix | None:
+        if brief.code == CLIENTS_NOTICE:
+            return self.job.remedies.best
+        return super().remedy_for(brief)
+
+    def apply_fix(self, fix: Fix) -> None:
+        remedy = self.job.remedies.best
+        if remedy is not None and fix == remedy and remedy.start_ns is not None:
+            self.job.venue.wait_until(remedy.start_ns)
+        super().apply_fix(fix)
+
+    # The graphs
+
+    def draw(self) -> None:
+        self.setWindowTitle(title_of(self.job))
+        self.page.follow_the_action()
+        self._record_shown_vm()
+        self._show_accuracy()
+        if self.job.has_measurements:
+            self._draw_measured()
+        elif (scene := self.job.scene()) is not None:
+            self._draw_simulated(scene)
+        else:
+            self._draw_nothing()
+
+    def _draw_simulated(self, scene: MigrationScene) -> None:
+        job = self.job
+        self.graphs.show_scene(scene, self._why_no_passes(scene))
+        if job.is_for_several:
+            self.graphs.passes.setAccessibleName(tr("{vm}: memory in each pass", vm=scene.vm.name))
+        is_refused = False
+        if job.phase is JobPhase.DRAFTING:
+            self.page.show_draft(scene, self.graphs.steps)
+            is_refused = job.draft.is_blocked(scene.vm.id) and not job.why_frozen()
+        else:
+            self.page.show_progress(scene, self.graphs.steps)
+        # The graphs of a VM that can't migrate would be empty.
+        if is_refused:
+            beside_answer = self.remedy_for(self.brief())
+            self.refusal.show_refusal(self.page.form.choices, job.draft.plans[scene.vm.id], beside_answer)
+        elif self.focusWidget() in self.refusal.buttons:
+            self.page.first_field().setFocus()
+        self.refusal.setVisible(is_refused)
+        self.graphs.setVisible(not is_refused)
+
+    def _draw_measured(self) -> None:
+        measured = self.job.measured()
+        if measured is None:
+            self._draw_nothing()
+            return
+        self.page.show_measured(measured)
+        self.graphs.show_measured(measured)
+        self.refusal.hide()
+        self.graphs.show()
+
+    def _draw_nothing(self) -> None:
+        self.page.show_no_migration()
+        self.refusal.hide()
+        self.graphs.hide()
+
+    def _why_no_passes(self, scene: MigrationScene) -> str:
+        job = self.job
+        if job.draft.is_blocked(scene.vm.id):
+            return tr("{vm} stays where it is.", vm=scene.vm.name)
+        if job.phase.is_over:
+            return tr("No pass was completed.")
+        if job.phase.is_active or job.forecast.is_coming or job.draft.is_checking:
+            return tr("Calculating the passes...")
+        return tr("The passes appear here when the migration can start.")
+
+    def _record_shown_vm(self) -> None:
+        """Of very many migrations, only those in view are recorded."""
+        vm = self.job.shown_vm
+        if vm != self._recorded_vm:
+            self._recordings.unwatch(self._recorded_vm)
+            self._recordings.watch(vm)
+            self._recorded_vm = vm
+            self._slow_motion.watch(vm)
+
+    def _show_accuracy(self) -> None:
+        words = accuracy_line(self.job.cluster, self.job.transport)
+        self.accuracy.setText(words)
+        self.accuracy.setVisible(bool(words) and self.job.kind is TaskKind.LIVE_MIGRATION)
+
+    def _open_past_migrations(self) -> None:
+        job = self.job
+        open_past_migrations(self, job.cluster, job.vms, job.transport, is_followed=not job.venue.is_simulated)
+
+    # Its own buttons
+
+    def show_buttons(self) -> None:
+        super().show_buttons()
+        job = self.job
+        show_offer(self.compare_button, self._compare_offer())
+        show_offer(self.cancel_selected_button, self._cancel_selected_offer())
+        self.slow_motion_box.setVisible(job.venue.is_simulated and job.kind is TaskKind.LIVE_MIGRATION)
+
+    def _compare_offer(self) -> Offer | None:
+        job = self.job
+        if not job.venue.is_simulated or job.is_for_several or job.phase.is_active:
+            return None
+        return Offer(tr("C&ompare..."), job.why_frozen(), tr("Shows live and quick migration of this VM side by side."))
+
+    def compare(self) -> None:
+        """Compare live and quick migration to the target. A finished one stands for its type as it happened."""
+        job = self.job
+        recorded = None
+        if job.phase is JobPhase.DONE and job.kind is not TaskKind.MOVE:
+            recorded = job.shown_task
+        self.context.window.compare_migrations(job.shown_vm, self.page.form.choices.target, recorded)
+
+    def _selected_parts(self) -> list[JobPart]:
+        part = self.job.part_of(self.job.shown_vm)
+        if part is None:
+            return []
+        return [part]
+
+    def _cancel_selected_offer(self) -> Offer | None:
+        if len(self.job.parts) < 2 or not self.job.phase.is_active:
+            return None
+        return Offer(tr("&Cancel selected"), self.job.why_not_cancel(self._selected_parts()))
+
+    def _cancel_selected(self) -> None:
+        self.job.cancel(self._selected_parts())
+
+    # Its size
+
+    def _restore_size(self) -> None:
+        share_of_screen = self.screen().availableSize() * _SHARE_OF_SCREEN
+        self.resize(share_of_screen.boundedTo(_LARGEST_AT_FIRST).expandedTo(SIZE))
+        self.restoreGeometry(remembered_bytes(_GEOMETRY_KEY))
+        fit_on_screen(self)
+        self._first_size = self.size()
+
+    def resizeEvent(self, event: QResizeEvent) -> None:
+        """Let the left side, and with it the video, grow with the window."""
+        super().resizeEvent(event)
+        self.redraw_soon()
+        if event.oldSize().width() != event.size().width():
+            width = max(self.min_form_width, round(_SHARE_OF_LEFT_SIDE * self.width()))
+            self.form_area.setFixedWidth(width)
+            self.page.fit_width(width - _MARGINS_OF_LEFT_SIDE)
+
+    def done(self, result: int) -> None:
+        """Remember the size, and end the slow motion."""
+        if self.size() != self._first_size:  # Otherwise it keeps following the size of the screen.
+            remember(_GEOMETRY_KEY, self.saveGeometry())
+        self._recordings.unwatch(self._recorded_vm)
+        self._slow_motion.rest()
+        super().done(result)

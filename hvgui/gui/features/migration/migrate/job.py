@@ -1,0 +1,326 @@
+"""The migration of one VM or many as a job: what is forecast in each phase, and what is known of the VM in view."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from hvgui.cluster.records.tasks import Phase, Task, TaskKind
+from hvgui.cluster.releases.profiles import Transport
+from hvgui.cluster.rules.blackout import is_noticed
+from hvgui.cluster.rules.live_migration import transport_of
+from hvgui.cluster.values.ids import TaskId, VmId
+from hvgui.cluster.values.units import in_seconds
+from hvgui.gui.features.migration.migrate.draft import MigrateDraft
+from hvgui.gui.features.migration.migrate.figures import centered_on
+from hvgui.gui.features.migration.migrate.measured import MeasuredMigration
+from hvgui.gui.features.migration.migrate.range_forecasts import RangeForecasts
+from hvgui.gui.features.migration.migrate.remedy_search import RemedySearch
+from hvgui.gui.graphs.history import history_of
+from hvgui.gui.graphs.migration_scene import MigrationScene, metrics_of
+from hvgui.gui.jobs.job import Job
+from hvgui.gui.jobs.part import JobPart
+from hvgui.gui.jobs.phase import JobPhase
+from hvgui.gui.style.translate import tr
+from hvgui.lab.forecasts.preview import Preview, PreviewQuestion
+
+if TYPE_CHECKING:
+    from hvgui.cluster.results.metrics import MigrationProgress
+    from hvgui.gui.model.bridge import Bridge
+    from hvgui.lab.messages.frames import Forecast, Frame
+
+SOME_OF_THEM = "&Migrate {count} of {whole}"
+_MAX_PREVIEWED = 256
+"""More VMs than this aren't forecast together. The one in view is then forecast on its own."""
+_MAX_AWAITED = 32
+"""With more migrations left, the graphs of one don't wait for a new forecast of all."""
+_SECONDS_AFTER = 30.0
+
+
+class MigrateJob(Job[MigrateDraft]):
+    """It has two forecasts: one run of all VMs for the graphs, and several runs of the VM in view for the ranges."""
+
+    empty_draft = MigrateDraft(is_checking=True)
+    task_kinds = (TaskKind.LIVE_MIGRATION, TaskKind.QUICK_MIGRATION, TaskKind.MOVE)
+    send_text = "&Migrate"
+    cancel_text = "&Cancel migration"
+    again_text = "N&ew migration"
+    keeps_sent_forecast = False  # The dashed lines follow whatever happens meanwhile, such as a link that slows down.
+
+    def __init__(self, bridge: Bridge, vms: tuple[VmId, ...] = ()) -> None:
+        super().__init__(bridge, vms)
+        self.shown_vm = vms[0]
+        """The VM whose graphs are in view."""
+        self.ranges = RangeForecasts(bridge, vms, self)
+        self.remedies = RemedySearch(bridge, self)
+        self._clear()
+        self.forecast.changed.connect(self._take_preview)
+        self.ranges.changed.connect(self.changed)
+        self.remedies.changed.connect(self.changed)
+        self.phase_changed.connect(self._take_phase)
+
+    def _clear(self) -> None:
+        self.preview: Preview | None = None
+        self.expected_tasks: dict[VmId, Task] = {}
+        """How each migration ends in that preview."""
+        self.last_copying: dict[VmId, MigrationProgress] = {}
+        """The last moment at which each VM was seen copying. It says how fast that went, and why."""
+        self._parts_by_vm: dict[VmId | None, JobPart] = {}
+        self._sent_forecasts: dict[VmId, Forecast] = {}
+        self._phase_seconds: dict[VmId, dict[Phase, float]] = {}
+        self._end_of_all_ns: int | None = None
+        self._dropouts_at_forecast = 0
+
+    # The VMs
+
+    @property
+    def is_for_several(self) -> bool:
+        """Whether it migrates more than one VM."""
+        return len(self.vms) > 1
+
+    @property
+    def due_count(self) -> int:
+        """The number of VMs that aren't on the target already."""
+        return len(self.vms) - self.draft.already_there_count
+
+    @property
+    def verb(self) -> str:
+        count = len(self.draft.requests)
+        if count in (0, self.due_count):
+            return super().verb
+        return tr(SOME_OF_THEM, count=count, whole=self.due_count)
+
+    @property
+    def kind(self) -> TaskKind:
+        """Live migration, quick migration or move."""
+        if self.shown_task is not None:
+            return self.shown_task.kind
+        return self.draft.kind
+
+    @property
+    def transport(self) -> Transport:
+        """How a live migration of the VM in view sends its memory."""
+        return transport_of(self.cluster, self.cluster.vms.get(self.shown_vm))
+
+    def part_of(self, vm: VmId) -> JobPart | None:
+        """Return the migration that was sent for a VM."""
+        return self._parts_by_vm.get(vm)
+
+    @property
+    def shown_task(self) -> Task | None:
+        """The task of the VM in view, once it has one."""
+        part = self.part_of(self.shown_vm)
+        if part is None:
+            return None
+        return part.task
+
+    @property
+    def _is_shown_vm_on_its_way(self) -> bool:
+        part = self.part_of(self.shown_vm)
+        return part is not None and part.phase.is_active
+
+    def focus_on(self, vm: VmId) -> None:
+        if vm != self.shown_vm:
+            self.shown_vm = vm
+            self._use_preview(None)
+            self.update()
+
+    # From one phase to the next
+
+    def begin(self, draft: MigrateDraft) -> None:
+        for request in draft.requests:
+            if (forecast := self.forecast_of(request.vm)) is not None:
+                self._sent_forecasts[request.vm] = forecast
+        super().begin(draft)
+
+    def _take_phase(self) -> None:
+        if self.phase is JobPhase.DRAFTING:
+            self._clear()
+            self.ranges.discard()
+            return
+        self._parts_by_vm = {part.vm: part for part in self.parts}
+        if self.phase is JobPhase.SENT and self.preview is not None:
+            # The preview was made a moment before the requests were sent.
+            self._note_end_of_all(delay_ns=self.bridge.time_ns - self.preview.asked_ns)
+
+    def follow(self, frame: Frame) -> None:
+        del frame
+        recordings = history_of(self.bridge).migrations
+        for part in self.parts:
+            if part.task is None:
+                continue
+            if part.progress is not None and part.progress.limit is not None:
+                self.last_copying[part.task.vm] = part.progress
+            if part.task.vm in self._sent_forecasts:
+                recordings.remember_forecast(part.task.id, self._sent_forecasts[part.task.vm])  # for the console
+
+    # Asking for forecasts
+
+    def question(self) -> PreviewQuestion | None:
+        if self.phase is JobPhase.DRAFTING:
+            return self._question_on_draft()
+        if self.phase is JobPhase.RUNNING and self.venue.is_simulated:
+            return self._question_on_what_is_left()
+        return None
+
+    def _question_on_draft(self) -> PreviewQuestion | None:
+        vm = self.cluster.vms.get(self.shown_vm)
+        if vm is None or not 0 < len(self.draft.requests) <= _MAX_PREVIEWED:
+            return None
+        return PreviewQuestion(
+            self.draft.requests,
+            metrics_of(vm.id, vm.owner),
+            min_seconds=0.0,
+            seconds_after=_SECONDS_AFTER,
+            migrating=vm.id,
+            assesses=True,
+        )
+
+    def _question_on_what_is_left(self) -> PreviewQuestion | None:
+        """Without requests, the lab is run ahead as it is."""
+        awaited = self._awaited_tasks()
+        task = self.shown_task
+        if task is not None and not task.state.has_ended:
+            metrics = metrics_of(task.vm, task.source)
+            return PreviewQuestion(
+                (), metrics, min_seconds=0.0, seconds_after=_SECONDS_AFTER, migrating=task.vm, awaited=awaited
+            )
+        if awaited:
+            return PreviewQuestion((), (), min_seconds=0.0, seconds_after=0.0, awaited=awaited)
+        return None
+
+    def _awaited_tasks(self) -> tuple[TaskId, ...]:
+        running = tuple(part.task.id for part in self.parts if part.task is not None and part.phase.is_active)
+        if len(running) > _MAX_AWAITED:
+            return ()
+        return running
+
+    def ask_for_forecasts(self) -> None:
+        super().ask_for_forecasts()
+        if self.phase is JobPhase.DRAFTING and self.wants_forecasts:
+            self.ranges.ask(self.draft.request_for(self.shown_vm))
+        else:
+            self.ranges.ask(None)
+        self._ask_for_remedy()
+
+    def _ask_for_remedy(self) -> None:
+        """It waits for the forecast that says that clients will notice, so it never delays that."""
+        will_be_noticed = any(map(is_noticed, self.expected_tasks.values()))
+        if self.phase is JobPhase.DRAFTING and self.wants_forecasts and will_be_noticed:
+            self.remedies.ask(self.draft.requests)
+        else:
+            self.remedies.ask(())
+
+    # Taking forecasts
+
+    def _take_preview(self) -> None:
+        if self.forecast.is_current:
+            self._use_preview(self.forecast.preview)
+        elif not self._is_shown_vm_on_its_way:  # Otherwise the last one serves until the next one arrives.
+            self._use_preview(None)
+        self._ask_for_remedy()
+
+    def _use_preview(self, preview: Preview | None) -> None:
+        self.preview = preview
+        if preview is None:
+            self.expected_tasks = {}
+            return
+        self.expected_tasks = {task.vm: task for task in preview.tasks if task.kind.is_migration}
+        self._note_end_of_all(delay_ns=0)
+        task = self.expected_tasks.get(self.shown_vm)
+        if task is None:
+            return
+        if self.phase is JobPhase.DRAFTING:
+            self._phase_seconds.clear()
+        # A later preview lacks the phases that are over, so they add up.
+        starts = self._phase_seconds.setdefault(task.vm, {})
+        for phase, time_ns in preview.phases:
+            starts[phase] = in_seconds(time_ns - task.asked_ns)
+
+    def _note_end_of_all(self, *, delay_ns: int) -> None:
+        """Keep the preview's end if it covers all migrations that are left."""
+        vms_left = {part.vm for part in self.parts if part.phase.is_active}
+        ends_ns = [task.ended_ns or 0 for task in self.expected_tasks.values() if task.vm in vms_left]
+        if ends_ns and len(ends_ns) == len(vms_left):
+            self._end_of_all_ns = max(ends_ns) + delay_ns
+            self._dropouts_at_forecast = self._count_dropouts()
+
+    def _count_dropouts(self) -> int:
+        return sum(part.phase in (JobPhase.FAILED, JobPhase.CANCELED) for part in self.parts)
+
+    # What the answer and the graphs read
+
+    def expected_end_ns(self) -> int | None:
+        """Return when the last migration will end, unless events have overtaken that forecast."""
+        if self._end_of_all_ns is None or self._end_of_all_ns <= self.bridge.time_ns:
+            return None
+        if self._count_dropouts() != self._dropouts_at_forecast:
+            return None
+        return self._end_of_all_ns
+
+    def forecast_of(self, vm: VmId) -> Forecast | None:
+        """Return a VM's forecast, with the values of the run that the graphs show."""
+        if self.phase is not JobPhase.DRAFTING:
+            # Once sent, it stays as it was, so that the result can be compared with it.
+            return self._sent_forecasts.get(vm)
+        ranges = None
+        if not self.is_for_several:  # Ranges assume that the VM migrates alone.
+            ranges = self.ranges.of(self.draft.request_for(vm))
+        if vm not in self.expected_tasks or vm not in self.cluster.vms:
+            return ranges
+        return centered_on(ranges, self.expected_tasks[vm], self.cluster.vms[vm].clients.connections)
+
+    def scene(self) -> MigrationScene | None:
+        """Return all that is known of the VM in view, or None if it was deleted."""
+        vm = self.cluster.vms.get(self.shown_vm)
+        if vm is None:
+            return None
+        task = self.shown_task
+        plan = self.draft.plans.get(vm.id)
+        source = vm.owner
+        target = None
+        if task is not None:
+            source = task.source
+            target = task.target
+        elif plan is not None and plan.request is not None:
+            target = plan.request.to
+        expected, preview = self._expected_course()
+        phase_seconds = self._phase_seconds.get(vm.id, {})
+        return MigrationScene(vm, self.kind, source, target, task, expected, preview, phase_seconds)
+
+    def _expected_course(self) -> tuple[Task | None, Preview | None]:
+        """Return how the migration in view will end, and the run that has its graphs."""
+        vm = self.shown_vm
+        is_ahead = self.phase is JobPhase.DRAFTING or self._is_shown_vm_on_its_way
+        if not is_ahead or self.bridge.is_in_past:
+            return None, None
+        if vm in self.expected_tasks:
+            return self.expected_tasks[vm], self.preview
+        alone = self._sent_forecasts.get(vm)
+        if self.phase is JobPhase.DRAFTING:
+            alone = self.ranges.of(self.draft.request_for(vm))
+        if alone is not None:
+            for task in alone.tasks:
+                if task.vm == vm and task.kind.is_migration:
+                    return task, None
+        return None, None
+
+    # On a real cluster
+
+    @property
+    def has_measurements(self) -> bool:
+        return not self.venue.is_simulated and self.shown_task is not None
+
+    @property
+    def has_lost_its_vms(self) -> bool:
+        """What was measured can be shown without the VM."""
+        return super().has_lost_its_vms and not self.has_measurements
+
+    def measured(self) -> MeasuredMigration | None:
+        """Return what the readings say of the migration, unless a moment before it is shown."""
+        task = self.shown_task
+        if task is None:
+            return None
+        measured_job = self.bridge.session.measured_work.migration(task.vm, task.asked_ns)
+        if measured_job is None:
+            return None
+        return MeasuredMigration(measured_job, self.cluster, self.now_seconds)

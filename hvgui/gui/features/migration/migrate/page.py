@@ -1,0 +1,235 @@
+"""The left side of the Migrate dialog: the form, which makes way for the steps and the clients once it is sent."""
+
+from __future__ import annotations
+
+from functools import partial
+
+from PySide6.QtCore import QEvent
+from PySide6.QtWidgets import QLabel, QWidget
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.tasks import TaskState
+from hvgui.cluster.values.units import format_bytes
+from hvgui.gui.features.migration.migrate.client_view import ClientView
+from hvgui.gui.features.migration.migrate.draft import MigrationPlanner
+from hvgui.gui.features.migration.migrate.form import MigrateForm
+from hvgui.gui.features.migration.migrate.job import MigrateJob
+from hvgui.gui.features.migration.migrate.measured import MeasuredMigration
+from hvgui.gui.features.migration.migrate.speed import speed_text
+from hvgui.gui.features.migration.migrate.vm_list import VmList
+from hvgui.gui.features.migration.migrate.vm_rows import row_text_of, vm_worth_showing
+from hvgui.gui.graphs.bar_chart import CapacityBar
+from hvgui.gui.graphs.migration_scene import MigrationScene
+from hvgui.gui.jobs.phase import JobPhase
+from hvgui.gui.model.labels.vms import is_last_known, node_name, vm_status
+from hvgui.gui.model.scheduling import DeferredCall
+from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.controls import WrappedLabel
+from hvgui.gui.widgets.dialogs import Page
+from hvgui.gui.widgets.step_list import ListedStep, StepList
+from hvgui.requests.core.request import vm_name
+
+_RECHECK_MS = 300
+_RECHECK_MS_PER_VM = 5
+"""Checking one VM takes a quarter of a millisecond, and checks may use a twentieth of the window's time."""
+_ALL_THE_ROOM = 100
+_MEMORY_BAR_PIXELS = 80
+_VIDEO_STRIP_PIXELS = 120
+_WHOLE_VIDEO_PIXELS = 200
+
+
+class MigratePage(Page):
+    """While the job is a draft, it has the form checked again whenever the cluster has changed."""
+
+    def __init__(self, job: MigrateJob, form: MigrateForm) -> None:
+        super().__init__(title_of(job), "", "migrate")
+        self._job = job
+        self.form = form
+        self.planner = MigrationPlanner(job.bridge, self)
+        self._is_resting = job.phase is not JobPhase.DRAFTING
+        recheck_ms = max(_RECHECK_MS, _RECHECK_MS_PER_VM * len(job.vms))
+        self._recheck_timer = DeferredCall("migrate form refresh", self, self.recheck, recheck_ms)
+        self._lay_out()
+        self.planner.changed.connect(self.changed)
+        form.changed.connect(self._plan_anew)
+        job.bridge.cluster_changed.connect(self._recheck_soon)
+        job.bridge.world_replaced.connect(self.recheck)
+        self._plan_anew()
+
+    def _lay_out(self) -> None:
+        job = self._job
+        self.list: VmList | None = None
+        if job.is_for_several:
+            names = tuple((vm, vm_name(job.cluster, vm)) for vm in job.vms)
+            self.list = VmList(names, partial(row_text_of, job), self)
+            self.list.vm_chosen.connect(job.focus_on)
+            self.column.addWidget(self.list, _ALL_THE_ROOM)
+        self.subject = WrappedLabel(parent=self, role="strong", name="about")
+        self.speed = WrappedLabel(parent=self, role="muted", name="current speed")
+        self.room = CapacityBar("target memory")
+        self.clients = ClientView(job.bridge, self)
+        self.steps = StepList(self)
+        for widget in (self.subject, self.speed, self.form, self.room):
+            self.column.addWidget(widget)
+        self.column.addWidget(self.clients, _ALL_THE_ROOM)
+        self.column.addWidget(self.steps)
+        self.column.addStretch(1)
+        for shown_later in (self.speed, self.clients, self.steps):
+            shown_later.hide()
+
+    def first_field(self) -> QWidget:
+        return self.form.targets
+
+    def fit_width(self, width: int) -> None:
+        """Adapt the list to this much room."""
+        if self.list is not None:
+            self.list.fit_columns((node.name for node in self._job.cluster.nodes.values()), width)
+
+    def changeEvent(self, event: QEvent) -> None:
+        """Update icons and colors after a change of the theme."""
+        super().changeEvent(event)
+        if event.type() is QEvent.Type.PaletteChange:
+            self.form.targets.dress()
+
+    # Keeping the draft up to date
+
+    @property
+    def is_waiting(self) -> bool:
+        return not self._is_resting and self.planner.draft.is_checking
+
+    def _plan_anew(self) -> None:
+        if not self._is_resting:
+            self.planner.plan_anew(self.form.choices)
+
+    def _recheck_soon(self) -> None:
+        if not self._is_resting and not self._recheck_timer.isActive():
+            self._recheck_timer.start()
+
+    def recheck(self) -> None:
+        """Rate the targets and check the requests in the cluster as it is now."""
+        if not self._is_resting:
+            self.form.refresh()
+            self.planner.refresh(self.form.choices)
+
+    def rest(self) -> None:
+        """Stop checking, because the job was sent or the dialog closes."""
+        self._is_resting = True
+        self._recheck_timer.stop()
+        self.planner.stop()
+        self.form.rest()
+
+    def wake(self, *, keeps_target: bool) -> None:
+        """Plan another migration of the same VMs."""
+        self._is_resting = False
+        self.form.rate_anew(keeps_target=keeps_target)
+
+    # What is shown
+
+    def follow_the_action(self) -> None:
+        """Of several VMs, select one that has something to show, unless the user has selected another."""
+        if self.list is None:
+            return
+        if self.list.vm != self._job.shown_vm:  # The job was opened from the task of that VM.
+            self.list.choose((self._job.shown_vm,))
+        self.list.propose(vm_worth_showing(self._job))
+        self.list.refresh()
+
+    def show_draft(self, scene: MigrationScene, steps: tuple[ListedStep, ...]) -> None:
+        """Use the room below the form: for the video first, then the target's memory, and then the steps."""
+        self.speed.hide()
+        _show_text(self.form.speed, speed_text(self._job, scene))
+        if self._job.is_for_several:
+            self.clients.show_scene(None)
+            for widget in (self.subject, self.room, self.steps):
+                widget.hide()
+            return
+        _show_text(self.subject, _whereabouts(self._job.cluster, scene))
+        has_video = scene.vm.clients.video is not None
+        self._show_clients(scene, is_wanted=has_video)
+        spare_pixels = self._pixels_below_form() - _MEMORY_BAR_PIXELS
+        can_migrate = self._job.draft.request_for(scene.vm.id) is not None
+        has_room_for_bar = not has_video or spare_pixels >= _VIDEO_STRIP_PIXELS
+        self._show_target_memory(scene, is_wanted=can_migrate and has_room_for_bar)
+        if has_video:
+            spare_pixels -= _WHOLE_VIDEO_PIXELS
+        self.steps.show_steps(steps)
+        self.steps.setVisible(can_migrate and spare_pixels >= self.steps.sizeHint().height())
+
+    def show_progress(self, scene: MigrationScene, steps: tuple[ListedStep, ...]) -> None:
+        """Show the steps of a migration that was sent, and what its clients see."""
+        self.room.hide()
+        _show_text(self.subject, _whereabouts(self._job.cluster, scene))
+        _show_text(self.speed, speed_text(self._job, scene))
+        clients = scene.vm.clients
+        shows_connections = clients.connections > 0 and not self._job.is_for_several
+        self._show_clients(scene, is_wanted=clients.video is not None or shows_connections)
+        self.steps.show_steps(steps)
+        self.steps.setVisible(not self._job.draft.is_blocked(scene.vm.id))
+
+    def show_measured(self, measured: MeasuredMigration) -> None:
+        """Show the steps of a migration on a real cluster."""
+        self.room.hide()
+        self.clients.show_scene(None)
+        _show_text(self.subject, measured.subject)
+        _show_text(self.speed, measured.memory_text)
+        steps = measured.steps()
+        self.steps.show_steps(steps, compares=True)
+        self.steps.setVisible(bool(steps))
+
+    def show_no_migration(self) -> None:
+        """Hide what describes the VM in view, because it or its migration doesn't exist at this moment."""
+        self.clients.show_scene(None)
+        for widget in (self.subject, self.speed, self.room, self.steps):
+            widget.hide()
+
+    def _show_clients(self, scene: MigrationScene, *, is_wanted: bool) -> None:
+        if is_wanted and self._job.venue.is_simulated:
+            self.clients.show_scene(scene)
+        else:
+            self.clients.show_scene(None)
+
+    def _pixels_below_form(self) -> int:
+        viewport = self.parentWidget()
+        if viewport is None:
+            return 0
+        return viewport.height() - self.form.geometry().bottom()
+
+    def _show_target_memory(self, scene: MigrationScene, *, is_wanted: bool) -> None:
+        cluster = self._job.cluster
+        if not is_wanted or scene.target is None or scene.target not in cluster.nodes:
+            self.room.hide()
+            return
+        node = cluster.nodes[scene.target]
+        title = tr("Memory of {node} after the migration", node=node.name)
+        used_bytes = node.memory_bytes - cluster.free_bytes_on(node.id)
+        self.room.show_room(title, used_bytes, scene.vm.assigned_bytes, node.memory_bytes)
+
+
+def _show_text(label: QLabel, text: str) -> None:
+    label.setText(text)
+    label.setVisible(bool(text))
+
+
+def title_of(job: MigrateJob) -> str:
+    """Return the title of the dialog."""
+    if job.is_for_several:
+        return tr("Migrate {count} virtual machines", count=f"{len(job.vms):,}")
+    if job.shown_vm not in job.cluster.vms:
+        return tr("Migration of a deleted virtual machine")
+    return tr("Migrate {vm}", vm=vm_name(job.cluster, job.shown_vm))
+
+
+def _whereabouts(cluster: Cluster, scene: MigrationScene) -> str:
+    """Return where the VM is, or where it is going."""
+    vm = scene.vm
+    task = scene.task
+    if task is not None:
+        route = {"vm": vm.name, "source": node_name(cluster, task.source), "target": node_name(cluster, task.target)}
+        if task.state is TaskState.RUNNING:
+            return tr("{vm} is moving from {source} to {target}", **route)
+        if task.state is TaskState.SUCCEEDED:
+            return tr("{vm} has moved from {source} to {target}", **route)
+    node = node_name(cluster, vm.owner)
+    if vm.is_running and not is_last_known(cluster, vm):
+        return tr("{vm} runs on {node} with {memory}", vm=vm.name, node=node, memory=format_bytes(vm.memory_bytes))
+    return tr("{vm} is {state} on {node}", vm=vm.name, state=vm_status(cluster, vm).lower(), node=node)

@@ -1,0 +1,63 @@
+"""How fast a live migration copies, and what limits it."""
+
+from __future__ import annotations
+
+from hvgui.cluster.records.tasks import MigrationResult
+from hvgui.cluster.releases.profiles import Transport
+from hvgui.cluster.results.metrics import MigrationProgress, SpeedLimit
+from hvgui.cluster.values.units import format_bytes, format_rate
+from hvgui.gui.features.migration.migrate.job import MigrateJob
+from hvgui.gui.graphs.migration_scene import MigrationScene
+from hvgui.gui.style.translate import tr
+
+_LIMITS = {
+    SpeedLimit.LINK: "The link is the limit.",
+    SpeedLimit.SHARED_LINK: "It shares the link with other traffic.",
+    SpeedLimit.LATENCY: "The network's latency is the limit, not its speed.",
+    SpeedLimit.STREAM: "One TCP/IP stream is the limit (estimated), not the link.",
+    SpeedLimit.COMPRESSION: "Compression is the limit (estimated), not the link.",
+    SpeedLimit.SMB_LIMIT: "The bandwidth limit for SMB holds it back, not the link.",
+    SpeedLimit.PLATFORM: "The platform's cap on migrations is the limit, not the link.",
+}
+_MEASURED_SMB = "Past migrations over SMB weren't faster, so that is taken as the limit."
+
+
+def speed_text(job: MigrateJob, scene: MigrationScene) -> str:
+    """Return the speed as it was last seen, or else in the middle of the forecast. Empty if it isn't known."""
+    task = scene.task or scene.expected
+    if task is None or task.network is None or task.network not in job.cluster.networks:
+        return ""
+    progress = job.last_copying.get(task.vm) or _middle_of_forecast(scene)
+    if progress is None or progress.limit is None:
+        return ""
+    network = job.cluster.networks[task.network].name
+    speed = tr("{rate} over {network}.", rate=format_rate(progress.link_bytes_per_second), network=network)
+    limit = _LIMITS[progress.limit]
+    if progress.limit is SpeedLimit.STREAM and job.transport is Transport.SMB:
+        limit = _MEASURED_SMB
+    ended_task = scene.expected or task
+    return " ".join(filter(None, (speed, _shrinking_text(ended_task.result), tr(limit))))
+
+
+def _middle_of_forecast(scene: MigrationScene) -> MigrationProgress | None:
+    if scene.preview is None:
+        return None
+    copying = [progress for progress in scene.preview.progress if progress.limit is not None]
+    if not copying:
+        return None
+    return copying[len(copying) // 2]
+
+
+def _shrinking_text(result: MigrationResult | None) -> str:
+    """Explain why the first pass sends less data than the VM has memory. Empty if it doesn't."""
+    if result is None or not result.memory_passes or result.memory_passes[0].number != 1:
+        return ""
+    first_pass = result.memory_passes[0]
+    values = {"memory": format_bytes(first_pass.memory_bytes), "sent": format_bytes(first_pass.sent_bytes)}
+    if result.compressed and result.zero_bytes:
+        return tr("Compression and zero pages shrink {memory} to {sent}.", **values)
+    if result.compressed:
+        return tr("Compression shrinks {memory} to {sent}.", **values)
+    if result.zero_bytes:
+        return tr("Skipping zero pages shrinks {memory} to {sent}.", **values)
+    return ""

@@ -1,0 +1,122 @@
+"""The order of the target nodes, and the line below each: its problem, or what sets it apart from the others."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.values.ids import NodeId
+from hvgui.cluster.values.units import format_bytes, format_percent
+from hvgui.gui.model.labels.vms import node_name
+from hvgui.gui.style.translate import counted, tr
+from hvgui.requests.balancing.host_rating import Left, Resource, Target
+from hvgui.requests.core.problems import Problem, blockers
+
+_LEAVES = {
+    Resource.MEMORY: "Leaves {amount} of memory free",
+    Resource.PROCESSORS: "At the current load, {amount} CPU is left",
+    Resource.VIRTUAL_PROCESSORS: "Leaves {amount} of its virtual processors",
+    Resource.NETWORK: "Leaves {amount} of its network free",
+    Resource.DISK: "Leaves {amount} of its disk bandwidth",
+}
+_NAMES = {
+    Resource.MEMORY: "free memory",
+    Resource.PROCESSORS: "idle CPU",
+    Resource.VIRTUAL_PROCESSORS: "free vCPUs",
+    Resource.NETWORK: "free network",
+    Resource.DISK: "disk bandwidth",
+}
+_MIN_DIFFERENCE = 0.02
+"""A share of a resource. Less isn't worth choosing a node for."""
+
+
+def steady_order(ranked: tuple[Target, ...], shown: list[NodeId]) -> Sequence[Target]:
+    """Keep the order that is `shown` among nodes that are rated alike.
+
+    Similar nodes would otherwise swap places as their load varies, and the proposed one would no longer be first.
+    """
+    if {target.node for target in ranked} != set(shown):
+        return ranked
+    return sorted(ranked, key=lambda target: (target.standing, shown.index(target.node)))
+
+
+def notes_of(cluster: Cluster, targets: Sequence[Target], chosen: NodeId | None) -> dict[NodeId, str]:
+    """Return the line below each node, for one VM. `targets` has the best first."""
+    told = {problem for target in targets if target.node == chosen for problem in target.problems}
+    notes = {}
+    untroubled = []
+    for target in targets:
+        trouble = _trouble(target, told, is_chosen=target.node == chosen)
+        if not trouble:
+            untroubled.append(target)
+        notes[target.node] = trouble or _what_is_left(target.lefts[0])
+    tied = [target for target in untroubled if target.stars == untroubled[0].stars]
+    if len(tied) > 1:
+        notes |= _what_differs(cluster, tied)
+    return notes
+
+
+def _trouble(target: Target, told: set[Problem], *, is_chosen: bool) -> str:
+    """The problems of the chosen node are `told` by the answer, and aren't repeated."""
+    untold = [problem for problem in target.problems if problem not in told]
+    problems = blockers(target.problems) or untold
+    if problems and not is_chosen:
+        return problems[0].message
+    if not target.is_suitable or not target.lefts:
+        return tr("Can't host it")
+    if target.uncovered and not is_chosen:
+        return tr("The cluster would lose its N-1 capacity")
+    if any(problem.code == "not-read" for problem in target.problems):
+        return tr("May not be able to host it")
+    return target.drawbacks.text
+
+
+def _what_is_left(left: Left) -> str:
+    return tr(_LEAVES[left.resource], amount=_amount_text(left))
+
+
+def _amount_text(left: Left) -> str:
+    if left.resource is Resource.MEMORY:
+        # The rating's share leaves out the host reserve, so it would differ from the bar below the list.
+        return format_bytes(max(0, round(left.left)))
+    return format_percent(max(0.0, left.share))
+
+
+def _what_differs(cluster: Cluster, tied: Sequence[Target]) -> dict[NodeId, str]:
+    """Compare each node with the first, by the resource in which the two differ most."""
+    first, *others = tied
+    first_name = node_name(cluster, first.node)
+    of_first = {left.resource: left for left in first.lefts}
+    notes = {}
+    for target in others:
+        comparable = [left for left in target.lefts if left.resource in of_first]
+        own = max(comparable, key=lambda left: abs(_lead(left, of_first[left.resource])))
+        lead = _lead(own, of_first[own.resource])
+        if lead >= _MIN_DIFFERENCE:
+            words = "More {what}: {amount} instead of {other}"
+        elif lead <= -_MIN_DIFFERENCE:
+            words = "Less {what}: {amount} instead of {other}"
+        else:
+            words = "As much room as {node}"
+        other = _amount_text(of_first[own.resource])
+        what = tr(_NAMES[own.resource])
+        notes[target.node] = tr(words, what=what, amount=_amount_text(own), other=other, node=first_name)
+    return notes
+
+
+def _lead(left: Left, other: Left) -> float:
+    """Return how much more is left than on another node, as a share. Memory is compared by size, as it is shown."""
+    if left.resource is Resource.MEMORY:
+        return (left.left - other.left) / max(left.of, other.of)
+    return left.share - other.share
+
+
+def note_for_several(fit_count: int, there_count: int, count: int) -> str:
+    """Return the line below a node, for several VMs. Whether they fit together is left to the answer."""
+    if there_count == count:
+        return tr("All of them are already there")
+    suits = tr("Suits {fit} of the {count} VMs", fit=fit_count, count=count)
+    if not there_count:
+        return suits
+    there = counted(there_count, "{count} is already there", "{count} are already there")
+    return f"{suits}, {there}"

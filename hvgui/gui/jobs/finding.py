@@ -1,0 +1,63 @@
+"""Finds the job of a task or a VM. Menus and bands ask this, so it loads nothing of the dialogs."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any, cast
+
+from hvgui.cluster.records.tasks import Task, TaskKind
+from hvgui.cluster.values.ids import VmId
+
+if TYPE_CHECKING:
+    from hvgui.gui.jobs.job import Job
+    from hvgui.gui.model.bridge import Bridge
+
+JOB_OBJECT_NAME = "job"
+JOB_TASK_KINDS = frozenset(
+    {
+        TaskKind.LIVE_MIGRATION,
+        TaskKind.QUICK_MIGRATION,
+        TaskKind.MOVE,
+        TaskKind.ADD_DISKS,
+        TaskKind.EXPAND_DISK,
+        TaskKind.IMPORT,
+        TaskKind.CLONE,
+    }
+)
+"""The tasks that a job can be made from."""
+
+
+def jobs_in(bridge: Bridge) -> list[Job[Any]]:
+    """Return the jobs that are shown, running or recently finished, oldest first."""
+    return [cast("Job[Any]", child) for child in bridge.children() if child.objectName() == JOB_OBJECT_NAME]
+
+
+def job_with_task(bridge: Bridge, task: Task) -> Job[Any] | None:
+    """Return the job that a task belongs to, if it's still kept."""
+    for job in reversed(jobs_in(bridge)):
+        if job.has_task(task):
+            return job
+    return None
+
+
+def has_job(bridge: Bridge, task: Task) -> bool:
+    """Return whether a task opens in a job's dialog. A shutdown only does if it's a part of a job."""
+    return task.kind in JOB_TASK_KINDS or job_with_task(bridge, task) is not None
+
+
+def latest_work_on(bridge: Bridge, vm: VmId) -> Job[Any] | Task | None:
+    """Return the VM's running job or else its last one, or the task from which that can be made."""
+    task = bridge.task_log.latest(vm, JOB_TASK_KINDS)
+    if task is not None and not task.state.has_ended:
+        return task
+    # A change of memory has no task of its own.
+    kept_jobs = [job for job in reversed(jobs_in(bridge)) if job.parts and vm in job.vms]
+    job = max(kept_jobs, key=_began_ns, default=None)
+    if job is None:
+        return task
+    if task is not None and task.asked_ns >= _began_ns(job):
+        return task
+    return job
+
+
+def _began_ns(job: Job[Any]) -> int:
+    return job.began_ns or 0

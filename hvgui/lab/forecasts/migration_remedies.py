@@ -1,0 +1,173 @@
+"""Tries on copies of the lab what would spare a migration's clients: another type, network, transport or hour."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Callable, Iterator
+from dataclasses import dataclass
+
+import numpy as np
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.tasks import TaskState
+from hvgui.cluster.releases.profiles import Transport
+from hvgui.cluster.rules.blackout import is_noticed
+from hvgui.cluster.rules.live_migration import transport_of
+from hvgui.cluster.values.units import NANOSECONDS, format_time_of_day
+from hvgui.engine import run
+from hvgui.engine.physics.guest_load import Curves, Use
+from hvgui.engine.saving import saved_world
+from hvgui.engine.state.world import Recorder, World
+from hvgui.lab.forecasts.forecast import reduced_state
+from hvgui.lab.forecasts.preview import PreviewQuestion, preview
+from hvgui.requests.conditions.condition import Fix
+from hvgui.requests.core.request import Request
+from hvgui.requests.migration.live_migration import LiveMigrate
+from hvgui.requests.migration.quick_migration import MoveVm, QuickMigrate
+from hvgui.requests.migration.settings import SetMigrationSettings
+
+Migrations = tuple[LiveMigrate | QuickMigrate | MoveVm, ...]
+
+_TRANSPORTS = {Transport.SMB: "SMB", Transport.COMPRESSION: "compression", Transport.TCP_IP: "TCP/IP"}
+_HOUR_SECONDS = 3_600
+_HOURS_AHEAD = 24
+_QUIETER_SHARE = 0.8
+"""An hour is only tried if the guests have less than this share of their present load then."""
+_WORTHWHILE_SHARE = 0.6
+"""If clients notice all the same, a remedy has to cut the blackout to this share."""
+_VIDEO_RECOVERY_SECONDS = 30.0
+_MAX_WORK_SECONDS = 20.0
+
+
+@dataclass(frozen=True, kw_only=True)
+class MigrationRemedy(Fix):
+    """A remedy with what its forecast has shown."""
+
+    circumstance: str
+    """How a sentence about it begins: `Over SMB`, `At 02:00`."""
+    start_ns: int | None
+    """When to migrate instead of now."""
+    blackout_seconds: float
+    """The longest one."""
+    is_noticed: bool
+
+
+@dataclass(frozen=True)
+class _Way:
+    label: str
+    circumstance: str
+    migrations: Migrations
+    first: tuple[Request, ...] = ()
+    start_ns: int | None = None
+
+
+@dataclass(frozen=True, order=True)
+class _Harm:
+    noticed_count: int
+    blackout_seconds: float
+
+
+def best_remedy(
+    world: World, migrations: Migrations, pause: Callable[[], None] = lambda: None
+) -> MigrationRemedy | None:
+    """Return the least change after which no client notices, or else the one that helps most. None: none helps."""
+    deadline = time.thread_time() + _MAX_WORK_SECONDS
+
+    def is_late() -> bool:
+        pause()
+        return time.thread_time() > deadline
+
+    # Only the nodes that take part matter, so the work doesn't grow with the cluster.
+    world = saved_world.restore(reduced_state(world, migrations))
+    as_asked = _harm_of(world, _Way("", "", migrations), is_late)
+    if as_asked is None or not as_asked.noticed_count:
+        return None
+    best_way = None
+    least_harm = _Harm(as_asked.noticed_count, _WORTHWHILE_SHARE * as_asked.blackout_seconds)
+    for way in _ways(world, migrations):
+        harm = _harm_of(world, way, is_late)
+        if harm is not None and harm < least_harm:
+            best_way = way
+            least_harm = harm
+        if not least_harm.noticed_count:
+            break
+    if best_way is None:
+        return None
+    return _as_remedy(best_way, least_harm, migrations)
+
+
+def _as_remedy(way: _Way, harm: _Harm, asked: Migrations) -> MigrationRemedy:
+    instead = None
+    if way.migrations != asked:
+        instead = way.migrations[0]
+    return MigrationRemedy(
+        label=way.label,
+        first=way.first,
+        instead=instead,
+        circumstance=way.circumstance,
+        start_ns=way.start_ns,
+        blackout_seconds=harm.blackout_seconds,
+        is_noticed=harm.noticed_count > 0,
+    )
+
+
+def _harm_of(world: World, way: _Way, is_late: Callable[[], bool]) -> _Harm | None:
+    """Return what clients would notice, or None unless all migrations succeed in time."""
+    copy = world.fork()
+    if way.start_ns is not None:
+        run.advance_to(copy, way.start_ns, Recorder(), is_late)
+    if is_late():
+        return None
+    requests = (*way.first, *way.migrations)
+    question = PreviewQuestion(requests, (), min_seconds=0.0, seconds_after=_VIDEO_RECOVERY_SECONDS)
+    final_tasks = {task.vm: task for task in preview(copy, question).tasks}
+    moved = [task for task in final_tasks.values() if task.state is TaskState.SUCCEEDED]
+    if len(moved) < len(way.migrations):
+        return None
+    blackouts = [task.result.blackout_seconds for task in moved if task.result is not None]
+    return _Harm(sum(map(is_noticed, moved)), max(blackouts, default=0.0))
+
+
+def _ways(world: World, migrations: Migrations) -> Iterator[_Way]:
+    """Yield what can be tried, with the least change first."""
+    cluster = world.cluster
+    live = tuple(request for request in migrations if isinstance(request, LiveMigrate))
+    if not live:
+        yield _Way("Use live migration", "With live migration", tuple(map(_as_live, migrations)))
+        return
+    known_problems = _problem_codes(cluster, live)
+    for network in cluster.networks.values():
+        over_it = tuple(replace(request, network=network.id) for request in live)
+        if _problem_codes(cluster, over_it) <= known_problems:
+            yield _Way(f"Use network {network.name}", f"Over {network.name}", over_it)
+    for transport, name in _TRANSPORTS.items():
+        setting = SetMigrationSettings(transport=transport)
+        if transport is not transport_of(cluster) and not setting.refusals(cluster):
+            yield _Way(f"Switch to {name}", f"With {name} for all migrations", live, first=(setting,))
+    start_ns = _quietest_hour_ns(world, live)
+    if start_ns is not None:
+        hour = format_time_of_day(start_ns)
+        yield _Way(f"Wait until {hour}", f"At {hour}", live, start_ns=start_ns)
+
+
+def _as_live(request: LiveMigrate | QuickMigrate | MoveVm) -> LiveMigrate:
+    return LiveMigrate(request.vm, request.to, queue=True, ignore_affinity_rules=request.ignore_affinity_rules)
+
+
+def _problem_codes(cluster: Cluster, migrations: Migrations) -> set[str]:
+    return {problem.code for request in migrations for problem in request.check(cluster)}
+
+
+def _quietest_hour_ns(world: World, migrations: Migrations) -> int | None:
+    """Return the full hour within a day at which the guests have the least to do, and so change the least memory."""
+    vms = [world.cluster.vms[request.vm] for request in migrations]
+    # Bursts and noise would only make the choice random.
+    curves = Curves(Use.CPU, [replace(vm.load.cpu, noise=0.0, burst_share=0.0) for vm in vms])
+    this_hour_seconds = world.now_ns // NANOSECONDS // _HOUR_SECONDS * _HOUR_SECONDS
+    shares = curves.values(0, this_hour_seconds, _HOURS_AHEAD, _HOUR_SECONDS)
+    loads = (shares * np.array([vm.vcpus for vm in vms])).sum(axis=1).round(6)
+    hours_from_now = int(loads.argmin())
+    if loads[hours_from_now] >= _QUIETER_SHARE * loads[0]:
+        return None
+    return (this_hour_seconds + hours_from_now * _HOUR_SECONDS) * NANOSECONDS

@@ -1,0 +1,71 @@
+"""What speaks against a node as the target of a migration, however much room it has."""
+
+from __future__ import annotations
+
+from typing import NamedTuple
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.rules.domain_controllers import may_be_controller
+from hvgui.cluster.rules.quorum import storage_site
+from hvgui.cluster.values.ids import NodeId
+from hvgui.requests.failover_rules.order import hosts_anti_affined
+
+_NEARLY_FULL_SHARE = 0.05
+
+
+class Drawbacks(NamedTuple):
+    """The gravest comes first. A node without it is preferred to any node with it."""
+
+    may_fail: bool = False
+    has_partner: bool = False
+    """Whether it hosts a VM that should survive when this one fails."""
+    is_nearly_full: bool = False
+    is_in_other_site: bool = False
+    text: str = ""
+    """The partner or the site, in a few words."""
+
+    @property
+    def rank(self) -> tuple[bool, ...]:
+        """Return the key that sorts the best node first."""
+        return self.may_fail, self.has_partner, self.is_nearly_full, self.is_in_other_site
+
+
+def home_site(cluster: Cluster, vm: VirtualMachine) -> str:
+    """Return the site in which a VM should run: that of its storage, its preferred one, or the one that it is in."""
+    return storage_site(cluster, vm) or vm.preferred_site or cluster.nodes[vm.owner].site
+
+
+class DrawbackCheck:
+    """Examines the nodes for one VM."""
+
+    def __init__(self, cluster: Cluster, vm: VirtualMachine) -> None:
+        self._cluster = cluster
+        self._vm = vm
+        self._site = home_site(cluster, vm)
+        self._is_controller = may_be_controller(vm)
+
+    def of(self, node: NodeId, left_share: float, *, may_fail: bool) -> Drawbacks:
+        """`left_share`: what the node would have left of its scarcest resource."""
+        partner = self._partner_text(node)
+        site = self._cluster.nodes[node].site
+        is_in_other_site = bool(self._site and site) and site != self._site
+        text = partner
+        if is_in_other_site and not partner:
+            text = f"In site {site}, not {self._site}"
+        return Drawbacks(may_fail, bool(partner), left_share < _NEARLY_FULL_SHARE, is_in_other_site, text)
+
+    def _partner_text(self, node: NodeId) -> str:
+        if hosts_anti_affined(self._cluster, self._vm, node):
+            return "Hosts a VM of the same anti-affinity class"
+        if not self._is_controller:
+            return ""
+        for other_id in self._cluster.vms_on(node):
+            other = self._cluster.vms[other_id]
+            if other.id == self._vm.id or not other.state.holds_memory:
+                continue
+            if other.guest.is_domain_controller:
+                return f"Hosts the domain controller {other.name}"
+            if may_be_controller(other):
+                return f"Hosts {other.name}, probably a domain controller"
+        return ""
