@@ -103,14 +103,14 @@ class GuideScene(Scene):
         dialog = self._app.window.findChild(MigrateDialog)
         assert dialog is not None  # noqa: S101
         dialog.resize(960, 648)  # the size of a typical screen; the offscreen one is smaller
-        self._wait(lambda: dialog.page.forecast is not None and dialog.forecast.is_current)
+        self._wait(lambda: dialog.job.forecast.is_current)
         self._settle(1200)
         session.set_speed(4.0)
-        dialog.migrate_button.click()
-        self._wait(lambda: dialog.run is not None and dialog.run.last is not None and dialog.run.last.pass_number > 1)
+        dialog.buttons.main.click()
+        self._wait(lambda: dialog.job.shown_task is not None and dialog.job.shown_task.pass_number > 1)
         self._settle(800)
         self._take("migrating", dialog)
-        self._wait(lambda: dialog.runs is not None and dialog.runs.are_over)
+        self._wait(lambda: dialog.job.phase.is_over)
         self._settle(600)
         session.pause()
         self._take("result", dialog)

@@ -265,6 +265,7 @@ def _live(world: World, migration: LiveMigration) -> MigrationProgress:
         threshold_bytes=ceil(precopy.threshold_bytes(copy.course, rate)),
         passes=migration.passes,
         limit=speed_limit(world, migration),
+        pass_left_memory_bytes=round(precopy.pass_left_memory_bytes(copy, flow_left)),
     )
 
 

@@ -26,7 +26,6 @@ from hvgui.cluster.values.units import NANOSECONDS  # noqa: E402
 from hvgui.gui.graphs.graph_panel import REFRESH_MS, GraphPanel  # noqa: E402
 from hvgui.gui.graphs.history import MetricHistory, history_of  # noqa: E402
 from hvgui.gui.graphs.metric_panels import NodePanel, VmPanel  # noqa: E402
-from hvgui.gui.graphs.migration_drawing import LiveMigrationPanel  # noqa: E402
 from hvgui.gui.model.bridge import Bridge  # noqa: E402
 from hvgui.lab.messages.frames import Frame, Pace  # noqa: E402
 from scripted_session import Script, ScriptedSession, live_task, play, sample  # noqa: E402
@@ -62,7 +61,6 @@ def panels(seconds: float) -> None:
     play(bridge, session, (Frame(n * NANOSECONDS, Pace(), samples=(sample(n * NANOSECONDS),)) for n in range(past)))
     play(bridge, session, Script(live_task(), begin_ns=past * NANOSECONDS, frames_a_second=sized(30, 1)).frames())
     made = {
-        "migration": LiveMigrationPanel(bridge, VmId(0)),
         "node": NodePanel(bridge, NodeId(0)),
         "VM": VmPanel(bridge, VmId(0)),
     }

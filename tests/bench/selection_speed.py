@@ -249,9 +249,9 @@ def later_steps(hands: Hands) -> None:
     if not hasattr(dialog, "verdict"):  # Earlier versions have other dialogs.
         hands.close_dialogs()
         return
-    hands.wait_until(dialog.migrate_button.isEnabled)
+    hands.wait_until(dialog.buttons.main.isEnabled)
     hands.does("one migration begun", dialog.accept)
-    hands.wait_until(lambda: dialog.cancel_all() or dialog.runs.are_over)
+    hands.wait_until(lambda: dialog.buttons.stop.click() or dialog.job.phase.is_over)
     hands.does("New migration", dialog.accept, 10.0)
     hands.close_dialogs()
     window.registry.give(BY_ID["file.import-vm"])

@@ -11,7 +11,7 @@ from cut_text import cut_texts
 from hvgui.gui.graphs.live_chart import MAIN_PLOT_HEIGHT
 from hvgui.gui.shell.panes.tree_view import Tree
 from hvgui.gui.style.plain_text import without_mnemonic
-from hvgui.gui.widgets.live_dialog import SIZE
+from hvgui.gui.widgets.graph_dialog import SIZE
 from user_actions import select_object
 
 

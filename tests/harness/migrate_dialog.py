@@ -2,18 +2,43 @@
 
 from __future__ import annotations
 
-from PySide6.QtWidgets import QDialog, QWidget
+from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.opens import built
-from hvgui.gui.features.migration.migrate.dialog import migrate_dialog
+from hvgui.gui.features.migration.migrate.dialog import MigrateDialog, migrate_dialog
 from hvgui.gui.model.bridge import Bridge
+from hvgui.gui.shell.compare_window import compare_window
+
+
+class BareWindow:
+    """What the dialog needs of the main window."""
+
+    def __init__(self, parent: QWidget, bridge: Bridge) -> None:
+        self._parent = parent
+        self._bridge = bridge
+        self.messages: list[str] = []
+
+    def show_message(self, text: str) -> None:
+        self.messages.append(text)
+
+    def compare_migrations(self, vm, target, recorded) -> None:
+        compare_window(self._parent, self._bridge).compare("migration", vm, None, target, recorded)
 
 
 def open_migrate_dialog(
-    parent: QWidget | None, bridge: Bridge, vms: tuple[VmId, ...], kind: TaskKind, target: NodeId | None
-) -> QDialog:
-    dialog: QDialog = built(migrate_dialog(parent, bridge, vms, kind, target))
+    parent: QWidget, bridge: Bridge, vms: tuple[VmId, ...], kind: TaskKind, target: NodeId | None
+) -> MigrateDialog:
+    context = CommandContext(BareWindow(parent, bridge), parent)
+    context.bridge = bridge
+    dialog = built(migrate_dialog(vms, kind, target, context))
     dialog.show()
     return dialog
+
+
+def has_both_forecasts(dialog: MigrateDialog) -> bool:
+    """Return whether the ranges and the graphs of the draft have arrived."""
+    job = dialog.job
+    return job.forecast.is_current and job.ranges.of(job.draft.request_for(job.shown_vm)) is not None

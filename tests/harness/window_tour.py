@@ -37,6 +37,7 @@ from hvgui.gui.features.storage.disks.add_disk.dialog import AddDiskDialog
 from hvgui.gui.features.vms.import_export.export_dialog import ExportPage
 from hvgui.gui.features.vms.import_export.import_dialog import ImportDialog
 from hvgui.gui.features.vms.memory.dynamic_memory_dialog import DynamicMemoryDialog
+from hvgui.gui.jobs.dialog import JobDialog
 from hvgui.gui.model import objects
 from hvgui.gui.model.lab_questions import LabQuestions
 from hvgui.gui.model.objects import Kind, Ref, vm_ref
@@ -47,7 +48,6 @@ from hvgui.gui.shell.compare_window import CompareWindow
 from hvgui.gui.shell.menus.all_commands import BY_ID, COMMANDS
 from hvgui.gui.vm_settings.window import SettingsWindow
 from hvgui.gui.widgets.forms.paged_form import PagedForm
-from hvgui.gui.widgets.live_dialog import LiveDialog
 from hvgui.gui.widgets.wizard import Wizard
 from hvgui.gui.widgets.worker_thread import BackgroundWork
 from hvgui.lab.workers.pacing import DutyCycle
@@ -342,27 +342,26 @@ class Tour:
         self._until(lambda: not is_assembling())
         return visible_widget(self.app, kind), vm
 
-    def _go(self, dialog: LiveDialog) -> bool:
+    def _go(self, dialog: JobDialog) -> bool:
         """Wait for the forecast, press the main button, and wait for the result. Return False if it is refused."""
-        self._until(lambda: not dialog.page.is_waiting)
+        self._until(lambda: not dialog.job.draft.is_checking or bool(dialog.job.parts))
         dialog.redraw()
         self._until_answered(dialog)
-        self._until(lambda: not dialog.forecast.is_coming)
-        dialog.recheck()
+        self._until(lambda: not dialog.job.forecast.is_coming)
         dialog.redraw()
         if not dialog.buttons.main.isEnabled():
             assert (dialog.buttons.reason.text() + label_text(dialog, "verdict")).strip(), "refused without a reason"
             return False
         dialog.bridge.session.set_speed(_SPEED)
         dialog.buttons.main.click()
-        self._until(lambda: not dialog.is_working)
+        self._until(lambda: not dialog.job.phase.is_active)
         dialog.bridge.session.set_speed(1.0)
         dialog.redraw()
         self._settle(dialog)
         assert label_text(dialog, "verdict")
         return True
 
-    def _failed(self, dialog: LiveDialog) -> str:
+    def _failed(self, dialog: JobDialog) -> str:
         """Something may fail in the simulation, as long as the dialog doesn't call it a success."""
         assert dialog.verdict.property("tone") != "good", label_text(dialog, "verdict")
         return "failed"

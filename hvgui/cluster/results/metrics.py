@@ -123,6 +123,18 @@ class MigrationProgress(msgspec.Struct, frozen=True):
     """The finished passes."""
     limit: SpeedLimit | None = None
     """Why `link_bytes_per_second` isn't higher. Only known while a live migration copies its passes."""
+    pass_left_memory_bytes: int | None = None
+    """The guest's memory that this pass hasn't reached yet. None if that isn't known."""
+
+    @property
+    def pass_done_share(self) -> float:
+        """Return how far this pass has got, 0..1. It counts memory, because the data sent is compressed unevenly."""
+        if self.pass_left_memory_bytes is not None and self.pass_memory_bytes > 0:
+            return max(0.0, 1.0 - self.pass_left_memory_bytes / self.pass_memory_bytes)
+        whole_bytes = self.pass_sent_bytes + self.rest_bytes
+        if whole_bytes <= 0:
+            return 1.0
+        return self.pass_sent_bytes / whole_bytes
 
 
 class StreamProgress(msgspec.Struct, frozen=True):

@@ -285,6 +285,11 @@ def rest_bytes(state: Precopy, flow_left_bytes: float) -> float:
     return PAGE_BYTES * page_count(dirty_pages.union(left, written))
 
 
+def pass_left_memory_bytes(state: Precopy, flow_left_bytes: float) -> float:
+    """Return how much of the guest's memory the current pass hasn't reached yet."""
+    return PAGE_BYTES * page_count(dirty_pages.after_bytes(state.walk, _walked_bytes(state, flow_left_bytes)))
+
+
 def pass_memory_bytes(state: Precopy) -> float:
     """Return how much of the guest's memory the current pass has to copy."""
     return PAGE_BYTES * page_count(state.walk)

@@ -20,12 +20,12 @@ from hvgui.gui.graphs.recordings import (
     LINK,
     MOVING_OWNERSHIP,
     PASS,
+    PASS_DONE,
     PASS_MEMORY,
     PASS_SENT,
     PHASE,
     READING,
     REMAINING,
-    REST,
     SENT,
     THRESHOLD,
     TIME,
@@ -293,9 +293,9 @@ def _present_pass(finished: tuple[PassSpan, ...], rows: Series) -> tuple[PassSpa
         return ()
     first_seen = rows[(rows[:, PHASE] == _COPYING_CODE) & (rows[:, PASS] == last[PASS]), TIME][0]
     start = finished[-1].end_seconds if finished else float(first_seen)
-    sent, whole = float(last[PASS_SENT]), float(last[PASS_SENT] + last[REST])
+    sent = float(last[PASS_SENT])
     memory, threshold = float(last[PASS_MEMORY]), float(last[THRESHOLD])
-    done = sent / whole if whole else 0.0
+    done = float(last[PASS_DONE])
     return (PassSpan(int(last[PASS]), start, float(last[TIME]), sent, None, memory, threshold, done),)
 
 

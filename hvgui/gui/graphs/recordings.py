@@ -30,8 +30,8 @@ MOVING_OWNERSHIP, READING = "moving-ownership", "reading-state"
 MARKS = (MOVING_OWNERSHIP, READING)
 """Codes of events that mark the steps of a quick migration."""
 
-COLUMNS = 11
-TIME, PHASE, PASS, PASS_SENT, REST, SENT, DIRTY, LINK, REMAINING, PASS_MEMORY, THRESHOLD = range(COLUMNS)
+COLUMNS = 12
+TIME, PHASE, PASS, PASS_SENT, REST, SENT, DIRTY, LINK, REMAINING, PASS_MEMORY, THRESHOLD, PASS_DONE = range(COLUMNS)
 """Columns of a recording."""
 
 FEW_STREAMS = 100
@@ -76,6 +76,7 @@ class MigrationRecording:
                 progress.remaining_memory_bytes,
                 progress.pass_memory_bytes,
                 progress.threshold_bytes,
+                progress.pass_done_share,
             )
         )
 

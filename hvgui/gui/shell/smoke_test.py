@@ -147,7 +147,7 @@ class SmokeScenario(QObject):
         vm, target = bridge.cluster.vms[task.vm], bridge.cluster.nodes[task.target]
         if vm.owner != target.id or vm.state is not VmState.RUNNING:
             raise SmokeError(
-                f"The live migration of {part.vm_name} succeeded, but the virtual machine isn't running on {target.name}."
+                f"The live migration of {part.vm_name} succeeded, but the VM isn't running on {target.name}."
             )
         took = format_seconds(task.result.duration_seconds) if task.result is not None else "no time"
         return f"{part.vm_name} was migrated to {target.name} in {took} of simulated time."

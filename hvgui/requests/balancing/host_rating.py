@@ -114,16 +114,22 @@ class HostRatings:
     def each_target(self, vm: VirtualMachine, asked: PlacementQuestion) -> Iterator[Target]:
         """Yield the targets of `for_migration` one by one, unsorted."""
         check = DrawbackCheck(self._cluster, vm)
+        doubted = self._doubted_for(vm)
         for node in self._cluster.nodes:
             if node == vm.owner:
                 continue
             target = self._rated(vm, node, asked(node).check(self._cluster), leaves=vm.state.holds_memory)
             if target.is_suitable:
-                target = _with_drawbacks(target, check.of(node, target.left, may_fail=self._may_fail(vm, node)))
+                may_fail = node in doubted or any(problem.code in DOUBT_CODES for problem in target.problems)
+                target = _with_drawbacks(target, check.of(node, target.left, may_fail=may_fail))
             yield target
 
-    def _may_fail(self, vm: VirtualMachine, node: NodeId) -> bool:
-        return node in self._unread or node in self._doubtful or bool(self._outages.network(vm, node))
+    def _doubted_for(self, vm: VirtualMachine) -> set[NodeId]:
+        """Return the nodes whose room wasn't read, or that may refuse the VM on the real cluster."""
+        doubted = {*self._unread, *self._doubtful}
+        if has_doubtful_targets(self._cluster):
+            doubted.update(node for node in self._cluster.nodes if is_doubtful_for(self._cluster, vm, node))
+        return doubted
 
     def for_start(self, vm: VirtualMachine) -> tuple[Target, ...]:
         """Return all nodes on which a VM that isn't running could be started, its own included."""
@@ -149,11 +155,12 @@ class HostRatings:
     def ranked(self, vm: VirtualMachine) -> list[NodeId]:
         """Return the targets of a migration, best first, without running checks. This is fast enough for many VMs."""
         check = DrawbackCheck(self._cluster, vm)
+        doubted = self._doubted_for(vm)
 
         def rank(node: NodeId) -> tuple[bool, tuple[bool, ...], float, float, NodeId]:
             left_share = min(left.share for left in self._main(vm, node))
             is_cut_off = bool(self._outages.network(vm, node))
-            drawbacks = check.of(node, left_share, may_fail=node in self._unread or node in self._doubtful)
+            drawbacks = check.of(node, left_share, may_fail=node in doubted)
             return is_cut_off, drawbacks.rank, -stars_of(left_share, self.policy), _place(left_share, self.policy), node
 
         return sorted((node for node in self._cluster.nodes if node != vm.owner), key=rank)
@@ -163,16 +170,14 @@ class HostRatings:
 
         No checks are run.
         """
-        doubtful = set(self._doubtful)
-        if has_doubtful_targets(self._cluster):
-            doubtful.update(node for node in self._cluster.nodes if is_doubtful_for(self._cluster, machine, node))
+        doubted = self._doubted_for(machine)
 
         def rank(node: NodeId) -> tuple[float, float, NodeId]:
             left = min(one.share for one in self._main(machine, node))
             stars = stars_of(left, self.policy) - APART_STARS * hosts_anti_affined(self._cluster, machine, node)
             if self._outages.network(machine, node):
                 stars = -math.inf
-            elif node in self._unread or node in doubtful:
+            elif node in doubted:
                 stars = min(stars, MIN_STARS)
             return -stars, -left if self.policy is Policy.SPREAD else left, node
 

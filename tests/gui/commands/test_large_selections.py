@@ -29,7 +29,8 @@ from hvgui.exchange.building.samples import sample
 from hvgui.gui.commands import availability
 from hvgui.gui.commands.availability import FEW
 from hvgui.gui.commands.command import verdict
-from hvgui.gui.features.migration import draft_page, live_migration_form
+from hvgui.gui.features.migration.migrate import draft as migrate_draft
+from hvgui.gui.features.migration.migrate import form as migrate_form
 from hvgui.gui.features.migration.migrate.dialog import MigrateDialog
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.objects import Kind, Ref, vm_ref
@@ -83,7 +84,7 @@ class Turns(QObject):
 @pytest.fixture(autouse=True)
 def _with_short_rests(monkeypatch: pytest.MonkeyPatch) -> None:
     """Each slice still has its own turn of the event loop, but nobody needs time to click between two."""
-    for module in (availability, draft_page, live_migration_form):
+    for module in (availability, migrate_draft, migrate_form):
         monkeypatch.setattr(module, "_REST_MS", 1)
 
 
@@ -177,11 +178,11 @@ def test_migrate_dialog_on_all_vms_plans_in_slices(qtbot: QtBot, window: MainWin
     turns.beat()
     dialog = window.findChild(MigrateDialog)
     assert dialog is not None
-    assert not dialog.migrate_button.isEnabled(), "nothing is planned yet"
+    assert not dialog.buttons.main.isEnabled(), "nothing is planned yet"
     settle(qtbot, window)
     assert turns.most <= MAX_CHECKS
-    assert dialog.page.startable_count == len(dialog.page.startable()) > 900
-    assert dialog.migrate_button.isEnabled()
+    assert len(dialog.job.draft.requests) > 900
+    assert dialog.buttons.main.isEnabled()
     dialog.close()
 
 

@@ -18,7 +18,7 @@ from hvgui.cluster.values.ids import VmId
 from hvgui.gui.cards import canvas
 from hvgui.gui.cards.picture import CardGroup, ClusterPicture, NodeCard
 from hvgui.gui.commands.opens import Assembly, finish_assemblies, is_assembling
-from hvgui.gui.features.migration import live_migration_form
+from hvgui.gui.features.migration.migrate import form as migrate_form
 from hvgui.gui.features.migration.migrate.dialog import MigrateDialog
 from hvgui.gui.features.overview import tab as overview_tab
 from hvgui.gui.features.vms.import_export import import_plan
@@ -182,7 +182,7 @@ def test_large_cluster_rates_the_same_targets_in_steps(
         return _shown(paced)[-1]
 
     whole = opened().page.form
-    monkeypatch.setattr(live_migration_form, "_FEW_VMS", 0)
+    monkeypatch.setattr(migrate_form, "_FEW_VMS", 0)
     monkeypatch.setattr(HostRatings, "for_migration", None)
     form = opened().page.form
     whole.rest()

@@ -10,7 +10,6 @@ import sys
 from collections.abc import Iterator
 from pathlib import Path
 
-import msgspec
 import pytest
 from PySide6.QtCore import QEvent, QPoint, QPointF, Qt
 from PySide6.QtGui import QGuiApplication, QMouseEvent
@@ -18,20 +17,17 @@ from PySide6.QtWidgets import QApplication, QWidget
 from pytestqt.qtbot import QtBot
 
 from hvgui.cluster.records.changes import Changes
-from hvgui.cluster.records.tasks import TaskState
-from hvgui.cluster.values.ids import NodeId, TaskId, VmId
-from hvgui.cluster.values.units import GIB, NANOSECONDS
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.gui.graphs.chart import Chart
-from hvgui.gui.graphs.colors import ColorRole
 from hvgui.gui.graphs.graph_panel import GraphPanel
 from hvgui.gui.graphs.history import history_of
 from hvgui.gui.graphs.metric_panels import NodePanel, VmPanel
-from hvgui.gui.graphs.migration_drawing import LiveMigrationPanel
 from hvgui.gui.graphs.plot import _anchor
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.style.theme import DARK, LIGHT, Theme, palette
 from hvgui.lab.messages.frames import Frame, Pace
-from scripted_session import Script, ScriptedSession, forecast_of, live_task, play, sample
+from scripted_session import ScriptedSession, play, sample
 
 
 @pytest.fixture
@@ -69,87 +65,6 @@ def test_the_first_window_does_not_wait_for_the_plotter() -> None:
     code += "print('pyqtgraph' in sys.modules)"
     told = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, check=True)
     assert told.stdout.strip() == "False"
-
-
-def test_a_running_migration_is_read_pass_by_pass(qtbot: QtBot, bridge: Bridge, session: ScriptedSession) -> None:
-    panel = shown(qtbot, LiveMigrationPanel(bridge, VmId(0)))
-    assert isinstance(panel, LiveMigrationPanel)
-    frames = list(Script(live_task()).frames())
-    play(bridge, session, frames[: int(0.97 * len(frames))])
-    panel.refresh()
-    drawing = panel.memory.drawing
-    assert drawing is not None
-    assert [band.label for band in drawing.bands if band.role is ColorRole.STEP] == ["1", "2"]
-    assert "pass 2, 70.6 MB remaining" in panel.memory.accessibleDescription()
-    assert "memory changes at 9.4 MB/s, link speed 118 MB/s" in panel.status.whole_text()
-    assert panel.rates.legend_figures() == {"Dirty rate": "9.4 MB/s", "Link rate": "118 MB/s"}
-
-
-def test_finished_migration_marks_the_blackout_with_its_length(
-    qtbot: QtBot, bridge: Bridge, session: ScriptedSession
-) -> None:
-    panel = shown(qtbot, LiveMigrationPanel(bridge, VmId(0)))
-    assert isinstance(panel, LiveMigrationPanel)
-    play(bridge, session, Script(live_task()).frames())
-    panel.refresh()
-    drawing = panel.memory.drawing
-    assert drawing is not None
-    assert [band.label for band in drawing.bands if band.role is ColorRole.BLACKOUT] == ["blackout 120 ms"]
-    assert "succeeded at" in panel.status.whole_text()
-    panel.choice.setCurrentIndex(1)
-    close_up = panel.memory.drawing
-    assert close_up is not None
-    assert close_up.end_seconds - close_up.start_seconds < 1.0
-
-
-def test_at_fast_playback_a_migration_between_two_frames_is_drawn_from_its_result(
-    qtbot: QtBot, bridge: Bridge, session: ScriptedSession
-) -> None:
-    panel = shown(qtbot, LiveMigrationPanel(bridge, VmId(0)))
-    assert isinstance(panel, LiveMigrationPanel)
-    ended = Script(live_task()).ended_task()
-    play(bridge, session, [Frame(60 * NANOSECONDS, Pace(playing=True), ended_tasks=(ended,))])
-    panel.refresh()
-    drawing = panel.memory.drawing
-    assert drawing is not None
-    assert drawing.lines[2][1].max() == 4 * GIB
-    assert len([band for band in drawing.bands if band.role is ColorRole.STEP]) == 3
-
-
-def test_graph_stays_while_the_result_waits_for_the_stream(
-    qtbot: QtBot, bridge: Bridge, session: ScriptedSession
-) -> None:
-    panel = shown(qtbot, LiveMigrationPanel(bridge, VmId(0)))
-    assert isinstance(panel, LiveMigrationPanel)
-    frames = list(Script(live_task()).frames())
-    play(bridge, session, frames[:-1])
-    panel.refresh()
-    gone = Frame(frames[-1].time_ns, Pace(), changes=frames[-1].changes)
-    play(bridge, session, [gone])
-    panel.refresh()
-    task = panel.shown_task()
-    assert task is not None
-    assert task.id == TaskId(0)
-    play(bridge, session, frames[-1:])
-    ended = panel.shown_task()
-    assert ended is not None
-    assert ended.state is TaskState.SUCCEEDED
-
-
-def test_forecast_is_drawn_behind_from_the_migration_start(
-    qtbot: QtBot, bridge: Bridge, session: ScriptedSession
-) -> None:
-    panel = shown(qtbot, LiveMigrationPanel(bridge, VmId(0)))
-    assert isinstance(panel, LiveMigrationPanel)
-    history_of(bridge).migrations.remember_forecast(TaskId(0), forecast_of(live_task()))
-    script = Script(msgspec.structs.replace(live_task(), started_ns=100 * NANOSECONDS), begin_ns=100 * NANOSECONDS)
-    play(bridge, session, list(script.frames())[:100])
-    panel.refresh()
-    drawing = panel.memory.drawing
-    assert drawing is not None
-    assert drawing.lines[0][0][:2] == pytest.approx([100.0, 103.0]), "three seconds of set-up come first"
-    assert "Forecast" in panel.memory.legend_figures()
-    assert drawing.end_seconds > 140.0, "the axis has room for the predicted course"
 
 
 def test_nothing_is_drawn_while_hidden(qtbot: QtBot, bridge: Bridge, session: ScriptedSession) -> None:

@@ -81,12 +81,12 @@ def test_rules_and_start_order_are_seen_changed_and_ignored(qtbot: QtBot, app: A
     target = cluster_of(app).vms[second].owner
     app.window.context.window.ask_migration((first,), TaskKind.LIVE_MIGRATION, target)
     dialog = visible_widget(app, MigrateDialog)
-    qtbot.waitUntil(lambda: bool(dialog.page.planned))
-    assert not dialog.migrate_button.isEnabled()
-    assert "ignore affinity rules for this move" in str(dialog.page.planned[0].problems[0])
+    qtbot.waitUntil(lambda: bool(dialog.job.draft.plans))
+    assert not dialog.buttons.main.isEnabled()
+    assert "ignore affinity rules for this move" in str(dialog.job.draft.plans[dialog.job.shown_vm].problems[0])
     dialog.page.form["ignore rules"].value = True
-    qtbot.waitUntil(dialog.migrate_button.isEnabled)
-    request = dialog.page.planned[0].request
+    qtbot.waitUntil(dialog.buttons.main.isEnabled)
+    request = dialog.job.draft.plans[dialog.job.shown_vm].request
     assert isinstance(request, LiveMigrate)
     assert (request.to, request.ignore_affinity_rules) == (target, True)
     dialog.close()

@@ -22,6 +22,7 @@ from hvgui.exchange.runbook.plan import code_of
 from hvgui.gui.commands.command import ONLY_IN_A_LAB
 from hvgui.gui.details.current_status import status_of
 from hvgui.gui.features.vms.checkpoints.tab import SnapshotsTab
+from hvgui.gui.jobs.dialog import JobDialog
 from hvgui.gui.model.objects import node_ref, vm_ref
 from hvgui.gui.shell.following.allowing import AllowChangesPage
 from hvgui.gui.shell.following.confirm_step import ConfirmStep
@@ -29,7 +30,6 @@ from hvgui.gui.shell.following.controls import FollowingControls
 from hvgui.gui.shell.following.steps_window import StepsWindow
 from hvgui.gui.shell.menus.all_commands import COMMANDS
 from hvgui.gui.widgets.following_band import FollowingBand
-from hvgui.gui.widgets.live_dialog import LiveDialog
 from hvgui.lab.carrying_out.gate import NOT_ALLOWED
 from hvgui.lab.following.practice import SimulatedCluster, practice_record
 from hvgui.requests.migration.live_migration import LiveMigrate
@@ -87,13 +87,13 @@ class Administrator:
 
     def open_dialog(self, ref, command):
         self.right_click(ref, command)
-        dialog = visible_widget(self.app, LiveDialog)
-        self.qtbot.waitUntil(lambda: not dialog.page.is_waiting)
+        dialog = visible_widget(self.app, JobDialog)
+        self.qtbot.waitUntil(lambda: not dialog.job.draft.is_checking or bool(dialog.job.parts))
         return dialog
 
     def press_real(self, dialog):
-        self.qtbot.waitUntil(dialog.real_step.button.isEnabled)
-        dialog.real_step.button.click()
+        self.qtbot.waitUntil(dialog.buttons.real_step.isEnabled)
+        dialog.buttons.real_step.click()
 
     def confirmation(self):
         dialog = visible_widget(self.app, ConfirmStep)
@@ -140,7 +140,7 @@ def test_changes_are_allowed_by_name_and_a_migration_is_confirmed_measured_and_l
     real_steps = {command.id for command in COMMANDS if command.is_real_step}
     assert real_steps.isdisjoint(admin.menu(vm))
     dialog = admin.open_dialog(vm, "vm.live-migrate-ask")
-    assert not dialog.real_step.button.isVisible()
+    assert not dialog.buttons.real_step.isVisible()
 
     followed.controls.allow_button.click()
     page = visible_widget(admin.app, AllowChangesPage)
@@ -152,14 +152,14 @@ def test_changes_are_allowed_by_name_and_a_migration_is_confirmed_measured_and_l
     qtbot.keyClick(page.name, Qt.Key.Key_Return)
     for band in (followed.controls.band, dialog.findChild(FollowingBand)):
         assert f"{name}, changes allowed." in band.text
-    assert dialog.real_step.button.text() == f"&Migrate on {name}..."
+    assert dialog.buttons.real_step.text() == f"&Migrate on {name}..."
 
     admin.press_real(dialog)
     height = visible_widget(admin.app, ConfirmStep).height()
     confirmation = admin.confirmation()
     target = confirmation.proposal.goal.target
     assert confirmation.heading.text() == f"Live migrate SQL01 to {target} on the real cluster?"
-    assert confirmation.answer.text.startswith("SQL01 will pause for ")
+    assert confirmation.answer.text.startswith("SQL01 will have a blackout of ")
     assert confirmation.checked.line.text.startswith("Checked 0 s ago: SQL01 is running on ")
     assert confirmation.afterward.line.rating is confirmation.proposal.afterward.rating is Rating.GOOD
     assert "peak" not in confirmation.afterward.line.text and confirmation.peak.isVisible()
@@ -180,9 +180,9 @@ def test_changes_are_allowed_by_name_and_a_migration_is_confirmed_measured_and_l
     admin.press_real(dialog)
     admin.send()
     assert dialog.verdict.words.text().startswith("Sent: Live migrate SQL01")
-    assert not dialog.real_step.button.isEnabled()
+    assert not dialog.buttons.real_step.isEnabled()
     followed.read(5)
-    qtbot.waitUntil(lambda: dialog.measured is not None)
+    qtbot.waitUntil(lambda: dialog.job.has_measurements)
 
     followed.window.close()
     question = followed.window.findChild(QMessageBox, "leaving steps")
@@ -251,9 +251,9 @@ def test_each_other_kind_of_step_is_done_only_when_a_reading_shows_it(admin):
     admin.finish(RealStepKind.ADD_DISK)
     assert len(followed.cluster.vms[other.vm].disks) == count + 1
     assert dialog.verdict.words.text().startswith("Done: Add a disk to WEB02.") and not dialog.page.isEnabled()
-    dialog.real_step.button.click()
+    dialog.buttons.main.click()
     assert not dialog.verdict.words.text().startswith("Done") and dialog.page.isEnabled()
-    admin.qtbot.waitUntil(dialog.real_step.button.isEnabled)  # with the next free name
+    admin.qtbot.waitUntil(dialog.buttons.real_step.isEnabled)  # with the next free name
     dialog.close()
 
     for ref, command, kind, is_as_wanted in (
@@ -275,7 +275,7 @@ def test_example_is_only_imported_on_the_practice_cluster(qtbot, follow, record,
         admin.allow()
         dialog = admin.open_dialog(node_ref(admin.followed.node("HV01")), "file.import-vm")
         qtbot.waitUntil(dialog.buttons.main.isEnabled)
-        assert dialog.real_step.button.isEnabled() is is_practice, dialog.buttons.reason.text()
+        assert dialog.buttons.real_step.isEnabled() is is_practice, dialog.buttons.reason.text()
     count = len(admin.followed.cluster.vms)
     name = dialog.form.name.value
     admin.press_real(dialog)
@@ -284,8 +284,8 @@ def test_example_is_only_imported_on_the_practice_cluster(qtbot, follow, record,
     assert "asked for it" not in dialog.answer.text
     assert (len(admin.followed.cluster.vms), dialog.form.name.value) == (count + 1, name)
     qtbot.waitUntil(lambda: "SID" in dialog.answer.text)
-    dialog.real_step.button.click()
-    qtbot.waitUntil(dialog.real_step.button.isEnabled)
+    dialog.buttons.main.click()
+    qtbot.waitUntil(dialog.buttons.real_step.isEnabled)
     assert dialog.form.name.value != name and dialog.form.isEnabled()
 
 
@@ -296,8 +296,8 @@ def test_migration_of_somebody_else_is_canceled(admin, qtbot):
     dialog = admin.open_dialog(vm, "vm.live-migrate-ask")
     followed.simulated.apply(LiveMigrate(followed.vm("SQL01", simulated=True), followed.node("HV03", simulated=True)))
     followed.read(8)
-    qtbot.waitUntil(lambda: dialog.measured is not None)
-    assert not dialog.cancel_button.isVisible()
+    qtbot.waitUntil(lambda: dialog.job.has_measurements)
+    assert not dialog.buttons.stop.isVisible()
     admin.allow()
     followed.bridge.want_step(LiveMigrate(followed.vm("WEB03"), followed.node("HV02"), queue=True))
     beside = admin.confirmation()
@@ -306,8 +306,8 @@ def test_migration_of_somebody_else_is_canceled(admin, qtbot):
     assert first.line.rating is beside.answer.brief.rating is Rating.WARNING
     beside.close()
 
-    qtbot.waitUntil(dialog.cancel_button.isVisible)
-    dialog.cancel_button.click()
+    qtbot.waitUntil(dialog.buttons.stop.isVisible)
+    dialog.buttons.stop.click()
     assert visible_widget(admin.app, ConfirmStep).buttons.cancel.text() == "Let it continue"
     admin.finish(RealStepKind.CANCEL_MIGRATION)
     qtbot.waitUntil(lambda: f"SQL01 stayed on {followed.cluster.nodes[owner].name}." in dialog.answer.text)
@@ -383,9 +383,9 @@ def test_nothing_is_sent_after_a_change_for_several_objects_or_with_a_silent_nod
     followed.window.registry.refresh()
     assert "one step at a time" in shut_down.toolTip()
     trigger(followed.window.registry.actions["vm.live-migrate-ask"])
-    dialog = visible_widget(admin.app, LiveDialog)
+    dialog = visible_widget(admin.app, JobDialog)
     qtbot.waitUntil(dialog.buttons.main.isEnabled)
-    assert not dialog.real_step.button.isEnabled() and "This takes 2 steps." in dialog.real_step.button.toolTip()
+    assert not dialog.buttons.real_step.isEnabled() and "This takes 2 steps." in dialog.buttons.real_step.toolTip()
     dialog.close()
 
     followed.simulated.silence(followed.cluster.nodes[followed.cluster.vms[vm.vm].owner].name)

@@ -25,6 +25,7 @@ from hvgui.gui.features.overview.small_graphs import Total
 from hvgui.gui.features.vms.memory.dynamic_memory_dialog import DynamicMemoryDialog
 from hvgui.gui.features.vms.memory.node_memory import stack_of
 from hvgui.gui.graphs.history import history_of
+from hvgui.gui.jobs.dialog import JobDialog
 from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
 from hvgui.gui.model.tree_text import state_text
 from hvgui.gui.shell.following import connect_dialog, connecting, rehearsing
@@ -34,7 +35,6 @@ from hvgui.gui.shell.menus.all_commands import COMMANDS
 from hvgui.gui.shell.opening import recent_clusters
 from hvgui.gui.widgets.dialogs import BottomRow
 from hvgui.gui.widgets.following_band import FollowingBand
-from hvgui.gui.widgets.live_dialog import LiveDialog
 from hvgui.lab.carrying_out.senders import PracticeSender
 from hvgui.lab.following.practice import practice_record
 from hvgui.lab.following.practice_cluster import SimulatedCluster
@@ -197,7 +197,7 @@ def _press_every_button(qtbot: QtBot, dialog: QDialog) -> list[str]:
     """Return the labels of the buttons that were pressed. What one opens is closed at once."""
     if isinstance(dialog, DynamicMemoryDialog):
         dialog.form.maximum.value *= 2
-    if isinstance(dialog, LiveDialog):
+    if isinstance(dialog, JobDialog):
         qtbot.waitUntil(dialog.buttons.main.isEnabled)
         qtbot.keyClick(dialog, Qt.Key.Key_Return)
     before, pressed = _open_dialogs(), []

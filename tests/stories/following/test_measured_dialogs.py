@@ -18,10 +18,11 @@ from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.values.units import GIB
 from hvgui.gui.details.current_status import status_of
-from hvgui.gui.features.migration.followed_dialog import FollowedMigrateDialog
 from hvgui.gui.features.migration.measured_drain import DrainDialog
+from hvgui.gui.features.migration.migrate.dialog import MigrateDialog
+from hvgui.gui.jobs.dialog import JobDialog
 from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
-from hvgui.gui.widgets.live_dialog import SIZE, LiveDialog
+from hvgui.gui.widgets.graph_dialog import SIZE
 from hvgui.lab.following.practice import practice_record
 from hvgui.lab.running.session import Session
 from hvgui.requests.checks.disk_plan import NewDisk
@@ -41,15 +42,15 @@ def record() -> ClusterRecord:
     return practice_record()
 
 
-def _open(followed: FollowedWindow, vm: str, command: str) -> LiveDialog:
+def _open(followed: FollowedWindow, vm: str, command: str) -> JobDialog:
     select_object(followed.app, vm_ref(followed.vm(vm)))
     run_command(followed.app, command)
-    dialog = visible_widget(followed.app, LiveDialog)
+    dialog = visible_widget(followed.app, JobDialog)
     dialog.resize(SIZE)
     return dialog
 
 
-def _text(dialog: LiveDialog) -> str:
+def _text(dialog: JobDialog) -> str:
     """Return what a dialog draws, which must fit, and must have nothing that only a simulation knows."""
     dialog.redraw()
     assert cut_texts(dialog) == []
@@ -75,7 +76,7 @@ def test_migration_by_somebody_else_replaces_the_form_and_keeps_its_forecast(
     _migrate(followed, "SQL01", "HV03")
     followed.read(20, every=2)
     assert re.search(r"About \d+ s left\. It runs \d+ % slower than the forecast\.", _text(dialog))
-    assert dialog.command.isHidden()
+    assert dialog.buttons.powershell.isHidden()
     forecast = dialog.graphs.network.curve("Forecast").forecast
     assert [(bar.to_send_bytes, bar.forecast_bytes > 0) for bar in dialog.graphs.passes.bars[:2]] == [
         (28 * GIB, True),
@@ -83,11 +84,11 @@ def test_migration_by_somebody_else_replaces_the_form_and_keeps_its_forecast(
     ]
 
     followed.read(60, every=2)
-    assert re.search(r"SQL01 moved in \d+ s and was paused for .* slower than the forecast\.", _text(dialog))
+    assert re.search(r"SQL01 moved in \d+ s, with a blackout of .* slower than the forecast\.", _text(dialog))
     assert np.array_equal(dialog.graphs.network.curve("Forecast").forecast, forecast)
     (job,) = followed.session.measured_work.jobs
     assert sum(step.seconds or 0 for step in dialog.page.steps.steps) == pytest.approx(job.outcome.seconds)
-    assert re.fullmatch(r"Took \d+ s, paused for .*\. Forecast: \d+ s and .*\.", job.task.message)
+    assert re.fullmatch(r"Took \d+ s, blackout .*\. Forecast: \d+ s and .*\.", job.task.message)
 
     followed.controls.time.strip.go_to(job.task.asked_ns + 21 * 10**9)
     qtbot.waitUntil(lambda: followed.bridge.is_in_past)
@@ -95,7 +96,7 @@ def test_migration_by_somebody_else_replaces_the_form_and_keeps_its_forecast(
     assert np.array_equal(dialog.graphs.network.curve("Forecast").forecast, forecast)
     followed.controls.time.now.click()
     qtbot.waitUntil(lambda: not followed.bridge.is_in_past)
-    press(qtbot, dialog, "new migration")
+    press(qtbot, dialog)
     assert "SQL01 runs on HV03" in _text(dialog)
 
 
@@ -126,7 +127,7 @@ def test_migration_without_counters_has_only_percentage_and_network_and_outlives
         assert followed.simulated.apply(request).accepted
         followed.read(10)
     _open_task(followed, followed.session.measured_work.jobs[0].task.id)
-    assert "SQL01 has moved from HV01 to HV03" in _text(visible_widget(followed.app, FollowedMigrateDialog))
+    assert "SQL01 has moved from HV01 to HV03" in _text(visible_widget(followed.app, MigrateDialog))
 
 
 def test_drain_has_its_forecast_beside_the_vms_that_have_moved(
@@ -154,7 +155,7 @@ def test_drain_has_its_forecast_beside_the_vms_that_have_moved(
 
     row = dialog.page.moves.topLevelItem(1)
     dialog.page.moves.itemActivated.emit(row, 0)
-    moved = _text(visible_widget(followed.app, FollowedMigrateDialog))
+    moved = _text(visible_widget(followed.app, MigrateDialog))
     assert f"{row.text(0)} moved in {row.text(3)}" in moved
 
 
@@ -178,7 +179,7 @@ def test_each_dialog_copies_its_command_and_rehearses_it_without_touching_the_cl
         dialog = _open(followed, "RDS01", command)
         if command == "vm.memory":
             dialog.form._by_setting["minimum_bytes"].value = 8 * GIB
-        qtbot.waitUntil(lambda dialog=dialog: dialog.forecast.is_current and dialog.buttons.main.isEnabled())
+        qtbot.waitUntil(lambda dialog=dialog: dialog.job.forecast.is_current and dialog.buttons.main.isEnabled())
         assert "Nothing is sent to PRACTICE." in _text(dialog)
         press(qtbot, dialog, "copy command")
         assert cmdlet in QGuiApplication.clipboard().text()

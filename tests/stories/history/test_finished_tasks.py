@@ -13,8 +13,9 @@ from PySide6.QtWidgets import QApplication, QTreeWidget
 from pytestqt.qtbot import QtBot
 
 from hvgui.cluster.values.ids import NodeId, VmId
-from hvgui.cluster.values.units import in_seconds
-from hvgui.gui.graphs.migration_drawing import LiveMigrationPanel
+from hvgui.gui.features.migration.migrate.dialog import MigrateDialog
+from hvgui.gui.features.migration.migrate.job import MigrateJob
+from hvgui.gui.graphs.migration_drawing import series_of
 from hvgui.gui.graphs.migration_series import MigrationSeries
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.objects import vm_ref
@@ -26,8 +27,8 @@ from hvgui.lab.messages.frames import AS_FAST_AS_POSSIBLE
 from hvgui.requests.core.request import Request
 from hvgui.requests.migration.live_migration import CancelMigration, LiveMigrate
 from hvgui.requests.migration.quick_migration import QuickMigrate
-from hvgui.requests.vms.lifecycle import PauseVm
-from user_actions import press, reveal
+from hvgui.requests.vms.lifecycle import PauseVm, ShutDownVm
+from user_actions import press, reveal, visible_widget
 
 pytestmark = pytest.mark.usefixtures("first_sample")
 
@@ -74,11 +75,8 @@ class Story:
 
     def series(self, vm: VmId) -> MigrationSeries | None:
         """The graph of the last migration of a VM."""
-        panel = LiveMigrationPanel(self.bridge, vm, self.app.window)
-        task = panel.shown_task()
-        course = None if task is None else panel.series_of(task)
-        panel.deleteLater()
-        return course
+        task = self.bridge.task_log.latest(vm, MigrateJob.task_kinds)
+        return None if task is None else series_of(self.bridge, task)
 
 
 @pytest.fixture
@@ -154,43 +152,25 @@ def test_finished_migrations_keep_their_rows_and_graphs(context: Story, tmp_path
     all_is_there()
 
 
-def test_enter_opens_the_task_details(context: Story) -> None:
-    context.ask_and_wait(LiveMigrate(WEB, NodeId(0)))
+def test_details_of_a_task_without_a_job_follow_it_to_its_end(context: Story) -> None:
+    context.ask(ShutDownVm(WEB))
+    context.until(lambda: bool(context.rows()))
     panes = context.app.window.panes
     assert panes is not None
     reveal(panes, vm_ref(FS))
     panes.tasks.setCurrentIndex(panes.task_model.index(0, 0))
     context.qtbot.keyClick(panes.tasks, Qt.Key.Key_Return)
     (dialog,) = (one for one in context.app.window.findChildren(PageDialog) if one.isVisible())
-    told = {label.accessibleName(): label.text() for label in dialog.findChildren(WrappedLabel)}
-    assert told["Task"] == "Live migration to NODE1"
-    assert "paused" in told["Result"]
-    lists = {tree.objectName(): tree for tree in dialog.findChildren(QTreeWidget)}
-    assert lists["passes"].topLevelItemCount() >= 1
-    last = lists["task events"].topLevelItem(lists["task events"].topLevelItemCount() - 1)
-    assert last is not None
-    assert "succeeded" in last.text(1)
+    told = {label.accessibleName(): label for label in dialog.findChildren(WrappedLabel)}
+    log = dialog.findChild(QTreeWidget, "task events")
+    events_at_first = log.topLevelItemCount()
+    assert not told["Finished"].isVisible()
+    context.until(lambda: told["State"].text() == "Succeeded")
+    assert told["Finished"].isVisible()
+    assert log.topLevelItemCount() > events_at_first
     press(context.qtbot, dialog, "show object")
     assert panes.details.ref == vm_ref(WEB)
     assert not dialog.isVisible()
-
-
-def test_undone_migration_disappears_from_its_open_graph(context: Story) -> None:
-    panel = LiveMigrationPanel(context.bridge, WEB, context.app.window)
-    context.ask(LiveMigrate(WEB, NodeId(0)))
-    context.until(lambda: panel.shown_task() is not None)
-    panel.refresh()
-    undone = context.bridge.session.undo()
-    context.until(undone.done)
-
-    def is_gone() -> bool:
-        panel.refresh()
-        return panel.shown_task() is None and context.rows() == []
-
-    # The window is notified a moment after the session.
-    context.until(is_gone)
-    assert in_seconds(context.bridge.time_ns) < 60.0
-    panel.deleteLater()
 
 
 def test_released_lab_lists_tasks_from_its_events(context: Story, tmp_path: Path) -> None:
@@ -202,7 +182,5 @@ def test_released_lab_lists_tasks_from_its_events(context: Story, tmp_path: Path
     newest = context.rows()[0]
     assert newest[:2] == ("FS01", "Live migration")
     assert newest[2] == "Live migration of FS01 to NODE2 succeeded in 21 s: 2 passes, blackout 192 ms"
-    panel = LiveMigrationPanel(context.bridge, FS, context.app.window)
-    panel.refresh()
-    assert "Live migration" in panel.status.text()
-    panel.deleteLater()
+    context.app.window.services.open_latest_job(FS)
+    assert visible_widget(context.app, MigrateDialog).answer.text == f"{newest[2]}."

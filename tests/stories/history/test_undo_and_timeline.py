@@ -357,24 +357,22 @@ def test_branch_from_the_past_is_listed_compared_left_and_deleted(story: Story) 
     branches.close()
 
 
-def test_an_open_migration_dialog_says_that_it_was_undone(story: Story) -> None:
+def test_an_open_migration_dialog_returns_to_its_form_after_an_undo(story: Story) -> None:
     vm = story.running()[0]
     story.window.services.ask_migration((vm,), TaskKind.LIVE_MIGRATION, story.other_node(vm))
     dialog = visible_widget(story.app, MigrateDialog)
-    story.until(lambda: bool(dialog.page.startable()))
-    dialog.migrate_button.click()
+    story.until(lambda: bool(dialog.job.draft.requests))
+    dialog.buttons.main.click()
     story.bridge.session.play()
-    story.until(lambda: dialog.runs is not None and dialog.runs.runs[0].last is not None)
+    story.until(lambda: dialog.job.shown_task is not None)
     story.stand()
     story.until(story.action("edit.undo").isEnabled)
-    runs = dialog.runs
-    assert runs is not None
     story.give("edit.undo")
-    story.until(lambda: bool(runs.runs[0].refused))
-    assert runs.runs[0].refused.startswith("Undone: the lab returned to")
+    story.until(dialog.page.form.isVisible)
+    assert dialog.page.form.choices.target == story.other_node(vm)
     assert story.vm(vm).task is None
     assert not story.bridge.cluster.tasks
-    assert not dialog.cancel_button.isVisible()
+    assert not dialog.buttons.stop.isVisible()
     dialog.close()
 
 
@@ -383,12 +381,11 @@ def test_migrate_dialog_is_disabled_while_the_past_is_shown(story: Story) -> Non
     story.play_to(5)
     story.window.services.ask_migration((vm,), TaskKind.LIVE_MIGRATION, story.other_node(vm))
     dialog = visible_widget(story.app, MigrateDialog)
-    story.until(lambda: bool(dialog.page.startable()))
+    story.until(lambda: bool(dialog.job.draft.requests))
     story.look_at(NANOSECONDS)
-    assert not dialog.page.startable()
-    assert not dialog.migrate_button.isEnabled()
+    assert not dialog.buttons.main.isEnabled()
     story.past.return_to_present()
-    story.until(lambda: bool(dialog.page.startable()) and dialog.migrate_button.isEnabled())
+    story.until(dialog.buttons.main.isEnabled)
     dialog.close()
 
 

@@ -29,16 +29,18 @@ from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import GIB, MIB, nanoseconds
 from hvgui.exchange.building.samples import sample
 from hvgui.gui.features.migration.comparison import MigrationComparison
+from hvgui.gui.features.migration.migrate.answer import figures_of
 from hvgui.gui.features.migration.migrate.dialog import MigrateDialog
 from hvgui.gui.features.migration.migrate.figures import ForecastComparison
 from hvgui.gui.graphs.colors import ColorRole
 from hvgui.gui.graphs.history import history_of
+from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.objects import vm_ref
 from hvgui.gui.shell.application import Application
 from hvgui.gui.shell.compare_window import compare_window
 from hvgui.gui.shell.panes.tree_view import Tree
-from hvgui.gui.widgets.live_dialog import SIZE
+from hvgui.gui.widgets.graph_dialog import SIZE
 from hvgui.gui.widgets.step_list import StepState
 from hvgui.lab.importing.samples import load_sample
 from hvgui.lab.messages.frames import AS_FAST_AS_POSSIBLE
@@ -48,7 +50,7 @@ from hvgui.requests.network.cluster_networks import CutLink, SetLinkSpeed
 from hvgui.requests.nodes.failures import CrashNode
 from live_dialogs import assert_in_view, assert_moves, last_value, pause, right_click
 from small_cluster import small_record, small_vm
-from tests.harness.migrate_dialog import open_migrate_dialog
+from tests.harness.migrate_dialog import has_both_forecasts, open_migrate_dialog
 from user_actions import cluster_of, press, select_object, visible_widget
 
 FAST = 60.0
@@ -78,7 +80,7 @@ class Office:
 
     def forecast(self, dialog: MigrateDialog) -> None:
         """Wait for the forecast of the values in the form."""
-        self.until(lambda: dialog.page.forecast is not None and dialog.forecast.is_current)
+        self.until(lambda: has_both_forecasts(dialog))
         dialog.redraw()
 
     def play(self, speed: float = FAST) -> None:
@@ -87,9 +89,9 @@ class Office:
 
     def go(self, dialog: MigrateDialog, speed: float = FAST) -> None:
         """Press Migrate and wait for all results."""
-        dialog.migrate_button.click()
+        dialog.buttons.main.click()
         self.play(speed)
-        self.until(lambda: dialog.runs is not None and dialog.runs.are_over)
+        self.until(lambda: dialog.job.phase.is_over)
         dialog.redraw()
 
     def leave(self) -> None:
@@ -120,7 +122,7 @@ def _verdict(dialog: MigrateDialog) -> str:
 
 
 def _figure(dialog: MigrateDialog, name: str) -> ForecastComparison:
-    return next(figure for figure in dialog.figures if figure.name == name)
+    return next(figure for figure in figures_of(dialog.job) if figure.name == name)
 
 
 def _is_in_view(widget: QWidget) -> bool:
@@ -153,8 +155,8 @@ def test_migration_from_right_click_to_result(
             assert_in_view(qtbot, dialog, chart, 100)
         assert graphs.passes.plot_area.height() >= 150
         assert _is_in_view(graphs.passes)
-        assert _is_in_view(dialog.page.form.targets if dialog.runs is None else dialog.page.steps)
-        if vm.clients.video or dialog.runs is not None:
+        assert _is_in_view(dialog.page.form.targets if dialog.job.phase is JobPhase.DRAFTING else dialog.page.steps)
+        if vm.clients.video or dialog.job.parts:
             picture = dialog.page.clients.picture
             assert _is_in_view(picture)
             assert (picture.state.video is None) == (vm.clients.video is None)
@@ -164,12 +166,12 @@ def test_migration_from_right_click_to_result(
     session.play()
     assert_moves(qtbot, graphs.memory)
     pause(qtbot, dialog)
-    qtbot.waitUntil(lambda: dialog.page.forecast is not None and dialog.forecast.is_current)
-    assert " will pause for " in _verdict(dialog)
+    qtbot.waitUntil(lambda: has_both_forecasts(dialog))
+    assert " will have a blackout of " in _verdict(dialog)
     assert_all_in_view()
     assert last_value(graphs.memory, "Remaining") == vm.assigned_bytes == graphs.passes.bars[0].to_send_bytes
     assert not any(bar.sent for bar in graphs.passes.bars)
-    why = " ".join(dialog.answer.brief.details[0].lines)
+    why = " ".join(dialog.answer.brief.details[1].lines)
     assert ("Compression and zero pages" in dialog.page.form.speed.text()) == (lab == "todays-business")
     assert "zero pages" in why
     assert dialog.page.form.speed.text().endswith("The link is the limit.") == (lab == "article-lab")
@@ -180,17 +182,16 @@ def test_migration_from_right_click_to_result(
     qtbot.waitUntil(lambda: any(bar.sent for bar in graphs.passes.bars))
     assert_moves(qtbot, graphs.memory)
     pause(qtbot, dialog)
-    qtbot.waitUntil(lambda: dialog.forecast.is_current)
+    qtbot.waitUntil(lambda: dialog.job.forecast.is_current)
     during, end_seconds = _verdict(dialog), float(graphs.memory.curve("Remaining").forecast[0][-1])
-    assert during.startswith(f"About {round(end_seconds - dialog.now_seconds)} s left: ")
+    assert during.startswith(f"About {round(end_seconds - dialog.job.now_seconds)} s left: ")
     assert_all_in_view()
     session.set_speed(FAST)
     session.play()
-    qtbot.waitUntil(lambda: dialog.runs is not None and dialog.runs.are_over)
+    qtbot.waitUntil(lambda: dialog.job.phase.is_over)
     pause(qtbot, dialog)
     # The result is the engine's.
-    assert dialog.run is not None
-    task = dialog.run.last
+    task = dialog.job.shown_task
     assert task is not None
     assert task.result is not None
     assert task.ended_ns == pytest.approx(nanoseconds(end_seconds), abs=1000)
@@ -206,8 +207,8 @@ def test_migration_from_right_click_to_result(
     assert_all_in_view()
     # And back again.
     press(qtbot, dialog)
-    qtbot.waitUntil(lambda: " will pause for " in _verdict(dialog))
-    assert dialog.page.form.draft.target != cluster_of(app).vms[vm.id].owner != vm.owner
+    qtbot.waitUntil(lambda: " will have a blackout of " in _verdict(dialog))
+    assert dialog.page.form.choices.target != cluster_of(app).vms[vm.id].owner != vm.owner
 
 
 def test_three_targets_the_video_and_high_passes_are_in_view_together(
@@ -232,7 +233,7 @@ def test_three_targets_the_video_and_high_passes_are_in_view_together(
         lambda: has_room() and targets.visualItemRect(targets.topLevelItem(2)).bottom() < targets.viewport().height()
     )
     room.session.set_speed(0.01)
-    dialog.migrate_button.click()
+    dialog.buttons.main.click()
     room.until(lambda: bool(room.bridge.cluster.tasks))
     room.session.skip_to(nanoseconds(30.0))
     room.until(
@@ -258,8 +259,8 @@ def test_estimated_end_follows_a_link_that_slows_down(office: Callable[[ClusterR
     room = office(writing_vm(8 * MIB, 1e6))
     dialog = room.open()
     room.forecast(dialog)
-    dialog.migrate_button.click()
-    room.until(lambda: _verdict(dialog).startswith("About 2") and dialog.forecast.is_current)
+    dialog.buttons.main.click()
+    room.until(lambda: _verdict(dialog).startswith("About 2") and dialog.job.forecast.is_current)
     for link in room.bridge.cluster.links.values():
         room.bridge.submit(SetLinkSpeed(link.node, link.network, 12.5e6))
     room.until(lambda: _verdict(dialog).startswith("About ") and " min" in _verdict(dialog))
@@ -287,7 +288,7 @@ def test_quick_migration_of_the_same_vm_affects_clients(office: Callable[[Cluste
     lost = _figure(dialog, "Connections")
     assert (lost.happened, dialog.verdict.property("tone")) == ("4 lost", "warning")
     assert dialog.page.clients.connections.text() == "4 connections lost"
-    assert all(line.inside for line in dialog.figures)
+    assert all(line.inside for line in figures_of(dialog.job))
     assert [station.share for station in dialog.graphs.route.stations] == [0, 0, 1]
     assert not dialog.graphs.passes.isVisible()
     drawing = dialog.graphs.buffer.drawing
@@ -301,13 +302,13 @@ def test_working_set_that_outruns_the_link_is_forecast_with_its_blackout(
     room = office(writing_vm(1 * GIB, 4e9))
     dialog = room.open()
     room.forecast(dialog)
-    assert _verdict(dialog).startswith("Clients will notice: VM00 will be unavailable for 9")
-    assert dialog.migrate_button.isEnabled()
+    assert _verdict(dialog).startswith("Clients will notice: VM00 will have a blackout of 9")
+    assert dialog.buttons.main.isEnabled()
     room.go(dialog)
     assert _figure(dialog, "Blackout").inside
     pause = dialog.graphs.passes.bars[-1]
     assert pause.to_send_bytes > pause.threshold_bytes
-    assert "The pause is long because" in _verdict(dialog)
+    assert "The blackout is long because" in _verdict(dialog)
     assert dialog.graphs.passes.accessibleDescription().endswith("The passes stop shrinking")
 
 
@@ -324,7 +325,7 @@ def test_no_migration_is_lost_between_frames_at_maximum_speed(office: Callable[[
     room = office(writing_vm(64 * MIB, 20e6))
     dialog = room.open()
     room.go(dialog, AS_FAST_AS_POSSIBLE)
-    drawing, task = dialog.graphs.memory.drawing, dialog.run and dialog.run.last
+    drawing, task = dialog.graphs.memory.drawing, dialog.job.shown_task
     assert drawing is not None
     assert task is not None
     assert task.result is not None
@@ -335,13 +336,12 @@ def test_no_migration_is_lost_between_frames_at_maximum_speed(office: Callable[[
 def test_canceled_migration_leaves_the_vm_running_on_its_source(office: Callable[[ClusterRecord], Office]) -> None:
     room = office(writing_vm(64 * MIB, 20e6))
     dialog = room.open()
-    dialog.migrate_button.click()
+    dialog.buttons.main.click()
     room.play(4.0)
     room.until(lambda: any(bar.sent for bar in dialog.graphs.passes.bars))
-    dialog.cancel_button.click()
-    room.until(lambda: dialog.runs is not None and dialog.runs.are_over)
-    assert dialog.runs is not None
-    last = dialog.runs.runs[0].last
+    dialog.buttons.stop.click()
+    room.until(lambda: dialog.job.phase.is_over)
+    last = dialog.job.shown_task
     assert last is not None
     assert last.state is TaskState.CANCELLED
     assert room.bridge.cluster.vms[VmId(0)].owner == NodeId(0)
@@ -353,15 +353,15 @@ def test_canceled_migration_leaves_the_vm_running_on_its_source(office: Callable
 def test_fault_during_migration_ends_with_a_message(office: Callable[[ClusterRecord], Office], fault: str) -> None:
     room = office(writing_vm(64 * MIB, 20e6))
     dialog = room.open()
-    dialog.migrate_button.click()
+    dialog.buttons.main.click()
     room.play(4.0)
-    room.until(lambda: dialog.runs is not None and dialog.runs.runs[0].last is not None)
+    room.until(lambda: dialog.job.shown_task is not None)
     if fault == "node":
         room.bridge.submit(CrashNode(node=NodeId(1)))
     else:
         for network in room.bridge.cluster.networks:
             room.bridge.submit(CutLink(node=NodeId(1), network=network))
-    room.until(lambda: dialog.runs is not None and dialog.runs.are_over)
+    room.until(lambda: dialog.job.phase.is_over)
     assert " failed: " in _verdict(dialog)
     assert dialog.verdict.property("tone") == "bad"
 
@@ -375,13 +375,14 @@ def test_several_vms_queue_and_each_gets_its_result(
     assert dialog.page.list is not None
     model = dialog.page.list.model()
     before, rows = _verdict(dialog), [model.index(n, 2).data() for n in range(3)]
-    assert before.startswith("3 of 3 VMs will move in ")
+    assert before.startswith("Clients won't notice: ") and "\n3 of 3 VMs will move in " in before
     room.session.set_speed(0.01)  # The requests are made one after the other.
-    dialog.migrate_button.click()
-    room.until(lambda: dialog.runs is not None and all(run.last is not None for run in dialog.runs.runs))
+    dialog.buttons.main.click()
+    room.until(lambda: all(part.task is not None for part in dialog.job.parts))
     room.play(200.0)
-    room.until(lambda: dialog.runs is not None and dialog.runs.are_over)
-    assert _verdict(dialog) == before.splitlines()[0].replace("will move", "moved").replace("won't", "didn't")
+    room.until(lambda: dialog.job.phase.is_over)
+    in_past_tense = before.replace("will move", "moved").replace("won't", "didn't").replace(" is ", " was ")
+    assert _verdict(dialog).splitlines() == in_past_tense.splitlines()[:2]
     assert [model.index(n, 2).data() for n in range(3)] == rows
     assert not room.bridge.cluster.vms_on(NodeId(0))
 
@@ -391,18 +392,18 @@ def test_several_vms_show_the_time_left_and_the_one_that_moves(office: Callable[
     dialog = room.open(vms=3)
     assert dialog.page.list is not None
     room.session.set_speed(0.01)
-    dialog.migrate_button.click()  # before there is a forecast
+    dialog.buttons.main.click()  # before there is a forecast
     room.until(lambda: _verdict(dialog).startswith("About ") and " 2 queued" in _verdict(dialog))
     room.session.pause()
-    _, end_ns = dialog.expected_span_ns()
+    end_ns = dialog.job.expected_end_ns()
     room.session.skip_to(end_ns - nanoseconds(2.0))
     room.until(lambda: _verdict(dialog).startswith("About 2 s left. 2 of 3 VMs moved so far"))
-    assert dialog.page.vm == VmId(2)
+    assert dialog.job.shown_vm == VmId(2)
     dialog.page.list.choose((VmId(0),))
     dialog.redraw()
-    assert dialog.page.vm == VmId(0), "the user's choice stays"
-    dialog.skip_button.click()
-    room.until(lambda: _verdict(dialog).startswith("3 of 3 VMs moved in "))
+    assert dialog.job.shown_vm == VmId(0), "the user's choice stays"
+    dialog.buttons.skip.click()
+    room.until(lambda: "3 of 3 VMs moved in " in _verdict(dialog))
 
 
 def test_a_queued_migration_says_that_it_waits(office: Callable[[ClusterRecord], Office]) -> None:
@@ -411,22 +412,22 @@ def test_a_queued_migration_says_that_it_waits(office: Callable[[ClusterRecord],
     room.until(lambda: room.bridge.cluster.vms[VmId(1)].task is not None)
     dialog = room.open()
     dialog.page.form.queue.control.setChecked(True)
-    room.until(dialog.migrate_button.isEnabled)
+    room.until(dialog.buttons.main.isEnabled)
     room.session.set_speed(0.01)
-    dialog.migrate_button.click()
+    dialog.buttons.main.click()
     room.until(lambda: _verdict(dialog).startswith("VM00 is waiting in the queue, and will run on "))
 
 
 def test_all_migrations_can_be_canceled_at_once(office: Callable[[ClusterRecord], Office]) -> None:
     room = office(small_record(tuple(small_vm(n, gigabytes=2) for n in range(3)), nodes=3))
     dialog = room.open(vms=3)
-    dialog.migrate_button.click()
+    dialog.buttons.main.click()
     room.play(2.0)
-    room.until(lambda: dialog.runs is not None and all(run.last is not None for run in dialog.runs.runs))
-    dialog.cancel_all_button.click()
-    room.until(lambda: dialog.runs is not None and dialog.runs.are_over)
+    room.until(lambda: all(part.task is not None for part in dialog.job.parts))
+    dialog.buttons.stop.click()
+    room.until(lambda: dialog.job.phase.is_over)
     assert len(room.bridge.cluster.vms_on(NodeId(0))) == 3
-    assert dialog.cancel_all_button.isHidden()
+    assert dialog.buttons.stop.isHidden()
 
 
 def test_live_and_quick_are_compared_as_forecast_and_as_they_happened(
@@ -495,10 +496,10 @@ def test_graphs_have_the_stretch_that_was_skipped(office: Callable[[ClusterRecor
     dialog = user.open()
     user.forecast(dialog)
     user.session.set_speed(0.1)
-    dialog.migrate_button.click()
-    user.until(lambda: dialog.run is not None and dialog.run.last is not None and user.bridge.time_ns > 0)
+    dialog.buttons.main.click()
+    user.until(lambda: dialog.job.shown_task is not None and user.bridge.time_ns > 0)
     user.session.pause()
-    user.until(lambda: not user.bridge.pace.playing and dialog.forecast.is_current)
+    user.until(lambda: not user.bridge.pace.playing and dialog.job.forecast.is_current)
     dialog.redraw()
     expected_times, expected = dialog.graphs.network.curve("Memory changes").forecast
     user.session.skip_to(nanoseconds(15.0))
@@ -508,7 +509,7 @@ def test_graphs_have_the_stretch_that_was_skipped(office: Callable[[ClusterRecor
     assert max(np.diff(times).max(), np.diff(dialog.graphs.network.curves[0].measured[0]).max()) < 2.5
     assert np.interp(8.0, times, rates) == pytest.approx(np.interp(8.0, expected_times, expected), rel=0.05)
     user.session.skip_to(nanoseconds(200.0))
-    user.until(lambda: dialog.runs is not None and dialog.runs.are_over)
+    user.until(lambda: dialog.job.phase.is_over)
     dialog.redraw()
     assert dialog.graphs.network.curve("Memory changes").measured[0][-1] > expected_times[-1] - 2.0, (
         "also up to its end"
@@ -522,7 +523,8 @@ def test_refused_migration_offers_its_fix_and_then_a_forecast(office: Callable[[
     assert isinstance(dialog, MigrateDialog)
     user.until(dialog.refusal.isVisible)
     assert not dialog.graphs.isVisible()
-    assert [button.text() for button in dialog.refusal.buttons if button.isVisible()] == ["Eject"]
-    dialog.refusal.buttons[0].click()
-    user.until(lambda: dialog.migrate_button.isEnabled() and dialog.graphs.isVisible())
+    assert not any(button.isVisible() for button in dialog.refusal.buttons), "one button is enough"
+    assert dialog.verdict.remedy_button.text().startswith("Eject")
+    dialog.verdict.remedy_button.click()
+    user.until(lambda: dialog.buttons.main.isEnabled() and dialog.graphs.isVisible())
     assert not dialog.refusal.isVisible()

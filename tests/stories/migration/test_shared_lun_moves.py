@@ -40,17 +40,17 @@ def test_vms_that_share_a_lun_are_named_and_move_along(qtbot: QtBot, furnished: 
     dialog = _migrate(made, TaskKind.LIVE_MIGRATION)
     said = dialog.answer.text
     assert "OWN also contains disks of VM01" in said
-    assert not dialog.migrate_button.isEnabled()
+    assert not dialog.buttons.main.isEnabled()
     dialog.reject()
     dialog = _migrate(made, TaskKind.QUICK_MIGRATION)
     said = dialog.answer.text
     assert "VM01 uses the same LUN and will also be moved. VM01 will be saved and restored" in said
-    qtbot.waitUntil(dialog.migrate_button.isEnabled)
-    dialog.migrate_button.click()
+    qtbot.waitUntil(dialog.buttons.main.isEnabled)
+    dialog.buttons.main.click()
     bridge = _bridge(made)
     bridge.session.set_speed(600.0)
     bridge.session.play()
-    qtbot.waitUntil(lambda: dialog.runs is not None and dialog.runs.are_over)
+    qtbot.waitUntil(lambda: dialog.job.phase.is_over)
     vms, lun = bridge.cluster.vms, bridge.cluster.luns[OWN]
     qtbot.waitUntil(lambda: vms[VmId(1)].state is VmState.RUNNING)
     assert vms[VmId(0)].owner == vms[VmId(1)].owner == lun.owner != 0

@@ -124,17 +124,6 @@ def test_page_of_a_deleted_vm_closes_and_undo_restores_it(qtbot: QtBot, furnishe
     assert app.window.registry.actions["vm.start"].isEnabled()
 
 
-def test_the_migrate_dialog_outlives_its_vm(qtbot: QtBot, furnished: Furnish) -> None:
-    app = furnished(storage_record(_off(0), _off(1)))
-    _panes(app).reveal(vm_ref(VM))
-    dialog = _open_dialog(qtbot, app, "vm.move", "migrate dialog")
-    _delete(qtbot, app)
-    answer = dialog.answer  # type: ignore[attr-defined]  # found by its name
-    qtbot.waitUntil(lambda: "no longer" in answer.text)
-    assert not dialog.migrate_button.isEnabled()  # type: ignore[attr-defined]  # as above
-    dialog.reject()
-
-
 def test_disk_management_closes_with_its_vm(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(storage_record(busy_guest(0), _off(1)))
     bridge = _bridge(app)

@@ -32,6 +32,7 @@ from hvgui.gui.features.vms.import_export.export_dialog import ExportPage
 from hvgui.gui.features.vms.import_export.import_dialog import ImportDialog
 from hvgui.gui.features.vms.memory.dynamic_memory_dialog import DynamicMemoryDialog
 from hvgui.gui.features.vms.processor_comparison import ProcessorComparison
+from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.objects import Kind, Ref, vm_ref
 from hvgui.gui.shell.tour.strip import TourStrip
 from hvgui.gui.shell.tour.topics import TOPICS
@@ -84,11 +85,11 @@ def _migrate(user: Newcomer) -> MigrationResult:
     """Click Migrate in the dialog that is open, and return the result."""
     dialog = user.sees(MigrateDialog)
     user.clicks("apply", dialog)
-    user.until(lambda: dialog.run is not None and (dialog.run.last is not None or dialog.run.refused))
-    assert not dialog.run.refused
-    user.skips_until(lambda: dialog.run.is_over)
-    assert dialog.run.went_well
-    return dialog.run.last.result
+    user.until(lambda: dialog.job.shown_task is not None or dialog.job.phase.is_over)
+    assert not dialog.job.parts[0].refusal
+    user.skips_until(lambda: dialog.job.phase.is_over)
+    assert dialog.job.phase is JobPhase.DONE
+    return dialog.job.shown_task.result
 
 
 def _shows(folder: Path) -> tuple[Callable[[Newcomer], None], ...]:

@@ -12,6 +12,7 @@ from hvgui.gui.features.vms.import_export.export_dialog import recent_sources
 from hvgui.gui.features.vms.import_export.import_dialog import ImportDialog
 from hvgui.gui.features.vms.memory.dynamic_memory_dialog import DynamicMemoryDialog
 from hvgui.gui.graphs.axes import Ruler
+from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.objects import node_ref, vm_ref
 from hvgui.gui.shell.help.context_help import topic_of_dialog
 from hvgui.gui.shell.menus.command_palette import CommandPalette
@@ -41,8 +42,8 @@ def test_first_five_minutes_from_the_first_click_to_the_last(newcomer: Newcomer)
     user.clicks("apply", dialog)
     user.until(lambda: strip.tried == {"migrate"} and user.vm("FILE01").task is not None)
     user.clicks("skip ahead", dialog)
-    user.skips_until(lambda: dialog.run.is_over)
-    assert (dialog.run.went_well, dialog.run.last.result.streams_stalled) == (True, 0)
+    user.skips_until(lambda: dialog.job.phase.is_over)
+    assert (dialog.job.phase is JobPhase.DONE, dialog.job.shown_task.result.streams_stalled) == (True, 0)
     user.clicks("cancel", dialog)
 
     # 3: drag a VM.

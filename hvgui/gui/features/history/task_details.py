@@ -1,4 +1,4 @@
-"""Shows everything about one task: where it ran, its times, how it ended or why it failed, and its events."""
+"""Follows a task that no job's dialog can show, such as a start or a failover: its times, its end and its events."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from PySide6.QtWidgets import QTreeWidget, QTreeWidgetItem
 
 from hvgui.cluster.records.events import Event
 from hvgui.cluster.records.tasks import Operation, Task, TaskState
-from hvgui.cluster.values.units import format_bytes, format_seconds, in_seconds
+from hvgui.cluster.values.units import format_seconds, in_seconds
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.features.history.task_list import TaskRow, ref_of_operation, status_of, task_values, what_of
 from hvgui.gui.model.cluster_view import ClusterView
@@ -25,6 +25,19 @@ from hvgui.gui.widgets.forms.form_page import ReadingPage
 from hvgui.gui.widgets.forms.lists import listing
 
 _WIDTH, _MAX_ROWS = 680, 8
+_CAPTIONS = (
+    "Task",
+    "State",
+    "Reason",
+    "Message",
+    "From",
+    "Network",
+    "Requested",
+    "Started",
+    "Finished",
+    "Duration",
+    "Result",
+)
 
 
 def task_lines(view: ClusterView, row: TaskRow) -> tuple[tuple[str, str], ...]:
@@ -55,36 +68,56 @@ def task_lines(view: ClusterView, row: TaskRow) -> tuple[tuple[str, str], ...]:
     return tuple((caption, words) for caption, words in lines if words)
 
 
+class TaskDetails(ReadingPage):
+    """Keeps up with its task."""
+
+    def __init__(self, view: ClusterView, row: TaskRow, events: Iterable[Event]) -> None:
+        super().__init__(row.name, "", "task details")
+        self.min_width = _WIDTH
+        self._view = view
+        self._row = row
+        self._values: dict[str, WrappedLabel] = {}
+        for caption in map(tr, _CAPTIONS):
+            label = self._values[caption] = WrappedLabel()
+            label.setTextFormat(Qt.TextFormat.PlainText)
+            label.setTextInteractionFlags(Qt.TextInteractionFlag.TextSelectableByMouse)
+            label.setAccessibleName(caption)
+            self.form.addRow(caption, label)
+        self._log = listing("task events", tr("Events"), (tr("Time"), tr("Event")))
+        self.add_rows((self._log,))
+        self._log.hide()
+        self._add_events(events)
+        self._show_task()
+        view.refreshed.connect(self._show_task)
+        view.bridge.events_arrived.connect(self._add_events)
+
+    def _show_task(self) -> None:
+        shown = self._row.task
+        current = self._view.bridge.task_log.find(shown.id) or self._view.cluster.operations.found(shown.id)
+        if current is not None and current.asked_ns == shown.asked_ns:
+            self._row = TaskRow(current, self._row.name)
+        lines = dict(task_lines(self._view, self._row))
+        if current is None and not shown.state.has_ended:
+            lines[tr("State")] = tr("Not requested at the moment that is shown")
+        for caption, label in self._values.items():
+            label.setText(lines.get(caption, ""))
+            self.form.setRowVisible(label, caption in lines)
+
+    def _add_events(self, events: Iterable[Event]) -> None:
+        for event in events:
+            if event.task == self._row.task.id:
+                item = QTreeWidgetItem(self._log, [clock_text(event.time_ns), event.message])
+                item.setToolTip(1, event.message)
+        if self._log.topLevelItemCount():
+            _as_high_as_its_rows(self._log)
+            self._log.show()
+
+
 def open_task_details(view: ClusterView, row: TaskRow, events: Iterable[Event], context: CommandContext) -> PageDialog:
     """Open the details, with a button that shows the task's object."""
-    page = ReadingPage(row.name, "", "task details")
-    page.min_width = _WIDTH
-    for caption, words in task_lines(view, row):
-        label = WrappedLabel(words)
-        label.setTextFormat(Qt.TextFormat.PlainText)
-        label.setTextInteractionFlags(Qt.TextInteractionFlag.TextSelectableByMouse)
-        label.setAccessibleName(caption)
-        page.form.addRow(caption, label)
-    task = row.task
-    if isinstance(task, Task) and task.result is not None and task.result.memory_passes:
-        titles = (tr("Pass"), tr("Duration"), tr("Sent"), tr("Changed during the pass"))
-        passes = listing("passes", tr("Memory passes"), titles)
-        for one in task.result.memory_passes:
-            took = format_seconds(in_seconds(one.ended_ns - one.started_ns))
-            sizes = (format_bytes(one.sent_bytes), format_bytes(one.rest_bytes))
-            passes.addTopLevelItem(QTreeWidgetItem([str(one.number), took, *sizes]))
-        _as_high_as_its_rows(passes)
-        page.add_rows((passes,))
-    told = [QTreeWidgetItem([clock_text(one.time_ns), one.message]) for one in events if one.task == task.id]
-    if told:
-        log = listing("task events", tr("Events"), (tr("Time"), tr("Event")))
-        log.addTopLevelItems(told)
-        for item in told:
-            item.setToolTip(1, item.text(1))
-        _as_high_as_its_rows(log)
-        page.add_rows((log,))
+    page = TaskDetails(view, row, events)
     dialog = PageDialog(page, context.parent)
-    about = _about(view, task)
+    about = _about(view, row.task)
     if about is not None:
         words = tr("Show {name}", name=escape_mnemonic(row.name))
 

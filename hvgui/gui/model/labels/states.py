@@ -126,8 +126,6 @@ LOAD_CURVES = {
 
 _MAX_NAMED = 3
 
-_LONG_PAUSE_SECONDS = 2.0
-
 
 def pattern_name(curve: LoadCurve, kind: CurveKind) -> str:
     """Return the name of a pattern that a curve has, or can get."""

@@ -145,8 +145,7 @@ def has_passes(task: Task) -> bool:
 
 def pass_per_mille(progress: MigrationProgress) -> int:
     """Return how much of this pass has been sent, 0..1000."""
-    whole = progress.pass_sent_bytes + progress.rest_bytes
-    return 1000 if whole <= 0 else min(1000, progress.pass_sent_bytes * 1000 // whole)
+    return min(1000, int(1000 * progress.pass_done_share))
 
 
 def pass_text(progress: MigrationProgress) -> str:
@@ -154,9 +153,9 @@ def pass_text(progress: MigrationProgress) -> str:
 
     Together they are the memory that the target lacks.
     """
-    if not progress.pass_memory_bytes:
+    left_bytes = progress.pass_left_memory_bytes
+    if left_bytes is None:
         return tr("{left} left", left=format_bytes(progress.rest_bytes))
-    left_bytes = progress.pass_memory_bytes * (1000 - pass_per_mille(progress)) // 1000
     changed_bytes = progress.remaining_memory_bytes - left_bytes
     words = "{left} of {whole} left"
     if changed_bytes > progress.pass_memory_bytes // 100:

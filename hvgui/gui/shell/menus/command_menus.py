@@ -68,7 +68,7 @@ _REVERSED_BY = {forth: back for back, forth in OPPOSITES.items()}
 
 ENDINGS = frozenset(
     {
-        *("vm.start-on", "vm.delete-saved-state", "vm.merge-snapshots", "task.cancel"),
+        *("vm.start-on", "vm.delete-saved-state", "vm.merge-snapshots", "vm.show-job", "task.cancel"),
         *("cluster.maintenance-cancel", "cluster.maintenance-result", "cluster.start", "network.heal", "csv.enable"),
         *("node.fail-back", "node.force-quorum", "node.clear-quarantine", "node.remove"),
         *("file.allow-changes", "file.steps"),

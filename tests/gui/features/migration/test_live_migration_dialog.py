@@ -21,8 +21,9 @@ from hvgui.cluster.records.tasks import Phase, TaskKind, TaskState
 from hvgui.cluster.values.ids import NodeId, TaskId, VmId
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.gui.features.balancing.optimize.plan_sheet import Tiles
+from hvgui.gui.features.migration.migrate.answer import figures_of
 from hvgui.gui.features.migration.migrate.dialog import MigrateDialog
-from hvgui.gui.features.migration.migrate.form import steady_order
+from hvgui.gui.features.migration.migrate.target_notes import steady_order
 from hvgui.gui.graphs.history import history_of
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.style.application_style import fit_on_screen
@@ -121,7 +122,7 @@ def _verdict(dialog: MigrateDialog) -> tuple[str, str]:
 def _figures(dialog: MigrateDialog) -> dict[str, str]:
     """The forecast values by name."""
     dialog.redraw()
-    return {line.name: line.forecast for line in dialog.figures}
+    return {line.name: line.forecast for line in figures_of(dialog.job)}
 
 
 def _times_shown(dialog: MigrateDialog, words: str) -> int:
@@ -139,15 +140,15 @@ def _network(dialog: MigrateDialog) -> str:
 
 def test_dialog_proposes_the_best_node_and_forecasts_immediately(context: OpenDialogs) -> None:
     dialog = context.open()
-    assert dialog.page.form.draft.target == NodeId(1)
+    assert dialog.page.form.choices.target == NodeId(1)
     assert context.forecast() == LiveMigrate(vm=VmId(0), to=NodeId(1))
     figures = _figures(dialog)
     assert (figures["Passes"], figures["Connections"], figures["Video stall"]) == ("3", "none lost", "none")
-    said = "Clients won't notice: VM00 will pause for 120 ms and run on NODE2 after 43 s."
+    said = "Clients won't notice: VM00 will have a blackout of 120 ms."
     assert _verdict(dialog) == (said, "muted"), "N-1 capacity is still being checked"
-    assert [bar.title for bar in dialog.graphs.passes.bars] == ["Pass 1", "Pass 2", "Pass 3", "Paused"]
-    assert dialog.command.commands == "Move-ClusterVirtualMachineRole -Name 'VM00' -Node 'NODE2'"
-    assert dialog.migrate_button.isEnabled()
+    assert [bar.title for bar in dialog.graphs.passes.bars] == ["Pass 1", "Pass 2", "Pass 3", "Blackout"]
+    assert dialog.buttons.powershell.commands == "Move-ClusterVirtualMachineRole -Name 'VM00' -Node 'NODE2'"
+    assert dialog.buttons.main.isEnabled()
     context.qtbot.waitUntil(lambda: bool(context.session.previews))
     context.session.previews[-1][1].set_result(Preview(0, (), np.zeros(0), {}, duration_seconds=43.0))
     context.bridge.tick()
@@ -182,7 +183,7 @@ def test_forecast_is_not_requested_twice(context: OpenDialogs) -> None:
     context.forecast(connections_lost=12, connections_kept=0)
     dialog.page.form.kind.value = TaskKind.LIVE_MIGRATION
     assert _figures(dialog)["Connections"] == "none lost"
-    assert not dialog.page.forecasts.question.is_busy
+    assert not dialog.job.ranges.question.is_busy
 
 
 def test_migrate_during_a_refresh_keeps_the_displayed_forecast(context: OpenDialogs) -> None:
@@ -190,41 +191,39 @@ def test_migrate_during_a_refresh_keeps_the_displayed_forecast(context: OpenDial
     context.forecast()
     context.change(*(one for one in context.bridge.cluster.vms.values() if one.id == VmId(0)))
     context.wait_for_forecast_request()
-    (run,) = dialog.page.startable()
-    assert run.forecast is not None
+    assert dialog.job.forecast_of(VmId(0)) is not None
     context.change(*context.bridge.cluster.links.values())
-    (run,) = dialog.page.startable()
-    assert run.forecast is None, "a forecast over other links is no use"
+    assert dialog.job.forecast_of(VmId(0)) is None, "a forecast over other links is no use"
 
 
 def test_vm_that_outruns_the_link_gets_a_warning_not_a_refusal(context: OpenDialogs) -> None:
     dialog = context.open()
     context.forecast(converges=False, blackout_seconds=Span(9.3, 9.0, 9.6))
-    assert _verdict(dialog)[0].startswith("Clients will notice: VM00 will be unavailable for 9.3 s.")
-    assert dialog.migrate_button.isEnabled()
+    assert _verdict(dialog)[0].startswith("Clients will notice: VM00 will have a blackout of 9.3 s.")
+    assert dialog.buttons.main.isEnabled()
 
 
 def test_100_mbit_link_gives_a_warning_up_front(context: OpenDialogs) -> None:
     dialog = context.open()
     slow = [Link(NodeId(n), MIGRATION, bytes_per_second=12.5e6) for n in range(3)]
     context.change(*slow)
-    dialog.page.look()
+    dialog.page.recheck()
     assert _times_shown(dialog, "Migration connects NODE1 and NODE2 at 100 Mbit/s") == 1
     assert "100 Mbit/s" in _network(dialog)
-    assert dialog.migrate_button.isEnabled()
+    assert dialog.buttons.main.isEnabled()
 
 
 def test_a_blocked_target_is_grey_and_says_why(context: OpenDialogs) -> None:
     dialog = context.open()
     context.change(msgspec.structs.replace(context.bridge.cluster.nodes[NodeId(1)], state=NodeState.PAUSED))
-    dialog.page.look()
+    dialog.page.recheck()
     rows = {row.name: row for row in dialog.page.form.targets.rows}
     assert rows["NODE2"].tone == "bad"
     assert _times_shown(dialog, "it is paused") == 1
-    assert not dialog.migrate_button.isEnabled(), "NODE2 is what was chosen"
+    assert not dialog.buttons.main.isEnabled(), "NODE2 is what was chosen"
     assert _verdict(dialog) == ("NODE2 can't host virtual machines because it is paused. Resume the node.", "bad")
     dialog.page.form.targets.setCurrentItem(dialog.page.form.targets.topLevelItem(0))
-    assert dialog.migrate_button.isEnabled()
+    assert dialog.buttons.main.isEnabled()
     assert dialog.page.form.targets.rows[-1].note == "NODE2 can't host virtual machines because it is paused."
 
 
@@ -235,7 +234,7 @@ def test_queue_is_labeled_as_an_hvgui_feature_before_2012(context: OpenDialogs) 
         in dialog.page.form.queue.toolTip()
     )
     dialog.page.form.queue.value = True
-    assert dialog.page.startable()[0].request == LiveMigrate(vm=VmId(0), to=NodeId(1), queue=True)
+    assert dialog.job.draft.requests[0] == LiveMigrate(vm=VmId(0), to=NodeId(1), queue=True)
 
 
 def test_network_choice_shows_its_speed(context: OpenDialogs) -> None:
@@ -244,7 +243,7 @@ def test_network_choice_shows_its_speed(context: OpenDialogs) -> None:
     words = [one.title for one in network.control.choices]  # type: ignore[attr-defined]  # a ChoiceBox
     assert words == ["Automatic: Migration, 1 Gbit/s", "Migration, 1 Gbit/s", "Clients, 1 Gbit/s"]
     network.value = MIGRATION
-    assert dialog.page.startable()[0].request == LiveMigrate(vm=VmId(0), to=NodeId(1), network=MIGRATION)
+    assert dialog.job.draft.requests[0] == LiveMigrate(vm=VmId(0), to=NodeId(1), network=MIGRATION)
     dialog.page.form.kind.value = TaskKind.QUICK_MIGRATION
     assert not network.isEnabled()
 
@@ -252,28 +251,34 @@ def test_network_choice_shows_its_speed(context: OpenDialogs) -> None:
 def test_from_the_form_through_the_passes_to_the_result(context: OpenDialogs) -> None:
     dialog = context.open()
     context.forecast()
-    dialog.migrate_button.click()
+    dialog.buttons.main.click()
     context.accept()
     frames = list(Script(msgspec.structs.replace(live_task(), network=MIGRATION)).frames())
     play(context.bridge, context.session, frames[: int(0.97 * len(frames))])
-    assert _verdict(dialog) == ("About 1 s left: VM00 will pause for 120 ms, and clients won't notice.", "accent")
+    assert _verdict(dialog) == (
+        "About 1 s left: VM00 will have a blackout of 120 ms, and clients won't notice.",
+        "accent",
+    )
     assert [bar.sent > 0 for bar in dialog.graphs.passes.bars] == [True, True, False, False]
     assert not dialog.page.form.isVisible()
     assert dialog.page.steps.accessibleName() == "Step: Copy changes"
-    assert dialog.cancel_button.isEnabled()
-    assert dialog.close_button.text() == "Run in &background"
+    assert dialog.buttons.stop.isEnabled()
+    assert dialog.buttons.cancel.text() == "Run in &background"
     play(context.bridge, context.session, frames[int(0.97 * len(frames)) :])
-    assert _verdict(dialog) == ("Clients didn't notice: VM00 moved to NODE2 in 43 s and was paused for 120 ms.", "good")
+    assert _verdict(dialog) == (
+        "Clients didn't notice: VM00 moved to NODE2 in 43 s, with a blackout of 120 ms.",
+        "good",
+    )
     dialog.answer.details.links[1].click()
     assert "Blackout: 120 ms (forecast: 114 ms – 126 ms)" in dialog.answer.details.lines.text()
-    assert all(line.inside for line in dialog.figures)
-    assert dialog.close_button.text() == "Close"
-    assert dialog.cancel_button.isHidden()
+    assert all(line.inside for line in figures_of(dialog.job))
+    assert dialog.buttons.cancel.text() == "Close"
+    assert dialog.buttons.stop.isHidden()
 
 
 def test_queued_migration_has_begun_no_step(context: OpenDialogs) -> None:
     dialog = context.open()
-    dialog.migrate_button.click()
+    dialog.buttons.main.click()
     context.accept()
     context.change(msgspec.structs.replace(live_task(), state=TaskState.QUEUED, phase=Phase.QUEUED, started_ns=None))
     assert _verdict(dialog) == ("VM00 is waiting in the queue.", "accent")
@@ -294,20 +299,20 @@ def test_long_value_is_not_cut_off(context: OpenDialogs) -> None:
 
 def test_cancel_works_during_passes_and_is_disabled_with_a_reason_in_the_blackout(context: OpenDialogs) -> None:
     dialog = context.open()
-    dialog.migrate_button.click()
+    dialog.buttons.main.click()
     context.accept()
     frames = list(Script(live_task(), blackout_seconds=2.0).frames())
     play(context.bridge, context.session, frames[:100])
-    dialog.cancel_button.click()
+    dialog.buttons.stop.click()
     assert context.session.asked.pop()[0] == CancelMigration(task=TaskId(0))
     play(context.bridge, context.session, [one for one in frames if one.migrations][-1:])
-    assert not dialog.cancel_button.isEnabled()
+    assert not dialog.buttons.stop.isEnabled()
     assert "Can't cancel" in dialog.buttons.reason.text()
 
 
 def test_a_cancelled_migration_says_so_and_shows_no_comparison(context: OpenDialogs) -> None:
     dialog = context.open()
-    dialog.migrate_button.click()
+    dialog.buttons.main.click()
     context.accept()
     play(context.bridge, context.session, list(Script(live_task()).frames())[:50])
     ended = msgspec.structs.replace(
@@ -323,7 +328,7 @@ def test_a_cancelled_migration_says_so_and_shows_no_comparison(context: OpenDial
         [Frame(NANOSECONDS, Pace(), Changes(ended_tasks=(TaskId(0),)), ended_tasks=(ended,))],
     )
     assert _verdict(dialog) == ("VM00 runs on at NODE1.", "warning")
-    assert not any(line.happened for line in dialog.figures)
+    assert not any(line.happened for line in figures_of(dialog.job))
     assert [step.state for step in dialog.page.steps.steps[:3]] == [
         StepState.DONE,
         StepState.STOPPED,
@@ -334,7 +339,7 @@ def test_a_cancelled_migration_says_so_and_shows_no_comparison(context: OpenDial
 def test_a_task_that_ended_before_its_receipt_came_is_not_lost(context: OpenDialogs) -> None:
     dialog = context.open()
     context.forecast()
-    dialog.migrate_button.click()
+    dialog.buttons.main.click()
     play(context.bridge, context.session, [list(Script(live_task()).frames())[-1]])
     context.accept()
     assert _verdict(dialog)[0].startswith("Clients didn't notice: VM00 moved to NODE2 in 43 s")
@@ -342,18 +347,18 @@ def test_a_task_that_ended_before_its_receipt_came_is_not_lost(context: OpenDial
 
 def test_refusal_shows_its_message(context: OpenDialogs) -> None:
     dialog = context.open()
-    dialog.migrate_button.click()
+    dialog.buttons.main.click()
     _, future = context.session.asked.pop(0)
     future.set_result(Receipt(accepted=False, problems=(Problem("paused", "NODE2 is paused.", "Resume the node."),)))
     context.bridge.tick()
     assert _verdict(dialog) == ("NODE2 is paused. Resume the node.", "bad")
-    assert dialog.close_button.text() == "Close"
+    assert dialog.buttons.cancel.text() == "Close"
 
 
 @pytest.mark.parametrize("how", ["cancelled", "failed"])
 def test_a_lab_that_closes_before_it_answers(context: OpenDialogs, how: str) -> None:
     dialog = context.open()
-    dialog.migrate_button.click()
+    dialog.buttons.main.click()
     future: Future[Receipt] = context.session.asked.pop(0)[1]
     if how == "cancelled":
         future.cancel()
@@ -367,9 +372,8 @@ def test_a_lab_that_closes_before_it_answers(context: OpenDialogs, how: str) -> 
 def test_the_vm_vanishes_while_the_form_is_open(context: OpenDialogs) -> None:
     dialog = context.open()
     context.change(removed=(VmId(0),))
-    dialog.page.look()
-    assert not dialog.migrate_button.isEnabled()
-    assert _verdict(dialog) == ("This virtual machine is no longer in the cluster. Close the dialog.", "bad")
+    assert not dialog.isVisible()
+    assert dialog.context.window.messages == ["'Migrate VM00' was closed because VM00 is no longer in the cluster."]
 
 
 def test_the_link_is_cut_while_the_form_is_open(context: OpenDialogs) -> None:
@@ -377,8 +381,8 @@ def test_the_link_is_cut_while_the_form_is_open(context: OpenDialogs) -> None:
     context.forecast()
     links = [msgspec.structs.replace(link, up=False) for link in context.bridge.cluster.links.values()]
     context.change(*links)
-    dialog.page.look()
-    assert not dialog.migrate_button.isEnabled()
+    dialog.page.recheck()
+    assert not dialog.buttons.main.isEnabled()
     assert _verdict(dialog)[0].startswith("No network connects NODE1 and NODE2.")
     assert _network(dialog) == "Automatic (no common network)"
 
@@ -387,7 +391,7 @@ def test_the_engine_crashes_while_the_dialog_is_open(context: OpenDialogs) -> No
     dialog = context.open()
     crash = Event(1, 0, Level.ERROR, "engine-crash", "The engine stopped; the lab is as of its last commit.")
     play(context.bridge, context.session, [Frame(0, Pace(), events=(crash,))])
-    assert not dialog.migrate_button.isEnabled()
+    assert not dialog.buttons.main.isEnabled()
     assert _verdict(dialog) == ("The engine stopped; the lab is as of its last commit.", "bad")
 
 
@@ -396,8 +400,8 @@ def test_the_dialog_closes_with_its_lab(qtbot: QtBot, is_running: bool) -> None:
     context = OpenDialogs(qtbot)
     dialog = context.open()
     if is_running:
-        dialog.slow_tick.setChecked(True)
-        dialog.migrate_button.click()
+        dialog.slow_motion_box.setChecked(True)
+        dialog.buttons.main.click()
         context.accept()
         play(context.bridge, context.session, list(Script(live_task()).frames())[:60])
         dialog.compare()
@@ -417,7 +421,7 @@ def test_failed_forecast_shows_a_message_and_does_not_block(context: OpenDialogs
     future.set_exception(RuntimeError("the worker died"))
     context.bridge.tick()
     assert _verdict(dialog)[0] == "No forecast available: the worker died."
-    assert dialog.migrate_button.isEnabled()
+    assert dialog.buttons.main.isEnabled()
 
 
 def test_forecast_displaced_by_another_dialog_is_requested_again(context: OpenDialogs) -> None:
@@ -433,18 +437,18 @@ def test_stopped_vm_can_only_be_moved(dialogs_of: Callable[[ClusterRecord], Open
     record = streaming_record()
     off = msgspec.structs.replace(record.vms[0], state=type(record.vms[0].state).OFF, assigned_bytes=0)
     dialog = dialogs_of(msgspec.structs.replace(record, vms=(off,))).open()
-    assert dialog.page.form.draft.kind is TaskKind.MOVE
-    assert dialog.migrate_button.isEnabled()
+    assert dialog.page.form.choices.kind is TaskKind.MOVE
+    assert dialog.buttons.main.isEnabled()
 
 
 def test_several_vms_get_a_row_a_target_and_a_result_each(dialogs_of: Callable[[ClusterRecord], OpenDialogs]) -> None:
     context = dialogs_of(streaming_record(vms=3))
     dialog = context.open(vms=3)
     assert dialog.page.list is not None
-    assert dialog.page.form.draft.queue
+    assert dialog.page.form.choices.queue
     context.forecast()
     assert _verdict(dialog) == ("Calculating the forecast for 3 VMs...", "muted"), "one VM's forecast says too little"
-    dialog.migrate_button.click()
+    dialog.buttons.main.click()
     assert [request.vm for request, _ in context.session.asked] == [0, 1, 2]
     assert all(request.queue for request, _ in context.session.asked)
     for task in range(3):
@@ -455,10 +459,10 @@ def test_several_vms_get_a_row_a_target_and_a_result_each(dialogs_of: Callable[[
     )
     play(context.bridge, context.session, [Frame(90 * NANOSECONDS, Pace(), ended_tasks=(failed,))])
     words = [dialog.page.list.model().index(n, 2).data() for n in range(3)]
-    assert words == ["43 s, paused 120 ms", "Failed", "Requested"]
-    assert _verdict(dialog) == ("1 of 3 VMs moved so far: 0 in progress, 1 queued.", "bad")
-    assert dialog.answer.text.endswith("\nNODE2 crashed.")
-    assert dialog.close_button.text() == "Run in &background", "one of them still runs"
+    assert words == ["43 s, blackout 120 ms", "Failed", "Requested"]
+    assert _verdict(dialog) == ("NODE2 crashed.", "bad")
+    assert dialog.answer.outcome.text() == "1 of 3 VMs moved so far: 0 in progress, 1 queued."
+    assert dialog.buttons.cancel.text() == "Run in &background", "one of them still runs"
 
 
 def test_unblocked_vms_of_a_selection_can_migrate(dialogs_of: Callable[[ClusterRecord], OpenDialogs]) -> None:
@@ -466,9 +470,9 @@ def test_unblocked_vms_of_a_selection_can_migrate(dialogs_of: Callable[[ClusterR
     bound = msgspec.structs.replace(record.vms[1], possible_owners=(NodeId(0),))
     context = dialogs_of(msgspec.structs.replace(record, vms=(record.vms[0], bound)))
     dialog = context.open(vms=2)
-    assert dialog.migrate_button.text() == "&Migrate 1 of 2"
+    assert dialog.buttons.main.text() == "&Migrate 1 of 2"
     assert _times_shown(dialog, "No node can host VM01") == 1, "although another VM is selected"
-    dialog.migrate_button.click()
+    dialog.buttons.main.click()
     assert [request.vm for request, _ in context.session.asked] == [0]
 
 
@@ -478,8 +482,8 @@ def test_a_vm_that_is_on_the_target_already_is_no_problem(dialogs_of: Callable[[
     dialog = dialogs_of(msgspec.structs.replace(record, vms=(there, record.vms[1]))).open(vms=2, target=1)
     assert dialog.page.list is not None
     assert dialog.page.list.model().index(0, 2).data() == "Already there"
-    assert (dialog.migrate_button.text(), _verdict(dialog)[1]) == ("&Migrate", "muted")
-    assert dialog.page.vm == VmId(1), "the charts show a VM that will move"
+    assert (dialog.buttons.main.text(), _verdict(dialog)[1]) == ("&Migrate", "muted")
+    assert dialog.job.shown_vm == VmId(1), "the charts show a VM that will move"
 
 
 def test_enter_starts_and_escape_leaves_it_running(context: OpenDialogs, qtbot: QtBot) -> None:
@@ -518,8 +522,8 @@ def test_a_window_is_no_larger_than_its_screen(qapp: QApplication) -> None:
 
 def test_the_command_can_be_copied(context: OpenDialogs) -> None:
     dialog = context.open()
-    dialog.command.copy()
-    assert QGuiApplication.clipboard().text() == dialog.command.commands
+    dialog.buttons.powershell.copy()
+    assert QGuiApplication.clipboard().text() == dialog.buttons.powershell.commands
     QGuiApplication.clipboard().clear()
 
 
@@ -531,13 +535,11 @@ def test_every_control_has_an_accessible_name(context: OpenDialogs) -> None:
     assert page.form.targets.topLevelItem(0).text(1).endswith("of 5 stars")
 
 
-def test_a_warning_does_not_color_the_wait_for_the_forecast(
-    context: OpenDialogs, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_a_warning_doesnt_wait_for_the_forecast(context: OpenDialogs, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(LiveMigrate, "check", lambda *_: (warning("late-network", "It takes another network."),))
     dialog = context.open()
-    assert _verdict(dialog) == ("Calculating the forecast...", "muted")
-    assert "It takes another network." in dialog.answer.text
+    assert _verdict(dialog) == ("It takes another network.", "warning")
+    assert dialog.answer.outcome.text() == "Calculating the forecast..."
     context.forecast()
     assert _verdict(dialog)[1] == "warning"
 

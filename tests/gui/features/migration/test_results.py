@@ -14,7 +14,7 @@ from hvgui.gui.features.migration.migrate.figures import (
     compare,
     span_text,
 )
-from hvgui.gui.features.migration.migrate.sentences import verdict_after, verdict_before, verdict_of_several
+from hvgui.gui.features.migration.migrate.sentences import several_after, verdict_after, verdict_before
 from hvgui.gui.model.labels.remarks import remarks_of
 from hvgui.lab.messages.frames import Span
 from hvgui.requests.core.problems import warning
@@ -32,19 +32,25 @@ def test_range_is_omitted_when_both_ends_look_the_same() -> None:
 @pytest.mark.parametrize(
     ("changes", "kind", "sentence", "tone"),
     [
-        ({}, LIVE, "Clients won't notice: VM will pause for 120 ms and run on N after 43 s.", "good"),
+        ({}, LIVE, "Clients won't notice: VM will have a blackout of 120 ms.", "good"),
         (
             {"converges": False, "blackout_seconds": Span(9.3, 9.0, 9.6)},
             LIVE,
-            "Clients will notice: VM will be unavailable for 9.3 s.\n"
-            "The pause is long because the guest changes its memory faster than the passes can send it.",
+            "Clients will notice: VM will have a blackout of 9.3 s.\n"
+            "The blackout is long because the guest changes its memory faster than the passes can send it.",
             "warning",
         ),
-        ({"converges": False}, LIVE, "Clients won't notice: VM will pause for 120 ms and run on N after 43 s.", "good"),
+        ({"converges": False}, LIVE, "Clients won't notice: VM will have a blackout of 120 ms.", "good"),
         (
             {"connections_lost": 4, "blackout_seconds": Span(40.0, 40.0, 40.0)},
             QUICK,
-            "Clients will notice: VM will be unavailable for 40 s.\n4 connections will be lost.",
+            "Clients will notice: VM will have a blackout of 40 s.\n4 connections will be lost.",
+            "warning",
+        ),
+        (
+            {"blackout_seconds": Span(3.0, 3.0, 3.0)},
+            QUICK,
+            "Clients will notice: VM will have a blackout of 3.0 s.",
             "warning",
         ),
         (
@@ -56,14 +62,14 @@ def test_range_is_omitted_when_both_ends_look_the_same() -> None:
         (
             {"blackout_seconds": Span(0.8, 0.8, 0.8)},
             QUICK,
-            "VM will be unavailable for 800 ms, but no connections will be lost.",
+            "Clients won't notice: VM will have a blackout of 800 ms.",
             "good",
         ),
     ],
 )
 def test_verdict_is_in_the_future_tense(changes: dict[str, object], kind: TaskKind, sentence: str, tone: str) -> None:
     brief = verdict_before(forecast_of(live_task(), **changes), kind, "VM", "N")
-    assert (brief.text, brief.rating.value) == (sentence, tone)
+    assert (brief.text.replace("\nIt will be on N after 43 s.", ""), brief.rating.value) == (sentence, tone)
 
 
 def test_anti_affinity_is_warned_about_once() -> None:
@@ -83,15 +89,15 @@ def test_loss_is_never_good_even_when_it_was_forecast(loss: dict[str, object]) -
     task = msgspec.structs.replace(fine, result=msgspec.structs.replace(fine.result, **loss))
     assert verdict_before(centered_on(None, task, 120), LIVE, "VM", "N").rating.value == "warning"
     assert verdict_after(task, "VM", "N").rating.value == "warning"
-    assert verdict_of_several((fine, task), 2, str, has_happened=True).rating.value == "warning"
-    assert verdict_of_several((fine, fine), 2, str, has_happened=True).rating.value == "good"
-    assert verdict_of_several((fine, fine), 3, str, has_happened=True).rating.value == "warning"
+    assert several_after((fine, task), 2, str).rating.value == "warning"
+    assert several_after((fine, fine), 2, str).rating.value == "good"
+    assert several_after((fine, fine), 3, str).rating.value == "warning"
 
 
 def test_clients_do_not_notice_a_short_pause_at_the_limit_of_passes() -> None:
     fine = Script(live_task()).ended_task()
     task = msgspec.structs.replace(fine, result=msgspec.structs.replace(fine.result, converged=False))
-    for brief in (verdict_after(task, "VM", "N"), verdict_of_several((fine, task), 2, str, has_happened=True)):
+    for brief in (verdict_after(task, "VM", "N"), several_after((fine, task), 2, str)):
         assert brief.rating.value == "good"
         assert "Clients didn't notice" in brief.text
 

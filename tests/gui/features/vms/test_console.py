@@ -152,7 +152,7 @@ def test_migrate_button_and_ctrl_m_open_the_dialog_for_the_vm_of_the_console(
     for ask in (console.migrate.click, shortcut.activated.emit):
         ask()
         (dialog,) = (found for found in window.findChildren(MigrateDialog) if found.isVisible())
-        assert dialog.page.vm == vm.id
+        assert dialog.job.shown_vm == vm.id
         dialog.close()
 
 

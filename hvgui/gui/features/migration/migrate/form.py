@@ -175,7 +175,7 @@ class MigrateForm(FormPage):
             self.ignores_rules.value = request.ignore_affinity_rules
             if isinstance(request, LiveMigrate):
                 self.network.value = request.network
-                self.queue.value = request.queue is not False
+                self.queue.value = request.queue
         if len(self._vms) == 1:
             self._target = request.to
         self.recheck()
