@@ -1,0 +1,207 @@
+"""One story for all four main dialogs, on an imported cluster: every phase of a job, and every way back to it."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import dataclass
+
+import pytest
+from PySide6.QtCore import QPoint, QRect, Qt
+from PySide6.QtWidgets import QPushButton
+
+from collected_inventories import cluster_of
+from hvgui.cluster.records.storage import DiskKind
+from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.values.units import NANOSECONDS
+from hvgui.gui.jobs.dialog import JobDialog
+from hvgui.gui.jobs.phase import JobPhase
+from hvgui.gui.model.objects import Kind, Ref, vm_ref
+from hvgui.gui.widgets.graph_dialog import SIZE
+from hvgui.requests.nodes.failures import CrashNode
+from hvgui.requests.vms.create_and_delete import DeleteVm
+from hvgui.requests.vms.lifecycle import TurnOffVm
+from realistic_inventory import realistic_inventory
+from user_actions import run_command, select_object, visible_widget
+
+
+@dataclass(frozen=True)
+class JobCase:
+    command: str
+    fill: Callable[[JobDialog], None] = lambda _dialog: None
+    """Makes the form ask for something that takes at least five seconds."""
+    vm: str = "WEB"
+
+
+def _fixed_disk(dialog):
+    dialog.form["disk kind"].value = DiskKind.FIXED
+
+
+CASES = {
+    "migrate": JobCase("vm.live-migrate-ask"),
+    "add disk": JobCase("vm.add-disk", _fixed_disk),
+}
+
+
+class JobUser:
+    def __init__(self, qtbot, app, case):
+        self.qtbot = qtbot
+        self.app = app
+        self.case = case
+        self.vm = next(vm.id for vm in app.bridge.cluster.vms.values() if vm.name == case.vm)
+
+    @property
+    def dialog(self):
+        return visible_widget(self.app, JobDialog)
+
+    @property
+    def has_dialog(self):
+        return any(dialog.isVisible() for dialog in self.app.window.findChildren(JobDialog))
+
+    @property
+    def rating(self):
+        self.dialog.redraw()
+        return self.dialog.answer.brief.rating
+
+    def opens_form(self):
+        select_object(self.app, vm_ref(self.vm))
+        run_command(self.app, self.case.command)
+        self.dialog.resize(SIZE)
+        self.case.fill(self.dialog)
+        return self.dialog.job
+
+    def waits_for_forecast(self):
+        self.qtbot.waitUntil(lambda: self.dialog.buttons.main.isEnabled() and self.dialog.job.forecast.is_current)
+
+    def sends(self):
+        """Return the job's first task, a second after its start and with the clock paused."""
+        job = self.dialog.job
+        self.waits_for_forecast()
+        self.app.session.set_speed(2.0)
+        self.dialog.buttons.main.click()
+        assert job.phase is JobPhase.SENT
+        self.qtbot.waitUntil(lambda: self.app.bridge.time_ns >= job.began_ns + NANOSECONDS)
+        self.pauses()
+        assert job.phase is JobPhase.RUNNING
+        return job.parts[0].task
+
+    def pauses(self):
+        self.app.session.pause()
+        self.qtbot.waitUntil(lambda: not self.app.bridge.pace.playing)
+
+    def waits_for_end(self, job):
+        self.app.session.set_speed(300.0)
+        self.app.session.play()
+        self.qtbot.waitUntil(lambda: job.phase.is_over)
+        self.pauses()
+        return job.phase
+
+    def presses(self, key, modifier=Qt.KeyboardModifier.NoModifier):
+        self.qtbot.keyClick(self.dialog.focusWidget() or self.dialog, key, modifier)
+
+    def opens_task(self, task):
+        self.app.window.panes.tasks.opened.emit(Ref(Kind.TASK, task.id))
+
+    def places(self):
+        """Return where the answer box and the buttons of the bottom row are."""
+        dialog = self.dialog
+        dialog.grab(QRect(0, 0, 1, 1))  # This lays it out.
+        widgets = (dialog.verdict, *dialog.buttons.findChildren(QPushButton))
+        return {widget: (widget.mapTo(dialog, QPoint()), widget.size()) for widget in widgets if widget.isVisible()}
+
+
+@pytest.fixture(scope="module")
+def record(tmp_path_factory):
+    return cluster_of(realistic_inventory(), tmp_path_factory.mktemp("inventory")).record()
+
+
+@pytest.fixture(params=CASES)
+def user(request, qtbot, furnished, record):
+    return JobUser(qtbot, furnished(record), CASES[request.param])
+
+
+def test_job_goes_through_every_phase(user, qtbot):
+    app = user.app
+    job = user.opens_form()
+    assert job.phase is JobPhase.DRAFTING
+    places = user.places()
+    user.waits_for_forecast()
+    assert user.places() == places, "nothing moves when the forecast arrives"
+    assert user.dialog.answer.brief.details[0].link == "What was checked"
+
+    # Canceled.
+    user.sends()
+    assert user.dialog.buttons.cancel.text() == "Run in &background"
+    user.dialog.buttons.stop.click()
+    assert user.waits_for_end(job) is JobPhase.CANCELED
+    assert user.rating is Rating.WARNING
+    user.dialog.buttons.main.click()
+    assert job.phase is JobPhase.DRAFTING
+
+    # In the background, and back from its task and from its band.
+    task = user.sends()
+    user.presses(Qt.Key.Key_Escape)
+    assert not user.has_dialog
+    user.opens_task(task)
+    assert user.dialog.job is job
+    user.presses(Qt.Key.Key_Escape)
+    select_object(app, vm_ref(task.vm))
+    next(button for button in app.window.panes.page.band.buttons if button.text() == "Show graph").click()
+    assert (user.dialog.job, job.phase) == (job, JobPhase.RUNNING)
+
+    # Done while no dialog was open, and back from the VM's menu.
+    user.presses(Qt.Key.Key_Escape)
+    assert user.waits_for_end(job) is JobPhase.DONE
+    select_object(app, vm_ref(task.vm))
+    run_command(app, "vm.show-job")
+    assert user.dialog.job is job
+    assert user.rating in (Rating.GOOD, Rating.WARNING)
+
+    # Esc leaves the past before it closes anything.
+    app.window.context.past.look_at(job.began_ns + NANOSECONDS)
+    qtbot.waitUntil(lambda: app.bridge.is_in_past)
+    assert not user.dialog.buttons.main.isEnabled()
+    user.presses(Qt.Key.Key_Escape)
+    qtbot.waitUntil(lambda: not app.bridge.is_in_past)
+    assert job.phase is JobPhase.DONE
+
+    # Undone.
+    user.presses(Qt.Key.Key_Z, Qt.KeyboardModifier.ControlModifier)
+    qtbot.waitUntil(lambda: job.phase is JobPhase.DRAFTING)
+    assert not app.bridge.cluster.tasks
+
+    # Failed.
+    user.case.fill(user.dialog)
+    task = user.sends()
+    app.bridge.submit(CrashNode(task.target))
+    assert user.waits_for_end(job) is JobPhase.FAILED
+    assert user.rating is Rating.BAD
+
+
+def test_nothing_can_be_sent_for_a_deleted_vm(user, qtbot):
+    changes_the_vm = user.vm in user.opens_form().vms
+    user.waits_for_forecast()
+    user.app.bridge.submit_all((TurnOffVm(user.vm), DeleteVm(user.vm)))
+    qtbot.waitUntil(lambda: user.vm not in user.app.bridge.cluster.vms)
+    if changes_the_vm:
+        assert not user.has_dialog
+        assert f"was closed because {user.case.vm} is no longer in the cluster" in user.app.window.notice.text
+    else:
+        qtbot.waitUntil(lambda: not user.dialog.buttons.main.isEnabled())
+
+
+@pytest.mark.parametrize("name", [name for name in CASES if name != "memory"])  # It has no task of its own.
+def test_job_opens_after_the_lab_was_reopened(qtbot, furnished, record, name):
+    app = furnished(record)
+    user = JobUser(qtbot, app, CASES[name])
+    path = app.session.path
+    user.opens_form()
+    task = user.sends()
+    for phase in (JobPhase.RUNNING, JobPhase.DONE):
+        app.window.services.close_lab()
+        qtbot.waitUntil(lambda: app.bridge is None)
+        app.window.services.open_path(str(path))
+        qtbot.waitUntil(lambda: app.window.panes is not None)
+        user.opens_task(task)
+        assert user.dialog.job.phase is phase
+        assert user.waits_for_end(user.dialog.job) is JobPhase.DONE
+        assert user.dialog.job.parts[0].vm_name in user.dialog.answer.text
