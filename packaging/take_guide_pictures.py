@@ -36,7 +36,7 @@ from hvgui.gui.features.capacity.tab import CapacityTab
 from hvgui.gui.features.migration.migrate.dialog import MigrateDialog
 from hvgui.gui.features.nodes.maintenance_window import MaintenanceWindow
 from hvgui.gui.features.storage.disks.add_disk.dialog import AddDiskDialog
-from hvgui.gui.features.vms.import_export.import_dialog import ImportDialog
+from hvgui.gui.features.vms.import_vm.dialog import ImportDialog
 from hvgui.gui.features.vms.memory.dynamic_memory_dialog import DynamicMemoryDialog
 from hvgui.gui.model.objects import vm_ref
 from hvgui.gui.model.scheduling import Pacing
@@ -175,9 +175,7 @@ class GuideScene(Scene):
             dialog = window.findChild(ImportDialog)
             assert dialog is not None  # noqa: S101
             dialog.resize(960, 648)
-            self._wait(lambda: dialog.forecast.is_current and dialog.buttons.main.isEnabled())
-        dialog.buttons.main.click()
-        self._wait(lambda: dialog.runs is not None and dialog.runs.runs[0].copied_share > 0.55)
+            self._wait(lambda: dialog.job.forecast.is_current and dialog.buttons.main.isEnabled())
         bridge.session.pause()
         self._settle(600)
         self._take("import", dialog)

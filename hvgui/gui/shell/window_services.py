@@ -426,14 +426,15 @@ class WindowServices(QObject):
         open_latest_job(self._window.context, vm)
 
     def import_vm(self, path: str, target: NodeId | None) -> None:
-        """Open the import dialog, optionally with a path."""
+        """Open the import dialog for a path, or else for the selected VM."""
         context = self._window.context
         reason = context.past_reason if context.has_lab else tr("No lab is open. Open a lab to import into.")
         if reason:
             self._window.show_message(reason, "warning")
         else:
-            build = import_named("features.vms.import_export.import_dialog:import_dialog")
-            open_in_steps(context, build(context, path, target), OpenMode.BESIDE, ())
+            from hvgui.gui.features.vms.import_vm.dialog import import_dialog  # noqa: PLC0415  it's slow to load
+
+            open_in_steps(context, import_dialog(context, path, target, context.one_vm), OpenMode.BESIDE, ())
 
     def show_tab(self, ref: Ref, tab: str) -> None:
         """Select an object in the tree and open one of its tabs."""

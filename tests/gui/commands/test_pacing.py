@@ -21,8 +21,8 @@ from hvgui.gui.commands.opens import Assembly, finish_assemblies, is_assembling
 from hvgui.gui.features.migration.migrate import form as migrate_form
 from hvgui.gui.features.migration.migrate.dialog import MigrateDialog
 from hvgui.gui.features.overview import tab as overview_tab
-from hvgui.gui.features.vms.import_export import import_plan
-from hvgui.gui.features.vms.import_export.import_plan import CopyDraft, CopyPlanning, Guids
+from hvgui.gui.features.vms.import_vm import plan as import_plan
+from hvgui.gui.features.vms.import_vm.plan import CopyChoices, CopyPlanning, Guids
 from hvgui.gui.graphs.chart import Chart
 from hvgui.gui.model import scheduling
 from hvgui.gui.model.bridge import Bridge
@@ -94,7 +94,7 @@ def test_input_completes_the_dialog_first(paced: MainWindow, by_mouse: bool) -> 
 
 
 def test_escape_discards_a_dialog_after_any_step(paced: MainWindow) -> None:
-    for command in (*DIALOGS, "vm.clone"):
+    for command in DIALOGS:
         for steps in count():
             paced.registry.give(BY_ID[command.partition("#")[0]], command.partition("#")[2])
             for _ in range(steps):
@@ -198,7 +198,7 @@ def test_large_cluster_rates_the_same_targets_in_steps(
 
 def test_large_cluster_rates_one_node_per_step_for_a_copy(paced: MainWindow, monkeypatch: pytest.MonkeyPatch) -> None:
     cluster, guids, rated, rate = paced.context.cluster, Guids(), [], HostRatings._rated
-    draft = CopyDraft((cluster.vms[VM],), ("COPY",))
+    draft = CopyChoices((cluster.vms[VM],), ("COPY",))
     whole = CopyPlanning(draft, cluster, guids)
     list(whole.steps())
     monkeypatch.setattr(import_plan, "FEW_VMS", 0)

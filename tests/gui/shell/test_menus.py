@@ -107,7 +107,7 @@ def test_every_command_has_a_menu_location() -> None:
 def test_menus_of_the_main_objects_are_as_designed(window: MainWindow) -> None:
     assert _outline(_menu(window, _vm(window))) == (
         "[Connect...] / [Live migrate...] [Quick migrate...] / [Add disk...] [Dynamic Memory...] "
-        "[Checkpoint] [Copy with new ID...] / [Power] [Storage] [Simulate] [Manage] / [Settings...]"
+        "[Checkpoint] [Import with new ID...] / [Power] [Storage] [Simulate] [Manage] / [Settings...]"
     ).replace("Checkpoint", window.registry.actions["vm.snapshot"].text())
     assert _outline(_menu(window, node_ref(0))) == (
         "[Drain...] [What if it fails] / [New virtual machine...] [Import with new ID...] [Change memory...] / "

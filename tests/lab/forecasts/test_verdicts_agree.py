@@ -44,11 +44,11 @@ from hvgui.gui.details.failure_forecast import failure_forecast_of
 from hvgui.gui.features.balancing.optimize.plan_labels import plan_brief
 from hvgui.gui.features.health.what_if.answer import badness_of, value_of
 from hvgui.gui.features.overview.top_line import assess as overview_verdicts
-from hvgui.gui.features.vms.import_export.import_plan import CopyDraft, CopyPlanning, Guids
-from hvgui.gui.features.vms.import_export.import_progress import forecast_brief, question_of, watched_of
+from hvgui.gui.features.vms.import_vm.answer import forecast_brief
+from hvgui.gui.features.vms.import_vm.plan import CopyChoices, CopyPlanning, Guids
 from hvgui.lab.forecasts.balancing import plan_balance, request_for_move
 from hvgui.lab.forecasts.forecast import forecast, forecast_of, reduced_state
-from hvgui.lab.forecasts.preview import preview
+from hvgui.lab.forecasts.preview import PreviewQuestion, preview
 from hvgui.lab.messages.frames import Forecast
 from hvgui.lab.what_if.analysis import crashes_of, fault_domain_cases, report_of, up_nodes
 from hvgui.lab.what_if.trial import remaining_capacity, run_trial
@@ -181,13 +181,14 @@ def test_copy_that_costs_n_minus_1_is_not_green() -> None:
     world = new_world(replace(_small((0, 12), (1, 12), nodes=2), profile=profile_named("2022")), 1)
     cluster = world.cluster
     planning = CopyPlanning(
-        CopyDraft(sources=(cluster.vms[VmId(0)],), names=("NEW",), then_start=True), cluster, Guids()
+        CopyChoices(sources=(cluster.vms[VmId(0)],), names=("NEW",), then_start=True), cluster, Guids()
     )
     list(planning.steps())
     plan = planning.plan
-    watched = watched_of(cluster, CopyDraft(), plan)
-    answer = preview(saved_world.restore(saved_world.snapshot(world)), question_of(plan, watched))
-    brief = forecast_brief(cluster, plan, answer, watched)
+    answer = preview(
+        saved_world.restore(saved_world.snapshot(world)), PreviewQuestion(plan.requests, (), assesses=True)
+    )
+    brief = forecast_brief(cluster, plan, answer)
     assert brief.rating.is_trouble
     assert "will have no N-1 capacity" in brief.text
 
@@ -196,12 +197,11 @@ def test_copy_that_costs_n_minus_1_is_not_green() -> None:
 def test_best_node_has_the_most_stars(name: str) -> None:
     cluster = Cluster(sample(name))
     for vm in list(cluster.vms.values())[:6]:
-        planning = CopyPlanning(CopyDraft(sources=(vm,), names=("NEW",)), cluster, Guids())
+        planning = CopyPlanning(CopyChoices(sources=(vm,), names=("NEW",)), cluster, Guids())
         list(planning.steps())
         stars = {one.node: one.stars for one in planning.plan.targets}
         (copy,) = planning.plan.copies
-        assert copy.after is not None
-        assert stars[copy.after.owner] == max(stars.values())
+        assert stars[copy.vm.owner] == max(stars.values())
 
 
 def test_best_node_for_several_migrations_keeps_a_class_apart() -> None:

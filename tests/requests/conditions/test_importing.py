@@ -16,7 +16,12 @@ from hvgui.cluster.records.vm_settings import TpmGuardian
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.units import GIB, TIB
+from hvgui.engine.saving import saved_world
 from hvgui.exchange.imports.found_vms import FoundVm, SourceFormat
+from hvgui.gui.features.vms.import_vm.answer import forecast_brief, refusal_brief
+from hvgui.gui.features.vms.import_vm.job import draft_of
+from hvgui.gui.features.vms.import_vm.plan import CopyChoices, CopyPlanning, Guids
+from hvgui.lab.forecasts.preview import PreviewQuestion, preview
 from hvgui.requests.conditions.checked import ConditionState, check_conditions, fix_for
 from hvgui.requests.conditions.importing import IMPORT
 from hvgui.requests.core.problems import blockers, warning
@@ -124,6 +129,28 @@ def test_request_reports_the_condition_and_its_fix_removes_it(case: Case, grove:
         fix = fix_for(grove, request, problem)
         assert fix.label.startswith(case.fix)
         assert problem not in fix.instead.check(grove)
+
+
+@every_case
+def test_dialog_shows_the_condition(case: Case, lab: Lab, grove: Cluster, export: FoundVm) -> None:
+    choices = {"generalised": True} | case.choices
+    names = (choices.pop("name", "COPY"),)
+    planning = CopyPlanning(CopyChoices((case.change(export),), names, **choices), grove, Guids())
+    list(planning.steps())
+    draft = draft_of(planning.plan)
+    assert case.said in " ".join(draft.what_was_checked(grove).lines)
+    if draft.requests:
+        world = saved_world.restore(saved_world.snapshot(lab.world))
+        answer = forecast_brief(grove, draft.plan, preview(world, PreviewQuestion(draft.requests, ())))
+    else:
+        answer = refusal_brief(draft.plan)
+    if case.rating is UNKNOWN:
+        assert (answer.rating, answer.remarks) == (Rating.GOOD, ())
+    else:
+        assert answer.rating is case.rating
+        assert case.said in answer.text
+    if case.fix:
+        assert draft.fix_for(grove, answer.code).label.startswith(case.fix)
 
 
 def test_sound_vm_is_imported_and_copied_quietly(grove: Cluster, export: FoundVm) -> None:

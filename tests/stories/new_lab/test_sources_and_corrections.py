@@ -23,7 +23,7 @@ from hvgui.gui.details.properties import _processor_model, properties
 from hvgui.gui.features.migration.migrate.dialog import MigrateDialog
 from hvgui.gui.features.migration.past_migrations_dialog import AccuracyChart
 from hvgui.gui.features.nodes.maintenance_form import remember_choices, remembered_choices
-from hvgui.gui.features.vms.import_export.import_dialog import ImportDialog
+from hvgui.gui.features.vms.import_vm.dialog import ImportDialog
 from hvgui.gui.features.vms.week_picture import WeekPicture
 from hvgui.gui.model.labels.failover import failover_rows
 from hvgui.gui.model.labels.sources import marks_of
@@ -137,9 +137,9 @@ def test_measured_week_is_scaled_replaced_and_brought_back(qtbot: QtBot, own: Ap
 
 def test_copy_of_a_real_vm_shows_no_sid(qtbot: QtBot, own: Application) -> None:
     select_object(own, vm_ref(1))
-    run_command(own, "vm.clone")
+    run_command(own, "file.import-vm")
     dialog = visible_widget(own, ImportDialog)
-    qtbot.waitUntil(lambda: dialog.identity.rows["Windows SID"] == ("Not read", "A new one"))
+    qtbot.waitUntil(lambda: dialog.graphs.identity.rows["Windows SID"] == ("Not read", "A new one"))
     dialog.reject()
 
 

@@ -1,4 +1,4 @@
-"""Import with new ID and Copy with new ID, from the right-click to the result: copied, restored, canceled, refused."""
+"""Import with new ID, from the right-click to the result: copied, restored, canceled, refused."""
 
 from __future__ import annotations
 
@@ -10,37 +10,47 @@ import numpy as np
 import pytest
 from msgspec.structs import replace
 from PySide6.QtCore import QMimeData, QPoint, Qt, QUrl
-from PySide6.QtGui import QDropEvent, QFont, QGuiApplication
-from PySide6.QtWidgets import QTreeWidget
+from PySide6.QtGui import QDropEvent, QGuiApplication
+from PySide6.QtWidgets import QPushButton, QTreeWidget
 from pytestqt.qtbot import QtBot
 
+from hvgui import Lab
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.vm_settings import NetworkAdapter
 from hvgui.cluster.records.vms import VirtualMachine, VmState, identity_of, sid_of
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.exchange.building.samples import sample
 from hvgui.exchange.export.plan import plan_export
 from hvgui.exchange.export.writing import export_vm
-from hvgui.gui.features.vms.import_export import import_source
 from hvgui.gui.features.vms.import_export.export_dialog import ExportPage
-from hvgui.gui.features.vms.import_export.import_dialog import ImportDialog
+from hvgui.gui.features.vms.import_vm import contents
+from hvgui.gui.features.vms.import_vm.dialog import ImportDialog
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
 from hvgui.gui.shell.application import Application
+from hvgui.gui.shell.job_dialogs import open_job
 from hvgui.gui.shell.menus.menu_layout import CONTEXT_MENUS
+from hvgui.gui.space.volume_effect import PLOT_HEIGHT
+from hvgui.gui.widgets.step_list import StepState
 from hvgui.requests.checks.migration_checks import alone_problems
 from hvgui.requests.vms.create_and_delete import DeleteVm
-from live_dialogs import assert_in_view, assert_moves, assert_working, last_value, pause, right_click
+from hvgui.requests.vms.import_and_clone import CloneVm
+from import_labs import EXPORT_FOLDER, NEW_ID, put_export, write_export
+from live_dialogs import assert_in_view, assert_moves, assert_working, pause, right_click
 from lockstep import PATIENCE_SECONDS, finish_deferred_work
 from long_form import short_or_long
+from powershell_stand_ins import StandInCluster
+from realistic_inventory import write_realistic_inventory
+from round_trip import assert_runbook_matches_lab
 from small_cluster import CLIENTS
 from snapshot_labs import snapshot_lab, take_snapshot
 from storage_labs import VOLUME2, busy_guest, storage_record
 from user_actions import label_text, press, run_command, select_object, visible_widget
 
 Furnish = Callable[[ClusterRecord], Application]
-IMPORT, COPY = "Import with new ID...", "Copy with new ID..."
+IMPORT = "Import with new ID..."
 
 
 def _bridge(app: Application) -> Bridge:
@@ -93,6 +103,28 @@ def _refuses(qtbot: QtBot, dialog: ImportDialog, text: str) -> None:
     assert dialog.buttons.reason.text()
 
 
+def _remedy(dialog: ImportDialog) -> QPushButton:
+    return dialog.verdict.findChild(QPushButton)
+
+
+def _click_remedy(qtbot: QtBot, dialog: ImportDialog, label: str) -> None:
+    qtbot.waitUntil(
+        lambda: any(button.isVisible() and button.text() == label for button in dialog.findChildren(QPushButton))
+    )
+    _remedy(dialog).click()
+
+
+def _pick(qtbot: QtBot, dialog: ImportDialog, text: str) -> list[str]:
+    """Choose the last entry of the first field that begins with a text, and return all entries."""
+    box = dialog.form.source.box
+    qtbot.keyClick(box, Qt.Key.Key_Down)
+    entries = [box.itemText(row) for row in range(box.count())]
+    row = max(row for row, entry in enumerate(entries) if entry.startswith(text))
+    box.view().setCurrentIndex(box.model().index(row, 0))
+    qtbot.keyClick(box.view(), Qt.Key.Key_Return)
+    return entries
+
+
 def _go(qtbot: QtBot, dialog: ImportDialog, speed: float = 600.0) -> None:
     qtbot.waitUntil(dialog.buttons.main.isEnabled)
     dialog.bridge.session.set_speed(speed)
@@ -100,7 +132,7 @@ def _go(qtbot: QtBot, dialog: ImportDialog, speed: float = 600.0) -> None:
 
 
 def _until_complete(qtbot: QtBot, dialog: ImportDialog) -> None:
-    qtbot.waitUntil(lambda: dialog.runs.are_complete)
+    qtbot.waitUntil(lambda: dialog.job.phase.is_over)
     pause(qtbot, dialog)
 
 
@@ -118,14 +150,14 @@ _OF_2008, _OF_TODAY = ("article-lab", "TEST01", "TEST02"), ("todays-business", "
 
 @pytest.mark.parametrize(
     ("lab", "name", "new_name", "entry"),
-    [(*_OF_2008, IMPORT), (*_OF_TODAY, COPY), *short_or_long([], [(*_OF_2008, COPY), (*_OF_TODAY, IMPORT)])],
+    [(*_OF_2008, "export"), (*_OF_TODAY, "VM"), *short_or_long([], [(*_OF_2008, "VM"), (*_OF_TODAY, "export")])],
 )
 def test_import_from_right_click_to_running_copy(
     qtbot: QtBot, furnished: Furnish, tmp_path: Path, *, lab: str, name: str, new_name: str, entry: str
 ) -> None:
     app = furnished(sample(lab))
     bridge, original = _bridge(app), _named(app, name)
-    if entry == IMPORT:
+    if entry == "export":
         select_object(app, vm_ref(original.id))
         run_command(app, "vm.export")
         export = visible_widget(app, ExportPage)
@@ -133,45 +165,36 @@ def test_import_from_right_click_to_running_copy(
         press(qtbot, export)
         qtbot.waitUntil(export.import_button.isVisible)
         press(qtbot, export, "cancel")
-    right_click(qtbot, app, Ref(Kind.CLUSTER) if entry == IMPORT else vm_ref(original.id), entry)
+    right_click(qtbot, app, Ref(Kind.CLUSTER) if entry == "export" else vm_ref(original.id), IMPORT)
     dialog = visible_widget(app, ImportDialog)
     _says(qtbot, dialog, f"{new_name} will run on")
     assert dialog.answer.text.count("anti-affinity") == (name == "DC01")
-    assert_in_view(qtbot, dialog, dialog.chart)
-    shown, forecast = dict(dialog.identity.rows), dialog.forecast.preview
-    bold = QFont(dialog.font().family(), weight=QFont.Weight.DemiBold, pointSize=dialog.font().pointSize())
-    for row, caption in ((2, "Unique ID"), (4, "Windows SID")):
-        assert "".join(dialog.identity.lines_of(row, shown[caption][1], bold)) == shown[caption][1]
-    assert dialog.form.plan.copies[0].size_bytes >= sum(disk.file_bytes for disk in original.disks) > 0
+    assert_in_view(qtbot, dialog, dialog.graphs.effect.latency, PLOT_HEIGHT)
+    shown, forecast = dict(dialog.graphs.identity.rows), dialog.job.forecast.preview
 
     _go(qtbot, dialog, speed=4.0)
-    assert_moves(qtbot, dialog.chart)
-    qtbot.waitUntil(lambda: dialog.runs.runs[0].copied_share > 0.0)
+    assert_moves(qtbot, dialog.graphs.effect.latency)
+    qtbot.waitUntil(lambda: dialog.job.copied_share > 0.0)
     bridge.session.set_speed(100.0)
     _until_complete(qtbot, dialog)
 
-    made, run = _named(app, new_name), dialog.runs.runs[0]
+    made, run = _named(app, new_name), dialog.job.new_vms[0]
     assert made.state is VmState.RUNNING
-    assert label_text(dialog, "verdict").startswith(
-        f"{new_name} started on {bridge.cluster.nodes[made.owner].name} after"
-    )
-    assert [step.done_share for step in dialog.steps.steps] == [1.0] * 4
+    assert f"{new_name} started on {bridge.cluster.nodes[made.owner].name} after" in dialog.answer.text
+    assert [step.state for step in dialog.steps.steps] == [StepState.DONE] * 3
     for column, vm in enumerate((original, made)):
         values = [shown[caption][column] for caption in ("Name", "Unique ID", "MAC address", "Windows SID")]
         assert values == [vm.name, vm.guid, vm.adapters[0].mac, sid_of(vm)]
     assert all(old != new for old, new in shown.values())
-    assert (run.start.ended_ns - run.last.asked_ns) / 1e9 == pytest.approx(forecast.duration_seconds, rel=0.02)
-    traffic, copying = dialog.chart.curves
-    disk = made.disks[0]
-    luns = [bridge.cluster.volumes[disk.volume].lun] if disk.volume is not None else list(bridge.cluster.luns)
-    assert last_value(dialog.chart, traffic.name) == pytest.approx(bridge.latest.lun_bytes_per_second[luns].sum())
-    assert last_value(dialog.chart, copying.name) == bridge.latest.vm_copy_bytes_per_second[made.id] == 0.0
-    assert copying.measured[1].max() == pytest.approx(np.max(copying.forecast[1]), rel=0.05)
-    assert_in_view(qtbot, dialog, dialog.chart)
+    took_seconds = (run.start.ended_ns - run.part.task.asked_ns) / 1e9
+    assert took_seconds == pytest.approx(forecast.duration_seconds, rel=0.02)
+    (latency,) = dialog.graphs.effect.latency.curves
+    assert np.nanmax(latency.measured[1]) == pytest.approx(np.nanmax(latency.forecast[1]), rel=0.1)
+    assert_in_view(qtbot, dialog, dialog.graphs.effect.latency, PLOT_HEIGHT)
     assert not alone_problems(bridge.cluster, bridge.cluster.vms[original.id])
     assert bridge.cluster.vms[original.id].state is original.state
     model = app.window.panes.task_model
-    wanted = {f"{new_name} was added to the cluster", *([f"{name} was exported to {tmp_path}."] * (entry == IMPORT))}
+    wanted = {f"{new_name} was added to the cluster", *([f"{name} was exported to {tmp_path}."] * (entry == "export"))}
     qtbot.waitUntil(lambda: wanted <= {model.index(row, 2).data() for row in range(model.rowCount())})
     press(qtbot, dialog, "show new vm")
     assert app.window.context.one_vm == made.id
@@ -184,17 +207,19 @@ def test_a_dropped_export_is_copied_twice_and_then_once_more(qtbot: QtBot, furni
     dialog = visible_widget(app, ImportDialog)
     form = dialog.form
     _says(qtbot, dialog, "VM02 will run on")
-    assert not dialog.tabs.isVisible()
+    assert not dialog.graphs.tabs.isVisible()
     form.name.value, form.count.value = "COPY#", 2
     form.generalised.value = form.then_start.value = False
     _says(qtbot, dialog, "2 virtual machines will be on 2 nodes in about")
-    assert "is a copy of VM00" in dialog.answer.text
+    assert "stays off the network" in dialog.answer.text
+    form.connect_anyway.value = True
+    _says(qtbot, dialog, "will be on the network with the original's computer name (VM00)")
     assert label_text(form, "copy names") == "COPY1, COPY2"
-    assert label_text(form, "copy room").startswith("Volume2: 1 TB free, 2 MB needed")
-    assert dialog.command.commands.count("Copy the virtual machine") == 2
+    assert (form.volumes.chosen_option.name, form.volumes.chosen_option.needed_bytes) == ("Volume2", 2 * 2**20)
+    assert dialog.buttons.powershell.commands.count("Copy the virtual machine") == 2
     _go(qtbot, dialog)
     _until_complete(qtbot, dialog)
-    assert [line[3] for line in _lines(dialog.list.tree)] == ["Added", "Added"]
+    assert [line[3] for line in _lines(dialog.graphs.vm_list.tree)] == ["Added", "Added"]
     made = [_named(app, name) for name in ("COPY1", "COPY2")]
     assert {(vm.disks[0].volume, vm.adapters[0].network, vm.state) for vm in made} == {(VOLUME2, CLIENTS, VmState.OFF)}
     assert {identity_of(vm) for vm in made} == {_named(app, "VM00").guid}
@@ -220,10 +245,10 @@ def test_restoring_is_offered_once_the_id_is_free(qtbot: QtBot, furnished: Furni
     form = dialog.form
     _says(qtbot, dialog, "will run on")
     assert not form.restore.isEnabled()
-    assert label_text(form, "about restoring") == "VM00 is already in this cluster"
+    assert "VM00 is already in this cluster" in form.restore.toolTip()
     dialog.bridge.submit(DeleteVm(vm=before.id, delete_files=True))
     qtbot.waitUntil(form.restore.isEnabled)
-    form.restore.click()
+    form.restore.value = True
     form.duplicates.value = form.then_start.value = False
     _says(qtbot, dialog, "immediately, because no files are copied")
     assert not any(field.isEnabled() for field in (form.name, form.count, form.generalised))
@@ -238,7 +263,7 @@ def test_two_vms_go_to_the_selected_node_without_a_network(qtbot: QtBot, furnish
     dialog = _open(qtbot, app, exports, node_ref(1))
     _says(qtbot, dialog, "2 virtual machines will run on NODE2")
     assert dialog.form.source.contents.isVisible()
-    assert_in_view(qtbot, dialog, dialog.chart)
+    assert_in_view(qtbot, dialog, dialog.graphs.effect.latency, PLOT_HEIGHT)
     dialog.form.switch.value = None
     _go(qtbot, dialog)
     _until_complete(qtbot, dialog)
@@ -267,40 +292,42 @@ def test_size_includes_the_files_of_checkpoints(qtbot: QtBot, furnished: Furnish
     folder = export_vm(plan_export(lab.world.cluster, VmId(0)), tmp_path)
     dialog = _open(qtbot, furnished(storage_record(_off(5))), folder)
     _says(qtbot, dialog, "VM00 will")
-    assert label_text(dialog, "reading told").endswith("1 disk of 256 MB")
-    assert dialog.steps.steps[2].title == "Copy 256 MB"
+    assert label_text(dialog, "source summary").endswith("1 disk of 256 MB")
+    _go(qtbot, dialog)
+    _until_complete(qtbot, dialog)
+    assert dialog.steps.steps[1].title == "Copy 256 MB"
 
 
 def test_copies_are_canceled_one_by_one_and_all(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(storage_record(_off(0, 2**35)))
-    right_click(qtbot, app, vm_ref(0), COPY)
+    right_click(qtbot, app, vm_ref(0), IMPORT)
     dialog = visible_widget(app, ImportDialog)
     dialog.form.count.value = 3
     _go(qtbot, dialog, speed=1.0)
-    qtbot.waitUntil(dialog.list.cancel_some.isVisible)
+    qtbot.waitUntil(dialog.cancel_selected.isVisible)
     assert_working(qtbot, dialog)
-    dialog.list.tree.setCurrentItem(dialog.list.tree.topLevelItem(0))
-    qtbot.waitUntil(dialog.list.cancel_some.isEnabled)
+    dialog.graphs.vm_list.tree.setCurrentItem(dialog.graphs.vm_list.tree.topLevelItem(0))
+    qtbot.waitUntil(dialog.cancel_selected.isEnabled)
     press(qtbot, dialog, "cancel chosen")
-    qtbot.waitUntil(lambda: "All copied files were deleted" in _lines(dialog.list.tree)[0][3])
-    assert _lines(dialog.list.tree)[1][3].startswith("Copying: ")
-    press(qtbot, dialog, "cancel all")
+    qtbot.waitUntil(lambda: "All copied files were deleted" in _lines(dialog.graphs.vm_list.tree)[0][3])
+    assert _lines(dialog.graphs.vm_list.tree)[1][3].startswith("Copying: ")
+    press(qtbot, dialog, "cancel job")
     _says(qtbot, dialog, "0 of 3 succeeded.")
     assert [vm.name for vm in dialog.bridge.cluster.vms.values()] == ["VM00"]
 
 
 def test_undo_returns_the_dialog_to_its_forecast(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(storage_record(_off(0)))
-    right_click(qtbot, app, vm_ref(0), COPY)
+    right_click(qtbot, app, vm_ref(0), IMPORT)
     dialog = visible_widget(app, ImportDialog)
     _go(qtbot, dialog)
     _until_complete(qtbot, dialog)
-    shown = dialog.identity.rows
+    shown = dialog.graphs.identity.rows
     qtbot.waitUntil(app.window.registry.actions["edit.undo"].isEnabled)
     run_command(app, "edit.undo")
     _says(qtbot, dialog, "VM01 will run on")
-    assert dialog.form.isEnabled()
-    assert dialog.identity.rows["Unique ID"] == shown["Unique ID"]
+    assert dialog.form.isVisible()
+    assert dialog.graphs.identity.rows["Unique ID"] == shown["Unique ID"]
 
 
 def test_copy_that_cannot_start_says_so_before_and_after(qtbot: QtBot, furnished: Furnish) -> None:
@@ -308,9 +335,10 @@ def test_copy_that_cannot_start_says_so_before_and_after(qtbot: QtBot, furnished
     vm = record.vms[0]
     settings = replace(vm.memory.settings, startup_bytes=record.nodes[0].memory_bytes)
     app = furnished(replace(record, vms=(replace(vm, memory=replace(vm.memory, settings=settings)),)))
-    right_click(qtbot, app, vm_ref(0), COPY)
+    right_click(qtbot, app, vm_ref(0), IMPORT)
     dialog = visible_widget(app, ImportDialog)
-    _says(qtbot, dialog, "It won't start: VM01 needs")
+    _says(qtbot, dialog, "VM01 needs")
+    assert _remedy(dialog).text() == "Leave it off"
     _go(qtbot, dialog)
     _says(qtbot, dialog, "VM01 was added, but not started. VM01 needs")
 
@@ -320,8 +348,9 @@ def test_new_vm_from_a_template_on_a_node(qtbot: QtBot, furnished: Furnish) -> N
     select_object(app, node_ref(1))
     run_command(app, "new-vm.from-template")
     dialog = visible_widget(app, ImportDialog)
-    assert [one.title for one in dialog.form.original.control.choices] == ["VM01", "VM02"]
-    dialog.form.original.value = VmId(2)
+    assert dialog.form.source.original == 1
+    assert _pick(qtbot, dialog, "VM02 (template)")[2:] == ["VM01 (template)", "VM02 (template)", "VM00"]
+    assert dialog.form.source.original == 2
     dialog.form.name.value = "DESK##"
     qtbot.waitUntil(dialog.buttons.main.isEnabled)
     dialog.bridge.session.set_speed(600.0)
@@ -333,13 +362,13 @@ def test_new_vm_from_a_template_on_a_node(qtbot: QtBot, furnished: Furnish) -> N
 
 def test_running_vm_of_2008_r2_is_shut_down_from_the_dialog(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(storage_record(busy_guest(0)))
-    right_click(qtbot, app, vm_ref(0), COPY)
+    right_click(qtbot, app, vm_ref(0), IMPORT)
     dialog = visible_widget(app, ImportDialog)
     _refuses(qtbot, dialog, "Can't copy VM00 because it is running.")
     dialog.bridge.session.set_speed(100.0)
-    press(qtbot, dialog, "shut down original")
+    _click_remedy(qtbot, dialog, "Shut down VM00")
     _says(qtbot, dialog, "VM01 will run on")
-    assert not dialog.form.shut_down.isVisible()
+    assert not _remedy(dialog).isVisible()
 
 
 def test_dialog_says_why_it_cannot_import(qtbot: QtBot, furnished: Furnish, exports: Path, tmp_path: Path) -> None:
@@ -347,17 +376,17 @@ def test_dialog_says_why_it_cannot_import(qtbot: QtBot, furnished: Furnish, expo
     right_click(qtbot, app, Ref(Kind.VOLUME, VOLUME2), IMPORT)
     dialog = visible_widget(app, ImportDialog)
     form, source = dialog.form, dialog.form.source
-    assert form.place.value == (VOLUME2, None)
+    assert form.place.value.volume == VOLUME2
     _says(qtbot, dialog, "VM02 will run on")
-    assert source.box.lineEdit().placeholderText() == "Example: an export of VM00"
-    source.box.setEditText(str(tmp_path / "nowhere"))
+    assert source.box.currentText() == "VM00"
+    qtbot.keyClicks(source.box, "-nowhere")
     _refuses(qtbot, dialog, "doesn't exist")
     (tmp_path / "empty").mkdir()
     source.open(tmp_path / "empty")
     _refuses(qtbot, dialog, "doesn't contain a virtual machine")
     source.open(Path(__file__).parents[2] / "data" / "files" / "18-export-of-2016")
     _refuses(qtbot, dialog, "Click Copy PowerShell")
-    dialog.command.click()
+    dialog.buttons.powershell.click()
     assert QGuiApplication.clipboard().text().startswith("$vm = (Compare-VM")
     (exports / "VM01" / "Virtual Hard Disks" / "system1.vhd").write_bytes(b"no disk at all" * 100)
     source.open(exports)
@@ -373,14 +402,15 @@ def test_dialog_says_why_it_cannot_import(qtbot: QtBot, furnished: Furnish, expo
         _refuses(qtbot, dialog, said)
         assert label_text(form, "copy name problem").startswith("Enter ")
     form.name.value, form.count.value, form.node.value = "MANY###", 300, NodeId(0)
-    _refuses(qtbot, dialog, "44 of 300 can't be added. All 256 MAC addresses of NODE1")
+    _refuses(qtbot, dialog, "44 of 300 can't be added.")
+    assert "All 256 MAC addresses of NODE1" in dialog.answer.brief.sentence
     dialog.reject()
     assert len(_bridge(app).cluster.vms) == 2
 
 
 def test_reading_is_stopped(qtbot: QtBot, furnished: Furnish, exports: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     app = furnished(storage_record(_off(0)))
-    read = import_source.scan_for_vms
+    read = contents.scan_for_vms
     begun, go_on = threading.Event(), threading.Event()
 
     def slow(path, cluster, told):  # type: ignore[no-untyped-def]  # stands in for look_into
@@ -388,14 +418,14 @@ def test_reading_is_stopped(qtbot: QtBot, furnished: Furnish, exports: Path, mon
         assert go_on.wait(PATIENCE_SECONDS)
         return read(path, cluster, told)
 
-    monkeypatch.setattr(import_source, "scan_for_vms", slow)
+    monkeypatch.setattr(contents, "scan_for_vms", slow)
     dialog = _open(qtbot, app, exports)
     qtbot.waitUntil(begun.is_set)
     _refuses(qtbot, dialog, "Reading the files")
     press(qtbot, dialog, "stop reading")
     go_on.set()
     _refuses(qtbot, dialog, "Reading was canceled")
-    dialog.form.source.read()
+    dialog.form.source.open(exports)
     _says(qtbot, dialog, "will run on")
 
 
@@ -416,3 +446,63 @@ def test_nothing_is_imported_without_a_lab_or_into_the_past(qtbot: QtBot, furnis
     assert app.window.notice.text == app.window.context.past_reason
     assert not [one for one in app.window.findChildren(ImportDialog) if one.isVisible()]
     assert "file.import-vm" in CONTEXT_MENUS[Kind.CLUSTER]
+
+
+def test_full_volume_leads_the_answer_and_a_button_picks_another(qtbot: QtBot, furnished: Furnish) -> None:
+    record = storage_record(_off(0, 2**35))
+    roomy, tight = record.volumes
+    app = furnished(replace(record, volumes=(roomy, replace(tight, used_bytes=tight.size_bytes - 2**36))))
+    right_click(qtbot, app, Ref(Kind.VOLUME, VOLUME2), IMPORT)
+    dialog = visible_widget(app, ImportDialog)
+    _says(qtbot, dialog, "VM01 will run on")
+    assert dialog.answer.brief.sentence.startswith("Volume2 would be 97 % full")
+    assert [option.name for option in dialog.form.volumes.options[:2]] == ["Volume1", "Volume2"]
+    (free_space,) = dialog.graphs.effect.free_space.curves
+    assert free_space.forecast[1][-1] <= 2**35
+    _click_remedy(qtbot, dialog, "Use Volume1")
+    qtbot.waitUntil(lambda: dialog.answer.brief.rating is Rating.GOOD)
+    assert dialog.graphs.space_title.text() == "Space on Volume1"
+
+
+def test_copy_that_was_started_elsewhere_opens_from_its_task(qtbot: QtBot, furnished: Furnish) -> None:
+    app = furnished(storage_record(_off(0, 2**33)))
+    bridge = _bridge(app)
+    bridge.submit(CloneVm(VmId(0), "COPY", NEW_ID, generalised=True, then_start=True))
+    qtbot.waitUntil(lambda: bool(bridge.cluster.tasks))
+    assert open_job(app.window.context, *bridge.cluster.tasks.values())
+    dialog = visible_widget(app, ImportDialog)
+    _says(qtbot, dialog, "Ready in about")
+    assert dialog.graphs.identity.rows["Unique ID"][1] == NEW_ID
+    bridge.session.set_speed(600.0)
+    bridge.session.play()
+    _says(qtbot, dialog, "COPY started on NODE1")
+    press(qtbot, dialog)
+    _says(qtbot, dialog, "VM01 will run on")
+
+
+@pytest.mark.quick_cases("export")
+@pytest.mark.parametrize("source", ["export", "VM"])
+def test_import_on_a_realistic_cluster_leaves_the_stand_ins_equal_to_the_lab(
+    qtbot: QtBot, furnished: Furnish, real: StandInCluster, tmp_path: Path, source: str
+) -> None:
+    grove = Lab.load(write_realistic_inventory(tmp_path)).world.cluster
+    app = furnished(grove.record())
+    right_click(qtbot, app, vm_ref(_named(app, "ERP").id), IMPORT)
+    dialog = visible_widget(app, ImportDialog)
+    _says(qtbot, dialog, "ERP-2 will run on")
+    assert (dialog.answer.brief.rating, dialog.answer.brief.remarks) == (Rating.GOOD, ())
+    assert dialog.answer.brief.details[0].link == "What was checked"
+    answers = {}
+    if source == "export":
+        dialog.form.source.open(write_export(grove, "SQL", tmp_path))
+        answers["ExportFolder"] = EXPORT_FOLDER
+    else:
+        _pick(qtbot, dialog, "TEST (ASH")
+    dialog.form.generalised.value = False
+    _click_remedy(qtbot, dialog, "Generalize the guest")
+    _go(qtbot, dialog)
+    _until_complete(qtbot, dialog)
+    run = assert_runbook_matches_lab(
+        real, app, prepare=lambda state: put_export(state, grove, "SQL"), answers=answers, ignoring=(EXPORT_FOLDER,)
+    )
+    assert run.commands[-3:] == ["by hand", "Connect-VMNetworkAdapter", "Start-VM"]

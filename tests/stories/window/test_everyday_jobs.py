@@ -79,7 +79,7 @@ def test_an_ordinary_day_shows_no_text_cut_off(day: Day) -> None:
     day.do("change memory", vm_ref(off.id), "vm.memory")
     day.do("export", vm_ref(off.id), "vm.export")
     day.do("import", Ref(Kind.SERVICES), "file.import-vm")
-    day.do("clone", vm_ref(off.id), "vm.clone", until=lambda: len(cluster.vms) > 25)
+    day.do("clone", vm_ref(off.id), "file.import-vm", until=lambda: len(cluster.vms) > 25)
     day.do("snapshot", vm_ref(off.id), "vm.snapshot", until=lambda: bool(now(off).snapshots))
     day.do("new disk on the SAN", Ref(Kind.STORAGE), "lun.create")
     day.do("what-if", Ref(Kind.CLUSTER), "cluster.what-if")

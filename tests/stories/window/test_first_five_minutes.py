@@ -9,7 +9,7 @@ from card_actions import drag_over, drop_on
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.gui.features.migration.migrate.dialog import MigrateDialog
 from hvgui.gui.features.vms.import_export.export_dialog import recent_sources
-from hvgui.gui.features.vms.import_export.import_dialog import ImportDialog
+from hvgui.gui.features.vms.import_vm.dialog import ImportDialog
 from hvgui.gui.features.vms.memory.dynamic_memory_dialog import DynamicMemoryDialog
 from hvgui.gui.graphs.axes import Ruler
 from hvgui.gui.jobs.phase import JobPhase
@@ -108,13 +108,13 @@ def test_dynamic_memory_and_import_have_something_to_show_at_the_first_try(newco
     dialog = user.sees(ImportDialog)
     user.reads(dialog.verdict.words.text, "will run on")
     assert dialog.verdict.words.text().count(". ") == 0
-    assert dialog.skip_button.isHidden()
-    user.until(lambda: dialog.forecast.is_current and dialog.buttons.main.isEnabled())
+    assert dialog.buttons.skip.isHidden()
+    user.until(lambda: dialog.job.forecast.is_current and dialog.buttons.main.isEnabled())
     user.clicks("apply", dialog)
-    user.until(lambda: dialog.runs.runs[0].last is not None)
+    user.until(lambda: dialog.job.parts[0].task is not None)
     user.clicks("skip ahead", dialog)
     user.reads(dialog.verdict.words.text, "started on")
-    user.until(dialog.skip_button.isHidden)
+    user.until(dialog.buttons.skip.isHidden)
     assert len({vm.guid for vm in user.cluster.vms.values()}) == 81
     assert recent_sources() == []
 

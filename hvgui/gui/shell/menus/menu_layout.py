@@ -55,7 +55,7 @@ _NEW_STORAGE = ("pool.new-volume", "csv.enable", "csv.add")
 _VM: Layout = (
     *("vm.connect", LINE),
     *("vm.live-migrate-ask", "vm.quick-migrate", "vm.show-job", "task.cancel", LINE),
-    *("vm.add-disk", "vm.memory", "vm.snapshot", "vm.clone", LINE),
+    *("vm.add-disk", "vm.memory", "vm.snapshot", "file.import-vm", LINE),
     _submenu(
         "Power",
         "power",

@@ -39,7 +39,7 @@ _MAX_LISTED_VMS = 200
 """More VMs are found with the filter, not by scrolling."""
 _AROUND_TREE = 116
 """Height of the menu bar, the filter and the time row."""
-_TO_MAKE_VMS = ("new-vm.create", "new-vm.from-template", "file.import-vm", "vm.clone")
+_TO_MAKE_VMS = ("new-vm.create", "new-vm.from-template", "file.import-vm")
 _TO_BEGIN = ("file.create-lab", "file.open")
 
 

@@ -9,12 +9,12 @@ from operator import attrgetter
 from hvgui.cluster.cluster import Cluster
 from hvgui.gui.commands.command import FILE_MENU, VM, VM_MENU, Command
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.opens import OpenMode, calls, opens, the_vm, the_vms
+from hvgui.gui.commands.opens import OpenMode, calls, opens, the_vms
 from hvgui.gui.model.objects import Ref
 from hvgui.gui.style.translate import tr
 from hvgui.requests.core.problems import busy_problem
 from hvgui.requests.core.request import Request
-from hvgui.requests.vms.import_and_clone import Generalise, SetTemplate, copy_problem, export_problem
+from hvgui.requests.vms.import_and_clone import Generalise, SetTemplate, export_problem
 
 
 def _template(is_template: bool, cluster: Cluster, ref: Ref) -> Request:
@@ -25,15 +25,6 @@ def _template(is_template: bool, cluster: Cluster, ref: Ref) -> Request:
 def _generalise(cluster: Cluster, ref: Ref) -> Request:
     del cluster
     return Generalise(vm=ref.vm)
-
-
-def _not_to_clone(context: CommandContext) -> str:
-    if context.one_vm is None:
-        return tr("Select one virtual machine.")
-    vm = context.cluster.vms[context.one_vm]
-    found = copy_problem(context.cluster, vm) if vm.task is None else busy_problem(context.cluster, vm, vm.task)
-    # The dialog offers to shut down a running VM where the platform can't copy it.
-    return "" if found is None or (found.code == "wrong-state" and vm.is_running) else str(found)
 
 
 def _no_template(context: CommandContext) -> str:
@@ -64,10 +55,7 @@ FILE_COMMANDS = (
         run=lambda context: context.window.import_vm("", context.one_node),
         reason=_no_lab,
         changes=True,
-        explanation=(
-            "Imports from an export, an OVF or OVA file, or another hypervisor's list. You can also drop them on the "
-            "window."
-        ),
+        explanation="Makes new VMs from a VM, an export, an OVF or OVA file, or another hypervisor's list.",
         followed=True,
     ),
 )
@@ -87,16 +75,6 @@ EXPORT_COMMANDS = (
 
 COMMANDS = (
     Command(
-        "vm.clone",
-        "Copy with new ID...",
-        VM_MENU,
-        VM,
-        "copy-plus",
-        run=opens("features.vms.import_export.import_dialog:copy_vm", the_vm, place=OpenMode.BESIDE),
-        reason=_not_to_clone,
-        explanation="Exports and imports in one step. Each clone gets its own unique ID, disks, name and addresses.",
-    ),
-    Command(
         "new-vm.create",
         "New virtual machine...",
         VM_MENU,
@@ -111,7 +89,7 @@ COMMANDS = (
         "New virtual machine from template...",
         VM_MENU,
         icon="template",
-        run=calls("features.vms.import_export.import_dialog:open_from_template"),
+        run=calls("features.vms.import_vm.dialog:open_from_template"),
         reason=_no_template,
         changes=True,
         explanation="Creates one or more virtual machines from a template.",

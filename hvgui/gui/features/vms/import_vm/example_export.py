@@ -1,4 +1,4 @@
-"""An export to try Import with, for users who haven't exported anything yet."""
+"""A VM to try Import with, and its export for the practice cluster."""
 
 from __future__ import annotations
 
@@ -11,6 +11,7 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.rules.versions import exports_running_vms
 from hvgui.cluster.values.ids import VmId
 from hvgui.exchange.export.plan import plan_export
 from hvgui.exchange.export.writing import export_vm
@@ -22,7 +23,10 @@ _FILE_BYTES = attrgetter("file_bytes")
 
 def example_vm(cluster: Cluster) -> VirtualMachine | None:
     """Return the VM that is quickest and safest to copy, or None if there is no plain one."""
-    return next(filter(_is_plain, sorted(cluster.vms.values(), key=_effort)), None)
+    vms = sorted(cluster.vms.values(), key=_effort)
+    if not exports_running_vms(cluster.profile):
+        vms.sort(key=attrgetter("is_running"))
+    return next(filter(_is_plain, vms), None)
 
 
 def _is_plain(vm: VirtualMachine) -> bool:

@@ -1,0 +1,224 @@
+"""What the dialog says in each phase of an import. The worst reason comes first."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.tasks import TaskState
+from hvgui.cluster.results.assessment import Aspect
+from hvgui.cluster.results.brief import Brief, Remark, brief_of, extended, rests_on
+from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.values.ids import NodeId
+from hvgui.cluster.values.units import format_seconds, in_seconds
+from hvgui.gui.features.vms.import_vm.job import ImportJob
+from hvgui.gui.features.vms.import_vm.plan import CopyPlan
+from hvgui.gui.features.vms.import_vm.steps import seconds_of
+from hvgui.gui.jobs.phase import JobPhase
+from hvgui.gui.model.labels.jobs import format_time_left
+from hvgui.gui.model.labels.remarks import remarks_of
+from hvgui.gui.model.labels.vms import node_name
+from hvgui.gui.model.measured import running_job_text, silence_text
+from hvgui.gui.space.volume_effect import slowed_vm_count
+from hvgui.gui.style.translate import counted, tr
+from hvgui.lab.forecasts.forecast_text import will_fail
+from hvgui.lab.forecasts.preview import Preview
+from hvgui.requests.core.problems import blockers
+
+_LASTING_CODES = ("not-generalised", "copied-controller", "no-tpm-certificates")
+"""Warnings that still need something done after the import."""
+_RATINGS_OF_ENDS = {JobPhase.FAILED: Rating.BAD, JobPhase.CANCELED: Rating.WARNING, JobPhase.UNKNOWN: Rating.UNKNOWN}
+
+
+def answer_of(job: ImportJob) -> Brief:
+    """Return the answer for the job's phase."""
+    if job.phase is JobPhase.DRAFTING:
+        return extended(_while_drafting(job), _from_readings(job))
+    if job.phase.is_active:
+        return _while_running(job)
+    if job.phase is JobPhase.DONE:
+        return _when_done(job)
+    return _after_a_bad_end(job)
+
+
+# Before it's sent
+
+
+def _while_drafting(job: ImportJob) -> Brief:
+    draft = job.draft
+    if draft.is_reading:
+        return Brief(tr("Reading the files..."))
+    if draft.why_no_source:
+        return Brief(draft.why_no_source, Rating.BAD)
+    if draft.is_checking:
+        return Brief(tr("Calculating the forecast..."))
+    if draft.plan.blockers:
+        return refusal_brief(draft.plan)
+    if not draft.plan.copies:
+        formats = tr("It can be of hvgui or Hyper-V, an OVF or OVA file, a libvirt domain or a list of Proxmox VE.")
+        return Brief(tr("Select a VM or an export."), Rating.IN_PROGRESS, outcome=formats)
+    return _from_forecast(job)
+
+
+def _from_forecast(job: ImportJob) -> Brief:
+    forecast = job.forecast
+    if forecast.failure:
+        return Brief(forecast.failure, Rating.WARNING)
+    if forecast.preview is None or not forecast.is_current:
+        return Brief(tr("Calculating the forecast..."))
+    brief = forecast_brief(job.cluster, job.draft.plan, forecast.preview)
+    return replace(brief, outcome=f"{brief.outcome} {_effect_on_others(job)}".strip())
+
+
+def refusal_brief(plan: CopyPlan) -> Brief:
+    """Say why a plan can't be carried out."""
+    problem = plan.blockers[0]
+    refused_count = sum(bool(blockers(copy.problems)) for copy in plan.copies)
+    outcome = ""
+    if len(plan.copies) > 1:
+        outcome = tr("{count} of {all} can't be added.", count=refused_count, all=len(plan.copies))
+    return Brief(str(problem), Rating.BAD, outcome=outcome, code=problem.code)
+
+
+def forecast_brief(cluster: Cluster, plan: CopyPlan, preview: Preview) -> Brief:
+    """Say what will happen, unless there is something worse to say."""
+    for refusal in blockers(preview.refusals):
+        return Brief(str(refusal), Rating.BAD, code=refusal.code)
+    for task in preview.tasks:
+        if task.state is not TaskState.SUCCEEDED:
+            return Brief(will_fail(task.message), Rating.BAD)
+    rating = Rating.GOOD
+    if preview.duration_seconds is None:
+        rating = Rating.WARNING
+    sentence = _expected_result(cluster, plan, preview)
+    return brief_of(sentence, rating, _reasons(plan, preview), (rests_on(preview.consequences),))
+
+
+def _reasons(plan: CopyPlan, preview: Preview) -> Iterator[Remark]:
+    """Yield the warnings of the checks, which have remedies, and what only the forecast finds."""
+    told_codes = {problem.code for problem in plan.warnings}
+    consequences = preview.consequences
+    if "little-room" in told_codes:
+        untold = tuple(statement for statement in consequences.statements if statement.aspect is not Aspect.SPACE)
+        consequences = replace(consequences, statements=untold)
+    failed_starts = _failed_starts(preview)
+    if failed_starts and len(plan.copies) > 1:
+        yield Remark(
+            Rating.WARNING, tr("{count} of them won't start. {why}", count=len(failed_starts), why=failed_starts[0])
+        )
+    elif failed_starts and "will-not-start" not in told_codes:
+        yield Remark(Rating.WARNING, tr("It won't start. {why}", why=failed_starts[0]))
+    yield from remarks_of(plan.warnings, consequences)
+
+
+def _failed_starts(preview: Preview) -> list[str]:
+    """Return why each VM isn't started. Its event begins with a sentence on its state."""
+    return [event.message.partition(". ")[2] for event in preview.events if event.code == "not-started"]
+
+
+def _expected_result(cluster: Cluster, plan: CopyPlan, preview: Preview) -> str:
+    vms = _vms_text([copy.vm.name for copy in plan.copies])
+    nodes = _nodes_text(cluster, {copy.vm.owner for copy in plan.copies})
+    if preview.duration_seconds is None:
+        span = format_seconds(float(preview.seconds[-1]))
+        return tr("{vms} won't be ready within the forecast period of {span}.", vms=vms, span=span)
+    span = format_seconds(preview.duration_seconds)
+    if all(request.then_start for request in plan.requests) and not _failed_starts(preview):
+        return tr("{vms} will run on {nodes} in about {span}.", vms=vms, nodes=nodes, span=span)
+    if preview.duration_seconds:
+        return tr("{vms} will be on {nodes} in about {span}.", vms=vms, nodes=nodes, span=span)
+    return tr("{vms} will be on {nodes} immediately, because no files are copied.", vms=vms, nodes=nodes)
+
+
+def _effect_on_others(job: ImportJob) -> str:
+    place = job.place
+    if place is None:
+        return ""
+    count = slowed_vm_count(job.cluster, place, job.forecast.line)
+    if not count:
+        return ""
+    return counted(
+        count,
+        "Meanwhile, {count} other VM waits longer for its disks.",
+        "Meanwhile, {count} other VMs wait longer for their disks.",
+    )
+
+
+def _from_readings(job: ImportJob) -> Iterator[Remark]:
+    """Yield what a followed cluster's readings say beside the forecast."""
+    if job.venue.is_simulated:
+        return
+    if silence := silence_text(job.cluster, [vm.owner for vm in job.records]):
+        yield Remark(Rating.UNKNOWN, silence)
+    if other_import := running_job_text(job.measured_imports):
+        yield Remark(Rating.IN_PROGRESS, other_import)
+
+
+# After it was sent
+
+
+def _while_running(job: ImportJob) -> Brief:
+    vms, nodes = _subjects(job)
+    if any(part.phase.is_active for part in job.parts):
+        sentence = tr("Copying the files of {vms}: {percent} %.", vms=vms, percent=int(100 * job.copied_share))
+    else:
+        sentence = tr("Starting {vms} on {nodes}.", vms=vms, nodes=nodes)
+    failures = _failures(job)
+    if failures:
+        return brief_of(sentence, Rating.IN_PROGRESS, failures[:1])
+    return Brief(sentence, Rating.IN_PROGRESS, outcome=_time_left(job))
+
+
+def _time_left(job: ImportJob) -> str:
+    end_ns = job.expected_end_ns()
+    if end_ns is None or end_ns <= job.bridge.time_ns:
+        return ""
+    return tr("Ready in about {span}.", span=format_time_left(in_seconds(end_ns - job.bridge.time_ns)))
+
+
+def _when_done(job: ImportJob) -> Brief:
+    vms, nodes = _subjects(job)
+    tasks = [new.part.task for new in job.new_vms] + [new.start for new in job.new_vms]
+    span = format_seconds(seconds_of(tasks) or 0.0)
+    if all(new.start is not None for new in job.new_vms):
+        sentence = tr("{vms} started on {nodes} after {span}.", vms=vms, nodes=nodes, span=span)
+    else:
+        sentence = tr("Added {vms} to {nodes} in {span}.", vms=vms, nodes=nodes, span=span)
+    lasting = [problem for problem in job.draft.plan.warnings if problem.code in _LASTING_CODES]
+    return brief_of(sentence, Rating.GOOD, [Remark(Rating.WARNING, str(problem)) for problem in lasting])
+
+
+def _after_a_bad_end(job: ImportJob) -> Brief:
+    failures = _failures(job)
+    if not failures:
+        return Brief(tr("It isn't known how the import has ended."))
+    outcome = ""
+    if len(job.parts) > 1:
+        outcome = tr("{done} of {all} succeeded.", done=len(job.parts) - len(failures), all=len(job.parts))
+    return Brief(failures[0].text, failures[0].rating, outcome=outcome)
+
+
+def _failures(job: ImportJob) -> list[Remark]:
+    """Return the worst first."""
+    failures = [Remark(_RATINGS_OF_ENDS[new.phase], new.failure) for new in job.new_vms if new.failure]
+    return sorted(failures, key=lambda failure: -failure.rating.rank)
+
+
+def _subjects(job: ImportJob) -> tuple[str, str]:
+    """Return the new VMs and their nodes in words."""
+    nodes = {part.task.target for part in job.parts if part.task is not None}
+    return _vms_text([new.name for new in job.new_vms]), _nodes_text(job.cluster, nodes)
+
+
+def _vms_text(names: Sequence[str]) -> str:
+    if len(names) == 1:
+        return names[0]
+    return tr("{count} virtual machines", count=len(names))
+
+
+def _nodes_text(cluster: Cluster, nodes: set[NodeId]) -> str:
+    if len(nodes) == 1:
+        return node_name(cluster, min(nodes))
+    return tr("{count} nodes", count=len(nodes))

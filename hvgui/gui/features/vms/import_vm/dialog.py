@@ -1,0 +1,195 @@
+"""The dialog Import with new ID, and the ways to open it."""
+
+from __future__ import annotations
+
+from PySide6.QtWidgets import QWidget
+
+from hvgui.cluster.results.brief import Brief
+from hvgui.cluster.rules.volume_space import StoragePlace
+from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
+from hvgui.gui.commands.context import CommandContext
+from hvgui.gui.commands.opens import OpenMode, Steps, open_in_steps
+from hvgui.gui.features.vms.import_vm.answer import answer_of
+from hvgui.gui.features.vms.import_vm.form import ImportForm
+from hvgui.gui.features.vms.import_vm.graphs import ImportGraphs, Tab
+from hvgui.gui.features.vms.import_vm.job import ImportDraft, ImportJob, PlaceFix
+from hvgui.gui.features.vms.import_vm.steps import steps_of
+from hvgui.gui.jobs.button_row import show_offer
+from hvgui.gui.jobs.dialog import JobDialog
+from hvgui.gui.jobs.part import JobPart
+from hvgui.gui.jobs.phase import JobPhase
+from hvgui.gui.jobs.venue import Offer
+from hvgui.gui.model.bridge import Bridge
+from hvgui.gui.model.objects import Kind, vm_ref
+from hvgui.gui.model.tree import name_key
+from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.controls import Label, push_button
+from hvgui.gui.widgets.dialogs import Page
+from hvgui.gui.widgets.step_list import StepList
+from hvgui.requests.conditions.condition import Fix
+from hvgui.requests.core.request import Request
+from hvgui.requests.vms.import_and_clone import CloneVm, ImportVm
+
+
+class ImportPage(Page):
+    """The left side: the form, and in its place the steps once the job is sent."""
+
+    def __init__(self, context: CommandContext, bridge: Bridge) -> None:
+        super().__init__(tr("Import with new ID"), "", "import")
+        self.form = ImportForm(context, bridge)
+        self.form.column.setContentsMargins(0, 0, 0, 0)
+        self.form.changed.connect(self.changed)
+        self._steps_title = Label(tr("Steps"), self, role="section")
+        self.steps = StepList(self)
+        for widget in (self.form, self._steps_title, self.steps):
+            self.column.addWidget(widget)
+        self.column.addStretch(1)
+
+    def show_phase(self, phase: JobPhase) -> None:
+        """Show the form or the steps."""
+        is_sent = phase is not JobPhase.DRAFTING
+        self.form.setHidden(is_sent)
+        self._steps_title.setVisible(is_sent)
+        self.steps.setVisible(is_sent)
+        if is_sent:
+            self.form.rest()
+
+    def first_field(self) -> QWidget | None:
+        if self.form.isHidden():
+            return None
+        return self.form.first_field()
+
+    def rest(self) -> None:
+        self.form.rest()
+
+
+class ImportDialog(JobDialog[ImportJob]):
+    """Shows an `ImportJob`."""
+
+    def __init__(self, context: CommandContext, job: ImportJob, page: ImportPage) -> None:
+        graphs = ImportGraphs(job, page.form.source)
+        super().__init__(context, job, page, graphs)
+        self._left_side = page
+        self.form = page.form
+        self.steps = page.steps
+        self.graphs = graphs
+        self.cancel_selected = push_button("", "cancel chosen", self._cancel_selected)
+        self.show_vm = push_button(tr("Show in tree"), "show new vm", self._show_vm)
+        self.buttons.add_own(self.cancel_selected)
+        self.buttons.add_own(self.show_vm)
+        self.form.planned.connect(self._renew_forecast)
+        self.form.contents_button.clicked.connect(graphs.show_contents)
+        graphs.vm_list.tree.itemSelectionChanged.connect(self.show_buttons)
+
+    # Between the form and the job
+
+    def read_draft(self) -> ImportDraft:
+        return self.form.read_draft()
+
+    def _renew_forecast(self) -> None:
+        """The same requests may now meet another cluster. While the clock runs, the forecast renews itself."""
+        if self.job.forecast.is_current and not self.bridge.pace.playing:
+            self.job.forecast.renew()
+
+    def reset_form(self, *, was_done: bool) -> None:
+        self.form.resume(was_done=was_done)
+
+    def apply_fix(self, fix: Fix) -> None:
+        super().apply_fix(fix)
+        if isinstance(fix, PlaceFix):
+            self.form.keeps_places.value = False
+            self.form.place.value = fix.place
+
+    def fill_form(self, request: Request) -> None:
+        if isinstance(request, ImportVm | CloneVm):
+            self.form.fill_from(request)
+
+    # Showing the job
+
+    def brief(self) -> Brief:
+        return answer_of(self.job)
+
+    def draw(self) -> None:
+        self.graphs.draw()
+        if self.job.phase is not JobPhase.DRAFTING:
+            self.steps.show_steps(steps_of(self.job))
+
+    def show_phase(self) -> None:
+        self._left_side.show_phase(self.job.phase)
+        if self.job.phase.is_active and len(self.job.parts) > 1:
+            self.graphs.tabs.setCurrentIndex(Tab.VMS)
+
+    # Its own buttons
+
+    def show_buttons(self) -> None:
+        super().show_buttons()
+        show_offer(self.cancel_selected, self._offer_to_cancel_selected())
+        self.show_vm.setVisible(self.job.phase.is_over and self._first_new_vm() is not None)
+
+    def _offer_to_cancel_selected(self) -> Offer | None:
+        if not self.job.phase.is_active or len(self.job.parts) == 1:
+            return None
+        why_not = tr("Select virtual machines that are being copied.")
+        if parts := self._selected_parts():
+            why_not = self.job.why_not_cancel(parts)
+        return Offer(tr("Cancel se&lected"), why_not)
+
+    def _selected_parts(self) -> list[JobPart]:
+        selected_rows = set(self.graphs.vm_list.selected_rows)
+        return [part for row, part in enumerate(self.job.parts) if row in selected_rows]
+
+    def _cancel_selected(self) -> None:
+        self.job.cancel(self._selected_parts())
+
+    def _first_new_vm(self) -> VmId | None:
+        for part in self.job.parts:
+            if part.phase is JobPhase.DONE and part.vm in self.job.cluster.vms:
+                return part.vm
+        return None
+
+    def _show_vm(self) -> None:
+        vm = self._first_new_vm()
+        if vm is not None:
+            self.context.window.reveal(vm_ref(vm))
+            self.reject()
+
+
+def import_dialog(context: CommandContext, path: str = "", node: NodeId | None = None, vm: VmId | None = None) -> Steps:
+    """Build the dialog for an export or else a VM. The files go to the selected volume, if there is one."""
+    bridge = context.bridge
+    if bridge is None:
+        raise RuntimeError("no lab is open")
+    volumes = context.chosen(frozenset({Kind.VOLUME}))
+    page = ImportPage(context, bridge)
+    yield page
+    form = page.form
+    yield from form.building()
+    with form.filling():
+        form.node.value = node
+        if len(volumes) == 1:
+            form.place.value = StoragePlace(VolumeId(volumes[0].number))
+    yield None
+    if path:
+        form.source.open(path)
+    elif vm is not None and vm in bridge.cluster.vms:
+        form.source.choose_vm(vm)
+    else:
+        form.source.choose_default()
+    yield None
+    return ImportDialog(context, ImportJob(bridge), page)
+
+
+def dialog_of_job(job: ImportJob, context: CommandContext) -> Steps:
+    """Build the dialog for an import that is running or has ended."""
+    page = ImportPage(context, job.bridge)
+    yield page
+    yield from page.form.building()
+    return ImportDialog(context, job, page)
+
+
+def open_from_template(context: CommandContext) -> None:
+    """Open the dialog with the first template, for the selected node if there is one."""
+    templates = [vm for vm in context.cluster.vms.values() if vm.is_template]
+    if templates:
+        first = min(templates, key=lambda vm: name_key(vm.name))
+        open_in_steps(context, import_dialog(context, node=context.one_node, vm=first.id), OpenMode.BESIDE, ())

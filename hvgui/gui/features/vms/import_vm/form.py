@@ -1,0 +1,521 @@
+"""The form. It proposes a name, a node and a volume, and plans again after every change."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+from functools import partial
+from typing import Any
+
+from PySide6.QtCore import QTimer, Signal
+from PySide6.QtWidgets import QAbstractButton, QWidget
+
+from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.rules.guests import is_linux
+from hvgui.cluster.rules.switches import possible_switches
+from hvgui.cluster.values.ids import NetworkId, NodeId
+from hvgui.cluster.values.names import list_names
+from hvgui.exchange.export.plan import safe_file_name
+from hvgui.exchange.imports.found_vms import MAX_VCPUS, FoundVm
+from hvgui.gui.commands.context import CommandContext
+from hvgui.gui.features.vms.import_vm.job import ImportDraft, draft_of
+from hvgui.gui.features.vms.import_vm.names import first_free, free_names, names_of
+from hvgui.gui.features.vms.import_vm.places import place_options
+from hvgui.gui.features.vms.import_vm.plan import (
+    FEW_VMS,
+    CopyChoices,
+    CopyPlan,
+    CopyPlanning,
+    Guids,
+    files_bytes,
+    vm_of,
+)
+from hvgui.gui.features.vms.import_vm.source import SourceField
+from hvgui.gui.model.bridge import Bridge
+from hvgui.gui.model.cluster_view import Refresh
+from hvgui.gui.model.labels.vms import node_name
+from hvgui.gui.model.migration import cpu_shares
+from hvgui.gui.model.scheduling import Slices
+from hvgui.gui.space.volume_chooser import VolumeChooser, volume_field
+from hvgui.gui.style.plain_text import escape_mnemonic
+from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.controls import Explanation, push_button
+from hvgui.gui.widgets.forms.choices import Choice
+from hvgui.gui.widgets.forms.fields import Field, check_box, choice, number, text
+from hvgui.gui.widgets.forms.form_page import FormPage, add_row, rows_layout
+from hvgui.gui.widgets.forms.section import Section
+from hvgui.gui.widgets.host_rating import stars_text
+from hvgui.requests.checks.new_vm_checks import LONGEST_NAME
+from hvgui.requests.vms.import_and_clone import CloneVm, ImportVm
+
+MAX_COPIES = 500
+_TYPING_MS = 60
+_FOLLOW_MS = 1_000
+"""In a busy cluster, some VM is always changing. Planning again once a second is enough."""
+_NARROWEST_LIST = 120
+_NAMES_SHOWN = 6
+
+
+class ImportForm(FormPage):
+    """Run `building`, and then choose a `source`."""
+
+    planned = Signal()
+    """Emitted when `plan` has been updated."""
+
+    def __init__(self, context: CommandContext, bridge: Bridge) -> None:
+        super().__init__(tr("Import with new ID"), "", "import form")
+        self._context = context
+        self._bridge = bridge
+        self.plan = CopyPlan()
+        self._is_plan_outdated = True
+        self._is_resting = False
+        self._guids = Guids()
+        self._entered: set[Field[Any]] = set()
+        """The fields that the user has changed. The others follow the proposals."""
+        self._cpu_shares = None
+        if bridge.latest is not None:
+            # Later values would change the best node, and with it the MAC address, while the user reads it.
+            self._cpu_shares = cpu_shares(bridge.latest)
+        is_practice = bridge.following is not None and bridge.following.is_practice
+        self.source = SourceField(context, self, has_example=is_practice)
+        self._planning = Slices("plan imports", self, rest_ms=0)
+        self._plan_timer = QTimer(self)
+        self._plan_timer.setObjectName("plan imports soon")
+        self._plan_timer.setSingleShot(True)
+        self._plan_timer.timeout.connect(self.plan_now)
+
+    # The rows
+
+    def building(self) -> Iterator[None]:
+        """Create the rows in steps."""
+        # The main rows depend on these options.
+        self.more = Section(tr("More options"), "more options", (*self._rare_rows(), *self._export_rows()))
+        self.more.setParent(self)
+        yield
+        self.add_rows((self.source, *self._name_rows(), *self._place_rows()))
+        yield
+        self.add_rows((*self._guest_rows(), self.more))
+        self.column.addStretch(1)
+        for field in (self.name, self.first, self.switch, self.keeps_places):
+            self._note_entries(field)
+        self._offer_nodes()
+        self.source.changed.connect(self._take_source)
+        if self._context.cluster_view is not None:
+            self._context.cluster_view.refreshed.connect(self._follow_cluster)
+
+    def _name_rows(self) -> tuple[QWidget, ...]:
+        self.name = text(
+            "copy name",
+            tr("&Name"),
+            "",
+            most=LONGEST_NAME,
+            tip=tr("For several copies, each # is replaced by a digit: WEB## becomes WEB01, WEB02 and so on."),
+            disabled_reason=self._why_unchanged,
+            shown=self._has_one_source,
+            codes=("name", "name-taken"),
+        )
+        self.count = number(
+            "copy count",
+            tr("Copi&es"),
+            1,
+            (1, MAX_COPIES),
+            disabled_reason=self._why_only_one,
+            shown=self._has_one_source,
+        )
+        return (self.name, self.count, Explanation(self._names_text, name="copy names"))
+
+    def _place_rows(self) -> tuple[QWidget, ...]:
+        self.node: Field[NodeId | None] = choice("copy node", tr("N&ode"), None, ())
+        self.switch: Field[NetworkId | None] = choice(
+            "copy switch", tr("Switc&h"), None, (), shown=lambda: len(self._switch_names()) == 1
+        )
+        self.node.control.setMinimumWidth(_NARROWEST_LIST)
+        self.switch.control.setMinimumWidth(_NARROWEST_LIST)
+        self.volumes = VolumeChooser(max_rows=3)
+        self.place = volume_field(
+            "copy place", tr("Store on, &best first"), self.volumes, disabled_reason=self._why_no_place
+        )
+        return (self.node, self.switch, self.place)
+
+    def _guest_rows(self) -> tuple[QWidget, ...]:
+        # A real step can't run Sysprep, and shouldn't start anything that wasn't asked for.
+        is_lab = self._bridge.following is None
+        self.generalised = check_box(
+            "copy generalised",
+            tr("&Generalize the guest (Sysprep)"),
+            is_lab,
+            tip=tr("Gives the guest its own computer name, and Windows its own SID, before it's connected."),
+            disabled_reason=self._why_unchanged,
+        )
+        self.connect_anyway = check_box(
+            "copy connect anyway",
+            tr("Connect it to the net&work anyway"),
+            False,
+            tip=tr("Its name and addresses conflict with those of the original while both run."),
+            shown=lambda: not self.generalised.value and not self._restores,
+        )
+        self.then_start = check_box(
+            "copy then start", tr("&Start it when it's ready"), is_lab, disabled_reason=self._why_no_start
+        )
+        return (self.generalised, self.connect_anyway, self.then_start)
+
+    def _rare_rows(self) -> tuple[QWidget, ...]:
+        self.first = number("copy first", tr("&First number"), 1, (0, 99_999), disabled_reason=self._why_no_number)
+        self.processors = number("copy processors", tr("Pro&cessors"), 0, (0, MAX_VCPUS), least=tr("Unchanged"))
+        self.keeps_places = check_box("copy keeps places", tr("Use the original's &volumes"), False)
+        return (self.first, self.processors, self.keeps_places)
+
+    def _export_rows(self) -> tuple[QWidget, ...]:
+        self.restore = check_box(
+            "import own id",
+            tr("&Restore it with its own ID"),
+            False,
+            tip=tr("It keeps its name, its MAC addresses and its SID."),
+            disabled_reason=self._why_no_restore,
+            shown=self._has_export,
+        )
+        self.duplicates = check_box(
+            "import duplicate",
+            tr("&Duplicate all files"),
+            True,
+            tip=tr("The export can then be imported again. Otherwise, its files are used where they are."),
+            shown=self._has_export,
+        )
+        self.without_memory = check_box(
+            "import without memory",
+            tr("Disc&ard the saved memory"),
+            False,
+            disabled_reason=self._why_no_memory,
+            shown=self._has_export,
+        )
+        self.by_switch: dict[str, Field[NetworkId | None]] = {}
+        self._switch_rows = rows_layout()
+        switches = QWidget()
+        switches.setLayout(self._switch_rows)
+        self.contents_button = push_button(tr("Show con&tents"), "show contents")
+        return (self.restore, self.duplicates, self.without_memory, switches, self.contents_button)
+
+    def _note_entries(self, field: Field[Any]) -> None:
+        field.changed.connect(partial(self._note_entry, field))
+
+    def _note_entry(self, field: Field[Any]) -> None:
+        if not self._is_filling:
+            self._entered.add(field)
+
+    # Which rows apply, and why not
+
+    @property
+    def _originals(self) -> list[VirtualMachine]:
+        return [vm_of(source) for source in self.source.sources]
+
+    @property
+    def _restores(self) -> bool:
+        return self._has_export() and self.restore.value
+
+    @property
+    def _is_in_place(self) -> bool:
+        return self._has_export() and not self.duplicates.value
+
+    @property
+    def _copy_count(self) -> int:
+        if self._why_only_one() or not self._has_one_source():
+            return 1
+        return self.count.value
+
+    def _has_export(self) -> bool:
+        return self.source.scan is not None
+
+    def _has_one_source(self) -> bool:
+        return len(self.source.sources) <= 1
+
+    def _switch_names(self) -> list[str]:
+        names: list[str] = []
+        for source in self.source.sources:
+            if isinstance(source, FoundVm):
+                names += filter(None, source.networks)
+        return list(dict.fromkeys(names))
+
+    def _names_text(self) -> str:
+        names = self.plan.choices.names
+        if len(names) == 1 and "#" not in self.name.value:
+            return ""
+        return list_names(names, _NAMES_SHOWN, commas_only=True)
+
+    def _why_unchanged(self) -> str:
+        if self._restores:
+            return tr("A restored virtual machine keeps its name and its guest.")
+        return ""
+
+    def _why_only_one(self) -> str:
+        if self._restores:
+            return tr("A unique ID can only be in the cluster once.")
+        if self._is_in_place:
+            return tr("Files that aren't duplicated can only be imported once.")
+        return ""
+
+    def _why_no_place(self) -> str:
+        if self.keeps_places.value:
+            return tr("The original's volumes are used. Change that under More options.")
+        return ""
+
+    def _why_no_start(self) -> str:
+        if self._has_export() and all(vm.is_template for vm in self._originals):
+            return tr("A template can't be started.")
+        return ""
+
+    def _why_no_number(self) -> str:
+        if "#" in self.name.value:
+            return ""
+        return tr("The name doesn't contain a #.")
+
+    def _why_no_restore(self) -> str:
+        if not self._has_export():
+            return ""
+        guids = {vm.guid.lower() for vm in self._originals}
+        for vm in self._bridge.cluster.vms.values():
+            if vm.guid.lower() in guids:
+                return tr("{vm} is already in this cluster, with the same unique ID.", vm=vm.name)
+        return ""
+
+    def _why_no_memory(self) -> str:
+        if not any(vm.state is VmState.SAVED for vm in self._originals):
+            return tr("None of the virtual machines has saved memory.")
+        if self.generalised.value and not self._restores:
+            return tr("Generalizing discards it anyway.")
+        return ""
+
+    # Proposals
+
+    def _take_source(self) -> None:
+        """Start over with the proposals for another source."""
+        self._entered -= {self.name, self.first, *self.by_switch.values()}
+        with self.filling():
+            self.name.value = ""
+            self.processors.value = 0
+            self._offer_switches()
+        self.contents_button.setVisible(self._has_export())
+        if isinstance(self.generalised.control, QAbstractButton):
+            self.generalised.control.setText(self._generalize_text())
+        self._is_plan_outdated = True
+        self.plan_now()
+
+    def _generalize_text(self) -> str:
+        if any(is_linux(vm.guest) for vm in self._originals):
+            return tr("&Generalize the guest")
+        return tr("&Generalize the guest (Sysprep)")
+
+    def _offer_switches(self) -> None:
+        cluster = self._bridge.cluster
+        offered: dict[NetworkId | None, str] = {network.id: network.name for network in cluster.networks.values()}
+        offered[None] = tr("Not connected")
+        by_name = {switch.name.casefold(): switch.network for switch in possible_switches(cluster)}
+        by_name |= {network.name.casefold(): network.id for network in cluster.networks.values()}
+        while self._switch_rows.rowCount():
+            self._switch_rows.removeRow(0)
+        names = self._switch_names()
+        if len(names) == 1:
+            self.by_switch = {names[0]: self.switch}
+        else:
+            self.by_switch = {name: self._add_switch_row(name) for name in names}
+        for name, field in self.by_switch.items():
+            field.details["tip"] = tr("In the export, it was connected to {switch}.", switch=name)
+            field.offer(offered)
+            field.value = by_name.get(name.casefold())
+
+    def _add_switch_row(self, name: str) -> Field[NetworkId | None]:
+        caption = tr("For {switch}", switch=escape_mnemonic(name))
+        field: Field[NetworkId | None] = choice(f"switch for {name}", caption, None, ())
+        field.changed.connect(self.emit_changed)
+        self._note_entries(field)
+        add_row(self._switch_rows, field)
+        self.more.set_open(True)
+        return field
+
+    def _propose(self, taken_names: set[str]) -> None:
+        originals = self._originals
+        if self._why_no_restore():
+            self.restore.value = False
+        if len(originals) == 1 and (self.name not in self._entered or self._restores):
+            name = safe_file_name(originals[0].name).replace("#", "_")
+            if name.casefold() in taken_names:
+                name = free_names(name, 1, taken_names)[0]
+            if name != self.name.value:  # Or the text would lose its selection.
+                self.name.value = name
+        if self.first not in self._entered:
+            self.first.value = first_free(self.name.value, self._copy_count, taken_names)
+        if self.keeps_places not in self._entered:
+            self.keeps_places.value = self._restores or self._is_in_place
+        self._offer_places(originals)
+
+    def _offer_places(self, originals: Sequence[VirtualMachine]) -> None:
+        disks = [disk for vm in originals for disk in vm.disks]
+        needed_bytes = self._copy_count * sum(map(files_bytes, originals))
+        max_bytes = self._copy_count * sum(disk.size_bytes for disk in disks)
+        # The copy of a VM can only get onto a local disk by staying where the original is.
+        offers_local = self._has_export() or all(disk.local_node is not None for disk in disks)
+        self.volumes.offer(place_options(self._bridge.cluster, needed_bytes, max_bytes, offers_local=offers_local))
+
+    def _offer_nodes(self) -> None:
+        cluster = self._bridge.cluster
+        offered: list[Choice[NodeId | None]] = [Choice(None, self._best_node_text())]
+        for target in self.plan.targets:
+            title = f"{node_name(cluster, target.node)}: {stars_text(target.stars)}"
+            if target.is_suitable:
+                offered.append(Choice(target.node, title))
+            else:
+                offered.append(Choice(target.node, title, reason=target.explanation))
+            if target.node == self.plan.copies[0].vm.owner:
+                self.node.details["tip"] = target.explanation
+        if not self.plan.targets:
+            offered += [Choice(node.id, node.name) for node in cluster.nodes.values()]
+        self.node.offer(offered)
+
+    def _best_node_text(self) -> str:
+        if len(self.plan.copies) > 1:
+            return tr("Best nodes")
+        if self.plan.targets and self.plan.targets[0].is_suitable:
+            return tr("{node} (best)", node=node_name(self._bridge.cluster, self.plan.targets[0].node))
+        return tr("Best node")
+
+    # From the fields to the draft
+
+    def recheck(self) -> None:
+        """Plan again once the user has stopped typing."""
+        self._is_plan_outdated = True
+        self._planning.stop()
+        self._plan_timer.start(_TYPING_MS)
+        super().recheck()
+
+    def _follow_cluster(self, refresh: Refresh) -> None:
+        changes = (refresh.vms, refresh.removed_vms, refresh.nodes, refresh.things, refresh.replaced)
+        if self._is_resting or self._plan_timer.isActive() or not any(changes):
+            return
+        if not self._bridge.pace.playing:
+            self._plan_timer.start(0)
+        elif not self._planning.is_busy:
+            # With thousands of VMs, planning is slow and has to be rarer.
+            self._plan_timer.start(max(_FOLLOW_MS, len(self._bridge.cluster.vms)))
+
+    def plan_now(self) -> None:
+        """Plan for the cluster as it is. Many VMs take several slices."""
+        self._plan_timer.stop()
+        if self._is_resting:
+            return
+        self._planning.begin(self._make_plan(), at_once=len(self._bridge.cluster.vms) <= FEW_VMS)
+        if self._planning.is_busy:
+            self.changed.emit()
+
+    def _make_plan(self) -> Iterator[None]:
+        vms = self._bridge.cluster.vms.values()
+        taken_names = {vm.name.casefold() for vm in vms}
+        if self._guids[0] in {vm.guid for vm in vms}:  # They were used, perhaps by a redo.
+            self._guids = Guids()
+        with self.filling():
+            self._propose(taken_names)
+        planning = CopyPlanning(self._choices(taken_names), self._bridge.cluster, self._guids, self._cpu_shares)
+        yield
+        yield from planning.steps()
+        self.plan = planning.plan
+        self._is_plan_outdated = False
+        self._show_plan()
+        self.changed.emit()
+        self.planned.emit()
+
+    def _choices(self, taken_names: set[str]) -> CopyChoices:
+        names: tuple[str, ...] = ()
+        if len(self.source.sources) == 1 and not self._restores:
+            names = names_of(self.name.value, self._copy_count, self.first.value, taken_names)
+        place = None
+        if self.volumes.options and not self.keeps_places.value:
+            place = self.place.value
+        shown_node = None
+        if self.plan.targets:
+            shown_node = self.plan.targets[0].node
+        return CopyChoices(
+            sources=self.source.sources,
+            names=names,
+            restores=self._restores,
+            in_place=self._is_in_place,
+            generalised=self.generalised.value and not self._restores,
+            connect_anyway=self.connect_anyway.value,
+            without_memory=self.without_memory.value,
+            processors=self.processors.value or None,
+            then_start=self.then_start.value and not self._why_no_start(),
+            place=place,
+            networks={name: field.value for name, field in self.by_switch.items() if field in self._entered},
+            node=self.node.value,
+            shown_node=shown_node,
+        )
+
+    def _show_plan(self) -> None:
+        self._offer_nodes()
+        self.source.show_summary()
+        remedies = (problem.remedy for problem in self.plan.blockers if problem.code in self.name.details["codes"])
+        self.name.show_message(next(remedies, ""))
+        self.refresh()
+
+    def read_draft(self) -> ImportDraft:
+        """Return what the form asks for."""
+        draft = replace(
+            draft_of(self.plan),
+            is_checking=self._is_plan_outdated or self.source.is_reading,
+            is_reading=self.source.is_reading,
+            why_no_source=self.source.why_nothing(),
+            places=self.volumes.options,
+            confirmation_text=self._path_on_the_node(),
+        )
+        if self.source.refusal is not None:
+            return replace(draft, conversion=self.source.refusal.powershell)
+        return draft
+
+    def _path_on_the_node(self) -> str:
+        """A share has the same path on the node. Any other folder only does if this computer is that node."""
+        if self.source.is_example:
+            return "C:\\ClusterStorage\\Volume1\\Example"
+        if self.source.path.casefold().startswith(("\\\\", "c:\\clusterstorage\\")):
+            return self.source.path
+        return ""
+
+    # From the dialog to the fields
+
+    def fill_from(self, request: ImportVm | CloneVm) -> None:
+        """Take over what a remedy has changed in one of the planned requests."""
+        incoming = request.incoming(self._bridge.cluster)
+        for copy in self.plan.copies:
+            if copy.vm.guid != incoming.vm.guid:
+                continue
+            if copy.vm.owner != incoming.vm.owner:
+                self.node.value = incoming.vm.owner
+            if copy.vm.state is not incoming.vm.state:
+                self.without_memory.value = True
+        self.generalised.value = incoming.is_generalized
+        self.connect_anyway.value = request.connect_anyway
+        self.processors.value = request.processors or 0
+        self.then_start.value = request.then_start
+
+    def resume(self, *, was_done: bool) -> None:
+        """Plan again after a job. If that `was_done`, the next free names are proposed."""
+        self._is_resting = False
+        self._is_plan_outdated = True
+        if was_done:
+            self._guids = Guids()
+            self._entered.discard(self.first)
+            if "#" not in self.name.value:
+                self._entered.discard(self.name)
+        if not self.source.text:
+            self.source.choose_default()
+        self.plan_now()
+
+    def rest(self) -> None:
+        """Stop planning and reading, because the job was sent or the dialog closes."""
+        self._is_resting = True
+        self._plan_timer.stop()
+        self._planning.stop()
+        self.source.rest()
+
+    def first_field(self) -> QWidget | None:
+        """Return the name if a VM is chosen already, and otherwise the source."""
+        if self.source.original is None:
+            return self.source.box
+        self.name.take_keyboard()
+        return self.name.control

@@ -1,0 +1,169 @@
+"""The picture of an import: the table of IDs, the space before and after, and the effect on the volume."""
+
+from __future__ import annotations
+
+import enum
+from collections.abc import Iterator
+
+from PySide6.QtWidgets import QSizePolicy, QStackedWidget, QTabBar, QWidget
+
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.rules.vm_hardware import is_imported
+from hvgui.cluster.rules.volume_space import StoragePlace
+from hvgui.exchange.imports.found_vms import FoundVm, SourceFormat
+from hvgui.gui.features.vms.import_vm.identity_table import (
+    IdentityTable,
+    as_hyper_v_chooses,
+    identity_column,
+    without_sids,
+)
+from hvgui.gui.features.vms.import_vm.job import ImportJob
+from hvgui.gui.features.vms.import_vm.source import SourceField
+from hvgui.gui.features.vms.import_vm.vm_list import VmList
+from hvgui.gui.graphs.job_bands import job_bands
+from hvgui.gui.jobs.phase import JobPhase
+from hvgui.gui.space.space_bar import SpaceBar
+from hvgui.gui.space.space_parts import NO_CHANGE, SpaceChange
+from hvgui.gui.space.volume_effect import VolumeEffect
+from hvgui.gui.style.translate import counted, tr
+from hvgui.gui.widgets.controls import Label, spring, vbox, with_name
+from hvgui.requests.checks.new_vm_checks import growth_of, needs_of
+
+
+class Tab(enum.IntEnum):
+    """What is shown above the space."""
+
+    IDENTITY = 0
+    VMS = 1
+    CONTENTS = 2
+
+
+class ImportGraphs(QWidget):
+    """The tabs only appear for several VMs, or for an export that is worth a look."""
+
+    def __init__(self, job: ImportJob, source: SourceField) -> None:
+        super().__init__()
+        self._job = job
+        self._source = source
+        self.tabs = with_name(QTabBar(self), "import tabs", tr("Details"))
+        self.tabs.setDrawBase(False)
+        self.tabs.setExpanding(False)
+        self._pages = QStackedWidget(self)
+        self._pages.setSizePolicy(QSizePolicy.Policy.Expanding, QSizePolicy.Policy.Ignored)
+        self.identity = IdentityTable(self._pages)
+        self.vm_list = VmList(self._pages)
+        for title, page in ((tr("Identity"), self.identity), ("", self.vm_list), (tr("Contents"), source.contents)):
+            self.tabs.addTab(title)
+            self._pages.addWidget(page)
+        self.space_title = Label("", self, role="section")
+        self.space = SpaceBar(self)
+        self.effect = VolumeEffect(job.bridge, self)
+        rows = (self.tabs, (self._pages, 1), self.space_title, self.space, (self.effect, 1), spring(0))
+        self.setLayout(vbox(*rows, margins=0, spacing=4))
+        self.tabs.currentChanged.connect(self.draw)
+        self.vm_list.tree.itemDoubleClicked.connect(self._show_identity)
+        source.scanned.connect(self._take_scan)
+
+    def draw(self, *_: object) -> None:
+        """Show the job as it is now."""
+        self._offer_tabs()
+        self.vm_list.show_job(self._job)
+        self._draw_identity()
+        self._draw_place()
+
+    # Tabs
+
+    def show_contents(self) -> None:
+        """Show what the export contains."""
+        self.tabs.setTabVisible(Tab.CONTENTS, True)
+        self.tabs.setCurrentIndex(Tab.CONTENTS)
+
+    def _show_identity(self) -> None:
+        self.tabs.setCurrentIndex(Tab.IDENTITY)
+
+    def _take_scan(self) -> None:
+        scan = self._source.scan
+        if scan is not None and (len(scan.machines) != 1 or not scan.machines[0].is_importable):
+            self.show_contents()
+
+    def _offer_tabs(self) -> None:
+        count = len(self._job.draft.plan.copies)
+        has_export = self._source.scan is not None and self._job.phase is JobPhase.DRAFTING
+        wants_contents = self._source.needs_a_look or self.tabs.currentIndex() == Tab.CONTENTS
+        offered = {Tab.VMS: count > 1, Tab.CONTENTS: has_export and wants_contents}
+        for tab, is_offered in offered.items():
+            if self.tabs.currentIndex() == tab and not is_offered:
+                self._show_identity()
+            if self.tabs.isTabVisible(tab) != is_offered:
+                self.tabs.setTabVisible(tab, is_offered)
+        self.tabs.setTabText(Tab.VMS, counted(count, "{count} virtual machine", "{count} virtual machines"))
+        self.tabs.setVisible(any(offered.values()))
+        self._pages.setCurrentIndex(self.tabs.currentIndex())
+
+        # A list gets more room than the table, as far as the graphs can spare it.
+        table_height = self.identity.sizeHint().height()
+        self._pages.setMinimumHeight(table_height)
+        if self.tabs.currentIndex() == Tab.IDENTITY:
+            self._pages.setMaximumHeight(table_height)
+        else:
+            self._pages.setMaximumHeight(3 * table_height)
+
+    # The table
+
+    def _draw_identity(self) -> None:
+        job = self._job
+        row = min(self.vm_list.selected_rows, default=0)
+        old = new = identity_column(None)
+        if job.records:
+            new = identity_column(job.records[row])
+        if job.draft.plan.copies:
+            old = identity_column(job.draft.plan.copies[row].original)
+            if not job.venue.is_simulated:
+                new = as_hyper_v_chooses(old, new)
+        if self._has_real_guests():
+            old, new = without_sids(old, new)
+        self.identity.show_columns(old, new)
+
+    def _has_real_guests(self) -> bool:
+        for source in self._job.draft.plan.choices.sources:
+            if isinstance(source, FoundVm) and source.source is not SourceFormat.OWN:
+                return True
+        return is_imported(self._job.cluster) or not self._job.venue.is_simulated
+
+    # The volume
+
+    def _draw_place(self) -> None:
+        job = self._job
+        place = job.place
+        for widget in (self.space_title, self.space, self.effect):
+            widget.setVisible(place is not None)
+        if place is None:
+            return
+        self.space_title.setText(tr("Space on {place}", place=place.name_in(job.cluster)))
+        self.space.show_place(job.cluster, place, space_change(job, place), focus=())
+        bands = job_bands(job.measured_imports, job.bridge.time_ns)
+        if any(new.failure for new in job.new_vms):
+            # The forecast would wrongly go on.
+            self.effect.show_effect(place, None, job.began_seconds, bands)
+        else:
+            self.effect.show_effect(place, job.forecast.line, job.began_seconds, bands)
+
+
+def space_change(job: ImportJob, place: StoragePlace) -> SpaceChange:
+    """Return what the job adds to a place. A lab books all of it as soon as the copying begins."""
+    is_booked = job.phase not in (JobPhase.DRAFTING, JobPhase.SENT)
+    vms = job.records
+    if is_booked:
+        vms = list(_vms_that_stay(job))
+    if not vms:
+        return NO_CHANGE
+    home = (place.volume, place.lun)
+    added_bytes = sum(needs_of(vm).get(home, 0) for vm in vms)
+    growth_bytes = sum(growth_of(vm, home) for vm in vms)
+    return SpaceChange(added_bytes, added_bytes + growth_bytes, tr("New"), job.copied_share, is_booked)
+
+
+def _vms_that_stay(job: ImportJob) -> Iterator[VirtualMachine]:
+    for part in job.parts:
+        if part.task is not None and part.task.vm in job.cluster.vms:
+            yield job.cluster.vms[part.task.vm]

@@ -1,0 +1,285 @@
+"""An import from its draft to the running VMs. Each part copies one VM's files, and the VM may be started afterward."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+from typing import TYPE_CHECKING, Self
+
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.tasks import Task, TaskKind
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.results.brief import Detail
+from hvgui.cluster.rules.volume_space import StoragePlace
+from hvgui.gui.features.vms.import_vm.plan import CopyPlan, files_bytes
+from hvgui.gui.jobs.draft import CheckedRequest, Draft
+from hvgui.gui.jobs.job import Job
+from hvgui.gui.jobs.part import JobPart
+from hvgui.gui.jobs.phase import JobPhase, phase_of_task, phase_of_whole
+from hvgui.gui.model.labels.jobs import solve_first
+from hvgui.gui.space.volume_effect import effect_metrics
+from hvgui.gui.style.translate import tr
+from hvgui.lab.forecasts.preview import PreviewQuestion
+from hvgui.lab.messages.measured_work import MeasuredJob
+from hvgui.requests.checks.start_checks import start_problems
+from hvgui.requests.checks.volume_choice import VolumeOption, better_option
+from hvgui.requests.conditions.condition import Fix
+from hvgui.requests.core.problems import blockers
+from hvgui.requests.vms.import_and_clone import CloneVm
+from hvgui.requests.vms.lifecycle import ShutDownVm
+
+if TYPE_CHECKING:
+    from hvgui.gui.model.bridge import Bridge
+
+_PLACE_CODES = ("no-room", "little-room", "room-not-read", "no-way")
+"""The problems that a volume with a better rating solves."""
+_BEST_PLACE_CODES = ("no-room-meanwhile", "overcommitted", "shared-lun", "local-disk")
+"""The problems that the rating doesn't count, and for which the best volume is worth a try."""
+_MIN_FORECAST_SECONDS = 30.0
+_SECONDS_AFTER = 15.0
+
+
+@dataclass(frozen=True, kw_only=True)
+class PlaceFix(Fix):
+    """A remedy that stores all new VMs elsewhere."""
+
+    place: StoragePlace
+
+
+@dataclass(frozen=True, kw_only=True)
+class ImportDraft(Draft):
+    """The plan, and what the form knows besides."""
+
+    plan: CopyPlan = field(default_factory=CopyPlan)
+    places: tuple[VolumeOption, ...] = ()
+    """Best first."""
+    is_reading: bool = False
+    why_no_source: str = ""
+    conversion: tuple[str, ...] = ()
+    """Commands that make an export readable which only Hyper-V can read."""
+
+    def commands(self, cluster: Cluster) -> tuple[str, ...]:
+        del cluster  # Planning has written them in slices.
+        if not self.requests:
+            return self.conversion
+        return tuple(copy.powershell for copy in self.plan.copies)
+
+    def fix_for(self, cluster: Cluster, code: str) -> Fix | None:
+        if self.is_checking or not self._has_its_objects(cluster):
+            return None
+        if code == "wrong-state":
+            return self._shutdown_of_original(cluster)
+        if code in (*_PLACE_CODES, *_BEST_PLACE_CODES):
+            return self._other_place(code)
+        return super().fix_for(cluster, code)
+
+    def what_was_checked(self, cluster: Cluster) -> Detail:
+        if self._has_its_objects(cluster):
+            return super().what_was_checked(cluster)
+        return Detail("", ())
+
+    def _has_its_objects(self, cluster: Cluster) -> bool:
+        """The original can be deleted a moment before the form plans again."""
+        if not self.plan.copies:
+            return False
+        request = self.plan.copies[0].request
+        return not isinstance(request, CloneVm) or request.has_its_objects(cluster)
+
+    def _shutdown_of_original(self, cluster: Cluster) -> Fix | None:
+        copy = self.plan.copies[0]
+        shutdown = ShutDownVm(copy.original.id)
+        if not isinstance(copy.request, CloneVm) or shutdown.refusals(cluster):
+            return None
+        return Fix(tr("Shut down {vm}", vm=copy.original.name), first=(shutdown,))
+
+    def _other_place(self, code: str) -> Fix | None:
+        place = place_of(self.plan.copies[0].vm)
+        if place is None or not self.places:
+            return None
+        better = better_option(self.places, place)
+        best = self.places[0]
+        if code in _BEST_PLACE_CODES and best.place.volume is not None and not best.rating.is_trouble:
+            better = best
+        if better is None or better.place == place:
+            return None
+        return PlaceFix(tr("Use {volume}", volume=better.name), place=better.place)
+
+
+def draft_of(plan: CopyPlan) -> ImportDraft:
+    """Return the draft that carries out a plan."""
+    return ImportDraft(
+        plan=plan,
+        requests=plan.requests,
+        checks=tuple(CheckedRequest(copy.request, copy.problems) for copy in plan.copies),
+        obstacle=_obstacle_of(plan),
+        why_only_in_lab=_why_only_in_lab(plan),
+    )
+
+
+def _obstacle_of(plan: CopyPlan) -> str:
+    if plan.blockers:
+        return solve_first()
+    if not plan.copies:
+        return tr("There is nothing to import.")
+    return ""
+
+
+def _why_only_in_lab(plan: CopyPlan) -> str:
+    if any(isinstance(request, CloneVm) for request in plan.requests):
+        return tr("hvgui doesn't export a real VM. Select an export.")
+    if plan.choices.generalised:
+        return tr("hvgui doesn't run Sysprep in a real VM. Clear 'Generalize the guest'.")
+    return ""
+
+
+def place_of(vm: VirtualMachine) -> StoragePlace | None:
+    """Return where a VM's largest file is."""
+    if not vm.disks:
+        return None
+    return StoragePlace.of(max(vm.disks, key=lambda disk: disk.file_bytes))
+
+
+@dataclass(eq=False)
+class ImportedVm:
+    """What has become of one VM of a job that was sent."""
+
+    part: JobPart
+    name: str
+    record: VirtualMachine | None = None
+    """As it was planned, and then as it arrived. None for a VM of an old task that is no longer in the cluster."""
+    is_to_start: bool = False
+    start: Task | None = None
+    why_not_started: str = ""
+
+    @property
+    def phase(self) -> JobPhase:
+        """That of its copying, and then that of its start."""
+        if self.why_not_started:
+            return JobPhase.FAILED
+        if self.start is not None:
+            return phase_of_task(self.start)
+        return self.part.phase
+
+    @property
+    def size_bytes(self) -> int:
+        """The size of its files, or 0 if that isn't known."""
+        if self.record is None:
+            return 0
+        return files_bytes(self.record)
+
+    @property
+    def failure(self) -> str:
+        """Why there is no VM, or why it isn't running although it should be. Empty if all is well so far."""
+        if reason := self.part.refusal or self.why_not_started:
+            return reason
+        task = self.start or self.part.task
+        if task is None or self.phase.is_active or self.phase is JobPhase.DONE:
+            return ""
+        return f"{task.message.rstrip('.')}."
+
+
+class ImportJob(Job[ImportDraft]):
+    """It has no `vms`, so it outlives both the original and the copies."""
+
+    empty_draft = ImportDraft()
+    task_kinds = (TaskKind.IMPORT, TaskKind.CLONE)
+    send_text = "&Import"
+    cancel_text = "Cancel import"
+    again_text = "&Import another"
+
+    def __init__(self, bridge: Bridge) -> None:
+        super().__init__(bridge)
+        self._new_vms: dict[JobPart, ImportedVm] = {}
+
+    @classmethod
+    def of_task(cls, bridge: Bridge, task: Task) -> Self:
+        job = cls(bridge)
+        job.adopt(task)
+        return job
+
+    @property
+    def new_vms(self) -> list[ImportedVm]:
+        """One for each part."""
+        return [self._new_vms[part] for part in self.parts]
+
+    @property
+    def records(self) -> list[VirtualMachine]:
+        """The new VMs in any phase, as far as they are known."""
+        if self.phase is JobPhase.DRAFTING:
+            return [copy.vm for copy in self.draft.plan.copies]
+        return [new.record for new in self.new_vms if new.record is not None]
+
+    @property
+    def place(self) -> StoragePlace | None:
+        """The place whose space and latency are shown."""
+        for vm in self.records:
+            if vm.disks:
+                return place_of(vm)
+        return self.draft.plan.choices.place
+
+    @property
+    def copied_share(self) -> float:
+        """How much of all files has been copied, without those of VMs that have failed."""
+        copied_bytes = 0.0
+        total_bytes = 0
+        for new in self.new_vms:
+            if new.part.phase.is_active or new.part.phase is JobPhase.DONE:
+                size_bytes = max(1, new.size_bytes)
+                copied_bytes += size_bytes * new.part.done_share
+                total_bytes += size_bytes
+        return copied_bytes / max(1, total_bytes)
+
+    @property
+    def measured_imports(self) -> list[MeasuredJob]:
+        """The imports that the readings of a followed cluster show, whoever has started them."""
+        return [job for job in self.bridge.session.measured_work.jobs if job.task.kind is TaskKind.IMPORT]
+
+    def question(self) -> PreviewQuestion | None:
+        question = PreviewQuestion((), (), min_seconds=_MIN_FORECAST_SECONDS, seconds_after=_SECONDS_AFTER)
+        if place := self.place:
+            question = replace(question, metrics=effect_metrics(self.cluster, place))
+        if self.phase is JobPhase.DRAFTING and self.draft.requests:
+            return replace(question, requests=self.draft.requests, assesses=True)
+        if self.phase is JobPhase.RUNNING and self.venue.is_simulated:
+            tasks = [new.start or new.part.task for new in self.new_vms if new.phase.is_active]
+            return replace(question, awaited=tuple(task.id for task in tasks if task is not None))
+        return None
+
+    def phase_of_parts(self) -> JobPhase:
+        if tuple(self._new_vms) != self.parts:
+            self._new_vms = {part: self._new_vm_for(number, part) for number, part in enumerate(self.parts)}
+        if not self.bridge.is_in_past:
+            for new in self.new_vms:
+                self._follow_vm(new)
+        return phase_of_whole(new.phase for new in self.new_vms)
+
+    def _new_vm_for(self, number: int, part: JobPart) -> ImportedVm:
+        if part.request is None:
+            return ImportedVm(part, part.vm_name or tr("the VM"))
+        copy = self.draft.plan.copies[number]
+        return ImportedVm(part, copy.vm.name, copy.vm, copy.request.then_start)
+
+    def _follow_vm(self, new: ImportedVm) -> None:
+        copying = new.part.task
+        if copying is not None and (new.record is None or new.phase.is_active):
+            new.record = self.cluster.vms.get(copying.vm, new.record)
+        if copying is None or new.part.phase is not JobPhase.DONE:
+            # An undo can lead back to a moment before the start.
+            new.start = None
+            new.why_not_started = ""
+        elif new.start is not None:
+            new.start = self.bridge.task_log.find(new.start.id) or new.start
+        elif not new.why_not_started:
+            self._look_for_start(new, copying)
+
+    def _look_for_start(self, new: ImportedVm, copying: Task) -> None:
+        start = self.bridge.task_log.latest(copying.vm, (TaskKind.START,))
+        if start is not None and start.asked_ns == copying.ended_ns:
+            new.start = start
+            new.is_to_start = True
+            return
+        vm = self.cluster.vms.get(copying.vm)
+        if new.is_to_start and vm is not None and not vm.state.holds_memory:
+            reason = next(iter(blockers(start_problems(self.cluster, vm))), "")
+            new.why_not_started = tr("{vm} was added, but not started. {why}", vm=new.name, why=str(reason)).strip()

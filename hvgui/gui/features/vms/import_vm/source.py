@@ -1,0 +1,342 @@
+"""The first field of the form: a VM of the cluster, a recent export, or any path."""
+
+from __future__ import annotations
+
+import enum
+import os
+from collections import Counter
+from collections.abc import Iterator
+from pathlib import Path
+
+from PySide6.QtCore import QSignalBlocker, Qt, QTimer, Signal
+from PySide6.QtGui import QKeyEvent, QWheelEvent
+from PySide6.QtWidgets import QComboBox, QListView, QWidget
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.values.ids import VmId
+from hvgui.cluster.values.units import format_bytes
+from hvgui.exchange.imports.found_vms import ImportRefusedError, ScanResult
+from hvgui.gui.commands.context import CommandContext
+from hvgui.gui.features.vms.import_export.export_dialog import recent_sources, remember_import
+from hvgui.gui.features.vms.import_vm.contents import ExportReader, checked_vms, list_contents, vm_summary
+from hvgui.gui.features.vms.import_vm.example_export import example_vm
+from hvgui.gui.features.vms.import_vm.plan import Source, file_problems, files_bytes, vm_of
+from hvgui.gui.model.tree import name_key
+from hvgui.gui.style.icons import icon
+from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.controls import Label, WrappedLabel, hbox, push_button, vbox, with_name
+from hvgui.gui.widgets.file_dialogs import ask_file, ask_folder
+from hvgui.gui.widgets.forms.lists import listing
+from hvgui.requests.core.problems import blockers
+from hvgui.requests.vms.import_and_clone import copy_problem, memory_warnings
+
+_TYPING_MS = 500
+_LIST_KEYS = (Qt.Key.Key_Up, Qt.Key.Key_Down, Qt.Key.Key_PageUp, Qt.Key.Key_PageDown)
+
+
+class Action(enum.Enum):
+    """An entry of the list that is neither a VM nor a path."""
+
+    BROWSE_FOLDER = enum.auto()
+    BROWSE_FILE = enum.auto()
+    EXAMPLE = enum.auto()
+
+
+class SourceBox(QComboBox):
+    """Lists Browse, recent exports and VMs. The VMs are only added when it opens, because there can be thousands."""
+
+    def __init__(self, context: CommandContext, parent: QWidget, *, has_example: bool) -> None:
+        super().__init__(parent)
+        self._context = context
+        self.entries: list[Action | Path | VmId] = []
+        self.setEditable(True)
+        self.setInsertPolicy(QComboBox.InsertPolicy.NoInsert)
+        self.setCompleter(None)  # type: ignore[arg-type]  # Qt takes it; a completer would change typed paths
+        self.setSizeAdjustPolicy(QComboBox.SizeAdjustPolicy.AdjustToMinimumContentsLengthWithIcon)
+        self.setMaxVisibleItems(18)
+        view = self.view()
+        view.setTextElideMode(Qt.TextElideMode.ElideLeft)
+        if isinstance(view, QListView):
+            view.setUniformItemSizes(True)
+        self._add(Action.BROWSE_FOLDER, "folder-open", tr("Browse for a folder..."))
+        self._add(Action.BROWSE_FILE, "folder-open", tr("Browse for a file..."))
+        if has_example:
+            self._add(Action.EXAMPLE, "file-import", tr("An example export"))
+        for path in recent_sources():
+            self._add(Path(path), "file-import", path)
+        self._first_vm_row = self.count()
+        self.show_text("")
+
+    def _add(self, entry: Action | Path | VmId, icon_name: str, text: str) -> None:
+        self.entries.append(entry)
+        self.addItem(icon(icon_name, "muted"), text)
+
+    def show_text(self, text: str) -> None:
+        """Replace the text, without a signal."""
+        with QSignalBlocker(self):
+            self.setCurrentIndex(-1)
+            self.setEditText(text)
+        self.setToolTip(text)
+
+    def showPopup(self) -> None:
+        """List the VMs as they are now."""
+        titles = dict(_vm_titles(self._context.cluster))
+        text = self.currentText()
+        with QSignalBlocker(self):
+            self.model().removeRows(self._first_vm_row, self.count() - self._first_vm_row)
+            self.addItems(list(titles.values()))
+        self.entries[self._first_vm_row :] = titles
+        self.show_text(text)
+        super().showPopup()
+
+    def keyPressEvent(self, event: QKeyEvent) -> None:
+        """Open the list with the arrow keys. Stepping through a closed one would start to browse."""
+        if event.key() in _LIST_KEYS:
+            self.showPopup()
+        else:
+            super().keyPressEvent(event)
+
+    def wheelEvent(self, event: QWheelEvent) -> None:
+        """Leave the wheel to the form, for the same reason."""
+        event.ignore()
+
+
+def _vm_titles(cluster: Cluster) -> Iterator[tuple[VmId, str]]:
+    """Yield templates first. VMs with one name are told apart."""
+    name_counts = Counter(vm.name for vm in cluster.vms.values())
+    for vm in sorted(cluster.vms.values(), key=lambda vm: (not vm.is_template, name_key(vm.name))):
+        if name_counts[vm.name] > 1:
+            yield vm.id, f"{vm.name} ({cluster.nodes[vm.owner].name}, {vm.guid[:8]})"
+        elif vm.is_template:
+            yield vm.id, tr("{vm} (template)", vm=vm.name)
+        else:
+            yield vm.id, vm.name
+
+
+class SourceField(QWidget):
+    """Holds either an `original` in the cluster, or the `scan` of an export, or the `refusal` of what was entered."""
+
+    changed = Signal()
+    scanned = Signal()
+
+    def __init__(self, context: CommandContext, parent: QWidget, *, has_example: bool) -> None:
+        """`has_example`: whether it offers a made-up export, for a cluster that can only import exports."""
+        super().__init__(parent)
+        self._context = context
+        self._has_example = has_example
+        self.text = ""
+        self.original: VmId | None = None
+        self.scan: ScanResult | None = None
+        self.refusal: ImportRefusedError | None = None
+        self.is_example = False
+
+        self.box = with_name(SourceBox(context, self, has_example=has_example), "import path", tr("VM or export"))
+        caption = Label(tr("VM or e&xport"), self, role="section")
+        caption.setBuddy(self.box)
+        self._summary = WrappedLabel(parent=self, role="muted", name="source summary")
+        self._reader = ExportReader(self)
+        self._stop = push_button(tr("Stop reading"), "stop reading", self._reader.stop, self)
+        self.setLayout(vbox(caption, self.box, hbox((self._summary, 1), self._stop), margins=0, spacing=4))
+        self.setFocusProxy(self.box)
+        titles = (tr("Name"), tr("Type"), tr("Size"), tr("Notes"))
+        self.contents = listing("found", tr("Contents"), titles, self, widths=(150, 110, 115))
+        """The dialog shows it beside the form, where there is room."""
+        self.contents.setRootIsDecorated(True)
+
+        self._typing = QTimer(self)
+        self._typing.setObjectName("read typed path")
+        self._typing.setSingleShot(True)
+        self._typing.timeout.connect(self._take_typed_text)
+        line = self.box.lineEdit()
+        if line is not None:
+            line.setPlaceholderText(tr("A VM's name, a folder or a file"))
+            line.textEdited.connect(self._wait_for_typing)
+        self.box.activated.connect(self._take_entry)
+        self.contents.itemChanged.connect(self._announce)
+        self._reader.heard.connect(self._show_progress)
+        self._reader.succeeded.connect(self._take_scan)
+        self._reader.refused.connect(self._take_refusal)
+
+    # Choosing
+
+    def choose_default(self) -> None:
+        """Choose the last export, or else something that works at once."""
+        if recent := recent_sources():
+            self.open(recent[0])
+        elif self._has_example:
+            self._open_example()
+        elif vm := example_vm(self._context.cluster):
+            self.choose_vm(vm.id)
+        else:
+            self._announce()
+
+    def choose_vm(self, vm: VmId) -> None:
+        """Copy a VM of the cluster."""
+        if vm in self._context.cluster.vms:
+            self._begin_anew(self._context.cluster.vms[vm].name)
+            self.original = vm
+            self._announce()
+
+    def open(self, path: str | Path) -> None:
+        """Read an export."""
+        self._begin_anew(str(path))
+        full_path = os.path.expanduser(self.text.strip())  # noqa: PTH111  Path's raises for unknown users
+        if os.path.exists(full_path):  # noqa: PTH110  Path's raises for names that are too long
+            self._reader.begin(Path(full_path), self._context.cluster)
+        elif full_path:
+            words = "{path} isn't a VM, and doesn't exist on this computer. For a folder on a server, enter its share."
+            self.refusal = ImportRefusedError(tr(words, path=full_path))
+        self._announce()
+
+    def _open_example(self) -> None:
+        if vm := example_vm(self._context.cluster):
+            self._begin_anew(tr("Example: an export of {vm}", vm=vm.name))
+            self.is_example = True
+            self._reader.begin_example(vm.id, self._context.cluster)
+        self._announce()
+
+    def _take_entry(self, row: int) -> None:
+        entry = self.box.entries[row]
+        self.box.show_text(self.text)  # It stays if the user cancels browsing.
+        if entry is Action.BROWSE_FOLDER:
+            ask_folder(self, tr("Export to import"), self.open, start=self.path)
+        elif entry is Action.BROWSE_FILE:
+            kinds = (tr("Virtual machines (*.xml *.exp *.vmcx *.ovf *.ova *.json)"),)
+            ask_file(self, tr("Export to import"), kinds, self.open, start=self.path)
+        elif entry is Action.EXAMPLE:
+            self._open_example()
+        elif isinstance(entry, Path):
+            # Qt also reports the entry that equals the text when the field loses the focus.
+            if self.scan is None or entry != Path(self.text):
+                self.open(entry)
+        elif entry != self.original:
+            self.choose_vm(entry)
+
+    def _wait_for_typing(self, text: str) -> None:
+        self._begin_anew(text)
+        self._typing.start(_TYPING_MS)
+        self._announce()
+
+    def _take_typed_text(self) -> None:
+        name = self.text.strip().casefold()
+        vms = [vm.id for vm in self._context.cluster.vms.values() if vm.name.casefold() == name]
+        if not vms:
+            self.open(self.text)
+        elif len(vms) == 1:
+            self.original = vms[0]
+            self._announce()
+        else:
+            self._take_refusal(ImportRefusedError(tr("Several VMs have this name. Select one from the list.")))
+
+    def _begin_anew(self, text: str) -> None:
+        self.rest()
+        self.text = text
+        self.original = None
+        self.scan = None
+        self.refusal = None
+        self.is_example = False
+        self.contents.clear()
+        if self.box.currentText() != text:
+            self.box.show_text(text)
+
+    def rest(self) -> None:
+        """Stop reading."""
+        self._typing.stop()
+        self._reader.close()
+
+    # Reading
+
+    def _show_progress(self, vm_count: int) -> None:
+        if vm_count:
+            self._summary.setText(tr("Reading: {count} found so far...", count=vm_count))
+
+    def _take_scan(self, scan: ScanResult) -> None:
+        self.scan = scan
+        if not self.is_example:
+            remember_import(Path(scan.path))
+        list_contents(self.contents, scan)
+        self._announce()
+        self.scanned.emit()
+
+    def _take_refusal(self, refusal: ImportRefusedError) -> None:
+        self.refusal = refusal
+        self._announce()
+
+    def _announce(self, *_: object) -> None:
+        self.show_summary()
+        self.changed.emit()
+
+    # What was chosen
+
+    @property
+    def is_reading(self) -> bool:
+        """Whether it isn't known yet what the text stands for."""
+        return self._typing.isActive() or self._reader.is_busy
+
+    @property
+    def path(self) -> str:
+        """The path of the export that was read, or nothing."""
+        if self.scan is None or self.is_example:
+            return ""
+        return self.text.strip()
+
+    @property
+    def sources(self) -> tuple[Source, ...]:
+        """The original, or the selected VMs of the export."""
+        if self.scan is not None:
+            return tuple(checked_vms(self.contents, self.scan))
+        if self.original is not None and self.original in self._context.cluster.vms:
+            return (self._context.cluster.vms[self.original],)
+        return ()
+
+    @property
+    def needs_a_look(self) -> bool:
+        """Whether the contents have more than one VM, or something that was wrong or had to be assumed."""
+        if self.scan is None or self.is_example:
+            return False
+        if len(self.scan.machines) != 1 or self.scan.problems:
+            return True
+        export = self.scan.machines[0]
+        return bool(file_problems(export) or export.assumed)
+
+    def why_nothing(self) -> str:
+        """Return why there is no source. Empty if there is one, or if nothing has been entered yet."""
+        if self.refusal is not None and self.refusal.powershell:
+            return tr("{why} Click Copy PowerShell for the commands.", why=self.refusal.message)
+        if self.refusal is not None:
+            return self.refusal.message
+        if self.sources:
+            return ""
+        if self.original is not None:
+            return tr("{vm} is no longer in the cluster. Select another VM.", vm=self.text)
+        if self.scan is None:
+            return ""
+        return _why_none_is_selected(self.scan)
+
+    def show_summary(self) -> None:
+        """Update the line below the field."""
+        self._stop.setVisible(self._reader.is_busy)
+        self._summary.setText(self._summary_text())
+
+    def _summary_text(self) -> str:
+        vms = [vm_of(source) for source in self.sources]
+        if self.is_reading:
+            return tr("Reading...")
+        if self.scan is not None and len(self.scan.machines) > 1:
+            size = format_bytes(sum(map(files_bytes, vms)))
+            return tr("{count} of {all} VMs selected, {size}", count=len(vms), all=len(self.scan.machines), size=size)
+        if not vms:
+            return ""
+        if self.original is None:
+            return f"{vms[0].name}: {vm_summary(vms[0])}"
+        lines = [vm_summary(vms[0])]
+        if copy_problem(self._context.cluster, vms[0]) is None:
+            lines += map(str, memory_warnings(vms[0]))
+        return "\n".join(lines)
+
+
+def _why_none_is_selected(scan: ScanResult) -> str:
+    if any(export.is_importable for export in scan.machines):
+        return tr("Select at least one virtual machine in the contents.")
+    reason = next(iter(blockers(scan.all_problems)), "")
+    return tr("None of the virtual machines can be imported. {why}", why=str(reason)).strip()

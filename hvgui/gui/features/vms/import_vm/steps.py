@@ -1,0 +1,90 @@
+"""The steps of an import that was sent. They take the place of the form."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+
+from hvgui.cluster.records.tasks import Task, TaskKind
+from hvgui.cluster.values.units import format_bytes, in_seconds
+from hvgui.gui.features.vms.import_vm.job import ImportJob
+from hvgui.gui.jobs.phase import JobPhase, phase_of_whole
+from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.step_list import ListedStep, StepState
+
+_ALMOST_DONE = 0.99
+
+
+def steps_of(job: ImportJob) -> tuple[ListedStep, ...]:
+    """Return the steps in their order. A finished one has its real duration, and any other that of the forecast."""
+    steps = [_registering(job)]
+    if not job.draft.plan.choices.in_place:
+        steps.append(_copying(job))
+    if any(new.is_to_start for new in job.new_vms):
+        steps.append(_starting(job))
+    return tuple(steps)
+
+
+def seconds_of(tasks: Iterable[Task | None]) -> float | None:
+    """Return the time from the first request to the last end, among the tasks that have ended."""
+    times_ns: list[int] = []
+    for task in tasks:
+        if task is not None and task.ended_ns is not None:
+            times_ns += (task.asked_ns, task.ended_ns)
+    if not times_ns:
+        return None
+    return in_seconds(max(times_ns) - min(times_ns))
+
+
+def _registering(job: ImportJob) -> ListedStep:
+    state = _state_of(job.phase)
+    if any(part.task is not None for part in job.parts):
+        state = StepState.DONE
+    return ListedStep(tr("Register"), tr("Reserves its name, its IDs and the space"), state=state)
+
+
+def _copying(job: ImportJob) -> ListedStep:
+    phase = phase_of_whole(part.phase for part in job.parts)
+    title = tr("Copy the files")
+    if size_bytes := sum(new.size_bytes for new in job.new_vms):
+        title = tr("Copy {size}", size=format_bytes(size_bytes))
+    seconds = _forecast_seconds(job, job.task_kinds)
+    if phase.is_over:
+        seconds = seconds_of(part.task for part in job.parts)
+    state = _state_of(phase)
+    if all(part.refusal for part in job.parts):
+        state = StepState.PENDING
+    return ListedStep(title, tr("The original stays as it is"), seconds, state, job.copied_share)
+
+
+def _starting(job: ImportJob) -> ListedStep:
+    title, explanation = tr("Start"), tr("The guest boots")
+    if job.draft.plan.choices.generalised:
+        title, explanation = tr("Generalize and start"), tr("The guest gets an identity of its own")
+    seconds = _forecast_seconds(job, (TaskKind.START,))
+    copied = [new for new in job.new_vms if new.part.phase is JobPhase.DONE]
+    if job.phase.is_over:
+        seconds = seconds_of(new.start for new in copied)
+    if not copied or any(part.phase.is_active for part in job.parts):
+        return ListedStep(title, explanation, seconds)
+    done_share = 0.0
+    first_start = copied[0].start
+    if seconds and first_start is not None:
+        done_share = min(_ALMOST_DONE, in_seconds(job.bridge.time_ns - first_start.asked_ns) / seconds)
+    state = _state_of(phase_of_whole(new.phase for new in copied))
+    return ListedStep(title, explanation, seconds, state, done_share)
+
+
+def _forecast_seconds(job: ImportJob, kinds: tuple[TaskKind, ...]) -> float | None:
+    if job.forecast.preview is None:
+        return None
+    return seconds_of(task for task in job.forecast.preview.tasks if task.kind in kinds)
+
+
+def _state_of(phase: JobPhase) -> StepState:
+    if phase.is_active:
+        return StepState.CURRENT
+    if phase is JobPhase.DONE:
+        return StepState.DONE
+    if phase is JobPhase.UNKNOWN:
+        return StepState.PENDING
+    return StepState.STOPPED
