@@ -258,7 +258,8 @@ def later_steps(hands: Hands) -> None:
     hands.wait_until(lambda: not is_assembling())
     hands.does("import source chosen", partial(window.findChild(QDialog, "import dialog").form.source.open, _OVF), 20.0)
     hands.close_dialogs()
-    for command in ("vm.clone", "cluster.maintenance"):
+    # Up to 0.5, copying a VM has a command of its own.
+    for command in ("vm.clone" if "vm.clone" in BY_ID else "file.import-vm", "cluster.maintenance"):
         hands.some(1)
         hands.does(f"dialog of {command}", lambda one=command: window.registry.give(BY_ID[one]), 20.0)
         hands.close_dialogs()

@@ -204,10 +204,13 @@ def _first_forecast(app: Opened, command: str) -> float:
         if answered or time.perf_counter() > began + _PATIENCE_SECONDS:
             loop.quit()
 
+    commands = import_module("hvgui.gui.shell.menus.all_commands").BY_ID
+    if command == "file.import-vm" and "vm.clone" in commands:
+        command = "vm.clone"  # Up to 0.5, copying the selected VM has a command of its own.
     timer.timeout.connect(look)
     timer.start(2)
     began = time.perf_counter()
-    app.window.registry.give(import_module("hvgui.gui.shell.menus.all_commands").BY_ID[command])
+    app.window.registry.give(commands[command])
     loop.exec()
     seconds = time.perf_counter() - began
     timer.stop()

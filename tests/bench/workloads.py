@@ -224,7 +224,7 @@ def skip_ahead(source: Path, name: str, hours: float) -> Figures:
 JOB_COMMANDS = {
     "Migrate": "vm.live-migrate-ask",
     "Add disk": "vm.add-disk",
-    "Import": "vm.clone",
+    "Import": "file.import-vm",
     "Dynamic Memory": "vm.memory",
 }
 

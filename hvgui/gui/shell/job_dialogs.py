@@ -15,7 +15,7 @@ from hvgui.gui.features.storage.disks.add_disk import dialog as add_disk
 from hvgui.gui.features.storage.disks.add_disk.job import AddDiskJob
 from hvgui.gui.features.storage.disks.expand_disk import dialog as expand_disk
 from hvgui.gui.features.storage.disks.expand_disk.job import ExpandDiskJob
-from hvgui.gui.features.vms.import_vm.dialog import dialog_of_job as import_dialog_of_job
+from hvgui.gui.features.vms.import_vm import dialog as import_vm
 from hvgui.gui.features.vms.import_vm.job import ImportJob
 from hvgui.gui.jobs.dialog import JobDialog
 from hvgui.gui.jobs.finding import job_with_task, latest_work_on
@@ -23,7 +23,7 @@ from hvgui.gui.jobs.job import Job
 from hvgui.gui.model.bridge import Bridge
 
 DIALOGS: dict[type[Job[Any]], Callable[[Any, CommandContext], Steps]] = {
-    ImportJob: import_dialog_of_job,
+    ImportJob: import_vm.dialog_of_job,
     AddDiskJob: add_disk.dialog_of_job,
     ExpandDiskJob: expand_disk.dialog_of_job,
     MigrateJob: migrate_dialog.dialog_of_job,
