@@ -33,6 +33,7 @@ from hvgui.gui.shell.application import Application
 from hvgui.gui.shell.job_dialogs import open_job
 from hvgui.gui.shell.menus.menu_layout import CONTEXT_MENUS
 from hvgui.gui.space.volume_effect import PLOT_HEIGHT
+from hvgui.gui.widgets.graph_dialog import SIZE
 from hvgui.gui.widgets.step_list import StepState
 from hvgui.requests.checks.migration_checks import alone_problems
 from hvgui.requests.vms.create_and_delete import DeleteVm
@@ -215,6 +216,7 @@ def test_a_dropped_export_is_copied_twice_and_then_once_more(qtbot: QtBot, furni
     form.connect_anyway.value = True
     _says(qtbot, dialog, "will be on the network with the original's computer name (VM00)")
     assert label_text(form, "copy names") == "COPY1, COPY2"
+    assert dialog.minimumSizeHint().height() <= SIZE.height()
     assert (form.volumes.chosen_option.name, form.volumes.chosen_option.needed_bytes) == ("Volume2", 2 * 2**20)
     assert dialog.buttons.powershell.commands.count("Copy the virtual machine") == 2
     _go(qtbot, dialog)

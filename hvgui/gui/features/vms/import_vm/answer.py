@@ -162,7 +162,7 @@ def _from_readings(job: ImportJob) -> Iterator[Remark]:
 def _while_running(job: ImportJob) -> Brief:
     vms, nodes = _subjects(job)
     if any(part.phase.is_active for part in job.parts):
-        sentence = tr("Copying the files of {vms}: {percent} %.", vms=vms, percent=int(100 * job.copied_share))
+        sentence = tr("Copying the files of {vms}: {percent} %.", vms=vms, percent=round(100 * job.copied_share))
     else:
         sentence = tr("Starting {vms} on {nodes}.", vms=vms, nodes=nodes)
     failures = _failures(job)

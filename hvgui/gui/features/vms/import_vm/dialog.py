@@ -25,6 +25,7 @@ from hvgui.gui.model.tree import name_key
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Label, push_button
 from hvgui.gui.widgets.dialogs import Page
+from hvgui.gui.widgets.forms.form_page import scrolled
 from hvgui.gui.widgets.step_list import StepList
 from hvgui.requests.conditions.condition import Fix
 from hvgui.requests.core.request import Request
@@ -68,7 +69,8 @@ class ImportDialog(JobDialog[ImportJob]):
 
     def __init__(self, context: CommandContext, job: ImportJob, page: ImportPage) -> None:
         graphs = ImportGraphs(job, page.form.source)
-        super().__init__(context, job, page, graphs)
+        # Otherwise several findings below the graphs would enlarge the dialog, and move its buttons.
+        super().__init__(context, job, page, scrolled(graphs))
         self._left_side = page
         self.form = page.form
         self.steps = page.steps

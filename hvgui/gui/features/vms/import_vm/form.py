@@ -77,7 +77,7 @@ class ImportForm(FormPage):
             # Later values would change the best node, and with it the MAC address, while the user reads it.
             self._cpu_shares = cpu_shares(bridge.latest)
         is_practice = bridge.following is not None and bridge.following.is_practice
-        self.source = SourceField(context, self, has_example=is_practice)
+        self.source = SourceField(bridge, self, has_example=is_practice)
         self._planning = Slices("plan imports", self, rest_ms=0)
         self._plan_timer = QTimer(self)
         self._plan_timer.setObjectName("plan imports soon")

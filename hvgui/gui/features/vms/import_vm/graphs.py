@@ -56,6 +56,7 @@ class ImportGraphs(QWidget):
             self.tabs.addTab(title)
             self._pages.addWidget(page)
         self.space_title = Label("", self, role="section")
+        self.space_title.setContentsMargins(0, 6, 0, 0)
         self.space = SpaceBar(self)
         self.effect = VolumeEffect(job.bridge, self)
         rows = (self.tabs, (self._pages, 1), self.space_title, self.space, (self.effect, 1), spring(0))

@@ -16,11 +16,11 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import format_bytes
 from hvgui.exchange.imports.found_vms import ImportRefusedError, ScanResult
-from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.features.vms.import_export.export_dialog import recent_sources, remember_import
 from hvgui.gui.features.vms.import_vm.contents import ExportReader, checked_vms, list_contents, vm_summary
 from hvgui.gui.features.vms.import_vm.example_export import example_vm
 from hvgui.gui.features.vms.import_vm.plan import Source, file_problems, files_bytes, vm_of
+from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.tree import name_key
 from hvgui.gui.style.icons import icon
 from hvgui.gui.style.translate import tr
@@ -45,9 +45,9 @@ class Action(enum.Enum):
 class SourceBox(QComboBox):
     """Lists Browse, recent exports and VMs. The VMs are only added when it opens, because there can be thousands."""
 
-    def __init__(self, context: CommandContext, parent: QWidget, *, has_example: bool) -> None:
+    def __init__(self, bridge: Bridge, parent: QWidget, *, has_example: bool) -> None:
         super().__init__(parent)
-        self._context = context
+        self._bridge = bridge
         self.entries: list[Action | Path | VmId] = []
         self.setEditable(True)
         self.setInsertPolicy(QComboBox.InsertPolicy.NoInsert)
@@ -80,7 +80,7 @@ class SourceBox(QComboBox):
 
     def showPopup(self) -> None:
         """List the VMs as they are now."""
-        titles = dict(_vm_titles(self._context.cluster))
+        titles = dict(_vm_titles(self._bridge.cluster))
         text = self.currentText()
         with QSignalBlocker(self):
             self.model().removeRows(self._first_vm_row, self.count() - self._first_vm_row)
@@ -119,10 +119,10 @@ class SourceField(QWidget):
     changed = Signal()
     scanned = Signal()
 
-    def __init__(self, context: CommandContext, parent: QWidget, *, has_example: bool) -> None:
+    def __init__(self, bridge: Bridge, parent: QWidget, *, has_example: bool) -> None:
         """`has_example`: whether it offers a made-up export, for a cluster that can only import exports."""
         super().__init__(parent)
-        self._context = context
+        self._bridge = bridge
         self._has_example = has_example
         self.text = ""
         self.original: VmId | None = None
@@ -130,7 +130,7 @@ class SourceField(QWidget):
         self.refusal: ImportRefusedError | None = None
         self.is_example = False
 
-        self.box = with_name(SourceBox(context, self, has_example=has_example), "import path", tr("VM or export"))
+        self.box = with_name(SourceBox(bridge, self, has_example=has_example), "import path", tr("VM or export"))
         caption = Label(tr("VM or e&xport"), self, role="section")
         caption.setBuddy(self.box)
         self._summary = WrappedLabel(parent=self, role="muted", name="source summary")
@@ -165,15 +165,15 @@ class SourceField(QWidget):
             self.open(recent[0])
         elif self._has_example:
             self._open_example()
-        elif vm := example_vm(self._context.cluster):
+        elif vm := example_vm(self._bridge.cluster):
             self.choose_vm(vm.id)
         else:
             self._announce()
 
     def choose_vm(self, vm: VmId) -> None:
         """Copy a VM of the cluster."""
-        if vm in self._context.cluster.vms:
-            self._begin_anew(self._context.cluster.vms[vm].name)
+        if vm in self._bridge.cluster.vms:
+            self._begin_anew(self._bridge.cluster.vms[vm].name)
             self.original = vm
             self._announce()
 
@@ -182,17 +182,17 @@ class SourceField(QWidget):
         self._begin_anew(str(path))
         full_path = os.path.expanduser(self.text.strip())  # noqa: PTH111  Path's raises for unknown users
         if os.path.exists(full_path):  # noqa: PTH110  Path's raises for names that are too long
-            self._reader.begin(Path(full_path), self._context.cluster)
+            self._reader.begin(Path(full_path), self._bridge.cluster)
         elif full_path:
             words = "{path} isn't a VM, and doesn't exist on this computer. For a folder on a server, enter its share."
             self.refusal = ImportRefusedError(tr(words, path=full_path))
         self._announce()
 
     def _open_example(self) -> None:
-        if vm := example_vm(self._context.cluster):
+        if vm := example_vm(self._bridge.cluster):
             self._begin_anew(tr("Example: an export of {vm}", vm=vm.name))
             self.is_example = True
-            self._reader.begin_example(vm.id, self._context.cluster)
+            self._reader.begin_example(vm.id, self._bridge.cluster)
         self._announce()
 
     def _take_entry(self, row: int) -> None:
@@ -219,7 +219,7 @@ class SourceField(QWidget):
 
     def _take_typed_text(self) -> None:
         name = self.text.strip().casefold()
-        vms = [vm.id for vm in self._context.cluster.vms.values() if vm.name.casefold() == name]
+        vms = [vm.id for vm in self._bridge.cluster.vms.values() if vm.name.casefold() == name]
         if not vms:
             self.open(self.text)
         elif len(vms) == 1:
@@ -285,8 +285,8 @@ class SourceField(QWidget):
         """The original, or the selected VMs of the export."""
         if self.scan is not None:
             return tuple(checked_vms(self.contents, self.scan))
-        if self.original is not None and self.original in self._context.cluster.vms:
-            return (self._context.cluster.vms[self.original],)
+        if self.original is not None and self.original in self._bridge.cluster.vms:
+            return (self._bridge.cluster.vms[self.original],)
         return ()
 
     @property
@@ -330,7 +330,7 @@ class SourceField(QWidget):
         if self.original is None:
             return f"{vms[0].name}: {vm_summary(vms[0])}"
         lines = [vm_summary(vms[0])]
-        if copy_problem(self._context.cluster, vms[0]) is None:
+        if copy_problem(self._bridge.cluster, vms[0]) is None:
             lines += map(str, memory_warnings(vms[0]))
         return "\n".join(lines)
 

@@ -79,7 +79,7 @@ def _planned_status(copy: PlannedCopy) -> _Status:
 
 def _progress_status(new: ImportedVm) -> _Status:
     if new.part.phase.is_active:
-        return _Status(tr("Copying: {percent} %", percent=int(100 * new.part.done_share)), "hourglass", "muted")
+        return _Status(tr("Copying: {percent} %", percent=round(100 * new.part.done_share)), "hourglass", "muted")
     if new.phase.is_active:
         return _Status(tr("Starting"), "hourglass", "muted")
     if new.phase is JobPhase.CANCELED:
