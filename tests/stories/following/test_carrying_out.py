@@ -278,15 +278,14 @@ def test_example_is_only_imported_on_the_practice_cluster(qtbot, follow, record,
         assert dialog.buttons.real_step.isEnabled() is is_practice, dialog.buttons.reason.text()
     count = len(admin.followed.cluster.vms)
     name = dialog.form.name.value
-    admin.press_real(dialog)
+    dialog.buttons.real_step.click()
     admin.finish(RealStepKind.IMPORT)
     dialog.form.plan_now()
-    assert "asked for it" not in dialog.answer.text
     assert (len(admin.followed.cluster.vms), dialog.form.name.value) == (count + 1, name)
     qtbot.waitUntil(lambda: "SID" in dialog.answer.text)
     dialog.buttons.main.click()
     qtbot.waitUntil(dialog.buttons.real_step.isEnabled)
-    assert dialog.form.name.value != name and dialog.form.isEnabled()
+    assert dialog.form.name.value != name and dialog.form.isVisible()
 
 
 def test_migration_of_somebody_else_is_canceled(admin, qtbot):

@@ -330,6 +330,9 @@ def test_undo_returns_the_dialog_to_its_forecast(qtbot: QtBot, furnished: Furnis
     _says(qtbot, dialog, "VM01 will run on")
     assert dialog.form.isVisible()
     assert dialog.graphs.identity.rows["Unique ID"] == shown["Unique ID"]
+    qtbot.waitUntil(app.window.registry.actions["edit.redo"].isEnabled)
+    run_command(app, "edit.redo")
+    qtbot.waitUntil(dialog.steps.isVisible)
 
 
 def test_copy_that_cannot_start_says_so_before_and_after(qtbot: QtBot, furnished: Furnish) -> None:
@@ -406,6 +409,8 @@ def test_dialog_says_why_it_cannot_import(qtbot: QtBot, furnished: Furnish, expo
     form.name.value, form.count.value, form.node.value = "MANY###", 300, NodeId(0)
     _refuses(qtbot, dialog, "44 of 300 can't be added.")
     assert "All 256 MAC addresses of NODE1" in dialog.answer.brief.sentence
+    assert str(exports) in _pick(qtbot, dialog, "VM01")
+    assert source.original == 1
     dialog.reject()
     assert len(_bridge(app).cluster.vms) == 2
 

@@ -27,8 +27,6 @@ from hvgui.lab.forecasts.forecast_text import will_fail
 from hvgui.lab.forecasts.preview import Preview
 from hvgui.requests.core.problems import blockers
 
-_LASTING_CODES = ("not-generalised", "copied-controller", "no-tpm-certificates")
-"""Warnings that still need something done after the import."""
 _RATINGS_OF_ENDS = {JobPhase.FAILED: Rating.BAD, JobPhase.CANCELED: Rating.WARNING, JobPhase.UNKNOWN: Rating.UNKNOWN}
 
 
@@ -139,11 +137,7 @@ def _effect_on_others(job: ImportJob) -> str:
     count = slowed_vm_count(job.cluster, place, job.forecast.line)
     if not count:
         return ""
-    return counted(
-        count,
-        "Meanwhile, {count} other VM waits longer for its disks.",
-        "Meanwhile, {count} other VMs wait longer for their disks.",
-    )
+    return counted(count, "Copying slows {count} other VM.", "Copying slows {count} other VMs.")
 
 
 def _from_readings(job: ImportJob) -> Iterator[Remark]:
@@ -186,8 +180,7 @@ def _when_done(job: ImportJob) -> Brief:
         sentence = tr("{vms} started on {nodes} after {span}.", vms=vms, nodes=nodes, span=span)
     else:
         sentence = tr("Added {vms} to {nodes} in {span}.", vms=vms, nodes=nodes, span=span)
-    lasting = [problem for problem in job.draft.plan.warnings if problem.code in _LASTING_CODES]
-    return brief_of(sentence, Rating.GOOD, [Remark(Rating.WARNING, str(problem)) for problem in lasting])
+    return brief_of(sentence, Rating.GOOD, job.lasting_warnings())
 
 
 def _after_a_bad_end(job: ImportJob) -> Brief:

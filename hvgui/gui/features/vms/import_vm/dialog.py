@@ -68,9 +68,13 @@ class ImportDialog(JobDialog[ImportJob]):
     """Shows an `ImportJob`."""
 
     def __init__(self, context: CommandContext, job: ImportJob, page: ImportPage) -> None:
-        graphs = ImportGraphs(job, page.form.source)
-        # Otherwise several findings below the graphs would enlarge the dialog, and move its buttons.
-        super().__init__(context, job, page, scrolled(graphs))
+        # Without scrolling, several findings below the graphs would enlarge the dialog, and move its buttons.
+        picture = scrolled(None)
+        super().__init__(context, job, page, picture)
+        graphs = ImportGraphs(job, page.form.source, picture.viewport())
+        picture.setWidget(graphs)
+        picture.viewport().setAutoFillBackground(False)
+        graphs.setAutoFillBackground(False)
         self._left_side = page
         self.form = page.form
         self.steps = page.steps

@@ -41,8 +41,8 @@ class Tab(enum.IntEnum):
 class ImportGraphs(QWidget):
     """The tabs only appear for several VMs, or for an export that is worth a look."""
 
-    def __init__(self, job: ImportJob, source: SourceField) -> None:
-        super().__init__()
+    def __init__(self, job: ImportJob, source: SourceField, parent: QWidget) -> None:
+        super().__init__(parent)
         self._job = job
         self._source = source
         self.tabs = with_name(QTabBar(self), "import tabs", tr("Details"))
@@ -56,7 +56,6 @@ class ImportGraphs(QWidget):
             self.tabs.addTab(title)
             self._pages.addWidget(page)
         self.space_title = Label("", self, role="section")
-        self.space_title.setContentsMargins(0, 6, 0, 0)
         self.space = SpaceBar(self)
         self.effect = VolumeEffect(job.bridge, self)
         rows = (self.tabs, (self._pages, 1), self.space_title, self.space, (self.effect, 1), spring(0))

@@ -10,7 +10,8 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.tasks import Task, TaskKind
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.results.brief import Detail
+from hvgui.cluster.results.brief import Brief, Detail, Remark, extended
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.volume_space import StoragePlace
 from hvgui.gui.features.vms.import_vm.plan import CopyPlan, files_bytes
 from hvgui.gui.jobs.draft import CheckedRequest, Draft
@@ -36,6 +37,8 @@ _PLACE_CODES = ("no-room", "little-room", "room-not-read", "no-way")
 """The problems that a volume with a better rating solves."""
 _BEST_PLACE_CODES = ("no-room-meanwhile", "overcommitted", "shared-lun", "local-disk")
 """The problems that the rating doesn't count, and for which the best volume is worth a try."""
+_LASTING_CODES = ("not-generalised", "copied-controller", "no-tpm-certificates")
+"""Warnings that still need something done after the import."""
 _MIN_FORECAST_SECONDS = 30.0
 _SECONDS_AFTER = 15.0
 
@@ -191,6 +194,8 @@ class ImportJob(Job[ImportDraft]):
     def __init__(self, bridge: Bridge) -> None:
         super().__init__(bridge)
         self._new_vms: dict[JobPart, ImportedVm] = {}
+        self._undone_parts: tuple[JobPart, ...] = ()
+        bridge.frame_arrived.connect(self._follow_redo)
 
     @classmethod
     def of_task(cls, bridge: Bridge, task: Task) -> Self:
@@ -234,6 +239,37 @@ class ImportJob(Job[ImportDraft]):
     def measured_imports(self) -> list[MeasuredJob]:
         """The imports that the readings of a followed cluster show, whoever has started them."""
         return [job for job in self.bridge.session.measured_work.jobs if job.task.kind is TaskKind.IMPORT]
+
+    def lasting_warnings(self) -> list[Remark]:
+        """Return what is still to be done about the new VMs."""
+        problems = [problem for problem in self.draft.plan.warnings if problem.code in _LASTING_CODES]
+        return [Remark(Rating.WARNING, str(problem)) for problem in problems]
+
+    def status(self) -> Brief | None:
+        status = super().status()
+        if status is not None and self.phase is JobPhase.DONE:
+            return extended(status, self.lasting_warnings())
+        return status
+
+    def take_undo(self) -> None:
+        self._undone_parts = self.parts
+        super().take_undo()
+
+    def _follow_redo(self) -> None:
+        """Return to the import of one VM that was undone, once its task is back."""
+        if self.phase is not JobPhase.DRAFTING or self.bridge.is_in_past or len(self._undone_parts) != 1:
+            return
+        (part,) = self._undone_parts
+        if part.task is None:
+            return
+        task = self.bridge.task_log.find(part.task.id)
+        if task is not None and part.has_task(task):
+            self._undone_parts = ()
+            self.adopt(task)
+
+    def begin(self, draft: ImportDraft) -> None:
+        self._undone_parts = ()
+        super().begin(draft)
 
     def question(self) -> PreviewQuestion | None:
         question = PreviewQuestion((), (), min_seconds=_MIN_FORECAST_SECONDS, seconds_after=_SECONDS_AFTER)

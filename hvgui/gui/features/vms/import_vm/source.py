@@ -43,7 +43,7 @@ class Action(enum.Enum):
 
 
 class SourceBox(QComboBox):
-    """Lists Browse, recent exports and VMs. The VMs are only added when it opens, because there can be thousands."""
+    """Lists Browse, recent exports and VMs. It's only filled when it opens, because there can be thousands."""
 
     def __init__(self, bridge: Bridge, parent: QWidget, *, has_example: bool) -> None:
         super().__init__(parent)
@@ -62,9 +62,7 @@ class SourceBox(QComboBox):
         self._add(Action.BROWSE_FILE, "folder-open", tr("Browse for a file..."))
         if has_example:
             self._add(Action.EXAMPLE, "file-import", tr("An example export"))
-        for path in recent_sources():
-            self._add(Path(path), "file-import", path)
-        self._first_vm_row = self.count()
+        self._fixed_rows = self.count()
         self.show_text("")
 
     def _add(self, entry: Action | Path | VmId, icon_name: str, text: str) -> None:
@@ -79,13 +77,16 @@ class SourceBox(QComboBox):
         self.setToolTip(text)
 
     def showPopup(self) -> None:
-        """List the VMs as they are now."""
+        """List the exports and the VMs as they are now."""
         titles = dict(_vm_titles(self._bridge.cluster))
         text = self.currentText()
         with QSignalBlocker(self):
-            self.model().removeRows(self._first_vm_row, self.count() - self._first_vm_row)
+            self.model().removeRows(self._fixed_rows, self.count() - self._fixed_rows)
+            del self.entries[self._fixed_rows :]
+            for path in recent_sources():
+                self._add(Path(path), "file-import", path)
             self.addItems(list(titles.values()))
-        self.entries[self._first_vm_row :] = titles
+        self.entries.extend(titles)
         self.show_text(text)
         super().showPopup()
 

@@ -57,9 +57,11 @@ def _copying(job: ImportJob) -> ListedStep:
 
 
 def _starting(job: ImportJob) -> ListedStep:
-    title, explanation = tr("Start"), tr("The guest boots")
+    title = tr("Start")
+    explanation = tr("The guest boots")
     if job.draft.plan.choices.generalised:
-        title, explanation = tr("Generalize and start"), tr("The guest gets an identity of its own")
+        title = tr("Generalize and start")
+        explanation = tr("The guest gets an identity of its own")
     seconds = _forecast_seconds(job, (TaskKind.START,))
     copied = [new for new in job.new_vms if new.part.phase is JobPhase.DONE]
     if job.phase.is_over:
