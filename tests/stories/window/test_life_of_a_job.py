@@ -37,6 +37,7 @@ def _fixed_disk(dialog):
 
 
 CASES = {
+    "import": JobCase("file.import-vm"),
     "migrate": JobCase("vm.live-migrate-ask"),
     "add disk": JobCase("vm.add-disk", _fixed_disk),
 }
