@@ -66,6 +66,7 @@ def test_every_state_in_the_table_has_bad_values() -> None:
     states = {path for path in properties() if path.endswith(("State", "Status", "Heartbeat"))}
     others = {"vms.Checkpoints.State", "vms.EnabledState", "faults.State", "vms.OperationalStatus"}
     others.add("hosts.NetAdapters.MediaConnectState")
+    others.add("vms.MemoryStatus")  # It is of one moment, and may be translated. Health goes by the demand.
     assert {path for path in states if not properties()[path].bad} == others
 
 

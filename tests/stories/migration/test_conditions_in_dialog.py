@@ -1,0 +1,39 @@
+"""The Migrate dialog tells each condition that doesn't hold, and lists it under What was checked."""
+
+from __future__ import annotations
+
+import pytest
+
+from collected_inventories import cluster_of
+from hvgui.cluster.records.tasks import TaskKind
+from hvgui.cluster.results.rating import Rating
+from hvgui.gui.widgets.answer_view import AnswerView
+from hvgui.requests.conditions.checked import WHAT_WAS_CHECKED
+from hvgui.requests.migration.live_migration import LiveMigrate
+from migrate_dialog import open_migrate_dialog
+from migration_cases import CASES, ELM, ERP, WEB
+
+RATINGS = {"refused": Rating.BAD, "warned": Rating.WARNING}
+
+
+@pytest.mark.quick_cases("M9", "M22")
+@pytest.mark.parametrize("name", CASES)
+def test_dialog_tells_the_condition(name, qtbot, furnished, tmp_path):
+    case = CASES[name]
+    app = furnished(cluster_of(case.inventory(), tmp_path).record())
+    if case.is_busy:
+        app.bridge.ask(LiveMigrate(WEB, ELM))
+        qtbot.waitUntil(lambda: bool(app.bridge.cluster.tasks))
+    dialog = open_migrate_dialog(app.window, app.bridge, (ERP,), TaskKind.LIVE_MIGRATION, ELM)
+    answer = dialog.findChild(AnswerView)
+
+    def is_listed() -> bool:
+        links = (detail for detail in answer.brief.details if detail.link == WHAT_WAS_CHECKED)
+        return any(case.words in line for detail in links for line in detail.lines)
+
+    qtbot.waitUntil(is_listed)
+    told = " ".join((answer.brief.sentence, *(remark.text for remark in answer.brief.remarks)))
+    assert (case.words in told) == (case.outcome in RATINGS)
+    if case.outcome in RATINGS and not case.is_busy:  # The dialog queues a migration that has to wait.
+        assert answer.brief.rating is RATINGS[case.outcome]
+    dialog.close()
