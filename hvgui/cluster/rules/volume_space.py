@@ -187,6 +187,8 @@ class SpaceLedger:
 
     def __init__(self, place: StoragePlace) -> None:
         self.place = place
+        self.renames = 0
+        """How often a VM had another name than before, which changes labels but no size."""
         self._counted: dict[VmId, tuple[VirtualMachine, VmSpace]] = {}
 
     def use_in(self, cluster: Cluster) -> SpaceUse:
@@ -201,6 +203,7 @@ class SpaceLedger:
             vm = cluster.vms[vm_id]
             counted = self._counted.get(vm_id)
             if counted is None or counted[0] is not vm:
+                self.renames += counted is not None and counted[0].name != vm.name
                 counted = self._counted[vm_id] = (vm, vm_space(cluster, vm, self.place))
             space = counted[1]
             # A shared disk counts for the first of its VMs.

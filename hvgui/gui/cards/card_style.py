@@ -5,7 +5,7 @@ from __future__ import annotations
 from PySide6.QtCore import QRectF, Qt
 from PySide6.QtGui import QColor, QFont, QFontMetrics, QPainter, QPen
 
-from hvgui.gui.style.theme import Colors
+from hvgui.gui.style.theme import Colors, colors
 
 RAMP_SHADES = 5
 """Shades 0 to 4 stand for a value, from low to high."""
@@ -82,6 +82,13 @@ class CardStyle:
         if luminance > 0.22:
             return self.on_accent if self.scheme.is_dark else self.text
         return QColor("#ffffff") if luminance > 0.1 or not self.scheme.is_dark else self.text
+
+
+def current_style(kept: CardStyle | None, font: QFont) -> CardStyle:
+    """Return a style that was kept, with the texts that it has measured, unless the scheme or the font has changed."""
+    if kept is None or kept.scheme is not colors() or kept.body != font:
+        return CardStyle(colors(), font)
+    return kept
 
 
 class _MeasuredFont(QFont):

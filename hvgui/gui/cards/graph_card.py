@@ -9,8 +9,7 @@ from PySide6.QtCore import QPointF, QRectF, Qt
 from PySide6.QtGui import QColor, QKeyEvent, QPainter, QPaintEvent, QPen, QPolygonF
 from PySide6.QtWidgets import QAbstractButton, QSizePolicy, QWidget
 
-from hvgui.gui.cards.card_style import LEFT, RIGHT, CardStyle, box, faded, text_width, write
-from hvgui.gui.style.theme import colors
+from hvgui.gui.cards.card_style import LEFT, RIGHT, CardStyle, box, current_style, faded, text_width, write
 from hvgui.gui.style.translate import tr
 
 
@@ -23,6 +22,7 @@ class GraphCard(QAbstractButton):
         self.when_empty = tr("No data yet")
         self._points: list[tuple[float, float]] = []
         self._tone = "accent"
+        self._inks: CardStyle | None = None
         self.setSizePolicy(QSizePolicy.Policy.Expanding, QSizePolicy.Policy.Expanding)
         self.setFocusPolicy(Qt.FocusPolicy.TabFocus)
         self.setCursor(Qt.CursorShape.PointingHandCursor)
@@ -43,7 +43,8 @@ class GraphCard(QAbstractButton):
         return self.title
 
     def paintEvent(self, event: QPaintEvent) -> None:
-        inks, whole = CardStyle(colors(), self.font()), QRectF(self.rect())
+        inks = self._inks = current_style(self._inks, self.font())
+        whole = QRectF(self.rect())
         row = QRectF(10, 6, whole.width() - 20, inks.line)
         title_area = row.adjusted(0, 0, -text_width(inks.bold, self.figure) - 6, 0)
         line_area = QRectF(row.left(), row.bottom() + 4, row.width(), whole.height() - row.bottom() - 12)

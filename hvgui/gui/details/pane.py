@@ -52,7 +52,7 @@ from hvgui.gui.tables.storage_columns import (
     POOL_VOLUME_TABLE,
     VOLUME_TABLE,
 )
-from hvgui.gui.tables.stored_files import STORED_FILE_TABLE, StoredFileTable, stored_file_rows
+from hvgui.gui.tables.stored_files import STORED_FILE_TABLE, StoredFileTable, stored_file_rows, table_for
 from hvgui.gui.tables.table_model import TableKind
 from hvgui.gui.tables.table_view import TableView
 from hvgui.gui.tables.vm_columns import VM_TABLE
@@ -372,8 +372,7 @@ class DetailsPane(QWidget):
 
     def _table(self, kind: TableKind) -> TableView:
         if kind.id not in self.tables:
-            model_class = StoredFileTable if kind is STORED_FILE_TABLE else RecordTable
-            model = self._models[kind.id] = model_class(kind, self._cluster_view, self)
+            model = self._models[kind.id] = table_for(kind, self._cluster_view, self)
             view = self.tables[kind.id] = TableView(model, self._home)
             self._forward_selection(view)
         return self.tables[kind.id]

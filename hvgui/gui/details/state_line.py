@@ -186,9 +186,9 @@ def _switch(cluster: Cluster, ref: Ref) -> StateLine:
 def _volume(cluster: Cluster, volume: Volume) -> StateLine:
     """Only trouble is named. A green state would contradict the verdict of a volume that is full."""
     san = cluster.sans[cluster.luns[volume.lun].san].name
-    where = tr("On {san}. {path}", san=san, path=volume.path)
+    where = tr("{path}, on {san}.", san=san, path=volume.path)
     if is_use_known(cluster, volume):
-        where = tr("{size} on {san}. {path}", size=format_bytes(volume.size_bytes), san=san, path=volume.path)
+        where = tr("{path}, {size} on {san}.", size=format_bytes(volume.size_bytes), san=san, path=volume.path)
     state, tone = volume_text(cluster, volume)
     if tone == "good":
         return StateLine(where)

@@ -153,6 +153,8 @@ class ReachPicture(SpotPicture):
         with_rate = ", ".join(filter(None, (state, _rate_text(node))))
         if text_width(inks.small, with_rate) <= lower.width():
             write(painter, lower, with_rate, inks.small, inks.muted, CENTER)
+        elif node.route is NodeRoute.DIRECT and node.bytes_per_second and not node.role:
+            write(painter, lower, _rate_text(node), inks.small, inks.muted, CENTER)
         elif text_width(inks.small, state) <= lower.width():
             write(painter, lower, state, inks.small, inks.muted, CENTER)
         else:

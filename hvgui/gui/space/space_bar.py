@@ -42,6 +42,7 @@ class SpaceBar(SpotPicture):
         self._cluster: Cluster | None = None
         self._ledger = SpaceLedger(StoragePlace())
         self._change = NO_CHANGE
+        self._basis: tuple[object, ...] = ()
         self._focus: Collection[VmId] | None = None
 
     def show_place(
@@ -55,9 +56,15 @@ class SpaceBar(SpotPicture):
         if place != self._ledger.place:
             self._ledger = SpaceLedger(place)
         label_share = 3.2 * self.inks.line / max(1, self.width())
-        picture = space_picture(cluster, self._ledger.use_in(cluster), change, focus, label_share)
+        use = self._ledger.use_in(cluster)
         self._cluster = cluster
         self._focus = focus
+        # Files grow about once a minute, and this is called several times a second.
+        basis = (place, self._ledger.renames, use, change, focus, label_share)
+        if basis == self._basis:
+            return
+        self._basis = basis
+        picture = space_picture(cluster, use, change, focus, label_share)
         if picture != self.picture or change != self._change:
             self.picture = picture
             self._change = change
@@ -200,8 +207,8 @@ class SpaceBar(SpotPicture):
 
     def _label_width(self, part: SpacePart) -> int:
         """A long name may be shortened, but not until it can't be recognized."""
-        texts = (part.label[:_MIN_LABEL_LETTERS], format_bytes(part.size_bytes))
-        return max(text_width(self.inks.small, text) for text in texts) + 4
+        name_width = text_width(self.inks.tiny, part.label[:_MIN_LABEL_LETTERS])
+        return max(name_width, text_width(self.inks.small, format_bytes(part.size_bytes))) + 4
 
     def _paint_label(self, painter: QPainter, part: SpacePart, rect: QRectF, ink: QColor) -> None:
         inks = self.inks
@@ -210,6 +217,8 @@ class SpaceBar(SpotPicture):
         font = inks.small_bold
         if part.kind is PartKind.FREE or text_width(font, part.label) > upper.width():
             font = inks.small
+        if text_width(font, part.label) > upper.width():
+            font = inks.tiny
         write(painter, upper, part.label, font, ink, CENTER)
         write(painter, upper.translated(0, line_height), format_bytes(part.size_bytes), inks.small, ink, CENTER)
 

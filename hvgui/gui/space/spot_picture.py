@@ -17,7 +17,7 @@ from PySide6.QtGui import (
 )
 from PySide6.QtWidgets import QToolTip, QWidget
 
-from hvgui.gui.cards.card_style import CardStyle, box
+from hvgui.gui.cards.card_style import CardStyle, box, current_style
 from hvgui.gui.model.objects import Ref
 from hvgui.gui.style.accessibility import set_accessible_role
 from hvgui.gui.style.theme import colors
@@ -56,8 +56,7 @@ class SpotPicture(QWidget):
     @property
     def inks(self) -> CardStyle:
         """The current colors and fonts."""
-        if self._inks.scheme is not colors() or self._inks.body != self.font():
-            self._inks = CardStyle(colors(), self.font())
+        self._inks = current_style(self._inks, self.font())
         return self._inks
 
     def spots(self) -> list[PictureSpot]:

@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import NamedTuple
 
+from PySide6.QtCore import QObject
+
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import DetachedDisk
 from hvgui.cluster.records.vms import VirtualMachine
@@ -65,6 +67,13 @@ class StoredFileTable(RecordTable):
         place = storage_place_at(cluster, self.storage)
         file_names = ", ".join(disk.name for disk in record.disks if place.holds(disk))
         return StoredFiles(record.name, vm_space(cluster, record, place), file_names, record)
+
+
+def table_for(kind: TableKind, cluster_view: ClusterView, parent: QObject | None = None) -> RecordTable:
+    """Return the model for any kind of table of the cluster's objects."""
+    if kind is STORED_FILE_TABLE:
+        return StoredFileTable(kind, cluster_view, parent)
+    return RecordTable(kind, cluster_view, parent)
 
 
 def _icon(view: ClusterView, row: StoredFiles) -> Drawing:

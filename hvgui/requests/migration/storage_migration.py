@@ -238,12 +238,13 @@ def _shared_disks(cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
     paths = {disk.path.lower(): disk.name for disk in vm.disks if disk.path and disk.volume is not None}
     volumes = dict.fromkeys(disk.volume for disk in vm.disks if disk.volume is not None)
     for volume in volumes:
-        for other in cluster.vms_on_volume(volume):
-            name = next((paths[one.path.lower()] for one in cluster.vms[other].disks if one.path.lower() in paths), "")
-            if name and other != vm.id:
-                text = f"Can't move the storage of {vm.name} because {cluster.vms[other].name} shares its disk {name}."
-                yield Problem("shared-disk", text, "Remove the disk from the virtual machine first.")
-                return
+        for other in map(cluster.vms.__getitem__, cluster.vms_on_volume(volume)):
+            for disk in other.disks:
+                name = paths.get(disk.path.lower())
+                if name and other.id != vm.id:
+                    text = f"Can't move the storage of {vm.name} because {other.name} shares its disk {name}."
+                    yield Problem("shared-disk", text, "Remove the disk from the virtual machine first.")
+                    return
 
 
 def _beside_its_files(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> Iterator[Problem]:

@@ -29,6 +29,7 @@ from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.objects import OF_PEOPLE, Kind, Ref, link_ref, node_ref, place_ref, switch_ref, vm_ref
 from hvgui.gui.tables.node_columns import NODE_TABLE
 from hvgui.gui.tables.record_table import RecordTable
+from hvgui.gui.tables.stored_files import table_for
 from hvgui.gui.tables.table_model import Column, TableKind, TableModel
 from hvgui.gui.tables.table_view import TableView
 from hvgui.gui.tables.vm_columns import VM_TABLE
@@ -85,7 +86,7 @@ def test_every_table_shows_and_sorts_every_column(office_facts, kind, table, row
     if kind is Kind.POOL:
         volumes = tuple(PoolVolume(lun, Resiliency.TWO_WAY, GIB) for lun in cluster.luns)
         cluster.put(StoragePool(drives=node_drives(NodeId(0), cache_count=2, cache_bytes=GIB), volumes=volumes))
-    made = RecordTable(table, office_facts)
+    made = table_for(table, office_facts)
     QAbstractItemModelTester(made, QAbstractItemModelTester.FailureReportingMode.Fatal, made)
     refs = {Kind.SWITCH: switch_ref("Client"), Kind.PLACE: place_ref(FaultDomain("North"))}
     made.show_scope(scope(rows, refs.get(kind, Ref(kind))))

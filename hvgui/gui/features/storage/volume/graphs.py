@@ -8,8 +8,9 @@ import numpy as np
 from PySide6.QtCore import Signal
 from PySide6.QtWidgets import QWidget
 
-from hvgui.cluster.records.storage import Volume
+from hvgui.cluster.records.storage import Volume, VolumeState
 from hvgui.cluster.rules.past_use import past_use_of
+from hvgui.cluster.rules.storage_access import volume_state
 from hvgui.cluster.rules.volume_facts import is_speed_known, is_use_known
 from hvgui.cluster.values.ids import LunId
 from hvgui.cluster.values.units import format_bytes
@@ -34,12 +35,10 @@ class _GraphSource(NamedTuple):
     tone: str = "accent"
 
 
-_OF_VOLUME = (
-    _GraphSource("Operations", "volume_iops", Quantity.OPERATIONS),
-    _GraphSource("Latency", "volume_latency_seconds", Quantity.LATENCY),
-    _GraphSource("Redirected", "volume_redirected_bytes_per_second", Quantity.RATE, "warning"),
-)
-_OF_FOLLOWED_VOLUME = (_OF_VOLUME[0], _GraphSource("Traffic", "volume_direct_bytes_per_second", Quantity.RATE))
+_OPERATIONS = _GraphSource("Operations", "volume_iops", Quantity.OPERATIONS)
+_LATENCY = _GraphSource("Latency", "volume_latency_seconds", Quantity.LATENCY)
+_TRAFFIC = _GraphSource("Traffic", "volume_direct_bytes_per_second", Quantity.RATE)
+_REDIRECTED = _GraphSource("Redirected", "volume_redirected_bytes_per_second", Quantity.RATE, "warning")
 _OF_LUN = (
     _GraphSource("Operations", "lun_iops", Quantity.OPERATIONS),
     _GraphSource("Latency", "lun_latency_seconds", Quantity.LATENCY),
@@ -82,14 +81,18 @@ class VolumeGraphs(QWidget):
         self.setVisible(bool(shown))
 
     def _sources(self, volume: Volume | None, lun: LunId, traffic: StorageTraffic) -> list[_GraphSource]:
+        cluster = self._bridge.cluster
         is_followed = self._bridge.following is not None
         if volume is None:
             sources = list(_OF_LUN)
         elif is_followed:
-            sources = list(_OF_FOLLOWED_VOLUME)
+            sources = [_OPERATIONS, _TRAFFIC]
+        elif cluster.collected and volume_state(cluster, volume) is not VolumeState.REDIRECTED:
+            # A real cluster also redirects for reasons that aren't simulated, so 0 could be wrong.
+            sources = [_OPERATIONS, _LATENCY, _TRAFFIC]
         else:
-            sources = list(_OF_VOLUME)
-        if not is_speed_known(self._bridge.cluster, lun):
+            sources = [_OPERATIONS, _LATENCY, _REDIRECTED]
+        if not is_speed_known(cluster, lun):
             sources = [source for source in sources if source.quantity is not Quantity.LATENCY]
         if is_followed or not traffic.unmeasured_count:
             return sources

@@ -8,6 +8,7 @@ from hvgui.cluster.rules.volume_space import StoragePlace
 from hvgui.cluster.values.ids import VmId, VolumeId
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.commands.context import CommandContext
+from hvgui.gui.commands.opens import Steps
 from hvgui.gui.space.move_page import MoveFilesPage
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Explanation
@@ -27,16 +28,19 @@ from hvgui.requests.migration.storage_migration import MoveStorage
 
 MAX_PROPOSED = 50
 """More migrations take too long to check and to forecast together."""
+_MAX_LISTED = 300
 
 
-def move_vms_off(volume_id: VolumeId, context: CommandContext) -> MoveFilesPage:
-    """Return the page, with the proposed VMs selected."""
+def move_vms_off(volume_id: VolumeId, context: CommandContext) -> Steps:
+    """Build the page, with the proposed VMs selected."""
     volume = context.cluster.volumes[volume_id]
     proposed, about = _proposal(context.cluster, volume)
     rows = _vm_rows(context.cluster, volume_id, proposed)
+    yield None
     titles = (tr("Virtual machine"), tr("Takes"), tr("Notes"))
     selection = row_checks("vms to move", tr("Virtual machines to move"), titles, rows, proposed)
     selection.control.setMinimumSize(330, 280)
+    yield selection
     target = choice("target volume", tr("Move &to"), None, _targets(context.cluster, volume_id))
 
     def moves() -> tuple[MoveStorage, ...]:
@@ -73,6 +77,8 @@ def _proposal(cluster: Cluster, volume: Volume) -> tuple[tuple[VmId, ...], str]:
     sentences = [about, tr("VMs keep running while their files are copied.")]
     if proposal.lacking_bytes and len(proposal.moves) == MAX_PROPOSED:
         sentences.append(tr("Up to {count} are proposed at a time. Repeat this for the rest.", count=MAX_PROPOSED))
+    if len(cluster.vms_on_volume(volume.id)) > _MAX_LISTED:
+        sentences.append(tr("The {count} largest are listed. The Files tab has all.", count=_MAX_LISTED))
     return tuple(move.vm for move in proposal.moves), " ".join(sentences)
 
 
@@ -86,7 +92,7 @@ def _vm_rows(cluster: Cluster, volume: VolumeId, proposed: tuple[VmId, ...]) -> 
     """The proposed VMs come first, and then the others by size."""
     sizes = sizes_on(cluster, volume)
     rows = {}
-    for vm_id in dict.fromkeys((*proposed, *sizes)):
+    for vm_id in dict.fromkeys((*proposed, *list(sizes)[:_MAX_LISTED])):
         vm = cluster.vms[vm_id]
         reason = note = why_files_stay(vm)
         if not reason and any(disk.volume != volume for disk in vm.disks):
