@@ -91,7 +91,7 @@ class Verbs(ABC):
 
         >>> from hvgui import Lab
         >>> lab = Lab.sample("small-business")
-        >>> task = lab.new_vm("WEB09", "HV02", memory="4 GB", volume="Volume1", then_start=True)
+        >>> task = lab.new_vm("WEB09", "HV02", memory="4 GB", volume="Volume1", workload="web server", then_start=True)
         >>> lab.run_until_idle()
         >>> lab.vms["WEB09"].is_running
         True

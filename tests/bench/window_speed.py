@@ -86,7 +86,7 @@ class Start(NamedTuple):
     window_seconds: float
     """The start page, after `hvgui`."""
     lab_seconds: float
-    """The lab, after `hvgui todays-business`."""
+    """The first sample in the edition that the start page opens."""
 
 
 def start_seconds(source: Path = _SOURCE, runs: int = _RUNS) -> Start:
@@ -94,7 +94,7 @@ def start_seconds(source: Path = _SOURCE, runs: int = _RUNS) -> Start:
 
     `source` is the folder that contains the package `hvgui`.
     """
-    starts = ((_BARE,), (_HVGUI,), (_HVGUI, "todays-business"))
+    starts = ((_BARE,), (_HVGUI,), (_HVGUI, "Medium business"))
     # The first round only writes the bytecode, which an installed program has.
     rounds = [[_painted_after(source, *start) for start in starts] for _ in range(sized(runs + 1, 1))][-runs:]
     return Start(*map(min, zip(*rounds, strict=True)))

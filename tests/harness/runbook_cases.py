@@ -260,6 +260,7 @@ CASES = (
     Case(MoveStorage(RUNS, VOLUME2)),
     Case(MoveStorage(ALONE, to=NODE2)),
     Case(NewVm("New [1]", NEW_ID, NODE2, vcpus=2, size_bytes=GIB, volume=VOLUME2, then_start=True, switch="Clients")),
+    Case(NewVm("Dynamic", NEW_ID, NODE2, size_bytes=GIB, volume=VOLUME2, dynamic_memory=True)),
     Case(NewVm("New", NEW_ID, NODE2, generation=2, size_bytes=GIB, iso="\\\\files\\iso\\setup.iso")),
     Case(CloneVm(OFF, "Copy [1]", NEW_ID, to=NODE1), (SetOwners(OFF, (NODE1,)), TakeSnapshot(OFF))),
     Case(CloneVm(RUNS, "Copy", NEW_ID, volume=VOLUME2, then_start=True)),

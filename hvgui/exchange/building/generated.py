@@ -25,6 +25,7 @@ from hvgui.cluster.records.vm_settings import (
 )
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.releases.profiles import Profile
+from hvgui.cluster.rules.workloads import WORKLOADS, Workload, regions_of
 from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
 from hvgui.cluster.values.units import GIB, MIB
 from hvgui.exchange.building.cluster_builder import (
@@ -35,7 +36,6 @@ from hvgui.exchange.building.cluster_builder import (
     random_guid,
 )
 from hvgui.exchange.building.hardware import smallest_memory, smallest_processor
-from hvgui.exchange.building.workloads import WORKLOADS, Workload, regions_of
 
 _VARIANTS = 8
 """Number of load variants per kind of VM. VMs share them, which keeps a large cluster small in memory."""

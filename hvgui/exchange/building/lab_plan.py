@@ -11,8 +11,8 @@ import msgspec
 from hvgui.cluster.records.network import GIGABIT, NetworkRole
 from hvgui.cluster.records.storage_pool import USUAL_DRIVE_BYTES, USUAL_DRIVES, Media, Resiliency
 from hvgui.cluster.releases.profiles import PROFILES, TEST_LAB
+from hvgui.cluster.rules.workloads import WORKLOADS
 from hvgui.cluster.values.units import GIB
-from hvgui.exchange.building.workloads import WORKLOADS
 
 MAX_NODES = 64
 MAX_VMS = 8_000

@@ -24,6 +24,7 @@ from hvgui.cluster.releases.processors import PROCESSOR_MODELS, Processor
 from hvgui.cluster.releases.profiles import PROFILES, Profile, profile_named
 from hvgui.cluster.rules import pool_capacity
 from hvgui.cluster.rules.host_reserve import default_host_reserve_bytes
+from hvgui.cluster.rules.workloads import WORKLOADS, Workload
 from hvgui.cluster.values.ids import NetworkId, NodeId, SanId, VmId, VolumeId
 from hvgui.cluster.values.units import GIB, MIB, format_bytes, format_compared_bytes
 from hvgui.exchange.building.cluster_builder import WITNESS_SHARE, ClusterBuilder, node_address
@@ -40,7 +41,6 @@ from hvgui.exchange.building.lab_plan import (
     PlanPart,
     PlanProblem,
 )
-from hvgui.exchange.building.workloads import WORKLOADS, Workload
 
 _STEP_BYTES = 64 * GIB
 """LUN sizes are multiples of this."""

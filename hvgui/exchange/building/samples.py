@@ -36,13 +36,13 @@ from hvgui.cluster.records.vms import Priority, VirtualMachine, VmState
 from hvgui.cluster.releases.processors import Processor
 from hvgui.cluster.releases.profiles import profile_named
 from hvgui.cluster.rules.pool_capacity import node_drives
+from hvgui.cluster.rules.workloads import Workload, regions_of, workload_named
 from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, SanId, VmId, VolumeId
 from hvgui.cluster.values.units import GIB, PAGE_BYTES, parse_bytes, parse_drive_bytes, parse_duration, parse_rate
 from hvgui.exchange.building.cluster_builder import WITNESS_SHARE, ClusterBuilder, random_guid
 from hvgui.exchange.building.generated import generate_cluster
 from hvgui.exchange.building.hardware import PROCESSORS
 from hvgui.exchange.building.sample_editions import EDITIONS, as_edition, edition_with_title, released_name
-from hvgui.exchange.building.workloads import Workload, regions_of, workload_named
 from hvgui.requests.checks.disk_plan import lun_root
 from hvgui.shipped import shipped_file
 

@@ -273,6 +273,8 @@ def _as_created(request: Request, cluster: Cluster, vm: VirtualMachine) -> Itera
     yield value_is(f"The node of {vm.name}", "$vm.ComputerName", node_name(cluster, vm.owner))
     if isinstance(request, NewVm):
         yield from (*_processors(vm)[:1], *_memory(vm)[:1], *_discs(vm, (vm,)))
+        if request.dynamic_memory:
+            yield from _memory(vm)[1:]
     yield value_is(f"The switches of {vm.name}", _adapters("$_.SwitchName"), _switches(cluster, vm), "-AnyOrder")
     if isinstance(request, ImportVm | CloneVm):
         # Whether an export has static addresses is only known for those that the copy mustn't keep.

@@ -372,7 +372,7 @@ class _Placer:
         self, packer: RowPacker, late: frozenset[int], room: QRectF, old: PlacedCard | None
     ) -> tuple[Rows, tuple[float, float]]:
         """Return a card's rows and what they are made for. The old ones stay while they suit its size and its VMs."""
-        if old is not None:
+        if old is not None and not self.is_to_scale:
             across, down = room.width() / old.packed_for[0], self._scale / old.packed_for[1]
             if 1 / _SAME_WIDTH < across < _SAME_WIDTH and 1 / _SAME_HEIGHT < down < _SAME_HEIGHT:
                 rows = packer.rows(old.rows, late)

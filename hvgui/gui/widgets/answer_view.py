@@ -114,7 +114,7 @@ class AnswerView(QWidget):
         self.details.row.insertWidget(0, self.findings.more)
         self.findings.more.hide()
         self.findings.rearranged.connect(self._findings_area.fit)
-        middle = (spring(0),) if picture is None else ()
+        middle = (spring(),) if picture is None else ()
         above = () if picture is None else ((picture, 1),)
         self.column = vbox(
             self.banner, self.outcome, *above, self._findings_area, self.details, *middle, margins=0, spacing=10

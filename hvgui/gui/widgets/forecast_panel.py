@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from concurrent.futures import Future
 from typing import TYPE_CHECKING
 
@@ -41,6 +41,8 @@ class ForecastPanel(AnswerView):
         self.setAccessibleName(tr("Forecast"))
         self.setMinimumWidth(_NARROWEST)
         self._context = context
+        self.reword: Callable[[Brief], Brief] | None = None
+        """Lets a dialog put the answer in its own words."""
         self._asked: Asked | None = None
         self._known: tuple[Remark, ...] = ()
         self._advice: tuple[str, ...] = ()
@@ -70,6 +72,8 @@ class ForecastPanel(AnswerView):
     def _answered(self, _request: Asked, forecast: Forecast) -> None:
         # Only a refusal comes without a brief.
         brief = forecast.brief or Brief(forecast.message, Rating.BAD)
+        if self.reword is not None:
+            brief = self.reword(brief)
         if forecast.is_of_cluster:
             brief = with_guesses(brief, self._context.cluster)
             if (view := self._context.cluster_view) is not None and view.health.caveat:

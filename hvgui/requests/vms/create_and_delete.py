@@ -10,19 +10,28 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.labels import label
 from hvgui.cluster.records.snapshots import file_bytes
 from hvgui.cluster.records.storage import Controller, DiskKind, VirtualDisk
-from hvgui.cluster.records.vm_settings import DvdImage, Guest, GuestMemory, MemorySettings, NetworkAdapter
+from hvgui.cluster.records.vm_settings import (
+    Clients,
+    DvdImage,
+    Guest,
+    GuestMemory,
+    LoadCurve,
+    MemorySettings,
+    NetworkAdapter,
+)
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.releases.profiles import Profile, in_terms_of
 from hvgui.cluster.rules.file_users import disk_files
 from hvgui.cluster.rules.guests import starts_with_uefi, system_of, usual_guest
 from hvgui.cluster.rules.storage_access import others_with
 from hvgui.cluster.rules.switches import connected, joined_to_switch, switch_name
+from hvgui.cluster.rules.workloads import WORKLOADS, Workload, regions_of
 from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, VolumeId
 from hvgui.cluster.values.units import GIB, MIB, format_bytes
 from hvgui.requests.checks.disk_plan import MAX_VHD_BYTES, MIN_BYTES, NewDisk, extension, first_file_bytes, folder
 from hvgui.requests.checks.memory_checks import odd_size_problems
 from hvgui.requests.checks.needed_files import needed_file_problems, user_names
-from hvgui.requests.checks.new_vm_checks import machine_problems, next_id
+from hvgui.requests.checks.new_vm_checks import is_unused, machine_problems, next_id
 from hvgui.requests.checks.real_faults import real_room_problems
 from hvgui.requests.checks.start_checks import start_problems
 from hvgui.requests.core.azure_arc import ArcLimit
@@ -48,6 +57,7 @@ from hvgui.requests.vms.settings import home_of, image_problems
 
 MIN_MEMORY_BYTES = 8 * MIB
 """The minimum memory that Hyper-V allows for a VM."""
+_USUAL_MINIMUM_BYTES = 512 * MIB
 
 
 class NewVm(Request, frozen=True, tag="new-vm"):
@@ -76,6 +86,10 @@ class NewVm(Request, frozen=True, tag="new-vm"):
     """The virtual switch that its adapter is connected to; empty: the one that leads to `network`."""
     iso: str = ""
     """The path of the installation image on its node. Empty: its DVD drive is empty."""
+    workload: str = ""
+    """What its guest does, such as `file server`. Empty: it has no clients, and doesn't use its disk."""
+    dynamic_memory: bool = False
+    """Whether its memory follows its demand, up to twice the startup memory."""
 
     def title(self, cluster: Cluster) -> str:
         del cluster
@@ -84,14 +98,41 @@ class NewVm(Request, frozen=True, tag="new-vm"):
     def check(self, cluster: Cluster) -> tuple[Problem, ...]:
         if self.node not in cluster.nodes:
             return (Problem("no-such-node", f"Node {self.node} wasn't found in this cluster."),)
-        found = [*self._own_problems(cluster)]
+        found = [*self._own_problems(cluster), *self._guest_problems(cluster)]
         if found:
             return tuple(found)
         machine = new_machine(cluster, self)
         found += machine_problems(cluster, machine)
         if self.then_start and not found:
-            found += (*start_problems(cluster, machine), *real_room_problems(cluster, self.node))
+            found += (*self._start_problems(cluster, machine), *real_room_problems(cluster, self.node))
         return tuple(dict.fromkeys(found))
+
+    def _start_problems(self, cluster: Cluster, machine: VirtualMachine) -> Iterator[Problem]:
+        # An unused LUN goes to the VM's node before the start, whichever node owns it now.
+        takes_lun = self.lun is not None and is_unused(cluster, self.lun)
+        for problem in start_problems(cluster, machine):
+            if not (takes_lun and problem.code == "no-way"):
+                yield problem
+
+    def _guest_problems(self, cluster: Cluster) -> Iterator[Problem]:
+        if self.workload and self.workload not in WORKLOADS:
+            text = f"The workload '{self.workload[:60]}' doesn't exist."
+            yield Problem("workload", text, f"Select one of these: {', '.join(WORKLOADS)}.")
+        if self.dynamic_memory and not cluster.profile.features.dynamic_memory:
+            text = f"Windows Server {cluster.profile.title} doesn't support Dynamic Memory."
+            yield Problem("no-dynamic-memory", text, "Use static memory.")
+
+    def memory_settings(self, cluster: Cluster) -> MemorySettings:
+        """Return the memory settings that the VM gets."""
+        if not self.dynamic_memory:
+            return MemorySettings(self.memory_bytes)
+        # Before 2012, Hyper-V Manager has no minimum apart from the startup memory.
+        minimum_bytes = 0
+        if is_2012(cluster):
+            minimum_bytes = min(_USUAL_MINIMUM_BYTES, self.memory_bytes)
+        limit_bytes = max(self.memory_bytes, cluster.profile.limits.memory_bytes_of(self.generation))
+        maximum_bytes = min(2 * self.memory_bytes, limit_bytes)
+        return MemorySettings(self.memory_bytes, minimum_bytes, maximum_bytes, dynamic=True)
 
     def _own_problems(self, cluster: Cluster) -> Iterator[Problem]:
         if self.generation not in (1, 2):
@@ -131,6 +172,7 @@ class NewVm(Request, frozen=True, tag="new-vm"):
     def powershell(self, cluster: Cluster) -> str:
         """See Request.powershell. The disk is made first: then the same command creates the VM in every release."""
         name, host = quoted(self.name), on_host(cluster, self.node)
+        memory = self.memory_settings(cluster)
         if not is_2012(cluster) or self.lun is not None:  # the lab doesn't know the drive letter of a LUN
             return steps(*map(comment, self._by_hand(cluster)))
         is_there = self.volume is None or self.volume in cluster.volumes
@@ -145,11 +187,13 @@ class NewVm(Request, frozen=True, tag="new-vm"):
             create += f" -SwitchName {quoted(switch)}"
         kind = "-Fixed" if self.is_fixed else "-Dynamic"
         vm = get_new_vm(cluster, self.node, self.name)
+        limits = f"-MinimumBytes {memory.least_bytes} -MaximumBytes {memory.most_bytes} -Buffer {memory.buffer_percent}"
         drive = "Get-VMDvdDrive | Set-VMDvdDrive" if self.generation == 1 else "Add-VMDvdDrive"
         return steps(
             f"New-VHD -Path {quoted(disk)} -SizeBytes {self.size_bytes} {kind} {host}" if disk else "",
             f"{create} {host}",
             f"{vm} | Set-VMProcessor -Count {self.vcpus}" if self.vcpus != 1 else "",
+            f"{vm} | Set-VMMemory -DynamicMemoryEnabled $true {limits}" if memory.dynamic else "",
             f"{vm} | {drive} -Path {quoted(self.iso)}" if self.iso else "",
             f"Add-ClusterVirtualMachineRole -VMName {name}" if self.is_clustered else "",
             f"{vm} | Start-VM" if self.then_start else "",
@@ -209,17 +253,33 @@ def new_machine(cluster: Cluster, wish: NewVm) -> VirtualMachine:
         owner=wish.node,
         state=VmState.OFF,
         vcpus=wish.vcpus,
-        memory=GuestMemory(MemorySettings(wish.memory_bytes)),
+        memory=GuestMemory(wish.memory_settings(cluster)),
         adapters=(_adapter(cluster, wish),),
         guest=guest if built_in else Guest(system=guest.system, integration_components=False),
         highly_available=wish.is_clustered,
         generation=wish.generation,
     )
+    if wish.workload in WORKLOADS:
+        machine = _with_workload(machine, WORKLOADS[wish.workload], wish)
     if wish.iso:
         machine = replace(machine, dvd=DvdImage(wish.iso, home_of(cluster, machine, wish.iso)))
     if not wish.size_bytes:
         return machine
     return _with_disk(cluster, machine, wish)
+
+
+def _with_workload(machine: VirtualMachine, workload: Workload, wish: NewVm) -> VirtualMachine:
+    """Give a VM as much of a workload as its hardware allows."""
+    load = workload.load()
+    clients = Clients(workload.connections)
+    if not wish.size_bytes:
+        load = replace(load, disk_iops=LoadCurve(), disk_growth_bytes_per_second=LoadCurve())
+    if machine.adapters[0].network is None:
+        load = replace(load, network_bytes_per_second=LoadCurve())
+        clients = Clients(0)
+    regions = regions_of(workload.regions, wish.memory_bytes)
+    memory = replace(machine.memory, regions=regions, cold_zero_share=workload.cold_zero_share)
+    return replace(machine, load=load, clients=clients, memory=memory)
 
 
 def _adapter(cluster: Cluster, wish: NewVm) -> NetworkAdapter:

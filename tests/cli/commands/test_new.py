@@ -19,6 +19,7 @@ from hvgui.cluster.records.network import GIGABIT, NetworkRole
 from hvgui.cluster.records.storage_pool import Media, Resiliency
 from hvgui.cluster.releases.processors import PROCESSOR_MODELS
 from hvgui.cluster.releases.profiles import PROFILES
+from hvgui.cluster.rules.workloads import WORKLOADS
 from hvgui.cluster.values.units import GIB, TIB
 from hvgui.exchange.building.lab_plan import (
     ARTICLE,
@@ -30,7 +31,6 @@ from hvgui.exchange.building.lab_plan import (
     new_lab_command,
     typical_vm_mix,
 )
-from hvgui.exchange.building.workloads import WORKLOADS
 from hvgui.lab.file.reading import read_lab, restore_world
 from long_form import short_or_long
 

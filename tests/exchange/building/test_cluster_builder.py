@@ -11,11 +11,11 @@ from msgspec.structs import replace
 from hvgui.cluster.records.storage import LunUse
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.releases.profiles import PROFILES
+from hvgui.cluster.rules.workloads import WORKLOADS
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import GIB
 from hvgui.exchange.building.cluster_builder import ClusterBuilder
 from hvgui.exchange.building.generated import generate_cluster
-from hvgui.exchange.building.workloads import WORKLOADS
 
 BASE = generate_cluster(2, 4, PROFILES["2022"])
 

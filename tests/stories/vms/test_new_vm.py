@@ -4,16 +4,20 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
+from msgspec.structs import replace
 from PySide6.QtCore import Qt
 from pytestqt.qtbot import QtBot
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.values.units import GIB
 from hvgui.exchange.building.samples import sample
 from hvgui.gui.features.vms.import_export.new_vm_dialog import NewVmPage
 from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
 from hvgui.gui.shell.application import Application
+from newcomer import Newcomer
 from user_actions import cluster_of, main_button, run_command, select_object, visible_widget
 
 SAMPLE = "small-business"
@@ -77,9 +81,9 @@ def test_new_vm_is_installed_from_a_disc_and_shows_free_resources(qtbot: QtBot, 
     run_command(app, "new-vm.create")
     page = visible_widget(app, NewVmPage)
     qtbot.waitUntil(lambda: main_button(page).isEnabled())
-    memory, disk = page.rooms
-    assert "new 2 GB" in memory.words.text()
-    assert "new 60 GB" in disk.words.text()
+    assert "new 2 GB" in page.memory_bar.words.text()
+    assert page.space_bar.isVisible()
+    page.more.set_open(True)
     page.disc.value = "setup"
     qtbot.waitUntil(lambda: "isn't complete" in page.why_not())
     page.disc.value = f"{next(iter(cluster_of(app).volumes.values())).path}\\setup.iso"
@@ -91,3 +95,36 @@ def test_new_vm_is_installed_from_a_disc_and_shows_free_resources(qtbot: QtBot, 
     assert vm is not None
     assert vm.dvd is not None
     assert (vm.dvd.file_name, vm.dvd.node) == ("setup.iso", None)
+
+
+def test_empty_lab_leads_to_a_vm_that_is_alive(qtbot: QtBot, furnished: Callable[[ClusterRecord], Application]) -> None:
+    user = Newcomer(qtbot, furnished(replace(sample("todays-business"), vms=())))
+    user.clicks("next step new-vm.create")
+    page = user.sees(NewVmPage)
+    page.workload.value = "database server"
+    assert page.memory.value == 8 * GIB
+    user.reads(lambda: page.forecast.text, "VM01 will run on", "120 clients")
+    assert page.forecast.banner.height() < 90
+    main_button(page).click()
+    user.until(lambda: user.cluster.vms)
+    user.skips_to_next(5)
+    vm = user.vm("VM01")
+    assert user.bridge.latest.vm_iops[vm.id] > 100
+    assert vm.clients.connections == 120
+    assert vm.memory.regions, "a migration has changed pages to copy"
+    assert vm.memory.settings.dynamic
+    select_object(user.app, Ref(Kind.CLUSTER))
+    user.until(user.app.window.panes.details.overview.next_steps.isHidden)
+
+
+def test_disk_that_nearly_fills_its_volume_is_not_green(qtbot: QtBot, app: Application) -> None:
+    run_command(app, "new-vm.create")
+    page = visible_widget(app, NewVmPage)
+    page.workload.value = "test server"
+    page.then_start.value = False
+    page.is_fixed.value = True
+    page.disk.value = min(2000, page.volumes.chosen_option.left_bytes // GIB - 20) * GIB
+    qtbot.waitUntil(lambda: page.forecast.brief.rating is not Rating.UNKNOWN)
+    assert page.forecast.brief.rating.is_trouble
+    assert page.volumes.chosen_option.name in page.forecast.brief.sentence
+    page.window().close()

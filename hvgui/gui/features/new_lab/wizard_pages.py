@@ -14,6 +14,7 @@ from hvgui.cluster.records.storage_pool import Media, Resiliency, StoragePool
 from hvgui.cluster.releases.processors import PROCESSOR_MODELS
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.rules.pool_capacity import capacity, usable_bytes, usual_resiliency, why_no_pool, why_not_on
+from hvgui.cluster.rules.workloads import WORKLOADS
 from hvgui.cluster.values.units import GIB, format_bytes
 from hvgui.exchange.building.lab_plan import (
     ARTICLE,
@@ -32,7 +33,6 @@ from hvgui.exchange.building.lab_plan import (
     typical_vm_mix,
 )
 from hvgui.exchange.building.new_lab import drives_of, layout_of
-from hvgui.exchange.building.workloads import WORKLOADS
 from hvgui.gui.model.labels.pool_states import MEDIA_TITLES
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.controls import Explanation, hbox, push_button, spring, tool_button, vbox

@@ -5,28 +5,42 @@ from __future__ import annotations
 import uuid
 from collections.abc import Iterator
 
+from msgspec.structs import replace
 from PySide6.QtCore import QObject
 
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.storage import LunUse
 from hvgui.cluster.records.vm_settings import Guest
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.results.assessment import Assessment
+from hvgui.cluster.results.brief import Brief, Remark, extended
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.guests import starts_with_uefi
 from hvgui.cluster.rules.switches import every_switch
+from hvgui.cluster.rules.volume_space import StoragePlace
+from hvgui.cluster.rules.workloads import WORKLOADS
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.names import unique_name
-from hvgui.cluster.values.units import GIB
+from hvgui.cluster.values.units import GIB, format_percent, format_rate
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.features.vms.import_export.disk_locations import DiskLocation, disk_locations_of
 from hvgui.gui.graphs.bar_chart import CapacityBar
+from hvgui.gui.model.cluster_view import Refresh
+from hvgui.gui.model.labels.remarks import remarks_of
 from hvgui.gui.model.migration import cpu_shares
 from hvgui.gui.model.objects import vm_ref
+from hvgui.gui.space.space_bar import SpaceBar
+from hvgui.gui.space.space_parts import SpaceChange
+from hvgui.gui.space.volume_chooser import VolumeChooser, volume_field
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import Explanation, Label
+from hvgui.gui.widgets.controls import Label, WrappedLabel
 from hvgui.gui.widgets.forms.fields import check_box, choice, number, quantity, text
 from hvgui.gui.widgets.forms.form_page import FieldRow
 from hvgui.gui.widgets.forms.quantity_field import SIZE
 from hvgui.gui.widgets.forms.request_page import RequestPage
+from hvgui.gui.widgets.forms.section import Section
 from hvgui.gui.widgets.host_rating import TargetList, target_row
 from hvgui.requests.balancing.host_rating import HostRatings
+from hvgui.requests.checks.volume_choice import VolumeOption, volume_options
 from hvgui.requests.core.request import Request
 from hvgui.requests.vms.create_and_delete import NewVm, has_generation_2, new_machine
 
@@ -43,6 +57,15 @@ SYSTEMS = (
     "Windows 7",
     "Linux",
 )
+_WORKLOAD_TITLES = {
+    "file server": "File server",
+    "database server": "Database",
+    "web server": "Web server",
+    "desktop": "Desktop",
+    "test server": "Idle",
+}
+_LOCAL_DISK = StoragePlace()
+_FIRST_WORKLOAD = "web server"
 _REST_MS = 60
 
 
@@ -51,39 +74,74 @@ class NewVmPage(RequestPage):
 
     def __init__(self, context: CommandContext, target: NodeId | None = None) -> None:
         cluster, self._target, self._guid = context.cluster, target, str(uuid.uuid4())
-        self._homes: dict[str, DiskLocation | None] = {}
         self._make_fields(cluster)
         self.targets = TargetList()
+        rare_fields = (self.system, self.generation, self.is_fixed, self.disc, self.network, self.then_start)
+        self.more = Section(tr("More options"), "new vm more", rare_fields)
         super().__init__(
             context,
             tr("New virtual machine"),
             (
-                *(self.name, self.system, self.generation, FieldRow(self.vcpus, self.memory)),
-                *(FieldRow(self.disk, self.place), self.is_fixed, self.disc, self.network, self.then_start),
+                self.name,
+                self.workload,
+                FieldRow(self.memory, self.is_dynamic),
+                FieldRow(self.disk, self.vcpus),
+                self.place,
                 Label(tr("Node, best first"), role="section"),
                 self.targets,
-                Explanation(tr("You can add disks and change other settings after the virtual machine is created.")),
+                self.more,
             ),
             self._requests,
             name="new vm",
             verb=tr("&Create"),
             shows_forecast=True,
+            advises=False,
             shows_commands=True,
             rest_ms=_REST_MS,
         )
-        self.rooms = (CapacityBar("memory room"), CapacityBar("disk room"))
-        if self.forecast is not None:
-            for place, room in enumerate(self.rooms, 1):  # Between the sentence and the findings.
-                self.forecast.column.insertWidget(place, room)
+        self.memory_bar = CapacityBar("memory room")
+        self._space_title = Label(role="section")
+        self.space_bar = SpaceBar()
+        self.usual_load = WrappedLabel(role="muted", name="new vm load")
+        self._arrange_forecast()
+        self._proposed_bytes = _usual_memory_bytes(_FIRST_WORKLOAD)
+        self.workload.changed.connect(self._propose_memory)
         self._proposed_generation = self.generation.value
         self.system.changed.connect(self._propose_generation)
         self.targets.target_chosen.connect(self._choose_target)
         for field in (self.memory, self.disk):
             field.control.setMinimumWidth(12 * self.fontMetrics().averageCharWidth())
 
+    def _arrange_forecast(self) -> None:
+        """Put the bars below the sentence, and PowerShell at the bottom."""
+        if self.forecast is None or self.commands is None:
+            return
+        column = self.forecast.column
+        below_sentence = column.indexOf(self.forecast.outcome) + 1
+        load_title = Label(tr("Its usual load"), role="section")
+        parts = (self.memory_bar, self._space_title, self.space_bar, load_title, self.usual_load)
+        for place, part in enumerate(parts, below_sentence):
+            column.insertWidget(place, part)
+        column.addWidget(self.commands)
+        self.forecast.reword = self._reworded
+
     def _make_fields(self, cluster: Cluster) -> None:
         self.name = text(
             "new vm name", tr("&Name"), free_name(cluster), most=100, codes=("name", "name-taken", "file-exists")
+        )
+        self.workload = choice(
+            "new vm workload",
+            tr("W&hat it does"),
+            _FIRST_WORKLOAD,
+            {name: tr(title) for name, title in _WORKLOAD_TITLES.items()},
+            tip=tr("Gives the virtual machine its load and its clients. Change load adjusts the load later."),
+        )
+        self.is_dynamic = check_box(
+            "new vm dynamic",
+            tr("D&ynamic Memory"),
+            cluster.profile.features.dynamic_memory,
+            tip=tr("Lets the memory follow the guest's demand, up to twice this size."),
+            disabled_reason=lambda: _why_no_dynamic_memory(cluster),
         )
         self.system = choice(
             "new vm system", tr("&Guest operating system"), _system_of(cluster), {system: system for system in SYSTEMS}
@@ -97,9 +155,12 @@ class NewVmPage(RequestPage):
         )
         limits = cluster.profile.limits
         self.vcpus = number("new vm processors", tr("&Processors"), 2, (1, limits.vcpus_per_vm), codes=("processors",))
-        self.memory = quantity("new vm memory", tr("&Memory"), 2 * GIB, SIZE, codes=("memory",))
+        memory_bytes = _usual_memory_bytes(_FIRST_WORKLOAD)
+        self.memory = quantity("new vm memory", tr("&Memory"), memory_bytes, SIZE, codes=("memory",))
         self.disk = quantity("new vm disk", tr("&Disk"), 60 * GIB, SIZE, empty=tr("No disk"), codes=("disk-size",))
-        self.place = choice("new vm place", tr("s&tored on"), "", self._places(cluster), disabled_reason=self._no_disk)
+        self.volumes = VolumeChooser(max_rows=2)
+        self.volumes.offer(_storage_options(cluster, 0, self._target))
+        self.place = volume_field("new vm place", tr("S&tore it on"), self.volumes, disabled_reason=self._no_disk)
         self.is_fixed = check_box(
             "new vm fixed", tr("&Fixed size (allocates all space first)"), False, disabled_reason=self._no_disk
         )
@@ -122,6 +183,12 @@ class NewVmPage(RequestPage):
             self._proposed_generation = _generation_for(self.context.cluster, self.system.value)
             self.generation.value = self._proposed_generation
 
+    def _propose_memory(self) -> None:
+        """Follow the workload, unless the user has entered another size."""
+        if not self.memory.why_unread() and self.memory.value == self._proposed_bytes:
+            self._proposed_bytes = _usual_memory_bytes(self.workload.value)
+            self.memory.value = self._proposed_bytes
+
     def pressed(self) -> bool:
         """Send the request, and select the VM when it appears."""
         _Selector(self.context, self._guid)
@@ -132,7 +199,7 @@ class NewVmPage(RequestPage):
 
     def request(self) -> NewVm:
         """Return the request for the values in the dialog."""
-        home = self._homes.get(self.place.value)
+        home = self.place.value if self.disk.value else _LOCAL_DISK
         return NewVm(
             name=self.name.value,
             guid=self._guid,
@@ -144,10 +211,12 @@ class NewVmPage(RequestPage):
             switch=self.network.value,
             size_bytes=int(self.disk.value),
             is_fixed=self.is_fixed.value and bool(self.disk.value),
-            volume=home.volume if home is not None and self.disk.value else None,
-            lun=home.lun if home is not None and self.disk.value else None,
+            volume=home.volume,
+            lun=home.lun,
             then_start=self.then_start.value,
             iso=self.disc.value,
+            workload=self.workload.value,
+            dynamic_memory=self.is_dynamic.value,
         )
 
     def _check(self) -> Iterator[None]:
@@ -155,28 +224,61 @@ class NewVmPage(RequestPage):
         cluster = self.context.cluster
         latest = self.context.bridge.latest if self.context.bridge is not None else None
         shares = cpu_shares(latest) if latest is not None else None
+        self._rate_volumes(cluster)
         targets = HostRatings(cluster, shares).for_new(new_machine(cluster, self.request()))
         if self._target is None or self._target not in cluster.nodes:
             self._target = next((target.node for target in targets), None)
         self.targets.show_rows([target_row(cluster, target) for target in targets], self._target)
         self._show_room(cluster)
+        self.usual_load.setText(_load_text(new_machine(cluster, self.request())))
         yield
         yield from super()._check()
 
+    def _follow(self, refresh: Refresh) -> None:
+        """Keep Create enabled while checking again. With Dynamic Memory, some VM changes every second."""
+        if not self.ready or refresh.replaced or not self.isVisible():
+            super()._follow(refresh)
+        elif (refresh.vms or refresh.nodes or refresh.things) and not self._checking.is_busy:
+            self._checking.begin(self._check(), at_once=False)
+
+    def _rate_volumes(self, cluster: Cluster) -> None:
+        needed_bytes = _written_bytes(new_machine(cluster, replace(self.request(), volume=None, lun=None)))
+        self.volumes.offer(_storage_options(cluster, needed_bytes, self._target))
+
     def _show_room(self, cluster: Cluster) -> None:
         """Show what remains on the node and on the volume."""
-        memory, disk = self.rooms
         request = self.request()
         node = cluster.nodes.get(request.node)
         if node is not None:
             free = max(0, cluster.free_bytes_on(node.id))
             title = tr("Memory of {node} after the VM starts", node=node.name)
-            memory.show_room(title, node.memory_bytes - free, request.memory_bytes, node.memory_bytes)
-        volume = cluster.volumes.get(request.volume) if request.volume is not None else None
-        disk.setVisible(volume is not None)
-        if volume is not None:
-            title = tr("Space on {volume} when the disk is full", volume=volume.name)
-            disk.show_room(title, volume.used_bytes, request.size_bytes, volume.size_bytes)
+            self.memory_bar.show_room(title, node.memory_bytes - free, request.memory_bytes, node.memory_bytes)
+        place = StoragePlace(request.volume, request.lun)
+        self._space_title.setVisible(not place.is_local)
+        self.space_bar.setVisible(not place.is_local)
+        if not place.is_local:
+            self._space_title.setText(tr("Space on {volume}", volume=place.name_in(cluster)))
+            change = SpaceChange(_written_bytes(new_machine(cluster, request)), request.size_bytes)
+            self.space_bar.show_place(cluster, place, change)
+
+    def _reworded(self, brief: Brief) -> Brief:
+        """Say what the VM will do, unless there is a reason to say something worse."""
+        if not self.ready or not isinstance(request := self.ready[0], NewVm):
+            return brief
+        cluster = self.context.cluster
+        if brief.rating is Rating.GOOD:
+            # Only writing a fixed disk takes time.
+            duration = brief.sentence if request.is_fixed else ""
+            brief = replace(brief, sentence=f"{_promise(cluster, request)} {duration}".strip())
+        remarks = list(remarks_of(request.check(cluster), Assessment()))
+        if not request.is_clustered:
+            remarks.append(Remark(Rating.WARNING, tr("On a local disk, {vm} can't fail over.", vm=request.name)))
+        volume = self.volumes.chosen_option
+        if request.size_bytes and volume.concern:
+            remarks.append(Remark(Rating.WARNING, volume.concern))
+        elif request.size_bytes and volume.rating is Rating.UNKNOWN:
+            remarks.append(Remark(Rating.UNKNOWN, tr("The free space of {volume} isn't known.", volume=volume.name)))
+        return extended(brief, remarks)
 
     def _choose_target(self, node: NodeId | None) -> None:
         self._target = node
@@ -188,12 +290,51 @@ class NewVmPage(RequestPage):
         except ValueError:
             return ""
 
-    def _places(self, cluster: Cluster) -> dict[str, str]:
-        """Return the locations: the volume with the most free space first, the local disk last."""
-        homes = sorted(disk_locations_of(cluster), key=lambda location: (location.volume is None, -location.free_bytes))
-        self._homes = {str(number): home for number, home in enumerate(homes)}
-        found = {key: home.words for key, home in self._homes.items() if home is not None}
-        return found | {"node": tr("Local disk of the node (not clustered)")}
+
+def _storage_options(cluster: Cluster, needed_bytes: int, node: NodeId | None) -> list[VolumeOption]:
+    """Return where the disk can go. The LUNs of other VMs come last, because sharing one keeps both from migrating."""
+    volumes = [StoragePlace(volume) for volume in cluster.volumes]
+    free_luns = [StoragePlace(lun=lun.id) for lun in cluster.luns.values() if lun.use is LunUse.AVAILABLE]
+    used_luns = [StoragePlace(lun=lun.id) for lun in cluster.luns.values() if lun.use is LunUse.VM]
+    preferred = volume_options(cluster, needed_bytes, node, places=(*volumes, *free_luns, _LOCAL_DISK))
+    return preferred + volume_options(cluster, needed_bytes, node, places=used_luns)
+
+
+def _written_bytes(vm: VirtualMachine) -> int:
+    return sum(disk.file_bytes for disk in vm.disks)
+
+
+def _promise(cluster: Cluster, request: NewVm) -> str:
+    vm = new_machine(cluster, request)
+    node = cluster.nodes[vm.owner].name
+    if not request.then_start:
+        return tr("{vm} will be created on {node}, and stay off.", vm=vm.name, node=node)
+    if not vm.clients.connections:
+        return tr("{vm} will run on {node}, without clients.", vm=vm.name, node=node)
+    return tr(
+        "{vm} will run on {node}, and serve {count} clients.", vm=vm.name, node=node, count=vm.clients.connections
+    )
+
+
+def _load_text(vm: VirtualMachine) -> str:
+    return tr(
+        "{cpu} of its processors, {iops} IOPS, and {network} on the network. It changes {memory} of its memory, "
+        "which a live migration has to catch up with.",
+        cpu=format_percent(vm.load.cpu.usual),
+        iops=f"{vm.load.disk_iops.usual:,.0f}",
+        network=format_rate(vm.load.network_bytes_per_second.usual),
+        memory=format_rate(sum(region.write_bytes_per_second for region in vm.memory.regions)),
+    )
+
+
+def _usual_memory_bytes(workload: str) -> int:
+    return WORKLOADS[workload].memory_gib[0] * GIB
+
+
+def _why_no_dynamic_memory(cluster: Cluster) -> str:
+    if cluster.profile.features.dynamic_memory:
+        return ""
+    return tr("Windows Server {release} doesn't support Dynamic Memory.", release=cluster.profile.title)
 
 
 class _Selector(QObject):
@@ -234,5 +375,5 @@ def _system_of(cluster: Cluster) -> str:
 def open_new_vm(context: CommandContext) -> None:
     """Open the dialog. If a node is selected, it is suggested as the host."""
     dialog = NewVmPage(context, context.one_node).in_dialog()
-    dialog.resize(940, 640)
+    dialog.resize(1000, 620)
     dialog.open()
