@@ -37,7 +37,7 @@ from hvgui.gui.features.migration.migrate.dialog import MigrateDialog
 from hvgui.gui.features.nodes.maintenance_window import MaintenanceWindow
 from hvgui.gui.features.storage.disks.add_disk.dialog import AddDiskDialog
 from hvgui.gui.features.vms.import_vm.dialog import ImportDialog
-from hvgui.gui.features.vms.memory.dynamic_memory_dialog import DynamicMemoryDialog
+from hvgui.gui.features.vms.memory.dialog import DynamicMemoryDialog
 from hvgui.gui.model.objects import vm_ref
 from hvgui.gui.model.scheduling import Pacing
 from hvgui.gui.shell.application import Application, prepare
@@ -50,7 +50,7 @@ _VM = VmId(0)
 
 
 def _has_reached(dialog: DynamicMemoryDialog, seconds: float) -> bool:
-    return dialog.now_seconds >= seconds
+    return dialog.job.now_seconds >= seconds
 
 
 class GuideScene(Scene):
@@ -130,7 +130,7 @@ class GuideScene(Scene):
         slider = dialog.form.trial.slider
         for share, seconds in ((0.2, 30), (0.5, 45), (1 / 3, 38)):
             slider.setValue(round(share * slider.maximum()))
-            self._wait(partial(_has_reached, dialog, dialog.now_seconds + seconds))
+            self._wait(partial(_has_reached, dialog, dialog.job.now_seconds + seconds))
         bridge.session.pause()
         dialog.form.buffer.value = 50
         self._settle(2500)

@@ -36,7 +36,7 @@ from hvgui.gui.features.nodes.maintenance_window import MaintenanceWindow
 from hvgui.gui.features.storage.disks.add_disk.dialog import AddDiskDialog
 from hvgui.gui.features.vms.import_export.export_dialog import ExportPage
 from hvgui.gui.features.vms.import_vm.dialog import ImportDialog
-from hvgui.gui.features.vms.memory.dynamic_memory_dialog import DynamicMemoryDialog
+from hvgui.gui.features.vms.memory.dialog import DynamicMemoryDialog
 from hvgui.gui.jobs.dialog import JobDialog
 from hvgui.gui.model import objects
 from hvgui.gui.model.lab_questions import LabQuestions

@@ -124,6 +124,6 @@ def _glance(ref: Ref, history: GraphHistory, since_seconds: float) -> tuple[Seri
 
 
 def _host_memory(bridge: Bridge, ref: Ref) -> QWidget:
-    from hvgui.gui.features.vms.memory.node_memory import HostMemoryPanel  # noqa: PLC0415  as above
+    from hvgui.gui.graphs.node_memory import HostMemoryPanel  # noqa: PLC0415  as above
 
     return HostMemoryPanel(bridge, ref.node)

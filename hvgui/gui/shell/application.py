@@ -57,7 +57,7 @@ _PRELOADED_GRAPHS = (
     "hvgui.gui.graphs.graph_panel",
     "hvgui.gui.graphs.metric_panels",
     "hvgui.gui.graphs.migration_drawing",
-    "hvgui.gui.features.vms.memory.node_memory",
+    "hvgui.gui.graphs.node_memory",
 )
 _PRELOADED_QUESTIONS = (
     "hvgui.lab.workers.process_pool",
@@ -78,7 +78,8 @@ _PRELOADED_DIALOGS = (
     "hvgui.gui.widgets.forms.form_page",
     "hvgui.gui.widgets.live_dialog",
     "hvgui.gui.graphs.bar_chart",
-    "hvgui.gui.features.vms.memory.dynamic_memory_forecast",
+    "hvgui.gui.features.vms.memory.graphs",
+    "hvgui.gui.features.vms.memory.answer",
     "hvgui.gui.vm_settings.memory_page",
     "hvgui.gui.vm_settings.boot_pages",
     "hvgui.gui.vm_settings.checkpoints_page",
@@ -95,7 +96,7 @@ _PRELOADED_DIALOGS = (
     "hvgui.gui.features.migration.migrate.page",
     "hvgui.gui.features.migration.migrate.dialog",
     "hvgui.gui.features.storage.disks.add_disk.dialog",
-    "hvgui.gui.features.vms.memory.dynamic_memory_dialog",
+    "hvgui.gui.features.vms.memory.dialog",
     "hvgui.exchange.export.plan",
     "hvgui.exchange.vhd.image",
     "hvgui.gui.features.vms.import_export.export_dialog",

@@ -17,6 +17,8 @@ from hvgui.gui.features.storage.disks.expand_disk import dialog as expand_disk
 from hvgui.gui.features.storage.disks.expand_disk.job import ExpandDiskJob
 from hvgui.gui.features.vms.import_vm import dialog as import_vm
 from hvgui.gui.features.vms.import_vm.job import ImportJob
+from hvgui.gui.features.vms.memory import dialog as memory
+from hvgui.gui.features.vms.memory.job import MemoryJob
 from hvgui.gui.jobs.dialog import JobDialog
 from hvgui.gui.jobs.finding import job_with_task, latest_work_on
 from hvgui.gui.jobs.job import Job
@@ -27,6 +29,7 @@ DIALOGS: dict[type[Job[Any]], Callable[[Any, CommandContext], Steps]] = {
     AddDiskJob: add_disk.dialog_of_job,
     ExpandDiskJob: expand_disk.dialog_of_job,
     MigrateJob: migrate_dialog.dialog_of_job,
+    MemoryJob: memory.dialog_of_job,
 }
 """For each kind of job, the function that builds a dialog around one."""
 

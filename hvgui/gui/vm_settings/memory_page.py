@@ -15,10 +15,16 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vm_settings import MemorySettings
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.releases.profiles import TEST_LAB
+from hvgui.cluster.results.brief import Brief
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.features.vms.memory.dynamic_memory_forecast import DynamicMemoryForecast, MemoryDraft
+from hvgui.gui.features.vms.memory.answer import forecast_answer
+from hvgui.gui.features.vms.memory.draft import MemoryChange, draft_of
+from hvgui.gui.features.vms.memory.edits import MemoryEdits
+from hvgui.gui.features.vms.memory.graphs import MemoryGraphs
+from hvgui.gui.features.vms.memory.outlook import MemoryOutlook
 from hvgui.gui.features.vms.memory.simulated_demand import SimulatedDemand
 from hvgui.gui.graphs.axes import Quantity
 from hvgui.gui.graphs.colors import ColorRole
@@ -27,10 +33,10 @@ from hvgui.gui.model.live_preview import LivePreview
 from hvgui.gui.style.translate import tr
 from hvgui.gui.vm_settings.page import SettingsPage
 from hvgui.gui.vm_settings.setting import SelectedVms, Setting
+from hvgui.gui.widgets.answer_view import AnswerView
 from hvgui.gui.widgets.controls import vbox
 from hvgui.gui.widgets.forms.fields import check_box, memory_size, number
 from hvgui.gui.widgets.forms.quantity_field import format_megabytes
-from hvgui.gui.widgets.message_banner import MessageBanner
 from hvgui.requests.checks.memory_checks import (
     BUFFER_PERCENT,
     MIN_BYTES,
@@ -188,12 +194,13 @@ class MemoryForecast(QWidget):
         self._vm, self._bridge = vm, bridge
         self._settings: MemorySettings | None = bridge.cluster.vms[vm].memory.settings
         self._forecast = LivePreview(bridge, self)
-        self.verdict = MessageBanner(self, "object band", "verdict")
-        self.preview = DynamicMemoryForecast(vm, bridge, self._forecast, tr("Save"))
-        self.trial = SimulatedDemand(vm, context, bridge)
+        self._outlook = MemoryOutlook(bridge, self._forecast, (vm,))
+        self.graphs = MemoryGraphs(self._outlook, tr("Save"))
+        self.trial = SimulatedDemand(self._outlook, context)
+        self.graphs.column.insertWidget(1, self.trial)
+        self.answer = AnswerView(self, "verdict", self.graphs)
         self.pressure = LiveChart(tr("Pressure"), Quantity.SHARE, min_plot_height=80)
-        parts = (self.verdict, self.preview.vm_part, self.trial, self.preview.node_part, self.pressure)
-        self.setLayout(vbox(*parts, margins=0, spacing=12))
+        self.setLayout(vbox(self.answer, self.pressure, margins=0, spacing=12))
         self._timer = QTimer(self)
         self._timer.setObjectName("redraw memory forecast")
         self._timer.setSingleShot(True)
@@ -217,16 +224,20 @@ class MemoryForecast(QWidget):
         if vm is None or not self.isVisible():
             self._forecast.ask(None)
             return
-        self.preview.ask(
-            MemoryDraft(settings) if settings and settings != vm.memory.settings else None, self.trial.held
-        )
-        self.preview.redraw()
+        changes = []
+        if settings is not None and settings != vm.memory.settings:
+            changes.append(MemoryChange(SetMemory(vm.id, settings)))
+        self._outlook.consider(draft_of(changes, MemoryEdits()))
+        self._forecast.ask(self._outlook.question())
+        self.graphs.redraw()
         self.trial.refresh()
         if settings is None:
-            self.verdict.show_message(tr("The graphs show the saved settings, because these can't be saved."), "accent")
+            brief = Brief(tr("The graphs show the saved settings, because these can't be saved."), Rating.IN_PROGRESS)
         else:
-            self.verdict.show_message(*self.preview.verdict() or (tr("Calculating the forecast..."), "muted"))
-        chart = self.preview.chart
+            brief = forecast_answer(self._outlook, [])
+        if brief != self.answer.brief:
+            self.answer.show_brief(brief)
+        chart = self.graphs.chart
         (times, assigned), (_, demand) = (one.measured for one in chart.curves[:2])
         share = np.divide(demand, assigned, out=np.zeros(len(times)), where=assigned > 0)
         curve = Curve(tr("Demand relative to assigned memory"), ColorRole.SECOND, (times, share), filled=True)

@@ -399,11 +399,6 @@ def _settings(vms: tuple[VmId, ...], context: CommandContext, page: str) -> Step
     return window
 
 
-def at_memory(vms: tuple[VmId, ...], context: CommandContext) -> Steps:
-    """Open the Memory page, for `Dynamic Memory...` on several VMs."""
-    return _settings(vms, context, "memory")
-
-
 def at_wanted_page(vms: tuple[VmId, ...], context: CommandContext) -> Steps:
     """Open the settings at the page that was asked for, if any."""
     return _settings(vms, context, context.page)

@@ -59,7 +59,8 @@ def test_bare_number_uses_the_displayed_unit(
     understood = field.findChild(QLabel)
     assert understood is not None
     assert understood.text() == f"= {text}"
-    qtbot.keyClick(field, Qt.Key.Key_Return)
+    with qtbot.assertNotEmitted(field.textChanged):
+        qtbot.keyClick(field, Qt.Key.Key_Return)
     assert (field.text(), understood.text()) == (text, "")
     assert field.amount == pytest.approx(amount)
 
@@ -107,7 +108,6 @@ def test_commands_and_files_still_mean_bytes() -> None:
 
 
 def test_no_form_parses_quantities_itself() -> None:
-    """`demand_trial` defines such a field."""
     readers = {"parse_bytes", "parse_rate", "parse_duration"}
     found = set()
     for path in (Path(hvgui.__file__).parent / "gui").rglob("*.py"):
@@ -115,7 +115,7 @@ def test_no_form_parses_quantities_itself() -> None:
         for node in ast.walk(ast.parse(source)) if any(reader in source for reader in readers) else ():
             if isinstance(node, ast.ImportFrom) and readers & {one.name for one in node.names}:
                 found.add(path.name)
-    assert found == {"quantity_field.py", "simulated_demand.py"}
+    assert found == {"quantity_field.py"}
 
 
 @pytest.mark.parametrize(

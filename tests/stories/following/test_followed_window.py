@@ -22,9 +22,9 @@ from hvgui.exchange.building.samples import sample
 from hvgui.exchange.following.source import ConnectionTrouble, TroubleKind
 from hvgui.gui.commands.command import ONLY_IN_A_LAB, READ_ONLY_CLUSTER, verdict
 from hvgui.gui.features.overview.small_graphs import Total
-from hvgui.gui.features.vms.memory.dynamic_memory_dialog import DynamicMemoryDialog
-from hvgui.gui.features.vms.memory.node_memory import stack_of
+from hvgui.gui.features.vms.memory.dialog import DynamicMemoryDialog
 from hvgui.gui.graphs.history import history_of
+from hvgui.gui.graphs.node_memory import stack_of
 from hvgui.gui.jobs.dialog import JobDialog
 from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
 from hvgui.gui.model.tree_text import state_text

@@ -178,7 +178,7 @@ def test_each_dialog_copies_its_command_and_rehearses_it_without_touching_the_cl
     for number, (command, cmdlet, is_made) in enumerate(cases, start=1):
         dialog = _open(followed, "RDS01", command)
         if command == "vm.memory":
-            dialog.form._by_setting["minimum_bytes"].value = 8 * GIB
+            dialog.form.minimum.value = 8 * GIB
         qtbot.waitUntil(lambda dialog=dialog: dialog.job.forecast.is_current and dialog.buttons.main.isEnabled())
         assert "Nothing is sent to PRACTICE." in _text(dialog)
         press(qtbot, dialog, "copy command")
@@ -216,7 +216,7 @@ def test_dialogs_show_a_job_of_somebody_else_and_nothing_current_of_a_silent_nod
         qtbot.waitUntil(lambda dialog=dialog: "HV01 doesn't answer" in _text(dialog))
         assert "RDS01 runs on" not in _text(dialog)
         if command == "vm.memory":
-            for chart in (dialog.preview.chart, dialog.preview.node_chart):
+            for chart in (dialog.graphs.chart, dialog.graphs.node_chart):
                 lines = [curve.measured[1] for curve in chart.curves if len(curve.measured[1])]
                 assert lines
                 assert all(np.isnan(values[-1]) for values in lines)

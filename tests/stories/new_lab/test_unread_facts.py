@@ -8,7 +8,7 @@ from every_place import drawn_inventory, lab_of
 from hvgui.cluster.values.ids import NodeId
 from hvgui.gui.features.migration.migrate.dialog import MigrateDialog
 from hvgui.gui.features.storage.disks.add_disk.dialog import AddDiskDialog
-from hvgui.gui.features.vms.memory.dynamic_memory_dialog import DynamicMemoryDialog
+from hvgui.gui.features.vms.memory.dialog import DynamicMemoryDialog
 from hvgui.gui.model.objects import vm_ref
 from hvgui.gui.widgets.host_rating import TargetList
 from less_knowledge import OMISSIONS

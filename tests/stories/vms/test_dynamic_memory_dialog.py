@@ -7,16 +7,22 @@ from msgspec.structs import replace
 from PySide6.QtCore import QPoint, Qt
 from PySide6.QtWidgets import QPushButton
 
+import collected_inventories
 from hvgui.cluster.records.vm_settings import MemorySettings
 from hvgui.cluster.records.vms import VmState
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import GIB, MIB, format_bytes
 from hvgui.exchange.building.samples import sample
-from hvgui.gui.features.vms.memory.dynamic_memory_dialog import DynamicMemoryDialog, restart_of
+from hvgui.gui.features.vms.memory.dialog import DynamicMemoryDialog
+from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.objects import vm_ref
-from hvgui.gui.vm_settings.window import SettingsWindow
+from hvgui.requests.vms.memory_and_processors import SetMemory
 from live_dialogs import assert_in_view, assert_moves, assert_working, last_value, pause, right_click
+from memory_cases import CASES
 from memory_labs import dynamic_guest, memory_record
+from realistic_inventory import realistic_inventory
+from round_trip import assert_runbook_matches_lab
 from small_cluster import small_vm
 from user_actions import cluster_of, label_text, main_button, press, run_command, select_object, visible_widget
 
@@ -57,19 +63,37 @@ def click(qtbot, dialog, name):
     press(qtbot, dialog, name)
 
 
+def click_remedy(qtbot, dialog, label):
+    def buttons():
+        return [button for button in dialog.verdict.findChildren(QPushButton) if button.isVisible()]
+
+    until(qtbot, lambda: buttons() and buttons()[0].text().startswith(label))
+    buttons()[0].click()
+
+
+def opened_for_all(app):
+    select_object(app, vm_ref(0))
+    app.window.context.refs = tuple(vm_ref(vm) for vm in cluster_of(app).vms)
+    run_command(app, "vm.memory")
+    app.bridge.session.set_speed(60)
+    return visible_widget(app, DynamicMemoryDialog)
+
+
 def assert_ends_at_the_engines_values(qtbot, dialog):
     pause(qtbot, dialog)
-    sample_, preview, vm = dialog.bridge.latest, dialog.preview, dialog.bridge.cluster.vms[dialog.vm]
+    sample_, graphs, vm = dialog.bridge.latest, dialog.graphs, dialog.bridge.cluster.vms[dialog.job.vms[0]]
     assigned = sample_.vm_memory_bytes[vm.id]
-    assert last_value(preview.chart, "Assigned") == pytest.approx(assigned)
-    assert last_value(preview.chart, "Demand") == pytest.approx(sample_.vm_memory_demand_bytes[vm.id])
-    assert last_value(preview.chart, "Balloon") == pytest.approx(sample_.vm_memory_balloon_bytes[vm.id])
-    assert preview.gauge.shares.balloon_bytes == sample_.vm_memory_balloon_bytes[vm.id]
-    if preview.node_chart.isHidden():
-        assert f"{vm.name} {format_bytes(assigned)}, available" in preview.node_bar.words.text()
+    assert last_value(graphs.chart, "Assigned") == pytest.approx(assigned)
+    assert last_value(graphs.chart, "Demand") == pytest.approx(sample_.vm_memory_demand_bytes[vm.id])
+    assert last_value(graphs.chart, "Balloon") == pytest.approx(sample_.vm_memory_balloon_bytes[vm.id])
+    assert graphs.gauge.shares.balloon_bytes == sample_.vm_memory_balloon_bytes[vm.id]
+    if graphs.node_chart.isHidden():
+        assert (
+            f"{format_bytes(dialog.bridge.cluster.free_bytes_on(vm.owner))} available" in graphs.node_bar.words.text()
+        )
         return
-    assert last_value(preview.node_chart, vm.name) == pytest.approx(assigned)
-    layers = sum(one.measured[1][-1] for one in preview.node_chart.curves if one.stacked)
+    assert last_value(graphs.node_chart, vm.name) == pytest.approx(assigned)
+    layers = sum(one.measured[1][-1] for one in graphs.node_chart.curves if one.stacked)
     assert layers == pytest.approx(sample_.node_memory_bytes[vm.owner])
 
 
@@ -77,7 +101,7 @@ def test_balloon_inflates_in_the_test_lab(qtbot, furnished):
     app = furnished(sample("article-lab"))
     usual = {vm.id: vm.load.memory for vm in cluster_of(app).vms.values()}
     dialog = opened(qtbot, app, "APP01", speed=10)
-    chart, gauge, slider = dialog.preview.chart, dialog.preview.gauge, dialog.form.trial.slider
+    chart, gauge, slider = dialog.graphs.chart, dialog.graphs.gauge, dialog.form.trial.slider
     assert_in_view(qtbot, dialog, chart)
     assert slider.visibleRegion().boundingRect() == slider.rect()
     says(qtbot, dialog, "APP01 has what it needs: 768 MB for a demand of 538 MB")
@@ -114,7 +138,7 @@ def test_one_click_squeezes_a_vm_that_is_at_its_minimum(qtbot, furnished):
     dialog = opened(qtbot, app, "APP01")
     until(qtbot, lambda: dialog.form.trial.squeeze.text() == "S&queeze NODE1")
     click(qtbot, dialog, "squeeze")
-    until(qtbot, lambda: dialog.preview.gauge.shares.balloon_bytes > GIB)
+    until(qtbot, lambda: dialog.graphs.gauge.shares.balloon_bytes > GIB)
     assert named(app, "APP02").assigned_bytes > 1.5 * GIB
     assert not dialog.form.trial.squeeze.isEnabled()
 
@@ -129,24 +153,24 @@ def test_static_vm_of_the_medium_business_is_restarted_with_dynamic_memory(qtbot
     enter(qtbot, dialog.form.maximum.control, "24 GB")
     enter(qtbot, dialog.form.minimum.control, "3 GB")
     says(qtbot, dialog, "WEB01 will restart, which takes about 1 min 05 s. 150 clients will be disconnected.")
-    assert_in_view(qtbot, dialog, dialog.preview.chart)
+    assert_in_view(qtbot, dialog, dialog.graphs.chart)
     assert main_button(dialog).text() == "&Restart and apply"
-    script = dialog.command.commands
+    script = dialog.buttons.powershell.commands
     assert script.index("Stop-VM") < script.index("24576MB") < script.index("Start-")
-    foretold = dialog.preview.chart.curve("Assigned").forecast[1][-1]
+    foretold = dialog.graphs.chart.curve("Assigned").forecast[1][-1]
     press(qtbot, dialog)
-    assert_moves(qtbot, dialog.preview.chart)
+    assert_moves(qtbot, dialog.graphs.chart)
     says(qtbot, dialog, "WEB01 has what it needs")
     until(qtbot, lambda: named(app, "WEB01").assigned_bytes == pytest.approx(foretold, rel=0.08))
     assert_ends_at_the_engines_values(qtbot, dialog)
     assert named(app, "WEB01").memory.settings == MemorySettings(8 * GIB, 3 * GIB, 24 * GIB, dynamic=True)
-    assert dialog.preview.gauge.shares.balloon_bytes > GIB
-    assert not main_button(dialog).isEnabled()
+    assert dialog.graphs.gauge.shares.balloon_bytes > GIB
+    assert dialog.job.phase is JobPhase.DONE
     assert "HOST1 has too much memory to run short." in label_text(dialog, "trial note")
     assert dialog.form.trial.squeeze.text() == "&Inflate balloon"
-    assert dialog.preview.node_bar.isVisible()
+    assert dialog.graphs.node_bar.isVisible()
     click(qtbot, dialog, "squeeze")
-    until(qtbot, lambda: dialog.preview.gauge.shares.balloon_bytes > 3.5 * GIB)
+    until(qtbot, lambda: dialog.graphs.gauge.shares.balloon_bytes > 3.5 * GIB)
 
 
 def test_higher_maximum_is_applied_while_the_vm_runs(qtbot, furnished):
@@ -155,6 +179,9 @@ def test_higher_maximum_is_applied_while_the_vm_runs(qtbot, furnished):
     most = named(app, "VM00").memory.settings.most_bytes
     demand(qtbot, dialog, f"{most // GIB + 1} GB")
     says(qtbot, dialog, "is at its maximum")
+    click_remedy(qtbot, dialog, "Allow")
+    says(qtbot, dialog, "VM00 will get what it needs")
+    assert dialog.form.maximum.value > most + GIB
     dialog.form.maximum.value = 2 * most
     says(qtbot, dialog, "VM00 will get what it needs")
     demand(qtbot, dialog, f"{most // GIB + 2} GB")
@@ -179,11 +206,10 @@ def test_wrong_sizes_are_explained_and_nothing_is_shut_down(qtbot, furnished):
     ):
         was = field.value
         enter(qtbot, field.control, text)
-        assert reason in form.mistake
-        says(qtbot, dialog, form.mistake)
+        says(qtbot, dialog, reason)
         assert not main_button(dialog).isEnabled()
         field.value = was
-        assert (form.mistake, form.draft) == ("", None)
+        assert (form.draft.obstacle, form.draft.requests) == ("", ())
     demand(qtbot, dialog, "1,5 GB")
     assert "isn't a size" in label_text(dialog, "trial note")
     assert (named(app, "VM00").memory.settings, named(app, "VM00").state) == (before, VmState.RUNNING)
@@ -195,12 +221,14 @@ def test_minimum_of_the_test_lab_is_set_and_the_restart_outlasts_the_dialog(qtbo
     enter(qtbot, dialog.form.startup.control, "1.5 GB")
     assert dialog.form.minimum.value == 1536 * MIB, "it follows the startup memory"
     enter(qtbot, dialog.form.minimum.control, "512")
-    assert "only through WMI" in label_text(dialog, "advice")
+    says(qtbot, dialog, "only through WMI")
+    assert "WEB01 will restart" in dialog.answer.text
+    job = dialog.job
     press(qtbot, dialog)
     dialog.close()
     until(qtbot, lambda: named(app, "WEB01").assigned_bytes == 738 * MIB)
     assert named(app, "WEB01").memory.settings.least_bytes == 512 * MIB
-    assert restart_of(app.bridge, dialog.vm) is None
+    assert job.phase is JobPhase.DONE
 
 
 def test_undo_ends_a_restart(qtbot, furnished):
@@ -213,7 +241,7 @@ def test_undo_ends_a_restart(qtbot, furnished):
     until(qtbot, app.window.registry.actions["edit.undo"].isEnabled)
     run_command(app, "edit.undo")
     says(qtbot, dialog, "VM00 will restart")
-    assert restart_of(app.bridge, VM) is None
+    assert dialog.job.phase is JobPhase.DRAFTING
     assert named(app, "VM00").state is VmState.RUNNING
 
 
@@ -232,10 +260,132 @@ def test_vm_that_is_off_is_changed_started_and_given_a_pattern(qtbot, furnished)
     assert dialog.form.trial.pattern.value == "database"
 
 
-def test_one_dialog_per_vm_and_the_settings_for_several(qtbot, furnished):
-    app = furnished(memory_record([dynamic_guest(0), dynamic_guest(1)]))
-    assert opened(qtbot, app, "VM00") is opened(qtbot, app, "VM00")
-    select_object(app, vm_ref(0))
-    app.window.context.refs = (vm_ref(0), vm_ref(1))
-    run_command(app, "vm.memory")
-    assert visible_widget(app, SettingsWindow).subject.vms == (0, 1)
+def test_restart_is_reopened_and_canceled_and_the_vm_runs_as_before(qtbot, furnished):
+    app = furnished(memory_record([small_vm(0)]))
+    dialog = opened(qtbot, app, "VM00", speed=1)
+    assert opened(qtbot, app, "VM00", speed=1) is dialog
+    dialog.form.dynamic.control.click()
+    press(qtbot, dialog)
+    assert_working(qtbot, dialog)
+    dialog.close()
+    dialog = opened(qtbot, app, "VM00", speed=60)
+    says(qtbot, dialog, "VM00 is shutting down")
+    assert dialog.form.dynamic.value
+    click(qtbot, dialog, "cancel job")
+    app.bridge.session.play()
+    says(qtbot, dialog, "VM00 keeps its settings")
+    assert named(app, "VM00").is_running
+    assert not named(app, "VM00").memory.settings.dynamic
+
+
+def test_next_change_is_typed_right_after_the_last(qtbot, furnished):
+    app = furnished(memory_record([dynamic_guest(0)]))
+    dialog = opened(qtbot, app, "VM00")
+    for gigabytes in (24, 48):
+        enter(qtbot, dialog.form.maximum.control, f"{gigabytes} GB")
+        assert dialog.focusWidget() is dialog.form.maximum.control
+        press(qtbot, dialog)
+        until(qtbot, lambda size=gigabytes * GIB: named(app, "VM00").memory.settings.most_bytes == size)
+        until(qtbot, lambda: dialog.job.phase is JobPhase.DONE)
+
+
+def test_paused_clock_shows_one_demand(qtbot, furnished):
+    vm = dynamic_guest(0, 2000)
+    vm = replace(vm, load=replace(vm.load, memory=replace(vm.load.memory, noise=0.02)))
+    app = furnished(memory_record([vm]))
+    dialog = opened(qtbot, app, "VM00")
+    app.bridge.session.play()
+    until(qtbot, lambda: dialog.job.now_seconds > 30 and app.bridge.latest.vm_memory_demand_bytes[VM] > 2015 * MIB)
+    pause(qtbot, dialog)
+    shown = format_bytes(last_value(dialog.graphs.chart, "Demand"))
+    assert shown != format_bytes(2000 * MIB)
+    assert dialog.form.trial.amount.text() == shown
+    says(qtbot, dialog, f"for a demand of {shown}")
+
+
+def test_several_vms_have_graphs_and_get_only_what_was_changed(qtbot, furnished):
+    app = furnished(memory_record([small_vm(0), dynamic_guest(1), dynamic_guest(2, 9000)]))
+    before = [vm.memory.settings for vm in cluster_of(app).vms.values()]
+    dialog = opened_for_all(app)
+    chart = dialog.graphs.chart
+    assert_in_view(qtbot, dialog, chart)
+    assert chart.style_of_chart.title == "Memory of VM01"
+    says(qtbot, dialog, "VM02 will be limited to its maximum")
+    click_remedy(qtbot, dialog, "Allow 11 GB")
+    until(qtbot, lambda: chart.style_of_chart.title == "Memory of VM02")
+    dialog.form.weight.value = 7500
+    assert dialog.job.draft.requests == (
+        SetMemory(VmId(1), replace(before[1], weight=7500)),
+        SetMemory(VmId(2), replace(before[2], weight=7500, maximum_bytes=11 * GIB)),
+    )
+    assert dialog.form.dynamic.control.checkState() is Qt.CheckState.PartiallyChecked
+    dialog.form.dynamic.control.click()
+    says(qtbot, dialog, "VM00 will restart")
+    dialog.form.shown.value = VM
+    press(qtbot, dialog)
+    until(qtbot, lambda: dialog.job.phase is JobPhase.DONE)
+    assert chart.style_of_chart.title == "Memory of VM00"
+    after = {(vm.state, vm.memory.settings.dynamic, vm.memory.settings.weight) for vm in cluster_of(app).vms.values()}
+    assert after == {(VmState.RUNNING, True, 7500)}
+
+
+def test_no_vm_is_shut_down_unless_all_can_start_again(qtbot, furnished):
+    app = furnished(memory_record([small_vm(0), small_vm(1)], gigabytes=12))
+    dialog = opened_for_all(app)
+    dialog.form.startup.value = 7 * GIB
+    says(qtbot, dialog, "VM01")
+    assert dialog.answer.brief.rating is Rating.BAD
+    assert not main_button(dialog).isEnabled()
+
+
+@pytest.fixture
+def realistic(tmp_path):
+    return collected_inventories.cluster_of(realistic_inventory(), tmp_path)
+
+
+@pytest.mark.parametrize(
+    "case",
+    [CASES[1], *(pytest.param(case, marks=pytest.mark.thorough) for case in CASES if case is not CASES[1])],
+    ids=str,
+)
+def test_answer_leads_with_the_broken_condition(qtbot, furnished, realistic, case):
+    request = case.request_in(realistic)
+    dialog = opened(qtbot, furnished(realistic.record()), case.vm)
+    dialog.fill_form(request)
+    says(qtbot, dialog, case.words)
+    assert main_button(dialog).isEnabled() is not case.is_refused
+    assert case.words in dialog.answer.brief.details[0].lines[0]
+    if case.fix:
+        click_remedy(qtbot, dialog, case.fix)
+        until(qtbot, lambda: case.words not in dialog.answer.text)
+
+
+def test_forecast_warns_when_the_new_size_uses_up_the_reserve(qtbot, furnished):
+    app = furnished(memory_record([small_vm(number) for number in range(3)] + [small_vm(3, owner=1)], gigabytes=16))
+    dialog = opened(qtbot, app, "VM00")
+    dialog.form.startup.value = 6 * GIB
+    assert not dialog.job.draft.problems
+    until(qtbot, lambda: "fail" in dialog.answer.text)
+    assert dialog.answer.brief.rating is Rating.WARNING
+
+
+@pytest.mark.thorough
+def test_linux_vm_of_a_real_cluster_is_narrowed_and_its_runbook_does_the_same(qtbot, furnished, realistic, real):
+    app = furnished(realistic.record())
+    dialog = opened(qtbot, app, "WIKI", speed=60)
+    until(qtbot, lambda: dialog.job.forecast.is_current)
+    dialog.redraw()
+    assert not dialog.answer.brief.rating.is_trouble
+    assert dialog.answer.brief.details[0].lines[0].startswith("Unknown: The guest's applications")
+    enter(qtbot, dialog.form.startup.control, "6001")
+    for words in ("multiples of 2 MB", "multiple of 128 MB"):
+        says(qtbot, dialog, words)
+        click_remedy(qtbot, dialog, "Round up")
+    dialog.form.buffer.value = 30
+    dialog.form.weight.value = 7500
+    says(qtbot, dialog, "WIKI will restart")
+    press(qtbot, dialog)
+    until(qtbot, lambda: dialog.job.phase is JobPhase.DONE)
+    pause(qtbot, dialog)
+    assert named(app, "WIKI").memory.settings.startup_bytes == 6016 * MIB
+    assert_runbook_matches_lab(real, app)

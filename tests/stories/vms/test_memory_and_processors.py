@@ -19,7 +19,7 @@ from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import GIB, MIB
-from hvgui.gui.features.vms.memory.node_memory import HostMemoryPanel
+from hvgui.gui.graphs.node_memory import HostMemoryPanel
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.objects import node_ref, vm_ref
 from hvgui.gui.shell.application import Application
@@ -57,7 +57,7 @@ def test_settings_page_forecasts_what_save_would_do(qtbot: QtBot, furnished: Fur
     assert page.forecast.pressure.curves[0].measured[1][-1] == pytest.approx(1000 / 1200)
     page["buffer"].value = 50
     qtbot.waitUntil(lambda: "it will take 1.46\N{NO-BREAK SPACE}GB" in label_text(page, "verdict"))
-    assert "After Save" in page.forecast.preview.chart.legend_figures()
+    assert "After Save" in page.forecast.graphs.chart.legend_figures()
     page["maximum"].control.setText("much")
     assert "'much' isn't a size" in label_text(page, "maximum note")
     assert not main_button(page).isEnabled()

@@ -30,7 +30,7 @@ from hvgui.gui.features.vms.checkpoints.dialogs import ApplyPage
 from hvgui.gui.features.vms.checkpoints.tab import SnapshotsTab
 from hvgui.gui.features.vms.import_export.export_dialog import ExportPage
 from hvgui.gui.features.vms.import_vm.dialog import ImportDialog
-from hvgui.gui.features.vms.memory.dynamic_memory_dialog import DynamicMemoryDialog
+from hvgui.gui.features.vms.memory.dialog import DynamicMemoryDialog
 from hvgui.gui.features.vms.processor_comparison import ProcessorComparison
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.objects import Kind, Ref, vm_ref

@@ -10,7 +10,7 @@ from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.gui.features.migration.migrate.dialog import MigrateDialog
 from hvgui.gui.features.vms.import_export.export_dialog import recent_sources
 from hvgui.gui.features.vms.import_vm.dialog import ImportDialog
-from hvgui.gui.features.vms.memory.dynamic_memory_dialog import DynamicMemoryDialog
+from hvgui.gui.features.vms.memory.dialog import DynamicMemoryDialog
 from hvgui.gui.graphs.axes import Ruler
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.objects import node_ref, vm_ref
@@ -101,7 +101,7 @@ def test_dynamic_memory_and_import_have_something_to_show_at_the_first_try(newco
     select_object(user.app, vm_ref(web.id))
     run_command(user.app, "vm.memory")
     memory = user.sees(DynamicMemoryDialog)
-    user.until(lambda: memory.forecast.is_current)
+    user.until(lambda: memory.job.forecast.is_current)
     memory.close()
 
     run_command(user.app, "file.import-vm")

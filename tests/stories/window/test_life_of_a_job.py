@@ -36,7 +36,12 @@ def _fixed_disk(dialog):
     dialog.form["disk kind"].value = DiskKind.FIXED
 
 
+def _higher_minimum(dialog):
+    dialog.form.minimum.value = dialog.form.startup.value
+
+
 CASES = {
+    "memory": JobCase("vm.memory", _higher_minimum),
     "import": JobCase("file.import-vm"),
     "migrate": JobCase("vm.live-migrate-ask"),
     "add disk": JobCase("vm.add-disk", _fixed_disk),

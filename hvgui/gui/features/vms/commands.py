@@ -38,7 +38,7 @@ DYNAMIC_MEMORY_COMMANDS = (
         VM_MENU,
         VM,
         "stack-2",
-        run=opens("features.vms.memory.dynamic_memory_dialog:open_dynamic_memory", the_vms, place=OpenMode.BESIDE),
+        run=opens("features.vms.memory.dialog:open_dynamic_memory", the_vms, place=OpenMode.BESIDE),
         needs=lambda release: release.features.dynamic_memory,
         explanation=(
             "Sets minimum and maximum memory, and shows in real time how the balloon returns memory to the node."

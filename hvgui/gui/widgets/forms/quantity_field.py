@@ -12,6 +12,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from itertools import count
 
+from PySide6.QtCore import QSignalBlocker
 from PySide6.QtGui import QResizeEvent
 from PySide6.QtWidgets import QLineEdit, QWidget
 
@@ -166,7 +167,7 @@ class QuantityField(QLineEdit):
     def _complete(self) -> None:
         """Write the quantity in the field's unit, unless that would round it."""
         if self._lacks_unit:
-            self.setText(f"{self.text().strip()} {self._unit}")
+            self._reword(f"{self.text().strip()} {self._unit}")
             return
         try:
             text = self._in_own_unit(self.amount)
@@ -174,6 +175,11 @@ class QuantityField(QLineEdit):
         except ValueError:
             return  # The form says what is wrong with it.
         if is_exact and text != self.text():
+            self._reword(text)
+
+    def _reword(self, text: str) -> None:
+        """The quantity stays the same, so the form isn't told. It may be closing, which takes the focus away."""
+        with QSignalBlocker(self):
             self.setText(text)
 
     def _place(self) -> None:

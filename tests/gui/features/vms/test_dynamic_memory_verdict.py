@@ -9,8 +9,10 @@ from msgspec.structs import replace
 from collected_inventories import cluster_of, sound_inventory
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vm_settings import MemorySettings
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.units import GIB
-from hvgui.gui.features.vms.memory.verdict import MemoryPath, verdict, with_doubt
+from hvgui.gui.features.vms.memory.outlook import MemoryPath
+from hvgui.gui.features.vms.memory.verdict import MemoryJudge, doubt_on
 from less_knowledge import OMISSIONS
 from memory_labs import dynamic_guest, memory_record
 
@@ -29,9 +31,9 @@ from memory_labs import dynamic_guest, memory_record
         ((1, 1.5, 2.4, 2.4), (2, 2, 2, 2), (0, 0, 0, 0), "accent", "will get what it needs"),
         ((4, 4, 4), (5, 3.8, 3.8), (1, 1, 1), "warning", "That will leave less than its buffer"),
         ((3.6, 3, 2.4), (3, 2, 2), (1, 1.6, 2.2), "good", "The balloon will take back 1.2 GB"),
-        ((3, 4, 4), (5, 5, 5), (2, 1, 1), "bad", "will stop at its maximum of 4 GB with a demand of 5 GB"),
+        ((3, 4, 4), (5, 5, 5), (2, 1, 1), "bad", "limited to its maximum of 4 GB, with a demand of up to 5 GB"),
         ((4, 4, 4), (3.8, 3.8, 3.8), (1, 1, 1), "warning", "is at its maximum of 4 GB"),
-        ((3.6, 3, 2), (3, 3, 3), (1, 0, 0), "bad", "will run out of memory: VM00 will get 2 GB for a demand of 3 GB"),
+        ((3.6, 3, 2), (3, 3, 3), (1, 0, 0), "bad", "VM00 will get 2 GB for a demand of up to 3 GB"),
         ((2, 2, 2), (3, 3, 3), (0, 0, 0), "bad", "NODE1 is out of memory"),
         ((2.1, 2.1, 2.1), (2, 2, 2), (0, 0, 0), "warning", "That leaves less than its buffer"),
         ((1.2, 2, 2, 1.2), (1, 3, 3, 1), (0.8, 0, 0, 0.8), "bad", "will run out of memory"),
@@ -45,9 +47,9 @@ def test_verdict_names_what_holds_the_vm_back(assigned, demand, free, tone, text
     settings = MemorySettings(GIB, GIB // 2, 4 * GIB, dynamic=True)
     vm = replace(vm, memory=replace(vm.memory, settings=settings), assigned_bytes=int(assigned[0] * GIB))
     path = MemoryPath(*(np.array(one, dtype=float) * GIB for one in (assigned, demand, free)))
-    words, found = verdict(Cluster(memory_record([vm])), vm, path)
-    assert text in words.replace("\N{NO-BREAK SPACE}", " ")
-    assert found == tone
+    verdict = MemoryJudge(Cluster(memory_record([vm])), vm, path).verdict()
+    assert text in verdict.text.replace("\N{NO-BREAK SPACE}", " ")
+    assert verdict.rating is Rating(tone)
 
 
 def test_node_with_many_vms_is_full_although_rounding_leaves_some_memory():
@@ -55,7 +57,7 @@ def test_node_with_many_vms_is_full_although_rounding_leaves_some_memory():
     settings = MemorySettings(GIB, GIB // 2, 4 * GIB, dynamic=True)
     vm = replace(vms[0], memory=replace(vms[0].memory, settings=settings), assigned_bytes=2 * GIB)
     path = MemoryPath(*(np.full(3, size * GIB) for size in (2.0, 3.0, 0.02)))
-    assert "is out of memory" in verdict(Cluster(memory_record(vms)), vm, path)[0]
+    assert "is out of memory" in MemoryJudge(Cluster(memory_record(vms)), vm, path).verdict().text
 
 
 @pytest.mark.parametrize(
@@ -71,8 +73,8 @@ def test_verdict_on_assumed_memory_is_never_good(cut, doubt, tmp_path):
 
     def doubted():
         cluster = cluster_of(inventory, tmp_path)
-        found = (with_doubt(("Fine.", "good"), cluster, vm, is_demand_given=True) for vm in cluster.vms.values())
-        return [(words, tone) for words, tone in found if (words, tone) != ("Fine.", "good")]
+        doubts = (doubt_on(cluster, vm, is_demand_given=True) for vm in cluster.vms.values())
+        return [(remark.text, remark.rating.value) for remark in doubts if remark]
 
     assert not doubted()
     OMISSIONS[cut](inventory)
@@ -85,5 +87,5 @@ def test_verdict_on_an_assumed_demand_is_only_good_once_the_user_has_chosen_one(
     inventory = sound_inventory() | {"history": [], "samples": []}
     cluster = cluster_of(inventory, tmp_path)
     vm = next(one for one in cluster.vms.values() if one.assigned_bytes and one.memory.settings.dynamic is is_dynamic)
-    tones = [with_doubt(("Fine.", "good"), cluster, vm, is_demand_given=given)[1] for given in (False, True)]
-    assert tones == ["accent", "good"]
+    assert doubt_on(cluster, vm, is_demand_given=False).rating is Rating.UNKNOWN
+    assert doubt_on(cluster, vm, is_demand_given=True) is None

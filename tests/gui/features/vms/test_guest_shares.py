@@ -1,6 +1,6 @@
 """The parts of a guest's memory beside the graph of Dynamic Memory."""
 
-from hvgui.gui.features.vms.memory.dynamic_memory_forecast import GuestShares
+from hvgui.gui.features.vms.memory.balloon_gauge import GuestShares
 
 
 def test_memory_is_only_called_unused_if_a_demand_is_known():

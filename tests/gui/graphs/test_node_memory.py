@@ -6,7 +6,7 @@ import numpy as np
 from pytestqt.qtbot import QtBot
 
 from hvgui.cluster.values.units import GIB
-from hvgui.gui.features.vms.memory.node_memory import MAX_LAYERS, Layer, Stack, StackView
+from hvgui.gui.graphs.node_memory import MAX_LAYERS, Layer, Stack, StackView
 
 
 def _stack(*names: str) -> Stack:

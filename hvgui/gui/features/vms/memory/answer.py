@@ -1,0 +1,242 @@
+"""The answer above the graphs in each phase of the job, and the remedies for what the forecast finds."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Iterator
+
+from msgspec.structs import replace
+
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.results.assessment import Assessment
+from hvgui.cluster.results.brief import Brief, Remark, extended, rests_on
+from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.values.names import list_names
+from hvgui.cluster.values.units import GIB, format_bytes, format_seconds, in_seconds
+from hvgui.gui.features.vms.memory.figures import more_figures
+from hvgui.gui.features.vms.memory.job import MemoryJob
+from hvgui.gui.features.vms.memory.outlook import MAX_JUDGED_VMS, MemoryOutlook
+from hvgui.gui.features.vms.memory.squeeze import rivals_of
+from hvgui.gui.features.vms.memory.verdict import AT_MAXIMUM, NODE_IS_FULL, MemoryJudge, doubt_on
+from hvgui.gui.jobs.part import JobPart
+from hvgui.gui.jobs.phase import JobPhase
+from hvgui.gui.model.labels.jobs import format_time_left
+from hvgui.gui.model.labels.remarks import remarks_of
+from hvgui.gui.model.measured import jobs_of, running_job_text
+from hvgui.gui.style.translate import counted, tr
+from hvgui.requests.checks.memory_checks import WEIGHT
+from hvgui.requests.checks.memory_warnings import memory_warnings
+from hvgui.requests.conditions.condition import Fix
+from hvgui.requests.core.problems import blockers
+from hvgui.requests.vms.lifecycle import ShutDownVm, StartVm
+from hvgui.requests.vms.memory_and_processors import SetMemory
+
+_MAX_TOLD_PROBLEMS = 100
+
+
+def answer_of(job: MemoryJob) -> Brief:
+    """Return the answer for the job's phase."""
+    if job.phase is JobPhase.DRAFTING:
+        return _while_drafting(job.outlook)
+    if job.phase.is_active:
+        return _while_active(job)
+    if job.phase is JobPhase.DONE:
+        return _when_done(job)
+    return _worst_first(_mishaps(job) or [Remark(Rating.WARNING, tr("It isn't known how the change has ended."))])
+
+
+def _worst_first(reasons: list[Remark]) -> Brief:
+    """Lead with the first of the worst reasons."""
+    lead = max(reasons, key=lambda reason: reason.rating.rank)
+    return extended(Brief(lead.text, lead.rating, code=lead.code), reasons)
+
+
+# Before the change
+
+
+def _while_drafting(outlook: MemoryOutlook) -> Brief:
+    draft = outlook.draft
+    if draft.mistake:
+        return Brief(draft.mistake, Rating.BAD)
+    if draft.is_checking:
+        return Brief(tr("Checking..."))
+    problems = blockers(draft.problems) or draft.problems
+    reasons = list(remarks_of(problems[:_MAX_TOLD_PROBLEMS], Assessment()))
+    if draft.obstacle:
+        return _worst_first(reasons)
+    brief = forecast_answer(outlook, reasons)
+    if draft.then:
+        return extended(brief, [Remark(Rating.WARNING, _restart_text(outlook))])
+    return replace(brief, outcome=brief.outcome or _note(outlook))
+
+
+def forecast_answer(outlook: MemoryOutlook, warnings: list[Remark]) -> Brief:
+    """Return whether the VMs get what they need, together with the warnings of their checks."""
+    verdicts = {vm.id: _verdict_on(outlook, vm) for vm in outlook.judged_vms}
+    shown = verdicts[outlook.shown_vm.id]
+    reasons = [verdict for verdict in verdicts.values() if verdict.rating.is_trouble]
+    reasons += warnings
+    details = [more_figures(outlook)]
+    preview = outlook.forecast.preview
+    if preview is not None and outlook.forecast.is_current:
+        reasons += remarks_of(blockers(preview.refusals), preview.consequences)
+        details.append(rests_on(preview.consequences))
+    reasons += _doubts(outlook)
+    return extended(Brief(shown.text, shown.rating, code=shown.code), reasons, details)
+
+
+def _verdict_on(outlook: MemoryOutlook, vm: VirtualMachine) -> Remark:
+    forecast = outlook.forecast
+    if why := outlook.why_unknown(vm):
+        return Remark(Rating.WARNING, why)
+    if vm.assigned_bytes:
+        if forecast.failure:
+            return Remark(Rating.WARNING, forecast.failure)
+        if forecast.preview is None or not forecast.is_current:
+            return Remark(Rating.UNKNOWN, tr("Calculating the forecast..."))
+        if forecast.preview.duration_seconds is None:
+            return Remark(Rating.UNKNOWN, tr("The forecast ended before the change was complete."))
+    judge = MemoryJudge(
+        outlook.cluster,
+        outlook.as_drafted(vm),
+        outlook.path_of(vm),
+        is_hypothetical=outlook.is_hypothetical,
+        sees_balloon=not outlook.is_measured,
+    )
+    return judge.verdict()
+
+
+def _doubts(outlook: MemoryOutlook) -> Iterator[Remark]:
+    is_demand_given = outlook.is_measured or bool(outlook.trial)
+    for vm in outlook.judged_vms:
+        if doubt := doubt_on(outlook.cluster, vm, is_demand_given=is_demand_given):
+            yield doubt
+    if len(outlook.vms) > MAX_JUDGED_VMS:
+        text = "The settings of all VMs are checked, but only the first {count} are compared with their demand."
+        yield Remark(Rating.UNKNOWN, tr(text, count=MAX_JUDGED_VMS))
+
+
+def _restart_text(outlook: MemoryOutlook) -> str:
+    records = outlook.cluster.vms
+    vms = [records[vm] for vm in outlook.draft.restarted_vms if vm in records]
+    names = list_names([vm.name for vm in vms], 3)
+    sentences = [tr("{vms} will restart.", vms=names)]
+    if outlook.restart_seconds is not None:
+        time = format_seconds(outlook.restart_seconds)
+        sentences = [tr("{vms} will restart, which takes about {time}.", vms=names, time=time)]
+    if len(vms) > 1:
+        sentences.append(tr("They will be off at the same time."))
+    if outlook.is_measured:
+        sentences.append(counted(len(vms), "Its clients will be disconnected.", "Their clients will be disconnected."))
+    elif clients := sum(vm.clients.connections for vm in vms):
+        sentences.append(
+            counted(clients, "{count} client will be disconnected.", "{count} clients will be disconnected.")
+        )
+    return " ".join(sentences)
+
+
+def _note(outlook: MemoryOutlook) -> str:
+    """Return the gray line of an answer that has nothing else to put there."""
+    vm = outlook.shown_vm
+    if other_job := running_job_text(jobs_of(outlook.bridge, vm.id)):
+        return other_job
+    if count := len(outlook.draft.changes):
+        if len(outlook.vms) == 1:
+            return tr("The change takes effect at once, without a restart.")
+        return counted(count, "{count} VM changes, without a restart.", "{count} VMs change, without a restart.")
+    if not vm.memory.settings.dynamic:
+        return tr("With Dynamic Memory it would follow the demand, if its applications support that.")
+    if outlook.is_measured:
+        return tr("The forecast assumes that the demand stays as it was measured.")
+    return ""
+
+
+# Remedies
+
+
+def remedy_for_shortage(outlook: MemoryOutlook, code: str) -> Fix | None:
+    """Return the settings that help the VM whose shortage the answer leads with."""
+    if code not in (AT_MAXIMUM, NODE_IS_FULL):
+        return None
+    candidates = [outlook.shown_vm, *outlook.judged_vms]
+    worst_vm = max(candidates, key=lambda vm: _verdict_on(outlook, vm).rating.rank)
+    if code == AT_MAXIMUM:
+        return _higher_maximum(outlook, worst_vm)
+    return _higher_weight(outlook, worst_vm)
+
+
+def _higher_maximum(outlook: MemoryOutlook, vm: VirtualMachine) -> Fix | None:
+    settings = outlook.as_drafted(vm).memory.settings
+    wanted_bytes = outlook.path_of(vm).demand_bytes.max() * (1 + settings.buffer_percent / 100)
+    maximum_bytes = math.ceil(wanted_bytes / GIB) * GIB
+    if maximum_bytes > outlook.cluster.profile.limits.memory_bytes_of(vm.generation):
+        return None
+    label = tr("Allow {size}", size=format_bytes(maximum_bytes))
+    return Fix(label, instead=SetMemory(vm.id, replace(settings, maximum_bytes=maximum_bytes)))
+
+
+def _higher_weight(outlook: MemoryOutlook, vm: VirtualMachine) -> Fix | None:
+    settings = outlook.as_drafted(vm).memory.settings
+    _, highest = WEIGHT
+    can_give = any(rival.assigned_bytes > rival.memory.settings.least_bytes for rival in rivals_of(outlook.cluster, vm))
+    if settings.weight == highest or not can_give:
+        return None
+    return Fix(tr("Raise weight"), instead=SetMemory(vm.id, replace(settings, weight=highest)))
+
+
+# During and after the change
+
+
+def _while_active(job: MemoryJob) -> Brief:
+    time_left = ""
+    end_ns = job.expected_end_ns()
+    if job.draft.then and end_ns is not None and end_ns > job.bridge.time_ns:
+        time_left = tr("About {span} left.", span=format_time_left(in_seconds(end_ns - job.bridge.time_ns)))
+    return extended(Brief(_progress_text(job), Rating.IN_PROGRESS, outcome=time_left), _mishaps(job))
+
+
+def _progress_text(job: MemoryJob) -> str:
+    active = {type(part.request): part for part in job.parts if part.phase.is_active}
+    if StartVm not in active:
+        return tr("Applying the settings...")
+    restarts = [part for part in job.parts if isinstance(part.request, StartVm)]
+    if len(restarts) > 1:
+        done = sum(part.phase is JobPhase.DONE for part in restarts)
+        return tr("Restarting {count} VMs. Running again so far: {done}.", count=len(restarts), done=done)
+    name = active[StartVm].vm_name
+    if ShutDownVm not in active:
+        return tr("{vm} is starting again.", vm=name)
+    if SetMemory not in active:
+        return tr("{vm} is shutting down. Then it will start again.", vm=name)
+    return tr("{vm} is shutting down. Then it will get its new settings and start again.", vm=name)
+
+
+def _when_done(job: MemoryJob) -> Brief:
+    applied = tr("The new settings were applied.")
+    if job.why_frozen():
+        return Brief(applied)
+    problems = []
+    for vm in job.outlook.judged_vms:
+        problems += list(memory_warnings(job.cluster, vm, vm.memory.settings))
+    brief = forecast_answer(job.outlook, list(remarks_of(problems, Assessment())))
+    return replace(brief, outcome=applied)
+
+
+def _mishaps(job: MemoryJob) -> list[Remark]:
+    """Return what went wrong with the parts of the job."""
+    mishaps = []
+    for part in job.parts:
+        if part.phase is JobPhase.FAILED:
+            mishaps.append(Remark(Rating.BAD, _why_it_ended(part)))
+        elif part.phase is JobPhase.CANCELED:
+            mishaps.append(Remark(Rating.WARNING, _why_it_ended(part)))
+    return mishaps[:_MAX_TOLD_PROBLEMS]
+
+
+def _why_it_ended(part: JobPart) -> str:
+    reason = part.refusal
+    if part.task is not None:
+        reason = part.task.message.rstrip(".") + "."
+    if isinstance(part.request, StartVm) and part.phase is JobPhase.FAILED:
+        return tr("{vm} was shut down, and didn't start again. {reason}", vm=part.vm_name, reason=reason)
+    return reason

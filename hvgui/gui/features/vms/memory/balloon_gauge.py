@@ -1,0 +1,162 @@
+"""A column beside the graph that shows the inside of the guest: what is in use, its buffer, and the balloon."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+from PySide6.QtCore import QPoint, QRectF, Qt
+from PySide6.QtGui import QAccessible, QColor, QFont, QPainter, QPainterPath, QPaintEvent, QPen
+
+from hvgui.cluster.values.units import format_bytes
+from hvgui.gui.graphs.chart import Chart
+from hvgui.gui.graphs.colors import ColorRole, line_color
+from hvgui.gui.style.accessibility import set_accessible_role
+from hvgui.gui.style.theme import colors
+from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.controls import FontSizedWidget
+
+_LETTERS = 13
+_CORNER = 5.0
+_MIN_BALLOON_HEIGHT = 6.0
+
+
+@dataclass(frozen=True)
+class GuestShares:
+    """A guest's memory at one moment."""
+
+    assigned_bytes: float = 0.0
+    demand_bytes: float = 0.0
+    balloon_bytes: float = 0.0
+    maximum_bytes: float = 0.0
+    is_dynamic: bool = False
+
+    @property
+    def used_bytes(self) -> float:
+        """The part of the demand that is met."""
+        return min(self.demand_bytes, self.assigned_bytes)
+
+    @property
+    def missing_bytes(self) -> float:
+        """The part of the demand that isn't."""
+        return self.demand_bytes - self.used_bytes
+
+    @property
+    def spare_name(self) -> str:
+        """What the assigned memory beyond the demand is called."""
+        if not self.used_bytes:
+            return tr("Assigned")  # Without a demand, nothing says that it is spare.
+        if self.is_dynamic:
+            return tr("Buffer")
+        return tr("Unused")
+
+    @property
+    def parts(self) -> dict[str, float]:
+        """The sizes by name, from the bottom up."""
+        return {
+            tr("In use"): self.used_bytes,
+            self.spare_name: self.assigned_bytes - self.used_bytes,
+            tr("Balloon"): self.balloon_bytes,
+            tr("Missing"): self.missing_bytes,
+        }
+
+
+class BesideChart(FontSizedWidget):
+    """Has the same width beside both charts, so that their times line up, with any size of text."""
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.fit_to_font()
+
+    def fit_to_font(self) -> None:
+        self.setFixedWidth(_LETTERS * self.fontMetrics().averageCharWidth())
+
+
+class BalloonGauge(BesideChart):
+    """Has the scale of the chart beside it, so that each line ends at the edge of its part."""
+
+    def __init__(self, chart: Chart, *, has_balloon: bool = True) -> None:
+        super().__init__()
+        self._chart = chart
+        self._has_balloon = has_balloon
+        self.shares = GuestShares()
+        self.setObjectName("balloon gauge")
+        set_accessible_role(self, QAccessible.Role.Chart)
+        self.setAccessibleName(tr("Inside the guest"))
+
+    def show_shares(self, shares: GuestShares) -> None:
+        """Draw another moment."""
+        self.shares = shares
+        sizes = ", ".join(f"{name} {format_bytes(size)}" for name, size in shares.parts.items() if size > 0)
+        self.setAccessibleDescription(sizes or tr("No memory"))
+        tip = sizes
+        if self._has_balloon:
+            meaning = tr("The balloon is a driver in the guest. It occupies memory so that the node can take it back.")
+            tip = f"{sizes}\n{meaning}".strip()
+        self.setToolTip(tip)
+        self.update()
+
+    def span(self, low_bytes: float, high_bytes: float) -> QRectF:
+        """Return the area between two sizes. Empty until the chart is open."""
+        canvas = self._chart.canvas
+        if canvas is None:
+            return QRectF()
+        offset = self.mapFromGlobal(canvas.mapToGlobal(QPoint())).y()
+        top, bottom = (offset + max(0.5, self._chart.pixel_of(size)) for size in (high_bytes, low_bytes))
+        return QRectF(0.5, top, self.width() - 1.0, bottom - top)
+
+    def paintEvent(self, _event: QPaintEvent) -> None:
+        shares = self.shares
+        seen_bytes = shares.assigned_bytes + shares.balloon_bytes
+        track = self.span(0.0, max(shares.maximum_bytes, seen_bytes, shares.demand_bytes))
+        if track.isEmpty():
+            return
+        scheme = colors()
+        used = self.span(0.0, shares.used_bytes)
+        spare = self.span(shares.used_bytes, shares.assigned_bytes)
+        # Memory that the balloon took from a guest that needs it is drawn as part of the balloon.
+        missing = self.span(seen_bytes, max(seen_bytes, shares.demand_bytes))
+        outline = QPainterPath()
+        outline.addRoundedRect(track, _CORNER, _CORNER)
+        with QPainter(self) as painter:
+            painter.setRenderHint(QPainter.RenderHint.Antialiasing)
+            painter.fillPath(outline, QColor(scheme.window))
+            painter.setClipPath(outline)
+            painter.fillRect(used, line_color(ColorRole.MAIN))
+            painter.fillRect(spare, _pale(line_color(ColorRole.MAIN), 0.3))
+            painter.fillRect(missing, _pale(QColor(scheme.bad), 0.16))
+            painter.setClipping(False)
+            painter.strokePath(outline, QPen(QColor(scheme.border)))
+            self._label(painter, used, tr("In use"), QColor(scheme.on_accent))
+            self._label(painter, spare, shares.spare_name, QColor(scheme.text))
+            self._label(painter, missing, tr("Missing"), QColor(scheme.bad))
+            if shares.balloon_bytes > 0:
+                self._paint_balloon(painter, self.span(shares.assigned_bytes, seen_bytes))
+
+    def _paint_balloon(self, painter: QPainter, area: QRectF) -> None:
+        color = line_color(ColorRole.STALL)
+        area.setTop(min(area.top(), area.bottom() - _MIN_BALLOON_HEIGHT))
+        body = area.adjusted(2.0, 1.0, -2.0, -1.0)
+        radius = min(body.width(), body.height()) / 2
+        painter.setPen(QPen(color, 1.3))
+        painter.setBrush(_pale(color, 0.13))
+        painter.drawRoundedRect(body, radius, radius)
+        self._label(painter, body, tr("Balloon"), color)
+
+    def _label(self, painter: QPainter, area: QRectF, name: str, color: QColor) -> None:
+        """Name a part if there is room. The sizes are in the graph's legend and in the tooltip."""
+        if area.height() + 1 < self.fontMetrics().height():
+            return
+        bold = QFont(self.font())
+        bold.setWeight(QFont.Weight.DemiBold)
+        painter.setFont(bold)
+        painter.setPen(color)
+        painter.drawText(area, Qt.AlignmentFlag.AlignCenter, name)
+
+
+def _pale(color: QColor, share: float) -> QColor:
+    """Return a color mixed into the background."""
+    ground = QColor(colors().base)
+    red = ground.redF() + share * (color.redF() - ground.redF())
+    green = ground.greenF() + share * (color.greenF() - ground.greenF())
+    blue = ground.blueF() + share * (color.blueF() - ground.blueF())
+    return QColor.fromRgbF(red, green, blue)

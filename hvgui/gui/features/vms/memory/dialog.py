@@ -1,0 +1,97 @@
+"""The Dynamic Memory dialog. Its form and graphs stay alive after a change, because the next step is to try it."""
+
+from __future__ import annotations
+
+from hvgui.cluster.results.brief import Brief
+from hvgui.cluster.values.ids import VmId
+from hvgui.gui.commands.context import CommandContext
+from hvgui.gui.commands.opens import Steps
+from hvgui.gui.features.vms.memory.answer import answer_of, remedy_for_shortage
+from hvgui.gui.features.vms.memory.demand_patterns import usual_loads
+from hvgui.gui.features.vms.memory.draft import MemoryDraft
+from hvgui.gui.features.vms.memory.form import MemoryForm
+from hvgui.gui.features.vms.memory.graphs import MemoryGraphs
+from hvgui.gui.features.vms.memory.job import RESTART_TEXT, MemoryJob
+from hvgui.gui.features.vms.memory.simulated_demand import SimulatedDemand
+from hvgui.gui.jobs.dialog import JobDialog
+from hvgui.gui.jobs.finding import jobs_in
+from hvgui.gui.jobs.phase import JobPhase
+from hvgui.gui.style.translate import tr
+from hvgui.requests.conditions.condition import Fix
+from hvgui.requests.core.request import Request
+from hvgui.requests.vms.memory_and_processors import SetMemory
+
+
+class DynamicMemoryDialog(JobDialog[MemoryJob]):
+    """For one VM or several."""
+
+    def __init__(self, context: CommandContext, job: MemoryJob, form: MemoryForm) -> None:
+        self.form = form
+        self.graphs = MemoryGraphs(job.outlook, tr("Apply"))
+        super().__init__(context, job, form, self.graphs)
+        self.buttons.reserve_width([tr(RESTART_TEXT)])
+        form.edited.connect(job.start_over)
+        form.trial.tried.connect(job.start_over)
+        form.trial.dragged.connect(job.update)
+
+    def read_draft(self) -> MemoryDraft:
+        return self.form.draft
+
+    def brief(self) -> Brief:
+        return answer_of(self.job)
+
+    def draw(self) -> None:
+        self.graphs.redraw()
+        if self.job.venue.is_simulated:
+            self.form.trial.refresh()
+
+    def show_phase(self) -> None:
+        self.form.recheck()
+        if self.job.phase is JobPhase.DONE and self.job.venue.is_simulated:
+            self.form.trial.slider.setFocus()
+
+    def reset_form(self, *, was_done: bool) -> None:
+        if was_done:
+            self.form.forget_applied_edits()
+
+    def remedy_for(self, brief: Brief) -> Fix | None:
+        return remedy_for_shortage(self.job.outlook, brief.code) or super().remedy_for(brief)
+
+    def fill_form(self, request: Request) -> None:
+        if isinstance(request, SetMemory):
+            self.form.take_remedy(request)
+
+    def reject(self) -> None:
+        """Close the dialog, and remind the user of a simulated demand that continues."""
+        if usual_loads(self.bridge).restoring(self.bridge.cluster):
+            reminder = tr("The simulated demand stays in effect. To end it, click 'Usual load' in Dynamic Memory.")
+            self.context.window.show_message(reminder)
+        super().reject()
+
+
+def open_dynamic_memory(vms: tuple[VmId, ...], context: CommandContext) -> Steps:
+    """Return the open dialog of these VMs, or build one: around their running job, or else a new one."""
+    if context.bridge is None:
+        return None
+    for dialog in context.parent.findChildren(DynamicMemoryDialog):
+        if dialog.isVisible() and _is_job_of(dialog.job, vms):
+            return dialog
+    for job in jobs_in(context.bridge):
+        if isinstance(job, MemoryJob) and job.phase.is_active and _is_job_of(job, vms):
+            return (yield from dialog_of_job(job, context))
+    return (yield from dialog_of_job(MemoryJob(context.bridge, vms), context))
+
+
+def _is_job_of(job: MemoryJob, vms: tuple[VmId, ...]) -> bool:
+    if job.phase.is_active and all(vm in job.draft.changes for vm in vms):
+        return True
+    return set(job.vms) == set(vms)
+
+
+def dialog_of_job(job: MemoryJob, context: CommandContext) -> Steps:
+    """Build the dialog around a job in any phase."""
+    trial = SimulatedDemand(job.outlook, context)
+    yield trial
+    form = MemoryForm(job, context, trial)
+    yield form
+    return DynamicMemoryDialog(context, job, form)

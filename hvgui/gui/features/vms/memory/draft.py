@@ -1,0 +1,127 @@
+"""Turns the edits into checked requests, with a restart around each change that needs its VM off."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, field
+
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.vms import VmState
+from hvgui.cluster.rules.corrections import resized
+from hvgui.cluster.values.ids import VmId
+from hvgui.gui.features.vms.memory.edits import MemoryEdits
+from hvgui.gui.jobs.draft import CheckedRequest, Draft
+from hvgui.gui.model.labels.jobs import solve_first
+from hvgui.gui.style.translate import tr
+from hvgui.requests.checks.memory_checks import is_resized_while_running
+from hvgui.requests.core.problems import Problem, Severity, blockers
+from hvgui.requests.core.request import Request
+from hvgui.requests.vms.lifecycle import ShutDownVm, StartVm
+from hvgui.requests.vms.memory_and_processors import SetMemory
+
+_SOLVED_BY_RESTART = ("vm-not-off", "memory-in-use")
+
+
+@dataclass(frozen=True)
+class MemoryChange:
+    """What the edits mean for one VM."""
+
+    request: SetMemory
+    problems: tuple[Problem, ...] = ()
+    restarts: bool = False
+    is_needed: bool = True
+    """False if the VM already has these settings."""
+
+
+@dataclass(frozen=True, kw_only=True)
+class MemoryDraft(Draft):
+    """If one VM's change is refused, there are no requests at all, so that nothing is left half done."""
+
+    edits: MemoryEdits = field(default_factory=MemoryEdits)
+    changes: dict[VmId, MemoryChange] = field(default_factory=dict)
+    """What the requests do."""
+    mistake: str = ""
+    """Why a field can't be read."""
+
+    @property
+    def restarted_vms(self) -> list[VmId]:
+        """The VMs that are shut down for their change."""
+        return [vm for vm, change in self.changes.items() if change.restarts]
+
+
+def check_changes(cluster: Cluster, vms: Sequence[VmId], edits: MemoryEdits) -> Iterator[MemoryChange]:
+    """Yield the change of each VM. Each is checked with the memory that those before it have left."""
+    scratch: Cluster | None = None
+    for vm in vms:
+        current = scratch or cluster
+        if vm not in current.vms:
+            continue
+        request = SetMemory(vm, edits.settings_for(current, vm))
+        if request.settings == current.vms[vm].memory.settings:
+            yield _unchanged(current, request)
+            continue
+        scratch = scratch or cluster.fork()
+        yield _try_change(scratch, request)
+
+
+def _unchanged(cluster: Cluster, request: SetMemory) -> MemoryChange:
+    """Nothing is sent, so nothing is refused. What is wrong with the present settings is still worth a warning."""
+    problems = request.problems_of(cluster, cluster.vms[request.vm])
+    warnings = tuple(replace(problem, severity=Severity.WARNING) for problem in problems)
+    return MemoryChange(request, warnings, is_needed=False)
+
+
+def _try_change(scratch: Cluster, request: SetMemory) -> MemoryChange:
+    """Check a change on a copy of the cluster, and set aside there the memory that it takes."""
+    vm = scratch.vms[request.vm]
+    problems = request.check(scratch)
+    restarts = vm.is_running and any(problem.code in _SOLVED_BY_RESTART for problem in problems)
+    if restarts:
+        problems = _try_restart(scratch, request)
+    gets_startup_memory = restarts or is_resized_while_running(vm, request.settings)
+    if gets_startup_memory and not blockers(problems):
+        # What it gives back doesn't count, because another VM may start before that.
+        vm = replace(vm, assigned_bytes=max(vm.assigned_bytes, request.settings.startup_bytes))
+    scratch.put(vm)
+    return MemoryChange(request, problems, restarts)
+
+
+def _try_restart(scratch: Cluster, request: SetMemory) -> tuple[Problem, ...]:
+    """Check all three steps, so that a VM isn't shut down if it couldn't start again."""
+    if refusals := ShutDownVm(request.vm).refusals(scratch):
+        return refusals
+    off = replace(scratch.vms[request.vm], state=VmState.OFF, assigned_bytes=0)
+    scratch.put(off)
+    problems = request.check(scratch)
+    if blockers(problems):
+        return problems
+    scratch.put(resized(off, request.settings))
+    return problems + StartVm(request.vm).check(scratch)
+
+
+def draft_of(changes: Sequence[MemoryChange], edits: MemoryEdits) -> MemoryDraft:
+    """Return the draft that makes these changes."""
+    checks = tuple(CheckedRequest(change.request, change.problems) for change in changes)
+    if any(blockers(change.problems) for change in changes):
+        return MemoryDraft(edits=edits, checks=checks, obstacle=solve_first())
+    needed = {change.request.vm: change for change in changes if change.is_needed}
+    first: list[Request] = []
+    then: list[Request] = []
+    why_only_in_lab = ""
+    for vm, change in needed.items():
+        if change.restarts:
+            first.append(ShutDownVm(vm))
+            then += (change.request, StartVm(vm))
+            why_only_in_lab = tr("Shut down the VM first, and then change this.")
+        else:
+            first.append(change.request)
+    return MemoryDraft(
+        requests=tuple(first),
+        then=tuple(then),
+        checks=checks,
+        why_only_in_lab=why_only_in_lab,
+        edits=edits,
+        changes=needed,
+    )

@@ -1,0 +1,108 @@
+"""What was entered in the form, and the settings that this gives each VM. Anything else stays as the VM has it."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+
+from msgspec.structs import asdict, replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.vm_settings import MemorySettings
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.values.ids import VmId
+from hvgui.cluster.values.units import MIB
+from hvgui.requests.checks.memory_warnings import LINUX_STEP_BYTES
+
+Values = Mapping[str, int]
+"""By the names of the fields of `MemorySettings`."""
+
+_SIZES = ("startup_bytes", "minimum_bytes", "maximum_bytes")
+_LOWEST_PROPOSED_BYTES = 512 * MIB
+
+
+@dataclass(frozen=True)
+class MemoryEdits:
+    """A value, so that a job can keep it after its form is gone."""
+
+    for_all: Values = field(default_factory=dict)
+    exceptions: Mapping[VmId, Values] = field(default_factory=dict)
+    """What remedies have set for single VMs."""
+
+    def with_value(self, name: str, value: int) -> MemoryEdits:
+        """Return the edits with one more value for all VMs."""
+        return MemoryEdits({**self.for_all, name: value}, self.without(name).exceptions)
+
+    def without(self, name: str) -> MemoryEdits:
+        """Return the edits with which each VM keeps its own value."""
+        exceptions = {vm: _without(values, name) for vm, values in self.exceptions.items()}
+        return MemoryEdits(_without(self.for_all, name), exceptions)
+
+    def with_remedy(self, cluster: Cluster, vm: VmId, settings: MemorySettings) -> MemoryEdits:
+        """Return the edits that give one VM these settings. An entered number is corrected for all VMs."""
+        for_all = dict(self.for_all)
+        exception = dict(self.exceptions.get(vm, {}))
+        old_values = _values_of(self.settings_for(cluster, vm))
+        for name, value in _values_of(settings).items():
+            if value == old_values[name]:
+                continue
+            if name in for_all and name != "dynamic":
+                for_all[name] = value
+            else:
+                exception[name] = value
+        return MemoryEdits(for_all, {**self.exceptions, vm: exception})
+
+    def _entered_for(self, vm: VmId) -> dict[str, int]:
+        return {**self.for_all, **self.exceptions.get(vm, {})}
+
+    def is_dynamic(self, vm: VirtualMachine) -> bool:
+        """Return whether a VM is to have Dynamic Memory."""
+        return bool(self._entered_for(vm.id).get("dynamic", vm.memory.settings.dynamic))
+
+    def shown_values(self, cluster: Cluster, vm: VmId) -> dict[str, int]:
+        """Return what the form shows for a VM. Entered values stay even while static memory doesn't use them."""
+        return _values_of(self.settings_for(cluster, vm)) | self._entered_for(vm)
+
+    def settings_for(self, cluster: Cluster, vm: VmId) -> MemorySettings:
+        """Return the settings that a VM is to have."""
+        present = cluster.vms[vm].memory.settings
+        values = self._entered_for(vm)
+        for name in _SIZES:
+            if values.get(name) == 0:
+                values[name] = 1  # An entered 0 must be refused. In the record, it means "as the startup memory".
+        is_dynamic = bool(values.pop("dynamic", present.dynamic))
+        startup_bytes = values.pop("startup_bytes", present.startup_bytes)
+        settings = replace(present, dynamic=is_dynamic, startup_bytes=startup_bytes)
+        if not is_dynamic:
+            return settings
+        if not present.dynamic:
+            settings = _with_proposed_limits(cluster, settings)
+        settings = replace(settings, **values)
+        if _values_of(settings) == _values_of(present):
+            return present
+        return settings
+
+
+def _values_of(settings: MemorySettings) -> dict[str, int]:
+    """Return settings by name, with a size for each limit."""
+    values = asdict(settings)
+    values["minimum_bytes"] = settings.minimum_bytes or settings.startup_bytes
+    values["maximum_bytes"] = settings.maximum_bytes or settings.startup_bytes
+    return values
+
+
+def _without(values: Values, name: str) -> Values:
+    return {other: value for other, value in values.items() if other != name}
+
+
+def _with_proposed_limits(cluster: Cluster, settings: MemorySettings) -> MemorySettings:
+    """Give a VM that has no limits yet room to move: from a quarter of its startup memory to twice that."""
+    startup_bytes = settings.startup_bytes
+    if not settings.maximum_bytes:
+        double_bytes = min(2 * startup_bytes, cluster.profile.limits.memory_bytes_of(1))
+        settings = replace(settings, maximum_bytes=max(startup_bytes, double_bytes))
+    if not settings.minimum_bytes and cluster.profile.features.minimum_memory:
+        quarter_bytes = startup_bytes // 4 // LINUX_STEP_BYTES * LINUX_STEP_BYTES
+        minimum_bytes = max(_LOWEST_PROPOSED_BYTES, quarter_bytes)
+        settings = replace(settings, minimum_bytes=min(startup_bytes, minimum_bytes))
+    return settings

@@ -1,0 +1,313 @@
+"""The form: memory settings for one or several VMs, above the demand to test them with."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Any, cast
+
+from PySide6.QtCore import Qt, Signal
+from PySide6.QtGui import QPalette
+from PySide6.QtWidgets import QCheckBox, QFrame
+
+from hvgui.cluster.values.ids import VmId
+from hvgui.gui.commands.context import CommandContext
+from hvgui.gui.features.vms.memory.draft import MemoryDraft, check_changes, draft_of
+from hvgui.gui.features.vms.memory.job import MemoryJob
+from hvgui.gui.features.vms.memory.restart_rule import RestartRule
+from hvgui.gui.features.vms.memory.simulated_demand import SimulatedDemand
+from hvgui.gui.jobs.phase import JobPhase
+from hvgui.gui.model.cluster_view import Refresh
+from hvgui.gui.model.labels.jobs import solve_first
+from hvgui.gui.model.labels.vms import vm_status
+from hvgui.gui.model.scheduling import Slices
+from hvgui.gui.style.plain_text import escape_mnemonic, without_mnemonic
+from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.controls import Explanation, push_button
+from hvgui.gui.widgets.forms.fields import Field, check_box, choice, memory_size, number
+from hvgui.gui.widgets.forms.form_page import FormPage
+from hvgui.requests.checks.memory_checks import BUFFER_PERCENT
+from hvgui.requests.vms.lifecycle import StartVm
+from hvgui.requests.vms.memory_and_processors import SetMemory
+
+_WEIGHTS = {0: "Lowest", 2500: "Low", 5000: "Medium", 7500: "High", 10_000: "Highest"}
+_MAX_CHECKED_AT_ONCE = 20
+"""More VMs are checked in slices, so that the window stays responsive."""
+
+
+class MemoryForm(FormPage):
+    """Every value can be entered at any time. If one needs the VM off, the draft restarts it."""
+
+    edited = Signal()
+    """Emitted when the user has changed a setting, before it is checked."""
+
+    def __init__(self, job: MemoryJob, context: CommandContext, trial: SimulatedDemand) -> None:
+        super().__init__(_title_of(job), "", "dynamic memory")
+        self._job = job
+        self._outlook = job.outlook
+        self._context = context
+        self._edits = job.draft.edits
+        self._offered_vms = self._vm_choices()
+        self._checking = Slices("check memory settings", self)
+        self.draft = MemoryDraft(is_checking=True)
+        self.trial = trial
+        self._create_fields()
+        self._lay_out()
+        self.recheck()
+        job.shown_vm_changed.connect(self._fill)
+        if context.cluster_view is not None:
+            context.cluster_view.refreshed.connect(self._follow_cluster)
+
+    def _create_fields(self) -> None:
+        self.dynamic = check_box("dynamic", tr("Enable &Dynamic Memory"), False, disabled_reason=self._why_locked)
+        tip = tr("The memory that is assigned to the VM when it starts.")
+        self.startup = memory_size("startup", tr("&Startup"), 0, disabled_reason=self._why_locked, tip=tip)
+        tip = tr("The VM's memory is never reduced below this amount.")
+        self.minimum = memory_size("minimum", tr("Mi&nimum"), 0, disabled_reason=self._why_unused, tip=tip)
+        tip = tr("The VM is never assigned more than this amount.")
+        self.maximum = memory_size("maximum", tr("Ma&ximum"), 0, disabled_reason=self._why_unused, tip=tip)
+        tip = tr("Extra memory for sudden demand, as a share of the demand.")
+        self.buffer = number(
+            "buffer", tr("Bu&ffer"), 20, BUFFER_PERCENT, unit="%", disabled_reason=self._why_unused, tip=tip
+        )
+        tip = tr("If the node runs low on memory, VMs with a lower weight lose memory first.")
+        self.weight = choice("weight", tr("&Weight"), 5000, _weights(5000), disabled_reason=self._why_unused, tip=tip)
+        self._setting_names: dict[Field[Any], str] = {
+            self.dynamic: "dynamic",
+            self.startup: "startup_bytes",
+            self.minimum: "minimum_bytes",
+            self.maximum: "maximum_bytes",
+            self.buffer: "buffer_percent",
+            self.weight: "weight",
+        }
+        for field in self._setting_names:
+            field.changed.connect(self._take_edit)
+        self._dynamic_box.clicked.connect(self._leave_mixed_state)
+        self.begins_at = self.dynamic
+        tip = tr("The VM whose values and graphs you see.")
+        self.shown = choice(
+            "shown vm", tr("Sh&ow"), self._outlook.shown_vm.id, self._offered_vms, shown=self._has_several_vms, tip=tip
+        )
+        self.shown.changed.connect(self._show_other_vm)
+
+    def _lay_out(self) -> None:
+        self.add_rows((Explanation(self._introduction, role="", name="vm state"), self.shown, *self._setting_names))
+        self._restart_rule = RestartRule()
+        self.start = push_button("", "start vm", self._start_vm)
+        # A drop-down list asks for more width than the form has.
+        for box in (self.shown, self.weight, self.trial.pattern):
+            box.control.setMinimumWidth(self.startup.control.minimumWidth())
+        self.column.setSpacing(12)
+        self.column.addWidget(self._restart_rule)
+        self.column.addWidget(self.start, 0, Qt.AlignmentFlag.AlignLeft)
+        for widget in (_separator(), self.trial):
+            self.column.addWidget(widget)
+            widget.setHidden(not self._job.venue.is_simulated)
+        self.column.addStretch(1)
+
+    @property
+    def _dynamic_box(self) -> QCheckBox:
+        return cast("QCheckBox", self.dynamic.control)
+
+    def _existing_vms(self) -> Iterator[VmId]:
+        records = self._job.cluster.vms
+        return (vm for vm in self._job.vms if vm in records)
+
+    def _has_several_vms(self) -> bool:
+        return len(self._job.vms) > 1
+
+    def _vm_choices(self) -> dict[VmId, str]:
+        nodes = self._job.cluster.nodes
+        return {vm.id: tr("{vm} on {node}", vm=vm.name, node=nodes[vm.owner].name) for vm in self._outlook.judged_vms}
+
+    def _introduction(self) -> str:
+        if self._has_several_vms():
+            return tr("Only what you change applies to all VMs.")
+        cluster = self._job.cluster
+        vm = self._outlook.shown_vm
+        state = vm_status(cluster, vm).lower()
+        return tr("{vm} is {state} on {node}.", vm=vm.name, state=state, node=cluster.nodes[vm.owner].name)
+
+    def _why_locked(self) -> str:
+        if self._job.phase.is_active:
+            return tr("Wait until the change is complete.")
+        return ""
+
+    def _why_unused(self) -> str:
+        if not self.dynamic.value:
+            return tr("Enable Dynamic Memory first.")
+        return self._why_locked()
+
+    # From the fields to the edits
+
+    def _take_edit(self) -> None:
+        field = self.sender()
+        if isinstance(field, Field) and not self._is_filling:
+            self._note_value(field)
+
+    def _leave_mixed_state(self) -> None:
+        """A partly selected box already counts as selected, so its field doesn't report this click."""
+        if self._dynamic_box.isTristate():
+            self._note_value(self.dynamic)
+            self.recheck()
+
+    def _note_value(self, field: Field[Any]) -> None:
+        name = self._setting_names[field]
+        if _is_readable(field):
+            self._edits = self._edits.with_value(name, field.value)
+            self._forget_if_idle(name)
+        self.edited.emit()
+
+    def _forget_if_idle(self, name: str) -> None:
+        """Drop an edit that makes no difference, so that its field follows the VM again."""
+        cluster = self._job.cluster
+        fewer = self._edits.without(name)
+        for vm in self._existing_vms():
+            if fewer.settings_for(cluster, vm) != self._edits.settings_for(cluster, vm):
+                return
+        self._edits = fewer
+
+    def forget_applied_edits(self) -> None:
+        """Keep only the edits that the VMs don't have yet."""
+        for name in self._setting_names.values():
+            self._forget_if_idle(name)
+
+    def take_remedy(self, request: SetMemory) -> None:
+        """Enter the settings that a remedy proposes, and show their VM."""
+        self._edits = self._edits.with_remedy(self._job.cluster, request.vm, request.settings)
+        self._job.focus_on(request.vm)
+        self.recheck()
+
+    def _show_other_vm(self) -> None:
+        if not self._is_filling:
+            self._job.focus_on(self.shown.value)
+
+    # From the edits to the fields
+
+    def _fill(self) -> None:
+        vm = self._outlook.shown_vm
+        values = self._edits.shown_values(self._job.cluster, vm.id)
+        with self.filling():
+            if self._offered_vms != self._vm_choices():
+                self._offered_vms = self._vm_choices()
+                self.shown.offer(self._offered_vms)
+            self.shown.value = vm.id
+            if self.weight.value != values["weight"]:
+                self.weight.offer(_weights(values["weight"]))
+            for field, name in self._setting_names.items():
+                if field is not self.dynamic and _is_readable(field) and field.value != values[name]:
+                    field.value = values[name]
+            self._fill_dynamic_box()
+        self.refresh()
+        self._restart_rule.show_rule(self._job.cluster, vm)
+
+    def _fill_dynamic_box(self) -> None:
+        records = self._job.cluster.vms
+        modes = {self._edits.is_dynamic(records[vm]) for vm in self._existing_vms()}
+        if len(modes) > 1:
+            self._dynamic_box.setCheckState(Qt.CheckState.PartiallyChecked)
+        elif True in modes:
+            self._dynamic_box.setCheckState(Qt.CheckState.Checked)
+        else:
+            self._dynamic_box.setCheckState(Qt.CheckState.Unchecked)
+        self._dynamic_box.setTristate(len(modes) > 1)
+
+    # From the edits to the draft
+
+    def _follow_cluster(self, refresh: Refresh) -> None:
+        is_affected = refresh.vms or refresh.nodes or refresh.things or refresh.replaced
+        if is_affected and self.isVisible() and not self._checking.is_busy:
+            self.recheck()
+
+    def recheck(self) -> None:
+        """Show the edits, and make the draft from them."""
+        self._checking.stop()
+        if self._job.has_lost_its_vms:
+            return
+        self._fill()
+        if self._job.phase is not JobPhase.DRAFTING:
+            self._publish(MemoryDraft(is_checking=True))  # The sent draft must not be offered again.
+        elif mistake := self._mark_mistakes():
+            self._publish(MemoryDraft(mistake=mistake, obstacle=solve_first()))
+        elif len(self._job.vms) <= _MAX_CHECKED_AT_ONCE:
+            changes = list(check_changes(self._job.cluster, self._job.vms, self._edits))
+            self._publish(draft_of(changes, self._edits))
+        else:
+            if self.draft.edits != self._edits:
+                self._publish(MemoryDraft(is_checking=True))
+            self._checking.begin(self._check_in_slices())
+
+    def _check_in_slices(self) -> Iterator[None]:
+        changes = []
+        for change in check_changes(self._job.cluster, self._job.vms, self._edits):
+            changes.append(change)
+            yield
+        if not self._job.has_lost_its_vms:
+            self._publish(draft_of(changes, self._edits))
+
+    def _mark_mistakes(self) -> str:
+        """Mark the fields that can't be read, and return the reason of the first."""
+        first_mistake = ""
+        for field in self._setting_names:
+            reason = field.why_unread()
+            field.show_message(reason)
+            if reason and not first_mistake:
+                first_mistake = f"{without_mnemonic(field.caption)}: {reason}"
+        return first_mistake
+
+    def _publish(self, draft: MemoryDraft) -> None:
+        if draft != self.draft:
+            self.draft = draft
+            self.changed.emit()
+        self._offer_start()
+
+    # A VM that is off
+
+    def _offer_start(self) -> None:
+        vm = self._outlook.shown_vm
+        can_start = vm.state in StartVm.allowed and self._job.venue.is_simulated
+        self.start.setVisible(can_start and not self._job.phase.is_active)
+        if not can_start:
+            return
+        why_not = self._job.why_frozen() or self._job.venue.objection_to(StartVm(vm.id))
+        if not why_not and (self.draft.requests or self.draft.obstacle):
+            why_not = tr("Apply the settings first.")
+        self.start.setText(tr("S&tart {vm}", vm=escape_mnemonic(vm.name[:24])))
+        self.start.setEnabled(not why_not)
+        self.start.setToolTip(why_not or tr("Starts the VM, so that you can watch its memory."))
+
+    def _start_vm(self) -> None:
+        self._context.submit((StartVm(self._outlook.shown_vm.id),))
+        self._job.bridge.session.play()
+
+    def rest(self) -> None:
+        self._checking.stop()
+        self.trial.rest()
+
+
+def _title_of(job: MemoryJob) -> str:
+    if len(job.vms) > 1:
+        return tr("Dynamic Memory of {count} VMs", count=f"{len(job.vms):,}")
+    return tr("Dynamic Memory of {vm}", vm=job.outlook.shown_vm.name)
+
+
+def _weights(own_weight: int) -> dict[int, str]:
+    """Return the named weights, and a VM's own if it falls between them."""
+    labels = {weight: tr(name) for weight, name in _WEIGHTS.items()}
+    labels.setdefault(own_weight, f"{own_weight:,}")
+    return dict(sorted(labels.items()))
+
+
+def _is_readable(field: Field[Any]) -> bool:
+    try:
+        _ = field.value
+    except ValueError:
+        return False
+    return True
+
+
+def _separator() -> QFrame:
+    line = QFrame()
+    line.setFrameShape(QFrame.Shape.HLine)
+    line.setFrameShadow(QFrame.Shadow.Plain)
+    line.setForegroundRole(QPalette.ColorRole.Mid)
+    return line

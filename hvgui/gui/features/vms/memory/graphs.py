@@ -1,0 +1,236 @@
+"""The real-time graphs of a VM's memory and its node's, with their forecast. The VM's settings show them too."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+import numpy as np
+from PySide6.QtWidgets import QWidget
+
+from hvgui.cluster.records.vm_settings import MemorySettings
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.rules.dynamic_memory import is_dynamic
+from hvgui.cluster.values.units import format_bytes
+from hvgui.gui.features.vms.memory.balloon_gauge import BalloonGauge, BesideChart, GuestShares
+from hvgui.gui.features.vms.memory.outlook import ASSIGNED, BALLOON, DEMAND, USED_ON_NODE, MemoryOutlook
+from hvgui.gui.graphs.axes import Quantity
+from hvgui.gui.graphs.bar_chart import CapacityBar
+from hvgui.gui.graphs.colors import ColorRole
+from hvgui.gui.graphs.history import StoredMetrics, history_of
+from hvgui.gui.graphs.job_bands import job_bands
+from hvgui.gui.graphs.live_chart import Curve, LimitLine, LiveChart
+from hvgui.gui.graphs.node_memory import stack_of
+from hvgui.gui.graphs.plot import EMPTY_LINE, Line, ShadedBand, value_at
+from hvgui.gui.graphs.ring_buffers import Series
+from hvgui.gui.model.measured import jobs_of
+from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.controls import Label, spring, vbox
+
+_SAMPLE_SECONDS = 10.0
+"""A fast clock sends fewer samples. The last one counts as current for this long."""
+_NAMED_LAYERS = 3
+_THIN_LAYER_SHARE = 0.08
+"""A VM that stays below this share of its node would be a hairline in the node's graph, so a bar replaces that."""
+_USUAL_GROWTH = 4
+_FLAT_SHARE = 0.2
+"""The maximum is left out of the graph if the lines would stay below this share of it."""
+_CLOSE_LIMITS_SHARE = 0.85
+"""Above this share of the maximum, the label of the minimum would cover the other."""
+
+
+class _NodeChart(LiveChart):
+    """Its legend only has sizes while the pointer is on a graph."""
+
+    def _figure_of(self, number: int, line: Line, moment: float | None) -> str | None:
+        figure = super()._figure_of(number, line, moment)
+        if figure is not None and moment is None:
+            return ""
+        return figure
+
+
+class MemoryGraphs(QWidget):
+    """Draws the shown VM of an outlook."""
+
+    def __init__(self, outlook: MemoryOutlook, verb: str) -> None:
+        """`verb`: the button that applies a draft, for the legend."""
+        super().__init__()
+        self._outlook = outlook
+        self._verb = verb
+        self._present = GuestShares()
+        self._pointed_seconds: float | None = None
+        self.chart = LiveChart("", Quantity.BYTES, has_readings=outlook.is_measured)
+        self.gauge = BalloonGauge(self.chart, has_balloon=not outlook.is_measured)
+        self.node_chart = _NodeChart("", Quantity.BYTES, min_plot_height=60, has_readings=outlook.is_measured)
+        self.node_bar = CapacityBar("node memory")
+        self._available = Label(role="strong", name="node memory available")
+        beside_node = BesideChart()
+        caption = Label(tr("Available"), role="muted")
+        beside_node.setLayout(vbox(spring(), caption, self._available, spring(), margins=0, spacing=1))
+        self.chart.put_beside(self.gauge)
+        self.node_chart.put_beside(beside_node)
+        self.column = vbox((self.chart, 3), (self.node_chart, 2), self.node_bar, margins=0, spacing=8)
+        self.setLayout(self.column)
+        self.chart.pointed_at.connect(self._point_at)
+        self.node_chart.pointed_at.connect(self._point_at)
+
+    def redraw(self) -> None:
+        """Draw the latest measurements and the forecast."""
+        outlook = self._outlook
+        vm = outlook.shown_vm
+        settings = outlook.as_drafted(vm).memory.settings
+        self._present = GuestShares(
+            outlook.present(ASSIGNED, vm),
+            outlook.present(DEMAND, vm),
+            outlook.present(BALLOON, vm),
+            settings.most_bytes,
+            is_dynamic(outlook.cluster, vm),
+        )
+        curves = self._vm_curves(vm)
+        self.chart.show_curves(
+            curves,
+            outlook.now_seconds,
+            limits=_limit_lines(settings, curves),
+            bands=self._bands(vm),
+            title=tr("Memory of {name}", name=vm.name),
+        )
+        self._show_node(vm)
+        self.gauge.show_shares(self._pointed_shares())
+
+    def _until_now(self, times: Series, values: Series) -> Line:
+        """Extend the last measurement to the "now" line."""
+        if self._outlook.is_measured or not len(times):
+            return times, values
+        now_seconds = self._outlook.now_seconds
+        if not 0.0 < now_seconds - times[-1] <= _SAMPLE_SECONDS:
+            return times, values
+        return np.append(times, now_seconds), np.append(values, values[-1])
+
+    # The VM
+
+    def _vm_curves(self, vm: VirtualMachine) -> tuple[Curve, ...]:
+        outlook = self._outlook
+        history = history_of(outlook.bridge)
+        since_seconds = outlook.now_seconds - self.chart.seconds_before
+        times, _cpu, _wanted_cpu, assigned, demand = history.vm_series(vm.id, since_seconds)
+        balloon_times, _target, balloon = history.seen(StoredMetrics.VM_MEMORY, vm.id, since_seconds)
+        has_balloon = self._present.is_dynamic or bool((balloon > 0).any())
+        balloon_line = EMPTY_LINE
+        if has_balloon and not outlook.is_measured:
+            balloon_line = self._until_now(balloon_times, balloon)
+        assigned_ahead = EMPTY_LINE
+        if not outlook.why_unknown(vm):
+            assigned_ahead = outlook.ahead(ASSIGNED, vm.id)
+        assigned_line = self._until_now(times, assigned)
+        return (
+            Curve(tr("Assigned"), ColorRole.MAIN, assigned_line, assigned_ahead, self._forecast_name(), filled=True),
+            Curve(tr("Demand"), ColorRole.SECOND, self._until_now(times, demand), outlook.ahead(DEMAND, vm.id)),
+            Curve(tr("Balloon"), ColorRole.STALL, balloon_line, hatched=True),
+        )
+
+    def _forecast_name(self) -> str:
+        if self._outlook.draft.requests:
+            return tr("After {verb}", verb=self._verb)
+        if self._present.is_dynamic:
+            return tr("Forecast")
+        return ""
+
+    def _bands(self, vm: VirtualMachine) -> list[ShadedBand]:
+        bridge = self._outlook.bridge
+        bands = list(job_bands(jobs_of(bridge, vm.id), bridge.time_ns))
+        if restart := self._outlook.restart_span(vm):
+            bands.append(ShadedBand(*restart, ColorRole.BLACKOUT, tr("Restart")))
+        return bands
+
+    # Its node
+
+    def _show_node(self, vm: VirtualMachine) -> None:
+        cluster = self._outlook.cluster
+        node = cluster.nodes[vm.owner]
+        title = tr("Memory of {name}", name=node.name)
+        free_bytes = max(0, cluster.free_bytes_on(node.id))
+        is_silent = node.unanswered_since_ns is not None
+        available = format_bytes(free_bytes)
+        if is_silent:
+            available = "–"
+        self._available.setText(available)
+        settings = vm.memory.settings
+        likely_bytes = min(settings.most_bytes, _USUAL_GROWTH * settings.startup_bytes)
+        is_thin = likely_bytes < _THIN_LAYER_SHARE * node.memory_bytes
+        self.node_chart.setVisible(not is_thin)
+        self.node_bar.setVisible(is_thin and not is_silent)
+        if not is_thin:
+            self._draw_node(vm, title)
+        elif not is_silent:
+            others_bytes = node.memory_bytes - free_bytes - vm.assigned_bytes
+            words = tr("{size} available. The blue part is {vm}.", size=available, vm=vm.name)
+            self.node_bar.show_room(title, others_bytes, vm.assigned_bytes, node.memory_bytes, words)
+
+    def _draw_node(self, vm: VirtualMachine, title: str) -> None:
+        if self.chart.drawing is None:
+            return
+        outlook = self._outlook
+        node = outlook.cluster.nodes[vm.owner]
+        span = (self.chart.drawing.start_seconds, self.chart.drawing.end_seconds)
+        stack = stack_of(outlook.cluster, history_of(outlook.bridge), node.id, span, vm.id, _NAMED_LAYERS)
+        host = np.zeros(len(stack.times))
+        if node.is_up:
+            host += node.root_reserve_bytes + outlook.cluster.shadow_bytes_on(node.id)
+        if outlook.is_measured and stack.layers:
+            is_unread = np.all([np.isnan(layer.values) for layer in stack.layers], axis=0)
+            host[is_unread] = np.nan
+        curves = [Curve(tr("Host"), ColorRole.LIMIT, self._until_now(stack.times, host), stacked=True)]
+        # The VM itself is on top, where its changes are easiest to see, and the others keep their places.
+        for layer in sorted(stack.layers, key=lambda layer: (layer.name == vm.name, not layer.is_rest, layer.name)):
+            role = ColorRole.STEP
+            if layer.name == vm.name:
+                role = ColorRole.MAIN
+            curves.append(Curve(layer.name, role, self._until_now(stack.times, layer.values), stacked=True))
+        curves.append(Curve("", ColorRole.MAIN, forecast=outlook.ahead(USED_ON_NODE, node.id)))
+        installed = LimitLine(node.memory_bytes, tr("Installed"))
+        self.node_chart.show_curves(curves, outlook.now_seconds, limits=(installed,), title=title, span=span)
+
+    # The pointer
+
+    def _point_at(self, moment_seconds: float | None) -> None:
+        self._pointed_seconds = moment_seconds
+        self.chart.read_at(moment_seconds)
+        self.node_chart.read_at(moment_seconds)
+        self.gauge.show_shares(self._pointed_shares())
+
+    def _pointed_shares(self) -> GuestShares:
+        """Return the guest's memory at the moment under the pointer, or else now."""
+        outlook = self._outlook
+        moment_seconds = self._pointed_seconds
+        if moment_seconds is None or not self.chart.curves:
+            return self._present
+        lines = [curve.measured for curve in self.chart.curves]
+        if moment_seconds > outlook.now_seconds:
+            lines = [outlook.ahead(column, outlook.shown_vm.id) for column in (ASSIGNED, DEMAND, BALLOON)]
+        assigned, demand, balloon = (_size_at(line, moment_seconds) for line in lines)
+        if assigned is None:
+            return self._present
+        if outlook.is_measured:
+            balloon = None
+        return replace(self._present, assigned_bytes=assigned, demand_bytes=demand or 0.0, balloon_bytes=balloon or 0.0)
+
+
+def _size_at(line: Line, moment_seconds: float) -> float | None:
+    size_bytes = value_at(line, moment_seconds)
+    if size_bytes is None or np.isnan(size_bytes):
+        return None
+    return size_bytes
+
+
+def _limit_lines(settings: MemorySettings, curves: tuple[Curve, ...]) -> list[LimitLine]:
+    if not settings.dynamic:
+        return [LimitLine(settings.startup_bytes, tr("Static memory"))]
+    peak_bytes = float(settings.startup_bytes)
+    for curve in curves:
+        for _, sizes in (curve.measured, curve.forecast):
+            peak_bytes = np.fmax.reduce(sizes, initial=peak_bytes)
+    is_modest = settings.most_bytes <= 2 * _USUAL_GROWTH * settings.startup_bytes
+    is_near = peak_bytes >= _FLAT_SHARE * settings.most_bytes
+    lines = [LimitLine(settings.most_bytes, tr("Maximum"), always_in_view=is_modest or is_near)]
+    if settings.least_bytes <= _CLOSE_LIMITS_SHARE * settings.most_bytes:
+        lines.append(LimitLine(settings.least_bytes, tr("Minimum")))
+    return lines

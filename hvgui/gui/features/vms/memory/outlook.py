@@ -1,0 +1,258 @@
+"""The memory of some VMs now and in the next minute. The answer, the graphs and the slider all take it from here."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from itertools import islice
+from typing import TYPE_CHECKING
+
+import numpy as np
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.vm_settings import CurveKind, LoadCurve
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.results.metrics import Column
+from hvgui.cluster.rules.corrections import resized
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.values.units import in_seconds
+from hvgui.gui.features.vms.memory.draft import MemoryDraft
+from hvgui.gui.graphs.plot import EMPTY_LINE, Line
+from hvgui.gui.model.labels.states import metric_value
+from hvgui.gui.model.live_preview import LivePreview
+from hvgui.gui.style.translate import tr
+from hvgui.lab.forecasts.preview import Metric, PreviewQuestion
+from hvgui.requests.conditions.memory import takes_more_memory
+from hvgui.requests.vms.memory_and_processors import SetLoad
+
+if TYPE_CHECKING:
+    from hvgui.gui.model.bridge import Bridge
+
+ASSIGNED = "vm_memory_bytes"
+DEMAND = "vm_memory_demand_bytes"
+BALLOON = "vm_memory_balloon_bytes"
+USED_ON_NODE = "node_memory_bytes"
+_OWNER = "vm_owner_node"
+
+MAX_JUDGED_VMS = 100
+_AHEAD_SECONDS = 60.0
+_SPARE_SECONDS = 20.0
+"""The forecast reaches further than it is drawn, because time passes until the next one."""
+_SAME_DEMAND_SHARE = 0.05
+
+
+@dataclass(frozen=True, eq=False)
+class MemoryPath:
+    """The memory of a VM now (the first value) and in each second of the forecast."""
+
+    assigned_bytes: Column
+    demand_bytes: Column
+    node_free_bytes: Column
+    moves_to: str = ""
+    """The node that the VM migrates to, for example by load balancing. The values end there."""
+
+
+class MemoryOutlook:
+    """Its owner passes `question` on to the forecast."""
+
+    def __init__(self, bridge: Bridge, forecast: LivePreview, vms: tuple[VmId, ...]) -> None:
+        self.bridge = bridge
+        self.forecast = forecast
+        self.vms = vms
+        self.is_measured = bridge.following is not None
+        """Whether the present comes from a real cluster, which doesn't report balloons."""
+        self.draft = MemoryDraft()
+        self.trial: tuple[SetLoad, ...] = ()
+        """The demand under the slider while it is held."""
+        self.chosen_vm = max(self.judged_vms, key=lambda vm: (vm.is_running, vm.memory.settings.dynamic)).id
+        self._assumed_demand_bytes: dict[VmId, float] = {}
+        self._basis: object = None
+
+    @property
+    def cluster(self) -> Cluster:
+        """The cluster at the moment that is shown."""
+        return self.bridge.cluster
+
+    @property
+    def now_seconds(self) -> float:
+        """The moment that is shown."""
+        return in_seconds(self.bridge.time_ns)
+
+    @property
+    def judged_vms(self) -> list[VirtualMachine]:
+        """The VMs that get a verdict."""
+        records = self.cluster.vms
+        existing = (records[vm] for vm in self.vms if vm in records)
+        return list(islice(existing, MAX_JUDGED_VMS))
+
+    @property
+    def shown_vm(self) -> VirtualMachine:
+        """The VM in the graphs."""
+        return self.cluster.vms.get(self.chosen_vm) or self.judged_vms[0]
+
+    @property
+    def vms_on_node(self) -> list[VirtualMachine]:
+        """The shown VM and its neighbors."""
+        return [self.cluster.vms[vm] for vm in self.cluster.vms_on(self.shown_vm.owner)]
+
+    @property
+    def is_hypothetical(self) -> bool:
+        """Whether the forecast has something that the lab doesn't have yet."""
+        return bool(self.draft.requests or self.trial)
+
+    def as_drafted(self, vm: VirtualMachine) -> VirtualMachine:
+        """Return a VM with the settings that it has in the forecast."""
+        change = self.draft.changes.get(vm.id)
+        if change is None:
+            return vm
+        return resized(vm, change.request.settings)
+
+    def restarts(self, vm: VirtualMachine) -> bool:
+        """Return whether a VM is restarted in the forecast."""
+        change = self.draft.changes.get(vm.id)
+        return change is not None and change.restarts
+
+    # The present
+
+    def present(self, column: str, vm: VirtualMachine) -> float:
+        """Return a value of a VM now, or 0 if there is none."""
+        if not vm.assigned_bytes:
+            return 0.0
+        sample = self.bridge.latest
+        if sample is not None:
+            value = metric_value(getattr(sample, column), vm.id)
+            if value >= 0:
+                return value
+        # Until the clock first runs, only the forecast knows it.
+        preview = self.forecast.preview
+        if preview is None or self.is_measured:
+            return 0.0
+        return max(0.0, metric_value(preview.values.get((column, vm.id)), 0))
+
+    def why_unknown(self, vm: VirtualMachine) -> str:
+        """Return why a real cluster doesn't tell the demand of a running VM, or an empty string."""
+        if not self.is_measured or self.present(DEMAND, vm) > 0:
+            return ""
+        node = self.cluster.nodes[vm.owner]
+        if node.unanswered_since_ns is not None:
+            return tr("{node} doesn't answer, so the memory of {vm} isn't known.", node=node.name, vm=vm.name)
+        if not vm.assigned_bytes:
+            return ""
+        return tr("Hyper-V doesn't report a demand for {vm}, so it isn't known how much memory it needs.", vm=vm.name)
+
+    # Asking
+
+    def consider(self, draft: MemoryDraft) -> None:
+        """Take the draft to forecast. Discard a forecast of VMs that have changed, even if the question hasn't."""
+        self.draft = draft
+        involved = self.vms_on_node + self.judged_vms
+        basis = [(vm.id, vm.state, vm.task, vm.load.memory, vm.memory.settings) for vm in involved]
+        if basis != self._basis:
+            self._basis = basis
+            self.forecast.ask(None)
+
+    def question(self) -> PreviewQuestion | None:
+        """Return what to forecast. VMs that are off need nothing."""
+        running = [vm for vm in self.judged_vms if vm.assigned_bytes]
+        known = [vm for vm in running if not self.why_unknown(vm)]
+        if not known and not (running and self.draft.requests):
+            return None
+        loads = self.trial
+        if self.is_measured:
+            loads = tuple(self._measured_load(vm) for vm in known)
+        return PreviewQuestion(
+            (*loads, *self.draft.requests),
+            self._metrics(known),
+            min_seconds=_AHEAD_SECONDS + _SPARE_SECONDS,
+            seconds_after=_AHEAD_SECONDS,
+            then=self.draft.then,
+            assesses=self._may_use_up_reserve(),
+        )
+
+    def _metrics(self, vms: list[VirtualMachine]) -> tuple[Metric, ...]:
+        metrics: list[Metric] = []
+        for vm in vms:
+            metrics += [(column, vm.id) for column in (ASSIGNED, DEMAND, BALLOON, _OWNER)]
+            metrics.append((USED_ON_NODE, vm.owner))
+        for neighbor in self.vms_on_node:
+            metrics += [(ASSIGNED, neighbor.id), (_OWNER, neighbor.id)]
+        return tuple(dict.fromkeys(metrics))
+
+    def _may_use_up_reserve(self) -> bool:
+        """Assessing the whole cluster takes time, so it's only done when it can matter."""
+        for vm, change in self.draft.changes.items():
+            record = self.cluster.vms.get(vm)
+            if record is not None and takes_more_memory(record.memory.settings, change.request.settings):
+                return True
+        return False
+
+    def _measured_load(self, vm: VirtualMachine) -> SetLoad:
+        """Return the request that keeps the demand as it was measured. Small changes don't need a new forecast."""
+        demand_bytes = self.present(DEMAND, vm)
+        assumed_bytes = self._assumed_demand_bytes.get(vm.id, 0.0)
+        if abs(demand_bytes - assumed_bytes) > _SAME_DEMAND_SHARE * demand_bytes:
+            assumed_bytes = demand_bytes
+        self._assumed_demand_bytes[vm.id] = assumed_bytes
+        curve = LoadCurve(CurveKind.CONSTANT, assumed_bytes / vm.memory.settings.startup_bytes)
+        return SetLoad(vm.id, replace(vm.load, memory=curve))
+
+    # The forecast
+
+    def ahead(self, column: str, row: int) -> Line:
+        """Return a line of the forecast on the lab's clock, from now on."""
+        preview = self.forecast.preview
+        times, values = self.forecast.line((column, row))
+        if preview is None or not len(times):
+            return EMPTY_LINE
+        if not self.is_hypothetical:
+            # This future has already begun, whereas that of a draft always begins now.
+            times = preview.seconds + in_seconds(preview.asked_ns)
+        if times[-1] <= self.now_seconds:
+            return EMPTY_LINE  # A fast clock has overtaken it.
+        first = max(0, int(times.searchsorted(self.now_seconds, "right")) - 1)
+        if self.draft.then:
+            return times[first:], values[first:]
+        end = int(times.searchsorted(self.now_seconds + _AHEAD_SECONDS, "right"))
+        return times[first:end], values[first:end]
+
+    def path_of(self, vm: VirtualMachine) -> MemoryPath:
+        """Return the course of a VM's memory while it's on its node, without the time of a restart."""
+        times, assigned = self.ahead(ASSIGNED, vm.id)
+        _, demand = self.ahead(DEMAND, vm.id)
+        _, used = self.ahead(USED_ON_NODE, vm.owner)
+        first = 1
+        if restart := self.restart_span(vm):
+            first = int(times.searchsorted(restart[1], "right"))
+        end, target = self.departure_of(vm)
+        free = self.cluster.nodes[vm.owner].memory_bytes - used
+        return MemoryPath(
+            np.append(vm.assigned_bytes, assigned[first:end]),
+            np.append(self.present(DEMAND, vm), demand[first:end]),
+            np.append(self.cluster.free_bytes_on(vm.owner), free[first:end]),
+            target,
+        )
+
+    def departure_of(self, vm: VirtualMachine) -> tuple[int, str]:
+        """Return for how many points of the forecast a VM stays on its node, and the node that it moves to, if any."""
+        _, owners = self.ahead(_OWNER, vm.id)
+        for point in np.flatnonzero(owners != vm.owner):
+            target = self.cluster.nodes.get(NodeId(int(owners[point])))
+            if target is not None:
+                return int(point), target.name
+        return len(owners), ""
+
+    @property
+    def restart_seconds(self) -> float | None:
+        """How long the draft's restarts take, once the forecast says so."""
+        if self.forecast.preview is None or not self.forecast.is_current:
+            return None
+        return self.forecast.preview.duration_seconds
+
+    def restart_span(self, vm: VirtualMachine) -> tuple[float, float] | None:
+        """Return when the restart of a VM begins and ends, on the lab's clock."""
+        if not self.restarts(vm) or self.restart_seconds is None:
+            return None
+        began_seconds = self.forecast.held_seconds
+        if began_seconds is None:
+            began_seconds = self.now_seconds
+        return began_seconds, began_seconds + self.restart_seconds

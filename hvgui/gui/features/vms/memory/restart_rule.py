@@ -1,0 +1,55 @@
+"""The line in the form that says which changes need a restart."""
+
+from __future__ import annotations
+
+from PySide6.QtCore import QEvent
+from PySide6.QtWidgets import QSizePolicy, QWidget
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.releases.profiles import TEST_LAB
+from hvgui.gui.style.icons import pixmap
+from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.controls import Label, WrappedLabel, hbox, spring, vbox
+from hvgui.requests.checks.memory_checks import resizes_while_running
+
+
+class RestartRule(QWidget):
+    """A sentence beside a lock."""
+
+    def __init__(self) -> None:
+        super().__init__()
+        self._lock = Label()
+        self._words = WrappedLabel(role="muted", name="needs the VM off")
+        self.setLayout(hbox(vbox(self._lock, spring()), (vbox(self._words, spring()), 1), margins=0, spacing=6))
+        self.setSizePolicy(QSizePolicy.Policy.Preferred, QSizePolicy.Policy.Maximum)
+        self._draw_lock()
+
+    def show_rule(self, cluster: Cluster, vm: VirtualMachine) -> None:
+        """Show the rule for a VM. One that is off has none."""
+        rule = _restart_rule(cluster, vm)
+        self._words.setText(rule)
+        self.setVisible(bool(rule))
+
+    def _draw_lock(self) -> None:
+        self._lock.setPixmap(pixmap("lock", "muted", 16))
+
+    def changeEvent(self, event: QEvent) -> None:
+        super().changeEvent(event)
+        if event.type() is QEvent.Type.PaletteChange:
+            self._draw_lock()
+
+
+def _restart_rule(cluster: Cluster, vm: VirtualMachine) -> str:
+    """Say what this release allows only while the VM is off."""
+    if vm.state in (VmState.OFF, VmState.CRITICAL):
+        return ""
+    if resizes_while_running(cluster, vm):
+        return tr("Enabling Dynamic Memory requires a restart. Static memory can be resized without one.")
+    if not vm.memory.settings.dynamic:
+        return tr("Enabling Dynamic Memory or changing the size requires a restart.")
+    if cluster.profile.features.minimum_memory:
+        return tr("Changing startup memory, raising the minimum or lowering the maximum requires a restart.")
+    if cluster.profile.name == TEST_LAB:
+        return tr("On 2008 R2 with Service Pack 1, changing a size requires a restart.")
+    return tr("On this release, changing a size requires a restart.")
