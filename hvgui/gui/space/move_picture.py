@@ -89,6 +89,8 @@ def _heading(cluster: Cluster, place: StoragePlace, more_bytes: int) -> str:
     if size is None or not more_bytes:
         return place.name_in(cluster)
     after = size._replace(used_bytes=max(0, size.used_bytes + more_bytes))
+    if format_percent(after.used_share) == format_percent(size.used_share):
+        return tr("{volume}: still {share} used", volume=place.name_in(cluster), share=format_percent(size.used_share))
     return tr(
         "{volume}: from {before} to {after} used",
         volume=place.name_in(cluster),

@@ -117,6 +117,7 @@ def test_page_shows_files_traffic_and_failures_of_a_san(qtbot, user_of):
     user.skips_to(10 * NANOSECONDS)
     user.until(lambda: tab.busy_list.rows[0].latency_seconds > tab.busy_list.rows[1].latency_seconds)
     assert "has no path, and goes through" in tab.reach_picture.reach.sentence
+    user.reads(tab.verdict.words.text, "nodes without a path")
     user.bridge.submit(FailSan(SAN))
     user.until(lambda: tab.verdict.property("tone") == "bad")
     assert _cells(user, "files", "total") == [("300 GB",), ("100 GB",), ("10 GB",)]
@@ -145,7 +146,7 @@ def test_vm_dropped_on_a_volume_opens_its_storage_migration(user_of):
     assert tree.flags(row) & Qt.ItemFlag.ItemIsDropEnabled
     tree.dropMimeData(*drop, row)
     page = user.sees(MoveFilesPage)
-    assert page.picture.headings[1].text().startswith(f"{smallest.name}: from")
+    assert page.picture.headings[1].text().startswith(f"{smallest.name}: ")
     leaving, arriving = (
         next(part for part in bar.picture.parts if part.label == "WEB01") for bar in page.picture.bars[:2]
     )
@@ -172,6 +173,29 @@ def test_imported_volume_draws_no_assumed_load_and_promises_no_time(user_of, tmp
     assert tab.busy_list.accessibleDescription() == "The disk load of its VMs wasn't measured."
     assert _graphs(tab) == ["Free space"]
     assert not any(node.bytes_per_second for node in tab.reach_picture.reach.nodes)
+
+
+def test_volume_whose_size_wasnt_read_has_no_free_space_anywhere(user_of, tmp_path):
+    content = realistic_inventory()
+    _drop_partitions(content)
+    user = user_of(cluster_of(content, tmp_path).record())
+    tab = looks_at_volume(user, VOLUME1)
+    user.until(lambda: "Checking" not in tab.verdict.words.text())
+    assert tab.verdict.property("tone") != "good"
+    assert tab.space_bar.caption == "The size and the free space weren't read"
+    assert "Free" not in tab.space_bar.accessibleDescription()
+    assert _graphs(tab) == []
+    select_object(user.app, Ref(Kind.VOLUMES))
+    assert set(_cells(user, "volumes", "used", "free")) == {("", "")}
+
+
+def _drop_partitions(content):
+    if isinstance(content, dict):
+        content.pop("Partition", None)
+        _drop_partitions(list(content.values()))
+    elif isinstance(content, list):
+        for part in content:
+            _drop_partitions(part)
 
 
 def test_followed_volume_has_measured_traffic_and_no_latency(qtbot, follow):

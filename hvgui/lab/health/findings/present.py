@@ -243,6 +243,8 @@ def _stated(evidence: HealthEvidence, found: Statement) -> Iterator[HealthFindin
         consequence = f"The disk traffic of {using} goes through one node." if is_slower else f"{using} can't use it."
         if volume.state is VolumeState.REDIRECTED:
             consequence, fix = f"{consequence} Check the storage paths first.", _end_of_redirection(cluster, volume)
+        elif is_slower and not volume.share:
+            consequence = "The disk traffic of nodes without a path goes through its coordinator."
         elif volume.state is not VolumeState.DIRECT:
             fix = HealthFix("Bring the volume online when the work on it is done.")
             vms = tuple(vm for vm in cluster.vms_on_volume(volume.id) if cluster.vms[vm].state.holds_memory)
