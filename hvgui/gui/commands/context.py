@@ -16,10 +16,12 @@ from hvgui.requests.core.request import Request
 if TYPE_CHECKING:
     from PySide6.QtWidgets import QWidget
 
+    from hvgui.cluster.releases.profiles import Transport
     from hvgui.exchange.findings import Finding
     from hvgui.gui.commands.command import Command
     from hvgui.gui.model.bridge import Bridge
     from hvgui.gui.model.cluster_view import ClusterView
+    from hvgui.gui.model.labels.sources import SourceMark
     from hvgui.gui.model.undo import UndoController
     from hvgui.gui.style.theme import Theme
 
@@ -133,6 +135,18 @@ class Window(Protocol):
 
     def carry_out(self, command: Command) -> None:
         """Run a command on the selection."""
+
+    def run_command(self, command_id: str, page: str = "") -> None:
+        """Run the command of another feature, and open its dialog at a page."""
+
+    def correct_input(self, mark: SourceMark) -> None:
+        """Open the dialog that corrects an input that was estimated or assumed."""
+
+    def open_client_settings(self, vms: tuple[VmId, ...]) -> None:
+        """Open the settings of VMs at the page of their clients."""
+
+    def show_past_migrations(self, over: QWidget, transport: Transport | None) -> None:
+        """Compare the forecasts with the real times of past live migrations."""
 
     def ask_migration(self, vms: tuple[VmId, ...], kind: TaskKind, target: NodeId | None) -> None:
         """Open the migration dialog."""

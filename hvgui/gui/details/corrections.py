@@ -11,7 +11,7 @@ from hvgui.cluster.rules.host_reserve import HOST_RESERVE_FORMULA
 from hvgui.cluster.values.ids import NodeId, SanId, VmId, VolumeId
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.opens import OpenMode, import_named, open_in_steps
+from hvgui.gui.commands.opens import OpenMode, open_in_steps
 from hvgui.gui.features.migration.past_migrations_dialog import open_past_migrations
 from hvgui.gui.features.network.link_dialogs import link_speed
 from hvgui.gui.features.vms.load_dialog import vm_load
@@ -41,9 +41,10 @@ def open_correction(context: CommandContext, mark: SourceMark) -> None:
         open_past_migrations(context.parent, context.cluster)
     elif context.past_reason:
         context.window.show_message(context.past_reason, "warning")
+    elif mark.what is Input.CLIENTS:
+        context.window.open_client_settings(context.vms())
     else:
-        place = OpenMode.BESIDE if mark.what is Input.CLIENTS else OpenMode.OVER
-        open_in_steps(context, _dialog(mark.what, context), place)
+        open_in_steps(context, _dialog(mark.what, context), OpenMode.OVER)
 
 
 def _dialog(what: Input, context: CommandContext) -> Any:
@@ -51,7 +52,6 @@ def _dialog(what: Input, context: CommandContext) -> Any:
     refs, vms = context.refs, context.vms()
     builders: dict[tuple[Input, ...], Callable[[], Any]] = {
         (Input.VM_MEMORY, Input.VM_PROCESSORS): lambda: vm_size(vms, context, what),
-        (Input.CLIENTS,): lambda: import_named("vm_settings.window:at_clients")(vms, context),
         (Input.NODE_MEMORY, Input.HOST_RESERVE): lambda: node_memory(tuple(ref.node for ref in refs), context, what),
         (Input.NODE_PROCESSORS, Input.PROCESSOR_FEATURES): lambda: node_processors(
             refs[0].node, context, corrects=True

@@ -15,7 +15,7 @@ from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.exchange.building.sample_editions import newest_edition
 from hvgui.gui.commands.command import Command
 from hvgui.gui.commands.opens import OpenMode, import_named, open_in_steps
-from hvgui.gui.model.objects import Ref
+from hvgui.gui.model.objects import Ref, vm_ref
 from hvgui.gui.shell.help.context_help import DialogHelp, topic_of_dialog, topic_of_page
 from hvgui.gui.shell.opening import TOUR_SAMPLE, WhatToOpen
 from hvgui.gui.style.settings import remember
@@ -25,11 +25,13 @@ from hvgui.gui.widgets.file_dialogs import ask_file, ask_new_file, save_at
 
 if TYPE_CHECKING:
     from hvgui.cluster.records.changes import ClusterRecord
+    from hvgui.cluster.releases.profiles import Transport
     from hvgui.exchange.building.lab_plan import LabPlan
     from hvgui.exchange.findings import Finding
     from hvgui.exchange.tables.opening import OpenedTable
     from hvgui.exchange.tables.sizing_plan import SizingPlan
     from hvgui.exchange.tables.table import ListedInventory
+    from hvgui.gui.model.labels.sources import SourceMark
     from hvgui.gui.shell.main_window import MainWindow
     from hvgui.gui.tables.table_view import TableView
 
@@ -398,6 +400,29 @@ class WindowServices(QObject):
     def carry_out(self, command: Command) -> None:
         """Run a command on the selection."""
         self._window.registry.give(command)
+
+    def run_command(self, command_id: str, page: str = "") -> None:
+        """Run the command of another feature, and open its dialog at a page."""
+        self._window.registry.give(self._window.registry.actions[command_id].command, page)
+
+    def correct_input(self, mark: SourceMark) -> None:
+        """Open the dialog that corrects an input that was estimated or assumed."""
+        from hvgui.gui.details.corrections import open_correction  # noqa: PLC0415  not before it is wanted
+
+        open_correction(self._window.context, mark)
+
+    def open_client_settings(self, vms: tuple[VmId, ...]) -> None:
+        """Open the settings of VMs at the page of their clients."""
+        from hvgui.gui.vm_settings.window import at_clients  # noqa: PLC0415  not before it is wanted
+
+        context = self._window.context.about(tuple(map(vm_ref, vms)))
+        open_in_steps(context, at_clients(vms, context), OpenMode.BESIDE)
+
+    def show_past_migrations(self, over: QWidget, transport: Transport | None) -> None:
+        """Compare the forecasts with the real times of past live migrations."""
+        from hvgui.gui.features.migration import past_migrations_dialog  # noqa: PLC0415  not before it is wanted
+
+        past_migrations_dialog.open_past_migrations(over, self._window.context.cluster, (), transport)
 
     def ask_migration(self, vms: tuple[VmId, ...], kind: TaskKind, target: NodeId | None) -> None:
         """Open the migration dialog."""

@@ -17,7 +17,6 @@ from hvgui.cluster.results.brief import Brief, Detail, sentences_of
 from hvgui.cluster.results.capacity import CapacityReport, SpareFor
 from hvgui.cluster.results.rating import Rating
 from hvgui.exchange.files.atomic_write import write_text_atomically
-from hvgui.gui.commands.opens import import_named
 from hvgui.gui.features.capacity.answers import CapacityAnswers
 from hvgui.gui.features.capacity.cards import ResourceCard, RoomCard
 from hvgui.gui.features.capacity.chart_panel import ChartPanel
@@ -202,7 +201,7 @@ class CapacityPage(QWidget):
     # Actions
 
     def _open_readings(self) -> None:
-        import_named("features.new_lab.readings:open_readings")(self._context)
+        self._context.window.run_command("file.readings")
 
     def _ask_file(self) -> None:
         from hvgui.exchange.reports.capacity_report import capacity_html  # noqa: PLC0415  brings the templates along

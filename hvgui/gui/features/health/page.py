@@ -17,7 +17,6 @@ from hvgui.cluster.rules.gaps import doubts, gap_clause
 from hvgui.cluster.values.ids import NodeId
 from hvgui.exchange.inventory.comparing.summary import findings_of
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.opens import import_named
 from hvgui.gui.features.health.basis import check_lines, import_lines, input_lines
 from hvgui.gui.features.health.cards import CardRow
 from hvgui.gui.features.health.dialogs import accept_risk, basis_dialog
@@ -218,8 +217,8 @@ class HealthPage(QWidget):
             self._carry_out_on(what, about)
         elif what in _COMMANDS:
             self.command_wanted.emit(_COMMANDS[what])
-        elif what == "correct":
-            import_named("details.corrections:open_correction")(self._context, about)
+        elif what == "correct" and isinstance(about, SourceMark):
+            self._context.window.correct_input(about)
         elif what == "inputs":
             self._context.window.show_tab(Ref(Kind.CLUSTER), "summary")
         elif what == "import notes":

@@ -31,7 +31,6 @@ from hvgui.exchange.export.plan import safe_file_name
 from hvgui.exchange.files.atomic_write import write_text_atomically
 from hvgui.exchange.reports.maintenance_report import maintenance_report
 from hvgui.exchange.runbook.transcript import RealNight, TranscriptError, read_night
-from hvgui.gui.commands.opens import import_named
 from hvgui.gui.features.nodes.maintenance_chart import MaintenanceChart
 from hvgui.gui.features.nodes.maintenance_dialogs import PlanRehearsal, TranscriptDialog, playing_speed
 from hvgui.gui.features.nodes.maintenance_findings import finding_lines, shortcut_lines
@@ -474,12 +473,10 @@ class MaintenanceWindow(SecondaryWindow):
         return None if self._choices is None else self._choices.transport
 
     def _open_past_migrations(self) -> None:
-        show = import_named("features.migration.past_migrations_dialog:open_past_migrations")
-        show(self, self._bridge.cluster, (), self._transport)
+        self._context.window.show_past_migrations(self, self._transport)
 
     def _open_last_night(self) -> None:
-        window = import_named("shell.compare_window:compare_window")(self.parentWidget(), self._bridge)
-        window.compare("patch-night", None, None)
+        self._context.window.run_command("cluster.compare", "patch-night")
 
     def _show_progress(self, forecast: MaintenanceForecast | None) -> None:
         share, words = 0.0, ""

@@ -187,7 +187,8 @@ MENU_BAR: dict[str, Layout] = {
         *("view.sort", "view.export-list", LINE, "view.expand", "view.collapse"),
         _submenu("Folders and searches", "folder", *_FOLDERS),
     ),
-    command.VM_MENU: ("new-vm.create", LINE, *_VM),
+    # With one more entry it would be too long. The band of the selected VM leads to its job.
+    command.VM_MENU: ("new-vm.create", LINE, *(entry for entry in _VM if entry != "vm.show-job")),
     command.CLUSTER_MENU: _CLUSTER,
     command.NODE_MENU: (*_NODE, LINE, _submenu("Site or rack", "sitemap", *_PLACE)),
     command.STORAGE_MENU: (

@@ -12,6 +12,7 @@ from PySide6.QtWidgets import QSizePolicy, QWidget
 
 from hvgui.cluster.records.tasks import Task, TaskKind, TaskState
 from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.units import format_seconds
 from hvgui.gui.graphs.client_video import SIZE, PlayedVideo, paint_landscape, played_video
 from hvgui.gui.graphs.migration_scene import MigrationScene
@@ -25,19 +26,23 @@ from hvgui.gui.widgets.controls import Label, WrappedLabel, vbox
 if TYPE_CHECKING:
     from hvgui.gui.model.bridge import Bridge
 
-_MIN_HEIGHT, _CORNER, _PADDING = 72, 5.0, 8
-_VIDEO_ASPECT, _DOTS_ASPECT = 0.66, 0.36
+_MIN_HEIGHT = 72
+_CORNER = 5.0
+_PADDING = 8
+_VIDEO_ASPECT = 0.66
+_DOTS_ASPECT = 0.36
 _LOWEST_SHOWN = 470.0
 """A low picture shows the part of the video above this line, where the train runs."""
-_MAX_DOTS, _MAX_PITCH = 300, 26.0
+_MAX_DOTS = 300
+_MAX_PITCH = 26.0
 
 
 @dataclass(frozen=True)
 class ClientState:
-    """The clients of a VM at one moment. `tone` is that of its connections."""
+    """The clients of a VM at one moment. `rating` is that of its connections."""
 
     connections: int
-    tone: str
+    rating: Rating
     words: str
     video: PlayedVideo | None = None
 
@@ -53,21 +58,24 @@ class ClientState:
 
 def client_state(vm: VirtualMachine, task: Task | None, video: PlayedVideo | None) -> ClientState:
     """Return what the clients see. Whether their connections have survived is only known at the end."""
-    count, result = vm.clients.connections, None if task is None else task.result
+    count = vm.clients.connections
     values = {"connections": counted(count, "{count} connection", "{count} connections"), "vm": vm.name}
-    is_moving = task is not None and task.state is TaskState.RUNNING
-    is_paused = (
-        is_moving and task is not None and (task.kind is not TaskKind.LIVE_MIGRATION or task.phase in SWITCHING_OVER)
-    )
     if video is not None and not vm.state.holds_memory:  # Its stream has ended, and is no longer measured.
         video = replace(video, buffer_seconds=0.0)
-    if result is not None and result.connections_lost:
-        lost = counted(result.connections_lost, "{count} connection lost", "{count} connections lost")
-        return ClientState(count, "bad", lost, video)
-    if is_paused or not vm.is_running:
-        return ClientState(count, "warning", tr("{connections}, no answer from {vm}", **values), video)
-    words = tr("{connections} open", **values) if task is None else tr("{connections}, none lost", **values)
-    return ClientState(count, "good", words, video)
+    if task is not None and task.result is not None and task.result.connections_lost:
+        lost = counted(task.result.connections_lost, "{count} connection lost", "{count} connections lost")
+        return ClientState(count, Rating.BAD, lost, video)
+    if _is_in_blackout(task) or not vm.is_running:
+        return ClientState(count, Rating.WARNING, tr("{connections}, no answer from {vm}", **values), video)
+    if task is None:
+        return ClientState(count, Rating.GOOD, tr("{connections} open", **values), video)
+    return ClientState(count, Rating.GOOD, tr("{connections}, none lost", **values), video)
+
+
+def _is_in_blackout(task: Task | None) -> bool:
+    if task is None or task.state is not TaskState.RUNNING:
+        return False
+    return task.kind is not TaskKind.LIVE_MIGRATION or task.phase in SWITCHING_OVER
 
 
 class ClientPicture(QWidget):
@@ -78,7 +86,7 @@ class ClientPicture(QWidget):
         self.setObjectName("client picture")
         set_accessible_role(self, QAccessible.Role.Graphic)
         self.setSizePolicy(QSizePolicy.Policy.Expanding, QSizePolicy.Policy.Expanding)
-        self.state = ClientState(0, "good", "")
+        self.state = ClientState(0, Rating.GOOD, "")
 
     def minimumSizeHint(self) -> QSize:
         return QSize(120, _MIN_HEIGHT)
@@ -104,7 +112,10 @@ class ClientPicture(QWidget):
             self.update()
 
     def paintEvent(self, _event: QPaintEvent) -> None:
-        scheme, painter, frame, video = colors(), QPainter(self), QPainterPath(), self.state.video
+        scheme = colors()
+        painter = QPainter(self)
+        frame = QPainterPath()
+        video = self.state.video
         painter.setRenderHint(QPainter.RenderHint.Antialiasing)
         frame.addRoundedRect(QRectF(self.rect()).adjusted(0.5, 0.5, -0.5, -0.5), _CORNER, _CORNER)
         area = QRectF(self.rect()).adjusted(0, 0, 0, -self._caption_height)
@@ -129,7 +140,8 @@ class ClientPicture(QWidget):
 
     def _paint_connections(self, painter: QPainter, area: QRectF) -> None:
         """Paint a dot for each connection: filled while it is answered, and otherwise hollow."""
-        count, color = min(self.state.connections, _MAX_DOTS), QColor(getattr(colors(), self.state.tone))
+        count = min(self.state.connections, _MAX_DOTS)
+        color = QColor(getattr(colors(), self.state.rating.value))
         if not count:
             return
         pitch, columns = max(
@@ -138,7 +150,7 @@ class ClientPicture(QWidget):
         )
         corner = area.center() - QPointF(columns - 1, math.ceil(count / columns) - 1) * pitch / 2
         painter.setPen(QPen(color, 1.2))
-        painter.setBrush(color if self.state.tone == "good" else Qt.BrushStyle.NoBrush)
+        painter.setBrush(color if self.state.rating is Rating.GOOD else Qt.BrushStyle.NoBrush)
         for number in range(count):
             painter.drawEllipse(corner + QPointF(number % columns, number // columns) * pitch, pitch / 4, pitch / 4)
 
@@ -150,10 +162,8 @@ class ClientView(QWidget):
         super().__init__(parent)
         self._bridge = bridge
         self._scene: MigrationScene | None = None
-        self.picture, self.connections = (
-            ClientPicture(self),
-            WrappedLabel(parent=self, role="muted", name="connections"),
-        )
+        self.picture = ClientPicture(self)
+        self.connections = WrappedLabel(parent=self, role="muted", name="connections")
         heading = Label(tr("What a client sees"), self, role="section")
         heading.setSizePolicy(QSizePolicy.Policy.Preferred, QSizePolicy.Policy.Fixed)
         self._column = vbox(heading, (self.picture, 1), self.connections, margins=(0, 6, 0, 4), spacing=6)
@@ -176,8 +186,11 @@ class ClientView(QWidget):
     def _follow(self, _frame: object = None) -> None:
         if self._scene is None:
             return
-        vm, task = self._scene.vm, self._scene.task
-        video = None if vm.clients.video is None else played_video(self._bridge, vm.id)
+        vm = self._scene.vm
+        task = self._scene.task
+        video = None
+        if vm.clients.video is not None:
+            video = played_video(self._bridge, vm.id)
         state = client_state(vm, task, video)
         self.picture.show_state(state)
         self.connections.setText(state.words)

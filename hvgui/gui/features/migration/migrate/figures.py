@@ -21,7 +21,8 @@ def span_text(span: Span | None, figure: Callable[[float], str]) -> str:
     """Format a range as `37 s – 41 s`, as one value if both ends look the same, or as a dash if there is none."""
     if span is None:
         return _NOT_KNOWN
-    low, high = figure(span.low), figure(span.high)
+    low = figure(span.low)
+    high = figure(span.high)
     if low == high:
         return low
     return f"{low} – {high}"

@@ -46,10 +46,13 @@ if TYPE_CHECKING:
 
 _MAX_CHECKS = 32_000
 """Maximum number of VM-to-node checks for the list of several VMs."""
-_CHECKS_PER_SLICE, _REST_MS = 100, 20
+_CHECKS_PER_SLICE = 100
+_REST_MS = 20
 _FEW_VMS = 500
 """In a cluster with more VMs, the targets of a single VM are rated in steps."""
-_ROWS_IN_VIEW, _ROWS_BELOW_SHORT_LIST, _SHORT_LIST = 3, 5, 5
+_ROWS_IN_VIEW = 3
+_ROWS_BELOW_SHORT_LIST = 5
+_SHORT_LIST = 5
 
 
 class _FittedTargets(TargetList):

@@ -8,13 +8,14 @@ import numpy as np
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.tasks import Phase, TaskKind, TaskState
-from hvgui.cluster.results.brief import Brief, Remark, brief_of
+from hvgui.cluster.results.brief import Brief, Remark, extended
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.blackout import is_long_blackout
 from hvgui.cluster.values.units import format_bytes, format_percent, format_seconds, in_seconds
 from hvgui.exchange.following.happenings import FixedForecast, JobOutcome
+from hvgui.gui.graphs.colors import ColorRole
 from hvgui.gui.graphs.pass_chart import PassBar
-from hvgui.gui.graphs.plot import EMPTY_LINE, Line
+from hvgui.gui.graphs.plot import EMPTY_LINE, Line, ShadedBand
 from hvgui.gui.model.labels.jobs import format_time_left
 from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.model.migration import step_titles
@@ -31,19 +32,28 @@ _SHARED_FROM = 1.3
 """With so many migrations at once on average, sharing the link has made a difference."""
 _JUMP_SECONDS = 0.001
 
+Points = list[tuple[float, float]]
+
 
 class MeasuredMigration:
     """Describes one migration at one moment. Times are seconds on the window's clock."""
 
     def __init__(self, job: MeasuredJob, cluster: Cluster, now_seconds: float) -> None:
-        self.job, self.task, self.outcome, self.forecast = job, job.task, job.outcome, job.outcome.forecast
+        self.job = job
+        self.task = job.task
+        self.outcome = job.outcome
+        self.forecast = job.outcome.forecast
         self.has_moved = self.outcome.state is TaskState.SUCCEEDED
         self.is_over = self.task.state.has_ended or self.outcome.state is not None
         self.start_seconds = in_seconds(self.task.asked_ns)
-        self.seconds = self.outcome.seconds if self.is_over else max(0.0, now_seconds - self.start_seconds)
+        self.seconds = max(0.0, now_seconds - self.start_seconds)
         """How long it took, or has taken so far."""
         self.is_unheard = not self.is_over and self._is_silent(cluster)
-        self.expected_seconds = None if self.is_over or self.is_unheard else expected_seconds(self.outcome)
+        self.expected_seconds: float | None = None
+        if self.is_over:
+            self.seconds = self.outcome.seconds
+        elif not self.is_unheard:
+            self.expected_seconds = expected_seconds(self.outcome)
         self._left = memory_left(self.outcome.points)
         self._names = {
             "vm": self.outcome.vm_name or tr("The VM"),
@@ -58,64 +68,93 @@ class MeasuredMigration:
     @property
     def has_passes(self) -> bool:
         """Whether its passes were measured, or may still be."""
-        due_seconds = _COUNTERS_DUE_SECONDS + (0.0 if self.forecast is None else self.forecast.setup_seconds)
+        due_seconds = _COUNTERS_DUE_SECONDS
+        if self.forecast is not None:
+            due_seconds += self.forecast.setup_seconds
         has_counters = any(point.counters is not None for point in self.outcome.points)
         may_come = not self.is_over and (has_counters or self.outcome.seconds < due_seconds)
         return self.task.kind is TaskKind.LIVE_MIGRATION and (bool(self._left) or may_come)
+
+    @property
+    def longest_seconds(self) -> float:
+        """The longest of its time so far, its forecast, and what the readings let one expect."""
+        seconds = max(self.seconds, self.expected_seconds or 0.0)
+        if self.forecast is None:
+            return seconds
+        return max(seconds, self.forecast.seconds)
 
     # Words
 
     @property
     def subject(self) -> str:
         """Where the VM goes."""
-        words = (
-            "{vm} was to move from {source} to {target}" if self.is_over else "{vm} is moving from {source} to {target}"
-        )
-        return tr("{vm} has moved from {source} to {target}" if self.has_moved else words, **self._names)
+        if self.has_moved:
+            return tr("{vm} has moved from {source} to {target}", **self._names)
+        if self.is_over:
+            return tr("{vm} was to move from {source} to {target}", **self._names)
+        return tr("{vm} is moving from {source} to {target}", **self._names)
 
     @property
     def memory_text(self) -> str:
         """How much has to be copied."""
-        size = self.outcome.memory_bytes
-        return tr("{size} of memory at the start", size=format_bytes(size)) if size else ""
+        if not self.outcome.memory_bytes:
+            return ""
+        return tr("{size} of memory at the start", size=format_bytes(self.outcome.memory_bytes))
 
     def brief(self) -> Brief:
         """Return one sentence, with what wasn't measured or forecast below it."""
-        remarks = [Remark(Rating.IN_PROGRESS, note) for note in self._notes()]
+        notes = [Remark(Rating.IN_PROGRESS, note) for note in self._notes()]
+        return extended(self._verdict(), notes)
+
+    def _verdict(self) -> Brief:
         if self.is_unheard:
-            words = tr("{source} doesn't answer, so it isn't known how far the migration has got.", **self._names)
-            return brief_of(words, Rating.UNKNOWN, remarks)
+            return Brief(tr("{source} doesn't answer, so it isn't known how far the migration has got.", **self._names))
         if not self.is_over:
-            return brief_of(self._progress_text(), Rating.IN_PROGRESS, remarks)
-        if not self.has_moved:
-            ratings = {TaskState.FAILED: Rating.BAD, TaskState.CANCELLED: Rating.WARNING}
-            is_canceled = self.task.state is TaskState.CANCELLED
-            stayed = tr("{vm} stayed on {source}.", **self._names) if is_canceled else ""
-            return brief_of(
-                f"{self.task.message} {stayed}".rstrip(), ratings.get(self.task.state, Rating.UNKNOWN), remarks
-            )
-        pause_seconds = self.outcome.blackout_seconds
-        words = (
-            "{vm} moved in {span}." if pause_seconds is None else "{vm} moved in {span}, with a blackout of {pause}."
-        )
-        words = tr(words, span=format_seconds(self.seconds), pause=format_seconds(pause_seconds or 0.0), **self._names)
+            return Brief(self._progress_text(), Rating.IN_PROGRESS)
+        if self.has_moved:
+            return self._result()
+        if self.task.state is TaskState.CANCELLED:
+            stayed = tr("{vm} stayed on {source}.", **self._names)
+            return Brief(f"{self.task.message} {stayed}", Rating.WARNING)
+        if self.task.state is TaskState.FAILED:
+            return Brief(self.task.message, Rating.BAD)
+        return Brief(self.task.message)
+
+    def _result(self) -> Brief:
+        blackout_seconds = self.outcome.blackout_seconds
+        rating = Rating.GOOD
+        if blackout_seconds is None:
+            words = "{vm} moved in {span}."
+        elif is_long_blackout(blackout_seconds):
+            words = "{vm} moved in {span}, with a long blackout of {blackout}."
+            rating = Rating.WARNING
+        else:
+            words = "{vm} moved in {span}, with a blackout of {blackout}."
+        blackout = format_seconds(blackout_seconds or 0.0)
+        sentence = tr(words, span=format_seconds(self.seconds), blackout=blackout, **self._names)
         compared = compared_with_forecast(self.seconds, self.forecast, is_over=True)
-        rating = Rating.WARNING if is_long_blackout(pause_seconds or 0.0) else Rating.GOOD
-        return brief_of(f"{words} {compared}".rstrip(), rating, remarks)
+        return Brief(f"{sentence} {compared}".rstrip(), rating)
 
     def _progress_text(self) -> str:
-        share, whole = self.job.done_share, self.expected_seconds
-        reported = "" if share is None else tr("Hyper-V reports {share}.", share=format_percent(share))
-        if whole is None:
-            is_late = self.forecast is not None
-            words = "It takes longer than the forecast." if is_late else "{vm} is moving to {target}."
-            return f"{tr(words, **self._names)} {reported}".rstrip()
-        left = format_time_left(whole - self.seconds)
-        if self.outcome.setup_seconds is None:
-            words = tr("About {left} left, according to the forecast.", left=left)
-            return words if self.has_passes else f"{words} {reported}".rstrip()
-        compared = compared_with_forecast(whole, self.forecast, is_over=False)
-        return f"{tr('About {left} left.', left=left)} {compared}"
+        whole_seconds = self.expected_seconds
+        if whole_seconds is None and self.forecast is None:
+            return self._with_percentage(tr("{vm} is moving to {target}.", **self._names))
+        if whole_seconds is None:
+            return self._with_percentage(tr("It takes longer than the forecast."))
+        left = format_time_left(whole_seconds - self.seconds)
+        if self.outcome.setup_seconds is not None:
+            compared = compared_with_forecast(whole_seconds, self.forecast, is_over=False)
+            return f"{tr('About {left} left.', left=left)} {compared}"
+        by_forecast = tr("About {left} left, according to the forecast.", left=left)
+        if self.has_passes:
+            return by_forecast
+        return self._with_percentage(by_forecast)
+
+    def _with_percentage(self, sentence: str) -> str:
+        if self.job.done_share is None:
+            return sentence
+        reported = tr("Hyper-V reports {share}.", share=format_percent(self.job.done_share))
+        return f"{sentence} {reported}"
 
     def _notes(self) -> Iterator[str]:
         if self.task.kind is not TaskKind.LIVE_MIGRATION:
@@ -125,12 +164,10 @@ class MeasuredMigration:
             yield tr("It has no forecast, because no reading shortly before its start allowed one.")
         if not self.has_passes:
             yield tr("Its passes weren't measured, because no reading had their counters.")
-        if self.outcome.at_once >= _SHARED_FROM:
-            yield tr(
-                "It shares the link with other migrations."
-                if not self.is_over
-                else "It shared the link with other migrations."
-            )
+        if self.outcome.at_once >= _SHARED_FROM and self.is_over:
+            yield tr("It shared the link with other migrations.")
+        elif self.outcome.at_once >= _SHARED_FROM:
+            yield tr("It shares the link with other migrations.")
 
     # Steps
 
@@ -138,129 +175,186 @@ class MeasuredMigration:
         """Return the steps of a live migration, each with its forecast and its measured time."""
         if self.task.kind is not TaskKind.LIVE_MIGRATION:
             return ()
-        titles, here = (*step_titles(self.task.kind)[:_CONFIRM], tr("Confirm")), self._current_step()
-        explanations = (
-            "Reserves its memory on {target}",
-            "All of it, while {vm} keeps running",
-            "Until little is left",
-            self._pause_words(),
-            "Not reached" if self.task.state in (TaskState.CANCELLED, TaskState.FAILED) else "{vm} runs on {target}",
-        )
-        parts = zip(titles, explanations, self._measured_seconds(here), self._forecast_seconds(), strict=True)
-        share = 0.0 if self.has_passes else self.job.done_share or 0.0
+        current = self._current_step()
+        titles = (*step_titles(self.task.kind)[:_CONFIRM], tr("Confirm"))
+        rows = zip(titles, self._explanations(), self._measured_seconds(current), self._forecast_seconds(), strict=True)
+        done_share = 0.0
+        if not self.has_passes:
+            done_share = self.job.done_share or 0.0
         return tuple(
-            ListedStep(title, tr(words, **self._names), measured, self._state_of(place, here), share, forecast)
-            for place, (title, words, measured, forecast) in enumerate(parts)
+            ListedStep(title, tr(words, **self._names), measured, self._state_of(place, current), done_share, forecast)
+            for place, (title, words, measured, forecast) in enumerate(rows)
         )
 
-    def _pause_words(self) -> str:
+    def _explanations(self) -> Iterator[str]:
+        yield "Reserves its memory on {target}"
+        yield "All of it, while {vm} keeps running"
+        yield "Until little is left"
         if self.outcome.blackout_seconds is not None:
-            return "The pause, from the event log"
-        is_missing = self.has_moved and self.task.state.has_ended
-        return "The event log hasn't told the pause" if is_missing else "From the event log, afterward"
+            yield "The blackout, from the event log"
+        elif self.has_moved and self.task.state.has_ended:
+            yield "The event log lacks the blackout"
+        else:
+            yield "From the event log, afterward"
+        if self.task.state in (TaskState.CANCELLED, TaskState.FAILED):
+            yield "Not reached"
+        else:
+            yield "{vm} runs on {target}"
 
     def _current_step(self) -> int:
-        last = next((point.counters for point in reversed(self.outcome.points) if point.counters), None)
         if self.has_moved:
             return _CONFIRM + 1
-        if last is None:
-            return _COPY_MEMORY if self.task.phase is Phase.COPYING else _SET_UP
-        return _SWITCH_OVER if last.is_blackout else min(last.pass_number, _COPY_CHANGES)
+        counters = next((point.counters for point in reversed(self.outcome.points) if point.counters), None)
+        if counters is not None and counters.is_blackout:
+            return _SWITCH_OVER
+        if counters is not None:
+            return min(counters.pass_number, _COPY_CHANGES)
+        if self.task.phase is Phase.COPYING:
+            return _COPY_MEMORY
+        return _SET_UP
 
-    def _state_of(self, place: int, here: int) -> StepState:
-        if place != here:
-            return StepState.DONE if place < here else StepState.PENDING
-        if self.is_unheard or self.task.state is TaskState.UNKNOWN:
+    def _state_of(self, place: int, current: int) -> StepState:
+        if place < current:
+            return StepState.DONE
+        if place > current or self.is_unheard or self.task.state is TaskState.UNKNOWN:
             return StepState.PENDING
-        return StepState.STOPPED if self.is_over else StepState.CURRENT
+        if self.is_over:
+            return StepState.STOPPED
+        return StepState.CURRENT
 
     def _forecast_seconds(self) -> tuple[float | None, ...]:
-        made = self.forecast
-        if made is None or not made.passes:
+        forecast = self.forecast
+        if forecast is None or not forecast.passes:
             return (None,) * (_CONFIRM + 1)
-        pause_seconds, first = made.blackout_seconds or 0.0, made.passes[0].seconds
-        changes = sum(copied.seconds for copied in made.passes[1:]) + max(0.0, switch_seconds(made) - pause_seconds)
-        return made.setup_seconds, first, changes, made.blackout_seconds, None
+        first_pass, *later_passes = forecast.passes
+        changes_seconds = sum(copied.seconds for copied in later_passes)
+        changes_seconds += max(0.0, switch_seconds(forecast) - (forecast.blackout_seconds or 0.0))
+        return forecast.setup_seconds, first_pass.seconds, changes_seconds, forecast.blackout_seconds, None
 
-    def _measured_seconds(self, here: int) -> list[float | None]:
+    def _measured_seconds(self, current: int) -> list[float | None]:
         """A step in progress has its time so far. Copying changes is whatever the other steps leave of the whole."""
-        setup, pause_seconds = self.outcome.setup_seconds, self.outcome.blackout_seconds
-        first = self.outcome.passes[0].seconds or None if setup is not None else None
-        times = [setup, first, None, pause_seconds, None]
-        if self.has_moved and setup is not None and first is not None:
-            times[_COPY_CHANGES] = max(0.0, self.seconds - setup - first - (pause_seconds or 0.0))
-        elif not self.is_over and not self.is_unheard and here < _SWITCH_OVER and None not in times[:here]:
-            times[here] = max(0.0, self.seconds - sum(seconds or 0.0 for seconds in times[:here]))
+        times = [self.outcome.setup_seconds, None, None, self.outcome.blackout_seconds, None]
+        if self.outcome.setup_seconds is not None:
+            times[_COPY_MEMORY] = self.outcome.passes[0].seconds or None
+        is_heard_running = not self.is_over and not self.is_unheard
+        if self.has_moved and times[_COPY_MEMORY] is not None:
+            times[_COPY_CHANGES] = self._seconds_beside(times)
+        elif is_heard_running and current < _SWITCH_OVER and None not in times[:current]:
+            times[current] = self._seconds_beside(times[:current])
         return times
+
+    def _seconds_beside(self, times: list[float | None]) -> float:
+        return max(0.0, self.seconds - sum(seconds or 0.0 for seconds in times))
 
     # Charts
 
     def bars(self) -> tuple[PassBar, ...]:
-        """Return the passes that were seen or forecast, and the pause."""
-        made = self.forecast
-        ahead = {} if made is None else {copied.number: copied.memory_bytes for copied in made.passes}
-        seen, here = {copied.number: copied for copied in self.outcome.passes}, self._current_step()
-        newest, bars = max(seen, default=0), []
-        for number in sorted(ahead.keys() | seen.keys()):
-            copied, title = seen.get(number), tr("Pass {number}", number=number)
-            size, sent = 0 if copied is None else max(1, copied.memory_bytes), 1.0
-            note = tr("Not seen") if copied is None and (number < newest or self.has_moved) else ""
-            if copied is not None and number == newest and here < _SWITCH_OVER:
-                sent = max(0.01, 1.0 - self._left[-1][1] / size)
-            elif copied is not None and copied.seconds:
-                note = format_seconds(copied.seconds)
-            bars.append(PassBar(title, size, 0.0, sent, number=number, forecast_bytes=ahead.get(number, 0), note=note))
-        paused = [point.counters for point in self.outcome.points if point.counters and point.counters.is_blackout]
-        size, forecast_bytes = paused[-1].pass_memory_bytes if paused else 0, made.paused_bytes if made else 0
-        if size or forecast_bytes:
-            note = "" if self.outcome.blackout_seconds is None else format_seconds(self.outcome.blackout_seconds)
-            bars.append(PassBar(tr("Paused"), size, 0.0, 1.0, True, forecast_bytes=forecast_bytes, note=note))
+        """Return the passes that were seen or forecast, and the blackout."""
+        forecast_bytes = {}
+        if self.forecast is not None:
+            forecast_bytes = {copied.number: copied.memory_bytes for copied in self.forecast.passes}
+        numbers = forecast_bytes.keys() | {copied.number for copied in self.outcome.passes}
+        bars = [self._pass_bar(number, forecast_bytes.get(number, 0)) for number in sorted(numbers)]
+        blackout = self._blackout_bar()
+        if blackout.to_send_bytes or blackout.forecast_bytes:
+            bars.append(blackout)
         return tuple(bars)
+
+    def _pass_bar(self, number: int, forecast_bytes: int) -> PassBar:
+        seen = {copied.number: copied for copied in self.outcome.passes}
+        newest = max(seen, default=0)
+        size_bytes = 0
+        sent_share = 1.0
+        note = ""
+        if number in seen:
+            size_bytes = seen[number].memory_bytes
+            if number == newest and self._current_step() < _SWITCH_OVER:
+                _, left_bytes = self._left[-1]
+                sent_share = max(0.01, 1.0 - left_bytes / max(1, size_bytes))
+            elif seen[number].seconds:
+                note = format_seconds(seen[number].seconds)
+        elif number < newest or self.has_moved:
+            note = tr("Not seen")
+        title = tr("Pass {number}", number=number)
+        return PassBar(title, size_bytes, 0.0, sent_share, number=number, forecast_bytes=forecast_bytes, note=note)
+
+    def _blackout_bar(self) -> PassBar:
+        size_bytes = 0
+        for point in self.outcome.points:
+            if point.counters is not None and point.counters.is_blackout:
+                size_bytes = point.counters.pass_memory_bytes
+        forecast_bytes = 0
+        if self.forecast is not None:
+            forecast_bytes = self.forecast.paused_bytes
+        note = ""
+        if self.outcome.blackout_seconds is not None:
+            note = format_seconds(self.outcome.blackout_seconds)
+        return PassBar(tr("Blackout"), size_bytes, 0.0, 1.0, is_pause=True, forecast_bytes=forecast_bytes, note=note)
+
+    def shaded_blackout(self) -> tuple[ShadedBand, ...]:
+        """Return the area of the blackout, once the event log has told it."""
+        blackout_seconds = self.outcome.blackout_seconds
+        if blackout_seconds is None or not self.has_moved:
+            return ()
+        end_seconds = self.start_seconds + self.seconds
+        label = tr("blackout {length}", length=format_seconds(blackout_seconds))
+        return (ShadedBand(end_seconds - blackout_seconds, end_seconds, ColorRole.PAUSE, label),)
 
     def memory_lines(self) -> tuple[Line, Line]:
         """Return what the pass of each moment still has to copy: as measured, and as forecast."""
-        measured: list[tuple[float, float]] = [*self._left]
-        outcome, ahead = self.outcome, list[tuple[float, float]]()
+        outcome = self.outcome
+        measured: Points = [*self._left]
         if outcome.setup_seconds is not None:
-            whole = outcome.passes[0].memory_bytes
-            measured += [(0.0, whole), (outcome.setup_seconds, whole), *_pass_ends(outcome)]
+            whole_bytes = outcome.passes[0].memory_bytes
+            measured += [(0.0, whole_bytes), (outcome.setup_seconds, whole_bytes), *_pass_ends(outcome)]
         if self.has_moved and measured:
             measured.append((self.seconds, 0.0))
         elif self.is_over and measured:
-            measured.append((max(self.seconds, *(at for at, _ in measured)) + _JUMP_SECONDS, np.nan))  # The line ends.
-        if self.forecast is not None and self.forecast.passes:
-            at = self.forecast.setup_seconds
-            ahead.append((0.0, self.forecast.passes[0].memory_bytes))
-            for copied in self.forecast.passes:
-                ahead += [(at + _JUMP_SECONDS, copied.memory_bytes), (at + copied.seconds, 0.0)]
-                at += copied.seconds
-            ahead.append((self.forecast.seconds, 0.0))
-        return self._line(sorted(measured)), self._line(sorted(ahead))
+            last_seconds = max(self.seconds, *(at for at, _ in measured))
+            measured.append((last_seconds + _JUMP_SECONDS, np.nan))  # The line ends.
+        return self._line(sorted(measured)), self._line(_forecast_memory(self.forecast))
 
-    def network_lines(self, around: Line) -> tuple[Line, Line]:
-        """Return what the source sends: as measured, with the lines `around` the migration, and as forecast."""
-        points = self.outcome.points
-        rates = [(point.elapsed_ms / 1000, point.node_sent_bytes_per_second) for point in points]
-        times, values = self._line([(at, np.nan if rate is None else rate) for at, rate in rates])
-        # The graphs' own history is finer while it lasts.
-        inside = (around[0] >= self.start_seconds) & (around[0] <= self.start_seconds + self.seconds)
-        if inside.sum() < len(times) - 1:
-            before, after = around[0] < self.start_seconds, around[0] > self.start_seconds + self.seconds
-            around = (
-                np.r_[around[0][before], times, around[0][after]],
-                np.r_[around[1][before], values, around[1][after]],
-            )
-        ahead = () if self.forecast is None else self.forecast.node_sent
-        line = [(at_ms / 1000, float(rate)) for at_ms, rate in ahead]
-        if line and self.forecast is not None:
-            line += [(self.forecast.seconds, line[-1][1]), (self.forecast.seconds + _JUMP_SECONDS, line[0][1])]
-        return around, self._line(line)
+    def network_lines(self, history: Line) -> tuple[Line, Line]:
+        """Return what the source sends: as measured, within the `history` of its graph, and as forecast."""
+        readings = self.outcome.points
+        own_times = np.array([self.start_seconds + point.elapsed_ms / 1000 for point in readings])
+        # A rate that wasn't read becomes NaN, which is a gap in the line.
+        own_rates = np.array([point.node_sent_bytes_per_second for point in readings], dtype=np.float64)
+        times, rates = history
+        before = times < self.start_seconds
+        after = times > self.start_seconds + self.seconds
+        # The graph's history is finer, but only while it lasts.
+        if (~before & ~after).sum() < len(readings) - 1:
+            times = np.r_[times[before], own_times, times[after]]
+            rates = np.r_[rates[before], own_rates, rates[after]]
+        return (times, rates), self._line(_forecast_network(self.forecast))
 
-    def _line(self, points: list[tuple[float, float]]) -> Line:
+    def _line(self, points: Points) -> Line:
         if not points:
             return EMPTY_LINE
         times, values = np.array(points, dtype=np.float64).T
         return times + self.start_seconds, values
+
+
+def _forecast_memory(forecast: FixedForecast | None) -> Points:
+    if forecast is None or not forecast.passes:
+        return []
+    points: Points = [(0.0, forecast.passes[0].memory_bytes), (forecast.seconds, 0.0)]
+    at_seconds = forecast.setup_seconds
+    for copied in forecast.passes:
+        points.append((at_seconds + _JUMP_SECONDS, copied.memory_bytes))
+        at_seconds += copied.seconds
+        points.append((at_seconds, 0.0))
+    return sorted(points)
+
+
+def _forecast_network(forecast: FixedForecast | None) -> Points:
+    if forecast is None or not forecast.node_sent:
+        return []
+    points = [(at_ms / 1000, float(rate)) for at_ms, rate in forecast.node_sent]
+    _, usual_rate = points[0]
+    _, last_rate = points[-1]
+    return [*points, (forecast.seconds, last_rate), (forecast.seconds + _JUMP_SECONDS, usual_rate)]
 
 
 def compared_with_forecast(seconds: float, forecast: FixedForecast | None, *, is_over: bool) -> str:
@@ -269,12 +363,15 @@ def compared_with_forecast(seconds: float, forecast: FixedForecast | None, *, is
         return ""
     share = seconds / forecast.seconds - 1.0
     if abs(share) < _AS_FORECAST_SHARE:
-        return tr("That was as forecast." if is_over else "It runs as forecast.")
-    if share > 0:
-        words = "That was {share} slower than the forecast." if is_over else "It runs {share} slower than the forecast."
+        during = "It runs as forecast."
+        afterward = "That was as forecast."
+    elif share > 0:
+        during = "It runs {share} slower than the forecast."
+        afterward = "That was {share} slower than the forecast."
     else:
-        words = "That was {share} faster than the forecast." if is_over else "It runs {share} faster than the forecast."
-    return tr(words, share=format_percent(abs(share)))
+        during = "It runs {share} faster than the forecast."
+        afterward = "That was {share} faster than the forecast."
+    return tr(afterward if is_over else during, share=format_percent(abs(share)))
 
 
 def _pass_ends(outcome: JobOutcome) -> Iterator[tuple[float, float]]:

@@ -56,7 +56,8 @@ class RangeForecasts(QObject):
     def ask(self, request: Request | None) -> None:
         """Forecast this request unless that is done, or stop forecasting."""
         if request != self._wanted:
-            self._wanted, self.failure = request, ""
+            self._wanted = request
+            self.failure = ""
             self.question.watch(is_wanted=request is not None)
             if request in self._fresh:
                 self.question.cancel()
@@ -96,7 +97,8 @@ class RangeForecasts(QObject):
 
     def _keep(self, forecast: Forecast) -> None:
         request = cast("Request", self._wanted)
-        self._known[request], self.failure = forecast, ""
+        self._known[request] = forecast
+        self.failure = ""
         self._fresh.add(request)
         self.changed.emit()
 

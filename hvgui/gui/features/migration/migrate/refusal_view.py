@@ -24,7 +24,8 @@ from hvgui.requests.health.report import HealthFix
 if TYPE_CHECKING:
     from hvgui.gui.model.bridge import Bridge
 
-_MAX_FIXES, _SIGN_SIZE = 3, 48
+_MAX_FIXES = 3
+_SIGN_SIZE = 48
 
 
 class RefusalView(QFrame):

@@ -8,12 +8,23 @@ from PySide6.QtCore import QPointF, QRectF, Qt
 from PySide6.QtGui import QAccessible, QColor, QFont, QPainter, QPaintEvent, QPen
 from PySide6.QtWidgets import QSizePolicy, QWidget
 
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.tasks import TaskKind
+from hvgui.cluster.values.units import format_bytes
+from hvgui.gui.graphs.migration_scene import MigrationScene
+from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.style.accessibility import set_accessible_role
 from hvgui.gui.style.icons import pixmap
 from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.step_list import ListedStep
 
-_CARD_SHARE, _CARD_HEIGHT, _PADDING, _ICON, _GAUGE, _HEAD = 0.235, 88.0, 10.0, 18, 10.0, 7.0
+_CARD_SHARE = 0.235
+_CARD_HEIGHT = 88.0
+_PADDING = 10.0
+_ICON = 18
+_GAUGE = 10.0
+_HEAD = 7.0
 _LEFT = int(Qt.AlignmentFlag.AlignLeft | Qt.AlignmentFlag.AlignVCenter)
 _CENTER = int(Qt.AlignmentFlag.AlignCenter)
 
@@ -37,6 +48,49 @@ class Leg:
     done: float
 
 
+Route = tuple[tuple[Station, ...], tuple[Leg, ...]]
+
+
+def route_of(cluster: Cluster, scene: MigrationScene, steps: tuple[ListedStep, ...]) -> Route:
+    """Return the stations and legs of a quick migration or a move, from its three steps."""
+    source = node_name(cluster, scene.source)
+    target = "–"
+    if scene.target is not None:
+        target = node_name(cluster, scene.target)
+    if scene.kind is TaskKind.QUICK_MIGRATION:
+        return _route_of_saved_state(source, target, scene.vm.memory_bytes, steps)
+    return _route_of_move(source, target, steps)
+
+
+def _route_of_saved_state(source: str, target: str, memory_bytes: int, steps: tuple[ListedStep, ...]) -> Route:
+    saving, reading, starting = steps
+    stations = (
+        Station("server", source, tr("Saves {size}", size=format_bytes(memory_bytes)), 1.0 - saving.done_share),
+        Station("database", tr("Storage"), tr("Stores the state"), saving.done_share - starting.done_share),
+        Station("server", target, tr("Restores the VM"), reading.done_share),
+    )
+    return stations, (_leg("Write", saving), _leg("Read", reading))
+
+
+def _route_of_move(source: str, target: str, steps: tuple[ListedStep, ...]) -> Route:
+    stopping, moving, starting = steps
+    at_source = "Shuts the VM down"
+    at_target = "Starts the VM"
+    if moving.seconds and not starting.seconds:  # The VM is off and stays off.
+        at_source = "Releases the VM"
+        at_target = "Takes ownership"
+    stations = (
+        Station("server", source, tr(at_source), 1.0 - stopping.done_share),
+        Station("database", tr("Storage"), tr("Disks don't move"), 1.0),
+        Station("server", target, tr(at_target), starting.done_share),
+    )
+    return stations, (_leg("Release", stopping), _leg("Take over", moving))
+
+
+def _leg(action: str, step: ListedStep) -> Leg:
+    return Leg(tr(action), step.duration, step.done_share)
+
+
 class RoutePicture(QWidget):
     """Arrows are dashed until the VM has passed them, like the forecasts of the graphs."""
 
@@ -53,9 +107,10 @@ class RoutePicture(QWidget):
     def show_route(self, stations: tuple[Station, ...], legs: tuple[Leg, ...]) -> None:
         """Show the stations and the legs between them."""
         if (stations, legs) != (self.stations, self.legs):
-            self.stations, self.legs = stations, legs
-            self.setAccessibleDescription("; ".join(f"{one.name}: {one.holds}" for one in stations))
-            self.setToolTip("\n".join(f"{one.name}: {one.holds}" for one in stations))
+            self.stations = stations
+            self.legs = legs
+            self.setAccessibleDescription("; ".join(f"{station.name}: {station.holds}" for station in stations))
+            self.setToolTip("\n".join(f"{station.name}: {station.holds}" for station in stations))
             self.update()
 
     def paintEvent(self, _event: QPaintEvent) -> None:
@@ -63,7 +118,8 @@ class RoutePicture(QWidget):
             return
         painter = QPainter(self)
         painter.setRenderHint(QPainter.RenderHint.Antialiasing)
-        width, top = (self.width() - 2) * _CARD_SHARE, (self.height() - _CARD_HEIGHT) / 2
+        width = (self.width() - 2) * _CARD_SHARE
+        top = (self.height() - _CARD_HEIGHT) / 2
         gap = (self.width() - 2 - width * len(self.stations)) / len(self.legs)
         for place, station in enumerate(self.stations):
             self._paint_station(painter, QRectF(1 + place * (width + gap), top, width, _CARD_HEIGHT), station)
@@ -72,7 +128,8 @@ class RoutePicture(QWidget):
         painter.end()
 
     def _paint_station(self, painter: QPainter, card: QRectF, station: Station) -> None:
-        scheme, inner = colors(), card.adjusted(_PADDING, _PADDING, -_PADDING, -_PADDING)
+        scheme = colors()
+        inner = card.adjusted(_PADDING, _PADDING, -_PADDING, -_PADDING)
         painter.setPen(QPen(QColor(scheme.accent if station.share > 0 else scheme.border), 1.2))
         painter.setBrush(QColor(scheme.alternate))
         painter.drawRoundedRect(card, 6, 6)
@@ -87,8 +144,10 @@ class RoutePicture(QWidget):
             painter.drawRoundedRect(QRectF(gauge.left(), gauge.top(), gauge.width() * share, _GAUGE), 3, 3)
 
     def _paint_leg(self, painter: QPainter, area: QRectF, leg: Leg) -> None:
-        accent, middle = QColor(colors().accent), area.center().y()
-        start, end = area.left(), area.right() - _HEAD
+        accent = QColor(colors().accent)
+        middle = area.center().y()
+        start = area.left()
+        end = area.right() - _HEAD
         painter.setPen(QPen(accent, 1.4, Qt.PenStyle.DashLine))
         painter.drawLine(QPointF(start, middle), QPointF(end, middle))
         painter.fillRect(QRectF(start, middle - 1.5, (end - start) * leg.done, 3), accent)

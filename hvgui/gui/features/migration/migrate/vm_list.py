@@ -20,7 +20,9 @@ _SIGNS = {
     Rating.WARNING: "alert-triangle",
     Rating.GOOD: "circle-check",
 }
-_MAX_VM_SHARE, _MAX_TARGET_SHARE, _CELL_PADDING = 0.32, 0.4, 24
+_MAX_VM_SHARE = 0.32
+_MAX_TARGET_SHARE = 0.4
+_CELL_PADDING = 24
 
 _Row = tuple[VmId, str]
 
@@ -108,7 +110,8 @@ class VmList(TableView):
 
     def fit_columns(self, node_names: Iterable[str], width: int) -> None:
         """Make room for the names of the VMs and of every possible target, in a list of this width."""
-        metrics, vm_names = self.fontMetrics(), (name for _, name in self._vms[:_FIRST_ROWS])
+        metrics = self.fontMetrics()
+        vm_names = (name for _, name in self._vms[:_FIRST_ROWS])
         for column, names, share in ((0, vm_names, _MAX_VM_SHARE), (1, node_names, _MAX_TARGET_SHARE)):
             longest = max(map(metrics.horizontalAdvance, (*names, MIGRATION_TABLE.columns[column].title)))
             self.setColumnWidth(column, min(longest + _CELL_PADDING, round(share * width)))
