@@ -141,6 +141,9 @@ def _progress(bridge: Bridge, task: Task | None, spans: list[_Span]) -> list[tup
             found.append((StepState.DONE if step.done else StepState.PENDING, step.done))
         elif task.state.has_ended:
             found.append((StepState.STOPPED, step.done))
+        elif task.phase is Phase.COPYING and task.pass_number <= 1:
+            # The share of its memory, as in the list of tasks. That of its time would be another number.
+            found.append((StepState.CURRENT, min(_ALMOST, step.done)))
         elif span is not None and span[1] > span[0]:
             share = (in_seconds(bridge.time_ns) - span[0]) / (span[1] - span[0])
             found.append((StepState.CURRENT, min(_ALMOST, max(0.0, share))))

@@ -193,7 +193,7 @@ class Job(QObject, Generic[D]):
 
     def _cancellations(self, parts: Iterable[JobPart]) -> Iterable[Request]:
         for part in parts:
-            if part.task is None or part.task.state.has_ended:
+            if part.task is None or part.task.id not in self.cluster.tasks:
                 continue
             cancellation = cancellation_of(part.task)
             if cancellation is not None:

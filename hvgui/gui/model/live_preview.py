@@ -9,8 +9,9 @@ import numpy as np
 from PySide6.QtCore import QObject, QTimer, Signal
 
 from hvgui.cluster.results.metrics import Column
-from hvgui.cluster.values.units import NANOSECONDS, in_seconds, nanoseconds
+from hvgui.cluster.values.units import NANOSECONDS, in_seconds
 from hvgui.gui.model.lab_questions import LabQuestions
+from hvgui.gui.model.standing_question import user_changes
 
 if TYPE_CHECKING:
     from hvgui.gui.model.bridge import Bridge
@@ -34,7 +35,7 @@ class LivePreview(QObject):
         self._question: PreviewQuestion | None = None
         self._answered: PreviewQuestion | None = None
         self._held_seconds: float | None = None
-        self._ignores_questions = False
+        self._user_changes = user_changes(bridge)
         self._future: Future[Preview] | None = None
         self._questions = LabQuestions(bridge, self, self._send, "preview debounce")
         self._questions.answered.connect(self._take)
@@ -42,7 +43,8 @@ class LivePreview(QObject):
         self._renew_timer = _timer("renew preview", _RENEW_MS, self)
         self._renew_timer.timeout.connect(self._renew)
         bridge.frame_arrived.connect(self._time_passed)
-        bridge.world_replaced.connect(self.renew)
+        bridge.world_replaced.connect(self._outdate)
+        bridge.timeline_changed.connect(self._look_for_user_change)
 
     @property
     def is_current(self) -> bool:
@@ -59,16 +61,9 @@ class LivePreview(QObject):
         """When the requests were sent, while the forecast is held."""
         return self._held_seconds
 
-    @property
-    def held_span_ns(self) -> tuple[int, int] | None:
-        """When the requests were sent, and when they will be complete. None unless a held forecast says so."""
-        if self._held_seconds is None or self.preview is None or self.preview.duration_seconds is None:
-            return None
-        return nanoseconds(self._held_seconds), nanoseconds(self._held_seconds + self.preview.duration_seconds)
-
     def ask(self, question: PreviewQuestion | None) -> None:
         """Preview other requests, or none. A different question releases `hold`."""
-        if question == self._question or self._ignores_questions:
+        if question == self._question:
             return
         self._question, self._held_seconds, self.failure = question, None, ""
         if question is None:
@@ -77,19 +72,16 @@ class LivePreview(QObject):
         self.renew()
         self.changed.emit()
 
-    def hold(self, began_seconds: float, *, ignores_questions: bool = False) -> None:
-        """Freeze the forecast because its requests have been sent. A forecast for other requests is discarded.
-
-        `ignores_questions`: only `release` ends it, for a form that goes on reacting to the cluster.
-        """
-        self._held_seconds, self._ignores_questions = began_seconds, ignores_questions
+    def hold(self, began_seconds: float) -> None:
+        """Freeze the forecast because its requests have been sent. A forecast for other requests is discarded."""
+        self._held_seconds = began_seconds
         self._stop()
         if not self.is_current:
             self.preview = None
 
     def release(self) -> None:
         """End `hold`."""
-        self._held_seconds, self._ignores_questions = None, False
+        self._held_seconds = None
         self.renew()
 
     def renew(self, *_: object) -> None:
@@ -103,6 +95,20 @@ class LivePreview(QObject):
             return np.zeros(0), np.zeros(0)
         start_seconds = in_seconds(self._bridge.time_ns) if self._held_seconds is None else self._held_seconds
         return self.preview.seconds + start_seconds, self.preview.values[metric]
+
+    def _look_for_user_change(self) -> None:
+        if user_changes(self._bridge) != self._user_changes:
+            self._outdate()
+
+    def _outdate(self) -> None:
+        """The same question has another answer after a change to the lab, even while its clock is paused."""
+        self._user_changes = user_changes(self._bridge)
+        if self._question is None or self._held_seconds is not None:
+            return
+        self._answered = None
+        self._stop()
+        self.renew()
+        self.changed.emit()
 
     def _send(self, question: PreviewQuestion) -> Future[Preview]:
         if self._future is not None:

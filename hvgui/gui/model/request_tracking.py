@@ -1,8 +1,4 @@
-"""Tracks the requests of a dialog from when they are sent until their tasks end.
-
-Dialogs for migrations, imports and plans use this, so that undone, refused and completed requests are handled the same
-way everywhere.
-"""
+"""Tracks the requests of a plan from when they are sent until their tasks end."""
 
 from __future__ import annotations
 
@@ -108,16 +104,11 @@ class RequestTracker(QObject):
             self._bridge.answered.disconnect(self._emit_answered)
             self._bridge.world_replaced.disconnect(self._take_world)
 
-    def _begun(self, run: TrackedRequest) -> None:
-        """Called when a request was accepted. For subclasses."""
-
     def _answered(self, future: Future[Receipt]) -> None:
         run = self._waiting.pop(future, None)
         if run is None:
             return
         run.refused, run.task = outcome(future)
-        if not run.refused:
-            self._begun(run)
         self._was_answered = True
 
     def _emit_answered(self) -> None:

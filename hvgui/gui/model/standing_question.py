@@ -16,7 +16,7 @@ if TYPE_CHECKING:
 _RETRY_MS, _MAX_RETRIES = 500, 3
 
 
-def _user_changes(bridge: Bridge) -> object:
+def user_changes(bridge: Bridge) -> object:
     """Return a value that differs after each request, undo and redo, and in another branch or moment."""
     line = bridge.timeline
     return line and (line.commands[-1:], line.undo_title, line.redo_title, line.branch, line.looking_at_ns)
@@ -58,7 +58,7 @@ class StandingQuestion(QObject):
         self._bridge, self._send, self._rest_ms, self._depends_on = bridge, send, rest_ms, depends_on
         self._is_wanted, self._is_due = False, True
         self._pending: Future[Any] | None = None
-        self._user_changes = _user_changes(bridge)
+        self._user_changes = user_changes(bridge)
         self._asked_about: object = None
         self._retries = 0
         self._timer = QTimer(self, singleShot=True)
@@ -93,7 +93,7 @@ class StandingQuestion(QObject):
 
     def outdate(self, _cause: object = None) -> None:
         """Note that the lab has changed, and start over."""
-        self._user_changes = _user_changes(self._bridge)
+        self._user_changes = user_changes(self._bridge)
         self.is_current, self.has_changed = False, True
         self._drop()
         self._is_due, self._retries = True, 0
@@ -128,7 +128,7 @@ class StandingQuestion(QObject):
             pending.cancel()
 
     def _look_at_timeline(self) -> None:
-        if _user_changes(self._bridge) != self._user_changes:
+        if user_changes(self._bridge) != self._user_changes:
             self.outdate()
 
     def _send_after_rest(self) -> None:

@@ -34,7 +34,7 @@ class TaskLog:
         self._ended[task.id] = ended
         if len(self._ended) > _MAX_ENDED:
             self._ended.popitem(last=False)
-        # A migration is reported again when its video has recovered, which may be after the next one.
+        # A migration is only reported when its video has recovered, which may be after the next one.
         last = self._last_ended.get((task.vm, task.kind))
         if last is None or last.id <= task.id:
             self._last_ended[task.vm, task.kind] = task

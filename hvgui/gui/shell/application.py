@@ -76,7 +76,7 @@ _PRELOADED_QUESTIONS = (
 _PRELOADED_DIALOGS = (
     "hvgui.gui.widgets.dialogs",
     "hvgui.gui.widgets.forms.form_page",
-    "hvgui.gui.widgets.live_dialog",
+    "hvgui.gui.widgets.graph_dialog",
     "hvgui.gui.graphs.bar_chart",
     "hvgui.gui.features.vms.memory.graphs",
     "hvgui.gui.features.vms.memory.answer",

@@ -409,11 +409,6 @@ def at_clients(vms: tuple[VmId, ...], context: CommandContext) -> Steps:
     return _settings(vms, context, "clients")
 
 
-def at_name(vms: tuple[VmId, ...], context: CommandContext) -> Steps:
-    """Open the settings at the page for `Rename...`."""
-    return _settings(vms, context, "name")
-
-
 class UnsavedSettings(SecondaryWindow):
     """Asks whether to save the changes."""
 

@@ -249,10 +249,14 @@ class TargetDelegate(QStyledItemDelegate):
         self._heights: dict[tuple[str, int, int], int] = {}
         """The heights of sentences by text, width and line height."""
 
+    @property
+    def _text_width(self) -> int:
+        return max(80, self._view.viewport().width() - _LEFT - _AIR - 1)
+
     def sizeHint(self, option: QStyleOptionViewItem, index: Index) -> QSize:
         """Return the height that the sentence needs."""
         note = _text(index, NOTES)
-        width = max(80, self._view.viewport().width() - _LEFT - _AIR)
+        width = self._text_width
         metrics = option.fontMetrics
         key = (note, width, metrics.height())
         if key not in self._heights:
@@ -275,7 +279,7 @@ class TargetDelegate(QStyledItemDelegate):
             painter.setPen(QColor(scheme.border))
             painter.drawLine(_LEFT, area.top(), area.right() - _AIR, area.top())
         _paint_choice(painter, QPointF(18, area.center().y() + 0.5), is_chosen=is_chosen, is_blocked=is_blocked)
-        line = QRect(_LEFT, area.top() + _AIR, area.right() - _AIR - _LEFT, option.fontMetrics.height())
+        line = QRect(_LEFT, area.top() + _AIR, self._text_width, option.fontMetrics.height())
         text = QColor(scheme.on_selected if is_chosen else scheme.muted if is_blocked else scheme.text)
         quiet = QColor(scheme.on_selected if is_chosen else scheme.muted)
         bold = QFont(option.font)

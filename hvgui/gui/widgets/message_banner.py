@@ -28,8 +28,6 @@ class MessageBanner(QFrame):
     def __init__(self, parent: QWidget, role: str, name: str = "") -> None:
         super().__init__(parent)
         self.setProperty("role", role)
-        self._pinned: tuple[str, str] | None = None
-        self._said = ("", "muted", "", False)
         self._sign, self.words = QLabel(self), WrappedLabel(parent=self, name=name)
         self.words.setTextInteractionFlags(Qt.TextInteractionFlag.TextSelectableByMouse)
         row = hbox(vbox(self._sign, spring()), (vbox(self.words, spring()), 1), spacing=8)
@@ -63,16 +61,6 @@ class MessageBanner(QFrame):
         """Set the text and its tone: `good`, `warning`, `bad`, `accent` (a plain fact) or `muted` (not known).
         `basis`: what a verdict assumed and didn't check, for the tooltip. `is_answer`: a muted text isn't one that
         waits for a result."""
-        self._said = (words, tone, basis, is_answer)
-        self._show(*(self._said if self._pinned is None else (*self._pinned, "", False)))
-
-    def pin(self, message: tuple[str, str] | None) -> None:
-        """Show this text and tone in place of all others, until it's called with None."""
-        if message != self._pinned:
-            self._pinned = message
-            self._show(*(self._said if message is None else (*message, "", False)))
-
-    def _show(self, words: str, tone: str, basis: str, is_answer: bool) -> None:
         self.setToolTip(basis)
         is_unknown = is_answer and tone == "muted"
         if is_unknown != bool(self.property("unknown")):

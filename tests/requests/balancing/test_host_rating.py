@@ -253,3 +253,40 @@ def test_stopped_copies_count_when_placing_later_ones() -> None:
         cluster.put(small_vm(number, home, VmState.OFF, 1))
     assert homes[:4] == [1, 2, 1, 2]
     assert set(homes) == {0, 1, 2}
+
+
+def _proposed(cluster: Cluster) -> Target:
+    """Return the best target of the first VM. A single VM and one of many get the same."""
+    rated = rate_targets(cluster, VmId(0))
+    assert HostRatings(cluster).ranked(cluster.vms[VmId(0)])[0] == rated[0].node
+    assert [target.stars for target in rated] == sorted((target.stars for target in rated), reverse=True)
+    return rated[0]
+
+
+@pytest.mark.parametrize("bond", ["none", "class", "role", "name"])
+def test_fuller_node_is_proposed_before_that_of_the_partner(bond: str) -> None:
+    pair = [small_vm(0, 0, gigabytes=1), small_vm(1, 1, gigabytes=1)]
+    for number, vm in enumerate(pair):
+        changes = {
+            "none": {},
+            "class": {"anti_affinity": ("web",)},
+            "role": {"guest": replace(vm.guest, is_domain_controller=True)},
+            "name": {"name": f"DC0{number}"},
+        }
+        pair[number] = replace(vm, **changes[bond])
+    cluster = Cluster(small_record((*pair, small_vm(2, 2, gigabytes=25)), nodes=3))
+    assert _proposed(cluster).node == (1 if bond == "none" else 2)
+
+
+@pytest.mark.parametrize(
+    ("preferred_site", "gigabytes_at_home", "node", "drawback"),
+    [("", 24, 2, ""), ("South", 24, 1, ""), ("", 28, 1, "In site South, not North")],
+)
+def test_vm_stays_in_its_site_unless_that_is_nearly_full(preferred_site, gigabytes_at_home, node, drawback) -> None:
+    vm = replace(small_vm(0, 0, gigabytes=1), preferred_site=preferred_site)
+    record = small_record((vm, small_vm(1, 2, gigabytes=gigabytes_at_home)), nodes=3)
+    nodes = tuple(
+        replace(host, site=site) for host, site in zip(record.nodes, ("North", "South", "North"), strict=True)
+    )
+    best = _proposed(Cluster(replace(record, nodes=nodes)))
+    assert (best.node, best.drawbacks.text) == (node, drawback)

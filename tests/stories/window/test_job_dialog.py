@@ -7,6 +7,7 @@ from concurrent.futures import Future
 import numpy as np
 import pytest
 from msgspec.structs import replace
+from PySide6.QtCore import Qt
 from PySide6.QtWidgets import QLabel, QStyleOptionComboBox
 
 from hvgui.cluster.records.vm_settings import LoadCurve
@@ -26,6 +27,7 @@ from hvgui.gui.widgets.forms.fields import check_box, number
 from hvgui.gui.widgets.forms.request_page import RequestPage
 from hvgui.gui.widgets.forms.section import Section
 from hvgui.lab.forecasts.preview import PreviewQuestion
+from hvgui.requests.vms.lifecycle import TurnOffVm
 from hvgui.requests.vms.memory_and_processors import SetLoad
 from live_dialogs import assert_in_view, assert_moves, last_value, pause
 from user_actions import press
@@ -122,6 +124,19 @@ def test_late_answer_is_not_taken_for_that_of_the_next_question(qtbot, app, seco
     new.set_result("new")
     qtbot.waitUntil(lambda: not questions.is_busy)
     assert answers == expected
+
+
+def test_ctrl_z_in_a_field_undoes_the_typing_first_and_then_the_lab(qtbot, dialog):
+    bridge, field = dialog.bridge, dialog.level.control
+    bridge.submit(TurnOffVm(dialog.vm.id))
+    qtbot.waitUntil(lambda: not bridge.cluster.vms[dialog.vm.id].is_running)
+    field.selectAll()
+    qtbot.keyClicks(field, "5")
+    qtbot.keyClick(field, Qt.Key.Key_Z, Qt.KeyboardModifier.ControlModifier)
+    qtbot.wait_for_answers()
+    assert (field.text(), bridge.cluster.vms[dialog.vm.id].is_running) == ("90", False)
+    qtbot.keyClick(field, Qt.Key.Key_Z, Qt.KeyboardModifier.ControlModifier)
+    qtbot.waitUntil(lambda: bridge.cluster.vms[dialog.vm.id].is_running)
 
 
 def test_section_hides_its_rows_until_it_is_opened(dialog):

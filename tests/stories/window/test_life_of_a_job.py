@@ -14,8 +14,10 @@ from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.gui.jobs.dialog import JobDialog
+from hvgui.gui.jobs.finding import JOB_TASK_KINDS
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.objects import Kind, Ref, vm_ref
+from hvgui.gui.shell.job_dialogs import DIALOGS
 from hvgui.gui.widgets.graph_dialog import SIZE
 from hvgui.requests.nodes.failures import CrashNode
 from hvgui.requests.vms.create_and_delete import DeleteVm
@@ -211,3 +213,7 @@ def test_job_opens_after_the_lab_was_reopened(qtbot, furnished, record, name):
         assert user.dialog.job.phase is phase
         assert user.waits_for_end(user.dialog.job) is JobPhase.DONE
         assert user.dialog.job.parts[0].vm_name in user.dialog.answer.text
+
+
+def test_bands_and_menus_offer_exactly_the_tasks_that_have_a_dialog():
+    assert {kind for job in DIALOGS for kind in job.task_kinds} == JOB_TASK_KINDS

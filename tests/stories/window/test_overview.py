@@ -17,6 +17,7 @@ from hvgui.cluster.records.vm_settings import Clients
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import GIB
 from hvgui.gui.details.state_line import state_line
+from hvgui.gui.features.migration.migrate.dialog import MigrateDialog
 from hvgui.gui.features.overview.large_graph import TotalPanel
 from hvgui.gui.features.overview.small_graphs import Total
 from hvgui.gui.features.overview.tab import OverviewTab
@@ -168,6 +169,19 @@ def test_a_failover_lands_on_its_outlines_and_the_timeline_replays_it(story: Sto
     run_command(story.app, "time.present")
     story.until(lambda: tiles_of(cards) == after and not outlines_of(cards))
     assert graphs.totals.series(Total.STORAGE, 0.0)[0][-1] > isolated_ns / 1e9
+
+
+def test_dragged_tile_opens_its_migration_while_it_moves(story: Story) -> None:
+    cards, vm = story.cards, (VmId(0),)
+    assert drag_over(cards, vm, node_ref(2))
+    drop_on(cards, vm, node_ref(2))
+    story.run_until(lambda: cards.routes and cards.routes[0].migration.copied_share > 0, speed=10.0)
+    story.qtbot.mouseDClick(cards, Qt.MouseButton.LeftButton, pos=point_of(cards, vm_ref(0)))
+    dialog = visible_widget(story.app, MigrateDialog)
+    story.until(lambda: " left" in dialog.answer.text)
+    assert dialog.graphs.passes.bars[0].sent > 0
+    cards.opened.emit(Ref(Kind.TASK, cards.routes[0].migration.task))  # as a click on its arrow does
+    assert visible_widget(story.app, MigrateDialog) is dialog
 
 
 def test_tiles_keep_their_places_through_a_node_and_the_past(story: Story) -> None:

@@ -121,7 +121,7 @@ NAME_COMMANDS = (
         VM_MENU,
         VM,
         "tag",
-        run=opens("vm_settings.window:at_name", the_vms, place=OpenMode.BESIDE),
+        run=lambda context: context.window.run_command("vm.settings", "name"),
         reason=_one_vm,
         explanation="Renames the virtual machine and its role in the cluster.",
     ),

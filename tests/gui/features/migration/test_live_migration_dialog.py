@@ -36,7 +36,7 @@ from hvgui.requests.core.problems import Problem, warning
 from hvgui.requests.migration.live_migration import CancelMigration, LiveMigrate
 from hvgui.requests.migration.quick_migration import QuickMigrate
 from scripted_session import Script, ScriptedSession, forecast_of, live_task, play, streaming_record
-from small_cluster import MIGRATION
+from small_cluster import MIGRATION, small_record, small_vm
 from tests.harness.migrate_dialog import open_migrate_dialog
 
 LIVE = TaskKind.LIVE_MIGRATION
@@ -550,3 +550,18 @@ def test_proposed_node_stays_first_until_another_has_more_stars() -> None:
         return [target.node for target in steady_order(ranked, [NodeId(1), NodeId(0)])]
 
     assert (order(4.0, 4.0), order(4.5, 4.0), order(4.0, 4.5, 5.0)) == ([1, 0], [0, 1], [2, 1, 0])
+
+
+def test_nodes_with_equal_stars_say_what_differs(dialogs_of: Callable[[ClusterRecord], OpenDialogs]) -> None:
+    dialog = dialogs_of(small_record((small_vm(0, 0), small_vm(1, 1, gigabytes=6)), nodes=4)).open()
+    assert [(row.name, row.stars, row.note) for row in dialog.page.form.targets.rows] == [
+        ("NODE3", 5.0, "Leaves 26 GB of memory free"),
+        ("NODE4", 5.0, "As much room as NODE3"),
+        ("NODE2", 5.0, "Less free memory: 20 GB instead of 26 GB"),
+    ]
+
+
+def test_proposal_says_when_no_node_avoids_a_partner(dialogs_of: Callable[[ClusterRecord], OpenDialogs]) -> None:
+    vms = tuple(msgspec.structs.replace(small_vm(n, n), anti_affinity=("web",)) for n in range(3))
+    dialog = dialogs_of(small_record(vms, nodes=3)).open()
+    assert dialog.page.form.targets.rows[0].note.endswith("Every other node has one too.")

@@ -50,6 +50,11 @@ def notes_of(cluster: Cluster, targets: Sequence[Target], chosen: NodeId | None)
         if not trouble:
             untroubled.append(target)
         notes[target.node] = trouble or _what_is_left(target.lefts[0])
+    suitable = [target for target in targets if target.is_suitable]
+    if len(suitable) > 1 and all(target.drawbacks.has_partner for target in suitable):
+        # Or it would look as if the proposal had overlooked it.
+        first = suitable[0].node
+        notes[first] = tr("{drawback}. Every other node has one too.", drawback=suitable[0].drawbacks.text)
     tied = [target for target in untroubled if target.stars == untroubled[0].stars]
     if len(tied) > 1:
         notes |= _what_differs(cluster, tied)
