@@ -6,6 +6,7 @@ Windows only locks the files of VMs that run, so nothing else keeps such a file 
 from __future__ import annotations
 
 from collections.abc import Iterator
+from typing import NamedTuple
 
 from msgspec.structs import replace
 
@@ -19,9 +20,11 @@ from hvgui.cluster.values.ids import VmId
 def other_users(cluster: Cluster, key: DiskKey, vm: VmId | None) -> tuple[VirtualMachine, ...]:
     """Return the VMs besides `vm` that need a file."""
     node, path = key
-    candidates = _users_by_path(cluster).get(comparable_path(path), ())
-    # Deleting a VM doesn't renew the index.
+    path = comparable_path(path)
+    # The index also has the VMs that needed the file once.
+    candidates = sorted(_users_by_path(cluster).get(path, ()))
     users = [cluster.vms[user] for user in candidates if user != vm and user in cluster.vms]
+    users = [user for user in users if path in _needed_paths(user)]
     # On another node, the path of a local file means another file.
     return tuple(user for user in users if node in (None, user.owner))
 
@@ -55,16 +58,26 @@ def comparable_path(path: str) -> str:
     return path.lower().replace("/", "\\").removeprefix("\\\\?\\")
 
 
-def _users_by_path(cluster: Cluster) -> dict[str, list[VmId]]:
-    users: dict[str, list[VmId]]
-    revision, users = cluster.remembered.get(_users_by_path, (None, {}))
-    if revision == cluster.disk_changes:
-        return users
-    users = {}
-    for vm in cluster.vms.values():
+class _FileIndex(NamedTuple):
+    """It never changes, because copies of a cluster share it."""
+
+    revision: int | None
+    vms: dict[VmId, VirtualMachine]
+    users: dict[str, tuple[VmId, ...]]
+
+
+def _users_by_path(cluster: Cluster) -> dict[str, tuple[VmId, ...]]:
+    index: _FileIndex = cluster.remembered.get(_users_by_path, _FileIndex(None, {}, {}))
+    if index.revision == cluster.disk_changes:
+        return index.users
+    users = index.users.copy()
+    # Only the paths of changed VMs are read again, or moving many VMs would read all paths for each of them.
+    changed = [vm for vm in cluster.vms.values() if index.vms.get(vm.id) is not vm]
+    for vm in changed:
         for path in _needed_paths(vm):
-            users.setdefault(path, []).append(vm.id)
-    cluster.remembered[_users_by_path] = (cluster.disk_changes, users)
+            if vm.id not in users.get(path, ()):
+                users[path] = (*users.get(path, ()), vm.id)
+    cluster.remembered[_users_by_path] = _FileIndex(cluster.disk_changes, cluster.vms.copy(), users)
     return users
 
 
