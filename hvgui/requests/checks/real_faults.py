@@ -26,7 +26,7 @@ from hvgui.requests.checks.move_warnings import (
     workgroup_problems,
 )
 from hvgui.requests.checks.numa_checks import NUMA, numa_problems
-from hvgui.requests.core.problems import Problem, warning
+from hvgui.requests.core.problems import Problem, Severity, warning
 
 REAL_FAULT = "real-fault"
 DOUBT_CODES = frozenset({NUMA, "other-firmware", "switch-not-external", "no-uplink", "migration-off"})
@@ -52,7 +52,7 @@ _AT_RESTART = {
     BadState.FIRMWARE: "the firmware of {who} differs from that of the other nodes",
 }
 _CLAUSES = _AT_EITHER_END | _AT_DESTINATION | _AT_RESTART
-_OWN_CODES = {BadState.NO_MIGRATION_LISTENER: "no-migration-listener"}
+_CAUSES = {BadState.NO_MIGRATION_LISTENER: "no-migration-listener"}
 _OF_UPLINKS = (BadState.SWITCH_NOT_EXTERNAL, BadState.ADAPTER_DOWN)
 _OF_THE_VM = (Topic.NODE, Topic.VM_MEMORY)
 
@@ -159,15 +159,16 @@ def _live_problems(
     source_name = cluster.nodes[source].name
     target_names = [cluster.nodes[node].name for node in targets]
     concerned_vms = {None, *(vm.id for vm in vms)}
-    by_code: dict[str, list[ReportedFault]] = {}
+    by_cause: dict[str, list[ReportedFault]] = {}
     for fault in faults:
         is_at_target = fault.kind in _AT_DESTINATION and fault.name in target_names
         is_at_an_end = fault.kind in _AT_EITHER_END and fault.name in ("", source_name, *target_names)
         if (is_at_target or is_at_an_end) and fault.vm in concerned_vms:
-            by_code.setdefault(_OWN_CODES.get(fault.kind, REAL_FAULT), []).append(fault)
-    for code, of_code in by_code.items():
-        for clause in _clauses(cluster, of_code):
-            yield warning(code, f"On the real cluster this may fail, because {clause}.", _ADVICE)
+            by_cause.setdefault(_CAUSES.get(fault.kind, ""), []).append(fault)
+    for cause, of_cause in by_cause.items():
+        for clause in _clauses(cluster, of_cause):
+            text = f"On the real cluster this may fail, because {clause}."
+            yield Problem(REAL_FAULT, text, _ADVICE, Severity.WARNING, cause)
     yield from _firmware_problems(faults, source_name, target_names)
 
 

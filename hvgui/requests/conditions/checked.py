@@ -66,7 +66,7 @@ def check_conditions(cluster: Cluster, request: Request, problems: Sequence[Prob
         return []
     checked = []
     for condition in conditions_of(request):
-        own_problems = [problem for problem in problems if problem.code in condition.codes]
+        own_problems = [problem for problem in problems if condition.covers(problem)]
         if own_problems:
             checked.append(CheckedCondition(condition, ConditionState.NOT_MET, own_problems[0].message))
         elif condition.applies is None or condition.applies(cluster, request):
@@ -112,7 +112,7 @@ def _line(checked: CheckedCondition) -> str:
 def fix_for(cluster: Cluster, request: Request, problem: Problem) -> Fix | None:
     """Return what hvgui can do about one problem of a request."""
     for condition in conditions_of(request):
-        if condition.fix is None or problem.code not in condition.codes:
+        if condition.fix is None or not condition.covers(problem):
             continue
         fix = condition.fix(cluster, request, problem)
         if fix is not None:

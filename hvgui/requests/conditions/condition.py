@@ -61,6 +61,10 @@ class Condition(Generic[R]):
     """A sentence on why it can't be told, such as a fact that wasn't read. Empty if it can."""
     fix: Callable[[Cluster, R, Problem], Fix | None] | None = None
 
+    def covers(self, problem: Problem) -> bool:
+        """Return whether a problem says that it doesn't hold."""
+        return (problem.cause or problem.code) in self.codes
+
 
 @dataclass(frozen=True)
 class JobConditions(Generic[R]):

@@ -34,6 +34,8 @@ class Problem(msgspec.Struct, frozen=True):
     message: str
     remedy: str = ""
     severity: Severity = Severity.BLOCKER
+    cause: str = ""
+    """A more exact code, where programs already rely on one that has several causes."""
 
     def __str__(self) -> str:
         return f"{self.message} {self.remedy}".rstrip()

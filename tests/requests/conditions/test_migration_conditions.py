@@ -63,7 +63,7 @@ def test_condition_is_told_and_its_fix_ends_it(name: str, tmp_path: Path) -> Non
     if case.outcome == "unknown":
         assert (row.state, problems) == (ConditionState.UNKNOWN, ())
         return
-    problem = next(problem for problem in problems if problem.code in row.condition.codes)
+    problem = next(problem for problem in problems if row.condition.covers(problem))
     assert problem.remedy
     assert (problem in blockers(problems)) == bool(blockers(problems)) == (case.outcome == "refused")
     fix = fix_for(cluster, MIGRATION, problem)
