@@ -156,7 +156,8 @@ class AnswerView(QWidget):
         self.brief = brief
         self.banner.show_message(brief.sentence, brief.rating.value, is_answer=bool(brief.details))
         self.banner.setVisible(self._is_steady or bool(brief.sentence))
-        self.outcome.setText(brief.outcome)
+        # An empty label has no height, so the picture would jump.
+        self.outcome.setText(brief.outcome or " ")
         self.outcome.setVisible(self._is_steady or bool(brief.outcome))
         self._findings_area.setVisible(bool(brief.remarks))
         self.findings.show_lines(lines_of(brief.remarks), is_new=True)

@@ -65,9 +65,12 @@ def _while_drafting(outlook: MemoryOutlook) -> Brief:
     if draft.obstacle:
         return _worst_first(reasons)
     brief = forecast_answer(outlook, reasons)
-    if draft.then:
-        return extended(brief, [Remark(Rating.WARNING, _restart_text(outlook))])
-    return replace(brief, outcome=brief.outcome or _note(outlook))
+    if not draft.then:
+        return replace(brief, outcome=brief.outcome or _note(outlook, brief.rating))
+    if brief.rating.is_trouble:
+        # Among many remarks, the restart could be out of sight.
+        return replace(brief, outcome=_restart_text(outlook))
+    return extended(brief, [Remark(Rating.WARNING, _restart_text(outlook))])
 
 
 def forecast_answer(outlook: MemoryOutlook, warnings: list[Remark]) -> Brief:
@@ -135,19 +138,27 @@ def _restart_text(outlook: MemoryOutlook) -> str:
     return " ".join(sentences)
 
 
-def _note(outlook: MemoryOutlook) -> str:
+def _note(outlook: MemoryOutlook, rating: Rating) -> str:
     """Return the gray line of an answer that has nothing else to put there."""
     vm = outlook.shown_vm
     if other_job := running_job_text(jobs_of(outlook.bridge, vm.id)):
         return other_job
-    if count := len(outlook.draft.changes):
-        if len(outlook.vms) == 1:
-            return tr("The change takes effect at once, without a restart.")
-        return counted(count, "{count} VM changes, without a restart.", "{count} VMs change, without a restart.")
+    if len(outlook.vms) > 1:
+        return _note_on_several(outlook, rating)
+    if outlook.draft.changes:
+        return tr("The change takes effect at once, without a restart.")
     if not vm.memory.settings.dynamic:
         return tr("With Dynamic Memory it would follow the demand, if its applications support that.")
     if outlook.is_measured:
         return tr("The forecast assumes that the demand stays as it was measured.")
+    return ""
+
+
+def _note_on_several(outlook: MemoryOutlook, rating: Rating) -> str:
+    if count := len(outlook.draft.changes):
+        return counted(count, "{count} VM changes, without a restart.", "{count} VMs change, without a restart.")
+    if rating is Rating.GOOD:
+        return tr("No other selected VM is held back by its settings or its node.")
     return ""
 
 
@@ -213,13 +224,13 @@ def _progress_text(job: MemoryJob) -> str:
 
 def _when_done(job: MemoryJob) -> Brief:
     applied = tr("The new settings were applied.")
-    if job.why_frozen():
-        return Brief(applied)
+    if job.why_frozen() or job.forecast.is_coming:
+        return Brief(applied, Rating.GOOD)
     problems = []
     for vm in job.outlook.judged_vms:
         problems += list(memory_warnings(job.cluster, vm, vm.memory.settings))
     brief = forecast_answer(job.outlook, list(remarks_of(problems, Assessment())))
-    return replace(brief, outcome=applied)
+    return replace(brief, outcome=f"{applied} {brief.outcome}".strip())
 
 
 def _mishaps(job: MemoryJob) -> list[Remark]:

@@ -121,7 +121,7 @@ class MemoryForm(FormPage):
 
     def _introduction(self) -> str:
         if self._has_several_vms():
-            return tr("Only what you change applies to all VMs.")
+            return tr("Only the values that you change apply to all.")
         cluster = self._job.cluster
         vm = self._outlook.shown_vm
         state = vm_status(cluster, vm).lower()

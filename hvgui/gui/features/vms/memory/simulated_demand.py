@@ -22,7 +22,7 @@ from hvgui.gui.features.vms.memory.squeeze import Squeeze, is_peak, is_squeezed,
 from hvgui.gui.style.plain_text import escape_mnemonic
 from hvgui.gui.style.theme import set_role, set_tone
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import WrappedLabel, hbox, push_button, spring, vbox, with_name
+from hvgui.gui.widgets.controls import Label, WrappedLabel, hbox, push_button, spring, vbox, with_name
 from hvgui.gui.widgets.forms.fields import choice, sentence
 from hvgui.gui.widgets.forms.form_page import form_of
 from hvgui.gui.widgets.forms.quantity_field import SIZE, QuantityField
@@ -58,13 +58,15 @@ class SimulatedDemand(QWidget):
         self._notch_bytes = MIB
         self._sent: _SentDemand | None = None
         """The last demand that was sent, until the VM has it."""
+        self._amount_bytes: float | None = None
+        """What the field shows, unless the user has typed in it."""
         self._mistake = ""
         self._is_typed = False
         spoken = tr("Memory demand of the guest")
         self.slider = with_name(QSlider(Qt.Orientation.Horizontal), "demand slider", spoken)
         self.slider.setPageStep(_NOTCHES // 12)
         self.amount = with_name(QuantityField(SIZE, None), "demand", spoken)
-        self.amount.setFixedWidth(20 * self.fontMetrics().averageCharWidth() + 24)
+        self.amount.setFixedWidth(26 * self.fontMetrics().averageCharWidth() + 28)
         patterns = {"": tr("None")} | {preset.id: tr(preset.title) for preset in PRESETS}
         self.pattern = choice("demand pattern", tr("Patt&ern"), "", patterns)
         self.usual = push_button(tr("&Usual load"), "usual load", self._restore)
@@ -88,7 +90,7 @@ class SimulatedDemand(QWidget):
             vbox(
                 WrappedLabel(tr("Simulate the guest's memory demand"), role="strong"),
                 self.slider,
-                hbox(spring(), self.amount, spring()),
+                hbox(Label(tr("Demand")), spring(), self.amount),
                 hbox(self.usual, self.squeeze, spring(), spacing=8),
                 form_of((self.pattern,)),
                 self.note,
@@ -156,12 +158,13 @@ class SimulatedDemand(QWidget):
                 self.pattern.value = self._usual.preset_of(vm)
 
     def _show_amount(self, demand_bytes: float) -> None:
-        """Write the demand as the graph's legend does, and keep a selection that the user is about to type over."""
-        text = format_bytes(demand_bytes)
-        if text == self.amount.text():
+        """Round the demand as the graph's legend does, and keep a selection that the user is about to type over."""
+        rounded_bytes = SIZE.read(format_bytes(demand_bytes))
+        if rounded_bytes == self._amount_bytes:
             return
+        self._amount_bytes = rounded_bytes
         was_selected = self.amount.hasSelectedText()
-        self.amount.setText(text)
+        self.amount.show_amount(rounded_bytes)
         if was_selected:
             self.amount.selectAll()
 
@@ -219,6 +222,7 @@ class SimulatedDemand(QWidget):
 
     def _note_typing(self) -> None:
         self._is_typed = True
+        self._amount_bytes = None
 
     def _take_typed(self) -> None:
         if not self._is_typed or not self._outlook.judged_vms:
