@@ -4,8 +4,10 @@ from __future__ import annotations
 
 import gc
 import os
+import site
 import sys
 from collections.abc import Generator, Iterator
+from pathlib import Path
 from typing import TYPE_CHECKING
 
 import platformdirs
@@ -20,6 +22,7 @@ if sys.dont_write_bytecode:
 
 # Otherwise numpy starts a thread for each processor in each of these processes, and they spin while they wait.
 os.environ.setdefault("OPENBLAS_NUM_THREADS", "1")
+site.addsitedir(str(Path(__file__).parent / "harness"))
 
 from hvgui.cli.window import draw_off_screen
 

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from hvgui.exchange.following.source import SourceMessage
+from hvgui.exchange.recording.source import SourceMessage
 from hvgui.gui.shell.opening import Opened
-from hvgui.lab.carrying_out.gate import ChangeGate
-from hvgui.lab.carrying_out.senders import PracticeSender
-from hvgui.lab.following.practice import PracticeSource
-from hvgui.lab.following.practice_cluster import DEFAULT_START_MS
-from hvgui.lab.following.session import FollowedSession
+from hvgui.real_cluster.following.session import FollowedSession
+from hvgui.real_cluster.practice.practice import PracticeSource
+from hvgui.real_cluster.practice.practice_cluster import DEFAULT_START_MS
+from hvgui.real_cluster.steps.gate import ChangeGate
+from hvgui.real_cluster.steps.senders import PracticeSender
 from pictures.scene import Scene
 
 _STEP_MS, _MAX_STEPS = 2_000, 1_000

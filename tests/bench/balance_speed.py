@@ -7,12 +7,13 @@ nodes, which takes it minutes; prints rows for tests/data/hbal_verdicts.csv).
 from __future__ import annotations
 
 import shutil
+import site
 import sys
 import tempfile
 import time
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).parents[1] / "harness"))
+site.addsitedir(str(Path(__file__).parents[1] / "harness"))
 
 from measuring import say, sized
 

@@ -6,11 +6,11 @@ It needs only `trend_of` and `CapacityResource`, so PYTHONPATH can name the chec
 from __future__ import annotations
 
 import argparse
-import sys
+import site
 from pathlib import Path
 from statistics import median
 
-sys.path.insert(0, str(Path(__file__).parents[1] / "harness"))
+site.addsitedir(str(Path(__file__).parents[1] / "harness"))
 
 from measuring import say
 

@@ -7,13 +7,13 @@ The targets are the page within 1 s and its options within 10 s for 200 VMs, in 
 from __future__ import annotations
 
 import argparse
-import sys
+import site
 import time
 from collections import Counter
 from itertools import pairwise
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "harness"))
+site.addsitedir(str(Path(__file__).resolve().parents[1] / "harness"))
 
 from measuring import say
 

@@ -11,6 +11,7 @@ from __future__ import annotations
 import argparse
 import functools
 import multiprocessing
+import site
 import sys
 import time
 from collections import Counter
@@ -18,7 +19,7 @@ from pathlib import Path
 
 import msgspec
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "harness"))
+site.addsitedir(str(Path(__file__).resolve().parents[1] / "harness"))
 
 from chaos_run import HOUR, WEEK, Outcome, RunSettings, run
 from hvgui.engine.state import guests

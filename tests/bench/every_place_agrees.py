@@ -8,13 +8,14 @@ inventories are also imported once for each query of the collector that can fail
 from __future__ import annotations
 
 import argparse
+import site
 import sys
 import tempfile
 import time
 from collections import Counter
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "harness"))
+site.addsitedir(str(Path(__file__).resolve().parents[1] / "harness"))
 
 from measuring import say
 

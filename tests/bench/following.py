@@ -15,6 +15,7 @@ import gc
 import mmap
 import multiprocessing
 import os
+import site
 import sys
 import tempfile
 import threading
@@ -26,7 +27,7 @@ from pathlib import Path
 from random import Random
 
 os.environ["QT_QPA_PLATFORM"] = "offscreen"
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "harness"))
+site.addsitedir(str(Path(__file__).resolve().parents[1] / "harness"))
 
 from measuring import say, sized
 
@@ -34,11 +35,11 @@ from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.values.units import MIB
 from hvgui.exchange.building.generated import generate_cluster
-from hvgui.exchange.following.powershell_lines import Part
-from hvgui.exchange.following.readings import LightReading
-from hvgui.exchange.following.source import ReadingOrigin, SourceMessage
-from hvgui.lab.following.practice import SimulatedCluster
-from hvgui.lab.following.session import FollowedSession
+from hvgui.exchange.recording.readings import LightReading
+from hvgui.exchange.recording.source import ReadingOrigin, SourceMessage
+from hvgui.real_cluster.following.session import FollowedSession
+from hvgui.real_cluster.powershell.powershell_lines import Part
+from hvgui.real_cluster.practice.practice import SimulatedCluster
 from hvgui.requests.migration.live_migration import LiveMigrate
 from stepped_source import SteppedSource
 

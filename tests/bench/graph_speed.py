@@ -10,25 +10,27 @@ from __future__ import annotations
 
 import argparse
 import os
+import site
 import sys
 import time
 from collections.abc import Callable
 from pathlib import Path
 
 os.environ.setdefault("QT_QPA_PLATFORM", "offscreen")
-sys.path[:0] = [str(Path(__file__).parents[2]), str(Path(__file__).parents[1] / "harness")]
+sys.path.insert(0, str(Path(__file__).parents[2]))
+site.addsitedir(str(Path(__file__).parents[1] / "harness"))
 
-from measuring import sized  # noqa: E402
-from PySide6.QtWidgets import QApplication  # noqa: E402  the paths come first
+from measuring import sized
+from PySide6.QtWidgets import QApplication
 
-from hvgui.cluster.values.ids import NodeId, VmId  # noqa: E402
-from hvgui.cluster.values.units import NANOSECONDS  # noqa: E402
-from hvgui.gui.graphs.graph_panel import REFRESH_MS, GraphPanel  # noqa: E402
-from hvgui.gui.graphs.history import MetricHistory, history_of  # noqa: E402
-from hvgui.gui.graphs.metric_panels import NodePanel, VmPanel  # noqa: E402
-from hvgui.gui.model.bridge import Bridge  # noqa: E402
-from hvgui.lab.messages.frames import Frame, Pace  # noqa: E402
-from scripted_session import Script, ScriptedSession, live_task, play, sample  # noqa: E402
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.values.units import NANOSECONDS
+from hvgui.gui.graphs.graph_panel import REFRESH_MS, GraphPanel
+from hvgui.gui.graphs.history import MetricHistory, history_of
+from hvgui.gui.graphs.metric_panels import NodePanel, VmPanel
+from hvgui.gui.model.bridge import Bridge
+from hvgui.lab.messages.frames import Frame, Pace
+from scripted_session import Script, ScriptedSession, live_task, play, sample
 
 
 def timed(work: Callable[[], object], seconds: float) -> tuple[float, float]:

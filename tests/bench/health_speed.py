@@ -8,13 +8,14 @@ those of the processor. `--imperfect` checks so many clusters of `imperfect_inve
 from __future__ import annotations
 
 import argparse
+import site
 import sys
 import tempfile
 import time
 from itertools import pairwise
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "harness"))
+site.addsitedir(str(Path(__file__).resolve().parents[1] / "harness"))
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "packaging"))
 
 from measuring import say

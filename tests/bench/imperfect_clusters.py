@@ -11,13 +11,14 @@ from __future__ import annotations
 
 import argparse
 import os
+import site
 import sys
 import tempfile
 import time
 from collections import Counter
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "harness"))
+site.addsitedir(str(Path(__file__).resolve().parents[1] / "harness"))
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "packaging"))
 os.environ.setdefault("QT_QPA_PLATFORM", "offscreen")
 

@@ -6,12 +6,13 @@ One second's balance of a node with 384 VMs, at rest and short of memory with ev
 
 from __future__ import annotations
 
+import site
 import statistics
 import sys
 import time
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).parents[1] / "harness"))
+site.addsitedir(str(Path(__file__).parents[1] / "harness"))
 
 from measuring import sized
 from msgspec.structs import replace

@@ -69,22 +69,22 @@ SUBJECTS = {
         ("tests/exchange/runbook/test_check_lines.py", "tests/exchange/runbook/test_plan_as_data.py"),
     ),
     "gate": Subject(
-        ("lab/carrying_out/gate.py", "lab/carrying_out/allowed.py"),
-        ("tests/lab/carrying_out/test_gate.py", "tests/lab/carrying_out/test_allowed.py"),
+        ("real_cluster/steps/gate.py", "real_cluster/steps/allowed.py"),
+        ("tests/real_cluster/steps/test_gate.py", "tests/real_cluster/steps/test_allowed.py"),
         # Each test of the gate reads a cluster and makes a forecast.
         max_calls=10 * MAX_CALLS,
     ),
     "proposal": Subject(
-        ("lab/carrying_out/proposal.py",),
-        ("tests/lab/carrying_out/test_proposal.py", "tests/lab/carrying_out/test_gate.py"),
+        ("real_cluster/steps/proposal.py",),
+        ("tests/real_cluster/steps/test_proposal.py", "tests/real_cluster/steps/test_gate.py"),
         max_calls=10 * MAX_CALLS,
     ),
     "settling": Subject(
-        ("lab/carrying_out/evidence.py", "lab/carrying_out/settling.py", "exchange/following/step_process.py"),
+        ("real_cluster/steps/evidence.py", "real_cluster/steps/settling.py", "real_cluster/steps/step_process.py"),
         (
-            "tests/lab/carrying_out/test_evidence.py",
-            "tests/lab/carrying_out/test_settling.py",
-            "tests/exchange/following/test_step_process.py",
+            "tests/real_cluster/steps/test_evidence.py",
+            "tests/real_cluster/steps/test_settling.py",
+            "tests/real_cluster/steps/test_step_process.py",
         ),
     ),
 }

@@ -15,6 +15,7 @@ import random
 import resource
 import shutil
 import signal
+import site
 import sys
 import tempfile
 import time
@@ -23,7 +24,7 @@ from collections import Counter
 from multiprocessing.connection import Connection
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).parents[1] / "harness"))
+site.addsitedir(str(Path(__file__).parents[1] / "harness"))
 
 from import_checks import check_import, state_of
 from import_fuzzing import copy_folder, corrupt_folder, intact_folders

@@ -8,12 +8,13 @@ others restart), that is counted. `every_place_agrees.py` compares the places th
 from __future__ import annotations
 
 import argparse
+import site
 import sys
 import time
 from collections import Counter
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "harness"))
+site.addsitedir(str(Path(__file__).resolve().parents[1] / "harness"))
 
 from measuring import say
 

@@ -1,19 +1,20 @@
 """Does a runbook leave the cluster that the lab shows, whatever was done in the lab?
 
 Run by hand: `python tests/bench/random_runbooks.py`, also with `--sequences 20` or `--first 7`. It needs
-PowerShell 7. `tests/harness/runbook_sequences.py` describes a sequence.
+PowerShell 7. `tests/harness/runbooks/runbook_sequences.py` describes a sequence.
 """
 
 from __future__ import annotations
 
 import argparse
+import site
 import sys
 import tempfile
 import traceback
 from collections import Counter
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "harness"))
+site.addsitedir(str(Path(__file__).resolve().parents[1] / "harness"))
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "packaging"))
 
 from measuring import say

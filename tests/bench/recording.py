@@ -10,6 +10,7 @@ from __future__ import annotations
 import argparse
 import contextlib
 import random
+import site
 import sqlite3
 import sys
 import tempfile
@@ -20,14 +21,14 @@ from statistics import median
 
 from measuring import say, sized
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "harness"))
+site.addsitedir(str(Path(__file__).resolve().parents[1] / "harness"))
 
-from hvgui.exchange.following.recording.recorder import RecordingWriter
-from hvgui.exchange.following.recording.recording import Recording
-from hvgui.exchange.following.recording.rows import RowKind
-from hvgui.lab.following.clock import WindowClock
-from hvgui.lab.following.past import RecordedPast
-from hvgui.lab.following.stable_ids import StableIds
+from hvgui.exchange.recording.recorder import RecordingWriter
+from hvgui.exchange.recording.recording import Recording
+from hvgui.exchange.recording.rows import RowKind
+from hvgui.real_cluster.following.clock import WindowClock
+from hvgui.real_cluster.following.past import RecordedPast
+from hvgui.real_cluster.following.stable_ids import StableIds
 from recorded_clusters import DAY_MS, HOUR_MS, MadeUpReadings, cluster_record
 
 

@@ -8,12 +8,13 @@ progress, and continued. With four nodes, that is done at every fifth of these m
 from __future__ import annotations
 
 import argparse
+import site
 import sys
 import tempfile
 from itertools import product
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "harness"))
+site.addsitedir(str(Path(__file__).resolve().parents[1] / "harness"))
 
 from measuring import say
 

@@ -4,20 +4,21 @@
 
 Tries each fault at each point of each kind of step, and then drawn cases with several faults. With --powershell, the
 steps' own scripts run on stand-ins, and only the points inside a script are tried. The exit code is 1 if a case goes
-wrong; tests/harness/faulty_steps.py says what that means.
+wrong; tests/harness/real_cluster/faulty_steps.py says what that means.
 """
 
 from __future__ import annotations
 
 import argparse
 import contextlib
+import site
 import sys
 import tempfile
 from collections import Counter
 from collections.abc import Sequence
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "harness"))
+site.addsitedir(str(Path(__file__).resolve().parents[1] / "harness"))
 
 from carried_cluster import KINDS
 from faulty_steps import HVGUI, drawn, every_point, outcome_of

@@ -5,6 +5,7 @@ Usage: QT_QPA_PLATFORM=offscreen python tests/bench/storage_speed.py
 
 from __future__ import annotations
 
+import site
 import sys
 import time
 from collections.abc import Callable
@@ -12,7 +13,7 @@ from pathlib import Path
 
 from hvgui.gui.features.storage.disks.add_disk.dialog import AddDiskDialog, add_disk_dialog
 
-sys.path.insert(0, str(Path(__file__).parents[1] / "harness"))
+site.addsitedir(str(Path(__file__).parents[1] / "harness"))
 
 from measuring import say, sized
 from msgspec.structs import replace

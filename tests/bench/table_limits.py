@@ -7,12 +7,13 @@ from __future__ import annotations
 
 import os
 import re
+import site
 import subprocess
 import sys
 import zipfile
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).parents[1] / "harness"))
+site.addsitedir(str(Path(__file__).parents[1] / "harness"))
 
 from measuring import sized
 

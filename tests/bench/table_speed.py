@@ -5,12 +5,13 @@
 from __future__ import annotations
 
 import resource
+import site
 import sys
 import tempfile
 import time
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).parents[1] / "harness"))
+site.addsitedir(str(Path(__file__).parents[1] / "harness"))
 
 from measuring import sized
 

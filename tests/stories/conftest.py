@@ -16,10 +16,10 @@ from followed_window import FollowedWindow
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.gui.shell.application import Application, prepare
 from hvgui.gui.shell.error_handling import GarbageCollector
-from hvgui.lab.carrying_out.senders import StepSender
 from hvgui.lab.file.connection import LabWriter
-from hvgui.lab.following.practice_cluster import SimulatedCluster
 from hvgui.lab.running.session import Session
+from hvgui.real_cluster.practice.practice_cluster import SimulatedCluster
+from hvgui.real_cluster.steps.senders import StepSender
 from lockstep import LockstepBot, keep_in_step
 from newcomer import Newcomer
 from stepped_source import SteppedSource

@@ -29,8 +29,8 @@ from hvgui.cli.terminal import (
 )
 
 if TYPE_CHECKING:
-    from hvgui.exchange.following.source import ReadingSource
-    from hvgui.lab.following.follower import Update
+    from hvgui.exchange.recording.source import ReadingSource
+    from hvgui.real_cluster.following.follower import Update
 
 RECORDING_SUFFIX = ".hvrec"
 _POLL_SECONDS = 0.25
@@ -98,12 +98,12 @@ def _check_recording(path: Path) -> None:
 
 def _source(cluster: str | None) -> ReadingSource:
     if cluster is None:
-        from hvgui.lab.following.practice import PracticeSource
+        from hvgui.real_cluster.practice.practice import PracticeSource
 
         return PracticeSource()
-    from hvgui.exchange.following.powershell_source import PowerShellSource
     from hvgui.exchange.inventory.collector import checked_name
     from hvgui.exchange.inventory.format.powershell_json import InventoryError
+    from hvgui.real_cluster.powershell.powershell_source import PowerShellSource
 
     try:
         return PowerShellSource(checked_name(cluster))
@@ -136,7 +136,7 @@ class _Following:
     """The session's thread words each reading, and the main thread prints it."""
 
     def __init__(self, source: ReadingSource, recording: Path | None, *, as_json: bool) -> None:
-        from hvgui.lab.following.session import FollowedSession
+        from hvgui.real_cluster.following.session import FollowedSession
 
         self._as_json = as_json
         self._waiting: queue.Queue[list[str] | dict[str, object]] = queue.Queue(_MAX_WAITING_READINGS)
@@ -177,7 +177,7 @@ class _Following:
         return SUCCESS if status.is_connected and not status.why_not_recording else FAILURE
 
     def _take(self, update: Update) -> None:
-        from hvgui.lab.following.printed import event_lines, first_lines, reading_for_programs
+        from hvgui.real_cluster.following.printed import event_lines, first_lines, reading_for_programs
 
         follower, status = self._session.follower, self._session.following
         first = () if self._has_begun else first_lines(update, status)

@@ -40,8 +40,6 @@ from hvgui.exchange.building.sample_catalog import save_inherited_inventories
 from hvgui.exchange.files.atomic_write import atomic_write
 from hvgui.exchange.files.sqlite_files import RECORDING_SUFFIX, is_recording
 from hvgui.exchange.findings import Finding
-from hvgui.exchange.following.recording.anonymizing import anonymize_recording
-from hvgui.exchange.following.recording.errors import RecordingError
 from hvgui.exchange.inventory.anonymizing import anonymize_inventory, default_key_path, key_bytes, read_key
 from hvgui.exchange.inventory.collector import (
     LONGEST_SAMPLE_SECONDS,
@@ -53,6 +51,8 @@ from hvgui.exchange.inventory.collector import (
 from hvgui.exchange.inventory.comparing.changes import ReadingComparison, compare_with_lab
 from hvgui.exchange.inventory.format.powershell_json import InventoryError
 from hvgui.exchange.recognition import INSTEAD, FileKind, UnknownFileError, is_json_list_of_vms, recognize_file
+from hvgui.exchange.recording.anonymizing import anonymize_recording
+from hvgui.exchange.recording.errors import RecordingError
 from hvgui.lab.importing.inventory import import_inventory
 from hvgui.lab.importing.read_again import with_lab_settings
 from hvgui.requests.verdicts.assessment import assess

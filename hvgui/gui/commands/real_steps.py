@@ -45,7 +45,7 @@ def _why_not_one(command: Command, context: CommandContext) -> str:
 
 
 def _objections(request_of: RequestOf, cluster: Cluster, ref: Ref) -> Iterator[str]:
-    from hvgui.lab.carrying_out.allowed import objections  # noqa: PLC0415  a lab doesn't need it
+    from hvgui.real_cluster.steps.allowed import objections  # noqa: PLC0415  a lab doesn't need it
 
     request = request_of(cluster, ref)
     yield tr("Nothing to cancel.") if request is None else next(map(str, objections(request, cluster)), "")

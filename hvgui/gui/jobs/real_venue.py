@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Any
 from hvgui.cluster.records.tasks import Task
 from hvgui.cluster.results.brief import Brief
 from hvgui.cluster.values.units import NANOSECONDS
-from hvgui.exchange.following.step_records import RealStepState
+from hvgui.exchange.recording.step_records import RealStepState
 from hvgui.gui.commands.real_steps import ONE_AT_A_TIME
 from hvgui.gui.jobs.part import JobPart
 from hvgui.gui.jobs.phase import JobPhase
@@ -20,8 +20,8 @@ from hvgui.gui.model.bridge import WantedRehearsal, WantedStep
 from hvgui.gui.model.labels.real_steps import step_state, step_text
 from hvgui.gui.style.plain_text import escape_mnemonic
 from hvgui.gui.style.translate import tr
-from hvgui.lab.carrying_out.allowed import objections
-from hvgui.lab.carrying_out.step_list import CarriedStep
+from hvgui.real_cluster.steps.allowed import objections
+from hvgui.real_cluster.steps.step_list import CarriedStep
 from hvgui.requests.core.request import Request
 
 if TYPE_CHECKING:

@@ -31,9 +31,9 @@ from hvgui.requests.core.request import Request
 if TYPE_CHECKING:
     from hvgui.cluster.records.events import Event
     from hvgui.cluster.records.tasks import EndedTask
-    from hvgui.lab.carrying_out.gate import ChangeGate
-    from hvgui.lab.carrying_out.step_list import CarriedStep
     from hvgui.lab.running.cluster_session import ClusterSession
+    from hvgui.real_cluster.steps.gate import ChangeGate
+    from hvgui.real_cluster.steps.step_list import CarriedStep
 
 TICK_MS = 33
 """Interval for reading the outbox: thirty times a second."""

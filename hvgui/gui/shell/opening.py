@@ -19,12 +19,12 @@ if TYPE_CHECKING:
     from hvgui.cluster.records.changes import ClusterRecord
     from hvgui.exchange.building.lab_plan import LabPlan
     from hvgui.exchange.findings import Finding
-    from hvgui.exchange.following.source import Connecting
+    from hvgui.exchange.recording.source import Connecting
     from hvgui.exchange.tables.opening import OpenedTable
     from hvgui.exchange.tables.sizing_plan import SizingPlan
     from hvgui.exchange.tables.table import ListedInventory
-    from hvgui.lab.carrying_out.gate import ChangeGate
     from hvgui.lab.running.cluster_session import ClusterSession
+    from hvgui.real_cluster.steps.gate import ChangeGate
 
 LAB_SUFFIX, RECORDING_SUFFIX = ".hvlab", ".hvrec"
 SPEED_VARIABLE = "HVGUI_REHEARSAL_SPEED"

@@ -16,7 +16,7 @@ from hvgui.cluster.records.vm_settings import GuestMemory, MemorySettings
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import GIB
-from hvgui.exchange.following.readings import LightReading, NodeReading, VmReading, VolumeReading
+from hvgui.exchange.recording.readings import LightReading, NodeReading, VmReading, VolumeReading
 
 _ASSUMED_BYTES = 2 * GIB
 _UNBOOTED = (VmState.OFF, VmState.CRITICAL)

@@ -15,16 +15,16 @@ from hvgui.cluster.records.nodes import DrainState
 from hvgui.cluster.records.past_migrations import PastMigration
 from hvgui.cluster.records.tasks import TaskKind, TaskState
 from hvgui.exchange.findings import Finding
-from hvgui.exchange.following.happenings import MEMBERSHIP_CHANGES, JobOutcome, SeenChange
-from hvgui.exchange.following.readings import FullReading
-from hvgui.exchange.following.recording.errors import RecordingError
-from hvgui.exchange.following.recording.performance_history import recorded_series
-from hvgui.exchange.following.recording.recording import Recording
 from hvgui.exchange.inventory.comparing.summary import with_findings
 from hvgui.exchange.inventory.format.powershell_json import InventoryError
 from hvgui.exchange.inventory.history.past_migrations import MAX_MIGRATIONS
 from hvgui.exchange.inventory.imported import ImportedInventory
 from hvgui.exchange.inventory.reading import read_inventory
+from hvgui.exchange.recording.errors import RecordingError
+from hvgui.exchange.recording.happenings import MEMBERSHIP_CHANGES, JobOutcome, SeenChange
+from hvgui.exchange.recording.performance_history import recorded_series
+from hvgui.exchange.recording.readings import FullReading
+from hvgui.exchange.recording.recording import Recording
 from hvgui.lab.importing.finishing import ABOUT_RECORDING, finished, fitted_to_past
 from hvgui.lab.importing.present_state import with_reading
 

@@ -19,11 +19,11 @@ import pytest
 from hvgui.cli import main, terminal
 from hvgui.cli.commands import follow
 from hvgui.cluster.values.ids import NodeId, VmId
-from hvgui.exchange.following.recording.recording import Recording
-from hvgui.exchange.following.source import ConnectionTrouble, SourceMessage, TroubleKind
-from hvgui.lab.following.follower import Update
-from hvgui.lab.following.practice import SimulatedCluster, practice_record
-from hvgui.lab.following.session import FollowedSession
+from hvgui.exchange.recording.recording import Recording
+from hvgui.exchange.recording.source import ConnectionTrouble, SourceMessage, TroubleKind
+from hvgui.real_cluster.following.follower import Update
+from hvgui.real_cluster.following.session import FollowedSession
+from hvgui.real_cluster.practice.practice import SimulatedCluster, practice_record
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.nodes.failures import CrashNode
 from stepped_source import SteppedSource
@@ -178,7 +178,7 @@ def test_full_disk_is_reported_once_and_the_cluster_is_still_followed(
         error.sqlite_errorcode = sqlite3.SQLITE_FULL
         raise error
 
-    monkeypatch.setattr("hvgui.exchange.following.recording.recorder.is_too_large", fill_up)
+    monkeypatch.setattr("hvgui.exchange.recording.recorder.is_too_large", fill_up)
     code, lines, errors = followed(migration, "--record", str(tmp_path / "office.hvrec"))
     assert (code, len(lines)) == (1, 3)
     assert errors == "hvgui: Can't record to office.hvrec because the disk is full. Free some space on it.\n"

@@ -8,7 +8,7 @@ from pathlib import Path
 import hvgui
 from hvgui.cluster.records.events import EVENT_NUMBERS, Event, Level, event_help, help_for
 from hvgui.cluster.records.tasks import TaskKind, TaskState
-from hvgui.lab.following.narration import CHANGE_EVENTS, UNKNOWN_END
+from hvgui.real_cluster.following.narration import CHANGE_EVENTS, UNKNOWN_END
 
 LOGGING_FUNCTIONS = {"log_event", "_log_step", "_put_and_log", "_set_state"}
 ENDS = [state.value for state in TaskState if state.has_ended and state is not TaskState.UNKNOWN]

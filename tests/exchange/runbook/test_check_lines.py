@@ -6,7 +6,7 @@ ones are in check_lines.txt: after a deliberate change, run this file as a scrip
 
 from __future__ import annotations
 
-import sys
+import site
 from collections.abc import Callable, Iterable
 from pathlib import Path
 from typing import Any
@@ -15,7 +15,7 @@ import pytest
 from msgspec.structs import replace
 
 if __name__ == "__main__":
-    sys.path.insert(0, str(Path(__file__).parents[2] / "harness"))
+    site.addsitedir(str(Path(__file__).parents[2] / "harness"))
 
 import hvgui.exchange.runbook.steps  # noqa: F401  registers the checks of all subjects
 from changed_clusters import NODE1, NODE2, NODE3, change, change_drives, change_nodes, cluster_of, vm_on

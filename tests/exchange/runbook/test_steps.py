@@ -123,7 +123,7 @@ def test_script_runs_exactly_as_it_is_written(profile: str, real: StandInCluster
 def test_every_request_that_can_be_a_step_has_a_case() -> None:
     steps = {kind for kind in REQUEST_TYPES.values() if not issubclass(kind, (*ONLY_SIMULATED, *LEAVES_NO_TRACE))}
     missing = steps - {type(case.request) for case in (*CASES, *MANUAL_CASES)}
-    assert not missing, "Add a case to tests/harness/runbook_cases.py."
+    assert not missing, "Add a case to tests/harness/runbooks/runbook_cases.py."
 
 
 @pytest.mark.quick_cases("create-*")

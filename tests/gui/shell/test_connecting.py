@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from concurrent.futures import Future
 
-from hvgui.exchange.following.step_records import RealStepKind, SentStep, StepGoal
+from hvgui.exchange.recording.step_records import RealStepKind, SentStep, StepGoal
 from hvgui.gui.shell.following.connecting import follow_practice_cluster
 
 

@@ -161,7 +161,7 @@ def test_lab_opens_without_the_modules_of_its_long_questions_and_of_following() 
     code = "import sys, hvgui.lab.running.session, hvgui.gui.shell.panes.lab_panes; print(*sys.modules)"
     child = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, check=True)
     later = tuple(f"hvgui.lab.{name}" for name in ("health", "capacity", "maintenance", "validation"))
-    later += ("hvgui.exchange.following", "hvgui.lab.following", "hvgui.lab.carrying_out", "hvgui.gui.shell.following")
+    later += ("hvgui.exchange.recording", "hvgui.real_cluster", "hvgui.gui.shell.following")
     later += (
         "multiprocessing",
         "hvgui.lab.forecasts.nodes",

@@ -14,10 +14,10 @@ from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.rules.past_use import memory_history, volume_history
 from hvgui.cluster.rules.sources import origin_of
 from hvgui.cluster.values.units import GIB
-from hvgui.exchange.following.happenings import JobOutcome
-from hvgui.exchange.following.recording.recording import Recording
-from hvgui.exchange.following.source import ReadingOrigin
 from hvgui.exchange.inventory.format.powershell_json import InventoryError
+from hvgui.exchange.recording.happenings import JobOutcome
+from hvgui.exchange.recording.recording import Recording
+from hvgui.exchange.recording.source import ReadingOrigin
 from hvgui.lab.capacity.right_sizing import right_sizing
 from hvgui.lab.importing.inventory import import_inventory
 from hvgui.lab.importing.recorded import import_full_reading

@@ -9,7 +9,7 @@ import pytest
 
 from hvgui import Lab
 from hvgui.cluster.rules.file_users import other_users
-from hvgui.lab.following.practice import SimulatedCluster
+from hvgui.real_cluster.practice.practice import SimulatedCluster
 from hvgui.simulation import RefusedError
 from realistic_inventory import realistic_inventory, vm_entry, write_realistic_inventory
 

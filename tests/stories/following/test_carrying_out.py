@@ -17,7 +17,7 @@ from PySide6.QtWidgets import QMessageBox, QPushButton
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.units import GIB
-from hvgui.exchange.following.step_records import RealStepKind, RealStepState
+from hvgui.exchange.recording.step_records import RealStepKind, RealStepState
 from hvgui.exchange.runbook.plan import code_of
 from hvgui.gui.commands.command import ONLY_IN_A_LAB
 from hvgui.gui.details.current_status import status_of
@@ -30,8 +30,8 @@ from hvgui.gui.shell.following.controls import FollowingControls
 from hvgui.gui.shell.following.steps_window import StepsWindow
 from hvgui.gui.shell.menus.all_commands import COMMANDS
 from hvgui.gui.widgets.following_band import FollowingBand
-from hvgui.lab.carrying_out.gate import NOT_ALLOWED
-from hvgui.lab.following.practice import SimulatedCluster, practice_record
+from hvgui.real_cluster.practice.practice import SimulatedCluster, practice_record
+from hvgui.real_cluster.steps.gate import NOT_ALLOWED
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.nodes.failures import CrashNode
 from hvgui.requests.verdicts.failure_text import PEAK_NOT_MEASURED

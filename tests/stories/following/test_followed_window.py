@@ -19,7 +19,7 @@ from followed_window import FollowedWindow
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.exchange.building.samples import sample
-from hvgui.exchange.following.source import ConnectionTrouble, TroubleKind
+from hvgui.exchange.recording.source import ConnectionTrouble, TroubleKind
 from hvgui.gui.commands.command import ONLY_IN_A_LAB, READ_ONLY_CLUSTER, verdict
 from hvgui.gui.features.overview.small_graphs import Total
 from hvgui.gui.features.vms.memory.dialog import DynamicMemoryDialog
@@ -35,10 +35,10 @@ from hvgui.gui.shell.menus.all_commands import COMMANDS
 from hvgui.gui.shell.opening import recent_clusters
 from hvgui.gui.widgets.dialogs import BottomRow
 from hvgui.gui.widgets.following_band import FollowingBand
-from hvgui.lab.carrying_out.senders import PracticeSender
-from hvgui.lab.following.practice import practice_record
-from hvgui.lab.following.practice_cluster import SimulatedCluster
 from hvgui.lab.running.session import Session
+from hvgui.real_cluster.practice.practice import practice_record
+from hvgui.real_cluster.practice.practice_cluster import SimulatedCluster
+from hvgui.real_cluster.steps.senders import PracticeSender
 from hvgui.requests.health.report import HealthSeverity
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.nodes.failures import CrashNode, PowerOnNode

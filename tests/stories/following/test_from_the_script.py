@@ -14,10 +14,10 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import DrainState, NodeState
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.values.ids import NodeId
-from hvgui.exchange.following.source import SourceMessage
+from hvgui.exchange.recording.source import SourceMessage
 from hvgui.gui.model.objects import node_ref, vm_ref
 from hvgui.gui.model.tree_text import state_text
-from hvgui.lab.following.practice import SimulatedCluster
+from hvgui.real_cluster.practice.practice import SimulatedCluster
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.nodes.failures import CrashNode
 from hvgui.requests.nodes.pause_and_drain import DrainNode, ResumeNode

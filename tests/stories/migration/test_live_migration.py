@@ -49,8 +49,8 @@ from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.network.cluster_networks import CutLink, SetLinkSpeed
 from hvgui.requests.nodes.failures import CrashNode
 from live_dialogs import assert_in_view, assert_moves, last_value, pause, right_click
+from migrate_dialog import has_both_forecasts, open_migrate_dialog
 from small_cluster import small_record, small_vm
-from tests.harness.migrate_dialog import has_both_forecasts, open_migrate_dialog
 from user_actions import cluster_of, press, select_object, visible_widget
 
 FAST = 60.0

@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from hvgui.cluster.results.rating import Rating
-from hvgui.exchange.following.step_records import RealStepKind, RealStepState
+from hvgui.exchange.recording.step_records import RealStepKind, RealStepState
 from hvgui.gui.style.translate import tr
-from hvgui.lab.carrying_out.step_list import CarriedStep
+from hvgui.real_cluster.steps.step_list import CarriedStep
 
 STEP_VERBS = {
     RealStepKind.MIGRATE: "Migrate",

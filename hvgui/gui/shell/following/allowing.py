@@ -12,8 +12,8 @@ from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.controls import Label, WrappedLabel, with_name
 from hvgui.gui.widgets.dialogs import Page, PageDialog
 from hvgui.gui.widgets.message_banner import MessageBanner
-from hvgui.lab.carrying_out.gate import ChangeGate
-from hvgui.lab.carrying_out.step_list import CarriedStep
+from hvgui.real_cluster.steps.gate import ChangeGate
+from hvgui.real_cluster.steps.step_list import CarriedStep
 
 if TYPE_CHECKING:
     from hvgui.gui.commands.context import CommandContext

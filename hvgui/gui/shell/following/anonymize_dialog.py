@@ -9,9 +9,9 @@ from typing import TYPE_CHECKING
 from PySide6.QtWidgets import QDialog
 
 from hvgui.exchange.files.atomic_write import with_extension
-from hvgui.exchange.following.recording.anonymizing import anonymize_recording
-from hvgui.exchange.following.recording.errors import RecordingError
 from hvgui.exchange.inventory.anonymizing import default_key_path
+from hvgui.exchange.recording.anonymizing import anonymize_recording
+from hvgui.exchange.recording.errors import RecordingError
 from hvgui.gui.shell.opening import RECORDING_SUFFIX
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Explanation

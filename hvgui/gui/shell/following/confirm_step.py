@@ -14,7 +14,7 @@ from hvgui.cluster.results.brief import Brief, Detail, Remark, brief_of, extende
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.verdict import StatedVerdict
 from hvgui.cluster.values.units import format_seconds
-from hvgui.exchange.following.step_records import RealStepKind
+from hvgui.exchange.recording.step_records import RealStepKind
 from hvgui.gui.features.migration.migrate.sentences import verdict_before, with_remarks
 from hvgui.gui.model.labels.following import age_text
 from hvgui.gui.model.labels.real_steps import STEP_VERBS
@@ -30,10 +30,10 @@ from hvgui.gui.widgets.dialogs import BottomRow, SecondaryWindow
 from hvgui.gui.widgets.finding_list import FindingLine, FindingRow
 from hvgui.gui.widgets.forms.powershell_box import CopyPowerShellButton
 from hvgui.gui.widgets.worker_thread import error_sentence
-from hvgui.lab.carrying_out.allowed import KINDS
-from hvgui.lab.carrying_out.gate import ChangeGate
-from hvgui.lab.carrying_out.proposal import StepProposal
 from hvgui.lab.messages.errors import LabError
+from hvgui.real_cluster.steps.allowed import KINDS
+from hvgui.real_cluster.steps.gate import ChangeGate
+from hvgui.real_cluster.steps.proposal import StepProposal
 from hvgui.requests.core.request import Request
 from hvgui.requests.nodes.pause_and_drain import ResumeNode
 from hvgui.requests.verdicts.failure_text import PEAK_NOT_MEASURED

@@ -11,12 +11,12 @@ from pathlib import Path
 import platformdirs
 
 from hvgui.exchange.files.sqlite_files import RECORDING_SUFFIX
-from hvgui.exchange.following.source import Connecting, ReadingOrigin, ReadingSource
+from hvgui.exchange.recording.source import Connecting, ReadingOrigin, ReadingSource
 from hvgui.gui.style.translate import tr
-from hvgui.lab.carrying_out.gate import ChangeGate
-from hvgui.lab.carrying_out.senders import PowerShellSender, PracticeSender, StepSender
-from hvgui.lab.following.session import FollowedSession
 from hvgui.lab.messages.errors import LabError
+from hvgui.real_cluster.following.session import FollowedSession
+from hvgui.real_cluster.steps.gate import ChangeGate
+from hvgui.real_cluster.steps.senders import PowerShellSender, PracticeSender, StepSender
 
 _POLL_SECONDS = 0.05
 
@@ -25,14 +25,14 @@ Connection = tuple[FollowedSession, ChangeGate]
 
 def follow_cluster(cluster: str, report: Callable[[object], None]) -> Connection:
     """Return a real cluster after its first readings. Raises LabError with the cause and the remedy."""
-    from hvgui.exchange.following.powershell_source import PowerShellSource  # noqa: PLC0415  only for a real one
+    from hvgui.real_cluster.powershell.powershell_source import PowerShellSource  # noqa: PLC0415  only for a real one
 
     return _follow(PowerShellSource(cluster), PowerShellSender(cluster), report)
 
 
 def follow_practice_cluster(report: Callable[[object], None]) -> Connection:
     """Return the practice cluster after its first readings."""
-    from hvgui.lab.following.practice import PracticeSource  # noqa: PLC0415  only for this one
+    from hvgui.real_cluster.practice.practice import PracticeSource  # noqa: PLC0415  only for this one
 
     source = PracticeSource()
     session, gate = _follow(source, PracticeSender(source.apply), report)

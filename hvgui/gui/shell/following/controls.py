@@ -20,7 +20,7 @@ from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Label, push_button
 from hvgui.gui.widgets.dialogs import BAND_PROPERTY
 from hvgui.gui.widgets.following_band import FollowingBand, add_band
-from hvgui.lab.following.session import FollowedSession
+from hvgui.real_cluster.following.session import FollowedSession
 
 if TYPE_CHECKING:
     from hvgui.gui.commands.context import CommandContext

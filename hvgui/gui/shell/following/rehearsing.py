@@ -23,9 +23,9 @@ from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.controls import WrappedLabel, with_name
 from hvgui.gui.widgets.dialogs import Page, PageDialog
 from hvgui.gui.widgets.worker_thread import BackgroundWork, Channel, error_sentence
-from hvgui.lab.following.session import FollowedSession
 from hvgui.lab.messages.errors import LabError
 from hvgui.lab.running.session import Session
+from hvgui.real_cluster.following.session import FollowedSession
 
 if TYPE_CHECKING:
     from hvgui.cluster.records.changes import ClusterRecord

@@ -20,8 +20,8 @@ from hvgui.gui.widgets.file_dialogs import ask_new_file, save_at
 from hvgui.gui.widgets.forms.lists import listing
 from hvgui.gui.widgets.forms.powershell_box import PowerShellBox
 from hvgui.gui.widgets.message_banner import MessageBanner
-from hvgui.lab.carrying_out.step_list import CarriedStep, step_rows, steps_of_recording
-from hvgui.lab.following.session import FollowedSession
+from hvgui.real_cluster.following.session import FollowedSession
+from hvgui.real_cluster.steps.step_list import CarriedStep, step_rows, steps_of_recording
 
 if TYPE_CHECKING:
     from hvgui.gui.commands.context import CommandContext

@@ -16,7 +16,7 @@ from hvgui.gui.style.accessibility import keep_space
 from hvgui.gui.style.theme import set_role, set_tone
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Label, hbox, push_button, with_name
-from hvgui.lab.following.session import FollowedSession
+from hvgui.real_cluster.following.session import FollowedSession
 
 _WITH_SECONDS = re.compile(r"(.*[0-9]:[0-9]{2}):([0-5][0-9])")
 _DAYS_BACK = (1, 7, 182)

@@ -6,8 +6,8 @@ from datetime import UTC, datetime
 from pathlib import Path
 
 from hvgui.gui.features.vms.checkpoints.disk_chain import chains
-from hvgui.lab.following.practice import SimulatedCluster, practice_record
 from hvgui.lab.importing.inventory import import_inventory
+from hvgui.real_cluster.practice.practice import SimulatedCluster, practice_record
 from hvgui.requests.vms.snapshots import TakeSnapshot
 
 

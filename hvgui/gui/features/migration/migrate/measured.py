@@ -12,7 +12,7 @@ from hvgui.cluster.results.brief import Brief, Remark, extended
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.blackout import is_long_blackout
 from hvgui.cluster.values.units import format_bytes, format_percent, format_seconds, in_seconds
-from hvgui.exchange.following.happenings import FixedForecast, JobOutcome
+from hvgui.exchange.recording.happenings import FixedForecast, JobOutcome
 from hvgui.gui.graphs.colors import ColorRole
 from hvgui.gui.graphs.pass_chart import PassBar
 from hvgui.gui.graphs.plot import EMPTY_LINE, Line, ShadedBand
@@ -21,8 +21,8 @@ from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.model.migration import step_titles
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.step_list import ListedStep, StepState
-from hvgui.lab.following.copy_course import expected_seconds, memory_left, switch_seconds
 from hvgui.lab.messages.measured_work import MeasuredJob
+from hvgui.real_cluster.following.copy_course import expected_seconds, memory_left, switch_seconds
 
 _SET_UP, _COPY_MEMORY, _COPY_CHANGES, _SWITCH_OVER, _CONFIRM = range(5)
 _COUNTERS_DUE_SECONDS = 8.0

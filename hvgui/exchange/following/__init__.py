@@ -1,1 +1,0 @@
-"""A running cluster: its readings, the PowerShell that takes them, and recordings of them."""

@@ -1,1 +1,0 @@
-"""Recordings: one bounded file with the readings of a followed cluster."""

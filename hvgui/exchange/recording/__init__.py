@@ -1,0 +1,1 @@
+"""The readings of a followed cluster, and the bounded file that records them."""

@@ -1,0 +1,170 @@
+"""Anonymizes a recording with the replacements and the key of an anonymized inventory.
+
+It writes a new file row by row, so that nothing of the original is carried over unseen. Times, states and loads stay.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import enum
+import hashlib
+import secrets
+import sqlite3
+from collections.abc import Callable, Iterator
+from pathlib import Path
+from typing import Any
+
+import msgspec
+from msgspec.structs import replace
+
+from hvgui.exchange.files.atomic_write import atomic_write
+from hvgui.exchange.inventory.anonymizing import (
+    REMOVED_MESSAGE,
+    NameKey,
+    ReplacedNames,
+    anonymized,
+    default_key_path,
+    key_bytes,
+    names_for,
+    read_key,
+    replaced_name,
+    sections_in,
+)
+from hvgui.exchange.inventory.format.powershell_json import InventoryError
+from hvgui.exchange.recording.differences import ReadingDifference
+from hvgui.exchange.recording.errors import RecordingError
+from hvgui.exchange.recording.happenings import Happening
+from hvgui.exchange.recording.inventories import InventoryWriter
+from hvgui.exchange.recording.readings import FullReading
+from hvgui.exchange.recording.recording import MALFORMED, Recording
+from hvgui.exchange.recording.row_reader import RecordedRows
+from hvgui.exchange.recording.rows import Row, RowKind, connect, create_tables, insert
+from hvgui.exchange.recording.samples import StoredAverage
+
+_PAYLOADS: dict[RowKind, Any] = {
+    RowKind.READING: ReadingDifference,
+    RowKind.DAILY_READING: ReadingDifference,
+    RowKind.FIVE_MINUTES: StoredAverage,
+    RowKind.HOUR: StoredAverage,
+    RowKind.HAPPENING: Happening,
+}
+_PROGRESS_BEFORE = {RowKind.FULL_READING: (0.0, 0.6), RowKind.READING: (0.6, 0.35), RowKind.FIVE_MINUTES: (0.95, 0.05)}
+"""Where the tables that take time begin in the progress, and their share of it."""
+
+
+def anonymize_recording(
+    source: Path, target: Path, on_progress: Callable[[float], None] = lambda _share: None, key_path: Path | None = None
+) -> str:
+    """Write a recording with its names replaced, and return sentences on damaged parts that were left out.
+
+    The original names go to `key_path`, or else to `default_key_path(target)`; an existing key is used again.
+    `on_progress` gets the share that is done, and may raise to cancel. Raises RecordingError, and leaves no file then.
+    """
+    key_path = key_path or default_key_path(target)
+    try:
+        with contextlib.closing(RecordedRows(source)) as rows:
+            if any(path.exists() and path.samefile(source) for path in (target, key_path)):
+                raise RecordingError(f"Can't replace {source.name} with its anonymized copy. Enter another name.")
+            recording = Recording(rows)
+            texts = _Texts(_first_names(recording, read_key(key_path) if key_path.exists() else None))
+            with atomic_write(target) as draft:
+                _write(draft, _with_progress(_anonymized_rows(recording, rows, texts), recording, on_progress))
+                # The key is written first, so that it can't be missing.
+                with atomic_write(key_path) as key_draft:
+                    key_draft.write_bytes(key_bytes(texts.names.key))
+            return recording.notice
+    except InventoryError as error:
+        raise RecordingError(str(error)) from None
+    except (OSError, sqlite3.Error) as error:
+        reason = error.strerror if isinstance(error, OSError) and error.strerror else str(error)
+        raise RecordingError(f"Can't write {target} or its key {key_path.name}: {reason.lower()}.") from None
+
+
+def _first_names(recording: Recording, key: NameKey | None) -> ReplacedNames:
+    """A recording without a full reading is worth a fault report too."""
+    with contextlib.suppress(RecordingError, InventoryError):
+        return names_for(sections_in(recording.path, recording.full_reading_at(recording.last_ms).inventory), key)
+    return ReplacedNames((), key)
+
+
+def _write(path: Path, rows: Iterator[Row]) -> None:
+    with contextlib.closing(connect(path, may_create=True, busy_seconds=0.0)) as connection:
+        connection.execute("PRAGMA journal_mode = OFF")
+        connection.execute("BEGIN")
+        create_tables(connection)
+        for row in rows:
+            insert(connection, row)
+        connection.execute("COMMIT")
+
+
+def _with_progress(rows: Iterator[Row], recording: Recording, on_progress: Callable[[float], None]) -> Iterator[Row]:
+    first_ms, last_ms, told = recording.detail_from_ms, recording.last_ms, -1.0
+    for row in rows:
+        start, share = _PROGRESS_BEFORE.get(row.table, (0.0, 0.0))
+        done = start + share * min(1.0, max(0.0, (row.key - first_ms) / max(1, last_ms - first_ms)))
+        if row.table is RowKind.FULL_READING or done >= told + 0.001:
+            on_progress(told := max(told, done))
+        yield row
+    on_progress(1.0)
+
+
+def _anonymized_rows(recording: Recording, rows: RecordedRows, texts: _Texts) -> Iterator[Row]:
+    # Full readings come first, because they say best what kind of thing each name is.
+    inventories = InventoryWriter()
+    for full in recording.full_readings():
+        try:
+            content = anonymized(sections_in(recording.path, full.inventory), texts.names, indent=-1)
+        except InventoryError:
+            rows.is_damaged = True
+        else:
+            yield from inventories.rows(FullReading(full.time_ms, content))
+    yield Row.of(RowKind.ORIGIN, 0, msgspec.msgpack.encode(texts.replaced(recording.origin)))
+    yield from (row._replace(packed=b"") for row in rows.rows(RowKind.GAP))
+    for table, kind in _PAYLOADS.items():
+        decoder = msgspec.msgpack.Decoder(kind, strict=False)
+        for row in rows.rows(table):
+            try:
+                payload = msgspec.msgpack.encode(texts.replaced(decoder.decode(row.payload)))
+            except MALFORMED:
+                rows.is_damaged = True
+            else:
+                yield Row.of(table, row.key, payload, row.base)
+
+
+class _Texts:
+    """Replaces the texts in a value by the names of their fields. A text without a rule is left out."""
+
+    def __init__(self, names: ReplacedNames) -> None:
+        self.names = names
+        salt = secrets.token_bytes(16)
+
+        def named(section: str) -> Callable[[str], str]:
+            return lambda text: replaced_name(names, section, text)
+
+        self._rules: dict[str, Callable[[str], str]] = {
+            **dict.fromkeys(("id", "vm", "vms"), names.guid),
+            **dict.fromkeys(("vm_name", "VmReading.name"), named("vms")),
+            **dict.fromkeys(("node", "nodes", "owner", "owners", "target", "NodeReading.name"), named("nodes")),
+            **dict.fromkeys(("volume", "volumes", "VolumeReading.name"), named("volumes")),
+            "cluster": lambda text: replaced_name(names, "cluster", text.partition(".")[0]),
+            "key": lambda text: hashlib.blake2b(text.encode(), digest_size=8, key=salt).hexdigest(),
+            "error": lambda _text: REMOVED_MESSAGE,
+        }
+        self._known: dict[tuple[str, str], str] = {}
+
+    def replaced(self, value: Any, field: str = "") -> Any:
+        """Return the value with its texts replaced."""
+        if value is None or isinstance(value, int | float | bytes | enum.Enum):
+            return value
+        if isinstance(value, str):
+            if (field, value) not in self._known:
+                self._known[field, value] = self._rules[field](value) if value and field in self._rules else ""
+            return self._known[field, value]
+        if isinstance(value, list | tuple):
+            return [self.replaced(item, field) for item in value]
+        kind = type(value).__name__
+        fields = {
+            name: self.replaced(getattr(value, name), f"{kind}.name" if name == "name" else name)
+            for name in value.__struct_fields__
+        }
+        return replace(value, **fields)

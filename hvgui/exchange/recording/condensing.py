@@ -1,0 +1,85 @@
+"""Keeps a recording bounded: a week in detail, a year condensed, and never more than a limit of size.
+
+The condensed part has the loads by the hour, everything that has happened, and a light and a full reading of each day.
+"""
+
+from __future__ import annotations
+
+import sqlite3
+from itertools import pairwise
+
+from hvgui.cluster.values.units import GIB
+from hvgui.exchange.recording.rows import PAGE_BYTES, SERIAL_BITS, RowKind, unsealed
+from hvgui.exchange.recording.samples import DAY_MS, HOUR_MS
+
+DETAIL_MS = 7 * DAY_MS
+CONDENSED_MS = 366 * DAY_MS
+MAX_BYTES = GIB
+_USED_SHARE = 0.9
+"""Room is made from here on, so that the next rows fit below the limit."""
+
+
+def condense(connection: sqlite3.Connection, now_ms: int, condensed_ms: int) -> None:
+    """Condense and drop what has become too old. Full readings before `condensed_ms` have been thinned already."""
+    _drop_detail(connection, now_ms - DETAIL_MS, condensed_ms)
+    _drop_condensed(connection, now_ms - CONDENSED_MS)
+
+
+def is_too_large(connection: sqlite3.Connection, max_bytes: int) -> bool:
+    """Return whether room has to be made. Pages that were freed are used again, so they don't count."""
+    pages, free = (connection.execute(f"PRAGMA {name}").fetchone()[0] for name in ("page_count", "freelist_count"))
+    return bool((pages - free) * PAGE_BYTES > _USED_SHARE * max_bytes)
+
+
+def make_room(connection: sqlite3.Connection, now_ms: int, max_bytes: int) -> None:
+    """Shorten the detail to a day if need be, then the condensed part, and then that day."""
+    first_ms = _first_key(connection, RowKind.READING, now_ms)
+    for before_ms in range(first_ms + HOUR_MS, now_ms - DAY_MS, HOUR_MS):
+        _drop_detail(connection, before_ms, before_ms - HOUR_MS)
+        if not is_too_large(connection, max_bytes):
+            return
+    for before_ms in range(_first_key(connection, RowKind.HOUR, now_ms) + DAY_MS, now_ms - DAY_MS, DAY_MS):
+        _drop_condensed(connection, before_ms)
+        if not is_too_large(connection, max_bytes):
+            return
+    for before_ms in range(now_ms - DAY_MS, now_ms + 1, HOUR_MS):
+        _drop_detail(connection, before_ms, before_ms - HOUR_MS)
+        _drop_condensed(connection, before_ms)
+        if not is_too_large(connection, max_bytes):
+            return
+
+
+def _drop_detail(connection: sqlite3.Connection, before_ms: int, condensed_ms: int) -> None:
+    _drop(connection, RowKind.READING, before_ms)
+    _drop(connection, RowKind.FIVE_MINUTES, before_ms)
+    query = "SELECT key FROM FULL_READING WHERE key BETWEEN ? AND ? ORDER BY key"
+    keys = [key for (key,) in connection.execute(query, (condensed_ms - condensed_ms % DAY_MS - DAY_MS, before_ms))]
+    # The last one stays, because it describes the beginning of the detail.
+    for earlier, key in pairwise(keys[:-1]):
+        if earlier // DAY_MS == key // DAY_MS and _base_at(connection, RowKind.FULL_READING, key) != key:
+            connection.execute("DELETE FROM FULL_READING WHERE key = ?", (key,))
+
+
+def _drop_condensed(connection: sqlite3.Connection, before_ms: int) -> None:
+    for table in (RowKind.HOUR, RowKind.DAILY_READING, RowKind.FULL_READING, RowKind.VOLUME_SIZES, RowKind.WITH_PAST):
+        _drop(connection, table, before_ms)
+    connection.execute("DELETE FROM GAP WHERE key < ?", (before_ms,))
+    connection.execute("DELETE FROM HAPPENING WHERE key < ?", (before_ms << SERIAL_BITS,))
+
+
+def _drop(connection: sqlite3.Connection, table: RowKind, before_ms: int) -> None:
+    """Drop the rows that aren't needed to read a table from a moment on."""
+    if (base_ms := _base_at(connection, table, before_ms)) is not None:
+        connection.execute(f"DELETE FROM {table.name} WHERE key < ?", (base_ms,))
+
+
+def _base_at(connection: sqlite3.Connection, table: RowKind, time_ms: int) -> int | None:
+    query = f"SELECT key, value FROM {table.name} WHERE key <= ? ORDER BY key DESC LIMIT 1"
+    for key, value in connection.execute(query, (time_ms,)).fetchall():
+        row = unsealed(value)
+        return int(key) if row is None else row.base
+    return None
+
+
+def _first_key(connection: sqlite3.Connection, table: RowKind, default: int) -> int:
+    return int(connection.execute(f"SELECT coalesce(min(key), ?) FROM {table.name}", (default,)).fetchone()[0])

@@ -1,0 +1,271 @@
+"""Stores each light reading as its difference from the one before, and the whole of one every half hour.
+
+States, owners, jobs and free space come back exactly. Loads are rounded: those of nodes by up to 0.4 %, and of a VM the
+memory by 0.2 %, the processor by 1.6 % and the disks by 3.2 %. A VM's loads are stored every 20 seconds, and the
+readings between repeat them. They are stored at once when its state or owner changes or they become known or unknown,
+and in every reading while a job works on it. Totals and averages are made before that, from every reading.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import TypeVar
+
+import msgspec
+import numpy as np
+from msgspec.structs import replace
+
+from hvgui.cluster.records.tasks import TaskState
+from hvgui.exchange.recording.load_codes import Codes, pack_codes, places, unpack_codes
+from hvgui.exchange.recording.readings import (
+    JobReading,
+    LightReading,
+    LoggedMigration,
+    MeasuredLoads,
+    NodeReading,
+    VmReading,
+    VolumeReading,
+)
+from hvgui.exchange.recording.rows import Row, RowKind, encoded
+from hvgui.exchange.recording.samples import (
+    NODE_GUEST_MEMORY,
+    NODE_PRECISION,
+    TOTAL_PRECISION,
+    VM_PRECISION,
+    Hosts,
+    Sample,
+    sample_of,
+)
+from hvgui.exchange.recording.source import ReadingOrigin
+
+BASE_EVERY_MS = 1_800_000
+VM_LOADS_EVERY_MS = 20_000
+
+Run = tuple[int, int]
+"""Items that the list before has too: where they begin, and how many there are."""
+T = TypeVar("T", NodeReading, VmReading, VolumeReading, JobReading)
+
+
+class ReadingDifference(msgspec.Struct, array_like=True, omit_defaults=True, gc=False):
+    """What the row of a light reading holds. None: as before."""
+
+    before_ms: int
+    """How long ago the reading before it was, which shows whether one is missing. 0: this is a base."""
+    cluster_answers: bool
+    witness_is_online: bool | None
+    node_loads: bytes
+    totals: bytes
+    free_bytes: list[int | None] | None
+    vm_places: list[int] | None
+    """The VMs whose loads follow. None: all of them."""
+    vm_loads: bytes
+    nodes: list[Run | NodeReading] | None
+    vms: list[Run | VmReading] | None
+    volumes: list[Run | VolumeReading] | None
+    jobs: list[Run | JobReading] | None
+    logged: tuple[LoggedMigration, ...]
+    origin: ReadingOrigin | None
+    """Each base repeats it, so that no damage makes a practice cluster look real."""
+
+
+_DECODER = msgspec.msgpack.Decoder(ReadingDifference, strict=False)
+
+
+def _edits(old: tuple[T, ...], new: tuple[T, ...]) -> list[Run | T] | None:
+    if old == new:
+        return None
+    old_places = {item: place for place, item in enumerate(old)}
+    edits: list[Run | T] = []
+    for item in new:
+        place, last = old_places.get(item), edits[-1] if edits else None
+        if place is None:
+            edits.append(item)
+        elif isinstance(last, tuple) and sum(last) == place:
+            edits[-1] = (last[0], last[1] + 1)
+        else:
+            edits.append((place, 1))
+    return edits
+
+
+def _edited(old: tuple[T, ...], edits: Sequence[Run | T] | None) -> tuple[T, ...]:
+    if edits is None:
+        return old
+    new: list[T] = []
+    for edit in edits:
+        new += old[edit[0] : sum(edit)] if isinstance(edit, tuple) else (edit,)
+    return tuple(new)
+
+
+class _Stored:
+    """What the rows since a base add up to. Writing and reading keep it in the same way."""
+
+    def __init__(self) -> None:
+        self.time_ms = 0
+        self.nodes: tuple[NodeReading, ...] = ()
+        self.vms: tuple[VmReading, ...] = ()
+        self.volumes: tuple[VolumeReading, ...] = ()
+        self.jobs: tuple[JobReading, ...] = ()
+        self.free_bytes: list[int | None] = []
+        self.vm_ids: tuple[str, ...] = ()
+        self.owners: tuple[str, ...] = ()
+        self.vm_codes: Codes = np.zeros((VM_PRECISION.rows, 0), np.int32)
+
+    def set_vms(self, vms: tuple[VmReading, ...]) -> None:
+        """Take another list of VMs. Each keeps its loads."""
+        ids = tuple(vm.id for vm in vms)
+        if ids != self.vm_ids:
+            with_new = np.hstack((self.vm_codes, np.zeros((VM_PRECISION.rows, 1), np.int32)))
+            self.vm_codes, self.vm_ids = with_new[:, places(ids, self.vm_ids)], ids
+        self.vms, self.owners = vms, tuple(vm.node for vm in vms)
+
+
+class ReadingWriter:
+    """Makes the rows of light readings."""
+
+    def __init__(self, origin: ReadingOrigin) -> None:
+        self._origin = origin
+        self._stored = _Stored()
+        self._hosts: Hosts | None = None
+        self._base_ms: int | None = None
+        self._vm_loads_ms = 0
+
+    def row(self, reading: LightReading) -> tuple[Row, Sample]:
+        """Return the row of the next reading, and its loads as they were measured."""
+        time_ms, base_ms = reading.time_ms, self._base_ms
+        # If this reading turns out to be malformed, the next one mustn't build on it.
+        self._base_ms = None
+        if base_ms is None or time_ms // BASE_EVERY_MS != base_ms // BASE_EVERY_MS:
+            base_ms, self._stored, self._hosts = time_ms, _Stored(), None
+        stored, is_base = self._stored, base_ms == time_ms
+        volumes = tuple(replace(volume, free_bytes=None) for volume in reading.volumes)
+        free_bytes = [volume.free_bytes for volume in reading.volumes]
+        node_edits, vm_edits = _edits(stored.nodes, reading.nodes), _edits(stored.vms, reading.vms)
+        if vm_edits is not None:
+            stored.set_vms(reading.vms)
+        if self._hosts is None or vm_edits is not None or node_edits is not None:
+            self._hosts = Hosts(reading)
+        sample = sample_of(reading, stored.vm_ids, stored.owners, self._hosts)
+        vm_places = None if is_base else self._places_to_store(reading, sample, vm_edits or ())
+        difference = ReadingDifference(
+            0 if is_base else time_ms - stored.time_ms,
+            reading.cluster_answers,
+            reading.witness_is_online,
+            NODE_PRECISION.pack(sample.node_loads),
+            TOTAL_PRECISION.pack(sample.totals),
+            None if free_bytes == stored.free_bytes else free_bytes,
+            vm_places,
+            self._vm_loads(sample, vm_places),
+            node_edits,
+            vm_edits,
+            _edits(stored.volumes, volumes),
+            _edits(stored.jobs, reading.jobs),
+            reading.logged,
+            self._origin if is_base else None,
+        )
+        stored.time_ms, stored.nodes, stored.jobs = time_ms, reading.nodes, reading.jobs
+        stored.volumes, stored.free_bytes = volumes, free_bytes
+        row = Row.of(RowKind.READING, time_ms, encoded(difference), base_ms)
+        self._base_ms = base_ms
+        return row, sample
+
+    def _places_to_store(
+        self, reading: LightReading, sample: Sample, vm_edits: Sequence[Run | VmReading]
+    ) -> list[int] | None:
+        if reading.time_ms // VM_LOADS_EVERY_MS != self._vm_loads_ms // VM_LOADS_EVERY_MS:
+            return None
+        was_unknown = np.isnan(VM_PRECISION.loads(self._stored.vm_codes))
+        is_due = (was_unknown != np.isnan(sample.vm_loads)).any(axis=0)
+        busy = {job.vm for job in reading.jobs if job.state is TaskState.RUNNING}
+        busy.update(edit.id for edit in vm_edits if isinstance(edit, VmReading))
+        if busy:
+            is_due |= np.array([vm in busy for vm in sample.vms], np.bool_)
+        due: list[int] = np.flatnonzero(is_due).tolist()
+        return due
+
+    def _vm_loads(self, sample: Sample, vm_places: list[int] | None) -> bytes:
+        if vm_places is None:
+            self._vm_loads_ms = sample.time_ms
+        elif not vm_places:
+            return b""
+        columns = slice(None) if vm_places is None else vm_places
+        codes = VM_PRECISION.codes(sample.vm_loads[:, columns])
+        packed = pack_codes(codes - self._stored.vm_codes[:, columns])
+        self._stored.vm_codes[:, columns] = codes
+        return packed
+
+
+class Replay:
+    """A base and the rows after it, applied one by one.
+
+    Everything raises ValueError, IndexError, zlib.error or msgspec.DecodeError if a row is missing or malformed.
+    """
+
+    def __init__(self, base: Row, *, with_vms: bool = True) -> None:
+        self.base_ms = base.key
+        self._with_vms = with_vms
+        self._stored = _Stored()
+        self._stored.time_ms = base.key
+        self._last = self._applied(base)
+        self.origin = self._last.origin
+
+    @property
+    def time_ms(self) -> int:
+        """Return the moment of the last row."""
+        return self._stored.time_ms
+
+    def apply(self, row: Row) -> None:
+        """Go on to the next row."""
+        self._last = self._applied(row)
+
+    def _applied(self, row: Row) -> ReadingDifference:
+        difference, stored = _DECODER.decode(row.payload), self._stored
+        if row.key - difference.before_ms != stored.time_ms:
+            raise ValueError("the reading before it is missing")
+        stored.time_ms = row.key
+        stored.nodes = _edited(stored.nodes, difference.nodes)
+        stored.volumes = _edited(stored.volumes, difference.volumes)
+        stored.jobs = _edited(stored.jobs, difference.jobs)
+        if difference.free_bytes is not None:
+            stored.free_bytes = difference.free_bytes
+        if self._with_vms and difference.vms is not None:
+            stored.set_vms(_edited(stored.vms, difference.vms))
+        if self._with_vms and difference.vm_loads:
+            columns = slice(None) if difference.vm_places is None else difference.vm_places
+            count = len(stored.vms if difference.vm_places is None else difference.vm_places)
+            stored.vm_codes[:, columns] += unpack_codes(difference.vm_loads, VM_PRECISION.rows, count)
+        if len(stored.free_bytes) != len(stored.volumes):
+            raise ValueError("it has other volumes")
+        return difference
+
+    def reading(self) -> LightReading:
+        """Return the reading of the last row."""
+        stored, last = self._stored, self._last
+        node_loads = NODE_PRECISION.unpack(last.node_loads, len(stored.nodes))
+        volumes = zip(stored.volumes, stored.free_bytes, strict=True)
+        return LightReading(
+            stored.time_ms,
+            stored.nodes,
+            stored.vms,
+            MeasuredLoads(*node_loads[:NODE_GUEST_MEMORY], *VM_PRECISION.loads(stored.vm_codes)),
+            last.cluster_answers,
+            tuple(replace(volume, free_bytes=free_bytes) for volume, free_bytes in volumes),
+            last.witness_is_online,
+            stored.jobs,
+            last.logged,
+        )
+
+    def sample(self) -> Sample:
+        """Return the loads of the last row."""
+        stored, last = self._stored, self._last
+        return Sample(
+            stored.time_ms,
+            0,
+            tuple(node.name for node in stored.nodes),
+            NODE_PRECISION.unpack(last.node_loads, len(stored.nodes)),
+            tuple(volume.name for volume in stored.volumes),
+            np.array([stored.free_bytes], np.float32),
+            TOTAL_PRECISION.unpack(last.totals, 1),
+            stored.vm_ids,
+            VM_PRECISION.loads(stored.vm_codes),
+            stored.owners,
+        )

@@ -1,0 +1,156 @@
+"""The loads of a recording over time, as columns for graphs."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Sequence
+
+import msgspec
+import numpy as np
+from msgspec.structs import replace
+from numpy.typing import NDArray
+
+from hvgui.exchange.recording.load_codes import Matrix, places
+from hvgui.exchange.recording.readings import LoadColumn
+from hvgui.exchange.recording.samples import (
+    NODE_CPU,
+    NODE_FREE,
+    NODE_GUEST_MEMORY,
+    NODE_PRECISION,
+    NODE_RECEIVED,
+    NODE_SENT,
+    TOTAL_PRECISION,
+    VM_ASSIGNED,
+    VM_CPU,
+    VM_DEMAND,
+    VM_DISK,
+    VM_IOPS,
+    VM_PRECISION,
+    Sample,
+    averaged,
+)
+
+
+class LoadHistory(msgspec.Struct, frozen=True, eq=False):
+    """The loads of nodes, volumes and all VMs together. NaN: unknown. A gap is a row of NaN.
+
+    A row is a reading, or the average of the span that begins at its time.
+    """
+
+    time_ms: NDArray[np.int64]
+    node_cpu_share: dict[str, LoadColumn]
+    node_free_bytes: dict[str, LoadColumn]
+    node_sent_bytes_per_second: dict[str, LoadColumn]
+    node_received_bytes_per_second: dict[str, LoadColumn]
+    node_assigned_bytes: dict[str, LoadColumn]
+    """The memory of each node's VMs."""
+    volume_free_bytes: dict[str, LoadColumn]
+    total_cpu_share: LoadColumn
+    """The sum of the VMs' shares of their own processors. All totals are unknown while a silent node has VMs."""
+    total_assigned_bytes: LoadColumn
+    total_demand_bytes: LoadColumn
+    total_disk_bytes_per_second: LoadColumn
+    total_iops: LoadColumn
+
+
+class VmLoadHistory(msgspec.Struct, frozen=True, eq=False):
+    """The loads of some VMs by their IDs, with rows as in `LoadHistory`."""
+
+    time_ms: NDArray[np.int64]
+    vm_cpu_share: dict[str, LoadColumn]
+    vm_assigned_bytes: dict[str, LoadColumn]
+    vm_demand_bytes: dict[str, LoadColumn]
+    vm_disk_bytes_per_second: dict[str, LoadColumn]
+    vm_iops: dict[str, LoadColumn]
+    node: dict[str, tuple[str, ...]]
+    """The owner in each row. Empty: unknown."""
+
+
+def graph_rows(samples: Iterable[Sample], gaps: Sequence[tuple[int, int]], max_rows: int) -> list[Sample]:
+    """Return at most `max_rows` samples, with an empty one wherever the time between two is part of a gap."""
+    measured = list(samples)
+    rows = list(_with_gaps(measured, gaps))
+    if len(rows) <= max_rows:
+        return rows
+    first_ms, span_ms = measured[0].time_ms, measured[-1].time_ms - measured[0].time_ms
+    # An empty row stands for at least one step without samples, so it doesn't add to their number.
+    return list(_with_gaps(list(averaged(measured, span_ms // max(1, max_rows) + 1, first_ms)), gaps))
+
+
+def _with_gaps(samples: Sequence[Sample], gaps: Sequence[tuple[int, int]]) -> Iterator[Sample]:
+    waiting = list(reversed(gaps))
+    for place, sample in enumerate(samples):
+        yield sample
+        end_ms = sample.time_ms + max(1, sample.span_ms)
+        while waiting and waiting[-1][1] <= end_ms:
+            waiting.pop()
+        if waiting and place + 1 < len(samples) and max(end_ms, waiting[-1][0]) < samples[place + 1].time_ms:
+            yield _unknown(max(end_ms, waiting[-1][0]))
+
+
+def _unknown(time_ms: int) -> Sample:
+    nodes, volumes, vms = (np.empty((rows, 0), np.float32) for rows in (NODE_PRECISION.rows, 1, VM_PRECISION.rows))
+    totals = np.full((TOTAL_PRECISION.rows, 1), np.nan, np.float32)
+    return Sample(time_ms, 0, (), nodes, (), volumes, totals, (), vms, ())
+
+
+def with_only(vm_ids: Sequence[str], samples: Iterable[Sample]) -> Iterator[Sample]:
+    """Yield the samples without other VMs."""
+    listed: tuple[str, ...] = ()
+    kept: tuple[str, ...] = ()
+    at: list[int] = []
+    for sample in samples:
+        if sample.vms is not listed:
+            listed, at = sample.vms, [place for place in places(vm_ids, sample.vms).tolist() if place >= 0]
+            kept = tuple(listed[place] for place in at)
+        owners = tuple(sample.owners[place] for place in at)
+        yield replace(sample, vms=kept, vm_loads=sample.vm_loads[:, at], owners=owners)
+
+
+def columns_of(
+    rows: Sequence[tuple[tuple[str, ...], Matrix]], kinds: int, names: Iterable[str] | None = None
+) -> list[dict[str, LoadColumn]]:
+    """Return for each kind of load the column of each name. `names`: None for all that occur."""
+    if names is None:
+        names = (name for listed in dict.fromkeys(listed for listed, _ in rows) for name in listed)
+    wanted = tuple(dict.fromkeys(names))
+    # Whatever isn't wanted goes to an extra place at the end.
+    table = np.full((kinds, len(wanted) + 1, len(rows)), np.nan, np.float32)
+    last: tuple[str, ...] = ()
+    at = places(last, wanted)
+    for row, (listed, loads) in enumerate(rows):
+        if listed is not last and listed != last:
+            last, at = listed, places(listed, wanted)
+        table[:, at, row] = loads
+    return [dict(zip(wanted, kind[:-1], strict=True)) for kind in table]
+
+
+def load_history_of(samples: Sequence[Sample]) -> LoadHistory:
+    """Return the columns of nodes, volumes and totals."""
+    nodes = columns_of([(sample.nodes, sample.node_loads) for sample in samples], NODE_PRECISION.rows)
+    (volumes,) = columns_of([(sample.volumes, sample.free_bytes) for sample in samples], 1)
+    totals = columns_of([(("",), sample.totals) for sample in samples], TOTAL_PRECISION.rows, ("",))
+    return LoadHistory(
+        np.array([sample.time_ms for sample in samples], np.int64),
+        nodes[NODE_CPU],
+        nodes[NODE_FREE],
+        nodes[NODE_SENT],
+        nodes[NODE_RECEIVED],
+        nodes[NODE_GUEST_MEMORY],
+        volumes,
+        *(totals[kind][""] for kind in (VM_CPU, VM_ASSIGNED, VM_DEMAND, VM_DISK, VM_IOPS)),
+    )
+
+
+def vm_load_history_of(vm_ids: Sequence[str], samples: Sequence[Sample]) -> VmLoadHistory:
+    """Return the columns of some VMs."""
+    loads = columns_of([(sample.vms, sample.vm_loads) for sample in samples], VM_PRECISION.rows, vm_ids)
+    owners = [dict(zip(sample.vms, sample.owners, strict=True)) for sample in samples]
+    return VmLoadHistory(
+        np.array([sample.time_ms for sample in samples], np.int64),
+        loads[VM_CPU],
+        loads[VM_ASSIGNED],
+        loads[VM_DEMAND],
+        loads[VM_DISK],
+        loads[VM_IOPS],
+        {vm: tuple(row.get(vm, "") for row in owners) for vm in vm_ids},
+    )

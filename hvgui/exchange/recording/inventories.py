@@ -1,0 +1,146 @@
+"""Stores a full reading as its difference from an earlier one. It comes back byte for byte.
+
+Both are cut into pieces at marks in their content, so that a VM that has moved to another place in the file, or a
+series of the performance history that has gone on by an hour, is found again.
+"""
+
+from __future__ import annotations
+
+import codecs
+from collections import Counter
+from collections.abc import Iterable, Iterator
+
+import msgspec
+
+from hvgui.exchange.findings import Findings
+from hvgui.exchange.inventory.format.powershell_json import objects_in
+from hvgui.exchange.inventory.sections.storage import volume_folder
+from hvgui.exchange.recording.readings import FullReading
+from hvgui.exchange.recording.rows import Row, RowKind
+from hvgui.exchange.recording.samples import DAY_MS
+
+_BASE_EVERY_MS = 7 * DAY_MS
+_PAST_SECTIONS = ("history", "migrationEvents", "maintenanceEvents", "eventLogs")
+"""Recent errors and backups aren't among them, because old ones would pass for the present."""
+_CUT = b"\xff"
+"""UTF-8 never has it."""
+_MARKS = (b"{", b'",', b"7,")
+"""The last one cuts a list of numbers after about every tenth."""
+
+
+class _Difference(msgspec.Struct, frozen=True, array_like=True, gc=False):
+    """Runs of pieces: each has new bytes, then skips pieces of the base (maybe backward), then takes some."""
+
+    new: list[bytes]
+    skipped: list[int]
+    taken: list[int]
+
+
+class InventoryWriter:
+    """Makes the rows of full readings."""
+
+    def __init__(self, base: Row | None = None) -> None:
+        self._base = base
+        self._volume_sizes: dict[str, int] = {}
+
+    def rows(self, full: FullReading) -> Iterator[Row]:
+        """Yield the rows of the next full reading."""
+        yield self._row(full)
+        sections = _sections(full)
+        if _has_past(sections):
+            yield Row(RowKind.WITH_PAST, full.time_ms, full.time_ms, b"")
+        # Light readings only have the free space, and a year of full ones would take too long to read for this.
+        if (sizes := self._volume_sizes | _volume_sizes(sections)) != self._volume_sizes:
+            self._volume_sizes = sizes
+            yield Row.of(RowKind.VOLUME_SIZES, full.time_ms, msgspec.msgpack.encode(sizes))
+
+    def _row(self, full: FullReading) -> Row:
+        base = self._base
+        if base is not None and 0 < full.time_ms - base.key < _BASE_EVERY_MS:
+            difference = _difference(_pieces(base.payload), _pieces(full.inventory))
+            row = Row.of(RowKind.FULL_READING, full.time_ms, msgspec.msgpack.encode(difference), base.key)
+            if len(row.packed) < 0.6 * len(base.packed):
+                return row
+        self._base = Row.of(RowKind.FULL_READING, full.time_ms, full.inventory)
+        return self._base
+
+
+def full_reading_in(row: Row, base: Row) -> FullReading:
+    """Return the full reading in a row. Raises ValueError, zlib.error and msgspec.DecodeError."""
+    if row.key == row.base:
+        return FullReading(row.key, row.payload)
+    difference, old = msgspec.msgpack.decode(row.payload, type=_Difference), _pieces(base.payload)
+    pieces: list[bytes] = []
+    place = 0
+    for new, skipped, taken in zip(difference.new, difference.skipped, difference.taken, strict=True):
+        pieces += (new, *old[place + skipped : place + skipped + taken])
+        place += skipped + taken
+    return FullReading(row.key, b"".join(pieces))
+
+
+def with_past_of(earlier: Iterable[FullReading], full: FullReading) -> FullReading:
+    """Return a full reading that has skipped Windows' history and event logs with those of the first earlier one."""
+    sections = _sections(full)
+    donor = None if not sections or _has_past(sections) else next(iter(earlier), None)
+    if donor is None:
+        return full
+    past = {name: section for name, section in _sections(donor).items() if name in _PAST_SECTIONS}
+    return FullReading(full.time_ms, msgspec.json.encode(sections | past))
+
+
+def _sections(full: FullReading) -> dict[str, msgspec.Raw]:
+    try:
+        return msgspec.json.decode(full.inventory.removeprefix(codecs.BOM_UTF8), type=dict[str, msgspec.Raw])
+    except (msgspec.DecodeError, UnicodeDecodeError, RecursionError):
+        return {}
+
+
+def _has_past(sections: dict[str, msgspec.Raw]) -> bool:
+    return not sections.keys().isdisjoint(_PAST_SECTIONS)
+
+
+def _volume_sizes(sections: dict[str, msgspec.Raw]) -> dict[str, int]:
+    """Return the size of each Cluster Shared Volume by its name in lower case."""
+    try:
+        volumes = msgspec.json.decode(sections.get("sharedVolumes", b"null"))
+    except (msgspec.DecodeError, UnicodeDecodeError, RecursionError):
+        return {}
+    parts = (part for volume in objects_in(volumes, "", Findings()) for part in volume.objects("SharedVolumeInfo"))
+    return {volume_folder(part).lower(): size for part in parts if (size := part.child("Partition").size("Size"))}
+
+
+def _pieces(inventory: bytes) -> list[bytes]:
+    if _CUT in inventory:
+        return [inventory]
+    for mark in _MARKS:
+        inventory = inventory.replace(mark, mark + _CUT)
+    return inventory.split(_CUT)
+
+
+def _difference(old: list[bytes], new: list[bytes]) -> _Difference:
+    counts = Counter(old)
+    # Only a piece that occurs once tells where in the base the new file goes on.
+    unique = {piece: place for place, piece in enumerate(old) if counts[piece] == 1}
+    difference = _Difference([], [], [])
+    waiting: list[bytes] = []
+    end = 0
+    for piece in new:
+        expected = end + len(waiting)
+        place = expected if expected < len(old) and old[expected] == piece else unique.get(piece)
+        if place is None:
+            waiting.append(piece)
+            continue
+        if place == end and not waiting and difference.taken:
+            difference.taken[-1] += 1
+        else:
+            _add_run(difference, waiting, place - end, 1)
+        end = place + 1
+    _add_run(difference, waiting, 0, 0)
+    return difference
+
+
+def _add_run(difference: _Difference, waiting: list[bytes], skipped: int, taken: int) -> None:
+    difference.new.append(b"".join(waiting))
+    difference.skipped.append(skipped)
+    difference.taken.append(taken)
+    waiting.clear()

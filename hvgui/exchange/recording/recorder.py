@@ -1,0 +1,287 @@
+"""Writes a recording. What `add` was given is on the disk when it returns, unless `why_not_recording` says why not."""
+
+from __future__ import annotations
+
+import contextlib
+import logging
+import os
+import sqlite3
+from collections.abc import Iterable, Iterator
+from pathlib import Path
+from typing import Self
+
+from hvgui.cluster.values.units import MIB
+from hvgui.exchange.files.file_lock import FileLock
+from hvgui.exchange.files.sqlite_files import is_busy, real_path
+from hvgui.exchange.recording.condensing import DETAIL_MS, MAX_BYTES, condense, is_too_large, make_room
+from hvgui.exchange.recording.differences import ReadingWriter
+from hvgui.exchange.recording.errors import RecordingError
+from hvgui.exchange.recording.happenings import Happening
+from hvgui.exchange.recording.inventories import InventoryWriter
+from hvgui.exchange.recording.readings import FullReading, LightReading
+from hvgui.exchange.recording.recording import MIN_GAP_MS, Recording
+from hvgui.exchange.recording.row_reader import RecordedRows
+from hvgui.exchange.recording.rows import (
+    NO_LIMIT,
+    PAGE_BYTES,
+    SERIAL_BITS,
+    Row,
+    RowKind,
+    connect,
+    create_tables,
+    encoded,
+    insert,
+)
+from hvgui.exchange.recording.samples import DAY_MS, HOUR_MS, STEP_MS, Average, AverageWriter
+from hvgui.exchange.recording.source import ReadingOrigin
+from hvgui.exchange.recording.step_records import StepRecord
+
+MAX_WAITING_BYTES = 32 * MIB
+"""What can't be written waits in memory. That is more than a day of 500 VMs."""
+_NUMBERED = (RowKind.HAPPENING, RowKind.STEP)
+_BUSY_SECONDS = 1.0
+_MAX_PAUSE_MS = 300_000
+"""Between `MIN_GAP_MS` and this, the time without readings is a gap if it's three times as long as the one before."""
+_CLOCK_BEHIND = "it ends at a later time than the clock shows. Check the clock, or use another file"
+_log = logging.getLogger(__name__)
+
+Recorded = FullReading | LightReading | Happening | StepRecord
+
+
+class RecordingWriter:
+    """The one writer of a recording. One thread at a time may use it."""
+
+    def __init__(
+        self, path: Path, origin: ReadingOrigin, connection: sqlite3.Connection, lock: FileLock, max_bytes: int
+    ) -> None:
+        self.path = path
+        self.why_not_recording = ""
+        """Sentences while nothing is written. The recorder keeps trying."""
+        self._connection, self._lock, self._max_bytes = connection, lock, max_bytes
+        self._readings, self._inventories = ReadingWriter(origin), InventoryWriter()
+        self._average_writers = {table: AverageWriter(table) for table in STEP_MS}
+        self._averages: dict[RowKind, Average] = {}
+        self._waiting = [Row.of(RowKind.ORIGIN, 0, encoded(origin))]
+        self._waiting_bytes = 0
+        self._last_ms: int | None = None
+        self._last_full_ms = -NO_LIMIT
+        self._pause_ms = 0
+        self._condensed_at_ms = 0
+        self._why_refused = ""
+        """Why the last light reading was left out."""
+        self._is_closed = False
+
+    @classmethod
+    def open(cls, path: Path, origin: ReadingOrigin, max_bytes: int = MAX_BYTES) -> Self:
+        """Create a recording, or continue one of the same cluster. Raises RecordingError."""
+        with contextlib.ExitStack() as on_failure:
+            lock = _locked(path)
+            on_failure.callback(lock.release)
+            try:
+                connection = connect(path, may_create=True, busy_seconds=_BUSY_SECONDS)
+                on_failure.callback(connection.close)
+                recorder = cls(path, origin, connection, lock, max_bytes)
+                recorder._begin(origin)
+            except (sqlite3.Error, UnicodeError, OSError) as error:
+                if _is_damage(error):
+                    # This raises the better message for a file that is no recording.
+                    Recording.open(path).close()
+                raise RecordingError(f"Can't record to {path} because {_reason(error)}.") from None
+            on_failure.pop_all()
+        return recorder
+
+    def add(self, recorded: Recorded) -> None:
+        """Record a reading or a happening. Readings have to come in the order of time. It never raises."""
+        self.add_all((recorded,))
+
+    def add_all(self, recorded: Iterable[Recorded]) -> None:
+        """Record several in one commit."""
+        if self._is_closed:
+            return
+        for item in recorded:
+            if self._waiting_bytes > MAX_WAITING_BYTES:
+                self._write()
+            if self._waiting_bytes > MAX_WAITING_BYTES:
+                return
+            try:
+                for row in self._rows_of(item):
+                    self._waiting.append(row)
+                    self._waiting_bytes += len(row.packed)
+            except (ValueError, TypeError, IndexError, OverflowError):
+                _log.exception("can't record a malformed %s", type(item).__name__)
+                self._why_refused = "a reading is malformed. Report this as a fault of hvgui"
+        self._write()
+
+    def close(self) -> None:
+        """Write what is still waiting, if that is possible by now, and let go of the file."""
+        if not self._is_closed:
+            self._write()
+            self._is_closed = True
+            self._connection.close()
+            self._lock.release()
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(self, *_error: object) -> None:
+        self.close()
+
+    def _begin(self, origin: ReadingOrigin) -> None:
+        connection = self._connection
+        is_new = not connection.execute("PRAGMA page_count").fetchone()[0]
+        if not is_new:
+            self._continue(origin)
+        # On macOS, a plain fsync leaves the last writes in the drive's cache.
+        for setting in ("synchronous = FULL", "fullfsync = ON", "secure_delete = OFF"):
+            connection.execute(f"PRAGMA {setting}")
+        connection.execute(f"PRAGMA max_page_count = {self._max_bytes // PAGE_BYTES}")
+        with self._transaction():
+            if is_new:
+                create_tables(connection)
+            insert(connection, self._waiting.pop())
+
+    def _continue(self, origin: ReadingOrigin) -> None:
+        with contextlib.closing(RecordedRows(self.path)) as rows:
+            recording = Recording(rows)
+            if not _is_same_cluster(recording.origin, origin):
+                raise RecordingError(
+                    f"Can't record {_described(origin)} to {self.path.name} because that is a recording of "
+                    f"{_described(recording.origin)}. Use another file."
+                )
+            is_sound = self._connection.execute("PRAGMA quick_check(1)").fetchall() == [("ok",)]
+            # SQLite fills a last page that was cut off with zeros, and finds nothing wrong.
+            if rows.is_damaged or not is_sound or self.path.stat().st_size % PAGE_BYTES:
+                raise sqlite3.DatabaseError
+            if (full := rows.last(RowKind.FULL_READING)) is not None:
+                self._last_full_ms, self._inventories = full.key, InventoryWriter(rows.at(full.table, full.base))
+            if (last := rows.last(RowKind.READING)) is not None:
+                self._last_ms = last.key
+                # The last averages were still being added up.
+                minutes, hour = (self._average_at(table, last.key) for table in (RowKind.FIVE_MINUTES, RowKind.HOUR))
+                for sample in recording.samples(RowKind.READING, minutes.time_ms, last.key):
+                    minutes.add(sample)
+                for sample in recording.averages(RowKind.FIVE_MINUTES, hour.time_ms, last.key):
+                    hour.add(sample)
+
+    def _rows_of(self, recorded: Recorded) -> Iterator[Row]:
+        if isinstance(recorded, LightReading):
+            yield from self._rows_of_reading(recorded)
+        elif not isinstance(recorded, FullReading):
+            table = RowKind.STEP if isinstance(recorded, StepRecord) else RowKind.HAPPENING
+            yield Row.of(table, recorded.time_ms << SERIAL_BITS, encoded(recorded))
+        elif recorded.time_ms > self._last_full_ms:
+            self._last_full_ms = recorded.time_ms
+            yield from self._inventories.rows(recorded)
+
+    def _rows_of_reading(self, reading: LightReading) -> Iterator[Row]:
+        time_ms, last_ms = reading.time_ms, self._last_ms
+        self._why_refused = _CLOCK_BEHIND if last_ms is not None and time_ms < last_ms else ""
+        if last_ms is not None and time_ms <= last_ms:
+            return
+        row, sample = self._readings.row(reading)
+        self._last_ms = time_ms
+        yield row
+        if last_ms is None or last_ms // DAY_MS != time_ms // DAY_MS:
+            yield row._replace(table=RowKind.DAILY_READING)
+        if last_ms is not None:
+            if time_ms - last_ms > min(max(MIN_GAP_MS, 3 * self._pause_ms), _MAX_PAUSE_MS):
+                yield Row(RowKind.GAP, time_ms, last_ms, b"")
+            self._pause_ms = time_ms - last_ms
+        yield from self._finished_averages(time_ms)
+        self._average_at(RowKind.FIVE_MINUTES, time_ms).add(sample)
+
+    def _finished_averages(self, time_ms: int) -> Iterator[Row]:
+        """Yield the averages that end before a moment. An hour is the average of its five minutes."""
+        for table, step_ms in STEP_MS.items():
+            average = self._averages.get(table)
+            if average is not None and time_ms >= average.time_ms + step_ms:
+                sample = self._averages.pop(table).sample()
+                yield self._average_writers[table].row(sample)
+                if table is RowKind.FIVE_MINUTES:
+                    self._average_at(RowKind.HOUR, sample.time_ms).add(sample)
+
+    def _average_at(self, table: RowKind, time_ms: int) -> Average:
+        if table not in self._averages:
+            self._averages[table] = Average(time_ms - time_ms % STEP_MS[table], STEP_MS[table])
+        return self._averages[table]
+
+    def _write(self) -> None:
+        try:
+            with self._transaction():
+                for row in self._waiting:
+                    if is_too_large(self._connection, self._max_bytes):
+                        make_room(self._connection, self._last_ms or self._last_full_ms, self._max_bytes)
+                    insert(self._connection, self._numbered(row) if row.table in _NUMBERED else row)
+        except (sqlite3.Error, UnicodeError) as error:
+            reason = _reason(error)
+        else:
+            self._waiting, self._waiting_bytes, reason = [], 0, self._why_refused
+        self.why_not_recording = reason and f"Can't record to {self.path.name} because {reason}."
+        now_ms = self._last_ms
+        if now_ms is not None and now_ms // HOUR_MS != self._condensed_at_ms // HOUR_MS:
+            # This can wait for the next reading.
+            with contextlib.suppress(sqlite3.Error, UnicodeError):
+                with self._transaction():
+                    condense(self._connection, now_ms, self._condensed_at_ms - DETAIL_MS)
+                self._condensed_at_ms = now_ms
+
+    def _numbered(self, row: Row) -> Row:
+        query = f"SELECT coalesce(max(key) + 1, ?1) FROM {row.table.name} WHERE key >= ?1 AND key < ?2"
+        (key,) = self._connection.execute(query, (row.key, row.key + (1 << SERIAL_BITS))).fetchone()
+        return row._replace(key=key, base=key)
+
+    @contextlib.contextmanager
+    def _transaction(self) -> Iterator[None]:
+        self._connection.execute("BEGIN IMMEDIATE")
+        try:
+            yield
+            self._connection.execute("COMMIT")
+        finally:
+            if self._connection.in_transaction:
+                self._connection.execute("ROLLBACK")
+
+
+def _locked(path: Path) -> FileLock:
+    real = real_path(path)
+    lock_path = real.with_name(f"{real.name}-lock") if real.name else real
+    if os.path.isdir(real):  # noqa: PTH112  it never raises
+        reason = "it's a folder. Enter the name of a file"
+    elif (lock := FileLock.taken(lock_path)) is not None:
+        return lock
+    elif os.path.lexists(lock_path):
+        reason = "another hvgui is recording to it. Stop that one, or use another file"
+    elif not os.path.isdir(real.parent):  # noqa: PTH112  it never raises
+        reason = "its folder doesn't exist. Create it, or use another folder"
+    else:
+        reason = "no file with that name can be created in its folder. Use another name or folder"
+    raise RecordingError(f"Can't record to {path} because {reason}.")
+
+
+def _is_same_cluster(recorded: ReadingOrigin, origin: ReadingOrigin) -> bool:
+    """A name may come with or without its domain."""
+    shorter, longer = sorted((recorded.cluster.casefold(), origin.cluster.casefold()), key=len)
+    return recorded.is_practice == origin.is_practice and shorter in (longer, longer.partition(".")[0])
+
+
+def _described(origin: ReadingOrigin) -> str:
+    return "the practice cluster" if origin.is_practice else origin.cluster
+
+
+def _is_damage(error: Exception) -> bool:
+    return not isinstance(error, sqlite3.OperationalError | OSError)
+
+
+def _reason(error: Exception) -> str:
+    """Return a clause to follow "because", and what to do."""
+    code = getattr(error, "sqlite_errorcode", 0) & 0xFF
+    if _is_damage(error):
+        return "it's damaged. What can be read of it still opens. Rename it, so that a new one can begin"
+    if code == sqlite3.SQLITE_FULL:
+        return "the disk is full. Free some space on it"
+    if isinstance(error, sqlite3.Error) and is_busy(error):
+        return "another program is using it. Close it there"
+    if getattr(error, "sqlite_errorcode", 0) == sqlite3.SQLITE_READONLY_DBMOVED:
+        return "it has been moved or deleted. Move it back, or connect again"
+    if code in (sqlite3.SQLITE_READONLY, sqlite3.SQLITE_CANTOPEN, sqlite3.SQLITE_PERM):
+        return "it can't be written. Check its permissions, and that its drive is connected and has free space"
+    return f"writing has failed ({error}). Check that its drive is connected and has free space"

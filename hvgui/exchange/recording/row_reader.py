@@ -1,0 +1,135 @@
+"""Reads the rows of a recording, and gets past the damaged ones."""
+
+from __future__ import annotations
+
+import sqlite3
+from collections.abc import Iterator
+from pathlib import Path
+
+from hvgui.exchange.files.sqlite_files import has_recording_header, is_busy
+from hvgui.exchange.recording.errors import RecordingError
+from hvgui.exchange.recording.rows import (
+    NO_LIMIT,
+    Row,
+    RowKind,
+    check_layout,
+    connect,
+    not_a_recording,
+    unsealed,
+)
+from hvgui.exchange.recording.salvage import begins_with_rows, salvaged
+
+_BUSY_SECONDS = 10.0
+_MAX_ROWS_AT_ONCE = 256
+"""A recorder has to wait for each query, so none stays open while its rows are used."""
+
+
+class RecordedRows:
+    """The rows of one file. Every method raises RecordingError if the file can't be read at all."""
+
+    def __init__(self, path: Path) -> None:
+        self.path = path
+        self.is_damaged = False
+        """Whether something that was asked for so far had to be skipped."""
+        self.is_salvaged = False
+        """Whether the rows come from a copy of what is intact."""
+        self._connection: sqlite3.Connection | None = None
+        try:
+            self._open()
+        except BaseException:
+            self.close()
+            raise
+
+    def rows(
+        self, table: RowKind, low: int = -NO_LIMIT, high: int = NO_LIMIT, *, backward: bool = False
+    ) -> Iterator[Row]:
+        """Yield the intact rows whose keys are from `low` to `high`."""
+        order, count = "DESC" if backward else "ASC", 1
+        query = f"SELECT key, value FROM {table.name} WHERE key BETWEEN ? AND ? ORDER BY key {order} LIMIT ?"
+        low, high = max(low, -NO_LIMIT), min(high, NO_LIMIT)
+        while low <= high:
+            batch = self._fetch(query, (low, high, count))
+            rows = [unsealed(value) for _key, value in batch]
+            keys = [key for key, _value in batch]
+            is_sound = keys == sorted(keys, reverse=backward) and all(
+                row is not None and (row.table, row.key) == (table, key) and low <= key <= high
+                for row, key in zip(rows, keys, strict=True)
+            )
+            if not is_sound and not self.is_salvaged:
+                self._salvage()
+                continue
+            yield from filter(None, rows)
+            if len(batch) < count:
+                return
+            low, high = (low, keys[-1] - 1) if backward else (keys[-1] + 1, high)
+            count = min(4 * count, _MAX_ROWS_AT_ONCE)
+
+    def first(self, table: RowKind, low: int = -NO_LIMIT) -> Row | None:
+        """Return the first row from a key on."""
+        return next(self.rows(table, low), None)
+
+    def last(self, table: RowKind, high: int = NO_LIMIT) -> Row | None:
+        """Return the last row up to a key."""
+        return next(self.rows(table, high=high, backward=True), None)
+
+    def at(self, table: RowKind, key: int) -> Row | None:
+        """Return the row with a key."""
+        return next(self.rows(table, key, key), None)
+
+    def close(self) -> None:
+        """Close the file."""
+        if self._connection is not None:
+            self._connection.close()
+            self._connection = None
+
+    def _open(self) -> None:
+        path = self.path
+        try:
+            if not path.is_file():
+                what = "is a folder" if path.is_dir() else "isn't a regular file" if path.exists() else "doesn't exist"
+                raise RecordingError(f"{path} {what}. Select a file that hvgui has recorded.")
+            if not path.stat().st_size:
+                raise RecordingError(f"{path.name} is empty. Nothing was recorded in it, or it wasn't copied fully.")
+        except (OSError, ValueError) as error:
+            raise self._unreadable(error) from None
+        try:
+            self._connection = connect(path, may_create=False, busy_seconds=_BUSY_SECONDS)
+            self._connection.execute("PRAGMA query_only = ON")
+            check_layout(self._connection, path)
+        except (sqlite3.Error, UnicodeError) as error:
+            try:
+                if not has_recording_header(path) and not begins_with_rows(path):
+                    raise not_a_recording(path) from None
+            except OSError as unreadable:
+                raise self._unreadable(unreadable) from None
+            self._salvage_after(error)
+            if not any(map(self.first, RowKind)):
+                raise RecordingError(f"{path.name} is so damaged that nothing can be read. Copy it again.") from None
+
+    def _fetch(self, query: str, values: tuple[int, ...]) -> list[tuple[int, object]]:
+        while self._connection is not None:
+            try:
+                return self._connection.execute(query, values).fetchall()
+            except (sqlite3.Error, UnicodeError, MemoryError) as error:
+                self._salvage_after(error)
+        raise RecordingError(f"Can't read {self.path.name} because it has been closed. Open it again.")
+
+    def _salvage_after(self, error: Exception) -> None:
+        may_pass = isinstance(error, sqlite3.Error) and (
+            is_busy(error) or getattr(error, "sqlite_errorcode", 0) & 0xFF == sqlite3.SQLITE_IOERR
+        )
+        if self.is_salvaged or may_pass:
+            raise self._unreadable(error) from None
+        self._salvage()
+
+    def _salvage(self) -> None:
+        try:
+            connection = salvaged(self.path)
+        except (OSError, sqlite3.Error) as error:
+            raise self._unreadable(error) from None
+        self.close()
+        self._connection, self.is_salvaged, self.is_damaged = connection, True, True
+
+    def _unreadable(self, error: Exception) -> RecordingError:
+        reason = error.strerror if isinstance(error, OSError) and error.strerror else str(error)
+        return RecordingError(f"Can't read {self.path}: {reason.lower()}.")

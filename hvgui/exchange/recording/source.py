@@ -1,0 +1,80 @@
+"""Where readings come from: PowerShell on a real cluster, or the practice cluster."""
+
+from __future__ import annotations
+
+import enum
+from collections.abc import Callable
+from typing import Protocol
+
+import msgspec
+
+from hvgui.exchange.recording.readings import FullReading, LightReading
+
+
+class ReadingOrigin(msgspec.Struct, frozen=True):
+    """Which cluster is followed. A recording keeps this."""
+
+    cluster: str
+    is_practice: bool = False
+    utc_offset_minutes: int = 0
+    """Of the clock that is shown."""
+
+
+class TroubleKind(enum.Enum):
+    """Why readings don't come."""
+
+    NO_POWERSHELL = "no powershell"
+    SCRIPTS_BLOCKED = "scripts blocked"
+    CONSTRAINED = "constrained language"
+    NO_TOOLS = "no tools"
+    NOT_FOUND = "not found"
+    NO_REMOTING = "no remoting"
+    DENIED = "denied"
+    TOO_OLD = "too old"
+    LOST = "lost"
+    """The cluster has answered before."""
+    POWERSHELL_ENDED = "powershell ended"
+    BAD_LINE = "bad line"
+    FULL_READING = "full reading"
+    """The collector has failed."""
+    OTHER = "other"
+
+
+class ConnectionTrouble(msgspec.Struct, frozen=True):
+    """Something that keeps readings from coming. The next light reading in which the cluster answers ends it."""
+
+    kind: TroubleKind
+    sentence: str
+    """The cause and the remedy."""
+    is_final: bool = False
+    """Whether the source has given up. It only does so before its first reading."""
+
+
+class Connecting(msgspec.Struct, frozen=True):
+    """The progress of the first readings."""
+
+    text: str
+    fraction: float | None = None
+
+
+SourceMessage = FullReading | LightReading | ConnectionTrouble | Connecting
+
+
+class ReadingSource(Protocol):
+    """Delivers readings until it's closed, and reconnects by itself. Any thread may call it, and no call waits long."""
+
+    @property
+    def origin(self) -> ReadingOrigin:
+        """Return which cluster this is. Until the first reading, its name is the one that the user has entered."""
+
+    def now_ms(self) -> int:
+        """Return the present moment by the clock of the readings."""
+
+    def start(self, deliver: Callable[[SourceMessage], None]) -> None:
+        """Begin to read. `deliver` is called on any thread, in the order of time, and returns at once."""
+
+    def read_fully(self, *, is_urgent: bool = False) -> None:
+        """Ask for a full reading soon. Calls during one lead to a single further one. `is_urgent`: a step waits."""
+
+    def close(self) -> None:
+        """Stop reading, and end every thread and process of the source."""

@@ -1,0 +1,194 @@
+"""Turns the readings of a running cluster into its present state, with tasks and events. It has no thread or clock."""
+
+from __future__ import annotations
+
+from collections import deque
+from collections.abc import Callable, Sequence
+from itertools import count
+
+import msgspec
+from msgspec.structs import replace
+
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.events import Event
+from hvgui.cluster.records.gaps import GapCause, Topic
+from hvgui.cluster.records.readings import ClusterAsRead
+from hvgui.cluster.records.tasks import KEPT, EndedTask, Operations, TaskKind, TaskState
+from hvgui.cluster.results.metrics import MigrationProgress
+from hvgui.cluster.values.ids import TaskId
+from hvgui.exchange.recording.happenings import (
+    MEMBERSHIP_CHANGES,
+    Change,
+    DrainOutcome,
+    Happening,
+    JobOutcome,
+    SeenChange,
+)
+from hvgui.exchange.recording.readings import LightReading
+from hvgui.lab.importing.present_state import with_reading
+from hvgui.lab.messages.measured_work import MeasuredDrain, MeasuredJob, MeasuredWork
+from hvgui.real_cluster.following.clock import WindowClock, with_first_day
+from hvgui.real_cluster.following.completing import completed
+from hvgui.real_cluster.following.jobs import FollowedDrain, FollowedJob, JobWatch
+from hvgui.real_cluster.following.narration import ALERTS, Narrator
+from hvgui.real_cluster.following.seen_changes import ChangeWatch
+from hvgui.real_cluster.following.stable_ids import StableIds
+
+_STALE_AFTER = (
+    *MEMBERSHIP_CHANGES,
+    *(Change.NODE_ANSWERS, Change.CONNECTION_BACK, Change.VM_REMOVED, Change.VOLUME_DIRECT, Change.WITNESS_ONLINE),
+)
+"""What the full reading says about faults and configuration may no longer hold after these."""
+_KEEP_CONFIGURATION = (TaskKind.LIVE_MIGRATION, TaskKind.QUICK_MIGRATION, TaskKind.START, TaskKind.SHUT_DOWN)
+_READ_FULLY = (Topic.NODES, Topic.VM_DISKS, Topic.POOL)
+"""A full reading closes these gaps of a light one."""
+_KEPT_JOBS = 1_000
+
+Forecaster = Callable[["Follower", Sequence[FollowedJob | FollowedDrain]], None]
+"""Sets the forecasts of work that has begun. The follower still has the reading before its start."""
+
+
+class Update(msgspec.Struct, frozen=True, eq=False):
+    """The cluster after a light reading, and what has happened since the one before."""
+
+    reading: LightReading
+    """Completed."""
+    record: ClusterRecord
+    happenings: tuple[Happening, ...] = ()
+    events: tuple[Event, ...] = ()
+    alerts: tuple[Event, ...] = ()
+    """The events that are worth a notification."""
+    ended: tuple[EndedTask, ...] = ()
+    migrations: tuple[MigrationProgress, ...] = ()
+    needs_full_reading: bool = False
+    work: MeasuredWork = MeasuredWork()
+
+
+class Follower:
+    """Takes a full reading first, then any readings in the order of their time."""
+
+    def __init__(self, clock: WindowClock, ids: StableIds, forecaster: Forecaster | None = None) -> None:
+        self.clock, self.ids = clock, ids
+        self.narrator = Narrator(clock, ids)
+        self._task_ids = count()
+        self.work = JobWatch(self.next_task_id)
+        self.configuration = ClusterRecord()
+        """The cluster of the last full reading."""
+        self.last: Update | None = None
+        self._forecaster = forecaster
+        self._changes = ChangeWatch()
+        self._ended_drains: deque[MeasuredDrain] = deque(maxlen=KEPT)
+        self._ended_jobs: deque[MeasuredJob] = deque(maxlen=_KEPT_JOBS)
+        self.read_fully_ms = self._members_changed_ms = 0
+        self._asked_for: set[object] = set()
+
+    def next_task_id(self) -> TaskId:
+        """Return an ID that no task or operation has had."""
+        return TaskId(next(self._task_ids))
+
+    def take_full(self, imported: ClusterRecord, time_ms: int) -> None:
+        """Use another full reading, which began at this moment, from the next light reading on."""
+        record = with_first_day(self.ids.renumbered(imported), self.clock.first_day)
+        self.configuration, self.read_fully_ms = _without_first_look(record), time_ms
+
+    def take_earlier(self, happenings: Sequence[Happening]) -> tuple[tuple[Event, ...], tuple[EndedTask, ...]]:
+        """Note what a recording has from before the first light reading, and return its events and tasks."""
+        return self._told(
+            [(None if isinstance(each, SeenChange) else self.next_task_id(), each) for each in happenings]
+        )
+
+    def take_light(self, raw: LightReading, later: Sequence[Happening] = ()) -> Update:
+        """Return the cluster after a light reading. `later`: for a past one, what became of its work."""
+        before = None if self.last is None else self.last.reading
+        reading = completed(raw, before)
+        begun = self.work.take(reading, before)
+        if later:
+            self.work.recall(later, reading.time_ms)
+        if begun and before is not None and self._forecaster is not None:
+            self._forecaster(self, begun)
+        busy = {job.last.vm for job in self.work.jobs.values()}
+        seen = [] if before is None else list(self._changes.changes(before, reading, busy))
+        seen_events, _ = self._told([(None, change) for change in seen])
+        moves = (job for job in begun if isinstance(job, FollowedJob) and job.last.kind.is_migration)
+        beginnings = tuple(self.narrator.beginning(job) for job in moves)
+        over = self.work.ended(reading)
+        end_events, ended = self._told(over)
+        happenings = (*seen, *(outcome for _, outcome in over))
+        record = self.present(reading)
+        moving = (job for job in self.work.jobs.values() if job.last.kind.is_migration)
+        self.last = Update(
+            reading,
+            record,
+            happenings,
+            (*seen_events, *beginnings, *end_events),
+            tuple(event for event, change in zip(seen_events, seen, strict=True) if change.change in ALERTS),
+            ended,
+            tuple(self.narrator.progress(job, reading.time_ms) for job in moving),
+            self._has_new_gap(record) | any(map(_changes_configuration, happenings)),
+            self._measured_work(),
+        )
+        return self.last
+
+    def _measured_work(self) -> MeasuredWork:
+        told, work = self.narrator, self.work
+        drains = (MeasuredDrain(told.operation(drain.id, drain), drain.forecast) for drain in work.drains.values())
+        return MeasuredWork(
+            (*self._ended_jobs, *map(told.measured, work.jobs.values())), (*self._ended_drains, *drains)
+        )
+
+    def _told(
+        self, happenings: Sequence[tuple[TaskId | None, Happening]]
+    ) -> tuple[tuple[Event, ...], tuple[EndedTask, ...]]:
+        ended = []
+        for task, happening in happenings:
+            if isinstance(happening, SeenChange):
+                if happening.change in MEMBERSHIP_CHANGES:
+                    self._members_changed_ms = happening.time_ms
+            elif task is not None and isinstance(happening, DrainOutcome):
+                self._ended_drains.append(MeasuredDrain(self.narrator.operation(task, happening), happening.forecast))
+            elif task is not None and isinstance(happening, JobOutcome):
+                self._ended_jobs.append(self.narrator.measured_end(task, happening))
+                ended.append(EndedTask(self._ended_jobs[-1].task, happening.vm_name))
+        return tuple(self.narrator.event(happening, task) for task, happening in happenings), tuple(ended)
+
+    def present(self, reading: LightReading) -> ClusterRecord:
+        """Return the cluster at a completed reading, with the work that is in progress."""
+        is_pool_stale = self._members_changed_ms > self.read_fully_ms
+        record = with_reading(
+            self.configuration, reading, in_ns=self.clock.in_ns, id_of_vm=self.ids.vm, is_pool_stale=is_pool_stale
+        )
+        nodes = {node.id for node in record.nodes}
+        drains = (self.narrator.operation(drain.id, drain) for drain in self.work.drains.values())
+        over = tuple(drain.operation for drain in self._ended_drains)
+        operations = Operations(tuple(drain for drain in drains if drain.node in nodes), over)
+        if not self.work.jobs:
+            return replace(record, operations=operations)
+        vms = {vm.id: vm for vm in record.vms}
+        tasks = []
+        for task in map(self.narrator.task, self.work.jobs.values()):
+            if task.vm in vms and {task.source, task.target} <= nodes:
+                has_arrived = vms[task.vm].owner == task.target
+                tasks.append(replace(task, reserved_bytes=0) if has_arrived else task)
+                vms[task.vm] = replace(vms[task.vm], task=task.id)
+        return replace(record, operations=operations, tasks=tuple(tasks), vms=tuple(vms.values()))
+
+    def _has_new_gap(self, record: ClusterRecord) -> bool:
+        """A gap that a full reading hasn't closed must not ask for one after the other."""
+        gaps = {gap for gap in record.gaps.gaps if gap.cause is GapCause.UNANSWERED and gap.topic in _READ_FULLY}
+        asked, self._asked_for = self._asked_for, set(gaps)
+        return not gaps <= asked
+
+
+def _changes_configuration(happening: Happening) -> bool:
+    if isinstance(happening, SeenChange):
+        return happening.change in _STALE_AFTER
+    is_job = isinstance(happening, JobOutcome) and happening.kind not in _KEEP_CONFIGURATION
+    return is_job and happening.state is not TaskState.FAILED
+
+
+def _without_first_look(record: ClusterRecord) -> ClusterRecord:
+    """A lab reports the findings of its import that it has lost. Here, the real cluster has lost them."""
+    by_date = tuple(
+        replace(reading, packed=replace(reading.details(), health=None).packed()) for reading in record.readings.by_date
+    )
+    return replace(record, readings=replace(record.readings, by_date=by_date, as_read=ClusterAsRead()))

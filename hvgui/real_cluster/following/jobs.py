@@ -1,0 +1,267 @@
+"""Follows Hyper-V's jobs and the drains of nodes from reading to reading, until it's known how they ended."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Callable, Iterable, Iterator, Mapping
+from concurrent.futures import Future
+from dataclasses import dataclass, field
+from math import isnan, nan
+
+from msgspec.structs import replace
+
+from hvgui.cluster.records.nodes import DrainState, NodeState
+from hvgui.cluster.records.tasks import TaskKind, TaskState
+from hvgui.cluster.values.ids import TaskId
+from hvgui.exchange.recording.happenings import DrainOutcome, FixedForecast, Happening, JobOutcome, JobPoint
+from hvgui.exchange.recording.readings import CopyCounters, JobReading, LightReading, NodeReading
+from hvgui.real_cluster.following.completing import is_up
+from hvgui.real_cluster.following.copy_course import measured_passes
+
+LOG_WAIT_MS = 12_000
+"""How long a live migration that has succeeded waits for the event log to tell its pause."""
+_FORECAST_WAIT_MS = 60_000
+"""How long work that has ended waits for the calculation of its forecast."""
+_SAME_START_MS, _NO_END_MS = 2_000, 2**62
+_MAX_POINTS, _RECORDED_POINTS = 600, 40
+_DRAIN_ENDS = {
+    DrainState.COMPLETED: TaskState.SUCCEEDED,
+    DrainState.FAILED: TaskState.FAILED,
+    DrainState.NONE: TaskState.CANCELLED,
+}
+
+Forecasts = Mapping[str, FixedForecast]
+"""By the key of a job, or the name of a node that is drained."""
+
+
+@dataclass(eq=False)
+class FollowedJob:
+    """A job that hasn't been reported as ended."""
+
+    id: TaskId
+    last: JobReading
+    """Its newest reading."""
+    vm_name: str
+    memory_bytes: int
+    seen_ms: int
+    """When a reading had it last."""
+    points: list[JobPoint] = field(default_factory=list)
+    at_once: list[int] = field(default_factory=list)
+    """In each reading, how many migrations were leaving its node."""
+    blackout_seconds: float | None = None
+    end_seen_ms: int | None = None
+    forecast: FixedForecast | None = None
+    coming: Future[Forecasts] | None = None
+    """Its forecast, while that is calculated."""
+
+    @property
+    def counters(self) -> list[tuple[int, CopyCounters]]:
+        """Return its counters, each with the milliseconds since the start."""
+        return [(point.elapsed_ms, point.counters) for point in self.points if point.counters is not None]
+
+    def so_far(self) -> JobOutcome:
+        """Return what is known of it, with all points."""
+        job, counters = self.last, self.counters
+        has_ended = job.state.has_ended
+        copied_seconds = job.elapsed_ms / 1000 - (self.blackout_seconds or 0.0)
+        setup_seconds, passes = measured_passes(
+            self.points, copied_seconds if job.state is TaskState.SUCCEEDED else None
+        )
+        return JobOutcome(
+            job.started_ms + job.elapsed_ms if has_ended else self.seen_ms,
+            job.kind,
+            job.vm,
+            self.vm_name,
+            job.node,
+            job.target,
+            job.started_ms,
+            job.state if has_ended else None,
+            error=job.error,
+            memory_bytes=self.memory_bytes,
+            passes=passes,
+            sent_bytes=max(counters[-1][1].sent_bytes, sum(each.sent_bytes for each in passes)) if counters else 0,
+            blackout_seconds=self.blackout_seconds,
+            at_once=sum(self.at_once) / len(self.at_once) if self.at_once else 1.0,
+            forecast=self.forecast,
+            setup_seconds=setup_seconds,
+            points=tuple(self.points),
+        )
+
+    def outcome(self) -> JobOutcome:
+        """Return how it has ended, for a recording."""
+        return replace(self.so_far(), points=tuple(_thinned(self.points, 1 + len(self.points) // _RECORDED_POINTS)))
+
+
+def _thinned(points: list[JobPoint], stride: int) -> list[JobPoint]:
+    """Return some of the points, and always the first and last of each pass."""
+    numbers = [-1, *(0 if point.counters is None else point.counters.pass_number for point in points), -1]
+    return [
+        point for place, point in enumerate(points) if place % stride == 0 or len(set(numbers[place : place + 3])) > 1
+    ]
+
+
+@dataclass(eq=False)
+class FollowedDrain:
+    """A drain that is in progress."""
+
+    id: TaskId
+    node: str
+    started_ms: int
+    """The start of its first migration, if that was before the first reading that showed it."""
+    seen_ms: int
+    """That reading, if the drain was still in progress then. Its end isn't put before the event of its start."""
+    moved_ms: int = 0
+    """When the last of its migrations ended."""
+    end: DrainOutcome | None = None
+    forecast: FixedForecast | None = None
+    coming: Future[Forecasts] | None = None
+
+
+class JobWatch:
+    """Has the jobs and drains that are in progress."""
+
+    def __init__(self, next_id: Callable[[], TaskId]) -> None:
+        self.jobs: dict[str, FollowedJob] = {}
+        self.drains: dict[str, FollowedDrain] = {}
+        self._next_id = next_id
+        self._reported: dict[str, str] = {}
+        """The node of each ended job that Hyper-V may still list, by key."""
+
+    def running(self) -> list[JobOutcome | DrainOutcome]:
+        """Return what is known of the work in progress, for `recall`."""
+        drains = (
+            DrainOutcome(_NO_END_MS, each.node, each.started_ms, None, each.forecast) for each in self.drains.values()
+        )
+        return [*(job.so_far() for job in self.jobs.values()), *drains]
+
+    def recall(self, later: Iterable[Happening], time_ms: int) -> None:
+        """Give the work in progress at a past moment its forecast, and what had been measured of it by then."""
+        jobs = {job.last.vm: job for job in self.jobs.values() if job.last.kind.is_migration}
+        for known in later:
+            if (
+                isinstance(known, DrainOutcome)
+                and known.node in self.drains
+                and known.started_ms <= time_ms <= known.time_ms
+            ):
+                self.drains[known.node].started_ms, self.drains[known.node].forecast = known.started_ms, known.forecast
+            job = jobs.get(known.vm) if isinstance(known, JobOutcome) else None
+            if isinstance(known, JobOutcome) and job and abs(job.last.started_ms - known.started_ms) <= _SAME_START_MS:
+                earlier = (point for point in known.points if point.elapsed_ms < job.last.elapsed_ms)
+                job.points, job.memory_bytes = [*earlier, *job.points], known.memory_bytes
+                job.forecast = known.forecast
+
+    def take(self, reading: LightReading, before: LightReading | None) -> list[FollowedJob | FollowedDrain]:
+        """Note a completed reading, and return what has begun. Call `ended` next."""
+        begun: list[FollowedJob | FollowedDrain] = []
+        earlier = {} if before is None or not before.cluster_answers else {node.name: node for node in before.nodes}
+        for node in reading.nodes:
+            if node.name not in self.drains and _has_begun_drain(node, earlier.get(node.name)):
+                seen_ms = reading.time_ms if node.drain is DrainState.IN_PROGRESS else 0
+                self.drains[node.name] = FollowedDrain(self._next_id(), node.name, reading.time_ms, seen_ms)
+                begun.append(self.drains[node.name])
+        sent = dict(
+            zip((node.name for node in reading.nodes), reading.loads.node_sent_bytes_per_second.tolist(), strict=True)
+        )
+        moving = Counter(job.node for job in reading.jobs if job.kind.is_migration and not job.state.has_ended)
+        for job in reading.jobs:
+            if job.key in self._reported or not job.vm:
+                continue
+            if job.key not in self.jobs:
+                if before is None and job.state.has_ended:
+                    self._reported[job.key] = job.node
+                    continue
+                self.jobs[job.key] = self._followed(job, reading, before)
+                begun.append(self.jobs[job.key])
+            _note(self.jobs[job.key], job, reading.time_ms, moving[job.node], sent.get(job.node, nan))
+            if job.kind.is_migration and job.node in self.drains:
+                _note_move(self.drains[job.node], job, before)
+        for logged in reading.logged:
+            moves = [job for job in self.jobs.values() if job.last.vm == logged.vm and job.last.kind.is_migration]
+            if unexplained := [job for job in moves if job.blackout_seconds is None]:
+                unexplained[0].blackout_seconds = logged.blackout_seconds
+        return begun
+
+    def _followed(self, job: JobReading, reading: LightReading, before: LightReading | None) -> FollowedJob:
+        name, memory_bytes = "", 0
+        for known in (reading, before or reading):
+            row = next((row for row, vm in enumerate(known.vms) if vm.id == job.vm), None)
+            if row is not None:
+                assigned = float(known.loads.vm_assigned_bytes[row])
+                name, memory_bytes = known.vms[row].name or name, memory_bytes if isnan(assigned) else int(assigned)
+        return FollowedJob(self._next_id(), job, name, memory_bytes, reading.time_ms)
+
+    def ended(self, reading: LightReading) -> list[tuple[TaskId, JobOutcome | DrainOutcome]]:
+        """Remove and return what is over. A job on a silent node stays, because nothing is known of it."""
+        answering = {node.name for node in reading.nodes if node.silence is None}
+        silent = {node.name for node in reading.nodes if node.silence and node.state is not NodeState.DOWN}
+        listed = {job.key for job in reading.jobs}
+        self._reported = {key: node for key, node in self._reported.items() if key in listed or node not in answering}
+        ended: list[tuple[TaskId, JobOutcome | DrainOutcome]] = []
+        for key, job in list(self.jobs.items()):
+            if _awaits_forecast(job, key) and reading.time_ms - (job.end_seen_ms or job.seen_ms) < _FORECAST_WAIT_MS:
+                continue
+            if job.end_seen_ms is not None:
+                if _awaits_log(job) and reading.time_ms - job.end_seen_ms < LOG_WAIT_MS:
+                    continue
+            elif key in listed or job.last.node in silent:
+                continue
+            del self.jobs[key]
+            self._reported[key] = job.last.node
+            ended.append((job.id, job.outcome()))
+        return ended + list(self._ended_drains(reading))
+
+    def _ended_drains(self, reading: LightReading) -> Iterator[tuple[TaskId, DrainOutcome]]:
+        nodes = {node.name: node for node in reading.nodes}
+        for drain in list(self.drains.values()):
+            node = nodes.get(drain.node)
+            has_left = node is None or not is_up(node)
+            state = None if node is None or has_left else _DRAIN_ENDS.get(node.drain)
+            if drain.end is None and (state is not None or has_left):
+                is_complete = state is TaskState.SUCCEEDED and drain.moved_ms > 0
+                ended_ms = max(drain.moved_ms, drain.seen_ms) if is_complete else reading.time_ms
+                drain.end = DrainOutcome(ended_ms, drain.node, drain.started_ms, state)
+            is_waiting = _awaits_forecast(drain, drain.node)
+            if drain.end is not None and not (is_waiting and reading.time_ms - drain.end.time_ms < _FORECAST_WAIT_MS):
+                del self.drains[drain.node]
+                yield drain.id, replace(drain.end, forecast=drain.forecast)
+
+
+def _has_begun_drain(node: NodeReading, before: NodeReading | None) -> bool:
+    """A short drain begins and ends between two readings."""
+    was_in_service = before is not None and before.state is NodeState.UP and before.drain is DrainState.NONE
+    is_over = node.state is NodeState.PAUSED and node.drain in (DrainState.COMPLETED, DrainState.FAILED)
+    return (node.drain is DrainState.IN_PROGRESS and is_up(node)) or (was_in_service and is_over)
+
+
+def _note_move(drain: FollowedDrain, job: JobReading, before: LightReading | None) -> None:
+    if before is not None and before.time_ms <= job.started_ms < drain.started_ms:
+        drain.started_ms = job.started_ms
+    drain.moved_ms = max(drain.moved_ms, job.started_ms + job.elapsed_ms)
+
+
+def _awaits_forecast(work: FollowedJob | FollowedDrain, key: str) -> bool:
+    """Take the forecast if it's ready, and return whether it's still to come."""
+    if work.coming is not None and work.coming.done():
+        work.forecast, work.coming = None if work.coming.cancelled() else work.coming.result().get(key), None
+    return work.coming is not None
+
+
+def _note(followed: FollowedJob, job: JobReading, time_ms: int, at_once: int, sent_bytes_per_second: float) -> None:
+    followed.last, followed.seen_ms = job, time_ms
+    if job.state.has_ended:
+        followed.end_seen_ms = followed.end_seen_ms or time_ms
+        return
+    # The job's own clock, because its node may have answered a while before the reading.
+    elapsed_ms = job.elapsed_ms or max(0, time_ms - job.started_ms)
+    if not job.kind.is_migration or (followed.points and elapsed_ms <= followed.points[-1].elapsed_ms):
+        return
+    rate = None if isnan(sent_bytes_per_second) else round(sent_bytes_per_second)
+    followed.points.append(JobPoint(elapsed_ms, rate, job.counters))
+    followed.at_once.append(at_once)
+    if len(followed.points) > _MAX_POINTS:
+        followed.points = _thinned(followed.points, 2)
+
+
+def _awaits_log(job: FollowedJob) -> bool:
+    has_moved = job.last.kind is TaskKind.LIVE_MIGRATION and job.last.state is TaskState.SUCCEEDED
+    return has_moved and job.blackout_seconds is None

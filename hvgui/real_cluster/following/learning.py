@@ -1,0 +1,63 @@
+"""Calibrates a followed cluster on the live migrations that were measured on it, as they end."""
+
+from __future__ import annotations
+
+from collections import deque
+from collections.abc import Callable, Sequence
+from concurrent.futures import Future
+from datetime import timezone
+from functools import partial
+
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.exchange.recording.happenings import JobOutcome
+from hvgui.lab.importing.calibration import calibrated
+from hvgui.lab.importing.recorded import MAX_MEASURED_MIGRATIONS, has_migrated, with_measured_migrations
+from hvgui.real_cluster.following.follower import Follower
+
+_REST_MS_EACH = 300
+"""A fit takes longer with each known migration, and one more changes it less. So fits become rarer."""
+
+
+class Learning:
+    """Keeps a follower's configuration calibrated, and with it all forecasts, plans and labs of later moments."""
+
+    def __init__(
+        self, follower: Follower, submit: Callable[[Callable[[], ClusterRecord]], Future[ClusterRecord]]
+    ) -> None:
+        """`submit` calculates now or on another thread."""
+        self._follower, self._submit = follower, submit
+        self._imported = follower.configuration
+        self._measured: deque[JobOutcome] = deque(maxlen=MAX_MEASURED_MIGRATIONS)
+        self._coming: Future[ClusterRecord] | None = None
+        self._has_news, self._due_ms = False, 0
+
+    def after_full_reading(self) -> None:
+        """Add what was measured to the new configuration, unless its import has found that in the recording."""
+        self._imported, self._coming, self._has_news = self._follower.configuration, None, False
+        self._follower.configuration = _learned(self._imported, self._measured, self._follower.clock.zone)
+
+    def after_light_reading(self) -> None:
+        """Begin to calibrate if a migration has ended, and use a result from the next reading on."""
+        last = self._follower.last
+        ended = [
+            each for each in (last.happenings if last else ()) if isinstance(each, JobOutcome) and has_migrated(each)
+        ]
+        self._measured.extend(ended)
+        self._has_news |= bool(ended)
+        self._take_result()
+        if self._has_news and self._coming is None and last is not None and last.reading.time_ms >= self._due_ms:
+            self._due_ms = last.reading.time_ms + _REST_MS_EACH * len(last.record.past_migrations.migrations)
+            learn = partial(_learned, self._imported, tuple(self._measured), self._follower.clock.zone)
+            self._coming, self._has_news = self._submit(learn), False
+            self._take_result()
+
+    def _take_result(self) -> None:
+        if self._coming is not None and self._coming.done():
+            coming, self._coming = self._coming, None
+            if not coming.cancelled():
+                self._follower.configuration = coming.result()
+
+
+def _learned(imported: ClusterRecord, measured: Sequence[JobOutcome], zone: timezone) -> ClusterRecord:
+    record = with_measured_migrations(imported, measured, zone)
+    return imported if record is imported else calibrated(record)

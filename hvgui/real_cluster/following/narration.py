@@ -1,0 +1,274 @@
+"""Turns jobs and happenings into the tasks, progress and events that the window shows for a lab too."""
+
+from __future__ import annotations
+
+from msgspec.structs import replace
+
+from hvgui.cluster.records.events import NO_DETAILS, Event, EventDetails, Level
+from hvgui.cluster.records.tasks import MemoryPass, MigrationResult, Operation, Phase, Task, TaskKind, TaskState
+from hvgui.cluster.results.metrics import MigrationProgress
+from hvgui.cluster.values.ids import TaskId
+from hvgui.cluster.values.units import format_percent, format_seconds, nanoseconds, one_line
+from hvgui.exchange.recording.happenings import (
+    Change,
+    DrainOutcome,
+    FixedForecast,
+    Happening,
+    JobOutcome,
+    SeenChange,
+)
+from hvgui.lab.messages.measured_work import MeasuredJob
+from hvgui.real_cluster.following.clock import WindowClock
+from hvgui.real_cluster.following.copy_course import expected_seconds, memory_left
+from hvgui.real_cluster.following.jobs import FollowedDrain, FollowedJob
+from hvgui.real_cluster.following.stable_ids import StableIds
+
+_INFO, _WARNING, _ERROR = Level
+CHANGE_EVENTS = {
+    Change.NODE_DOWN: ("node-removed", _ERROR, "{node} is down."),
+    Change.NODE_UP: ("node-up", _INFO, "{node} has joined the cluster."),
+    Change.NODE_ISOLATED: ("node-isolated", _WARNING, "{node} is isolated."),
+    Change.NODE_QUARANTINED: ("node-quarantined", _ERROR, "{node} is quarantined."),
+    Change.NODE_PAUSED: ("node-paused", _INFO, "{node} was paused."),
+    Change.NODE_RESUMED: ("node-resumed", _INFO, "{node} was resumed."),
+    Change.NODE_SILENT: ("node-silent", _WARNING, "{node} doesn't answer. The cluster says that it's up."),
+    Change.NODE_ANSWERS: ("node-answers", _INFO, "{node} answers again."),
+    Change.DRAIN_BEGAN: ("drain-began", _INFO, "{node} is being drained."),
+    Change.VM_FAILED: ("vm-lost", _ERROR, "{vm} has failed on {node}."),
+    Change.VM_FAILED_OVER: ("failover-succeeded", _INFO, "{vm} runs again on {node}."),
+    Change.VM_PAUSED_CRITICAL: ("paused-critical", _ERROR, "{vm} was paused because its disks can't be written."),
+    Change.VM_STARTED: ("start-succeeded", _INFO, "{vm} is running on {node}."),
+    Change.VM_STOPPED: ("vm-stopped", _INFO, "{vm} is off."),
+    Change.VM_SAVED: ("save-succeeded", _INFO, "{vm} was saved."),
+    Change.VM_PAUSED: ("paused", _INFO, "{vm} was paused."),
+    Change.VM_MOVED: ("move-succeeded", _INFO, "{vm} has moved to {node}."),
+    Change.VM_ADDED: ("vm-appeared", _INFO, "{vm} is new on {node}."),
+    Change.VM_REMOVED: ("vm-gone", _INFO, "{vm} is no longer on any node."),
+    Change.VOLUME_OFFLINE: ("volume-state", _ERROR, "{volume} isn't online."),
+    Change.VOLUME_REDIRECTED: ("redirected-access", _WARNING, "{volume} is in redirected access."),
+    Change.VOLUME_DIRECT: ("volume-state", _INFO, "{volume} is online, with direct access."),
+    Change.WITNESS_FAILED: ("witness-offline", _ERROR, "The witness isn't online."),
+    Change.WITNESS_ONLINE: ("witness-online", _INFO, "The witness is online again."),
+    Change.CONNECTION_LOST: ("connection-lost", _WARNING, "The cluster doesn't answer."),
+    Change.CONNECTION_BACK: ("connection-back", _INFO, "The cluster answers again."),
+}
+UNKNOWN_END = "end-unknown"
+ALERTS = (Change.NODE_DOWN, Change.NODE_ISOLATED, Change.VM_FAILED, Change.VM_PAUSED_CRITICAL)
+
+_JOBS = {
+    TaskKind.LIVE_MIGRATION: ("Live migration of {vm} to {target}", Phase.SETUP),
+    TaskKind.QUICK_MIGRATION: ("Quick migration of {vm} to {target}", Phase.SAVING),
+    TaskKind.STORAGE_MIGRATION: ("Moving the storage of {vm}", Phase.COPYING_FILES),
+    TaskKind.START: ("Starting {vm}", Phase.STARTING),
+    TaskKind.SHUT_DOWN: ("Shutting down {vm}", Phase.SHUTTING_DOWN),
+    TaskKind.SAVE: ("Saving {vm}", Phase.SAVING),
+    TaskKind.ADD_DISKS: ("Adding a disk to {vm}", Phase.CREATING_DISKS),
+    TaskKind.SNAPSHOT: ("Creating a checkpoint of {vm}", Phase.SETUP),
+    TaskKind.APPLY_SNAPSHOT: ("Applying a checkpoint of {vm}", Phase.SETUP),
+    TaskKind.MERGE: ("Merging the checkpoints of {vm}", Phase.MERGING),
+    TaskKind.IMPORT: ("Importing {vm}", Phase.COPYING_FILES),
+    TaskKind.EXPAND_DISK: ("Expanding a disk of {vm}", Phase.EXPANDING),
+}
+_OTHER_JOB = ("A job on {vm}", Phase.SETUP)
+_DRAIN_CODES = {TaskState.SUCCEEDED: "drain-completed", TaskState.FAILED: "drain-failed"}
+_LEVELS = {TaskState.FAILED: _ERROR, None: _WARNING}
+
+
+class Narrator:
+    """Gives events their serials. Moments and objects get the window's clock and IDs."""
+
+    def __init__(self, clock: WindowClock, ids: StableIds) -> None:
+        self._clock, self._ids, self._serial = clock, ids, 0
+
+    def event(self, happening: Happening, task: TaskId | None = None) -> Event:
+        """Return the event that tells of a happening."""
+        self._serial += 1
+        time_ns, details = self._clock.in_ns(happening.time_ms), NO_DETAILS
+        if isinstance(happening, SeenChange):
+            code, level, text = CHANGE_EVENTS[happening.change]
+            message = text.format(node=happening.node, vm=happening.vm_name or "A VM", volume=happening.volume)
+            if happening.volume:
+                details = EventDetails(volumes=(self._ids.volume(happening.volume),))
+        else:
+            code, level, message = _end_code(happening), _LEVELS.get(happening.state, _INFO), _end_text(happening)
+        guid = "" if isinstance(happening, DrainOutcome) else happening.vm
+        vm, node = self._ids.vm(guid) if guid else None, self._ids.node(happening.node) if happening.node else None
+        return Event(self._serial, time_ns, level, code, message, vm, node, task, details)
+
+    def beginning(self, job: FollowedJob) -> Event:
+        """Return the event that a migration has begun."""
+        self._serial += 1
+        task, title = self.task(job), _title(job.last.kind, job.vm_name, job.last.target)
+        code, message = f"{task.kind.value}-began", f"{title} has begun."
+        return Event(self._serial, task.asked_ns, _INFO, code, message, task.vm, task.source, task.id, NO_DETAILS)
+
+    def task(self, job: FollowedJob) -> Task:
+        """Return the task of a job in progress."""
+        read, started_ns = job.last, self._clock.in_ns(job.last.started_ms)
+        phase, pass_number = _JOBS.get(read.kind, _OTHER_JOB)[1], 0
+        progress = "" if read.done_share is None else f"Hyper-V reports {format_percent(read.done_share)}. "
+        if job.end_seen_ms is not None:
+            phase, progress = Phase.ARP, "Done, and waiting for the event log to tell the pause. "
+        elif job.counters:
+            counters = job.counters[-1][1]
+            pass_number = counters.pass_number
+            if pass_number > 0:
+                phase, progress = Phase.BLACKOUT if counters.is_blackout else Phase.COPYING, f"Pass {pass_number}. "
+        elif read.kind is TaskKind.LIVE_MIGRATION and read.done_share:
+            phase = Phase.COPYING
+        is_moving = read.kind.is_migration and job.end_seen_ms is None
+        return Task(
+            job.id,
+            read.kind,
+            self._ids.vm(read.vm),
+            self._ids.node(read.node),
+            self._ids.node(read.target or read.node),
+            TaskState.RUNNING,
+            phase,
+            started_ns,
+            started_ns,
+            reserved_bytes=job.memory_bytes if is_moving and read.target else 0,
+            pass_number=pass_number,
+            message=f"{progress}Began at {self._clock.moment(read.started_ms):%H:%M:%S}.",
+        )
+
+    def ended_task(self, task: TaskId, outcome: JobOutcome) -> Task:
+        """Return the task of a job that is over. It only has a result if the event log has told the pause."""
+        started_ns, ended_ns = self._clock.in_ns(outcome.started_ms), self._clock.in_ns(outcome.time_ms)
+        result = None
+        if outcome.state is TaskState.SUCCEEDED and outcome.blackout_seconds is not None:
+            passes = _memory_passes(outcome, started_ns)
+            result = MigrationResult(
+                _seconds(outcome),
+                passes[-1].number if passes else 0,
+                outcome.blackout_seconds,
+                outcome.sent_bytes,
+                True,
+                memory_passes=passes,
+            )
+        return Task(
+            task,
+            outcome.kind,
+            self._ids.vm(outcome.vm),
+            self._ids.node(outcome.node),
+            self._ids.node(outcome.target or outcome.node),
+            outcome.state or TaskState.UNKNOWN,
+            Phase.ENDED,
+            started_ns,
+            started_ns,
+            ended_ns,
+            message=_end_text(outcome) if result is None else _result_text(outcome, result),
+            result=result,
+        )
+
+    def measured(self, job: FollowedJob) -> MeasuredJob:
+        """Return a job in progress with its measurements."""
+        title = _title(job.last.kind, job.vm_name, job.last.target)
+        return MeasuredJob(self.task(job), title, job.so_far(), job.last.done_share, job.coming is not None)
+
+    def measured_end(self, task: TaskId, outcome: JobOutcome) -> MeasuredJob:
+        """Return a job that is over with its measurements."""
+        return MeasuredJob(
+            self.ended_task(task, outcome), _title(outcome.kind, outcome.vm_name, outcome.target), outcome
+        )
+
+    def operation(self, task: TaskId, drain: FollowedDrain | DrainOutcome) -> Operation:
+        """Return the operation of a drain, in progress or over."""
+        began_ns = self._clock.in_ns(drain.started_ms)
+        running = Operation(task, "drain-node", drain.node, began_ns, self._ids.node(drain.node))
+        if isinstance(drain, FollowedDrain):
+            forecast = "" if drain.forecast is None else f"Forecast: {format_seconds(drain.forecast.seconds)}."
+            return replace(running, message=forecast)
+        state, ended_ns = drain.state or TaskState.UNKNOWN, self._clock.in_ns(drain.time_ms)
+        return replace(running, state=state, ended_ns=ended_ns, message=_end_text(drain))
+
+    def progress(self, job: FollowedJob, time_ms: int) -> MigrationProgress:
+        """Return the progress of a migration. Windows' percentage says nothing about the time that is left, so that
+        comes from the forecast."""
+        task, so_far, counters = self.task(job), job.so_far(), job.counters
+        sent_bytes = rest_bytes = pass_bytes = 0
+        bytes_per_second = 0.0
+        if counters:
+            (before_ms, before), (now_ms, now) = counters[-2:][0], counters[-1]
+            sent_bytes, pass_bytes = now.sent_bytes, now.pass_memory_bytes
+            left = memory_left(job.points)
+            rest_bytes = min(pass_bytes, left[-1][1]) if left and job.end_seen_ms is None else 0
+            if now_ms > before_ms and job.end_seen_ms is None:
+                bytes_per_second = 1000 * max(0, now.sent_bytes - before.sent_bytes) / (now_ms - before_ms)
+        whole_seconds = expected_seconds(so_far) if job.end_seen_ms is None else None
+        seconds_left = None if whole_seconds is None else max(0.0, whole_seconds - (time_ms - so_far.started_ms) / 1000)
+        return MigrationProgress(
+            task.id,
+            self._clock.in_ns(time_ms),
+            task.phase,
+            task.pass_number,
+            pass_sent_bytes=pass_bytes - rest_bytes,
+            rest_bytes=rest_bytes,
+            sent_bytes=sent_bytes,
+            dirty_bytes_per_second=0.0,
+            link_bytes_per_second=bytes_per_second,
+            seconds_left_low=seconds_left,
+            seconds_left_high=seconds_left,
+            remaining_memory_bytes=rest_bytes,
+            pass_memory_bytes=pass_bytes,
+            passes=_memory_passes(so_far, task.asked_ns)[:-1],
+        )
+
+
+def _memory_passes(outcome: JobOutcome, started_ns: int) -> tuple[MemoryPass, ...]:
+    timed, passes = [], outcome.passes
+    started_ns += nanoseconds(outcome.setup_seconds or 0.0)
+    for place, copied in enumerate(passes, start=1):
+        ended_ns = started_ns + nanoseconds(copied.seconds)
+        rest_bytes = passes[place].memory_bytes if place < len(passes) else 0
+        timed.append(
+            MemoryPass(copied.number, started_ns, ended_ns, copied.sent_bytes, rest_bytes, copied.memory_bytes)
+        )
+        started_ns = ended_ns
+    return tuple(timed)
+
+
+def _title(kind: TaskKind, vm_name: str, target: str) -> str:
+    return _JOBS.get(kind, _OTHER_JOB)[0].format(vm=vm_name or "a VM", target=target or "another node")
+
+
+def _seconds(outcome: JobOutcome | DrainOutcome) -> float:
+    return max(0, outcome.time_ms - outcome.started_ms) / 1000
+
+
+def _end_code(outcome: JobOutcome | DrainOutcome) -> str:
+    if outcome.state is None:
+        return UNKNOWN_END
+    if isinstance(outcome, DrainOutcome):
+        return _DRAIN_CODES.get(outcome.state, "node-resumed")
+    return f"{outcome.kind.value}-{outcome.state.value}"
+
+
+def _end_text(outcome: JobOutcome | DrainOutcome) -> str:
+    if isinstance(outcome, JobOutcome):
+        title, error = _title(outcome.kind, outcome.vm_name, outcome.target), one_line(outcome.error)
+        pause_seconds = outcome.blackout_seconds
+    else:
+        title, error, pause_seconds = f"Draining {outcome.node}", "", None
+    if outcome.state is None:
+        return f"{title} is over, but no reading has told how it ended."
+    took = format_seconds(_seconds(outcome))
+    if outcome.state is TaskState.CANCELLED:
+        return f"{title} was canceled after {took}."
+    if outcome.state is TaskState.FAILED:
+        return f"{title} failed after {took}. {error}".rstrip()
+    pause = "" if pause_seconds is None else f", with a blackout of {format_seconds(pause_seconds)}"
+    return f"{title} took {took}{pause}.{_forecast_text(outcome.forecast)}"
+
+
+def _result_text(outcome: JobOutcome, result: MigrationResult) -> str:
+    """A task's row has its title already, and needs the room for the forecast."""
+    took, pause = format_seconds(result.duration_seconds), format_seconds(result.blackout_seconds)
+    return f"Took {took}, blackout {pause}.{_forecast_text(outcome.forecast)}"
+
+
+def _forecast_text(forecast: FixedForecast | None) -> str:
+    if forecast is None:
+        return ""
+    pause = "" if forecast.blackout_seconds is None else f" and {format_seconds(forecast.blackout_seconds)}"
+    return f" Forecast: {format_seconds(forecast.seconds)}{pause}."

@@ -1,0 +1,104 @@
+"""Reads earlier moments and loads of a followed cluster from its recording, on one thread apart from the readings."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from pathlib import Path
+
+import msgspec
+
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.nodes import DrainState
+from hvgui.cluster.results.metrics import MetricsSample, MigrationProgress
+from hvgui.exchange.recording.happenings import Happening
+from hvgui.exchange.recording.readings import FullReading
+from hvgui.exchange.recording.recording import Recording
+from hvgui.lab.importing.recorded import import_full_reading
+from hvgui.lab.messages.errors import LabError
+from hvgui.lab.messages.frames import Opening, RecordedSpan
+from hvgui.lab.messages.measured_work import MeasuredWork
+from hvgui.real_cluster.following.clock import WindowClock
+from hvgui.real_cluster.following.follower import Follower
+from hvgui.real_cluster.following.narration import Narrator
+from hvgui.real_cluster.following.samples import measured_sample
+from hvgui.real_cluster.following.stable_ids import StableIds
+
+KEPT_EVENTS = 1_000
+"""How many of the events before a moment the window gets."""
+_MAX_MARKS = 5_000
+_LONGEST_WORK_MS = 6 * 3_600_000
+
+
+class Moment(msgspec.Struct, frozen=True, eq=False):
+    """All that the window needs to show another moment."""
+
+    opening: Opening
+    sample: MetricsSample
+    migrations: tuple[MigrationProgress, ...]
+    work: MeasuredWork
+
+
+class RecordedPast:
+    """Raises RecordingError if the recording can't be read."""
+
+    def __init__(self, path: Path, clock: WindowClock, ids: StableIds) -> None:
+        self._path, self.clock, self.ids = path, clock, ids
+        self._opened: Recording | None = None
+        self._imported: tuple[int, ClusterRecord] | None = None
+        """The last full reading that was needed. Moving along the timeline mostly stays within one."""
+
+    @property
+    def recording(self) -> Recording:
+        """Return the recording, which is opened when it's first needed."""
+        if self._opened is None:
+            self._opened = Recording.open(self._path)
+        return self._opened
+
+    @property
+    def end_ns(self) -> int:
+        """Return the moment of the last reading."""
+        return self.clock.in_ns(self.recording.last_ms)
+
+    def imported(self, full: FullReading) -> ClusterRecord:
+        """Return the cluster of a full reading, with the history that was recorded before it."""
+        return import_full_reading(full, self.recording).record
+
+    def latest_happenings(self) -> Sequence[Happening]:
+        """Return the last of all that were recorded."""
+        return self.recording.happenings(0, self.recording.last_ms, newest=KEPT_EVENTS)
+
+    def moment(self, time_ns: int, running: Sequence[Happening] = ()) -> Moment:
+        """Return the cluster at the last reading before a moment, or at the first one.
+
+        `running`: the work that is in progress now, whose forecasts the recording doesn't have yet.
+        """
+        recording = self.recording
+        reading = recording.reading_at(max(self.clock.in_ms(time_ns), recording.first_ms))
+        if reading is None:
+            raise LabError(f"{self._path.name} has no reading of that moment. Select a later one.")
+        full = recording.full_reading_at(reading.time_ms)
+        if self._imported is None or self._imported[0] != full.time_ms:
+            self._imported = (full.time_ms, self.imported(full))
+        follower = Follower(self.clock, self.ids)
+        follower.take_full(self._imported[1], full.time_ms)
+        events, ended = follower.take_earlier(recording.happenings(0, reading.time_ms, newest=KEPT_EVENTS))
+        is_busy = any(not job.state.has_ended for job in reading.jobs) or any(
+            node.drain is DrainState.IN_PROGRESS for node in reading.nodes
+        )
+        later = recording.happenings(reading.time_ms, reading.time_ms + _LONGEST_WORK_MS) if is_busy else []
+        update = follower.take_light(reading, (*running, *later))
+        read_ns = self.clock.in_ns(reading.time_ms)
+        opening = Opening(update.record, read_ns, events, recording.origin.cluster, ended)
+        return Moment(opening, measured_sample(update.record, reading, read_ns), update.migrations, update.work)
+
+    def span(self, from_ns: int, to_ns: int) -> RecordedSpan:
+        """Return the gaps and events between two moments."""
+        clock, narrator = self.clock, Narrator(self.clock, self.ids)
+        from_ms, to_ms = clock.in_ms(from_ns), clock.in_ms(to_ns)
+        gaps = tuple((clock.in_ns(start), clock.in_ns(end)) for start, end in self.recording.gaps(from_ms, to_ms))
+        return RecordedSpan(gaps, tuple(map(narrator.event, self.recording.happenings(from_ms, to_ms, _MAX_MARKS))))
+
+    def close(self) -> None:
+        """Close the recording."""
+        if self._opened is not None:
+            self._opened.close()

@@ -1,0 +1,97 @@
+"""Turns the loads of a light reading into a sample for the graphs. What wasn't measured is NaN."""
+
+from __future__ import annotations
+
+import numpy as np
+from numpy.typing import NDArray
+
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.results.metrics import Column, MeasuredDisks, MetricsSample, disk_key
+from hvgui.exchange.recording.readings import LightReading, LoadColumn
+
+
+def measured_sample(record: ClusterRecord, reading: LightReading, time_ns: int) -> MetricsSample:
+    """Return the sample of a completed reading, whose states `record` has."""
+    loads = reading.loads
+    nodes = _RowsById({node.name.casefold(): node.id for node in record.nodes}, [node.name for node in reading.nodes])
+    vms = _RowsById({vm.guid.casefold(): vm.id for vm in record.vms}, [vm.id for vm in reading.vms])
+    installed = nodes.unknown()
+    installed[[node.id for node in record.nodes]] = [node.memory_bytes for node in record.nodes]
+    owners = np.zeros(vms.count)
+    owners[[vm.id for vm in record.vms]] = [vm.owner for vm in record.vms]
+    silent = {node.name for node in reading.nodes if node.silence is not None}
+    assigned = loads.vm_assigned_bytes
+    if silent:
+        assigned = np.where([vm.node in silent for vm in reading.vms], np.float32(np.nan), assigned)
+    rates = {disk_key(disk.path): disk for disk in reading.disks}
+    volume_count = max((volume.id for volume in record.volumes), default=-1) + 1
+    free, volume_rates, volume_iops = (np.full(volume_count, np.nan) for _ in range(3))
+    if reading.cluster_answers:
+        free[[volume.id for volume in record.volumes]] = [each.size_bytes - each.used_bytes for each in record.volumes]
+    # A volume's traffic is that of its VMs' disks, as far as nodes have answered.
+    for volume in record.volumes if rates else ():
+        volume_rates[volume.id] = volume_iops[volume.id] = 0.0
+    folders = {disk_key(volume.path) + "-": volume.id for volume in record.volumes}
+    for key, disk in rates.items():
+        if (
+            volume_id := next((number for folder, number in folders.items() if key.startswith(folder)), None)
+        ) is not None:
+            volume_rates[volume_id] += disk.bytes_per_second
+            volume_iops[volume_id] += disk.iops
+    cpu, iops = vms.column(loads.vm_cpu_share), vms.column(loads.vm_iops)
+    lun_count = max((lun.id for lun in record.luns), default=-1) + 1
+    lun_rates, lun_iops = np.full(lun_count, np.nan), np.full(lun_count, np.nan)
+    for volume in record.volumes:
+        lun_rates[volume.lun], lun_iops[volume.lun] = volume_rates[volume.id], volume_iops[volume.id]
+    return MetricsSample(
+        time_ns,
+        node_cpu_share=nodes.column(loads.node_cpu_share),
+        node_memory_bytes=installed - nodes.column(loads.node_free_bytes),
+        node_sent_bytes_per_second=nodes.column(loads.node_sent_bytes_per_second),
+        node_received_bytes_per_second=nodes.column(loads.node_received_bytes_per_second),
+        vm_cpu_share=cpu,
+        vm_cpu_wanted_share=vms.unknown(),
+        vm_memory_bytes=vms.column(assigned),
+        vm_memory_demand_bytes=vms.column(loads.vm_demand_bytes),
+        vm_memory_target_bytes=vms.unknown(),
+        vm_memory_balloon_bytes=vms.unknown(),
+        node_overhead_share=nodes.unknown(),
+        node_shadow_bytes=nodes.unknown(),
+        link_sent_bytes_per_second=np.full(len(record.links), np.nan),
+        link_received_bytes_per_second=np.full(len(record.links), np.nan),
+        vm_iops=iops,
+        vm_iops_wanted=vms.unknown(),
+        lun_iops=lun_iops,
+        lun_bytes_per_second=lun_rates,
+        lun_latency_seconds=np.full(lun_count, np.nan),
+        volume_direct_bytes_per_second=volume_rates,
+        volume_redirected_bytes_per_second=np.full(volume_count, np.nan),
+        volume_iops=volume_iops,
+        volume_latency_seconds=np.full(volume_count, np.nan),
+        volume_free_bytes=free,
+        vm_owner_node=owners,
+        disks=MeasuredDisks(
+            {vm.id: vm.disks for vm in record.vms},
+            {key: disk.bytes_per_second for key, disk in rates.items()},
+            {key: disk.iops for key, disk in rates.items()},
+        ),
+        vm_copy_bytes_per_second=vms.unknown(),
+    )
+
+
+class _RowsById:
+    """Says where the rows of a reading go in columns by ID."""
+
+    def __init__(self, ids: dict[str, int], keys: list[str]) -> None:
+        self.count = max(ids.values(), default=-1) + 1
+        targets: NDArray[np.int64] = np.array([ids.get(key.casefold(), -1) for key in keys], dtype=np.int64)
+        self._is_known = targets >= 0
+        self._targets = targets[self._is_known]
+
+    def unknown(self) -> Column:
+        return np.full(self.count, np.nan)
+
+    def column(self, values: LoadColumn) -> Column:
+        column = self.unknown()
+        column[self._targets] = values[self._is_known]
+        return column

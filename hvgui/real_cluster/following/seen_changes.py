@@ -1,0 +1,119 @@
+"""Finds what has happened between two completed readings. What wasn't answered hasn't changed."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from collections.abc import Set as AbstractSet
+
+from hvgui.cluster.records.nodes import DrainState, NodeState
+from hvgui.cluster.records.storage import VolumeState
+from hvgui.cluster.records.vms import VmState
+from hvgui.exchange.recording.happenings import Change, SeenChange
+from hvgui.exchange.recording.readings import LightReading, NodeReading, VmReading
+from hvgui.real_cluster.following.completing import is_up
+
+_VOLUME_CHANGES = {
+    VolumeState.DIRECT: Change.VOLUME_DIRECT,
+    VolumeState.REDIRECTED: Change.VOLUME_REDIRECTED,
+    VolumeState.MAINTENANCE: Change.VOLUME_OFFLINE,
+    VolumeState.OFFLINE: Change.VOLUME_OFFLINE,
+}
+_VM_CHANGES = {
+    VmState.RUNNING: Change.VM_STARTED,
+    VmState.OFF: Change.VM_STOPPED,
+    VmState.SAVED: Change.VM_SAVED,
+    VmState.PAUSED: Change.VM_PAUSED,
+    VmState.PAUSED_CRITICAL: Change.VM_PAUSED_CRITICAL,
+    VmState.CRITICAL: Change.VM_FAILED,
+}
+
+
+class ChangeWatch:
+    """Compares each reading with the one before."""
+
+    def __init__(self) -> None:
+        self._failed: set[str] = set()
+        """VMs whose next start ends a failure."""
+
+    def changes(self, before: LightReading, after: LightReading, busy: AbstractSet[str]) -> Iterator[SeenChange]:
+        """`busy`: the VMs whose jobs explain their moves, starts and stops."""
+        time_ms = after.time_ms
+        if before.cluster_answers != after.cluster_answers:
+            yield SeenChange(time_ms, Change.CONNECTION_BACK if after.cluster_answers else Change.CONNECTION_LOST)
+        nodes = {node.name: node for node in before.nodes}
+        is_connected = before.cluster_answers and after.cluster_answers
+        for node in after.nodes:
+            for change in _node_changes(nodes.get(node.name, node), node, is_connected=is_connected):
+                yield SeenChange(time_ms, change, node=node.name)
+        states = {volume.name: volume.state for volume in before.volumes}
+        for volume in after.volumes:
+            if volume.state is not None and states.get(volume.name) not in (None, volume.state):
+                yield SeenChange(time_ms, _VOLUME_CHANGES[volume.state], volume=volume.name)
+        if {before.witness_is_online, after.witness_is_online} == {False, True}:
+            yield SeenChange(time_ms, Change.WITNESS_ONLINE if after.witness_is_online else Change.WITNESS_FAILED)
+        if before.vms != after.vms:
+            for vm, change in self._vm_changes(before, after, busy):
+                yield SeenChange(time_ms, change, vm.id, vm.name, vm.node)
+
+    def _vm_changes(
+        self, before: LightReading, after: LightReading, busy: AbstractSet[str]
+    ) -> Iterator[tuple[VmReading, Change]]:
+        known = {vm.id: vm for vm in before.vms}
+        had_answered = {node.name for node in before.nodes if node.silence is None}
+        has_lost = {node.name for node in after.nodes if node.state is not None and not is_up(node)}
+        for vm in after.vms:
+            last = known.pop(vm.id, None)
+            if last is None:
+                if vm.node in had_answered and vm.id not in busy:
+                    yield vm, Change.VM_ADDED
+                continue
+            has_moved = vm.node != last.node and vm.id not in busy
+            # The cluster can restart a VM elsewhere before a reading sees it fail.
+            has_failed_unseen = has_moved and last.node in has_lost and last.state is VmState.RUNNING
+            if has_failed_unseen and vm.state in (VmState.STARTING, VmState.RUNNING):
+                self._failed.add(vm.id)
+                yield last, Change.VM_FAILED
+            elif vm.state is last.state:
+                if has_moved and vm.state is not VmState.CRITICAL and vm.id not in self._failed:
+                    yield vm, Change.VM_MOVED
+                continue
+            if last.state is not None and (change := self._state_change(vm, is_busy=vm.id in busy)):
+                yield (last if change is Change.VM_FAILED else vm), change
+        for vm in known.values():
+            self._failed.discard(vm.id)
+            yield vm, Change.VM_REMOVED
+
+    def _state_change(self, vm: VmReading, *, is_busy: bool) -> Change | None:
+        change = None if vm.state is None else _VM_CHANGES.get(vm.state)
+        if change is Change.VM_FAILED:
+            # A broken VM cycles through starting and failed, which is one failure.
+            is_new = vm.id not in self._failed
+            self._failed.add(vm.id)
+            return change if is_new else None
+        if change is not None and vm.id in self._failed:
+            self._failed.remove(vm.id)
+            return Change.VM_FAILED_OVER if change is Change.VM_STARTED else change
+        return None if is_busy and change is not Change.VM_PAUSED_CRITICAL else change
+
+
+def _node_changes(before: NodeReading, after: NodeReading, *, is_connected: bool) -> Iterator[Change]:
+    if is_connected and (before.silence is None) != (after.silence is None) and is_up(after) and is_up(before):
+        yield Change.NODE_ANSWERS if after.silence is None else Change.NODE_SILENT
+    if before.state is None or after.state is None:
+        return
+    if after.is_quarantined and not before.is_quarantined:
+        yield Change.NODE_QUARANTINED
+    begins_drain = after.drain is DrainState.IN_PROGRESS and before.drain is not DrainState.IN_PROGRESS
+    if begins_drain:
+        yield Change.DRAIN_BEGAN
+    if after.state is before.state:
+        return
+    if after.state is NodeState.ISOLATED:
+        yield Change.NODE_ISOLATED
+    elif not is_up(after):
+        if is_up(before) or before.state is NodeState.ISOLATED:
+            yield Change.NODE_DOWN
+    elif not is_up(before):
+        yield Change.NODE_UP
+    elif not begins_drain:
+        yield Change.NODE_PAUSED if after.state is NodeState.PAUSED else Change.NODE_RESUMED

@@ -1,0 +1,544 @@
+"""A followed cluster or an opened recording, as the window and the command line use it.
+
+Readings arrive on any thread and are queued. The session's thread turns them into frames like those of a lab, and
+records them. Questions are answered on a simulation that is made of the moment that is shown.
+"""
+
+from __future__ import annotations
+
+import logging
+import queue
+import threading
+from collections import deque
+from collections.abc import Callable, Sequence
+from concurrent.futures import Executor, Future, ThreadPoolExecutor, wait
+from functools import partial
+from pathlib import Path
+from typing import TypeVar
+
+from msgspec.structs import replace
+
+from hvgui.cluster.records.changes import Changes, ClusterRecord
+from hvgui.cluster.records.events import Event
+from hvgui.cluster.records.tasks import EndedTask
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.values.units import NANOSECONDS
+from hvgui.engine.state.world import World
+from hvgui.exchange.inventory.format.powershell_json import InventoryError
+from hvgui.exchange.recording.errors import RecordingError
+from hvgui.exchange.recording.happenings import Happening
+from hvgui.exchange.recording.readings import FullReading, LightReading
+from hvgui.exchange.recording.recorder import RecordingWriter
+from hvgui.exchange.recording.recording import Recording
+from hvgui.exchange.recording.source import Connecting, ConnectionTrouble, ReadingOrigin, ReadingSource, SourceMessage
+from hvgui.exchange.recording.step_records import StepRecord
+from hvgui.lab.forecasts.forecast_pool import Work
+from hvgui.lab.importing.present_state import lacks_running_node
+from hvgui.lab.importing.recorded import import_full_reading
+from hvgui.lab.messages.errors import LabError, fail_future, resolve_future
+from hvgui.lab.messages.frames import (
+    FigureHistory,
+    FollowingStatus,
+    MemoryByVm,
+    Milestones,
+    Opening,
+    Pace,
+    RecordedSpan,
+    Timeline,
+    VmFigures,
+)
+from hvgui.lab.running.cluster_session import ClusterSession
+from hvgui.lab.running.questions import LongQuestions
+from hvgui.lab.workers.progress import NewestOnly
+from hvgui.real_cluster.following import recorded_loads
+from hvgui.real_cluster.following.clock import WindowClock
+from hvgui.real_cluster.following.completing import without_answers
+from hvgui.real_cluster.following.follower import Follower, Update
+from hvgui.real_cluster.following.forecasts import FixedForecasts
+from hvgui.real_cluster.following.learning import Learning
+from hvgui.real_cluster.following.moment_lab import record_for_lab, world_of_moment
+from hvgui.real_cluster.following.past import KEPT_EVENTS, Moment, RecordedPast
+from hvgui.real_cluster.following.record_changes import changes_between
+from hvgui.real_cluster.following.samples import measured_sample
+from hvgui.real_cluster.following.stable_ids import StableIds
+
+LOST_AFTER_MS = 30_000
+"""Without a light reading for so long, the last one no longer counts as the present. Slow readings get more time."""
+_KEPT_ALERTS = 200
+_REAL_TIME = Pace(True, 1.0, 1.0)
+_T = TypeVar("_T")
+_log = logging.getLogger(__name__)
+
+RecordingPlace = Callable[[ReadingOrigin], Path]
+"""Returns where to record a cluster, whose name is only known after the first reading."""
+
+
+class FollowedSession(ClusterSession):
+    """Call `start`, and wait for `connected` before `opening`."""
+
+    def __init__(
+        self,
+        source: ReadingSource | None,
+        recording: Path | RecordingPlace | None = None,
+        *,
+        listener: Callable[[Update], object] | None = None,
+    ) -> None:
+        """Without a source, the recording is only shown. Connecting fails if a `recording` that is given as a path
+        can't be written. `listener` gets each update on the session's thread, instead of frames for a window."""
+        name = source.origin.cluster if source is not None else ""
+        super().__init__(recording if isinstance(recording, Path) else Path(name), name, is_read_only=True)
+        self.connected: Future[None] = Future()
+        """Done after the first full and light reading. It may hold a LabError with the cause and the remedy."""
+        self.on_trouble: Callable[[str], object] = lambda _: None
+        """Called on the session's thread with each new sentence on why readings don't come or aren't recorded."""
+        self.on_update: Callable[[Update], object] = lambda _: None
+        """Called on the session's thread after each light reading has been recorded."""
+        self.on_end: Callable[[], object] = lambda: None
+        self._source, self._place, self._listener = source, recording, listener
+        self._status = FollowingStatus(name, source is not None and source.origin.is_practice, source is None)
+        self._inbox: queue.SimpleQueue[Callable[[], None] | None] = queue.SimpleQueue()
+        self._thread: threading.Thread | None = None
+        self._has_begun = self._is_closed = False
+        self._ids = StableIds()
+        self._follower: Follower | None = None
+        self._recorder: RecordingWriter | None = None
+        self._past: RecordedPast | None = None
+        self._past_thread = ThreadPoolExecutor(1, thread_name_prefix="hvgui-recording")
+        self._forecast_thread = ThreadPoolExecutor(1, thread_name_prefix="hvgui-fixed-forecasts")
+        self._learning: Learning | None = None
+        self._running: Sequence[Happening] = ()
+        """The work in progress at the last reading, in one value for other threads."""
+        self._looks = NewestOnly()
+        self._early: LightReading | None = None
+        """The newest light reading before the first full one."""
+        self._heard_ms = self._pause_ms = 0
+        """When the last light reading was taken, and how long after the one before it."""
+        self._events: deque[Event] = deque(maxlen=KEPT_EVENTS)
+        self._ended: deque[EndedTask] = deque(maxlen=KEPT_EVENTS)
+        self._opening = Opening(ClusterRecord(), 0, (), name)
+        self._shown = (self._opening.record, 0)
+        """The window's cluster and its moment, in one value for other threads."""
+        self._is_in_past = False
+        self._last_moment: Moment | None = None
+        """That of an opened recording."""
+        self._world: tuple[ClusterRecord, World] | None = None
+
+    @property
+    def following(self) -> FollowingStatus:
+        """Return how following is going. A frame comes at least once a second."""
+        return self._status
+
+    @property
+    def follower(self) -> Follower:
+        """Return what has the present. Only the session's thread may use it, after `connected`."""
+        if self._follower is None:
+            raise LabError("The cluster hasn't been read yet.")
+        return self._follower
+
+    def opening(self) -> Opening:
+        """Return the state after the first readings."""
+        return self._opening
+
+    def start(self) -> None:
+        """Start the source and the session's thread."""
+        if self._thread is None and not self._has_begun and not self._is_closed:
+            self._thread = threading.Thread(target=self._run, name="hvgui-follow", daemon=True)
+            self._thread.start()
+
+    def work(self) -> bool:
+        """Take what has arrived on the caller's thread, instead of `start`. Returns False if nothing had."""
+        if self._thread is not None or self._is_closed:
+            raise RuntimeError("can't step a session manually if it is closed or has its own thread")
+        had_work = not self._has_begun or not self._inbox.empty()
+        self._turn(None)
+        return had_work
+
+    def read_fully(self, *, is_urgent: bool = False) -> None:
+        """Ask for a full reading. `is_urgent`: a step waits for it."""
+        if self._source is not None:
+            self._source.read_fully(is_urgent=is_urgent)
+
+    def close(self, timeout_seconds: float = 5.0) -> None:
+        """Stop following, and close the recording. A second call has no effect."""
+        if self._is_closed:
+            return
+        self._is_closed = True
+        self.connected.cancel()
+        if self._thread is None:
+            self._end()
+        else:
+            self._inbox.put(None)
+            self._thread.join(timeout_seconds)
+        if self._past is not None:
+            self._past_thread.submit(self._past.close)
+        self._past_thread.shutdown()
+        self._forecast_thread.shutdown(cancel_futures=True)
+        self._end_questions()
+
+    # For the steps that are carried out on the cluster
+
+    def post(self, work: Callable[[], None]) -> None:
+        """Have the session's thread do something. Only that thread may use the other members of this part."""
+        self._inbox.put(work)
+
+    @property
+    def is_in_past(self) -> bool:
+        """Return whether an earlier moment is shown."""
+        return self._is_in_past
+
+    def now_ms(self) -> int:
+        """Return the present moment by the clock of the readings."""
+        return self.follower.clock.in_ms(self._present_ns()) if self._source is None else self._source.now_ms()
+
+    def record_step(self, record: StepRecord) -> str:
+        """Write a record to the disk, and return why that has failed, or nothing. Only for the session's thread."""
+        if self._recorder is None:
+            return self._status.why_not_recording or f"{self.name} isn't being recorded."
+        self._recorder.add(record)
+        return self._recorder.why_not_recording
+
+    def recorded_steps(self) -> list[StepRecord]:
+        """Return the records of all steps. Raises LabError."""
+        return [] if self._past is None else self._ask_past(lambda past: past.recording.steps()).result()
+
+    def calculate_on_present(self, work: Work[_T]) -> Future[_T]:
+        """Answer a question about the last reading in a worker, whatever is shown."""
+        opening = self._present().opening
+        fork = self._on(self._reader, partial(self._answer, World.fork, opening.record, opening.time_ns))
+        return LongQuestions[_T](self._pool, self._reader).ask(fork, work)
+
+    # The session's thread
+
+    def _run(self) -> None:
+        message = None
+        while not self._is_closed:
+            self._turn(message)
+            try:
+                message = self._inbox.get(timeout=1.0)
+            except queue.Empty:
+                message = None
+        self._end()
+
+    def _end(self) -> None:
+        self.on_end()
+        if self._source is not None:
+            self._source.close()
+        if self._recorder is not None:
+            self._recorder.close()
+
+    def _turn(self, first: Callable[[], None] | None) -> None:
+        if not self._has_begun:
+            self._has_begun, first = True, self._begin
+        self._do(first)
+        while not self._inbox.empty() and not self._is_closed:
+            self._do(self._inbox.get())
+        self._do(self._keep_time)
+        if self._outbox.has_news:
+            self.on_news()
+
+    def _do(self, step: Callable[[], None] | None) -> None:
+        told = (self._status.trouble, self._status.why_not_recording)
+        try:
+            if step is not None:
+                step()
+        except (InventoryError, RecordingError, LabError) as error:
+            self._fail(str(error))
+        except Exception as error:  # noqa: BLE001 - one bad reading must not end the following
+            _log.exception("a reading wasn't taken")
+            self._fail(f"A reading was left out after an internal error ({type(error).__name__}: {error}).")
+        for sentence in (self._status.trouble, self._status.why_not_recording):
+            if sentence and sentence not in told:
+                self.on_trouble(sentence)
+
+    def _fail(self, sentence: str) -> None:
+        self._status = replace(self._status, trouble=sentence)
+        if not self.connected.done():
+            fail_future(self.connected, LabError(sentence))
+
+    def _begin(self) -> None:
+        if self._source is not None:
+            self._source.start(lambda message: self._inbox.put(partial(self._take, message)))
+            return
+        with Recording.open(self.path) as recording:
+            self._use(recording.origin, recording.first_ms, self.path)
+        moment = self._ask_past(lambda past: past.moment(past.end_ns)).result()
+        self.notice = self._ask_past(lambda past: past.recording.notice).result()
+        self._last_moment, self._status = moment, replace(self._status, read_ns=moment.opening.time_ns)
+        self._open_with(moment)
+
+    def _use(self, origin: ReadingOrigin, first_ms: int, recording: Path | None) -> None:
+        clock = WindowClock.from_day_of(first_ms, origin.utc_offset_minutes)
+        forecaster = FixedForecasts(self._calculate, lambda: self._is_closed)
+        self._follower, self.name = Follower(clock, self._ids, forecaster), origin.cluster
+        self._learning = Learning(self._follower, self._calculate)
+        self._status = replace(self._status, cluster=origin.cluster, is_practice=origin.is_practice)
+        if recording is not None:
+            self.path, self._past = recording, RecordedPast(recording, clock, self._ids)
+            self._status = replace(self._status, recording=recording, recorded_from_ns=clock.in_ns(first_ms))
+
+    def _calculate(self, work: Callable[[], _T]) -> Future[_T]:
+        """Work beside the readings. A session that is stepped with `work` waits, so that it's repeatable."""
+        result = self._on(self._forecast_thread, work)
+        if self._thread is None:
+            wait((result,))
+        return result
+
+    def _take(self, message: SourceMessage) -> None:
+        if self.connected.done() and self._opening.record.nodes == ():
+            return
+        match message:
+            case Connecting():
+                self._status = replace(self._status, progress_text=message.text, progress_fraction=message.fraction)
+            case ConnectionTrouble(is_final=True):
+                self._fail(message.sentence)
+            case ConnectionTrouble():
+                self._status = replace(self._status, trouble=message.sentence)
+            case FullReading():
+                self._take_full(message)
+            case LightReading() if self._follower is None:
+                self._early = message
+            case LightReading():
+                self._take_light(message)
+
+    def _take_full(self, full: FullReading) -> None:
+        is_first = self._follower is None
+        if is_first:
+            self._begin_recording(full.time_ms)
+        follower = self.follower
+        history = None if self._past is None else self._past_thread.submit(self._past.imported, full)
+        record = import_full_reading(full).record if history is None else history.result()
+        if not is_first and lacks_running_node(record) and not lacks_running_node(follower.configuration):
+            return  # Its VMs would be assumed, although they are known. Another reading comes when the node answers.
+        follower.take_full(record, full.time_ms)
+        if self._learning is not None:
+            self._learning.after_full_reading()
+        if self._recorder is not None:
+            self._recorder.add(full)
+        if is_first and self._past is not None:
+            events, ended = follower.take_earlier(self._ask_past(RecordedPast.latest_happenings).result())
+            self._events.extend(events)
+            self._ended.extend(ended)
+        if self._early is not None:
+            early, self._early = self._early, None
+            self._take_light(early)
+
+    def _begin_recording(self, time_ms: int) -> None:
+        if self._source is None:
+            return
+        origin, place = self._source.origin, self._place
+        path = place if place is None or isinstance(place, Path) else place(origin)
+        if path is not None:
+            try:
+                self._recorder = RecordingWriter.open(path, origin)
+            except RecordingError as error:
+                if isinstance(place, Path):
+                    raise
+                self._status, path = replace(self._status, why_not_recording=str(error)), None
+        if path is not None:
+            with Recording.open(path) as recording:
+                time_ms = min(time_ms, recording.first_ms or time_ms)
+        self._use(origin, time_ms, path)
+
+    def _take_light(self, reading: LightReading, *, is_real: bool = True) -> None:
+        follower = self.follower
+        if follower.last is not None:
+            # The computer's clock can be set back.
+            reading = replace(reading, time_ms=max(reading.time_ms, follower.last.reading.time_ms + 1))
+        elif not reading.cluster_answers:
+            return
+        update = follower.take_light(reading)
+        if is_real:
+            self._pause_ms = reading.time_ms - (self._heard_ms or reading.time_ms)
+            self._heard_ms = reading.time_ms
+        self._record(update, is_real=is_real)
+        self._running = follower.work.running()
+        self._events.extend(update.events)
+        self._ended.extend(update.ended)
+        status = replace(self._status, is_connected=reading.cluster_answers)
+        if reading.cluster_answers:
+            status = replace(status, read_ns=follower.clock.in_ns(reading.time_ms), trouble="")
+        self._status = replace(status, alerts=(*status.alerts, *update.alerts)[-_KEPT_ALERTS:])
+        if update.needs_full_reading:
+            self.read_fully()
+        if not self.connected.done():
+            self._open_with(self._present())
+        elif self._listener is None and not self._is_in_past:
+            self._send(update)
+        self.on_update(update)
+        if self._listener is not None:
+            self._shown = (update.record, follower.clock.in_ns(reading.time_ms))
+            self._listener(update)
+        if self._learning is not None:
+            self._learning.after_light_reading()
+
+    def _record(self, update: Update, *, is_real: bool) -> None:
+        if self._recorder is None:
+            return
+        if is_real:
+            self._recorder.add(update.reading)
+        for happening in update.happenings:
+            self._recorder.add(happening)
+        self._status = replace(self._status, why_not_recording=self._recorder.why_not_recording)
+
+    def _keep_time(self) -> None:
+        if self._source is None or self._follower is None or self._follower.last is None:
+            return
+        now_ms = self._source.now_ms()
+        patience_ms = min(max(LOST_AFTER_MS, 3 * self._pause_ms), 10 * LOST_AFTER_MS)
+        if self._status.is_connected and now_ms - self._heard_ms > patience_ms:
+            self._take_light(without_answers(now_ms), is_real=False)
+        if self._listener is None and not self._is_in_past:
+            self._outbox.publish(self._present_ns(), _REAL_TIME, Changes())
+        elif self._listener is None:
+            self._outbox.timeline(self._timeline())
+
+    # Frames
+
+    def _present_ns(self) -> int:
+        last = self.follower.last
+        if self._source is None or last is None:
+            return self._status.read_ns or 0
+        return self.follower.clock.in_ns(max(self._source.now_ms(), last.reading.time_ms))
+
+    def _timeline(self) -> Timeline:
+        looking_at_ns = self._shown[1] if self._is_in_past else None
+        return Timeline(0, self.name, self._present_ns(), looking_at_ns, 0 if self._is_in_past else None)
+
+    def _present(self) -> Moment:
+        last = self.follower.last
+        if last is None:
+            if self._last_moment is None:
+                raise LabError("The cluster hasn't been read yet.")
+            return self._last_moment
+        time_ns = self.follower.clock.in_ns(last.reading.time_ms)
+        opening = Opening(last.record, time_ns, tuple(self._events), self.name, tuple(self._ended))
+        return Moment(opening, measured_sample(last.record, last.reading, time_ns), last.migrations, last.work)
+
+    def _open_with(self, moment: Moment) -> None:
+        self._opening = moment.opening
+        self._shown, self.measured_work = (moment.opening.record, moment.opening.time_ns), moment.work
+        self._outbox.timeline(self._timeline())
+        self._send_rest(moment)
+        resolve_future(self.connected, None)
+
+    def _show(self, moment: Moment, *, is_past: bool) -> None:
+        self._is_in_past, self._shown = is_past, (moment.opening.record, moment.opening.time_ns)
+        self.measured_work = moment.work
+        self._outbox.replace_world(moment.opening, self._timeline())
+        self._send_rest(moment)
+
+    def _send_rest(self, moment: Moment) -> None:
+        is_live = self._source is not None and not self._is_in_past
+        self._outbox.sample(moment.sample)
+        self._outbox.progress(moment.migrations, ())
+        self._outbox.publish(moment.opening.time_ns, _REAL_TIME if is_live else Pace(), Changes())
+
+    def _send(self, update: Update) -> None:
+        changes = changes_between(self._shown[0], update.record)
+        if changes is None:
+            self._show(self._present(), is_past=False)
+            return
+        time_ns = self.follower.clock.in_ns(update.reading.time_ms)
+        self._shown, self.measured_work = (update.record, time_ns), update.work
+        sample = measured_sample(update.record, update.reading, time_ns)
+        self._outbox.publish(self._present_ns(), _REAL_TIME, changes)
+        for event in update.events:
+            self._outbox.event(event)
+        for ended in update.ended:
+            self._outbox.task_ended(ended.task)
+        self._outbox.sample(sample)
+        self._outbox.progress(update.migrations, ())
+
+    # Questions
+
+    def _ask_world(self, question: Callable[[World], _T]) -> Future[_T]:
+        return self._on(self._reader, partial(self._answer, question, *self._shown))
+
+    def _answer(self, question: Callable[[World], _T], record: ClusterRecord, time_ns: int) -> _T:
+        if self._world is None or self._world[0] is not record:
+            self._world = (record, world_of_moment(record, time_ns // NANOSECONDS))
+        return question(self._world[1])
+
+    def record_for_lab(self) -> Future[ClusterRecord]:
+        """Return the cluster for a lab of the moment that is shown."""
+        return self._on(self._reader, partial(record_for_lab, *self._shown))
+
+    def landings(self) -> Future[dict[VmId, NodeId]]:
+        """Return nothing, because only readings say where a real cluster puts its VMs."""
+        return self._on(self._reader, dict)
+
+    def milestones(self) -> Future[Milestones]:
+        """Return nothing, because a simulation doesn't know how far a real drain or failover has got."""
+        return self._on(self._reader, lambda: Milestones({}, {}))
+
+    def _on(self, thread: Executor, work: Callable[[], _T]) -> Future[_T]:
+        try:
+            return thread.submit(work)
+        except RuntimeError:  # The session has been closed.
+            canceled: Future[_T] = Future()
+            canceled.cancel()
+            return canceled
+
+    # The past
+
+    def _ask_past(self, question: Callable[[RecordedPast], _T]) -> Future[_T]:
+        def answer() -> _T:
+            if self._past is None:
+                raise LabError(f"The past of {self.name} isn't available because it isn't being recorded.")
+            try:
+                return question(self._past)
+            except (RecordingError, InventoryError) as error:
+                raise LabError(str(error)) from None
+
+        return self._on(self._past_thread, answer)
+
+    def look_at(self, time_ns: int, branch: int | None = None, *, command: int | None = None) -> Future[None]:
+        """Show the last reading before a moment. Readings go on meanwhile. The future may hold a LabError."""
+        answer: Future[None] = Future()
+        self._looks.offer(answer)
+        found = self._ask_past(lambda past: None if answer.done() else past.moment(time_ns, self._running))
+        found.add_done_callback(lambda _: self._inbox.put(partial(self._arrive, found, answer)))
+        self._waiting.add(answer)
+        answer.add_done_callback(self._waiting.discard)
+        return answer
+
+    def _arrive(self, found: Future[Moment | None], answer: Future[None]) -> None:
+        if answer.done() or found.cancelled():
+            answer.cancel()
+        elif isinstance(error := found.exception(), Exception):
+            fail_future(answer, error)
+        elif (moment := found.result()) is not None:
+            self._show(moment, is_past=True)
+            resolve_future(answer, None)
+
+    def return_to_present(self) -> Future[None]:
+        """Show the newest reading again."""
+        answer: Future[None] = Future()
+        self._looks.offer(answer)
+
+        def arrive() -> None:
+            if self._is_in_past:
+                self._show(self._present(), is_past=False)
+            resolve_future(answer, None)
+
+        self._inbox.put(arrive)
+        return answer
+
+    def recorded(self, from_ns: int, to_ns: int) -> Future[RecordedSpan]:
+        """Return the gaps and events of the recording between two moments. The future may hold a LabError."""
+        return self._ask_past(lambda past: past.span(from_ns, to_ns))
+
+    def figures(self, from_ns: int, to_ns: int, branch: int | None = None) -> Future[FigureHistory]:
+        """Return the recorded loads of the nodes and volumes."""
+        record, until_ns = self._shown[0], min(to_ns, self._shown[1])
+        return self._ask_past(lambda past: recorded_loads.of_cluster(past, record, from_ns, until_ns))
+
+    def vm_figures(self, vm: VmId, from_ns: int, to_ns: int, branch: int | None = None) -> Future[VmFigures]:
+        """Return the recorded loads of a VM."""
+        until_ns = min(to_ns, self._shown[1])
+        return self._ask_past(lambda past: recorded_loads.of_vm(past, vm, from_ns, until_ns))
+
+    def memory_by_vm(self, node: NodeId, from_ns: int, to_ns: int) -> Future[MemoryByVm]:
+        """Return the recorded memory of the VMs that are on a node now."""
+        record, until_ns = self._shown[0], min(to_ns, self._shown[1])
+        return self._ask_past(lambda past: recorded_loads.memory_on(past, record, node, from_ns, until_ns))

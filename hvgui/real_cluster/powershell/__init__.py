@@ -1,0 +1,1 @@
+"""Takes the readings of a running cluster with PowerShell."""

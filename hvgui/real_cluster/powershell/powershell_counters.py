@@ -1,0 +1,109 @@
+"""Turns a node's raw performance counters, which are running totals, into rates."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+from math import nan
+from typing import TypeVar
+
+from hvgui.cluster.values.units import MIB
+from hvgui.exchange.recording.readings import DiskLoad
+from hvgui.real_cluster.powershell.powershell_lines import AdapterRow, BalancerRow, DiskCountersRow, ProcessorRow, Rows
+from hvgui.real_cluster.powershell.powershell_names import disk_family
+
+_LONGEST_SECONDS = 180
+"""An average over more time doesn't describe the present."""
+_PROCESSOR_TICKS_PER_SECOND = 10_000_000
+_TOTAL = "_Total"
+_Row = TypeVar("_Row", ProcessorRow, DiskCountersRow, AdapterRow)
+
+
+class NodeCounters:
+    """The rates of one node between its last two answers. NaN until there are two."""
+
+    def __init__(self) -> None:
+        self.cpu_share = self.free_bytes = self.sent_bytes_per_second = self.received_bytes_per_second = nan
+        self.disks: tuple[DiskLoad, ...] = ()
+        self._disks_by_family: dict[str, DiskLoad] = {}
+        self._loads = self._traffic = Rows()
+
+    def take_loads(self, rows: Rows) -> None:
+        """Note an answer about processors, memory and disks."""
+        before, self._loads = self._loads, rows
+        self.cpu_share = _cpu_share(_pairs(before.processors, rows.processors))
+        self.free_bytes = _free_bytes(rows.balancers or ())
+        self.disks = tuple(filter(None, (_disk_load(old, new) for old, new in _pairs(before.disks, rows.disks))))
+        self._disks_by_family = {}
+        for disk in self.disks:
+            family = disk_family(disk.path)
+            other = self._disks_by_family.get(family, DiskLoad(family, 0.0, 0.0))
+            self._disks_by_family[family] = DiskLoad(
+                family, other.bytes_per_second + disk.bytes_per_second, other.iops + disk.iops
+            )
+
+    def take_traffic(self, rows: Rows) -> None:
+        """Note an answer about network adapters."""
+        before, self._traffic = self._traffic, rows
+        rates = [_adapter_rates(old, new) for old, new in _pairs(before.adapters, rows.adapters)]
+        self.sent_bytes_per_second = sum(sent for sent, _ in rates) if rates else nan
+        self.received_bytes_per_second = sum(received for _, received in rates) if rates else nan
+
+    def traffic_of(self, families: Iterable[str]) -> tuple[float, float]:
+        """Return the bytes and operations per second of a VM's disks. A sum without one of them would be too low."""
+        loads = [self._disks_by_family.get(family) for family in families]
+        known = [load for load in loads if load is not None]
+        if not known or len(known) < len(loads):
+            return nan, nan
+        return sum(load.bytes_per_second for load in known), sum(load.iops for load in known)
+
+
+def _pairs(before: tuple[_Row, ...] | None, after: tuple[_Row, ...] | None) -> Iterator[tuple[_Row, _Row]]:
+    old = {row.name: row for row in before or () if row.name != _TOTAL}
+    return ((old[row.name], row) for row in after or () if row.name in old)
+
+
+def _growth(old: float | None, new: float | None) -> float:
+    """Return how much a counter of 64 bits has grown. It only falls when it begins again."""
+    return nan if old is None or new is None or new < old else new - old
+
+
+def _wrapped_growth(old: float | None, new: float | None) -> float:
+    """Return how much a counter of 32 bits has grown. It can't go half of the way around between two readings."""
+    if old is None or new is None:
+        return nan
+    growth = (new - old) % 2**32
+    return growth if growth < 2**31 else nan
+
+
+def _seconds(old: DiskCountersRow | AdapterRow, new: DiskCountersRow | AdapterRow) -> float:
+    seconds = (new.ticks - old.ticks) / new.ticks_per_second if new.ticks_per_second else 0.0
+    return seconds if 0 < seconds <= _LONGEST_SECONDS else nan
+
+
+def _cpu_share(pairs: Iterable[tuple[ProcessorRow, ProcessorRow]]) -> float:
+    run_time = all_time = 0.0
+    for old, new in pairs:
+        run_time += _growth(old.run_time, new.run_time)
+        passed_time = _growth(old.all_time, new.all_time)
+        all_time += passed_time if passed_time <= _LONGEST_SECONDS * _PROCESSOR_TICKS_PER_SECOND else nan
+    return min(run_time / all_time, 1.0) if all_time > 0 else nan
+
+
+def _free_bytes(balancers: tuple[BalancerRow, ...]) -> float:
+    """Where there are several balancers, only the system's is about all memory."""
+    named = [row for row in balancers if row.name != _TOTAL]
+    whole = [row for row in named if row.name == "System Balancer" or len(named) == 1]
+    return nan if not whole or whole[0].available_megabytes is None else whole[0].available_megabytes * MIB
+
+
+def _disk_load(old: DiskCountersRow, new: DiskCountersRow) -> DiskLoad | None:
+    seconds = _seconds(old, new)
+    moved_bytes = _growth(old.read_bytes, new.read_bytes) + _growth(old.written_bytes, new.written_bytes)
+    operations = _wrapped_growth(old.reads, new.reads) + _wrapped_growth(old.writes, new.writes)
+    load = DiskLoad(new.name, moved_bytes / seconds, operations / seconds)
+    return load if load.bytes_per_second >= 0 and load.iops >= 0 else None
+
+
+def _adapter_rates(old: AdapterRow, new: AdapterRow) -> tuple[float, float]:
+    seconds = _seconds(old, new)
+    return _growth(old.sent_bytes, new.sent_bytes) / seconds, _growth(old.received_bytes, new.received_bytes) / seconds

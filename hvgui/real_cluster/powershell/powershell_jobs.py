@@ -1,0 +1,161 @@
+"""Turns a node's rows of jobs into readings, with times by our clock, pass counters, and blackouts from the log."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Mapping
+
+from msgspec.structs import replace
+
+from hvgui.cluster.records.tasks import TaskKind, TaskState
+from hvgui.exchange.inventory.format.powershell_json import as_number, clean_text
+from hvgui.exchange.inventory.sections.failover import guid_in
+from hvgui.exchange.recording.readings import CopyCounters, JobReading, LoggedMigration
+from hvgui.real_cluster.powershell.powershell_lines import BlackoutRow, CopyRow, JobRow
+from hvgui.real_cluster.powershell.powershell_names import instance_key
+from hvgui.real_cluster.powershell.powershell_questions import Heard
+
+JOB_KINDS = {
+    12: TaskKind.START,
+    14: TaskKind.SAVE,
+    16: TaskKind.SHUT_DOWN,
+    50: TaskKind.MERGE,
+    70: TaskKind.SNAPSHOT,
+    71: TaskKind.APPLY_SNAPSHOT,
+    305: TaskKind.LIVE_MIGRATION,
+    306: TaskKind.LIVE_MIGRATION,
+    307: TaskKind.STORAGE_MIGRATION,
+}
+"""By JobType. 300 to 304 only prepare a migration."""
+_JOB_STATES = {
+    2: TaskState.QUEUED,
+    7: TaskState.SUCCEEDED,
+    8: TaskState.CANCELLED,
+    9: TaskState.CANCELLED,
+    10: TaskState.FAILED,
+}
+PAGE_BYTES = 4096
+_LOG_WAIT_MS = 20_000
+"""How long after the end of a live migration the log is asked for its blackout."""
+_KEPT_MS = 30_000
+"""How long jobs are repeated while only their query fails. A missing job would count as lost."""
+
+
+class NodeJobs:
+    """The jobs of one node."""
+
+    def __init__(self, node: str) -> None:
+        self._node = node
+        self._ahead_ms: int | None = None
+        """How far the node's clock is ahead of ours."""
+        self._jobs: dict[str, JobReading] = {}
+        self._rows: dict[str, JobRow] = {}
+        self._listed_ms: dict[str, int] = {}
+        self._logged: set[str] = set()
+        self._copies: tuple[CopyRow, ...] = ()
+
+    def take_clock(self, heard: Heard) -> None:
+        """Note the node's time. It was read between question and answer, so only a difference beyond those counts."""
+        for row in heard.rows.clocks or ():
+            self._ahead_ms = max(0, row.time_ms - heard.answered_ms) + min(0, row.time_ms - heard.asked_ms)
+
+    def take_states(self, heard: Heard) -> None:
+        """Note the jobs that the node lists."""
+        listed = {row.id: row for row in (*(heard.rows.migrations or ()), *(heard.rows.jobs or ()))}
+        is_whole = heard.rows.migrations is not None and heard.rows.jobs is not None
+        self._listed_ms |= dict.fromkeys(listed, heard.answered_ms)
+        kept = {} if is_whole else self._rows
+        rows = {id_: row for id_, row in kept.items() if heard.answered_ms - self._listed_ms[id_] <= _KEPT_MS} | listed
+        self._rows = {id_: row for id_, row in rows.items() if row.job_type in JOB_KINDS}
+        self._listed_ms = {id_: self._listed_ms[id_] for id_ in self._rows}
+        self._jobs = {id_: job for id_, job in self._jobs.items() if id_ in self._rows}
+        self._logged &= self._rows.keys()
+
+    def take_owners(self, heard: Heard) -> None:
+        """Note which VM each running job works on. Only migrations say so themselves."""
+        owners = {id_: row.vm for row in heard.rows.job_owners or () for id_ in row.job_ids.split()}
+        for id_ in owners.keys() & self._jobs.keys():
+            self._jobs[id_] = replace(self._jobs[id_], vm=guid_in(owners[id_]))
+
+    def take_copies(self, heard: Heard) -> None:
+        """Note the counters of live migrations, for the next reading only."""
+        self._copies = heard.rows.copies or ()
+
+    def readings(self, nodes: Mapping[str, str], vm_names: Mapping[str, str]) -> list[JobReading]:
+        """Return the jobs. `nodes` has the nodes by their case-folded names, and `vm_names` this node's VMs by ID."""
+        for id_, row in self._rows.items():
+            self._jobs[id_] = self._reading(row, nodes)
+        # The destination of a move may have a job for it too.
+        jobs = [job for job in self._jobs.values() if job.target != self._node]
+        copies, self._copies = self._copies, ()
+        return [_with_counters(job, copies, vm_names) for job in jobs] if copies else jobs
+
+    @property
+    def lacks_owners(self) -> bool:
+        """Return whether the VM of a running job is unknown."""
+        return any(not job.vm and not job.state.has_ended for job in self._jobs.values())
+
+    def unlogged(self, now_ms: int) -> dict[str, JobReading]:
+        """Return the live migrations that have just succeeded and lack their blackout, by the ID of their job."""
+        return {
+            id_: job
+            for id_, job in self._jobs.items()
+            if job.kind is TaskKind.LIVE_MIGRATION
+            and job.state is TaskState.SUCCEEDED
+            and job.target != self._node
+            and id_ not in self._logged
+            and now_ms - job.started_ms - job.elapsed_ms <= _LOG_WAIT_MS
+        }
+
+    def logged(self, events: Iterable[BlackoutRow], logging_node: NodeJobs, now_ms: int) -> Iterator[LoggedMigration]:
+        """Yield the blackouts that a node's events add. They go by its clock, and include earlier moves of a VM."""
+        by_time = sorted(events, key=lambda event: event.time_ms)
+        skew_ms = (logging_node._ahead_ms or 0) - (self._ahead_ms or 0)
+        for id_, job in self.unlogged(now_ms).items():
+            start_ms = self._rows[id_].start_ms + skew_ms
+            event = next((one for one in by_time if guid_in(one.vm) == job.vm and one.time_ms > start_ms), None)
+            seconds = None if event is None else as_number(event.seconds.replace(",", "."))
+            if seconds is not None and seconds >= 0:
+                self._logged.add(id_)
+                yield LoggedMigration(job.vm, job.started_ms + job.elapsed_ms, seconds)
+
+    def _reading(self, row: JobRow, nodes: Mapping[str, str]) -> JobReading:
+        known, kind = self._jobs.get(row.id), JOB_KINDS[row.job_type]
+        if known is not None and known.state.has_ended:
+            return known
+        state = _JOB_STATES.get(row.job_state, TaskState.RUNNING)
+        host = clean_text(row.destination_host) if kind.is_migration else ""
+        has_start = known is not None and known.state is not TaskState.QUEUED
+        return JobReading(
+            f"{self._node}/{row.id}",
+            kind,
+            guid_in(row.vm) or (known.vm if known else ""),
+            self._node,
+            state,
+            known.started_ms if known and has_start else self._started_ms(row, state),
+            max(0, row.elapsed_ms),
+            nodes.get(host.partition(".")[0].casefold(), host),
+            None if row.percent_complete is None else min(max(row.percent_complete / 100, 0.0), 1.0),
+            clean_text(row.error_description, 1_000) if state is TaskState.FAILED else "",
+        )
+
+    def _started_ms(self, row: JobRow, state: TaskState) -> int:
+        latest_ms = self._listed_ms[row.id] - max(0, row.elapsed_ms)
+        if row.start_ms <= 0 or (self._ahead_ms is None and not state.has_ended):
+            return latest_ms
+        return min(row.start_ms - (self._ahead_ms or 0), latest_ms)
+
+
+def _with_counters(job: JobReading, copies: tuple[CopyRow, ...], vm_names: Mapping[str, str]) -> JobReading:
+    """Add the counters of a running live migration. They go by the VM's name, so VMs of one name get none."""
+    if job.kind is not TaskKind.LIVE_MIGRATION or job.state.has_ended or job.vm not in vm_names:
+        return job
+    key = instance_key(vm_names[job.vm])
+    rows = [row for row in copies if instance_key(row.name.rpartition(":")[0]) == key]
+    if len(rows) != 1 or sum(instance_key(name) == key for name in vm_names.values()) != 1:
+        return job
+    row = rows[0]
+    sent_bytes = row.tcp_bytes + row.smb_bytes
+    counters = CopyCounters(
+        row.pass_number, row.pass_pages * PAGE_BYTES, row.read_bytes, sent_bytes, row.is_blackout > 0
+    )
+    return replace(job, counters=counters)

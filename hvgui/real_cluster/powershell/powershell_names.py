@@ -1,0 +1,80 @@
+"""What light readings need from the latest full reading, because it would cost a query for each VM."""
+
+from __future__ import annotations
+
+import re
+
+import msgspec
+
+from hvgui.exchange.findings import Findings
+from hvgui.exchange.inventory.format.powershell_json import InventoryError, PsObject
+from hvgui.exchange.inventory.sections.failover import guid_in
+from hvgui.exchange.recording.readings import disk_key
+
+_REPLACED = re.compile(r"[()\[\]#/\\*]")
+_DISK_ENDING = re.compile(r"(_[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12})?\.a?vhdx?$")
+
+
+class KnownNames(msgspec.Struct, frozen=True):
+    """The names that tie rows to VMs and volumes. Those that are looked up are case-folded."""
+
+    cluster: str = ""
+    utc_offset_minutes: int = 0
+    vm_of_role: dict[str, str] = {}
+    disks_of_vm: dict[str, frozenset[str]] = {}
+    """Each as its `disk_family`."""
+    resource_of_volume: dict[str, str] = {}
+    """By the volume's folder, as it's spelled."""
+    witness: str = ""
+
+
+def known_names(inventory: bytes) -> KnownNames:
+    """Return the names in the collector's file. Raises InventoryError if it isn't JSON."""
+    try:
+        root = PsObject(msgspec.json.decode(inventory, type=dict), "", Findings())
+    except (msgspec.DecodeError, UnicodeDecodeError):
+        raise InventoryError("The collector has written a damaged inventory. Run it by hand on a node.") from None
+    roles = {
+        one.text("OwnerGroup").casefold(): guid_in(one.text("VmId"))
+        for one in root.objects("resources")
+        if one.has("VmId")
+    }
+    disks = {
+        guid_in(vm.text("Id")): frozenset(
+            disk_family(drive.text("Path", longest=4_000))
+            for drive in vm.objects("HardDrives")
+            if drive.has("Path") and not drive.has("DiskNumber")
+        )
+        for vm in root.objects("vms")
+    }
+    volumes = {
+        folder_of(part.text("FriendlyVolumeName")): volume.text("Name").casefold()
+        for volume in root.objects("sharedVolumes")
+        for part in volume.objects("SharedVolumeInfo")
+    }
+    return KnownNames(
+        root.child("cluster").text("Name"),
+        int(root.number("utcOffsetMinutes") or 0),
+        {role: vm for role, vm in roles.items() if vm},
+        disks,
+        {folder: resource for folder, resource in volumes.items() if folder},
+        root.child("quorum").text("QuorumResource").casefold(),
+    )
+
+
+def folder_of(path: str) -> str:
+    """Return the last name in a Windows path."""
+    return path.rstrip("\\").rpartition("\\")[2]
+
+
+def instance_key(name: str) -> str:
+    """Return what a name has in common with its counter instance, in which Windows replaces some characters."""
+    return _REPLACED.sub("_", name.casefold())
+
+
+def disk_family(path: str) -> str:
+    """Return what a disk, its checkpoint files and their counter instances have in common.
+
+    A backup changes the file in use long before the next full reading tells.
+    """
+    return _DISK_ENDING.sub("", instance_key(disk_key(path)))

@@ -1,0 +1,160 @@
+"""Keeps track of the script's questions: which are open, which may be repeated, and which answers still count."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+import msgspec
+
+from hvgui.real_cluster.powershell.powershell_lines import Answer, Part, QueryFailure, Rows, ScriptQuestion
+
+ROUND_MS = 5_000
+FAST_ROUND_MS = 1_000
+"""For the nodes of a running move."""
+PATIENCE_MS = 8_000
+"""When an answer is later than this, and twice as late as usual, the one before it no longer counts."""
+_INTERVALS_MS = {
+    Part.CLUSTER: ROUND_MS,
+    Part.STATES: ROUND_MS,
+    Part.JOB_OWNERS: ROUND_MS,
+    Part.LOG: ROUND_MS,
+    Part.STORAGE: 2 * ROUND_MS,
+    Part.LOADS: 2 * ROUND_MS,
+    Part.TRAFFIC: 2 * ROUND_MS,
+    Part.CLOCK: 600_000,
+}
+_SLOWDOWN = 5
+"""A computer spends at most a fifth of its time on a question, unless that would exceed the longest pause."""
+_LONGEST_PAUSE_MS = 60_000
+_DENIED_PAUSE_MS = 60_000
+"""Each refusal can be an entry in the node's security log."""
+
+
+class Heard(msgspec.Struct, frozen=True, eq=False):
+    """An answer with its question."""
+
+    computer: str
+    part: Part
+    asked_ms: int
+    answered_ms: int
+    rows: Rows
+    failure: QueryFailure | None
+    """Set if nothing in it is usable."""
+
+
+@dataclass
+class _Lane:
+    """The questions for one part to one computer. Only one of them is open at a time."""
+
+    open_since_ms: int | None = None
+    is_outdated: bool = False
+    """Whether the open question is from before this computer slept."""
+    last: Heard | None = None
+    took_ms: tuple[int, int] = (0, 0)
+    """Of the last two answers. The shorter one counts, so that a single stall doesn't change the pace."""
+
+    def pause_ms(self, interval_ms: int) -> int:
+        if self.last is not None and self.last.failure is not None:
+            return (
+                _DENIED_PAUSE_MS if self.last.failure.is_denied else min(max(interval_ms, ROUND_MS), _LONGEST_PAUSE_MS)
+            )
+        return max(interval_ms, min(_SLOWDOWN * min(self.took_ms), _LONGEST_PAUSE_MS))
+
+    def patience_ms(self) -> int:
+        return max(PATIENCE_MS, 2 * self.took_ms[1])
+
+
+class ScriptQuestions:
+    """The open questions and the newest answers, by computer and part."""
+
+    def __init__(self) -> None:
+        self._lanes: dict[tuple[str, Part], _Lane] = {}
+        self._open: dict[int, ScriptQuestion] = {}
+        self._count = 0
+
+    def ask(
+        self, computer: str, part: Part, now_ms: int, *, is_fast: bool = False, at_once: bool = False
+    ) -> ScriptQuestion | None:
+        """Return a new question, or None if the last one is still open or, without `at_once`, too recent."""
+        lane = self._lanes.setdefault((computer, part), _Lane())
+        if lane.open_since_ms is not None:
+            return None
+        if lane.last is not None and not at_once:
+            pause_ms = lane.pause_ms(FAST_ROUND_MS if is_fast else _INTERVALS_MS[part])
+            # Rounds don't begin on the millisecond.
+            if now_ms - lane.last.asked_ms < pause_ms - FAST_ROUND_MS // 2:
+                return None
+        self._count += 1
+        lane.open_since_ms, lane.is_outdated = now_ms, False
+        self._open[self._count] = ScriptQuestion(self._count, computer, part)
+        return self._open[self._count]
+
+    def take(self, answer: Answer, now_ms: int) -> Heard | None:
+        """Close the question of an answer. Returns None if it wasn't open, or is outdated."""
+        question = self._open.pop(answer.ask, None)
+        if question is None:
+            return None
+        lane = self._lanes[question.computer, question.part]
+        asked_ms, lane.open_since_ms = lane.open_since_ms, None
+        if lane.is_outdated or asked_ms is None:
+            return None
+        failure = None if _is_usable(question.part, answer.rows) else next(iter(answer.failures.values()), _EMPTY)
+        lane.last = Heard(question.computer, question.part, asked_ms, now_ms, answer.rows, failure)
+        if failure is None:
+            lane.took_ms = (lane.took_ms[1], now_ms - asked_ms)
+        return lane.last
+
+    def last(self, computer: str, part: Part) -> Heard | None:
+        """Return the newest answer, whatever its age."""
+        lane = self._lanes.get((computer, part))
+        return None if lane is None else lane.last
+
+    def recent(self, computer: str, part: Part, now_ms: int) -> Heard | None:
+        """Return the newest answer, if it's usable and the next one isn't overdue."""
+        lane = self._lanes.get((computer, part))
+        if lane is None or lane.last is None or lane.last.failure is not None:
+            return None
+        due_ms = lane.open_since_ms
+        if due_ms is None:
+            due_ms = max(lane.last.answered_ms, lane.last.asked_ms + lane.pause_ms(_INTERVALS_MS[part]))
+        return lane.last if now_ms - due_ms <= lane.patience_ms() else None
+
+    def open_since_ms(self, computer: str, part: Part) -> int | None:
+        """Return when the open question was asked, if there is one."""
+        lane = self._lanes.get((computer, part))
+        return None if lane is None else lane.open_since_ms
+
+    def is_late(self, computer: str, part: Part, now_ms: int) -> bool:
+        """Return whether the open question has taken a whole round longer than usual."""
+        lane = self._lanes.get((computer, part))
+        if lane is None or lane.open_since_ms is None:
+            return False
+        return now_ms - lane.open_since_ms >= ROUND_MS + 2 * lane.took_ms[1] - FAST_ROUND_MS // 2
+
+    def longest_wait_ms(self, now_ms: int) -> int:
+        """Return the age of the oldest open question."""
+        oldest = next(iter(self._open.values()), None)
+        since_ms = None if oldest is None else self.open_since_ms(oldest.computer, oldest.part)
+        return 0 if since_ms is None else now_ms - since_ms
+
+    def outdate(self, now_ms: int) -> None:
+        """Forget every answer, also those that are still to come, because the clock has jumped."""
+        for lane in self._lanes.values():
+            lane.last = None
+            if lane.open_since_ms is not None:
+                lane.open_since_ms, lane.is_outdated = now_ms, True
+
+    def abandon(self) -> None:
+        """Close all questions, because the script has ended."""
+        self._open.clear()
+        for lane in self._lanes.values():
+            lane.open_since_ms = None
+
+
+_EMPTY = QueryFailure(message="The answer is empty")
+
+
+def _is_usable(part: Part, rows: Rows) -> bool:
+    if part is Part.CLUSTER:
+        return bool(rows.nodes) and rows.roles is not None
+    return rows.summaries is not None if part is Part.STATES else rows != Rows()

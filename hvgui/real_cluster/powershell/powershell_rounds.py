@@ -1,0 +1,161 @@
+"""The pace of light readings: a round asks every computer for what is due, waits a little, and ends with a reading."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+from hvgui.cluster.records.nodes import DrainState
+from hvgui.exchange.recording.readings import LightReading
+from hvgui.real_cluster.powershell.powershell_lines import Answer, Part, QueryFailure, ScriptQuestion
+from hvgui.real_cluster.powershell.powershell_questions import FAST_ROUND_MS, ROUND_MS, Heard, ScriptQuestions
+from hvgui.real_cluster.powershell.powershell_readings import Assembler
+
+_WAIT_SHARE = 0.8
+"""Of its interval, for which a round waits for answers. A later answer counts in the next reading."""
+FIRST_WAIT_MS = 20_000
+"""A new PowerShell has to load its modules and to connect, and no node is to seem silent because of that."""
+_HOSTS_PER_ROUND = 3
+
+
+class Rounds:
+    """Sends the questions, and makes the readings. It has no clock and no thread of its own."""
+
+    def __init__(self, cluster_name: str, send: Callable[[ScriptQuestion], None]) -> None:
+        self.questions = ScriptQuestions()
+        self.assembler = Assembler(self.questions)
+        self.host = cluster_name
+        """The computer that is asked about the cluster as a whole. Every active node can answer."""
+        self.cluster_failure: QueryFailure | None = None
+        """Why the last question about the cluster has failed."""
+        self._cluster_name, self._send = cluster_name, send
+        self._awaited: set[int] = set()
+        self._tried: list[str] = []
+        """The computers that this round has asked about the cluster."""
+        self._moving: set[str] = set()
+        """The nodes that VMs are leaving or going to."""
+        self._began_ms = self._read_ms = 0
+        self._ends_ms: int | None = None
+        self._is_first = True
+        self._has_news = False
+
+    @property
+    def next_ms(self) -> int:
+        """Return when `work` has something to do, even without an answer."""
+        if self._ends_ms is not None:
+            return self._ends_ms
+        return 0 if self._is_first else self._began_ms + self._interval_ms
+
+    @property
+    def _interval_ms(self) -> int:
+        return FAST_ROUND_MS if self._moving else ROUND_MS
+
+    def probe(self, now_ms: int) -> None:
+        """Ask only about the cluster, to find out whether it can be reached."""
+        self._ask(self.host, Part.CLUSTER, now_ms, at_once=True)
+
+    def begin_again(self) -> None:
+        """Drop the present round, after the script has ended or the clock has jumped."""
+        self._is_first, self._ends_ms = True, None
+        self._awaited.clear()
+
+    def take(self, answer: Answer, now_ms: int) -> Heard | None:
+        """Note an answer, and return it with its question unless it's outdated."""
+        self._awaited.discard(answer.ask)
+        heard = self.questions.take(answer, now_ms)
+        if heard is None:
+            return None
+        self._has_news = True
+        before = self.assembler.cluster_nodes
+        self.assembler.take(heard)
+        if heard.part is Part.CLUSTER:
+            self.cluster_failure = heard.failure
+            if heard.failure is None and self._ends_ms is not None and before != self.assembler.cluster_nodes:
+                # Volumes move when a node fails or is drained, and a new node hasn't been asked yet.
+                self._ask(heard.computer, Part.STORAGE, now_ms, at_once=True)
+                self._ask_nodes(now_ms)
+            elif heard.failure is not None and heard.computer == self.host:
+                self._ask_next_host(now_ms)
+        return heard
+
+    def work(self, now_ms: int) -> LightReading | None:
+        """Begin a round if one is due, and return its reading when it's over."""
+        if self._ends_ms is None and now_ms >= self.next_ms:
+            self._begin(now_ms)
+        if self._ends_ms is None or (self._awaited and now_ms < self._ends_ms):
+            return None
+        self._ends_ms, self._is_first = None, False
+        if not self._has_news and now_ms - self._read_ms < ROUND_MS:
+            return None
+        reading = self.assembler.reading(now_ms)
+        self._read_ms, self._has_news, self._moving = now_ms, False, _moving_nodes(reading)
+        return reading
+
+    def _begin(self, now_ms: int) -> None:
+        self._began_ms, self._tried = now_ms, [self.host]
+        self._ends_ms = now_ms + (FIRST_WAIT_MS if self._is_first else round(_WAIT_SHARE * self._interval_ms))
+        self._awaited.clear()
+        last = self.questions.last(self.host, Part.CLUSTER)
+        if (last is not None and last.failure is not None) or self.questions.is_late(self.host, Part.CLUSTER, now_ms):
+            self._ask_next_host(now_ms)
+        self._ask(self.host, Part.CLUSTER, now_ms, is_fast=bool(self._moving), at_once=self._is_first)
+        self._ask(self.host, Part.STORAGE, now_ms)
+        self._ask_nodes(now_ms)
+
+    def _ask_nodes(self, now_ms: int) -> None:
+        nodes, jobs_of = self.assembler.nodes, self.assembler.jobs_of
+        # Which of a move's two nodes logs its blackout isn't documented.
+        unlogged = {
+            name for node in nodes for job in jobs_of(node).unlogged(now_ms).values() for name in (node, job.target)
+        }
+        for node in nodes:
+            last = self.questions.last(node, Part.STATES)
+            self._ask(node, Part.STATES, now_ms, is_fast=node in self._moving)
+            if last is not None and last.failure is not None and not last.failure.is_denied:
+                continue  # One question is enough to find out when it's back.
+            self._ask(node, Part.CLOCK, now_ms)
+            self._ask(node, Part.LOADS, now_ms)
+            self._ask(node, Part.TRAFFIC, now_ms, is_fast=node in self._moving)
+            if jobs_of(node).lacks_owners:
+                self._ask(node, Part.JOB_OWNERS, now_ms)
+            if node in unlogged:
+                self._ask(node, Part.LOG, now_ms)
+
+    def _ask_next_host(self, now_ms: int) -> None:
+        """Turn to another computer, first to nodes that answer. The cluster's name moves when its node fails."""
+        if self._ends_ms is None or len(self._tried) >= _HOSTS_PER_ROUND:
+            return
+        hosts = [
+            host
+            for host in (*self.assembler.nodes, self._cluster_name)
+            if host not in self._tried and self.questions.open_since_ms(host, Part.CLUSTER) is None
+        ]
+        if hosts:
+            self.host = min(hosts, key=lambda host: self._rank(host, now_ms))
+            self._tried.append(self.host)
+            self._ask(self.host, Part.CLUSTER, now_ms)
+            self._ask(self.host, Part.STORAGE, now_ms)
+
+    def _rank(self, host: str, now_ms: int) -> tuple[int, bool]:
+        """The longer ago a computer has failed to answer for the cluster, the better. So each gets its turn."""
+        last = self.questions.last(host, Part.CLUSTER)
+        failed_ms = last.answered_ms if last is not None and last.failure is not None else 0
+        is_quiet = self.questions.is_late(host, Part.STATES, now_ms) or not self.questions.recent(
+            host, Part.STATES, now_ms
+        )
+        return failed_ms, is_quiet
+
+    def _ask(self, computer: str, part: Part, now_ms: int, *, is_fast: bool = False, at_once: bool = False) -> None:
+        last = self.questions.last(computer, part)
+        question = self.questions.ask(computer, part, now_ms, is_fast=is_fast, at_once=at_once)
+        if question is None:
+            return
+        # A node that is known to be silent doesn't hold up the readings of the others.
+        if last is None or last.failure is None or part is Part.CLUSTER:
+            self._awaited.add(question.ask)
+        self._send(question)
+
+
+def _moving_nodes(reading: LightReading) -> set[str]:
+    moves = [job for job in reading.jobs if job.kind.is_migration and not job.state.has_ended]
+    draining = {node.name for node in reading.nodes if node.drain is DrainState.IN_PROGRESS and node.silence is None}
+    return draining | {node for job in moves for node in (job.node, job.target)}

@@ -1,0 +1,353 @@
+"""Readings of a real cluster: light ones from one long-lived PowerShell, and full ones from the collector.
+
+The script only runs queries. All decisions are made here, on one thread, which takes lines and results from an inbox.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import logging
+import queue
+import threading
+import time
+from collections.abc import Callable
+from functools import partial
+
+from msgspec.structs import replace
+
+from hvgui.exchange.inventory.collector import (
+    CollectorOptions,
+    CollectorStep,
+    ScriptError,
+    checked_name,
+    console_text,
+    powershell_command,
+    script_error,
+)
+from hvgui.exchange.inventory.format.powershell_json import InventoryError
+from hvgui.exchange.recording.readings import FullReading, LightReading
+from hvgui.exchange.recording.source import Connecting, ConnectionTrouble, ReadingOrigin, SourceMessage, TroubleKind
+from hvgui.real_cluster.powershell import powershell_troubles as troubles
+from hvgui.real_cluster.powershell.powershell_full_readings import Collector, FullReadingPlan, collected_inventory
+from hvgui.real_cluster.powershell.powershell_lines import Answer, BadLine, Part, QueryFailure, ScriptQuestion, decoded
+from hvgui.real_cluster.powershell.powershell_names import KnownNames, known_names
+from hvgui.real_cluster.powershell.powershell_process import OnOutput, RunningScript, ScriptProcess
+from hvgui.real_cluster.powershell.powershell_questions import Heard
+from hvgui.real_cluster.powershell.powershell_rounds import Rounds
+
+HANG_MS = 120_000
+"""The script's own timeouts end every question before this. Only a new process ends one that is stuck."""
+SLEEP_MS = 60_000
+"""The source works every second. After a longer gap, this computer has slept or its clock was set."""
+_FIRST_RESTART_MS, _LONGEST_RESTART_MS = 1_000, 60_000
+_STABLE_MS = 300_000
+"""A PowerShell that has run this long is restarted without the delay that earlier ones have earned."""
+_OLDEST_MAJOR_VERSION = 10
+_KEPT_OUTPUT_BYTES = 8_000
+_log = logging.getLogger(__name__)
+
+
+class _ClosedError(Exception):
+    """Stops the collector."""
+
+
+def _wall_clock_ms() -> int:
+    return time.time_ns() // 1_000_000
+
+
+def _start_in_windows_powershell(cluster: str, on_output: OnOutput) -> ScriptProcess:
+    try:
+        command = powershell_command(cluster)
+    except ScriptError as error:
+        # Its own remedy is to run the collector by hand, which follows nothing.
+        raise ScriptError(
+            f"Can't follow {cluster} because Windows PowerShell isn't available on this computer. Run hvgui on a "
+            "Windows computer in the cluster's domain, or try the practice cluster.",
+            error.obstacle,
+        ) from None
+    return ScriptProcess(command, on_output)
+
+
+class PowerShellSource:
+    """A ReadingSource for the cluster with that name, or with a node of that name. Its failures come as Trouble.
+
+    Tests replace what starts the script, the collector and the clock. With `is_stepped`, the source has no threads, and
+    they call `work`.
+    """
+
+    def __init__(
+        self,
+        cluster_name: str,
+        *,
+        start_script: Callable[[OnOutput], RunningScript] | None = None,
+        collector: Collector = collected_inventory,
+        clock: Callable[[], int] = _wall_clock_ms,
+        is_stepped: bool = False,
+    ) -> None:
+        self._name = cluster_name.strip()
+        self._origin = ReadingOrigin(self._name)
+        self._start_script = start_script or partial(_start_in_windows_powershell, self._name)
+        self._collector, self._clock, self._is_stepped = collector, clock, is_stepped
+        self._deliver: Callable[[SourceMessage], None] = lambda _: None
+        self._inbox: queue.SimpleQueue[Callable[[], None]] = queue.SimpleQueue()
+        self._closed = threading.Event()
+        self._thread: threading.Thread | None = None
+        self._collecting: threading.Thread | None = None
+        self._rounds = Rounds(self._name, self._send)
+        self._plan = FullReadingPlan()
+        self._script: RunningScript | None = None
+        self._script_number = 0
+        """Tells the lines of the present script from those of an earlier one."""
+        self._script_output: bytes | None = b""
+        """What PowerShell has said before its first answer, which tells why it didn't start. None after that."""
+        self._started_ms = self._restart_at_ms = self._worked_ms = 0
+        self._restart_ms = _FIRST_RESTART_MS
+        self._is_reached = False
+        """Whether the cluster has answered its newest question."""
+        self._has_full_reading = False
+        self._requested_roles: set[str] = set()
+
+    @property
+    def origin(self) -> ReadingOrigin:
+        """Return which cluster this is. Until the first reading, its name is the one that the user has entered."""
+        return self._origin
+
+    def now_ms(self) -> int:
+        """Return the present moment by the clock of the readings."""
+        return self._clock()
+
+    def start(self, deliver: Callable[[SourceMessage], None]) -> None:
+        """Begin to read."""
+        self._deliver, self._worked_ms = deliver, self._clock()
+        self._inbox.put(self._begin)
+        if not self._is_stepped:
+            self._thread = threading.Thread(target=self._run, name="hvgui-powershell", daemon=True)
+            self._thread.start()
+
+    def read_fully(self, *, is_urgent: bool = False) -> None:
+        """See ReadingSource.read_fully."""
+        self._inbox.put(partial(self._plan.request, is_urgent=is_urgent))
+
+    def close(self) -> None:
+        """Stop reading, and end every thread and process of the source."""
+        self._closed.set()
+        self._inbox.put(lambda: None)
+        if self._thread is None:
+            self._end()
+        elif self._thread is not threading.current_thread():
+            self._thread.join(timeout=5)
+
+    def work(self, wait_seconds: float = 0.0) -> None:
+        """Take what has arrived, after waiting at most so long for the first of it, and do what is due."""
+        steps = []
+        with contextlib.suppress(queue.Empty):
+            steps.append(self._inbox.get(timeout=wait_seconds))
+            while True:
+                steps.append(self._inbox.get_nowait())
+        for step in (self._notice_sleep, *steps, self._keep_script_running, self._read):
+            if self._closed.is_set():
+                return
+            try:
+                step()
+            except Exception as error:  # noqa: BLE001 - one odd answer must not end the following
+                _log.exception("a step of following has failed")
+                what = f"{type(error).__name__}: {error}"
+                self._report(
+                    ConnectionTrouble(TroubleKind.OTHER, f"A reading was left out after an internal error ({what}).")
+                )
+
+    # The source's thread
+
+    def _run(self) -> None:
+        try:
+            while not self._closed.is_set():
+                is_reading = self._has_full_reading and self._script is not None
+                wait_ms = self._rounds.next_ms - self._clock() if is_reading else 1_000
+                self.work(min(max(wait_ms, 10), 1_000) / 1_000)
+        finally:
+            self._end()
+
+    def _end(self) -> None:
+        self._end_script()
+        if self._collecting is not None:
+            self._collecting.join(timeout=3)
+
+    def _begin(self) -> None:
+        try:
+            checked_name(self._name)
+        except InventoryError as error:
+            self._report(ConnectionTrouble(TroubleKind.NOT_FOUND, str(error)))
+        else:
+            self._deliver(Connecting(f"Connecting to {self._name}"))
+
+    def _report(self, trouble: ConnectionTrouble) -> None:
+        """Deliver a trouble. Before the first reading, the user is waiting for an answer, so the source gives up."""
+        self._deliver(replace(trouble, is_final=not self._has_full_reading))
+        if not self._has_full_reading:
+            self._closed.set()
+            self._end_script()
+
+    def _notice_sleep(self) -> None:
+        now_ms, worked_ms = self._clock(), self._worked_ms
+        self._worked_ms = now_ms
+        if not -1_000 <= now_ms - worked_ms <= SLEEP_MS:
+            self._restart_at_ms = 0
+            self._rounds.questions.outdate(now_ms)
+            self._rounds.begin_again()
+
+    def _read(self) -> None:
+        now_ms = self._clock()
+        if self._is_reached and (options := self._plan.begin(now_ms)) is not None:
+            self._begin_full_reading(options, now_ms)
+        if self._script is None:
+            return
+        if not self._has_full_reading:
+            if not self._is_reached:
+                self._rounds.probe(now_ms)
+        elif (reading := self._rounds.work(now_ms)) is not None:
+            self._take_light_reading(reading)
+
+    def _take_light_reading(self, reading: LightReading) -> None:
+        self._is_reached = reading.cluster_answers
+        self._deliver(reading)
+        if not reading.cluster_answers:
+            self._report(troubles.lost(self._origin.cluster, self._rounds.cluster_failure))
+            return
+        # Only the collector finds out which VM a role has. It's asked once for each, because it may not find one.
+        unknown_roles = self._rounds.assembler.unknown_roles
+        if unknown_roles - self._requested_roles:
+            self._plan.request()
+        self._requested_roles = unknown_roles
+
+    # The script
+
+    def _keep_script_running(self) -> None:
+        now_ms = self._clock()
+        if self._script is not None and self._rounds.questions.longest_wait_ms(now_ms) > HANG_MS:
+            no_answer = troubles.connecting_trouble(self._name, QueryFailure(category="OperationTimeout"))
+            hangs = troubles.restarting(self._origin.cluster, "has stopped responding")
+            self._lose_script(hangs if self._has_full_reading else no_answer)
+        elif self._script is None and now_ms >= self._restart_at_ms:
+            self._started_ms, self._script_output = now_ms, b""
+            on_output = partial(self._post_output, self._script_number)
+            try:
+                self._script = self._start_script(on_output)
+            except InventoryError as error:
+                self._lose_script(troubles.trouble_of(error, TroubleKind.NO_POWERSHELL))
+
+    def _send(self, question: ScriptQuestion) -> None:
+        if self._script is not None:
+            self._script.send(question)
+
+    def _post_output(self, script_number: int, output: bytes | int) -> None:
+        self._inbox.put(partial(self._take_output, script_number, output))
+
+    def _take_output(self, script_number: int, output: bytes | int) -> None:
+        if script_number != self._script_number:
+            return
+        if isinstance(output, int):
+            self._lose_script(self._exit_trouble(output))
+        elif self._script_output is not None and not output.startswith(b"{"):
+            self._script_output = (self._script_output + output)[:_KEPT_OUTPUT_BYTES]
+        else:
+            self._script_output = None
+            self._take_line(decoded(output))
+
+    def _exit_trouble(self, code: int) -> ConnectionTrouble:
+        if self._script_output is None and self._has_full_reading:
+            return troubles.restarting(self._origin.cluster, f"has exited with code {code}")
+        said = console_text(self._script_output or b"")
+        unexplained = "without an answer. Check whether security software on this computer ends PowerShell."
+        error = script_error(self._origin.cluster, code, said, unexplained)
+        return troubles.trouble_of(error, TroubleKind.POWERSHELL_ENDED)
+
+    def _take_line(self, line: Answer | BadLine) -> None:
+        if isinstance(line, BadLine):
+            self._deliver(troubles.bad_line(line))
+            if line.ask is None:
+                return
+            line = Answer(line.ask, failures={"": QueryFailure(message=f"PowerShell's answer {line.fault}")})
+        heard = self._rounds.take(line, self._clock())
+        if heard is not None and heard.part is Part.CLUSTER and not self._has_full_reading:
+            self._take_probe(heard)
+
+    def _take_probe(self, heard: Heard) -> None:
+        if heard.failure is not None:
+            self._report(troubles.connecting_trouble(self._name, heard.failure))
+        elif any(0 < node.major_version < _OLDEST_MAJOR_VERSION for node in heard.rows.nodes or ()):
+            self._report(troubles.too_old(self._name))
+        else:
+            self._is_reached = True
+
+    def _lose_script(self, trouble: ConnectionTrouble) -> None:
+        now_ms = self._clock()
+        self._end_script()
+        self._rounds.questions.abandon()
+        self._rounds.begin_again()
+        if now_ms - self._started_ms >= _STABLE_MS:
+            self._restart_ms = _FIRST_RESTART_MS
+        self._restart_at_ms = now_ms + self._restart_ms
+        self._restart_ms = min(2 * self._restart_ms, _LONGEST_RESTART_MS)
+        self._report(trouble)
+
+    def _end_script(self) -> None:
+        script, self._script = self._script, None
+        self._script_number += 1
+        if script is not None:
+            script.close()
+
+    # The collector
+
+    def _begin_full_reading(self, options: CollectorOptions, now_ms: int) -> None:
+        if not self._has_full_reading:
+            self._deliver(Connecting(f"Reading the configuration of {self._name}"))
+        collect = partial(self._collect, self._rounds.host, options, now_ms)
+        if self._is_stepped:
+            collect()
+        else:
+            self._collecting = threading.Thread(target=collect, name="hvgui-collector", daemon=True)
+            self._collecting.start()
+
+    def _collect(self, host: str, options: CollectorOptions, began_ms: int) -> None:
+        """Run the collector. This has a thread of its own, so it only posts to the inbox."""
+        last_step = CollectorStep(0, 0, "")
+
+        def told(step: CollectorStep) -> None:
+            nonlocal last_step
+            if self._closed.is_set():
+                raise _ClosedError
+            if step != last_step:
+                last_step = step
+                self._inbox.put(partial(self._take_progress, step))
+
+        try:
+            inventory = self._collector(host, options, told)
+            self._inbox.put(partial(self._take_full_reading, FullReading(began_ms, inventory), known_names(inventory)))
+        except _ClosedError:
+            return
+        except OSError as error:
+            message = f"Can't run the collector: {error.strerror or error}. Check the space for temporary files."
+            self._inbox.put(partial(self._take_collector_error, InventoryError(message)))
+        except InventoryError as error:
+            self._inbox.put(partial(self._take_collector_error, error))
+        except Exception as error:  # noqa: BLE001 - without a result, connecting would never end
+            _log.exception("a full reading has failed")
+            message = f"The configuration wasn't read after an internal error ({type(error).__name__}: {error})."
+            self._inbox.put(partial(self._take_collector_error, InventoryError(message)))
+
+    def _take_progress(self, step: CollectorStep) -> None:
+        if not self._has_full_reading:
+            self._deliver(Connecting(step.text, step.done / step.whole if step.whole else None))
+
+    def _take_full_reading(self, reading: FullReading, names: KnownNames) -> None:
+        self._plan.end(self._clock(), has_succeeded=True)
+        self._rounds.assembler.names = names
+        if not self._has_full_reading:
+            self._origin = ReadingOrigin(names.cluster or self._name, utc_offset_minutes=names.utc_offset_minutes)
+        self._has_full_reading = True
+        self._deliver(reading)
+
+    def _take_collector_error(self, error: InventoryError) -> None:
+        self._plan.end(self._clock(), has_succeeded=False)
+        trouble = troubles.trouble_of(error, TroubleKind.FULL_READING)
+        self._report(replace(trouble, kind=TroubleKind.FULL_READING) if self._has_full_reading else trouble)

@@ -1,0 +1,139 @@
+"""Decides the state of nodes, VMs and volumes from rows of WMI. A VM has two: its role's, and its summary."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import NamedTuple
+
+from hvgui.cluster.records.nodes import DrainState, NodeState
+from hvgui.cluster.records.storage import VolumeState
+from hvgui.cluster.records.vms import VmState
+from hvgui.cluster.values.units import MIB
+from hvgui.exchange.recording.readings import NodeReading, Silence, VolumeReading
+from hvgui.real_cluster.powershell.powershell_lines import NodeRow, RoleRow, Rows, SummaryRow
+from hvgui.real_cluster.powershell.powershell_names import KnownNames, folder_of
+
+ROLE_ONLINE, ROLE_OFFLINE, ROLE_FAILED, ROLE_PARTLY_ONLINE, ROLE_PENDING = range(5)
+ROLE_IS_QUEUED = 4
+"""A flag of a role's StatusInformation."""
+_ISOLATED, _QUARANTINED = 1, 2
+_NODE_STATES = {0: NodeState.UP, 1: NodeState.DOWN, 2: NodeState.PAUSED, 3: NodeState.JOINING}
+_DRAIN_STATES = {1: DrainState.IN_PROGRESS, 2: DrainState.COMPLETED, 3: DrainState.FAILED}
+_VOLUME_STATES = {
+    0: VolumeState.DIRECT,
+    1: VolumeState.REDIRECTED,
+    2: VolumeState.OFFLINE,
+    4: VolumeState.MAINTENANCE,
+    8: VolumeState.OFFLINE,
+}
+_RESOURCE_IS_ONLINE = {2: True, 3: False, 4: False}
+"""The other states pass, such as while a resource moves."""
+_VM_STATES = {
+    **dict.fromkeys((2, 11, 32776, 32777), VmState.RUNNING),
+    3: VmState.OFF,
+    **dict.fromkeys((4, 32774), VmState.STOPPING),
+    **dict.fromkeys((6, 32769, 32779, 32783), VmState.SAVED),
+    **dict.fromkeys((9, 32768), VmState.PAUSED),
+    **dict.fromkeys((10, 32770), VmState.STARTING),
+    **dict.fromkeys((32773, 32780), VmState.SAVING),
+}
+"""By EnabledState. Resetting, pausing and resuming count as running."""
+_CRITICAL_HEALTH = 25
+_CRITICAL_STATES = {VmState.PAUSED: VmState.PAUSED_CRITICAL, VmState.RUNNING: VmState.CRITICAL}
+
+
+class VmEvidence(NamedTuple):
+    """What is known about a VM in one reading."""
+
+    role: RoleRow | None
+    summary: SummaryRow | None
+    owner_state: NodeState | None
+    before: VmState | None
+    """Its last known state."""
+    has_lost_node: bool
+    """Whether the node that it had in the reading before is down."""
+    is_migrating: bool
+    """Whether a live migration is in progress, or has just succeeded."""
+    role_before: int | None
+    """The state of its role in the answer before."""
+
+
+def node_reading(row: NodeRow, silence: Silence | None) -> NodeReading:
+    """Return a node as the cluster describes it."""
+    is_quarantined = bool(row.status_information & _QUARANTINED)
+    is_isolated = bool(row.status_information & _ISOLATED) and not is_quarantined
+    state = NodeState.ISOLATED if is_isolated else None if row.state is None else _NODE_STATES.get(row.state)
+    drain = _DRAIN_STATES.get(row.node_drain_status, DrainState.NONE)
+    has_vote = None if row.dynamic_weight is None else row.dynamic_weight > 0
+    return NodeReading(row.name, state, drain, is_quarantined, has_vote, silence)
+
+
+def summary_state(summary: SummaryRow) -> VmState | None:
+    """Return what Hyper-V says about a VM."""
+    state = _VM_STATES.get(summary.enabled_state)
+    return _CRITICAL_STATES.get(state, state) if state and summary.health_state >= _CRITICAL_HEALTH else state
+
+
+def vm_state(vm: VmEvidence) -> VmState | None:
+    """Return the one state of a VM, or None if it's unknown."""
+    role, state = vm.role, None if vm.summary is None else summary_state(vm.summary)
+    is_wanted = role is None or (role.persistent_state and role.state != ROLE_FAILED)
+    if role is not None and vm.owner_state is NodeState.DOWN:
+        # The node's last answer can be from before it failed.
+        return VmState.CRITICAL if role.persistent_state or role.state == ROLE_FAILED else _at_rest(vm.before)
+    if vm.is_migrating and is_wanted and vm.before is VmState.RUNNING and state is not VmState.PAUSED_CRITICAL:
+        return VmState.RUNNING
+    if role is None or (state is not None and state.holds_memory):
+        return state
+    waits_for_failover = is_wanted and role.state != ROLE_ONLINE and (vm.has_lost_node or vm.before is VmState.CRITICAL)
+    if role.state == ROLE_FAILED or waits_for_failover:
+        return VmState.CRITICAL
+    return state or _role_state(vm, role)
+
+
+def _role_state(vm: VmEvidence, role: RoleRow) -> VmState | None:
+    """Return what a role alone tells. It's online for a paused VM too, and offline for a saved one."""
+    if vm.owner_state is NodeState.ISOLATED or role.state not in range(ROLE_PENDING + 1):
+        return None
+    if role.state == ROLE_ONLINE:
+        return None if vm.before in (VmState.PAUSED, VmState.PAUSED_CRITICAL) else VmState.RUNNING
+    if role.state == ROLE_PENDING:
+        if not role.persistent_state:
+            return VmState.STOPPING
+        return VmState.RUNNING if vm.before is VmState.RUNNING else VmState.STARTING
+    if role.persistent_state and vm.before is VmState.RUNNING and vm.role_before != role.state:
+        return VmState.RUNNING  # A live migration takes the role offline for a quarter of a second.
+    return None if role.state == ROLE_PARTLY_ONLINE else _at_rest(vm.before)
+
+
+def _at_rest(before: VmState | None) -> VmState:
+    return VmState.SAVED if before in (VmState.SAVED, VmState.SAVING) else VmState.OFF
+
+
+def volume_readings(rows: Rows, names: KnownNames, nodes: Mapping[str, str]) -> tuple[VolumeReading, ...]:
+    """Return the shared volumes of the latest full reading. `nodes` has the nodes by their case-folded names."""
+    resources = {row.name.casefold(): row for row in rows.resources or ()}
+    volumes = {folder_of(row.name).casefold(): row for row in rows.volumes or ()}
+    free = {row.path.rstrip("\\").casefold(): row.free_megabytes for row in rows.partitions or () if row.path}
+    readings = []
+    for folder, resource_name in names.resource_of_volume.items():
+        resource = resources.get(resource_name)
+        volume = volumes.get(folder.casefold()) or volumes.get(resource_name)
+        is_online = None if resource is None else _RESOURCE_IS_ONLINE.get(resource.state or 0)
+        state = None if volume is None or volume.fault_state is None else _VOLUME_STATES.get(volume.fault_state)
+        megabytes = None if volume is None else free.get(volume.volume_name.rstrip("\\").casefold())
+        readings.append(
+            VolumeReading(
+                folder,
+                VolumeState.OFFLINE if is_online is False else state,
+                "" if resource is None else nodes.get(resource.owner_node.casefold(), ""),
+                None if megabytes is None or is_online is False else megabytes * MIB,
+            )
+        )
+    return tuple(readings)
+
+
+def witness_is_online(rows: Rows, names: KnownNames) -> bool | None:
+    """Return whether the witness of the latest full reading is online."""
+    states = (row.state for row in rows.resources or () if row.name.casefold() == names.witness)
+    return _RESOURCE_IS_ONLINE.get(next(states, None) or 0)

@@ -1,0 +1,1 @@
+"""The practice cluster: a simulation that is only seen through readings."""

@@ -1,0 +1,126 @@
+"""The practice cluster: a simulation that is read in real time, like a real cluster."""
+
+from __future__ import annotations
+
+import logging
+import queue
+import threading
+import time
+from collections.abc import Callable
+from concurrent.futures import Future
+from datetime import UTC, datetime
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.engine.run import Outcome
+from hvgui.exchange.recording.source import ConnectionTrouble, ReadingOrigin, SourceMessage, TroubleKind
+from hvgui.lab.messages.errors import fail_future, resolve_future
+from hvgui.real_cluster.practice.practice_cluster import SimulatedCluster
+from hvgui.real_cluster.practice.practice_program import PracticeProgram
+from hvgui.real_cluster.practice.practice_setup import PRACTICE_NAME, PRACTICE_SEED, practice_record
+from hvgui.requests.core.request import Request
+
+__all__ = ["PracticeSource", "SimulatedCluster", "practice_record"]
+
+READING_SECONDS, MOVING_READING_SECONDS = 2.0, 1.0
+FULL_READING_MS = 15 * 60_000
+_CAUGHT_UP_SECONDS = 900.0
+"""After the computer has slept, the simulation catches up on so much time, and skips the rest."""
+_log = logging.getLogger(__name__)
+
+
+def _computer_ms() -> int:
+    return time.time_ns() // 1_000_000
+
+
+class PracticeSource:
+    """See ReadingSource."""
+
+    def __init__(self, clock_ms: Callable[[], int] = _computer_ms) -> None:
+        self._clock_ms = clock_ms
+        local = datetime.fromtimestamp(clock_ms() / 1000, UTC).astimezone()
+        offset = local.utcoffset()
+        self._origin = ReadingOrigin(PRACTICE_NAME, True, round(offset.total_seconds() / 60) if offset else 0)
+        self._running: tuple[SimulatedCluster, PracticeProgram] | None = None
+        self._read_fully_ms = 0
+        self._wants_full = True
+        self._requests: queue.SimpleQueue[tuple[Callable[[Cluster], Request], Future[Outcome]]] = queue.SimpleQueue()
+        self._closed = threading.Event()
+        self._thread: threading.Thread | None = None
+
+    @property
+    def origin(self) -> ReadingOrigin:
+        """See ReadingSource.origin."""
+        return self._origin
+
+    def now_ms(self) -> int:
+        """See ReadingSource.now_ms."""
+        return self._clock_ms()
+
+    def start(self, deliver: Callable[[SourceMessage], None]) -> None:
+        """See ReadingSource.start."""
+        self._thread = threading.Thread(target=self._run, args=(deliver,), name="hvgui-practice", daemon=True)
+        self._thread.start()
+
+    def read_fully(self, *, is_urgent: bool = False) -> None:
+        """See ReadingSource.read_fully."""
+        self._wants_full = True
+
+    def apply(self, request_for: Callable[[Cluster], Request]) -> Future[Outcome]:
+        """Make a request before the next reading. It's built from the simulation's cluster, which has its own IDs."""
+        outcome: Future[Outcome] = Future()
+        self._requests.put((request_for, outcome))
+        if self._closed.is_set():
+            outcome.cancel()
+        return outcome
+
+    def close(self) -> None:
+        """See ReadingSource.close."""
+        self._closed.set()
+        if self._thread is not None and self._thread is not threading.current_thread():
+            self._thread.join()
+        while not self._requests.empty():
+            self._requests.get()[1].cancel()
+
+    def read(self, deliver: Callable[[SourceMessage], None]) -> float:
+        """Catch up with the clock, deliver the readings, and return the seconds until the next ones are due."""
+        now_ms = self._clock_ms()
+        self._running = simulated, program = self._running or self._begin(now_ms)
+        behind_seconds = (now_ms - simulated.now_ms) / 1000
+        program.advance(min(max(behind_seconds, 0.0), _CAUGHT_UP_SECONDS))
+        if not 0.0 <= behind_seconds <= _CAUGHT_UP_SECONDS:
+            simulated.set_clock(now_ms)
+        self._apply_requests(simulated)
+        if (self._wants_full or abs(now_ms - self._read_fully_ms) >= FULL_READING_MS) and simulated.cluster_answers:
+            self._wants_full, self._read_fully_ms = False, now_ms
+            deliver(simulated.full_reading())
+        deliver(simulated.light_reading())
+        is_moving = any(task.kind.is_migration for task in simulated.world.cluster.tasks.values())
+        return MOVING_READING_SECONDS if is_moving else READING_SECONDS
+
+    def _begin(self, now_ms: int) -> tuple[SimulatedCluster, PracticeProgram]:
+        offset_minutes = self._origin.utc_offset_minutes
+        record = practice_record((now_ms // 1000 + 60 * offset_minutes) % 86_400)
+        simulated = SimulatedCluster(record, PRACTICE_SEED, now_ms, offset_minutes)
+        return simulated, PracticeProgram(simulated, PRACTICE_SEED)
+
+    def _apply_requests(self, simulated: SimulatedCluster) -> None:
+        while not self._requests.empty():
+            request_for, outcome = self._requests.get()
+            if not outcome.cancelled():
+                try:
+                    resolve_future(outcome, simulated.apply(request_for(simulated.world.cluster)))
+                except Exception as error:  # noqa: BLE001 - the caller gets it
+                    fail_future(outcome, error)
+
+    def _run(self, deliver: Callable[[SourceMessage], None]) -> None:
+        has_read = False
+        while not self._closed.is_set():
+            began = time.monotonic()
+            try:
+                seconds, has_read = self.read(deliver), True
+            except Exception as error:  # noqa: BLE001 - the window must learn why no reading comes
+                _log.exception("the practice cluster has failed")
+                sentence = f"The practice cluster has stopped after an internal error ({error!r}). Open it again."
+                deliver(ConnectionTrouble(TroubleKind.OTHER, sentence, is_final=not has_read))
+                return
+            self._closed.wait(max(0.1, seconds - (time.monotonic() - began)))

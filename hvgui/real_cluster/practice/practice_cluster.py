@@ -1,0 +1,283 @@
+"""A simulation that can only be seen through readings, which tell what a real cluster would tell and no more."""
+
+from __future__ import annotations
+
+from datetime import datetime, timedelta, timezone
+
+import msgspec
+import numpy as np
+from msgspec.structs import replace
+from numpy.typing import NDArray
+
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.nodes import Node, NodeState
+from hvgui.cluster.records.tasks import TaskKind, TaskState
+from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.results.metrics import Column, DiskActivity, MetricsSample, disks_in_use
+from hvgui.cluster.rules.quorum import has_lost_witness, model_of, quorum_status
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.values.units import nanoseconds
+from hvgui.engine import run
+from hvgui.engine.metrics import metrics_sample
+from hvgui.engine.new_world import new_world
+from hvgui.exchange.inventory.format.powershell_json import Value
+from hvgui.exchange.inventory.writing import inventory_of
+from hvgui.exchange.recording.readings import (
+    DiskLoad,
+    FullReading,
+    LightReading,
+    LoadColumn,
+    MeasuredLoads,
+    NodeReading,
+    Silence,
+    VmReading,
+    VolumeReading,
+)
+from hvgui.real_cluster.practice.practice_jobs import SimulatedJobs
+from hvgui.requests.core.request import Request
+from hvgui.requests.storage.disks import AddDisks
+from hvgui.requests.vms.snapshots import TakeSnapshot
+
+DEFAULT_START_MS = 1_793_610_000_000
+"""Monday, November 2, 2026, at 09:00 UTC."""
+_SAMPLE_SECONDS = 10
+
+
+class SimulatedCluster:
+    """Has no thread, and its time only passes in `advance`."""
+
+    def __init__(
+        self, record: ClusterRecord, seed: int = 0, start_ms: int = DEFAULT_START_MS, utc_offset_minutes: int = 0
+    ) -> None:
+        self.world = new_world(record, seed)
+        self.utc_offset_minutes = utc_offset_minutes
+        self.is_connected = True
+        self._jobs = SimulatedJobs(self.world, start_ms)
+        self._silenced: set[str] = set()
+        self._noticed: dict[NodeId, Node] = {}
+        """Each node as the cluster knows it, which is a few heartbeats behind when it fails."""
+        self._vm_readings: dict[VmId, VmReading] = {}
+        self._note_changes()
+
+    @property
+    def now_ms(self) -> int:
+        """Return the present moment by the clock of the readings."""
+        return self._jobs.in_ms(self.world.now_ns)
+
+    # What happens
+
+    def advance(self, seconds: float) -> None:
+        """Let time pass."""
+        run.advance_to(self.world, self.world.now_ns + nanoseconds(seconds), self._jobs)
+        self._note_changes()
+
+    def set_clock(self, now_ms: int) -> None:
+        """Give the present another time of day. No time passes in the simulation."""
+        self._jobs.start_ms += now_ms - self.now_ms
+
+    def apply(self, request: Request) -> run.Outcome:
+        """Make a request, as another administrator would. Its IDs are those of `world`."""
+        outcome = run.apply(self.world, request, self._jobs)
+        if outcome.accepted and outcome.task is None and isinstance(request, TakeSnapshot | AddDisks):
+            kind = TaskKind.SNAPSHOT if isinstance(request, TakeSnapshot) else TaskKind.ADD_DISKS
+            self._jobs.done_at_once(kind, self.world.cluster.vms[request.vm])
+        self._note_changes()
+        return outcome
+
+    def silence(self, node_name: str) -> None:
+        """Let Hyper-V on a node stop answering. Its VMs keep running, and the cluster says that it's up."""
+        if all(node.name != node_name for node in self.world.cluster.nodes.values()):
+            raise ValueError(f"{node_name} wasn't found in this cluster.")
+        self._silenced.add(node_name)
+
+    def answer_again(self, node_name: str) -> None:
+        """End the silence of a node."""
+        self._silenced.discard(node_name)
+
+    def lose_connection(self) -> None:
+        """Let nothing answer anymore."""
+        self.is_connected = False
+
+    def reconnect(self) -> None:
+        """End `lose_connection`."""
+        self.is_connected = True
+
+    def _note_changes(self) -> None:
+        cluster = self.world.cluster
+        for vm in cluster.drain_changes().removed_vms:
+            self._vm_readings.pop(vm, None)
+        members = (node for node in cluster.nodes.values() if node.is_member)
+        self._noticed = {node.id: self._as_noticed(node) for node in members}
+        self._jobs.forget_old()
+
+    def _as_noticed(self, node: Node) -> Node:
+        if node.is_unnoticed and node.id in self._noticed:
+            return self._noticed[node.id]
+        if node.isolated_since_ns is not None:
+            return replace(node, state=NodeState.ISOLATED)
+        # The cluster can't see that a server is starting.
+        return replace(node, state=NodeState.DOWN) if node.is_starting else node
+
+    # Readings
+
+    @property
+    def cluster_answers(self) -> bool:
+        """Return whether any node answers for the cluster. Without that, there is no full reading."""
+        return self.is_connected and bool(quorum_status(self.world.cluster).active)
+
+    def _answering(self) -> set[NodeId]:
+        nodes = self.world.cluster.nodes.values() if self.is_connected else ()
+        return {node.id for node in nodes if node.is_member and node.has_power and node.name not in self._silenced}
+
+    def full_reading(self) -> FullReading:
+        """Return the inventory. As in a real one, it lacks the hardware and the VMs of nodes that don't answer."""
+        record, answering = self.world.cluster.record(), self._answering()
+        silent = {node.name for node in self._noticed.values() if node.id not in answering}
+        nodes = tuple(self._noticed.get(node.id, node) for node in record.nodes)
+        record = replace(record, nodes=nodes, vms=tuple(map(self._as_listed, record.vms)))
+        inventory = inventory_of(record, self._moment(self.world.now_ns))
+        for section in ("hosts", "vms"):
+            inventory[section] = _without_nodes(inventory[section], silent)
+        inventory["samples"] = [self._sample_table(node) for node in sorted(answering)]
+        return FullReading(self.now_ms, msgspec.json.encode(inventory))
+
+    def _moment(self, time_ns: int) -> datetime:
+        zone = timezone(timedelta(minutes=self.utc_offset_minutes))
+        return datetime.fromtimestamp(self._jobs.in_ms(time_ns) // 1000, zone)
+
+    def _as_listed(self, vm: VirtualMachine) -> VirtualMachine:
+        dated = (replace(one, created=one.created or self._moment(one.taken_ns).isoformat()) for one in vm.snapshots)
+        return replace(vm, state=VmState.RUNNING if self._seems_online(vm) else vm.state, snapshots=tuple(dated))
+
+    def _sample_table(self, node: NodeId) -> Value:
+        cluster = self.world.cluster
+        vms = (cluster.vms[vm] for vm in sorted(cluster.vms_on(node)))
+        tables = [_sampled_vm(vm) for vm in vms if vm.is_running]
+        return {"ComputerName": cluster.nodes[node].name, "Seconds": _SAMPLE_SECONDS, "VMs": tables}
+
+    def light_reading(self) -> LightReading:
+        """Return the states, loads and jobs. It's not completed."""
+        cluster, answering, has_roles = self.world.cluster, self._answering(), self.cluster_answers
+        nodes = tuple(_node_reading(node, node.id in answering, has_roles) for node in self._noticed.values())
+        members = (vm for vm in cluster.vms.values() if vm.owner in self._noticed)
+        vms = [vm for vm in members if vm.owner in answering or (has_roles and vm.highly_available)]
+        queued = {task.vm for task in cluster.tasks.values() if task.state is TaskState.QUEUED and has_roles}
+        sample = metrics_sample(self.world)
+        has_witness = has_roles and model_of(cluster).has_witness
+        return LightReading(
+            self.now_ms,
+            nodes,
+            tuple(self._vm_reading(vm, answers=vm.owner in answering, is_queued=vm.id in queued) for vm in vms),
+            self._loads(sample, vms, answering),
+            cluster_answers=has_roles,
+            volumes=self._volumes() if has_roles else (),
+            witness_is_online=not has_lost_witness(cluster) if has_witness else None,
+            jobs=self._jobs.listed(answering),
+            logged=self._jobs.take_logged(answering),
+            disks=_disk_loads(sample, [vm for vm in vms if vm.owner in answering and vm.is_running]),
+        )
+
+    def _seems_online(self, vm: VirtualMachine) -> bool:
+        """Return whether a VM has failed with its node, and the cluster hasn't declared that node down yet."""
+        node = self._noticed.get(vm.owner) if vm.state is VmState.CRITICAL and not vm.is_failed else None
+        return node is not None and node.state is not NodeState.DOWN and not self.world.cluster.nodes[node.id].has_power
+
+    def _vm_reading(self, vm: VirtualMachine, *, answers: bool, is_queued: bool) -> VmReading:
+        node = self._noticed[vm.owner]
+        name, state = (vm.name, vm.state) if answers else ("", self._role_state(vm, node))
+        reading = VmReading(vm.guid.lower(), name, node.name, state, is_queued, vm.is_failed)
+        if reading != self._vm_readings.get(vm.id):
+            self._vm_readings[vm.id] = reading
+        return self._vm_readings[vm.id]
+
+    def _role_state(self, vm: VirtualMachine, node: Node) -> VmState | None:
+        """A role is online, offline or failed. That of an isolated node is unmonitored."""
+        if node.state is NodeState.ISOLATED:
+            return None
+        if vm.state.holds_memory or self._seems_online(vm):
+            return VmState.RUNNING
+        return VmState.CRITICAL if vm.state is VmState.CRITICAL else VmState.OFF
+
+    def _volumes(self) -> tuple[VolumeReading, ...]:
+        cluster = self.world.cluster
+        return tuple(
+            VolumeReading(
+                volume.name, volume.state, cluster.nodes[volume.coordinator].name, volume.size_bytes - volume.used_bytes
+            )
+            for volume in cluster.volumes.values()
+            if not volume.share
+        )
+
+    def _loads(self, sample: MetricsSample, vms: list[VirtualMachine], answering: set[NodeId]) -> MeasuredLoads:
+        node_rows = np.array(list(self._noticed), np.int64)
+        vm_rows = np.array([vm.id for vm in vms], np.int64)
+        answers = np.zeros(len(sample.node_cpu_share), np.bool_)
+        answers[list(answering)] = True
+        node_answers, vm_answers = answers[node_rows], answers[self.world.guests.owner[vm_rows]]
+        installed_bytes = np.zeros(len(answers))
+        installed_bytes[node_rows] = [node.memory_bytes for node in self._noticed.values()]
+        # Hyper-V only knows the demand of a running guest with Dynamic Memory.
+        has_demand = (self.world.memory.has_dynamic_memory & (sample.vm_memory_bytes > 0))[vm_rows]
+        return MeasuredLoads(
+            _told(sample.node_cpu_share, node_rows, node_answers),
+            _told(installed_bytes - sample.node_memory_bytes, node_rows, node_answers),
+            _told(sample.node_sent_bytes_per_second, node_rows, node_answers),
+            _told(sample.node_received_bytes_per_second, node_rows, node_answers),
+            _told(sample.vm_cpu_share, vm_rows, vm_answers),
+            _told(sample.vm_memory_bytes, vm_rows, vm_answers),
+            _told(sample.vm_memory_demand_bytes, vm_rows, vm_answers & has_demand),
+            _told(_disk_bytes_per_second(sample), vm_rows, vm_answers),
+            _told(sample.vm_iops, vm_rows, vm_answers),
+        )
+
+
+def _told(column: Column, rows: NDArray[np.int64], is_told: NDArray[np.bool_]) -> LoadColumn:
+    return np.where(is_told, column[rows], np.nan).astype(np.float32)
+
+
+def _node_reading(node: Node, answers: bool, cluster_answers: bool) -> NodeReading:
+    silence = None if answers else Silence.NO_ANSWER
+    if not cluster_answers:
+        return NodeReading(node.name, silence=silence)
+    return NodeReading(node.name, node.state, node.drain, node.quarantined_until_ns is not None, node.has_vote, silence)
+
+
+def _disk_bytes_per_second(sample: MetricsSample) -> Column:
+    """Return the traffic of each guest to all its disks."""
+    activity, vm_count = sample.disks, len(sample.vm_iops)
+    if not isinstance(activity, DiskActivity):
+        return np.zeros(vm_count)
+    shared = np.bincount(activity.entry_vm, activity.entry_bytes_per_second, vm_count)
+    return shared + activity.local_bytes_per_second
+
+
+def _disk_loads(sample: MetricsSample, vms: list[VirtualMachine]) -> tuple[DiskLoad, ...]:
+    """Spread the traffic of each guest evenly over the disks that it uses."""
+    rates, iops = _disk_bytes_per_second(sample).tolist(), sample.vm_iops.tolist()
+    loads = []
+    for vm in vms:
+        used = disks_in_use(vm.disks)
+        for disk in vm.disks:
+            share = 1 / len(used) if disk in used else 0.0
+            loads.append(DiskLoad(disk.path, share * rates[vm.id], share * iops[vm.id]))
+    return tuple(loads)
+
+
+def _without_nodes(entries: Value, names: set[str]) -> Value:
+    if not isinstance(entries, list):
+        return entries
+    return [entry for entry in entries if not isinstance(entry, dict) or entry["ComputerName"] not in names]
+
+
+def _sampled_vm(vm: VirtualMachine) -> Value:
+    """Return a VM's part of the collector's sample, with the averages of its load."""
+    load = vm.load
+    reads, writes = load.disk_iops.usual * load.disk_read_share, load.disk_iops.usual * (1 - load.disk_read_share)
+    return {
+        "Id": vm.guid,
+        "ReadIops": round(reads, 1),
+        "WriteIops": round(writes, 1),
+        "ReadBytesPerSecond": round(reads * load.disk_bytes_per_io),
+        "WriteBytesPerSecond": round(writes * load.disk_bytes_per_io),
+        "NetworkBytesPerSecond": round(load.network_bytes_per_second.usual),
+    }

@@ -1,0 +1,135 @@
+"""The tasks of a simulation as Hyper-V's jobs, its counters and its event log would show them."""
+
+from __future__ import annotations
+
+from collections.abc import Container
+from itertools import count
+
+from hvgui.cluster.records.tasks import Phase, Task, TaskKind, TaskState
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.results.metrics import MigrationProgress
+from hvgui.cluster.values.ids import NodeId, TaskId, VmId
+from hvgui.cluster.values.units import nanoseconds
+from hvgui.engine.metrics import migration_progress
+from hvgui.engine.state.world import Silent, World
+from hvgui.exchange.recording.readings import CopyCounters, JobReading, LoggedMigration
+
+LINGER_SECONDS = 300
+"""How long Hyper-V lists a finished job."""
+_NS_PER_MS = 1_000_000
+_WITHOUT_JOB = (TaskKind.FAILOVER, TaskKind.MOVE)
+"""The cluster does these, and not Hyper-V."""
+
+
+class SimulatedJobs(Silent):
+    """The sink of the simulation, which keeps the tasks that have ended."""
+
+    every_seconds = 0
+    ignores_progress = True
+
+    def __init__(self, world: World, start_ms: int) -> None:
+        self.start_ms = start_ms
+        """The moment of the simulation's time 0."""
+        self._world = world
+        self._instant_ids = count(-1, -1)
+        self._finished: list[tuple[Task, JobReading]] = []
+        self._unlogged: dict[str, bool] = {}
+        """The live migrations whose pause hasn't been told, by key, and whether a reading has shown their end."""
+        self._guids: dict[VmId, str] = {}
+        """Of the VMs of running tasks, because a canceled import removes its VM."""
+
+    def in_ms(self, time_ns: int) -> int:
+        """Return a moment of the simulation as readings have it."""
+        return self.start_ms + time_ns // _NS_PER_MS
+
+    def task_ended(self, task: Task) -> None:
+        """See Sink.task_ended."""
+        if _has_job(task) and self._world.cluster.nodes[task.source].has_power:
+            job = self._job(task)
+            self._finished.append((task, job))
+            if task.kind is TaskKind.LIVE_MIGRATION and task.state is TaskState.SUCCEEDED:
+                self._unlogged[job.key] = False
+
+    def done_at_once(self, kind: TaskKind, vm: VirtualMachine) -> None:
+        """Note work that takes no time in the simulation, but for which Hyper-V has a job."""
+        now_ns, task = self._world.now_ns, TaskId(next(self._instant_ids))
+        self.task_ended(
+            Task(task, kind, vm.id, vm.owner, vm.owner, TaskState.SUCCEEDED, Phase.ENDED, now_ns, now_ns, now_ns)
+        )
+
+    def forget_old(self) -> None:
+        """Remove the jobs that have lingered long enough, and those of nodes that have lost their power."""
+        cluster, oldest_ns = self._world.cluster, self._world.now_ns - nanoseconds(LINGER_SECONDS)
+        running = {node.id for node in cluster.nodes.values() if node.has_power}
+        self._finished = [
+            (task, job) for task, job in self._finished if (task.ended_ns or 0) > oldest_ns and task.source in running
+        ]
+        self._unlogged = {job.key: self._unlogged[job.key] for _, job in self._finished if job.key in self._unlogged}
+        self._guids = {task.vm: cluster.vms[task.vm].guid for task in cluster.tasks.values()}
+
+    def listed(self, answering: Container[NodeId]) -> tuple[JobReading, ...]:
+        """Return the finished and the running jobs of these nodes."""
+        # The simulation reports a migration only when its clients have recovered, but its job is over before that.
+        tasks = (*(each.task for each in self._world.recoveries.values()), *self._world.cluster.tasks.values())
+        finished = (job for task, job in self._finished if task.source in answering)
+        return (*finished, *(self._job(task) for task in tasks if _has_job(task) and task.source in answering))
+
+    def take_logged(self, answering: Container[NodeId]) -> tuple[LoggedMigration, ...]:
+        """Return each pause once, a reading after the one that has shown the end of its job."""
+        logged = []
+        for task, job in self._finished:
+            if job.key not in self._unlogged or task.source not in answering or task.result is None:
+                continue
+            if self._unlogged[job.key]:
+                del self._unlogged[job.key]
+                logged.append(LoggedMigration(job.vm, job.started_ms + job.elapsed_ms, task.result.blackout_seconds))
+            else:
+                self._unlogged[job.key] = True
+        return tuple(logged)
+
+    def _job(self, task: Task) -> JobReading:
+        world, cluster = self._world, self._world.cluster
+        started_ns = task.started_ns or 0
+        progress = next(iter(migration_progress(world, task.id)), None)
+        counters = _counters(progress) if progress and task.kind is TaskKind.LIVE_MIGRATION else None
+        guid = cluster.vms[task.vm].guid if task.vm in cluster.vms else self._guids.get(task.vm, "")
+        return JobReading(
+            f"{guid}/{task.id}/{started_ns}",
+            task.kind,
+            guid.lower(),
+            cluster.nodes[task.source].name,
+            task.state,
+            self.in_ms(started_ns),
+            ((task.ended_ns or world.now_ns) - started_ns) // _NS_PER_MS,
+            cluster.nodes[task.target].name if task.kind.is_migration else "",
+            1.0 if task.state is TaskState.SUCCEEDED else _done_share(progress, counters),
+            task.message if task.state is TaskState.FAILED else "",
+            counters,
+        )
+
+
+def _has_job(task: Task) -> bool:
+    return task.started_ns is not None and task.state is not TaskState.QUEUED and task.kind not in _WITHOUT_JOB
+
+
+def _counters(progress: MigrationProgress) -> CopyCounters | None:
+    if progress.phase is Phase.SETUP:
+        return None
+    read_bytes = sum(each.memory_bytes for each in progress.passes)
+    if progress.phase is not Phase.COPYING:
+        rest_bytes = progress.passes[-1].rest_bytes if progress.passes else 0
+        return CopyCounters(progress.pass_number, rest_bytes, read_bytes, progress.sent_bytes, is_blackout=True)
+    share = progress.pass_sent_bytes / max(1, progress.pass_sent_bytes + progress.rest_bytes)
+    read_bytes += round(share * progress.pass_memory_bytes)
+    return CopyCounters(progress.pass_number, progress.pass_memory_bytes, read_bytes, progress.sent_bytes)
+
+
+def _done_share(progress: MigrationProgress | None, counters: CopyCounters | None) -> float | None:
+    """Return whole percents, and less than 100 until the end."""
+    if progress is None:
+        return None
+    if counters is None:
+        done_bytes, rest_bytes = progress.sent_bytes, progress.rest_bytes
+    else:
+        done_bytes, rest_bytes = counters.read_bytes, progress.remaining_memory_bytes
+    return min(99, 100 * done_bytes // max(1, done_bytes + rest_bytes)) / 100

@@ -1,0 +1,102 @@
+"""Where steps go: to Windows PowerShell, or to the simulation of the practice cluster."""
+
+from __future__ import annotations
+
+import getpass
+import os
+from collections.abc import Callable
+from concurrent.futures import Future
+from functools import partial
+from typing import Protocol
+
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.engine.run import Outcome
+from hvgui.exchange.inventory.collector import powershell_command
+from hvgui.real_cluster.following.stable_ids import with_ids_of
+from hvgui.real_cluster.steps.proposal import StepProposal
+from hvgui.real_cluster.steps.step_process import OnResult, ScriptEnd, ScriptResult, StepProcesses
+from hvgui.requests.core.problems import blockers
+from hvgui.requests.core.request import Request
+from hvgui.requests.migration.live_migration import CancelMigration
+
+
+class StepSender(Protocol):
+    """Sends each step once, and never by itself."""
+
+    def send(self, proposal: StepProposal, record: ClusterRecord, on_result: OnResult) -> None:
+        """Begin a step whose request has the IDs of `record`. `on_result` is called on any thread."""
+
+    def find(self, step_id: str, on_result: OnResult) -> None:
+        """Tell how the script of a step ends that an earlier hvgui has sent. Nothing is sent."""
+
+    def close(self) -> None:
+        """Stop waiting for results. Steps go on."""
+
+
+def signed_in_user() -> str:
+    """Return the account under which steps run."""
+    try:
+        user = getpass.getuser()
+    except (OSError, KeyError):
+        return "an unknown user"
+    return f"{domain}\\{user}" if (domain := os.environ.get("USERDOMAIN")) else user
+
+
+class PowerShellSender:
+    """Runs the step's script. Tests give it other processes."""
+
+    def __init__(self, cluster: str, processes: StepProcesses | None = None) -> None:
+        self._processes = processes or StepProcesses(partial(powershell_command, cluster))
+
+    def send(self, proposal: StepProposal, record: ClusterRecord, on_result: OnResult) -> None:
+        """See StepSender."""
+        del record
+        self._processes.run(proposal.id, proposal.script, on_result)
+
+    def find(self, step_id: str, on_result: OnResult) -> None:
+        """See StepSender."""
+        self._processes.find(step_id, on_result)
+
+    def close(self) -> None:
+        """See StepSender."""
+        self._processes.close()
+
+
+class PracticeSender:
+    """Makes the step's request in a simulation. `apply` is that of `PracticeSource`."""
+
+    def __init__(self, apply: Callable[[Callable[[Cluster], Request]], Future[Outcome]]) -> None:
+        self._apply = apply
+
+    def send(self, proposal: StepProposal, record: ClusterRecord, on_result: OnResult) -> None:
+        """See StepSender."""
+        outcome = self._apply(partial(_request_in, proposal, record))
+        outcome.add_done_callback(lambda done: on_result(_result(done)))
+
+    def find(self, step_id: str, on_result: OnResult) -> None:
+        """See StepSender. The simulation that got the step is gone, so no reading of this one may confirm it."""
+        del step_id
+        on_result(ScriptResult(ScriptEnd.REFUSED, "The practice cluster started over before the step had ended."))
+
+    def close(self) -> None:
+        """See StepSender."""
+
+
+def _request_in(proposal: StepProposal, record: ClusterRecord, simulated: Cluster) -> Request:
+    request = proposal.request
+    if not isinstance(request, CancelMigration):
+        return with_ids_of(simulated.record(), request, record)
+    vm = next(vm for vm in simulated.vms.values() if vm.guid.lower() == proposal.goal.vm)
+    return replace(request, task=-1 if vm.task is None else vm.task)
+
+
+def _result(outcome: Future[Outcome]) -> ScriptResult:
+    if outcome.cancelled():
+        return ScriptResult(ScriptEnd.REFUSED, "The practice cluster has been closed.")
+    if (error := outcome.exception()) is not None:
+        return ScriptResult(ScriptEnd.REFUSED, str(error))
+    problems = blockers(outcome.result().problems)
+    return ScriptResult(ScriptEnd.ERROR, str(problems[0])) if problems else ScriptResult(ScriptEnd.FINISHED)

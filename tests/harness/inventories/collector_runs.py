@@ -1,0 +1,52 @@
+"""Runs the collector in PowerShell 7 on stand-ins for Windows, without contacting another computer."""
+
+from __future__ import annotations
+
+import os
+import shutil
+import subprocess
+from pathlib import Path
+
+import pytest
+
+from hvgui.shipped import shipped_file
+
+COLLECTOR = shipped_file("collector/Collect-HvguiInventory.ps1")
+STAND_INS = Path(__file__).parents[2] / "exchange" / "data" / "cluster_stand_ins.ps1"
+"""OFFICE, where much is old or broken."""
+MEASURED_STAND_INS = STAND_INS.with_name("measured_stand_ins.ps1")
+"""PLANT, which is healthy and whose load is known."""
+POWERSHELL = shutil.which("pwsh") or shutil.which("pwsh", path=Path.home() / ".cache" / "hvgui-powershell" / "bin")
+QUIET = {
+    "NO_COLOR": "1",
+    "POWERSHELL_TELEMETRY_OPTOUT": "1",
+    "POWERSHELL_UPDATECHECK": "Off",
+    # A run is too short to gain from .NET compiling its code a second time.
+    "DOTNET_TieredPGO": "0",
+    "DOTNET_TC_CallCountingDelayMs": "100000",
+}
+needs_powershell = pytest.mark.skipif(POWERSHELL is None, reason="there is no PowerShell here")
+
+
+def run(command: str, **environment: str) -> subprocess.CompletedProcess[str]:
+    """Run a line of PowerShell."""
+    return run_with(["-Command", command], **environment)
+
+
+def run_with(options: list[str], **environment: str) -> subprocess.CompletedProcess[str]:
+    """Run PowerShell with these options."""
+    arguments = [str(POWERSHELL), "-NoProfile", "-NonInteractive", *options]
+    variables = {**os.environ, **QUIET, **environment}
+    return subprocess.run(arguments, capture_output=True, text=True, timeout=300, check=False, env=variables)
+
+
+def module(folder: Path, functions: str, version: str = "", more: str = "", stand_ins: Path = STAND_INS) -> None:
+    """Write a module of stand-ins, with a manifest if it has a version."""
+    folder.mkdir(parents=True)
+    name = folder.parent.name if version else folder.name
+    text = f". '{stand_ins}'\n{more}\nExport-ModuleMember -Function {functions}\n"
+    (folder / f"{name}.psm1").write_text(text, encoding="utf-8")
+    if version:
+        exported = ", ".join(f"'{function}'" for function in functions.split(", "))
+        manifest = f"@{{ ModuleVersion = '{version}'; RootModule = '{name}.psm1'; FunctionsToExport = {exported} }}"
+        (folder / f"{name}.psd1").write_text(manifest, encoding="utf-8")

@@ -1,0 +1,302 @@
+"""A simulation behind Watch-HvguiCluster.ps1 and a PowerShellSource, stepped by hand.
+
+    with contextlib.closing(RealScript(tmp_path)) as script:
+        cluster = ScriptedCluster(SimulatedCluster(small_record()), script)
+        cluster.start()                       # or give `cluster.source` to a FollowedSession, and start that
+        cluster.simulated.apply(LiveMigrate(vm, node))   # DrainNode, CrashNode; `cluster.simulated.silence("HV02")`
+        reading = cluster.read()              # lets time pass until the next light reading
+
+`RealScript` runs the script in PowerShell 7 on the stand-ins in stand_in_modules. `ImitatedScript` writes the same
+lines without a process, for tests that take hundreds of readings. Neither contacts another computer.
+"""
+
+from __future__ import annotations
+
+import json
+import queue
+import re
+import sys
+from collections.abc import Callable, Iterator
+from pathlib import Path
+from typing import Any, NamedTuple, Protocol
+
+import pytest
+
+from collector_runs import POWERSHELL, QUIET
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.vms import VmState
+from hvgui.exchange.building.samples import (
+    NetworkTable,
+    NodeTable,
+    SampleDefinition,
+    SanTable,
+    VmTable,
+    VolumeTable,
+    build_sample,
+)
+from hvgui.exchange.inventory.collector import CollectorOptions, CollectorStep, Told
+from hvgui.exchange.recording.readings import LightReading
+from hvgui.exchange.recording.source import ConnectionTrouble, SourceMessage
+from hvgui.real_cluster.powershell.powershell_lines import ScriptQuestion
+from hvgui.real_cluster.powershell.powershell_process import SCRIPT_NAME, OnOutput, ScriptProcess
+from hvgui.real_cluster.powershell.powershell_source import PowerShellSource
+from hvgui.real_cluster.practice.practice import SimulatedCluster
+from hvgui.shipped import shipped_file
+from simulated_wmi import SimulatedWmi, Table
+
+SCRIPT = shipped_file(f"collector/{SCRIPT_NAME}")
+needs_stand_ins = pytest.mark.skipif(
+    POWERSHELL is None or sys.platform == "win32", reason="it needs a PowerShell 7 without the real CIM cmdlets"
+)
+Tables = Callable[[str, str], Table]
+"""Returns what a computer answers about a class."""
+
+
+def small_record() -> ClusterRecord:
+    """Return three nodes with three VMs each, whose names are in several scripts."""
+    nodes = ("HV01", "HV02", "HV03")
+    vms = (
+        VmTable("Büro (alt) ", "web server", "HV01", "8 GB", 2, "Volume1", dynamic_maximum="12 GB", count=3),
+        VmTable("東京", "database server", "HV02", "16 GB", 4, "Volume2", data_disk="100 GB", count=3),
+        VmTable("Сервер", "file server", "HV03", "4 GB", 2, "Volume1", count=2),
+        VmTable("TEST", "test server", "HV03", "4 GB", 2, "Volume2", state=VmState.OFF),
+    )
+    definition = SampleDefinition(
+        title="Scripted cluster",
+        description="",
+        order=0,
+        cluster="PRACTICE",
+        domain="practice.example",
+        profile="2022",
+        node=tuple(
+            NodeTable(name, f"10.0.0.{21 + row}", "256 GB", "2 x xeon-gold-6326", "8 GB")
+            for row, name in enumerate(nodes)
+        ),
+        network=(NetworkTable("Client", "10.0.0.0/24", gateway=True, speed="10 Gbit/s"),),
+        san=SanTable("SAN1", "1.6 GB/s", 120_000, "0.4 ms"),
+        volume=(VolumeTable("Volume1", "4 TB", "HV01"), VolumeTable("Volume2", "4 TB", "HV02")),
+        witness=True,
+        vm=vms,
+    )
+    return build_sample(definition, 1)
+
+
+class Query(NamedTuple):
+    """An entry of the script's table of queries."""
+
+    name: str
+    namespace: str
+    wmi_class: str
+    columns: list[str]
+    where: str
+    is_needed: bool
+
+
+def _queries(text: str) -> Iterator[Query]:
+    for entry in re.findall(r"@\{(.*?)\}", text, re.DOTALL):
+        fields = dict(re.findall(r"(\w+) = '([^']*)'", entry))
+        place = fields["Name"], fields.get("Namespace", ""), fields.get("Class", "Log")
+        yield Query(*place, fields["Columns"].split(", "), fields.get("Filter", ""), "IsNeeded = $true" in entry)
+
+
+QUERIES = {
+    part: list(_queries(text))
+    for part, text in re.findall(r"(?ms)^    (\w+) = @\($(.*?)^    \)", SCRIPT.read_text(encoding="ascii"))
+}
+
+
+class Script(Protocol):
+    """Answers questions from tables."""
+
+    def answers(self, questions: list[ScriptQuestion], tables: Tables) -> list[bytes]:
+        """Return a line for each question, in their order."""
+
+
+class ImitatedScript:
+    """Writes the lines that the script would. A test compares the two."""
+
+    def answers(self, questions: list[ScriptQuestion], tables: Tables) -> list[bytes]:
+        """See Script.answers."""
+        return [json.dumps(_imitated(one, tables), separators=(",", ":")).encode() + b"\n" for one in questions]
+
+
+def _imitated(question: ScriptQuestion, tables: Tables) -> dict[str, Any]:
+    rows, failures = {}, {}
+    for query in QUERIES[question.part.value]:
+        table = tables(question.computer, query.wmi_class)
+        if isinstance(table, list):
+            rows[query.name] = [
+                {name: row[name] for name in query.columns if row.get(name) is not None} for row in table
+            ]
+            continue
+        failures[query.name] = table
+        if query.is_needed:
+            break
+    return {"ask": question.ask, "rows": rows, "failures": failures}
+
+
+def stand_in_powershell(folder: Path) -> list[str]:
+    """Return the command of a PowerShell whose CIM cmdlets answer from the files in a folder."""
+    modules = Path(__file__).with_name("stand_in_modules")
+    variables = QUIET | {"PSModulePath": str(modules), "HVGUI_STAND_INS": str(folder), "TZ": "Asia/Kolkata"}
+    return [
+        "env",
+        *(f"{name}={value}" for name, value in variables.items()),
+        str(POWERSHELL),
+        "-NoProfile",
+        "-NonInteractive",
+    ]
+
+
+class RealScript:
+    """The real script in PowerShell 7. Several tests can share one."""
+
+    def __init__(self, folder: Path) -> None:
+        self.folder = folder
+        self._output: queue.SimpleQueue[bytes | int] = queue.SimpleQueue()
+        self.process = ScriptProcess(stand_in_powershell(folder), self._output.put)
+
+    def close(self) -> None:
+        """End the PowerShell."""
+        self.process.close()
+
+    def write_tables(self, question: ScriptQuestion, tables: Tables) -> None:
+        """Write the files from which the stand-ins answer a question."""
+        for query in QUERIES[question.part.value]:
+            text = json.dumps(tables(question.computer, query.wmi_class))
+            (self.folder / f"{question.computer} {query.wmi_class}.json").write_text(text, encoding="ascii")
+
+    def next_line(self) -> bytes:
+        """Wait for the script's next line."""
+        line = self._output.get(timeout=120)
+        assert isinstance(line, bytes), f"PowerShell has exited with code {line}."
+        assert line.startswith(b'{"ask":'), line
+        return line
+
+    def answers(self, questions: list[ScriptQuestion], tables: Tables) -> list[bytes]:
+        """See Script.answers. One at a time, they need few of PowerShell's threads, which are slow to start."""
+        lines = []
+        for question in questions:
+            self.write_tables(question, tables)
+            self.process.send(question)
+            lines.append(self.next_line())
+        return lines
+
+
+class ScriptedCluster:
+    """Stands between a source and its script, so a test decides when answers arrive."""
+
+    def __init__(self, simulated: SimulatedCluster, script: Script | None = None) -> None:
+        self.simulated, self.wmi = simulated, SimulatedWmi(simulated)
+        self.source = _WatchedSource(self, simulated.world.cluster.record().name.lower())
+        self.messages: list[SourceMessage] = []
+        self.asked: list[tuple[int, ScriptQuestion]] = []
+        """Every question with its moment."""
+        self.collected: list[tuple[int, str, CollectorOptions]] = []
+        self.started_ms: list[int] = []
+        """When each script was started."""
+        self.delay_ms: Callable[[ScriptQuestion], float] = lambda _: 0
+        """How long an answer takes. With infinity, it's lost."""
+        self.garble: Callable[[ScriptQuestion, bytes], bytes] = lambda _, line: line
+        self.output: OnOutput = lambda _: None
+        """Passes a line or an exit code to the source, as its present script would."""
+        self._script = script or ImitatedScript()
+        self._unanswered: list[ScriptQuestion] = []
+        self._under_way: list[tuple[float, bytes]] = []
+
+    @property
+    def readings(self) -> list[LightReading]:
+        """Return the light readings so far."""
+        return [message for message in self.messages if isinstance(message, LightReading)]
+
+    @property
+    def troubles(self) -> list[ConnectionTrouble]:
+        """Return the troubles so far."""
+        return [message for message in self.messages if isinstance(message, ConnectionTrouble)]
+
+    def start(self) -> LightReading:
+        """Start the source without a session, and return its first light reading."""
+        self.source.start(lambda _: None)
+        return self.read()
+
+    def read(self) -> LightReading:
+        """Let time pass until the next light reading."""
+        count = len(self.readings)
+        for _ in range(300):
+            self.pass_seconds(1)
+            if len(self.readings) > count:
+                return self.readings[-1]
+        raise AssertionError(f"No reading has come: {self.troubles}")
+
+    def pass_seconds(self, seconds: int) -> None:
+        """Let the simulation run, and the source work once a second."""
+        for _ in range(seconds):
+            self.simulated.advance(1)
+            self._work()
+
+    def jump_clock(self, jump_ms: int) -> None:
+        """Move the clock without the source working, as when this computer sleeps."""
+        self.simulated.set_clock(self.simulated.now_ms + jump_ms)
+        self._under_way = [(due_ms + jump_ms, line) for due_ms, line in self._under_way]
+
+    def _work(self) -> None:
+        now_ms, is_refreshed = self.simulated.now_ms, False
+        while True:
+            count = len(self.messages)
+            arrived = [line for due_ms, line in self._under_way if due_ms <= now_ms]
+            self._under_way = [entry for entry in self._under_way if entry[0] > now_ms]
+            for line in arrived:
+                self.output(line)
+            self.source.work()
+            questions, self._unanswered = self._unanswered, []
+            if not questions and count == len(self.messages):
+                return
+            if questions and not is_refreshed:
+                self.wmi.refresh()
+                is_refreshed = True
+            for question, line in zip(questions, self._script.answers(questions, self.wmi.table), strict=True):
+                self._under_way.append((now_ms + self.delay_ms(question), self.garble(question, line)))
+
+    # What the source calls
+
+    def start_script(self, output: OnOutput) -> ScriptedCluster:
+        """Stand in for a new process."""
+        self.output = output
+        self.started_ms.append(self.simulated.now_ms)
+        return self
+
+    def send(self, question: ScriptQuestion) -> None:
+        """See RunningScript.send."""
+        self.asked.append((self.simulated.now_ms, question))
+        self._unanswered.append(question)
+
+    def close(self) -> None:
+        """See RunningScript.close."""
+        self._unanswered, self._under_way = [], []
+
+    def collect(self, host: str, options: CollectorOptions, told: Told) -> bytes:
+        """Stand in for the collector."""
+        self.collected.append((self.simulated.now_ms, host, options))
+        told(CollectorStep(1, 4, "HV01 (1 of 4): 12 VMs"))
+        return self.simulated.full_reading().inventory
+
+
+class _WatchedSource(PowerShellSource):
+    """Also keeps its messages in the cluster's list, whoever starts it."""
+
+    def __init__(self, cluster: ScriptedCluster, name: str) -> None:
+        super().__init__(
+            name,
+            start_script=lambda output: cluster.start_script(output),  # noqa: PLW0108  tests replace these two
+            collector=lambda *arguments: cluster.collect(*arguments),  # noqa: PLW0108
+            clock=lambda: cluster.simulated.now_ms,
+            is_stepped=True,
+        )
+        self._cluster = cluster
+
+    def start(self, deliver: Callable[[SourceMessage], None]) -> None:
+        def keep_and_deliver(message: SourceMessage) -> None:
+            self._cluster.messages.append(message)
+            deliver(message)
+
+        super().start(keep_and_deliver)

@@ -1,0 +1,162 @@
+"""Watch-HvguiCluster.ps1 by its text and syntax tree: it can only read, and asks for what Windows has."""
+
+from __future__ import annotations
+
+import json
+import re
+from collections.abc import Iterator
+from pathlib import Path
+from typing import get_args
+
+import msgspec
+import pytest
+import tree_sitter
+import tree_sitter_powershell
+
+from hvgui.real_cluster.powershell.powershell_jobs import JOB_KINDS
+from hvgui.real_cluster.powershell.powershell_lines import Part, Rows
+from powershell_checker import code
+from scripted_cluster import QUERIES, SCRIPT
+
+TEXT = SCRIPT.read_text(encoding="ascii")
+ALL_QUERIES = [query for queries in QUERIES.values() for query in queries]
+COMMANDS = {
+    *("Get-CimInstance", "Get-WinEvent", "New-CimSession", "New-PSSessionOption"),
+    *("ConvertFrom-Json", "ConvertTo-Json", "Get-Instances", "Get-Blackouts", "Add-Rows"),
+}
+WHOLE_COMMANDS = (
+    r"Import-Module -Name CimCmdlets",
+    r"Invoke-Command -ComputerName \$Computer -SessionOption \$option -ScriptBlock \{.*\}",
+)
+"""These could run other code, so their arguments are fixed too. The block is checked like the rest."""
+METHODS = {
+    *("[Console]::In.ReadLine", "[Console]::Out.WriteLine", "[Environment]::Exit", "[regex]::Replace"),
+    *("[System.Collections.Generic.List[object]]::new", "$List.Add", "$value.ToUniversalTime"),
+    *("[runspacefactory]::CreateRunspacePool", "$pool.Open", "[powershell]::Create", "$worker.AddParameters"),
+    *("$worker.BeginInvoke", "$running[$ask].Worker.Dispose", "$running.Remove", "$sessions.ContainsKey"),
+}
+TYPES = {
+    *(
+        "Console",
+        "Environment",
+        "System.Collections.Generic.List[object]",
+        "ValidateRange",
+        "array",
+        "char",
+        "datetime",
+    ),
+    *(
+        "int",
+        "long",
+        "object",
+        "ordered",
+        "powershell",
+        "regex",
+        "runspacefactory",
+        "string",
+        "string[]",
+        "timespan",
+        "void",
+    ),
+}
+ASSIGNED = re.compile(r"\$\w+|\$(rows|row|failures|sessions|running)\[[$\w.]+\]|\$worker\.RunspacePool")
+"""Its own variables and tables. `${C:\\file}` or a property of a WMI object would be something else."""
+OUTSIDE_THE_EXTRACT = {
+    "Win32_OperatingSystem": "LocalDateTime",
+    "Win32_PerfRawData_Tcpip_NetworkInterface": (
+        "Name BytesSentPersec BytesReceivedPersec Timestamp_PerfTime Frequency_PerfTime"
+    ),
+}
+"""From Microsoft's reference of the first class, and the definition of the second for 2019 in microsoft/wmi."""
+
+
+def nodes_of(node: tree_sitter.Node) -> Iterator[tree_sitter.Node]:
+    yield node
+    for child in node.children:
+        yield from nodes_of(child)
+
+
+def forbidden_in(script: str) -> list[str]:
+    """Return everything in a script that isn't known to only read."""
+    root = tree_sitter.Parser(tree_sitter.Language(tree_sitter_powershell.language())).parse(script.encode()).root_node
+    forbidden = ["a syntax error"] if root.has_error else []
+    for node in nodes_of(root):
+        text = (node.text or b"").decode().strip()
+        match node.type:
+            case "command":
+                is_known = any(re.fullmatch(whole, text, re.DOTALL) for whole in WHOLE_COMMANDS)
+                is_allowed = is_known or text.split()[0] in COMMANDS
+            case "invokation_expression":
+                method = b"".join(child.text or b"" for child in node.children[:3]).decode()
+                is_allowed = method in METHODS or text == "$worker.AddScript($Answerer)"
+            case "type_spec":
+                is_allowed = text in TYPES
+            case "assignment_expression":
+                target, _, value = ((child.text or b"").decode().strip() for child in node.children[:3])
+                is_block = value.startswith("{") and value.endswith("}")
+                is_allowed = ASSIGNED.fullmatch(target) is not None and (target.lower() != "$answerer" or is_block)
+            case kind:
+                is_allowed = not re.search("redirection|invokation_operator|foreach_expression|crement|class_", kind)
+        if not is_allowed:
+            forbidden.append(text[:60])
+    return forbidden
+
+
+def test_script_holds_nothing_that_could_change_anything() -> None:
+    assert forbidden_in(TEXT) == []
+
+
+@pytest.mark.parametrize(
+    "change",
+    [
+        "Stop-VM -Name a",
+        "Invoke-CimMethod -InputObject $instance -MethodName RequestStateChange",
+        "Invoke-Command -ComputerName $Computer -SessionOption $option -ScriptBlock { Restart-Computer }",
+        "Invoke-Command -ComputerName $Computer -SessionOption $option -ScriptBlock $text",
+        "Import-Module -Name $text",
+        "& $text",
+        ". $text",
+        '$a = "$(Stop-VM)"',
+        "$Session.DeleteInstance($instance)",
+        "$instance.$text()",
+        "[IO.File]::Delete('a')",
+        "$worker.AddScript($text)",
+        "$Answerer = $text",
+        "$instance.State = 3",
+        "$line > 'a.txt'",
+        "${C:\\a.txt} = 1",
+        "shutdown.exe /r",
+    ],
+)
+def test_proof_notices_a_change(change: str) -> None:
+    assert forbidden_in(TEXT.replace("    $rows = @{}\n", f"    $rows = @{{}}\n    {change}\n"))
+
+
+def test_script_keeps_to_windows_powershell() -> None:
+    later = r"\?\?|\?\.|\s\?\s|&&|\|\||-Parallel|-AsHashtable|-EscapeHandling|-AsArray|\$Is(Windows|Linux)|\bclean\s*\{"
+    assert not re.search(later, code(TEXT))
+
+
+@pytest.mark.parametrize("release", ["2019", "23H2"])
+def test_every_class_and_property_exists(release: str) -> None:
+    namespaces = json.loads((Path(__file__).parents[2] / "data" / "wmi-classes.json").read_bytes())[release]
+    namespaces["root/cimv2"] |= {name: text.split() for name, text in OUTSIDE_THE_EXTRACT.items()}
+    queries = [query for query in ALL_QUERIES if query.namespace]
+    assert len(queries) == TEXT.count(" Class = ") > 10
+    for query in queries:
+        asked = {*query.columns, *re.findall(r"(\w+) (?:=|<>)", query.where)}
+        assert asked - set(namespaces[query.namespace][query.wmi_class]) == set(), query.wmi_class
+
+
+def test_script_and_decoder_agree_on_parts_and_columns() -> None:
+    assert set(QUERIES) == {part.value for part in Part}
+    decoded = {
+        field.encode_name: {
+            column.encode_name for column in msgspec.structs.fields(get_args(get_args(field.type)[0])[0])
+        }
+        for field in msgspec.structs.fields(Rows)
+    }
+    decoded["Jobs"] -= {"VirtualSystemName", "DestinationHost"}
+    assert {query.name: set(query.columns) for query in ALL_QUERIES} == decoded
+    (jobs,) = (query for query in ALL_QUERIES if query.name == "Jobs")
+    assert set(map(int, re.findall(r"\d+", jobs.where))) == {number for number in JOB_KINDS if number < 300}

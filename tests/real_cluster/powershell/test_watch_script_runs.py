@@ -1,0 +1,89 @@
+"""Watch-HvguiCluster.ps1 in PowerShell 7, on stand-ins that a simulation answers."""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import subprocess
+from collections.abc import Iterator
+from pathlib import Path
+
+import pytest
+
+from hvgui.cluster.values.ids import NodeId
+from hvgui.real_cluster.powershell.powershell_lines import Part, ScriptQuestion
+from hvgui.real_cluster.practice.practice import SimulatedCluster
+from hvgui.requests.migration.live_migration import LiveMigrate
+from hvgui.requests.vms.lifecycle import ShutDownVm
+from scripted_cluster import SCRIPT, ImitatedScript, RealScript, needs_stand_ins, small_record, stand_in_powershell
+from simulated_wmi import DENIED, SimulatedWmi
+
+pytestmark = needs_stand_ins
+
+
+@pytest.fixture(scope="module")
+def script(tmp_path_factory: pytest.TempPathFactory) -> Iterator[RealScript]:
+    with contextlib.closing(RealScript(tmp_path_factory.mktemp("wmi"))) as running:
+        yield running
+
+
+def summaries(count: int, name: str = "VM"):
+    return lambda _computer, _class: [
+        {"Name": str(row), "ElementName": name, "EnabledState": 2} for row in range(count)
+    ]
+
+
+def test_script_writes_what_its_imitation_does(script: RealScript) -> None:
+    record = small_record()
+    simulated = SimulatedCluster(record)
+    wmi = SimulatedWmi(simulated)
+    first, second, third = (vm.id for vm in record.vms if vm.owner == 0)
+    for request, seconds in (
+        (LiveMigrate(first, NodeId(1)), 30),
+        (None, 30),
+        (LiveMigrate(second, NodeId(1)), 5),
+        (ShutDownVm(third), 0),
+    ):
+        assert request is None or simulated.apply(request).accepted
+        simulated.advance(seconds)
+        wmi.refresh()
+    wmi.failures = {("HV02", "Msvm_Summary"): DENIED, ("HV03", "Msvm_MigrationJob"): DENIED}
+    asked = [("HV01", part) for part in Part] + [("HV02", Part.STATES), ("HV03", Part.STATES)]
+    questions = [ScriptQuestion(number, *pair) for number, pair in enumerate(asked)]
+    answers = [json.loads(line) for line in script.answers(questions, wmi.table)]
+    assert answers == [json.loads(line) for line in ImitatedScript().answers(questions, wmi.table)]
+    assert all(rows for answer in answers[: len(Part)] for rows in answer["rows"].values()), "Each query has rows."
+    assert [list(answer["failures"]) for answer in answers[len(Part) :]] == [["Summaries"], ["Migrations"]]
+
+
+def test_names_in_any_language_come_as_ascii(script: RealScript) -> None:
+    name = 'Büro 東京 Сервер שרת 😀 "$(a)" \\ \'\n\x7f'
+    (line,) = script.answers([ScriptQuestion(1, "ノード1", Part.STATES)], summaries(1, name))
+    assert line.isascii()
+    assert json.loads(line)["rows"]["Summaries"][0]["ElementName"] == name
+
+
+def test_number_of_queries_does_not_depend_on_the_number_of_vms(script: RealScript) -> None:
+    parts = (Part.CLUSTER, Part.STATES, Part.JOB_OWNERS, Part.LOADS, Part.TRAFFIC)
+    for node, count in (("SMALL", 1), ("LARGE", 40)):
+        script.answers([ScriptQuestion(number, node, part) for number, part in enumerate(parts)], summaries(count))
+        assert sum(path.stat().st_size for path in script.folder.glob(f"{node} *.asked")) == 11
+
+
+def test_node_that_hangs_holds_up_no_other(script: RealScript) -> None:
+    stuck = ScriptQuestion(1_000, "STUCK", Part.JOB_OWNERS)
+    script.write_tables(stuck, lambda _computer, _class: [{"Name": "late"}])
+    (hangs := script.folder / "STUCK.hangs").touch()
+    script.process.send(stuck)
+    (line,) = script.answers([ScriptQuestion(1_001, "HV01", Part.STATES)], summaries(1))
+    assert json.loads(line)["ask"] == 1_001
+    hangs.unlink()
+    assert json.loads(script.next_line()) == {"ask": 1_000, "rows": {"JobOwners": [{"Name": "late"}]}, "failures": {}}
+
+
+def test_script_ends_with_its_input_although_a_query_hangs(tmp_path: Path) -> None:
+    (tmp_path / "STUCK.hangs").touch()
+    command = [*stand_in_powershell(tmp_path), "-File", str(SCRIPT)]
+    line = ScriptQuestion(1, "STUCK", Part.STATES).line()
+    ended = subprocess.run(command, input=line, capture_output=True, timeout=120, check=False)
+    assert (ended.returncode, ended.stdout, ended.stderr) == (0, b"", b"")

@@ -1,0 +1,165 @@
+"""What is never sent to a real cluster, and which changes outdate a forecast."""
+
+import pytest
+from msgspec.structs import replace
+
+from carried_cluster import KINDS as KIND_NAMES
+from carried_cluster import request_of, twin_record
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.gaps import FactGap, GapCause, Topic
+from hvgui.cluster.records.nodes import DrainState, NodeState
+from hvgui.cluster.records.storage import VolumeState
+from hvgui.cluster.records.tasks import Phase, Task, TaskKind, TaskState
+from hvgui.cluster.records.vms import VmState
+from hvgui.cluster.releases.profiles import DEFAULT_PROFILE
+from hvgui.engine import run
+from hvgui.engine.new_world import new_world
+from hvgui.engine.state.world import Silent
+from hvgui.exchange.runbook.plan import RunbookStep
+from hvgui.real_cluster.steps.allowed import change_since, objections, objections_to_step, relevant_facts
+from hvgui.requests.migration.live_migration import CancelMigration
+from hvgui.requests.nodes.pause_and_drain import PauseNode, ResumeNode
+from hvgui.requests.storage.disks import AddDisks
+from hvgui.requests.vms.import_and_clone import ImportVm
+from hvgui.requests.vms.lifecycle import TurnOffVm
+from hvgui.requests.vms.snapshots import TakeSnapshot
+
+RECORD = twin_record()
+ASKED = {kind: request_of(kind, Cluster(RECORD)) for kind in KIND_NAMES} | {"cancel migration": CancelMigration(7)}
+MIGRATE, CANCEL, DRAIN, IMPORT = (ASKED[kind] for kind in ("live migrate", "cancel migration", "drain", "import"))
+DISK, GUID = ASKED["add disk"].disks[0], RECORD.vms[1].guid
+
+
+def changed(part, number, record=RECORD, **changes):
+    objects = getattr(record, part)
+    return replace(record, **{part: tuple(replace(one, **changes) if one.id == number else one for one in objects)})
+
+
+def with_task(vm=1, source=0, target=1, kind=TaskKind.LIVE_MIGRATION):
+    task = Task(7, kind, vm, source, target, TaskState.RUNNING, Phase.COPYING, 0, 0)
+    return changed("vms", vm, replace(RECORD, tasks=(task,)), task=7)
+
+
+def with_gap(*gap, **objects):
+    return replace(RECORD, gaps=replace(RECORD.gaps, gaps=(FactGap(*gap, **objects),)))
+
+
+def with_checkpoint(name):
+    world = new_world(RECORD, 1)
+    run.apply(world, TakeSnapshot(1, name), Silent())
+    run.advance_to(world, 60 * 10**9, Silent())
+    return world.cluster.record()
+
+
+def silent(node, record=RECORD):
+    return changed("nodes", node, record, unanswered_since_ns=0)
+
+
+PAUSED, CHECKPOINTED = changed("nodes", 2, state=NodeState.PAUSED), with_checkpoint("Before")
+AZURE = changed("nodes", 0, installation=replace(RECORD.nodes[0].installation, system="Microsoft Azure Stack HCI"))
+
+
+@pytest.mark.parametrize(
+    ("asked", "record", "code"),
+    [
+        *((ASKED[kind], RECORD, "") for kind in KIND_NAMES if kind not in ("cancel migration", "resume")),
+        (TurnOffVm(1), RECORD, "runbook-only"),
+        (PauseNode(1), RECORD, "runbook-only"),
+        (ASKED["shut down"], replace(RECORD, profile=DEFAULT_PROFILE), "runbook-only"),
+        (ASKED["resume"], RECORD, "not-paused"),
+        (replace(MIGRATE, ignore_affinity_rules=True), RECORD, "runbook-only"),
+        (replace(MIGRATE, network=0), RECORD, "runbook-only"),
+        (CANCEL, with_task(), ""),
+        (CANCEL, RECORD, "no-such-task"),
+        # The command would go to the role that has its name, which is another VM's.
+        (CANCEL, changed("vms", 1, with_task(), highly_available=False, role=""), "runbook-only"),
+        (CANCEL, with_task(kind=TaskKind.QUICK_MIGRATION), "runbook-only"),
+        (DRAIN, PAUSED, "paused"),
+        (AddDisks(1, (DISK,), format=True), RECORD, "runbook-only"),
+        (AddDisks(8, (DISK,), controllers=1), RECORD, "runbook-only"),
+        (AddDisks(1, (DISK, replace(DISK, name="both", shared=True))), RECORD, "runbook-only"),
+        (replace(IMPORT, copies=False), RECORD, "runbook-only"),
+        (ImportVm(replace(IMPORT.machine, guest=RECORD.vms[1].guest)), RECORD, "runbook-only"),
+        (TakeSnapshot(1, " BEFORE "), CHECKPOINTED, "name-taken"),
+        (TakeSnapshot(1, "After"), CHECKPOINTED, ""),
+        *((ASKED[kind], AZURE, "azure-arc") for kind in ("shut down", "add disk")),
+        *((ASKED[kind], AZURE, "") for kind in ("memory", "checkpoint")),
+        *((MIGRATE, silent(node), code) for node, code in enumerate(("no-answer", "no-answer", ""))),
+        (IMPORT, silent(0), "no-answer"),
+        (DRAIN, silent(0), "no-answer"),
+        (DRAIN, changed("nodes", 0, state=NodeState.DOWN), ""),
+        (ASKED["memory"], changed("nodes", 0, state=NodeState.JOINING), "no-answer"),
+        (ResumeNode(2), silent(2, PAUSED), "no-answer"),
+        (ResumeNode(2), silent(0, PAUSED), ""),
+        (ResumeNode(2, failback=True), silent(0, PAUSED), "no-answer"),
+        (MIGRATE, changed("vms", 1, guid="none"), "unread"),
+        (MIGRATE, with_gap(Topic.VM_DISKS, GapCause.UNANSWERED, vms=(1,)), "unread"),
+        (MIGRATE, with_gap(Topic.VM_DISKS, GapCause.UNANSWERED, vms=(0,)), ""),
+        (MIGRATE, with_gap(Topic.CHECKPOINTS, GapCause.FAILED, vms=(1,)), ""),
+        (ASKED["checkpoint"], with_gap(Topic.CHECKPOINTS, GapCause.FAILED, vms=(1,)), "unread"),
+        (ASKED["checkpoint"], with_gap(Topic.NODE, GapCause.FAILED, nodes=(0,)), "unread"),
+    ],
+)
+def test_a_request_is_refused_with_its_reason(asked, record, code):
+    problems = objections(asked, Cluster(record))
+    assert [problem.code for problem in problems] == [code] * bool(code)
+    assert all(problem.message.endswith(".") and "None" not in str(problem) for problem in problems)
+    assert all(problem.remedy for problem in problems if code not in ("not-paused", "no-such-task"))
+
+
+@pytest.mark.parametrize(
+    ("kind", "commands", "is_sent"),
+    [
+        ("shut down", [f"Get-VM -Id '{GUID}' | Confirm-One | Stop-VM", "Get-VM 'Remove-VM -Force'"], True),
+        ("shut down", [f"Get-VM -Id '{GUID}' | Stop-VM -TurnOff"], False),
+        ("shut down", [f"Get-VM -Id '{GUID}' | Stop-VM", "remove-vm"], False),
+        ("shut down", ["Get-VM -Name 'SQL01' | Stop-VM"], False),
+        ("memory", [f"Get-VM -Id '{GUID}' | Stop-VM"], False),
+        ("add disk", [f"Get-VM -Id '{GUID}'", "Wait-ByHand"], False),
+        ("drain", ["Suspend-ClusterNode -Name 'HV03' -ForceDrain"], False),
+        ("resume", ["Stop-StorageMaintenance 'HV03' -IfOwn", "Resume-ClusterNode", "Clear-StorageMaintenance"], True),
+    ],
+)
+def test_only_the_commands_of_its_kind_are_sent_and_only_by_id(kind, commands, is_sent):
+    problems = objections_to_step(RunbookStep("", tuple(commands)), ASKED[kind], Cluster(RECORD))
+    assert [(problem.code, bool(problem.message), bool(problem.remedy)) for problem in problems] == [
+        ("runbook-only", True, True)
+    ] * (not is_sent)
+
+
+@pytest.mark.parametrize(
+    ("later", "matters"),
+    [
+        (changed("vms", 1, assigned_bytes=2**30), False),
+        (changed("vms", 2, state=VmState.OFF), False),
+        (changed("vms", 0, state=VmState.OFF), True),
+        (changed("vms", 2, owner=1), True),
+        (changed("vms", 1, guid="another"), True),
+        (changed("vms", 1, disks=()), True),
+        (CHECKPOINTED, True),
+        (changed("nodes", 2, drain=DrainState.IN_PROGRESS), True),
+        (silent(2), True),
+        (changed("volumes", 1, state=VolumeState.REDIRECTED), True),
+        (changed("luns", 0, up=False), True),
+        (with_task(2, 2, 1), True),
+        (with_task(2, 2, 2), False),
+        (with_task(0, 0, 0, TaskKind.SNAPSHOT), False),
+    ],
+)
+def test_a_forecast_rests_on_its_vm_its_neighbors_and_the_state_of_the_cluster(later, matters):
+    assert bool(change_since(relevant_facts(MIGRATE, Cluster(RECORD)), MIGRATE, Cluster(later))) is matters
+
+
+@pytest.mark.parametrize("later", [changed("vms", 2, owner=1), with_task(2, 2, 1)])
+def test_another_vm_that_holds_up_a_step_is_named(later):
+    records = [changed("vms", 2, record, name="{Other}") for record in (RECORD, later)]
+    for before, after in (records, records[::-1]):
+        change = change_since(relevant_facts(MIGRATE, Cluster(before)), MIGRATE, Cluster(after))
+        assert "{Other}" in change
+        assert RECORD.vms[1].name not in change
+
+
+def test_only_its_own_vm_holds_up_a_cancellation():
+    facts = relevant_facts(CANCEL, Cluster(with_task()))
+    assert relevant_facts(CANCEL, Cluster(changed("vms", 0, with_task(), state=VmState.OFF))) == facts
+    assert relevant_facts(CANCEL, Cluster(changed("vms", 1, with_task(), owner=1))) != facts

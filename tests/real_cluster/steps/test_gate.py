@@ -1,0 +1,396 @@
+"""Steps on a simulation behind readings: each kind from its proposal to its reading, and what keeps one unsent."""
+
+import contextlib
+
+import pytest
+from msgspec.structs import replace
+
+from carried_cluster import CHECKPOINT_NAME, KINDS, VALUES, CarriedCluster, request_of, twin_record
+from faulty_steps import is_done
+from hvgui.cluster.records.tasks import TaskKind, TaskState
+from hvgui.cluster.records.vms import VmState
+from hvgui.exchange.recording.readings import JobReading
+from hvgui.exchange.recording.step_records import RealStepState, StepCause
+from hvgui.lab.messages.errors import LabError
+from hvgui.real_cluster.following.session import FollowedSession
+from hvgui.real_cluster.practice.practice import SimulatedCluster
+from hvgui.real_cluster.steps.gate import ChangeGate
+from hvgui.real_cluster.steps.step_list import carried_steps, step_rows
+from hvgui.real_cluster.steps.step_process import ScriptEnd, ScriptResult
+from hvgui.requests.migration.live_migration import CancelMigration, LiveMigrate
+from hvgui.requests.nodes.failures import CrashNode
+from hvgui.requests.nodes.pause_and_drain import DrainNode, PauseNode, ResumeNode
+from hvgui.requests.vms.import_and_clone import ImportVm
+from hvgui.requests.vms.lifecycle import ShutDownVm, TurnOffVm
+from hvgui.requests.vms.snapshots import TakeSnapshot
+from stepped_source import SteppedSource
+
+RECORD = twin_record()
+
+
+class Held:
+    """A sender whose scripts do nothing, and end when the test says so."""
+
+    def __init__(self):
+        self.waiting, self.sent, self.is_closed = {}, [], False
+
+    def send(self, proposal, _record, on_result):
+        self.sent.append(proposal.id)
+        self.find(proposal.id, on_result)
+
+    def find(self, step_id, on_result):
+        self.waiting[step_id] = on_result
+
+    def close(self):
+        self.is_closed = True
+
+
+@pytest.fixture
+def connect(tmp_path):
+    with contextlib.ExitStack() as stack:
+
+        def connected(sender=None, simulated=None):
+            source = SteppedSource(simulated or SimulatedCluster(RECORD))
+            started = CarriedCluster(tmp_path / "cluster.hvrec", source, sender)
+            stack.callback(started.session.close)
+            assert (started.gate.is_allowed, started.gate.allow(f" {started.session.name.lower()} ")) == (False, True)
+            return started
+
+        yield connected
+
+
+@pytest.fixture
+def carried(connect):
+    return connect()
+
+
+def proposed(carried, kind):
+    return carried.prepare(carried.ready_for(kind))
+
+
+def test_proposal_counts_the_migrations_that_its_forecast_leaves_out(carried):
+    alone = proposed(carried, "live migrate")
+    cluster = carried.simulated.world.cluster
+    mover = cluster.vms[alone.request.vm]
+    other = next(vm for vm in cluster.vms.values() if vm.is_running and vm.owner == mover.owner and vm.id != mover.id)
+    carried.simulated.apply(replace(alone.request, vm=other.id))
+    carried.read(1, 2)
+    beside = carried.prepare(replace(alone.request, queue=True))
+    assert (alone.left_out, "1 other migration in progress" in beside.left_out) == ("", True)
+    assert beside.checked != alone.checked
+
+
+@pytest.mark.parametrize("kind", KINDS)
+def test_a_step_is_done_when_a_reading_shows_it(carried, kind):
+    proposal = proposed(carried, kind)
+    assert (proposal.afterward is None, carried.applied) == (kind == "cancel migration", [])
+    assert carried.send(proposal) == proposal.id
+    sent = carried.gate.steps[0].sent
+    assert (sent.title, sent.user, sent.commands) == (proposal.step.title, carried.gate.user, proposal.commands)
+    assert (sent.forecast_seconds, carried.gate.steps[0].end) == (proposal.step.forecast.seconds, None)
+    assert (carried.settle().state, len(carried.applied)) == (RealStepState.DONE, 1)
+    assert is_done(kind, carried.simulated.world.cluster)
+    assert tuple(carried_steps(carried.session.recorded_steps()).values()) == carried.gate.steps
+
+
+def test_nothing_is_sent_unless_it_is_allowed_by_name(carried):
+    proposal = proposed(carried, "live migrate")
+    assert (carried.gate.allow("another"), carried.gate.is_allowed) == (False, True)
+    carried.gate.forbid()
+    assert (carried.gate.allow("another"), carried.gate.is_allowed) == (False, False)
+    for attempt in (lambda: carried.send(proposal), lambda: carried.prepare(proposal.request)):
+        with pytest.raises(LabError, match="aren't allowed"):
+            attempt()
+    carried.simulated.lose_connection()
+    carried.read()
+    assert (carried.gate.allow(carried.session.name), carried.applied, carried.gate.steps) == (False, [], ())
+
+
+def test_changes_end_with_the_session(connect):
+    carried = connect(sender := Held())
+    proposal = proposed(carried, "start")
+    waiting = carried.gate.send(proposal)
+    carried.session.close()
+    answers = (waiting, carried.gate.send(proposal), carried.gate.prepare(proposal.request))
+    assert all(answer.cancelled() for answer in answers)
+    assert (carried.gate.is_allowed, sender.is_closed, sender.sent) == (False, True, [])
+
+
+def test_a_gate_has_no_steps_and_allows_nothing_before_the_first_reading(tmp_path):
+    session = FollowedSession(SteppedSource(SimulatedCluster(RECORD)), tmp_path / "cluster.hvrec")
+    with contextlib.closing(session):
+        gate = ChangeGate(session, Held())
+        assert (gate.steps, gate.allow("PRACTICE")) == ((), False)
+
+
+def test_other_requests_stay_runbooks(carried):
+    with pytest.raises(LabError, match="runbook"):
+        carried.prepare(TurnOffVm(0))
+
+
+def test_nothing_is_prepared_in_the_past_or_without_the_answers_to_its_questions(carried, monkeypatch):
+    answer = carried.gate.prepare(request_of("import", carried.cluster), dict.fromkeys(VALUES, " "))
+    carried.session.work()
+    carried.read()
+    with pytest.raises(LabError, match=r"missing: .*folder"):
+        answer.result(0)
+    monkeypatch.setattr(FollowedSession, "is_in_past", True)
+    with pytest.raises(LabError, match="the past"):
+        proposed(carried, "start")
+
+
+def test_a_forecast_waits_for_a_reading_from_after_the_question(carried):
+    earlier = carried.simulated.light_reading()
+    carried.simulated.advance(2)
+    answer = carried.gate.prepare(request_of("start", carried.cluster))
+    carried.source.deliver(earlier)
+    carried.session.work()
+    assert not answer.done()
+    carried.read(seconds=0)
+    assert answer.result(0).forecast.result == "succeeded"
+
+
+@pytest.mark.parametrize(
+    ("meanwhile", "reason"),
+    [
+        (lambda carried: (carried.simulated.apply(PauseNode(2)), carried.read()), "a node's state has changed"),
+        (lambda carried: (carried.simulated.silence("HV02"), carried.read()), "HV02 doesn't answer"),
+        (lambda carried: (carried.simulated.lose_connection(), carried.read()), "PRACTICE doesn't answer"),
+        (lambda carried: carried.simulated.advance(20.001), "PRACTICE doesn't answer"),
+        (lambda carried: carried.simulated.set_clock(carried.simulated.now_ms - 21_000), "PRACTICE doesn't answer"),
+        (lambda carried: carried.read(seconds=120.001), "two minutes"),
+        (lambda carried: proposed(carried, "start"), "replaced"),
+        (lambda carried: carried.gate.prepare(TurnOffVm(0)), "replaced"),
+    ],
+)
+def test_nothing_is_sent_on_a_forecast_that_no_longer_holds(carried, meanwhile, reason):
+    proposal = proposed(carried, "live migrate")
+    meanwhile(carried)
+    with pytest.raises(LabError, match=reason):
+        carried.send(proposal)
+    assert (carried.applied, carried.gate.steps) == ([], ())
+
+
+def test_a_forecast_holds_for_two_minutes_and_a_reading_for_twenty_seconds(carried):
+    proposal = proposed(carried, "start")
+    carried.read(seconds=100)
+    carried.simulated.advance(20)
+    assert carried.send(proposal) == proposal.id
+
+
+def test_what_is_taken_back_or_overtaken_isnt_sent(carried):
+    answers = [carried.gate.prepare(request_of(kind, carried.cluster)) for kind in ("start", "shut down", "memory")]
+    answers[2].cancel()
+    carried.session.work()
+    carried.read()
+    with pytest.raises(LabError, match="replaced"):
+        carried.send(answers[1].result(0))
+    carried.gate.send(proposed(carried, "start")).cancel()
+    carried.session.work()
+    assert carried.applied == []
+
+
+def test_nothing_is_sent_that_isnt_on_the_disk(carried, monkeypatch):
+    proposal = proposed(carried, "start")
+    monkeypatch.setattr(carried.session, "record_step", lambda _: "The disk is full.")
+    with pytest.raises(LabError, match=r"can't be recorded\. The disk is full"):
+        carried.send(proposal)
+    end = carried.gate.steps[0].end
+    assert (end.cause, end.error, end.time_ms) == (StepCause.NOT_SENT, "The disk is full.", carried.simulated.now_ms)
+    for status in ({"why_not_recording": "The disk is full."}, {"recording": None}):
+        monkeypatch.setattr(FollowedSession, "following", replace(carried.session._status, **status))
+        with pytest.raises(LabError, match=r"while it can't be recorded\.( The disk is full\.)?$"):
+            carried.prepare(proposal.request)
+    assert carried.applied == []
+
+
+def test_nothing_is_sent_while_earlier_steps_are_unknown(connect, monkeypatch):
+    def damaged(_session):
+        raise LabError("It's damaged.")
+
+    monkeypatch.setattr(FollowedSession, "recorded_steps", damaged)
+    with pytest.raises(LabError, match="earlier steps"):
+        proposed(connect(), "start")
+
+
+def test_a_proposal_is_sent_once(connect):
+    carried = connect(sender := Held())
+    proposal = proposed(carried, "memory")
+    carried.send(proposal)
+    with pytest.raises(LabError, match="has been sent"):
+        carried.send(proposal)
+    assert sender.sent == [proposal.id]
+
+
+@pytest.mark.parametrize(
+    ("first", "second", "waits"),
+    [
+        ("memory", "shut down", True),
+        ("memory", ShutDownVm(0), False),
+        ("memory", "drain", False),
+        ("memory", "import", False),
+        ("start", "drain", True),
+        ("drain", "start", True),
+        ("drain", DrainNode(0), True),
+        ("resume", "resume", True),
+        ("resume", DrainNode(0), False),
+        ("import", "import", True),
+        ("import", "memory", False),
+        ("cancel migration", "cancel migration", True),
+    ],
+)
+def test_an_object_takes_one_step_at_a_time(connect, first, second, waits):
+    carried = connect(Held())
+    carried.send(proposed(carried, first))
+    with pytest.raises(LabError, match="isn't settled") if waits else contextlib.nullcontext():
+        carried.prepare(request_of(second, carried.cluster) if isinstance(second, str) else second)
+
+
+def test_a_vm_takes_no_step_while_its_import_is_open(connect):
+    carried = connect(Held())
+    asked = request_of("import", carried.cluster)
+    carried.send(carried.prepare(asked))
+    carried.simulated.apply(ImportVm(replace(asked.machine, name=asked.machine.name.upper()), then_start=True))
+    carried.session.read_fully()
+    carried.read(seconds=600)
+    with pytest.raises(LabError, match="isn't settled"):
+        carried.prepare(ShutDownVm(max(carried.cluster.vms)))
+
+
+def test_a_canceled_migration_says_so(carried):
+    carried.send(proposed(carried, "live migrate"))
+    carried.read(seconds=1)
+    carried.send(carried.prepare(request_of("cancel migration", carried.cluster)))
+    carried.settle()
+    assert [step.end.cause for step in carried.gate.steps] == [StepCause.CANCELED, StepCause.CONFIRMED]
+    heading, *rows = step_rows("PRACTICE", carried.gate.steps, carried.session.follower.clock)
+    assert [row[heading.index("State")] for row in rows] == ["canceled", "done"]
+
+
+def test_a_cancellation_that_loses_the_race_says_so(connect):
+    carried = connect(sender := Held())
+    step_id = carried.send(proposed(carried, "cancel migration"))
+    sender.waiting[step_id](ScriptResult(ScriptEnd.ERROR, "Error 5023."))
+    assert carried.settle().result == "It came too late: the VM has already moved. Error 5023."
+
+
+def test_a_migration_fails_with_the_reason_of_its_own_job(connect):
+    carried = connect(sender := Held())
+    proposal = proposed(carried, "live migrate")
+    step_id, now_ms = carried.send(proposal), carried.simulated.now_ms
+    # Neither a cancellation that wasn't sent nor that of another VM is why it fails.
+    for vm, end in ((1, ScriptEnd.REFUSED), (0, ScriptEnd.FINISHED)):
+        task = carried.simulated.apply(LiveMigrate(vm, 1)).task
+        carried.read(seconds=1)
+        (read_task,) = carried.cluster.tasks
+        sender.waiting[carried.send(carried.prepare(CancelMigration(read_task)))](ScriptResult(end))
+        carried.simulated.apply(CancelMigration(task))
+        carried.read()
+    own = JobReading("", TaskKind.LIVE_MIGRATION, proposal.goal.vm, "HV01", TaskState.FAILED, now_ms - 5_000)
+    others = (replace(own, started_ms=now_ms - 5_001, error="Earlier."), replace(own, vm="", error="Another."), own)
+    carried.source.deliver(replace(carried.simulated.light_reading(), jobs=(replace(own, error="No room."), *others)))
+    sender.waiting[step_id](ScriptResult(ScriptEnd.ERROR, "See the log.", "Output"))
+    carried.settle()
+    end = carried.gate.steps[0].end
+    assert (end.cause, end.error, end.output) == (StepCause.ERROR, "See the log. No room.", "Output")
+
+
+@pytest.mark.parametrize(("kind", "node", "cause"), [("live migrate", 0, "vm failed"), ("shut down", 1, "confirmed")])
+def test_only_the_failure_of_its_own_vm_ends_a_step(carried, kind, node, cause):
+    carried.send(proposed(carried, kind))
+    carried.read(seconds=1)
+    carried.simulated.apply(CrashNode(node))
+    assert carried.settle().end.cause is StepCause(cause)
+
+
+def test_a_failover_to_the_target_isnt_a_migration_however_long_the_script_runs(connect):
+    carried = connect(sender := Held())
+    step_id = carried.send(proposed(carried, "live migrate"))
+    carried.simulated.apply(CrashNode(0))
+    carried.read(20, 30)
+    sender.waiting[step_id](ScriptResult(ScriptEnd.FINISHED))
+    assert carried.settle().end.cause is StepCause.VM_FAILED
+
+
+def test_a_step_is_unknown_while_its_node_is_silent(carried):
+    carried.send(proposed(carried, "shut down"))
+    carried.simulated.silence("HV01")
+    carried.read(3, 15)
+    assert carried.gate.steps[0].end.cause is StepCause.NO_ANSWER
+    carried.simulated.answer_again("HV01")
+    assert carried.settle().state is RealStepState.DONE
+    assert len(carried.session.recorded_steps()) == 3
+
+
+@pytest.mark.parametrize(
+    ("end", "first", "last", "full_readings"),
+    [
+        (ScriptEnd.REFUSED, StepCause.NOT_SENT, StepCause.NOT_SENT, 1),
+        (ScriptEnd.LOST, StepCause.POWERSHELL_ENDED, StepCause.NO_EFFECT, 2),
+        (ScriptEnd.FINISHED, None, StepCause.NO_EFFECT, 2),
+    ],
+)
+def test_a_script_alone_makes_nothing_done(connect, end, first, last, full_readings):
+    carried = connect(sender := Held())
+    sender.waiting[carried.send(proposed(carried, "checkpoint"))](ScriptResult(end))
+    carried.session.work()
+    assert (carried.gate.steps[0].end and carried.gate.steps[0].end.cause) is first
+    carried.read(10, 30)
+    assert (carried.gate.steps[0].end.cause, carried.source.full_readings) == (last, 1 + full_readings)
+    assert carried.prepare(TakeSnapshot(1, CHECKPOINT_NAME)).goal.name == CHECKPOINT_NAME
+
+
+@pytest.mark.parametrize(
+    ("result", "said"),
+    [
+        (ScriptResult(ScriptEnd.FINISHED), "Its commands have run."),
+        (ScriptResult(ScriptEnd.ERROR, "Access\r\nis denied."), "PowerShell reported an error. Access is denied."),
+    ],
+)
+def test_a_step_that_waits_for_a_full_reading_says_so_and_hurries_it(connect, result, said):
+    carried = connect(sender := Held())
+    sender.waiting[carried.send(proposed(carried, "memory"))](result)
+    carried.session.work()
+    carried.read()
+    (step,) = carried.gate.steps
+    assert (step.state, carried.source.urgent_requests) == (RealStepState.RUNNING, 1)
+    assert step.has_unsettled_error is bool(result.error)
+    assert step.result.startswith(f"{said} It waits for a full reading")
+    with pytest.raises(LabError, match=r"isn't settled yet: .* waits for a full reading"):
+        proposed(carried, "shut down")
+
+
+def test_a_checkpoint_without_a_name_gets_one_that_a_reading_finds(connect):
+    vms = tuple(replace(vm, name="N" * 100) for vm in RECORD.vms)
+    carried = connect(simulated=SimulatedCluster(replace(RECORD, vms=vms)))
+    assert carried.prepare(TakeSnapshot(1, " ")).goal.name == f"{'N' * 60} - 2026-11-02 09:00:00"
+
+
+def test_a_practice_cluster_that_has_started_over_confirms_no_earlier_step(connect):
+    carried = connect(Held())
+    carried.send(proposed(carried, "start"))
+    carried.session.close()
+    running = replace(RECORD, vms=tuple(replace(vm, state=VmState.RUNNING) for vm in RECORD.vms))
+    simulated = SimulatedCluster(running)
+    simulated.set_clock(carried.simulated.now_ms + 60_000)
+    step = connect(simulated=simulated).settle()
+    assert step.state is RealStepState.FAILED
+    assert "started over" in step.result
+
+
+def test_the_next_hvgui_waits_for_a_script_that_is_still_running(connect):
+    carried = connect(Held())
+    step_id = carried.send(proposed(carried, "drain"))
+    carried.session.close()
+    again = connect(sender := Held(), carried.simulated)
+    again.read(3, 600)
+    assert (again.gate.steps[0].end.cause, sender.sent) == (StepCause.HVGUI_ENDED, [])
+    with pytest.raises(LabError, match="isn't settled"):
+        proposed(again, "drain")
+    sender.waiting[step_id](ScriptResult(ScriptEnd.ERROR, "Access\r\nis denied."))
+    assert again.settle().result.startswith("Windows reported an error. Access is denied. The node may be paused")
+    again.session.close()
+    third = connect(sender := Held(), carried.simulated)
+    assert (third.gate.steps, sender.waiting) == (again.gate.steps, {})
+    assert third.prepare(replace(third.ready_for("resume"), failback=True)).checked.endswith("running nodes answer.")
+    assert third.prepare(ResumeNode(2)).checked == "HV03 answers."

@@ -1,0 +1,161 @@
+"""The scripts of steps in a real PowerShell, on stand-ins whose VMs all have one name that looks like code."""
+
+import contextlib
+import queue
+import sys
+import tempfile
+
+import pytest
+from msgspec.structs import replace
+
+from carried_cluster import CHECKPOINT_NAME, TWIN_NAME, CarriedCluster, twin_record
+from faulty_steps import is_done, others_of
+from hvgui.cluster.records.storage import DiskKind
+from hvgui.cluster.records.vm_settings import MemorySettings
+from hvgui.cluster.values.units import GIB
+from hvgui.exchange.recording.step_records import StepCause
+from hvgui.exchange.runbook.script import single_step_script
+from hvgui.real_cluster.practice.practice import SimulatedCluster
+from hvgui.real_cluster.steps.senders import PowerShellSender
+from hvgui.real_cluster.steps.step_process import ScriptEnd, StepProcesses, script_result
+from hvgui.requests.migration.live_migration import LiveMigrate
+from hvgui.requests.nodes.pause_and_drain import DrainNode, PauseNode, ResumeNode
+from hvgui.requests.storage.disks import AddDisks, NewDisk
+from hvgui.requests.vms.memory_and_processors import SetMemory
+from hvgui.requests.vms.snapshots import TakeSnapshot
+from pool_labs import pool_record
+from powershell_stand_ins import PWSH, WHY_NOT, StandInCluster, as_if_windows_powershell, stand_in_module
+from scripted_steps import RealStepScript, ScriptedSender
+from stand_in_state import state_of
+from stepped_source import SteppedSource
+
+pytestmark = pytest.mark.skipif(not PWSH, reason=WHY_NOT)
+
+
+@pytest.fixture(scope="module")
+def stand_ins(tmp_path_factory):
+    with contextlib.closing(StandInCluster(tmp_path_factory.mktemp("steps"))) as cluster:
+        yield cluster
+
+
+@pytest.fixture
+def script(stand_ins):
+    return RealStepScript(stand_ins)
+
+
+@pytest.fixture
+def carried(script, tmp_path):
+    source = SteppedSource(SimulatedCluster(twin_record()))
+    started = CarriedCluster(tmp_path / "cluster.hvrec", source, ScriptedSender(source, script))
+    started.gate.allow(started.session.name)
+    yield started
+    started.session.close()
+
+
+# The stories carry out the other kinds. These find a VM in different ways, or have a user's text.
+@pytest.mark.parametrize("kind", ["live migrate", "cancel migration", "shut down", "checkpoint", "add disk", "import"])
+def test_names_stay_text_and_only_the_chosen_vm_changes(carried, kind):
+    proposal = carried.prepare(carried.ready_for(kind))
+    others = others_of(kind, carried.simulated.world.cluster)
+    carried.send(proposal)
+    step = carried.settle()
+    assert (step.end.cause, step.end.error) == (StepCause.CONFIRMED, "")
+    assert is_done(kind, carried.simulated.world.cluster)
+    assert others.items() <= others_of("import" if kind == "start" else kind, carried.simulated.world.cluster).items()
+
+
+@pytest.mark.parametrize(
+    ("kind", "unseen", "reason"),
+    [
+        ("live migrate", LiveMigrate(1, 2), "is on HV03, not on HV01."),
+        ("drain", PauseNode(2), "HV03 is Paused, not Up."),
+        ("memory", SetMemory(1, MemorySettings(8 * GIB, 0, 20 * GIB, dynamic=True)), "Memory: Maximum is"),
+        ("checkpoint", TakeSnapshot(1, CHECKPOINT_NAME), "The number of checkpoints"),
+        ("add disk", AddDisks(1, (NewDisk(DiskKind.DYNAMIC, "other", GIB, 0),)), "is used by the disk"),
+    ],
+)
+def test_a_change_that_no_reading_has_seen_keeps_the_command_unsent(carried, script, kind, unseen, reason):
+    carried.send(carried.prepare(carried.ready_for(kind)))
+    assert carried.simulated.apply(unseen).accepted
+    carried.read(seconds=300)
+    end = carried.gate.steps[0].end
+    assert (end.cause, reason in end.error, script.commands) == (StepCause.NOT_SENT, True, [])
+
+
+@pytest.mark.parametrize(
+    ("kind", "quirks", "cause", "error"),
+    [
+        ("add disk", {"fails": "Add-VMHardDiskDrive"}, StepCause.ERROR, "Add-VMHardDiskDrive was refused."),
+        ("start", {"ignores": "Start-VM"}, StepCause.WRONG_RESULT, f"{TWIN_NAME} (8) is Offline, not Online."),
+        # Killed after the role was added, and before it has its priority and is started.
+        ("import", {"interruptAt": 5}, StepCause.NO_EFFECT, ""),
+    ],
+)
+def test_a_step_that_goes_wrong_says_why(carried, script, kind, quirks, cause, error):
+    script.quirks = quirks
+    carried.send(carried.prepare(carried.ready_for(kind)))
+    end = carried.settle().end
+    assert (end.cause, end.error) == (cause, error)
+
+
+def test_no_reason_advises_a_parameter_of_runbooks(carried, script):
+    proposal, script.quirks = carried.prepare(DrainNode(2)), {"breaks": TWIN_NAME}
+    result = script_result(script.run(proposal, proposal.request, carried.simulated.world.cluster, None).output, 1)
+    assert result.end is ScriptEnd.UNVERIFIED
+    assert result.error == f"{TWIN_NAME} (2) should be online but is Failed. Start it."
+
+
+def test_a_script_that_begins_too_late_sends_nothing(carried, script):
+    script.send_by_ms = 0
+    carried.send(carried.prepare(carried.ready_for("shut down")))
+    assert (carried.settle().result, script.commands) == (
+        "Nothing was changed. The time to send this step is over.",
+        [],
+    )
+
+
+@pytest.mark.parametrize(
+    ("change", "reason"),
+    [
+        ({"hosts": ("OTHER",)}, "The steps use OTHER, which isn't a node of PRACTICE."),
+        ({"before": ("Wait-For { throw 'Not yet.' } 5",)}, "Not yet."),
+        ({"before": ("Wait-ByHand 'Ask.'",)}, "This step needs a person. Save it as a runbook instead."),
+        ({"before": ('Write-Entry "`nhvgui-step sending"', "throw 'A name.'")}, "A name."),
+    ],
+)
+def test_a_script_refuses_at_once_and_no_name_can_speak_for_it(carried, script, change, reason):
+    proposal, cluster = carried.prepare(carried.ready_for("start")), carried.simulated.world.cluster
+    text = single_step_script(cluster.name, replace(proposal.step, **change), {}, needs_old_module=False)
+    output = script.run(replace(proposal, script=text), proposal.request, cluster, None).output
+    result = script_result(output, 1)
+    assert (result.end, result.error, script.commands) == (ScriptEnd.REFUSED, reason, [])
+    assert "Waiting" not in output
+
+
+def test_a_node_of_a_pool_is_drained_and_resumed(script, tmp_path):
+    source = SteppedSource(SimulatedCluster(pool_record(3, vms=3)))
+    carried = CarriedCluster(tmp_path / "pool.hvrec", source, ScriptedSender(source, script))
+    with contextlib.closing(carried.session):
+        carried.gate.allow(carried.session.name)
+        for request in (DrainNode(1), ResumeNode(1)):
+            carried.send(carried.prepare(request))
+            assert carried.settle().result == "A reading has confirmed it."
+            carried.session.read_fully()
+            carried.read()
+    assert "Clear-StorageMaintenance" in carried.gate.steps[1].sent.commands
+
+
+@pytest.mark.skipif(sys.platform == "win32", reason="the real modules could be installed")
+def test_a_script_runs_as_a_file_in_a_process_of_its_own(carried, tmp_path, monkeypatch):
+    monkeypatch.setattr(tempfile, "tempdir", str(tmp_path))
+    proposal, cluster = carried.prepare(carried.ready_for("start")), carried.simulated.world.cluster
+    state = state_of(cluster)
+    state["quirks"]["ignores"] = "Start-VM"
+    variables = stand_in_module(tmp_path, state, proposal.script, cluster.profile.name)
+    command = ["env", *(f"{name}={value}" for name, value in variables.items()), PWSH, "-NoProfile", "-NonInteractive"]
+    results = queue.SimpleQueue()
+    with contextlib.closing(PowerShellSender(cluster.name, StepProcesses(lambda: command))) as sender:
+        sender.send(replace(proposal, script=as_if_windows_powershell(proposal.script)), cluster.record(), results.put)
+        result = results.get(timeout=120)
+    assert (result.end, result.error) == (ScriptEnd.UNVERIFIED, f"{TWIN_NAME} (8) is Offline, not Online.")
+    assert result.output == f"Waiting: {result.error}"

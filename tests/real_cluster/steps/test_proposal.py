@@ -1,0 +1,114 @@
+"""What a proposal says and would send, and when there is none."""
+
+import pytest
+from msgspec.structs import replace
+
+from carried_cluster import COPY_NAME, TWIN_NAME, VALUES, CarriedCluster, request_of
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.vm_settings import MemorySettings
+from hvgui.cluster.values.units import GIB
+from hvgui.engine.saving import saved_world
+from hvgui.lab.messages.errors import LabError
+from hvgui.real_cluster.following.moment_lab import world_of_moment
+from hvgui.real_cluster.steps import proposal as proposal_module
+from hvgui.real_cluster.steps.proposal import proposal_from_state
+from hvgui.requests.migration.live_migration import LiveMigrate
+from hvgui.requests.vms.memory_and_processors import SetMemory
+
+
+@pytest.fixture
+def proposed(tmp_path):
+    """Only a cluster that was read has the IDs by which a step finds its VM."""
+    carried = CarriedCluster(tmp_path / "cluster.hvrec")
+    record = carried.session.follower.last.record
+    carried.session.close()
+
+    def proposal_of(asked, values=VALUES, **changes):
+        request = request_of(asked, Cluster(record)) if isinstance(asked, str) else asked
+        state = saved_world.snapshot(world_of_moment(replace(record, **changes), 0))
+        return proposal_from_state(state, lambda _: None, request, values)
+
+    return proposal_of
+
+
+@pytest.mark.parametrize(("domain", "address"), [("corp.example", "PRACTICE.corp.example"), ("", "PRACTICE")])
+def test_script_names_the_cluster_with_its_domain_and_has_the_commands_that_are_shown(proposed, domain, address):
+    proposal = proposed("add disk", domain=domain)
+    assert f"$Cluster = $rehearsedOn = '{address}'\n" in proposal.script
+    assert "New-VHD " in proposal.commands
+    assert all(line in proposal.script for line in proposal.commands.splitlines())
+    assert "RequiredVersion" not in proposal.script
+
+
+def test_goal_has_only_the_new_disk_or_the_folder_of_the_copy(proposed):
+    proposal = proposed("add disk")
+    (path,) = proposal.goal.paths
+    assert proposal.change == f"The new disk is {path} (16 GB, dynamically expanding)."
+    assert proposal.checked == f"{TWIN_NAME} is running on HV01."
+    assert path.endswith("\\da'ta $x; [1].vhdx")
+    goal = proposed("import").goal
+    assert goal.paths == (f"C:\\ClusterStorage\\Volume1\\{COPY_NAME}",)
+    assert goal.settings.endswith(",true]"), "It's only complete once it has started."
+
+
+def test_commands_for_the_record_name_the_export(proposed):
+    proposal = proposed("import")
+    first = proposal.commands.splitlines()[0]
+    assert first == "$ExportFolder = 'C:\\ClusterStorage\\Volume1\\Bob''s $(exports); [1]\\Model'"
+    assert f"\n{first}\n" in proposal.script
+
+
+def test_drain_never_picks_up_after_an_earlier_one(proposed):
+    proposal = proposed("drain")
+    assert (proposal.step.before[0], "Assert-StillOnline" in proposal.step.before) == ("Assert-Node 'HV03' Up", True)
+    assert proposal.commands == "Suspend-ClusterNode -Name 'HV03' -Drain -Wait"
+    assert proposal.checked == "All 3 running nodes answer."
+
+
+def test_script_first_checks_that_the_settings_are_still_those_that_were_read(proposed):
+    proposal = proposed("memory")
+    assert proposal.change == "The maximum changes from 12,288 MB to 32,768 MB."
+    assert proposal.step.before[0].startswith("Assert-Role ")
+    assert proposal.step.before[-1] == f"Assert-Value 'Memory: Maximum' ($vm | Get-VMMemory).Maximum {12 * GIB}"
+    assert proposal.checked.startswith(f"{TWIN_NAME} is running on HV01, and HV01 has ")
+
+
+@pytest.mark.parametrize(
+    ("change", "said", "way_back"),
+    [
+        ({"maximum_bytes": 16 * GIB}, "The maximum changes from 12,288 MB to 16,384 MB.", "There is no way back"),
+        ({"minimum_bytes": GIB}, "The minimum changes from 8,192 MB to 1,024 MB.", "There is no way back"),
+        ({"buffer_percent": 30}, "The buffer changes from 20 % to 30 %.", "There is no Undo. You can set the old"),
+    ],
+)
+def test_way_back_says_which_memory_settings_of_a_running_vm_are_final(proposed, change, said, way_back):
+    settings = MemorySettings(8 * GIB, 0, 12 * GIB, dynamic=True)
+    proposal = proposed(SetMemory(1, replace(settings, **change)))
+    assert (proposal.change, proposal.way_back.startswith(way_back)) == (said, True)
+
+
+def test_nothing_is_proposed_without_a_successful_forecast_or_an_answer_to_each_question(proposed):
+    with pytest.raises(LabError, match="the forecast isn't a success"):
+        proposed(LiveMigrate(1, 0))
+    with pytest.raises(LabError, match="this is missing: "):
+        proposed("import", values={})
+
+
+@pytest.mark.parametrize(
+    ("steps_instead", "reason"),
+    [
+        (lambda step: (), "isn't exactly one step: Shut down "),
+        (lambda step: (step, step), "isn't exactly one step: Shut down "),
+        (lambda step: (replace(step, run=(f"{step.run[0]} -TurnOff",)),), "commands that hvgui doesn't send"),
+    ],
+)
+def test_nothing_is_proposed_if_the_runbook_comes_to_do_something_else(proposed, monkeypatch, steps_instead, reason):
+    replay = proposal_module.replay_as_runbook
+
+    def replay_otherwise(*arguments):
+        runbook = replay(*arguments)
+        return replace(runbook, steps=steps_instead(runbook.steps[0]))
+
+    monkeypatch.setattr(proposal_module, "replay_as_runbook", replay_otherwise)
+    with pytest.raises(LabError, match=reason):
+        proposed("shut down")

@@ -1,0 +1,85 @@
+"""How a step ends, from what its script has said and what the readings show."""
+
+import pytest
+
+from hvgui.exchange.recording.step_records import RealStepKind as Kind
+from hvgui.exchange.recording.step_records import SentStep, StepGoal
+from hvgui.exchange.recording.step_records import StepCause as Cause
+from hvgui.real_cluster.steps.evidence import StepEvidence as Shown
+from hvgui.real_cluster.steps.settling import OpenStep
+from hvgui.real_cluster.steps.step_process import ScriptEnd, ScriptResult
+
+FINISHED, ERROR, UNVERIFIED, LOST = ScriptEnd.FINISHED, ScriptEnd.ERROR, ScriptEnd.UNVERIFIED, ScriptEnd.LOST
+SENT_MS, ENDED_MS = 1_000_000, 1_010_000
+POOL_RESUME = "Resume-ClusterNode -Name 'HV01'\nClear-StorageMaintenance 'HV01'"
+
+
+def step_of(kind, end, commands="", **noted):
+    sent = SentStep(SENT_MS, "1", "", "", StepGoal(kind, "HV01"), commands, forecast_seconds=20)
+    return OpenStep(sent, None if end is None else ScriptResult(end), ENDED_MS, **noted)
+
+
+@pytest.mark.parametrize(
+    ("step", "shown", "after_ms", "cause"),
+    [
+        (lambda: step_of(Kind.MIGRATE, FINISHED), Shown.REACHED, 1, Cause.CONFIRMED),
+        (lambda: step_of(Kind.MIGRATE, ERROR), Shown.REACHED, 1, Cause.CONFIRMED),
+        (lambda: step_of(Kind.MIGRATE, UNVERIFIED), Shown.REACHED, 1, Cause.CONFIRMED),
+        (lambda: step_of(Kind.MIGRATE, FINISHED), Shown.SOURCE_IS_DOWN, 1, Cause.CONFIRMED),
+        (lambda: step_of(Kind.MIGRATE, ERROR), Shown.SOURCE_IS_DOWN, 15_000, Cause.VM_FAILED),
+        (lambda: step_of(Kind.MIGRATE, FINISHED, has_vm_failed=True), Shown.REACHED, 1, Cause.VM_FAILED),
+        (lambda: step_of(Kind.MIGRATE, FINISHED), Shown.NOT_REACHED, 90_000, Cause.NO_EFFECT),
+        (lambda: step_of(Kind.MIGRATE, FINISHED, job_error="No."), Shown.NOT_REACHED, 15_000, Cause.NO_EFFECT),
+        (lambda: step_of(Kind.MIGRATE, FINISHED, is_canceled=True), Shown.NOT_REACHED, 15_000, Cause.CANCELED),
+        (lambda: step_of(Kind.MIGRATE, ERROR), Shown.NOT_REACHED, 15_000, Cause.ERROR),
+        # Two minutes to send, three times the forecast, and a quiet minute, all from the sending.
+        (lambda: step_of(Kind.MIGRATE, LOST), Shown.NOT_REACHED, 230_000, Cause.NO_EFFECT),
+        (lambda: step_of(Kind.CANCEL_MIGRATION, ERROR), Shown.MOVED_ANYWAY, 1, Cause.LOST_RACE),
+        (lambda: step_of(Kind.DRAIN, UNVERIFIED), Shown.REACHED, 15_000, Cause.WRONG_RESULT),
+        (lambda: step_of(Kind.DRAIN, UNVERIFIED, has_lost_contact=True), Shown.REACHED, 1, Cause.CONFIRMED),
+        (lambda: step_of(Kind.RESUME, ERROR), Shown.REACHED, 1, Cause.CONFIRMED),
+        (lambda: step_of(Kind.RESUME, ERROR, POOL_RESUME), Shown.REACHED, 15_000, Cause.ERROR),
+        (lambda: step_of(Kind.RESUME, LOST, POOL_RESUME), Shown.REACHED, 1, Cause.CONFIRMED),
+        (lambda: step_of(Kind.CHECKPOINT, FINISHED, has_vm_failed=True), Shown.REACHED, 1, Cause.CONFIRMED),
+        (lambda: step_of(Kind.IMPORT, FINISHED), Shown.PARTLY_REACHED, 1, Cause.CONFIRMED),
+        (lambda: step_of(Kind.IMPORT, LOST), Shown.PARTLY_REACHED, 230_000, Cause.NO_EFFECT),
+    ],
+)
+def test_a_step_ends_with_the_first_reading_that_can_tell(step, shown, after_ms, cause):
+    read_ms = ENDED_MS + after_ms
+    assert step().cause_after(shown, read_ms - 1, read_ms - 1) is None
+    assert step().cause_after(shown, read_ms, read_ms) is cause
+
+
+def test_nothing_is_settled_while_the_script_runs():
+    step = step_of(Kind.MEMORY, None)
+    assert (step.cause_after(Shown.REACHED, 2**50, 2**50), step.needs_full_reading(2**50, 0)) == (None, False)
+
+
+@pytest.mark.parametrize("meanwhile", [Shown.IN_PROGRESS, Shown.NO_ANSWER])
+def test_work_and_silence_put_off_a_failure(meanwhile):
+    step, busy_ms = step_of(Kind.MIGRATE, LOST), SENT_MS + 900_000
+    assert step.cause_after(meanwhile, busy_ms, 0) in (None, Cause.NO_ANSWER)
+    assert step.has_lost_contact is (meanwhile is Shown.NO_ANSWER)
+    assert step.cause_after(Shown.NOT_REACHED, busy_ms + 59_999, 0) is None
+    assert step.cause_after(Shown.NOT_REACHED, busy_ms + 60_000, 0) is Cause.NO_EFFECT
+
+
+@pytest.mark.parametrize("answered_ms", [None, SENT_MS + 50_000])
+def test_a_step_is_unknown_after_half_a_minute_without_an_answer(answered_ms):
+    step = step_of(Kind.MIGRATE, None)
+    if answered_ms is not None:
+        step.cause_after(Shown.IN_PROGRESS, answered_ms, 0)
+    causes = [step.cause_after(Shown.NO_ANSWER, (answered_ms or SENT_MS) + ms, 0) for ms in (29_999, 30_000)]
+    assert causes == [None, Cause.NO_ANSWER]
+
+
+def test_settings_are_only_judged_by_a_full_reading_that_began_after_the_script():
+    step = step_of(Kind.MEMORY, ERROR)
+    assert step.cause_after(Shown.REACHED, ENDED_MS + 99_000, ENDED_MS) is None
+    assert step.cause_after(Shown.NOT_REACHED, ENDED_MS + 99_000, ENDED_MS + 1) is None
+    moments = ((0, 0), (1, 0), (14_999, 1), (15_000, 1), (15_000, 15_000))
+    needs = [step.needs_full_reading(ENDED_MS + read, ENDED_MS + fully) for read, fully in moments]
+    assert needs == [False, True, False, True, False]
+    assert not step_of(Kind.MEMORY, FINISHED).needs_full_reading(ENDED_MS + 15_000, ENDED_MS + 1)
+    assert not step_of(Kind.START, ERROR).needs_full_reading(ENDED_MS + 1, 0)
