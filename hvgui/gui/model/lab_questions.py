@@ -64,6 +64,12 @@ class LabQuestions(QObject, Generic[Q]):
         else:
             self._put_next()
 
+    def send_now(self) -> None:
+        """End the delay of the questions that were just put."""
+        if self._timer.isActive():
+            self._timer.stop()
+            self._put_next()
+
     def drop(self) -> None:
         """Ignore all pending answers."""
         self._timer.stop()

@@ -70,6 +70,8 @@ class LivePreview(QObject):
             self._stop()
             self.preview = None
         self.renew()
+        if self._future is None:
+            self._questions.send_now()  # The delay waits for typing, and nobody has typed before the first question.
         self.changed.emit()
 
     def hold(self, began_seconds: float) -> None:

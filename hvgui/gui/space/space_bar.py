@@ -157,7 +157,7 @@ class SpaceBar(SpotPicture):
             ink = self._paint_box(painter, part, rect.adjusted(0.75, 1, -0.75, -1))
             if self._label_width(part) <= rect.width():
                 self._paint_label(painter, part, rect, ink)
-            elif part.kind in _OF_JOB or self._focus is None:
+            elif part.size_bytes and (part.kind in _OF_JOB or self._focus is None):
                 unlabeled.append(f"{part.label}: {format_bytes(part.size_bytes)}")
         if size is not None:
             self._paint_growth(painter, whole.right())

@@ -203,8 +203,9 @@ def test_dialogs_show_a_job_of_somebody_else_and_nothing_current_of_a_silent_nod
     followed.simulated.apply(AddDisks(vm.id, (NewDisk(DiskKind.FIXED, "logs", 40 * GIB, vm.disks[0].volume),)))
     followed.read(10)
     dialog = _open(followed, "RDS02", "vm.add-disk")
-    assert re.search(r"Wait until this job .*Adding a disk to RDS02\. Hyper-V reports \d+ %", _text(dialog))
-    assert [band.label for band in dialog.chart.drawing.bands] == ["Adding a disk to RDS02"]
+    assert re.search(r"Adding a disk to RDS02\. Hyper-V reports \d+ %", _text(dialog))
+    assert not dialog.buttons.main.isEnabled()
+    assert [band.label for band in dialog.graphs.activity.drawing.bands] == ["Adding a disk to RDS02"]
     dialog.close()
     status = status_of(followed.panes.cluster_view, vm_ref(followed.vm("RDS02")))
     assert (status.icon, status.ways) == ("clock", ()), "It's no migration, and hvgui can't cancel it."

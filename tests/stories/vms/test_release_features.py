@@ -11,6 +11,7 @@ from hvgui.cluster.releases.profiles import Transport
 from hvgui.cluster.values.ids import NetworkId, NodeId, VmId
 from hvgui.gui.features.analysis.release_comparison import ReleaseComparison
 from hvgui.gui.features.storage.disks.add_disk.entries import DiskSource
+from hvgui.gui.features.storage.disks.add_disk.form import AddDiskForm
 from hvgui.gui.model.objects import node_ref, vm_ref
 from hvgui.gui.shell.application import Application
 from hvgui.gui.shell.menus.all_commands import BY_ID
@@ -34,17 +35,20 @@ def opened(qtbot: QtBot, app: Application, command: str) -> RequestPage:
 
 def test_two_vms_share_a_disk(qtbot: QtBot, app: Application) -> None:
     select_object(app, vm_ref(VmId(0)))
-    page = opened(qtbot, app, "vm.add-disk")
+    run_command(app, "vm.add-disk")
+    page = visible_widget(app, AddDiskForm)
     page["shared disk"].value = True
     main_button(page).click()
     qtbot.waitUntil(lambda: cluster_of(app).vms[VmId(0)].disks[-1].shared)
     select_object(app, vm_ref(VmId(1)))
-    page = opened(qtbot, app, "vm.add-disk")
+    run_command(app, "vm.add-disk")
+    page = visible_widget(app, AddDiskForm)
     page["disk source"].value = DiskSource.EXISTING
     main_button(page).click()
     qtbot.waitUntil(lambda: cluster_of(app).vms[VmId(1)].disks[-1].shared)
     first, second = (cluster_of(app).vms[VmId(number)].disks[-1] for number in (0, 1))
     assert first.key == second.key
+    assert first.name.endswith(".vhds")
 
 
 def test_storage_moves_and_rules_are_set_from_the_menus(qtbot: QtBot, app: Application) -> None:
