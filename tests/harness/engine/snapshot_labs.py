@@ -18,6 +18,7 @@ from hvgui.cluster.releases.profiles import PROFILES, Profile
 from hvgui.cluster.rules.consistency import inconsistencies
 from hvgui.cluster.values.ids import VmId
 from hvgui.engine.procedures.storage.disks import AddDisksProcedure
+from hvgui.engine.state.world import World
 from hvgui.requests.vms.snapshots import TakeSnapshot
 from memory_labs import MemoryLab
 from storage_labs import OWN, VOLUME1, busy_guest, storage_record
@@ -58,6 +59,13 @@ def limit_free_space(lab: MemoryLab, free_bytes: int) -> None:
     lab.world.cluster.put(replace(volume, size_bytes=volume.used_bytes + free_bytes))
 
 
+def held_bytes(world: World) -> int:
+    """Return the space on Volume1 of the fixed disks that are being written, and that no VM has yet."""
+    adding = [procedure for procedure in world.procedures.values() if isinstance(procedure, AddDisksProcedure)]
+    files = [file for procedure in adding if procedure.holds_space for file in procedure.files]
+    return sum(file.file_bytes for file in files if file.volume == VOLUME1)
+
+
 def every_byte_is_counted(lab: MemoryLab) -> None:
     """Check that the used space matches the files, that every file has one owner and an existing parent, and that
     the snapshots form a tree."""
@@ -66,12 +74,11 @@ def every_byte_is_counted(lab: MemoryLab) -> None:
     files = [*vm.disks, *(disk for one in vm.snapshots for disk in one.disks)]
     memory = [(one.disks[0], one.memory_bytes) for one in vm.snapshots if one.disks]
     sizes = [*((disk, disk.file_bytes) for disk in (*files, *loose) if disk.kind is not DiskKind.PHYSICAL), *memory]
-    for procedure in lab.world.procedures.values():
-        if isinstance(procedure, AddDisksProcedure) and procedure.holds_space:
-            sizes += [(file, file.file_bytes) for file in procedure.files if file.volume is not None]
     own = memory_files(cluster.profile, (vm,))[VOLUME1]
     own -= lab.world.uncounted_bytes.get(vm.id, 0) if memory_file_volume(vm) == VOLUME1 else 0
-    assert cluster.volumes[VOLUME1].used_bytes == own + sum(size for disk, size in sizes if disk.volume == VOLUME1)
+    assert cluster.volumes[VOLUME1].used_bytes - held_bytes(lab.world) == own + sum(
+        size for disk, size in sizes if disk.volume == VOLUME1
+    )
     on_lun = memory_file_bytes(cluster.profile, vm) if memory_file_lun(vm) == OWN else 0
     assert cluster.lun_used_bytes(OWN) == on_lun + sum(size for disk, size in sizes if disk.lun == OWN)
     paths = [disk.path for disk in (*files, *loose) if disk.kind is not DiskKind.PHYSICAL]

@@ -38,7 +38,7 @@ from hvgui.requests.vms.snapshots import (
     TakeSnapshot,
 )
 from long_form import short_or_long
-from snapshot_labs import R2, TODAY, every_parent_is_there
+from snapshot_labs import R2, TODAY, every_parent_is_there, held_bytes
 from storage_labs import LUN1, OWN, SAN, VOLUME1, busy_guest, storage_record
 
 VMS = st.sampled_from([VmId(0), VmId(0), VmId(1), VmId(2)])
@@ -249,7 +249,7 @@ class SnapshotsInAnyOrder(RuleBasedStateMachine):
         uncounted = self.lab.world.uncounted_bytes
         own = [vm for vm in cluster.vms.values() if memory_file_volume(vm) == VOLUME1]
         sizes += [(vm.disks[0], memory_file_bytes(cluster.profile, vm) - uncounted.get(vm.id, 0)) for vm in own]
-        assert cluster.volumes[VolumeId(VOLUME1)].used_bytes == sum(
+        assert cluster.volumes[VolumeId(VOLUME1)].used_bytes - held_bytes(self.lab.world) == sum(
             size for disk, size in sizes if disk.volume == VOLUME1
         )
         on_lun = sum(
