@@ -208,7 +208,8 @@ def test_dialogs_show_a_job_of_somebody_else_and_nothing_current_of_a_silent_nod
     assert [band.label for band in dialog.graphs.activity.drawing.bands] == ["Adding a disk to RDS02"]
     dialog.close()
     status = status_of(followed.panes.cluster_view, vm_ref(followed.vm("RDS02")))
-    assert (status.icon, status.ways) == ("clock", ()), "It's no migration, and hvgui can't cancel it."
+    assert status.icon == "clock", "It's no migration."
+    assert [way.title for way in status.ways] == ["Show graph"], "hvgui can't cancel it."
 
     followed.simulated.silence("HV01")
     followed.read(40)
