@@ -16,7 +16,7 @@ from msgspec.structs import replace
 from hvgui.cluster.records.balancing import WatchMode
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.vm_settings import LoadCurve
-from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.records.vms import VirtualMachine, memory_files
 from hvgui.cluster.values.units import GIB, TIB
 from hvgui.exchange.building.cluster_builder import random_guid
 from hvgui.exchange.building.hardware import PROCESSORS
@@ -30,7 +30,7 @@ _UNEVEN_PLACES = {
     "HOST3": ("SQL04", "RDS04"),
 }
 """The VMs that each node gets from the other one of its site."""
-_VOLUME_TIB = {"Volume1": 8, "Volume2": 10, "Volume3": 8, "Volume4": 12, "TestVolume": 2}
+_VOLUME_TIB = {"Volume1": 9, "Volume2": 10, "Volume3": 9, "Volume4": 12, "TestVolume": 2}
 
 Change = Callable[[ClusterRecord, Random], ClusterRecord]
 
@@ -101,6 +101,13 @@ def _with_uneven_volumes(record: ClusterRecord, _random: Random) -> ClusterRecor
     return replace(record, volumes=volumes, luns=luns)
 
 
+def _with_memory_files(record: ClusterRecord, _random: Random) -> ClusterRecord:
+    """Count the files that running VMs keep for their memory as used space."""
+    file_bytes = memory_files(record.profile, record.vms)
+    volumes = tuple(replace(volume, used_bytes=volume.used_bytes + file_bytes[volume.id]) for volume in record.volumes)
+    return replace(record, volumes=volumes)
+
+
 def _with_memory_for_builds(record: ClusterRecord, _random: Random) -> ClusterRecord:
     """Let either node host all VMs, also while BUILD01 compiles."""
     return replace(record, nodes=tuple(replace(node, memory_bytes=10 * GIB) for node in record.nodes))
@@ -114,7 +121,14 @@ EDITIONS = {
     "medium-business-2": SampleEdition("todays-business", (_with_dynamic_memory, _able_to_lose_a_site, _with_history)),
     "medium-business-3": SampleEdition(
         "todays-business",
-        (_with_dynamic_memory, _able_to_lose_a_site, _unevenly_filled, _with_uneven_volumes, _with_history),
+        (
+            _with_dynamic_memory,
+            _able_to_lose_a_site,
+            _unevenly_filled,
+            _with_uneven_volumes,
+            _with_memory_files,
+            _with_history,
+        ),
         warm_up_seconds=300,
     ),
     "hyperconverged-2": SampleEdition("hyperconverged"),

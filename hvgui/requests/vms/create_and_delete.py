@@ -202,6 +202,9 @@ class NewVm(Request, frozen=True, tag="new-vm"):
     def _by_hand(self, cluster: Cluster) -> Iterator[str]:
         where = f"In Hyper-V Manager on {node_name(cluster, self.node)}"
         yield f"{where}, create {self.name} with {self.memory_bytes // MIB:,} MB of memory."
+        if self.dynamic_memory:
+            memory = self.memory_settings(cluster)
+            yield f"Turn on Dynamic Memory, from {memory.least_bytes // MIB:,} to {memory.most_bytes // MIB:,} MB."
         if has_generation_2(cluster.profile):
             yield f"Select generation {self.generation}."
         if self.size_bytes:

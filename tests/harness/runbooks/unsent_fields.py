@@ -56,7 +56,11 @@ ONLY_IN_A_LAB: dict[str, dict[str, str]] = {
         "export.missing_switches": "It only words a warning. The adapters say what is connected.",
     },
     "LiveMigrate": {"queue": "A script runs one step after the other, and Windows decides what it queues."},
-    "NewVm": {"guid": _NEW_ID, "system": "The lab assumes an installed guest. The real VM has a blank disk."},
+    "NewVm": {
+        "guid": _NEW_ID,
+        "system": "The lab assumes an installed guest. The real VM has a blank disk.",
+        "workload": "What a guest does is only simulated.",
+    },
     "PatchNodes": _MAINTENANCE,
     "RecordExport": {"folder": "It's on this computer. The script asks for a folder that the node reaches."},
     "SetLoadWatch": _because(
