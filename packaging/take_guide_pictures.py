@@ -17,6 +17,7 @@ from pathlib import Path
 from pictures.context_menu import ContextMenuScene
 from pictures.failures import FailureScene, PoolScene
 from pictures.following import FollowingScene
+from pictures.four_dialogs import FourDialogsScene
 from pictures.overview import OverviewScene
 from pictures.scene import Scene
 from pictures.volume import VolumeScene
@@ -241,6 +242,7 @@ SCENES: tuple[type[Scene], ...] = (
     VolumeScene,
     OverviewScene,
     ContextMenuScene,
+    FourDialogsScene,
     FollowingScene,
 )
 """The first one shows the start page, so no lab may have been opened before it."""

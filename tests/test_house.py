@@ -232,14 +232,22 @@ def test_the_readme_gives_the_two_commands() -> None:
         assert command in script
 
 
-def test_the_readme_fits_on_a_screen_and_names_every_page_of_the_guide() -> None:
+def test_the_readme_fits_on_a_screen_and_shows_the_four_dialogs_first() -> None:
     readme = (TOP / "README.md").read_text(encoding="utf-8")
     assert readme.count("\n") <= 85
     linked = set(re.findall(r"\]\((resources/[^)]+)\)", readme))
     assert all((TOP / name).is_file() for name in linked)
-    pages = {path.relative_to(TOP).as_posix() for path in (TOP / "resources" / "guide").rglob("*.md")}
-    assert {name for name in linked if name.endswith(".md")} == pages
-    assert any(name.endswith(".png") for name in linked)
+    assert "resources/guide/README.md" in linked
+    opening = readme.partition("\n## ")[0]
+    for subject in (
+        "four-dialogs.png",
+        "Live migrate",
+        "Add disk",
+        "new ID",
+        "Dynamic Memory",
+        "Cluster Shared Volumes",
+    ):
+        assert subject in opening
 
 
 def test_ci_runs_the_same_command_and_the_tests_that_it_leaves_out() -> None:

@@ -1,4 +1,4 @@
-"""The animation that opens the README and the guide: a VM is dragged onto a node, and migrates there.
+"""The animation of the overview: a VM is dragged onto a node, and migrates there.
 
 Browsers play it. The guide's viewer, like every program that only knows plain PNG, shows a still from the middle.
 """
@@ -18,7 +18,7 @@ from hvgui.gui.tables.tree_model import vms_as_mime
 from pictures.png import write_png
 from pictures.scene import Scene
 
-_VM, _TARGET = "RDS05", "HOST3"
+_VM, _TARGET = "RDS05", "HOST2"
 _SPEED, _FASTER = 2.0, 4.0
 """The speed of the lab, and how much faster the animation plays. This gives enough frames even on a busy computer."""
 _FRAME_SECONDS = 0.22
@@ -32,7 +32,7 @@ class OverviewScene(Scene):
     def play(self) -> None:
         """Record the scene and write the file."""
         self._frames: list[tuple[float, QImage]] = []
-        panes, bridge = self.open_sample("medium-business-2")
+        panes, bridge = self.open_sample("medium-business-3")
         # The list of tasks stays closed, so that the cards and graphs keep their room.
         panes.activity.note_task()
         panes.activity.toggle()

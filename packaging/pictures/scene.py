@@ -7,9 +7,9 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import ClassVar, TypeVar
 
-from PySide6.QtCore import QDeadlineTimer, QRect, QThread
+from PySide6.QtCore import QDeadlineTimer, QPoint, QRect, QThread
 from PySide6.QtGui import QColor, QImage, QPainter
-from PySide6.QtWidgets import QApplication, QDialog, QWidget
+from PySide6.QtWidgets import QApplication, QDialog, QMenu, QWidget
 
 from hvgui.cluster.values.units import nanoseconds
 from hvgui.exchange.building.samples import sample_title
@@ -22,6 +22,7 @@ from pictures.png import write_png
 
 _PATIENCE_MS = 240_000
 _FRAME_COLOR = QColor("#b8bec8")
+_INTO_ROW = QPoint(90, 12)
 _Widget = TypeVar("_Widget", bound=QWidget)
 
 
@@ -79,6 +80,22 @@ class Scene:
     def _process_events(self) -> None:
         QApplication.processEvents()
         QThread.msleep(20)
+
+    def _with_context_menu(self, panes: LabPanes, highlighted_command: str = "") -> QImage:
+        """Return a picture of the window with the menu of what is selected in the tree."""
+        window, tree = self._app.window, panes.inventory.tree
+        place = tree.viewport().mapTo(window, tree.visualRect(tree.currentIndex()).topLeft() + _INTO_ROW)
+        tree.menu_wanted.emit(window.mapToGlobal(place))
+        menu = window.findChildren(QMenu, "context menu")[-1]
+        self._settle(300)
+        if highlighted_command:
+            menu.setActiveAction(window.registry.actions[highlighted_command])
+        # A menu is a window of its own, which a picture of the main window doesn't include.
+        image = window.grab().toImage()
+        with QPainter(image) as painter:
+            painter.drawPixmap(place.x(), min(place.y(), image.height() - menu.height() - 1), menu.grab())
+        menu.close()
+        return image
 
     def _take(self, name: str, widget: QWidget, height: int = -1) -> None:
         """Write a picture of a widget, or of its top part."""

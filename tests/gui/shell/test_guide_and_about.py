@@ -35,6 +35,7 @@ from hvgui.shipped import shipped_file, shipped_folder
 
 PAGES = guide_pages()
 README = Path(__file__).resolve().parents[3] / "README.md"
+INDEX = shipped_file("guide/README.md").resolve()
 SEARCHED = {
     "report": "Validate a cluster",
     "N-1": "What if a node fails?",
@@ -67,19 +68,18 @@ def test_every_page_has_its_own_title_and_name() -> None:
     assert titles[:2] == ["The first five minutes", "Install hvgui"]
     assert len(set(titles)) == len({page.name for page in PAGES}) == len(PAGES)
     assert all(title and not title.startswith("#") for title in titles)
-    assert {page.path for page in PAGES} == set(shipped_file("guide").resolve().rglob("*.md"))
+    assert {page.path for page in PAGES} == set(shipped_file("guide").resolve().rglob("*.md")) - {INDEX}
 
 
-def test_the_readme_and_the_window_list_the_same_parts_and_pages(guide: GuideWindow) -> None:
+def test_the_index_and_the_window_list_the_same_parts_and_pages(guide: GuideWindow) -> None:
     tree = guide.findChild(QTreeWidget)
     parts = [tree.topLevelItem(row) for row in range(tree.topLevelItemCount())]
     shown = [(part.text(0), part.child(row).text(0)) for part in parts for row in range(part.childCount())]
-    rows = re.findall(
-        r"^\| (.+?) \| (.+) \|$", README.read_text(encoding="utf-8").partition("## Guide")[2], re.MULTILINE
-    )
+    sections = INDEX.read_text(encoding="utf-8").split("\n## ")[1:]
+    rows = [section.split("\n", 1) for section in sections]
     listed = [(part, *link) for part, links in rows for link in re.findall(r"\[(.+?)\]\((.+?)\)", links)]
     assert [(part, title) for part, title, _ in listed] == shown
-    assert [README.parent / target for _, _, target in listed] == [page.path for page in PAGES]
+    assert [INDEX.parent / target for _, _, target in listed] == [page.path for page in PAGES]
 
 
 def test_links_anchors_and_pictures_resolve_and_every_picture_is_used() -> None:
@@ -96,7 +96,8 @@ def test_links_anchors_and_pictures_resolve_and_every_picture_is_used() -> None:
     pictures = set((shipped_folder() / "guide" / "images").resolve().iterdir())
     assert pictures <= linked
     sizes = {path.name: path.stat().st_size for path in pictures}
-    assert sizes.pop("overview.png") < 2_000_000, "the animation"
+    for animation in ("overview.png", "four-dialogs.png"):
+        assert sizes.pop(animation) < 2_000_000
     assert sum(sizes.values()) < 1_000_000
 
 

@@ -1,0 +1,133 @@
+"""The animation that opens the README: from the tree to each of the four dialogs, and each of them at work."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from PySide6.QtCore import QRect, QSize, Qt
+from PySide6.QtGui import QColor, QImage, QPainter
+from PySide6.QtWidgets import QDialog, QSlider
+
+from hvgui.cluster.records.storage import DiskKind
+from hvgui.cluster.values.units import GIB, in_seconds, nanoseconds
+from hvgui.exchange.building.sample_editions import newest_edition
+from hvgui.gui.features.storage.disks.add_disk.dialog import AddDiskDialog
+from hvgui.gui.jobs.dialog import JobDialog
+from hvgui.gui.model.objects import Kind, Ref, vm_ref
+from pictures.png import write_png
+from pictures.scene import Scene
+
+_WINDOW, _DIALOG = QSize(1280, 772), QSize(984, 648)
+_TITLE_HEIGHT, _MARGIN = 28, 12
+_TITLE_COLOR = QColor("#33415c")
+_FRAMES_PER_JOB, _FRAME_SECONDS = 18, 0.14
+_RECORDED_FRAME_SECONDS = 0.4
+"""The lab runs slowly enough for a busy computer to draw every frame."""
+_MENU_SECONDS, _READING_SECONDS = 1.0, 1.5
+
+
+class FourDialogsScene(Scene):
+    """Viewers that can't play it show the middle of the migration."""
+
+    PICTURES = ("four-dialogs",)
+
+    def play(self) -> None:
+        """Record the scene and write the file."""
+        window = self._app.window
+        size_before = window.size()
+        window.resize(_WINDOW)
+        self._frames: list[tuple[QImage, float]] = []
+        self._panes, self._bridge = self.open_sample(newest_edition("todays-business"))
+        self._show_overview()
+
+        self._record_job(self._right_click("FILE01", "vm.live-migrate-ask"))
+        still, _ = self._frames[2 * len(self._frames) // 3]
+
+        add_disk = self._right_click("APP02", "vm.add-disk")
+        assert isinstance(add_disk, AddDiskDialog)  # noqa: S101  the command's dialog
+        add_disk.form["disk kind"].value = DiskKind.FIXED
+        add_disk.form["disk size"].value = 1000 * GIB
+        self._record_job(add_disk)
+
+        self._record_job(self._right_click("APP03", "file.import-vm"))
+        self._record_demand(self._right_click("APP01", "vm.memory"))
+
+        write_png(self._into / "four-dialogs.png", still, self._frames)
+        self._bridge.session.pause()
+        window.resize(size_before)
+
+    def _show_overview(self) -> None:
+        self._panes.reveal(Ref(Kind.CLUSTER))
+        self._bridge.session.set_speed(40.0)
+        self._bridge.session.play()
+        self._let_pass(180)  # so that the graphs have some history
+        self._bridge.session.set_speed(1.0)
+        self._settle(2000)
+        self._frames.append((self._app.window.grab().toImage(), _READING_SECONDS))
+
+    def _right_click(self, vm_name: str, command: str) -> JobDialog[Any]:
+        """Show a VM's menu in the tree, and open a dialog from it."""
+        vm = next(vm for vm in self._bridge.cluster.vms.values() if vm.name == vm_name)
+        self._panes.inventory.tree.scrollToTop()
+        self._panes.reveal(vm_ref(vm.id))
+        self._settle(3000)
+        self._frames.append((self._with_context_menu(self._panes, command), _MENU_SECONDS))
+        dialog = self._open(command, JobDialog)
+        dialog.resize(_DIALOG)
+        return dialog
+
+    def _record_job(self, dialog: JobDialog[Any]) -> None:
+        """Show the forecast, the work and its result."""
+        job = dialog.job
+        self._record_forecast(dialog)
+        self._wait(lambda: job.forecast.is_current and dialog.buttons.main.isEnabled())
+        dialog.buttons.main.click()
+        self._wait(lambda: job.forecast.held_span_ns is not None)
+        begin_ns, end_ns = job.forecast.held_span_ns or (0, 0)
+        step_seconds = in_seconds(end_ns - begin_ns) / _FRAMES_PER_JOB
+        while not job.phase.is_over:
+            self._record_step(dialog, step_seconds)
+        self._record_result(dialog)
+
+    def _record_demand(self, dialog: JobDialog[Any]) -> None:
+        """Let the guest want more memory, and then less."""
+        self._record_forecast(dialog)
+        slider = next(slider for slider in dialog.findChildren(QSlider) if slider.isVisible())
+        for share in (0.6, 0.2):
+            slider.setValue(round(share * slider.maximum()))
+            for _ in range(_FRAMES_PER_JOB // 2):
+                self._record_step(dialog, step_seconds=5.0)
+        self._record_result(dialog)
+
+    def _record_forecast(self, dialog: JobDialog[Any]) -> None:
+        self._settle(500)
+        self._wait(lambda: dialog.job.forecast.is_current)
+        self._settle(1000)
+        self._add_frame(dialog, _READING_SECONDS)
+
+    def _record_step(self, dialog: QDialog, step_seconds: float) -> None:
+        self._bridge.session.set_speed(step_seconds / _RECORDED_FRAME_SECONDS)
+        self._let_pass(step_seconds)
+        self._add_frame(dialog, _FRAME_SECONDS)
+
+    def _record_result(self, dialog: QDialog) -> None:
+        self._bridge.session.set_speed(1.0)
+        self._settle(600)
+        self._add_frame(dialog, _READING_SECONDS)
+        dialog.close()
+
+    def _let_pass(self, seconds: float) -> None:
+        end_ns = self._bridge.time_ns + nanoseconds(seconds)
+        self._wait(lambda: self._bridge.time_ns >= end_ns)
+
+    def _add_frame(self, dialog: QDialog, seconds: float) -> None:
+        """Draw the dialog beside the tree. Off screen, it has no title bar of its own."""
+        image = self._app.window.grab().toImage()
+        left = image.width() - dialog.width() - _MARGIN
+        title_bar = QRect(left, self._app.window.menuBar().height() + 4, dialog.width(), _TITLE_HEIGHT)
+        with QPainter(image) as painter:
+            painter.fillRect(title_bar.adjusted(-1, 0, 1, dialog.height() + 1), _TITLE_COLOR)
+            painter.drawPixmap(left, title_bar.bottom() + 1, dialog.grab())
+            painter.setPen(Qt.GlobalColor.white)
+            painter.drawText(title_bar, Qt.AlignmentFlag.AlignCenter, dialog.windowTitle())
+        self._frames.append((image, seconds))
