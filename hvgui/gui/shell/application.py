@@ -21,7 +21,7 @@ from PySide6.QtGui import QFileOpenEvent
 from PySide6.QtWidgets import QApplication, QMessageBox
 
 from hvgui.cluster.values.units import format_clock, nanoseconds
-from hvgui.gui.model.scheduling import Pacing, Slices, importing
+from hvgui.gui.model.scheduling import DeferredCall, Pacing, Slices, importing
 from hvgui.gui.shell.error_handling import ErrorReporter, GarbageCollector, Log
 from hvgui.gui.shell.main_window import MainWindow
 from hvgui.gui.shell.opening import (
@@ -126,6 +126,8 @@ _PRELOADED_TABS = (
     "hvgui.gui.features.network.map_tab",
     "hvgui.gui.features.health.what_if.panel",
 )
+_AFTER_PAINT_MS = 50
+"""A sample warms up this much later, so that the engine doesn't compete with its first paint."""
 _AFTER_START_MS = 1_000
 _QT_NAMES_PER_STEP, _ICONS_PER_STEP = 30, 8
 _PRELOAD_REST_MS = 5
@@ -368,7 +370,7 @@ class Application(QObject):
             # The lab is saved from the start and keeps the user's changes. Reopening the inventory would start over.
             path = session.path
         if self._wanted.sample:
-            self._begin_sample(self._wanted.sample, session)
+            self._begin_sample(self._wanted.sample, bridge)
         remember_file(str(path))
         self._remember_size()
         origin = self.window.services.origin = origin_of(self._wanted, bridge.name)
@@ -382,15 +384,17 @@ class Application(QObject):
         elif opened.findings:
             self.window.services.show_findings(self._wanted.title, opened.findings, self.window)
 
-    def _begin_sample(self, sample: str, session: ClusterSession) -> None:
+    def _begin_sample(self, sample: str, bridge: Bridge) -> None:
         from hvgui.exchange.building.sample_editions import warm_up_seconds  # noqa: PLC0415  not before the first paint
         from hvgui.gui.shell.sample_copies import remember_copy  # noqa: PLC0415
         from hvgui.lab.running.session import Session  # noqa: PLC0415
 
+        session = bridge.session
         remember_copy(sample, session.path)
         seconds = warm_up_seconds(sample)
         if seconds and isinstance(session, Session):
-            session.warm_up(nanoseconds(seconds))
+            warm_up = partial(session.warm_up, nanoseconds(seconds))
+            DeferredCall("warm up", bridge, warm_up, _AFTER_PAINT_MS).start()
 
     def _while_lab_is_open(self, steps: Iterator[None]) -> Iterator[None]:
         """Return steps that build parts of the open lab, and end when it is closed."""
