@@ -68,12 +68,12 @@ class FourDialogsScene(Scene):
     def _right_click(self, vm_name: str, command: str) -> JobDialog[Any]:
         """Show a VM's menu in the tree, and open a dialog from it."""
         vm = next(vm for vm in self._bridge.cluster.vms.values() if vm.name == vm_name)
-        self._panes.inventory.tree.scrollToTop()
         self._panes.reveal(vm_ref(vm.id))
         self._settle(3000)
         self._frames.append((self._with_context_menu(self._panes, command), _MENU_SECONDS))
         dialog = self._open(command, JobDialog)
         dialog.resize(_DIALOG)
+        self._panes.inventory.tree.scrollToTop()
         return dialog
 
     def _record_job(self, dialog: JobDialog[Any]) -> None:
@@ -106,7 +106,7 @@ class FourDialogsScene(Scene):
         self._add_frame(dialog, _READING_SECONDS)
 
     def _record_step(self, dialog: QDialog, step_seconds: float) -> None:
-        self._bridge.session.set_speed(step_seconds / _RECORDED_FRAME_SECONDS)
+        self._bridge.session.set_speed(max(1, round(step_seconds / _RECORDED_FRAME_SECONDS)))
         self._let_pass(step_seconds)
         self._add_frame(dialog, _FRAME_SECONDS)
 
