@@ -240,6 +240,9 @@ class ImportJob(Job[ImportDraft]):
         """The imports that the readings of a followed cluster show, whoever has started them."""
         return [job for job in self.bridge.session.measured_work.jobs if job.task.kind is TaskKind.IMPORT]
 
+    def has_task(self, task: Task) -> bool:
+        return super().has_task(task) or any(new.start == task for new in self._new_vms.values())
+
     def lasting_warnings(self) -> list[Remark]:
         """Return what is still to be done about the new VMs."""
         problems = [problem for problem in self.draft.plan.warnings if problem.code in _LASTING_CODES]
