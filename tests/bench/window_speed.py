@@ -186,9 +186,20 @@ def _pause_and_settle(app: Opened) -> None:
 def first_forecast_seconds(sample: str, commands: Sequence[str]) -> dict[str, float]:
     """Return the elapsed time from each command on a running VM until its dialog is shown and has a forecast."""
     with Opened(sample) as app:
+        _make_room_for_a_vm(app)
         running = (vm for vm in app.bridge.cluster.vms.values() if vm.is_running)
         app.window.panes.reveal(Ref(Kind.VM, next(running).id))
         return {command: min(_first_forecast(app, command) for _ in range(sized(4, 1))) for command in commands}
+
+
+def _make_room_for_a_vm(app: Opened) -> None:
+    """A cluster at its limit of VMs refuses an import, which then has no forecast."""
+    cluster = app.bridge.cluster
+    if len(cluster.vms) < cluster.profile.limits.vms:
+        return
+    last = max(cluster.vms)
+    app.bridge.submit(import_module("hvgui.requests.vms.lifecycle").TurnOffVm(last))
+    app.bridge.submit(import_module("hvgui.requests.vms.create_and_delete").DeleteVm(last))
 
 
 def _first_forecast(app: Opened, command: str) -> float:

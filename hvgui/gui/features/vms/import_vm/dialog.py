@@ -83,7 +83,6 @@ class ImportDialog(JobDialog[ImportJob]):
         self.show_vm = push_button(tr("Show in tree"), "show new vm", self._show_vm)
         self.buttons.add_own(self.cancel_selected)
         self.buttons.add_own(self.show_vm)
-        self.form.planned.connect(self._renew_forecast)
         self.form.contents_button.clicked.connect(graphs.show_contents)
         graphs.vm_list.tree.itemSelectionChanged.connect(self.show_buttons)
 
@@ -91,11 +90,6 @@ class ImportDialog(JobDialog[ImportJob]):
 
     def read_draft(self) -> ImportDraft:
         return self.form.read_draft()
-
-    def _renew_forecast(self) -> None:
-        """The same requests may now meet another cluster. While the clock runs, the forecast renews itself."""
-        if self.job.forecast.is_current and not self.bridge.pace.playing:
-            self.job.forecast.renew()
 
     def reset_form(self, *, was_done: bool) -> None:
         self.form.resume(was_done=was_done)

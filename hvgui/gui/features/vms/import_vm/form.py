@@ -7,7 +7,7 @@ from dataclasses import replace
 from functools import partial
 from typing import Any
 
-from PySide6.QtCore import QTimer, Signal
+from PySide6.QtCore import QTimer
 from PySide6.QtWidgets import QAbstractButton, QWidget
 
 from hvgui.cluster.records.vms import VirtualMachine, VmState
@@ -58,9 +58,6 @@ _NAMES_SHOWN = 6
 
 class ImportForm(FormPage):
     """Run `building`, and then choose a `source`."""
-
-    planned = Signal()
-    """Emitted when `plan` has been updated."""
 
     def __init__(self, context: CommandContext, bridge: Bridge) -> None:
         super().__init__(tr("Import with new ID"), "", "import form")
@@ -419,7 +416,6 @@ class ImportForm(FormPage):
         self._is_plan_outdated = False
         self._show_plan()
         self.changed.emit()
-        self.planned.emit()
 
     def _choices(self, taken_names: set[str]) -> CopyChoices:
         names: tuple[str, ...] = ()
