@@ -251,7 +251,10 @@ def later_steps(hands: Hands) -> None:
         return
     hands.wait_until(dialog.buttons.main.isEnabled)
     hands.does("one migration begun", dialog.accept)
-    hands.wait_until(lambda: dialog.buttons.stop.click() or dialog.job.phase.is_over)
+    if hasattr(dialog, "job"):
+        hands.wait_until(lambda: dialog.buttons.stop.click() or dialog.job.phase.is_over)
+    else:  # up to 0.5
+        hands.wait_until(lambda: dialog.cancel_all() or dialog.runs.are_over)
     hands.does("New migration", dialog.accept, 10.0)
     hands.close_dialogs()
     window.registry.give(BY_ID["file.import-vm"])

@@ -103,11 +103,6 @@ class BottomRow(QFrame):
             widget.setMinimumSize(_WIDTH, _HEIGHT)
         self._row.insertWidget(self._row.indexOf(self.reason), widget)
 
-    def put_beside_main(self, button: QPushButton) -> None:
-        """Move a button next to the main one, because it's just as important."""
-        self._row.removeWidget(button)
-        self._row.insertWidget(self._row.indexOf(self.main), button)
-
     def set_main_button(self, words: str, reason: str, *, is_waiting: bool = False) -> None:
         """Set the main button's text and the reason why it is disabled. An empty reason enables it."""
         self.main.setText(words)

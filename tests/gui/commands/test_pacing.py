@@ -187,13 +187,13 @@ def test_large_cluster_rates_the_same_targets_in_steps(
     form = opened().page.form
     whole.rest()
     assert form.rates_in_steps
-    assert (form.targets.rows, form.draft) == (whole.targets.rows, whole.draft)
+    assert (form.targets.rows, form.choices) == (whole.targets.rows, whole.choices)
     before = form._rated
     form.queue.value = not form.queue.value
     assert form._rated is before
     qtbot.waitUntil(lambda: form._rated is not before)
-    form.choose_best_target()
-    qtbot.waitUntil(lambda: form.draft.target == whole.draft.target)
+    form.rate_anew(keeps_target=False)
+    qtbot.waitUntil(lambda: form.choices.target == whole.choices.target)
 
 
 def test_large_cluster_rates_one_node_per_step_for_a_copy(paced: MainWindow, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -43,7 +43,7 @@ def test_limit_of_passes_is_named_only_above_the_threshold() -> None:
 def test_forecast_passes_follow_sent_passes(qtbot: QtBot) -> None:
     forecast = bars_of(_series(FIRST, LAST, blackout=(21.0, 21.2)), is_forecast=True)
     ahead = with_forecast((PassBar("Pass 1", 2.0 * GIB, 5.0, 0.3),), forecast)
-    assert [(bar.title, bar.sent) for bar in ahead] == [("Pass 1", 0.3), ("Pass 2", 0.0), ("Paused", 0.0)]
+    assert [(bar.title, bar.sent) for bar in ahead] == [("Pass 1", 0.3), ("Pass 2", 0.0), ("Blackout", 0.0)]
     chart = PassChart()
     qtbot.addWidget(chart)
     chart.show_passes(ahead)

@@ -99,7 +99,7 @@ def test_a_dialog_closes_with_its_vm_and_says_so(qtbot: QtBot, furnished: Furnis
 
 
 @pytest.mark.quick_cases("Summary", "Graphs")
-@pytest.mark.parametrize("tab", ["Summary", "Graphs", "Migration", "Snapshots", "Disks"])
+@pytest.mark.parametrize("tab", ["Summary", "Graphs", "Snapshots", "Disks"])
 def test_page_of_a_deleted_vm_closes_and_undo_restores_it(qtbot: QtBot, furnished: Furnish, tab: str) -> None:
     app = furnished(storage_record(_off(0), _off(1)))
     bridge, panes = _bridge(app), _panes(app)

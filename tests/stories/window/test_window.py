@@ -102,7 +102,7 @@ def test_right_click_live_migrate_and_watch_it(qtbot: QtBot, app: Application) -
     qtbot.waitUntil(lambda: panes.task_model.under_way == 0)
     assert app.bridge.cluster.vms[vm].owner != source
     words = [str(panes.task_model.index(0, column).data()) for column in range(panes.task_model.columnCount())]
-    assert words[2].startswith("Succeeded, paused ")
+    assert words[2].startswith("Succeeded, blackout ")
     moved = panes.model.index_of_ref(node_ref(app.bridge.cluster.vms[vm].owner))
     below = [panes.model.index(row, 0, moved).data() for row in range(panes.model.rowCount(moved))]
     assert app.bridge.cluster.vms[vm].name in below

@@ -15,7 +15,7 @@ from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.verdict import StatedVerdict
 from hvgui.cluster.values.units import format_seconds
 from hvgui.exchange.recording.step_records import RealStepKind
-from hvgui.gui.features.migration.migrate.sentences import verdict_before, with_remarks
+from hvgui.gui.features.migration.migrate.sentences import verdict_before
 from hvgui.gui.model.labels.following import age_text
 from hvgui.gui.model.labels.real_steps import STEP_VERBS
 from hvgui.gui.model.scheduling import DeferredCall
@@ -314,7 +314,7 @@ def _forecast_of(proposal: StepProposal, bridge: Bridge) -> Brief:
     general = forecast.brief or Brief(forecast.message)
     if goal.kind is RealStepKind.MIGRATE:
         own = verdict_before(forecast, TaskKind.LIVE_MIGRATION, name, goal.target, knows_clients=False)
-        return with_remarks(Brief(own.sentence, own.rating, outcome=own.outcome), general.reasons)
+        return brief_of(f"{own.sentence} {own.outcome}".rstrip(), own.rating, general.reasons)
     if goal.kind is RealStepKind.SHUT_DOWN:
         words = "{vm} will be off after about {span}, and its clients will be disconnected."
         words = tr(words, vm=name, span=format_seconds(proposal.step.forecast.seconds))

@@ -107,9 +107,9 @@ def test_ended_tasks_keep_their_results(
     assert model.rowCount() == 3
     assert model.under_way == 2
     words = _row(model, 2)
-    assert words[2:5] == ["Succeeded, paused 85 ms, 2 connections lost", "", "00:42"]
+    assert words[2:5] == ["Succeeded, blackout 85 ms, 2 connections lost", "", "00:42"]
     assert words[6] == "Succeeded, 3 passes"
-    assert words[8] == "42 s, paused 85 ms, 5 GB sent, 2 connections lost"
+    assert words[8] == "42 s, blackout 85 ms, 5 GB sent, 2 connections lost"
     failed = msgspec.structs.replace(_task(1), state=TaskState.FAILED, phase=Phase.ENDED, message="The link was cut.")
     stand_in.end(failed)
     _catch_up(office_bridge, office_facts)

@@ -246,11 +246,16 @@ class MigrateForm(FormPage):
         ratings = HostRatings(cluster, cpu_shares(self._bridge.latest))
         yield from ratings.preparing()
         targets = []
+        rows = {}
         for target in ratings.each_target(vm, partial(request_for, choices, vm.id)):
             targets.append(target)
+            rows[target.node] = target_row(cluster, target)
             yield
         self._rated = steady_order(best_first(targets), [target.node for target in self._rated])
-        self._rows = {target.node: target_row(cluster, target) for target in self._rated}
+        for target in self._rated:
+            if target.stars != rows[target.node].stars:  # Its place behind a better node has cost it stars.
+                rows[target.node] = target_row(cluster, target)
+        self._rows = rows
         if self._target is None and self._rated:
             self._target = self._rated[0].node
             if self.rates_in_steps:

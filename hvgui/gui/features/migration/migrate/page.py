@@ -60,7 +60,8 @@ class MigratePage(Page):
         job = self._job
         self.list: VmList | None = None
         if job.is_for_several:
-            names = tuple((vm, vm_name(job.cluster, vm)) for vm in job.vms)
+            cluster = job.cluster
+            names = tuple((vm, vm_name(cluster, vm)) for vm in job.vms)
             self.list = VmList(names, partial(row_text_of, job), self)
             self.list.vm_chosen.connect(job.focus_on)
             self.column.addWidget(self.list, _ALL_THE_ROOM)
