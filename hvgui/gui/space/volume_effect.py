@@ -27,7 +27,7 @@ StorageMetric = tuple[str, int]
 """A column of the samples, and the ID of a volume or LUN."""
 ForecastLines = Callable[[StorageMetric], Line]
 
-PLOT_HEIGHT = 64
+PLOT_HEIGHT = 48
 _SECONDS_BEFORE = 120.0
 _NOTICEABLY_SLOWER = 1.5
 """Our own limit: the guests' changing loads alone rarely raise the latency by this factor within minutes."""
