@@ -21,7 +21,7 @@ from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.labels.jobs import solve_first
 from hvgui.gui.space.volume_effect import effect_metrics
 from hvgui.gui.style.translate import tr
-from hvgui.lab.forecasts.preview import PreviewQuestion
+from hvgui.lab.forecasts.preview import Metric, PreviewQuestion
 from hvgui.lab.messages.frames import Frame
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.storage.disks import AddDisks
@@ -154,7 +154,10 @@ class AddDiskJob(Job[AddDiskDraft]):
         return self.traffic.groups(self.vm_afterward, self.added.slots, self.began_seconds)
 
     def question(self) -> PreviewQuestion | None:
-        metrics = (*disk_metrics(self.vm, self.traffic_groups()), *effect_metrics(self.cluster, self.place))
+        metrics: tuple[Metric, ...] = (
+            *disk_metrics(self.vm, self.traffic_groups()),
+            *effect_metrics(self.cluster, self.place),
+        )
         if self.phase is JobPhase.DRAFTING:
             return PreviewQuestion(self.draft.requests, metrics, self.vms)
         if self.phase.is_active and self.task is not None and self.venue.is_simulated:
