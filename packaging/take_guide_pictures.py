@@ -15,6 +15,7 @@ from functools import partial
 from pathlib import Path
 
 from pictures.context_menu import ContextMenuScene
+from pictures.create_lab import CreateLabScene
 from pictures.failures import FailureScene, PoolScene
 from pictures.following import FollowingScene
 from pictures.four_dialogs import FourDialogsScene
@@ -240,6 +241,7 @@ SCENES: tuple[type[Scene], ...] = (
     FailureScene,
     PoolScene,
     VolumeScene,
+    CreateLabScene,
     OverviewScene,
     ContextMenuScene,
     FourDialogsScene,

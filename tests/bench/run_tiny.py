@@ -51,6 +51,7 @@ RUNS = {
     "table_limits.py . 8": "Cluster0",
     "table_speed.py": "with the lab of",
     "timeline_speed.py article-lab": "handles moved",
+    "create_lab_speed.py": "longest pause",
     "validation_speed.py article-lab": "timer late",
     "window_speed.py gaps article-lab": "all VMs",
     "window_speed.py tree article-lab": "every VM changed",

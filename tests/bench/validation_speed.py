@@ -22,7 +22,7 @@ from PySide6.QtCore import QCoreApplication, QObject, QTimer
 from hvgui.cluster.cluster import Cluster
 from hvgui.exchange.building.samples import sample
 from hvgui.exchange.reports.validation_report import validation_html
-from hvgui.gui.widgets.validation_page import FinishedValidation, ValidationWork
+from hvgui.gui.widgets.validation_work import FinishedValidation, ValidationWork
 from hvgui.lab.validation.running import PacedProgress, ValidationPlan, validate
 
 _BEAT_MS = 10

@@ -1,4 +1,4 @@
-"""`hvgui new`: creates a lab from options, as the wizard in the window does."""
+"""`hvgui new`: creates a lab from options, as Create lab in the window does."""
 
 from __future__ import annotations
 
@@ -110,7 +110,7 @@ _OMIT_FIELDS = {
 def add_new_arguments(parser: argparse.ArgumentParser) -> None:
     """Declare the help and the arguments of `hvgui new`."""
     parser.description = (
-        "Creates a lab like the wizard 'Create lab'. Defaults are those of the two-node test lab: a "
+        "Creates a lab like the dialog 'Create lab'. Defaults are those of the two-node test lab: a "
         "domain controller,\nan iSCSI SAN, and a file server with a video stream."
     )
     parser.epilog = EXIT_CODES

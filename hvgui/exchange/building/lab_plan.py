@@ -1,4 +1,4 @@
-"""The plan of a new lab, as the wizard and `hvgui new` ask for it, and the command line that creates it."""
+"""The plan of a new lab, as Create lab and `hvgui new` ask for it, and the command line that creates it."""
 
 from __future__ import annotations
 
@@ -84,7 +84,7 @@ class VmGroup(msgspec.Struct, frozen=True):
 
 
 class PlanPart(enum.Enum):
-    """The part of a plan that a problem is about: a page of the wizard."""
+    """The part of a plan that a problem is about."""
 
     CLUSTER = "cluster"
     DOMAIN = "domain"
@@ -99,6 +99,8 @@ class PlanProblem(msgspec.Struct, frozen=True):
 
     part: PlanPart
     sentence: str
+    field: str = ""
+    """The field of `LabPlan` to change. `networks.0` is the first network."""
 
 
 class LabPlan(msgspec.Struct, frozen=True):

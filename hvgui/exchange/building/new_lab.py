@@ -349,58 +349,67 @@ def disk_bytes(kind: Workload) -> int:
 
 # Problems
 
+_Mistake = tuple[str, str]
+"""The field of the plan, and what is wrong with it."""
+
 
 def plan_problems(plan: LabPlan) -> tuple[PlanProblem, ...]:
-    """Why the plan can't be carried out, in the order of the wizard's pages; empty: it can."""
+    """Why the plan can't be carried out, in the order of its parts; empty: it can."""
     found = [
-        *(PlanProblem(PlanPart.CLUSTER, text) for text in _cluster(plan)),
-        *(PlanProblem(PlanPart.DOMAIN, text) for text in _domain(plan)),
-        *(PlanProblem(PlanPart.NODES, text) for text in _node_problems(plan)),
-        *(PlanProblem(PlanPart.NETWORKS, text) for text in _network_problems(plan)),
-        *(PlanProblem(PlanPart.STORAGE, text) for text in _storage(plan)),
+        *(PlanProblem(PlanPart.CLUSTER, text, field) for field, text in _cluster(plan)),
+        *(PlanProblem(PlanPart.DOMAIN, text, field) for field, text in _domain(plan)),
+        *(PlanProblem(PlanPart.NODES, text, field) for field, text in _node_problems(plan)),
+        *(PlanProblem(PlanPart.NETWORKS, text, field) for field, text in _network_problems(plan)),
+        *(PlanProblem(PlanPart.STORAGE, text, field) for field, text in _storage(plan)),
     ]
     if not found:
-        found.extend(PlanProblem(PlanPart.MACHINES, text) for text in _machines(plan))
+        found.extend(PlanProblem(PlanPart.MACHINES, text, field) for field, text in _machines(plan))
     if not found:
-        found.extend(PlanProblem(PlanPart.STORAGE, text) for text in _room(plan))
+        found.extend(PlanProblem(PlanPart.STORAGE, text, field) for field, text in _room(plan))
     return tuple(found)
 
 
-def _cluster(plan: LabPlan) -> Iterator[str]:
+def _cluster(plan: LabPlan) -> Iterator[_Mistake]:
     if not is_computer_name(plan.cluster):
-        yield f"'{plan.cluster[:40]}' isn't a valid cluster name. Use up to 15 letters, digits and hyphens."
+        yield "cluster", f"'{plan.cluster[:40]}' isn't a valid cluster name. Use up to 15 letters, digits and hyphens."
     if plan.profile not in PROFILES:
-        yield f"There is no platform '{plan.profile[:40]}'. Available: {', '.join(PROFILES)}."
+        yield "profile", f"There is no platform '{plan.profile[:40]}'. Available: {', '.join(PROFILES)}."
 
 
-def _domain(plan: LabPlan) -> Iterator[str]:
+def _domain(plan: LabPlan) -> Iterator[_Mistake]:
     profile = PROFILES.get(plan.profile)
     if not plan.domain:
         if profile is not None and profile.functional_level >= _WORKGROUPS_FROM and not plan.domain_controller:
             return
-        yield "Failover clusters require a domain. Enter the domain of the nodes."
+        yield "domain", "Failover clusters require a domain. Enter the domain of the nodes."
     elif _DOMAIN.fullmatch(plan.domain) is None:
-        yield f"'{plan.domain[:40]}' isn't a valid domain name. Enter a name such as lab.example."
+        yield "domain", f"'{plan.domain[:40]}' isn't a valid domain name. Enter a name such as lab.example."
 
 
-def _node_problems(plan: LabPlan) -> Iterator[str]:
+def _node_problems(plan: LabPlan) -> Iterator[_Mistake]:
     profile = PROFILES.get(plan.profile)
     most = profile.limits.nodes if profile is not None else MAX_NODES
     model = PROCESSOR_MODELS.get(plan.processor)
     if not 1 <= plan.nodes <= most:
-        yield f"A cluster on Windows Server {plan.platform} has 1 to {most} nodes, not {plan.nodes:,}."
+        yield "nodes", f"A cluster on Windows Server {plan.platform} has 1 to {most} nodes, not {plan.nodes:,}."
     if not is_computer_name(plan.node_prefix + "01"):
-        yield f"'{plan.node_prefix[:40]}' isn't a valid node prefix. Use up to 13 letters, digits and hyphens."
+        yield (
+            "node_prefix",
+            f"'{plan.node_prefix[:40]}' isn't a valid node prefix. Use up to 13 letters, digits and hyphens.",
+        )
     if not 1 <= plan.sites <= min(MAX_SITES, max(1, plan.nodes)):
         many = f"{plan.nodes:,} nodes can be in 1 to {min(MAX_SITES, plan.nodes)} sites, not {plan.sites:,}."
-        yield many if plan.nodes > 1 else f"One node can't be in {plan.sites:,} sites. Enter 1 site."
+        yield "sites", many if plan.nodes > 1 else f"One node can't be in {plan.sites:,} sites. Enter 1 site."
     elif plan.sites > 1 and profile is not None and not profile.failures.preferred_site:
-        yield f"Windows Server {plan.platform} doesn't support sites. Enter 1 site, or use version 2016 or later."
+        yield (
+            "sites",
+            f"Windows Server {plan.platform} doesn't support sites. Enter 1 site, or use version 2016 or later.",
+        )
     if model is None:
-        yield f"The processor '{plan.processor[:40]}' isn't in the catalog."
+        yield "processor", f"The processor '{plan.processor[:40]}' isn't in the catalog."
         return
     if not 1 <= plan.sockets <= 8:
-        yield f"A node has 1 to 8 sockets, not {plan.sockets:,}."
+        yield "sockets", f"A node has 1 to 8 sockets, not {plan.sockets:,}."
         return
     if profile is None:
         return
@@ -408,80 +417,90 @@ def _node_problems(plan: LabPlan) -> Iterator[str]:
     if logical > limits.most_logical_processors:
         most_logical = limits.most_logical_processors
         yield (
+            "processor",
             f"{plan.sockets} × {model.name} have {logical:,} logical processors, but Windows Server "
-            f"{plan.platform} supports only {most_logical:,}. Select fewer sockets or a smaller model."
+            f"{plan.platform} supports only {most_logical:,}. Select fewer sockets or a smaller model.",
         )
     if not MIN_NODE_BYTES <= plan.memory_bytes <= limits.host_memory_bytes:
         least, largest = format_bytes(MIN_NODE_BYTES), format_bytes(limits.host_memory_bytes)
         yield (
+            "memory_bytes",
             f"A node with Windows Server {plan.platform} has {least} to {largest} of memory, not "
-            f"{format_bytes(plan.memory_bytes)}."
+            f"{format_bytes(plan.memory_bytes)}.",
         )
 
 
-def _network_problems(plan: LabPlan) -> Iterator[str]:
+def _network_problems(plan: LabPlan) -> Iterator[_Mistake]:
     if not 1 <= len(plan.networks) <= MAX_NETWORKS:
-        yield f"A lab has 1 to {MAX_NETWORKS} networks, not {len(plan.networks)}."
+        yield "networks", f"A lab has 1 to {MAX_NETWORKS} networks, not {len(plan.networks)}."
     names = Counter(network.name.strip().casefold() for network in plan.networks)
-    for network in plan.networks:
+    for row, network in enumerate(plan.networks):
         name = network.name.strip()
         if not name or len(name) > 40:
-            yield "Each network needs a name of up to 40 characters."
+            yield f"networks.{row}", "Each network needs a name of up to 40 characters."
         elif names[name.casefold()] > 1:
-            yield f"Two networks are named {name}."
+            yield f"networks.{row}", f"Two networks are named {name}."
         if not 125_000.0 <= network.bytes_per_second <= 1e12:
-            yield f"{name}: enter a speed between 1 Mbit/s and 8,000 Gbit/s."
+            yield f"networks.{row}", f"{name}: enter a speed between 1 Mbit/s and 8,000 Gbit/s."
     if plan.networks and all(network.role is NetworkRole.NONE for network in plan.networks):
-        yield "No network allows cluster communication. Set one to 'cluster only' or 'cluster and client'."
+        yield "networks", "No network allows cluster communication. Set one to 'cluster only' or 'cluster and client'."
 
 
-def _storage(plan: LabPlan) -> Iterator[str]:
+def _storage(plan: LabPlan) -> Iterator[_Mistake]:
     if plan.storage not in STORAGE_KINDS:
-        yield f"There is no kind of storage '{plan.storage[:40]}'. Available: {', '.join(STORAGE_KINDS)}."
+        yield "storage", f"There is no kind of storage '{plan.storage[:40]}'. Available: {', '.join(STORAGE_KINDS)}."
     if plan.is_direct and plan.profile in PROFILES:
-        yield from pool_plan_problems(plan, PROFILES[plan.profile])
+        yield from _pool_problems(plan, PROFILES[plan.profile])
     if not plan.san.strip() or len(plan.san) > 40:
-        yield "The storage system needs a name of up to 40 characters."
+        yield "san", "The storage system needs a name of up to 40 characters."
     if not 1e6 <= plan.san_bytes_per_second <= 1e12:
-        yield "Enter a speed between 1 MB/s and 1 TB/s for the storage system."
+        yield "san_bytes_per_second", "Enter a speed between 1 MB/s and 1 TB/s for the storage system."
     if not 1.0 <= plan.san_iops <= 1e9:
-        yield "Enter 1 to 1,000,000,000 IOPS for the storage system."
+        yield "san_iops", "Enter 1 to 1,000,000,000 IOPS for the storage system."
     if not 0.0 <= plan.san_latency_seconds <= 10.0:
-        yield "Enter a latency between 0 and 10 seconds for the storage system."
+        yield "san_latency_seconds", "Enter a latency between 0 and 10 seconds for the storage system."
     if plan.shared_volumes and not 1 <= plan.volumes <= MAX_VOLUMES:
-        yield f"Enter 1 to {MAX_VOLUMES} volumes, not {plan.volumes:,}."
+        yield "volumes", f"Enter 1 to {MAX_VOLUMES} volumes, not {plan.volumes:,}."
     elif plan.shared_volumes and plan.volumes < plan.storage_systems:
-        yield f"Enter at least {plan.storage_systems} volumes, one for the storage system of each site."
+        yield "volumes", f"Enter at least {plan.storage_systems} volumes, one for the storage system of each site."
     if plan.volume_bytes and not GIB <= plan.volume_bytes <= 1024**5:
-        yield "Enter a volume size between 1 GB and 1 PB."
+        yield "volume_bytes", "Enter a volume size between 1 GB and 1 PB."
 
 
 def pool_plan_problems(plan: LabPlan, profile: Profile) -> Iterator[str]:
     """Return why the planned nodes and drives can't be a pool on that platform."""
+    return (sentence for _, sentence in _pool_problems(plan, profile))
+
+
+def _pool_problems(plan: LabPlan, profile: Profile) -> Iterator[_Mistake]:
     if why := pool_capacity.why_no_pool(profile, plan.nodes):
-        yield why
+        yield "storage", why
         return
     if not plan.shared_volumes or plan.storage_per_site:
-        yield "Storage Spaces Direct has one pool for all nodes, and keeps virtual machines on Cluster Shared Volumes."
+        yield (
+            "storage",
+            "Storage Spaces Direct has one pool for all nodes, and keeps virtual machines on Cluster Shared Volumes.",
+        )
     if not 2 <= plan.drives <= MAX_DRIVES:
-        yield f"Enter 2 to {MAX_DRIVES} capacity drives per node, not {plan.drives:,}."
+        yield "drives", f"Enter 2 to {MAX_DRIVES} capacity drives per node, not {plan.drives:,}."
     if plan.cache_drives and not 2 <= plan.cache_drives <= plan.drives:
-        yield "Enter at least 2 cache drives per node, but not more than capacity drives, or enter 0."
+        yield "cache_drives", "Enter at least 2 cache drives per node, but not more than capacity drives, or enter 0."
     elif plan.cache_drives and plan.drive_media is Media.NVME:
-        yield "NVMe drives need no cache. Enter 0 cache drives."
+        yield "cache_drives", "NVMe drives need no cache. Enter 0 cache drives."
     elif not plan.cache_drives and plan.drive_media is Media.HDD:
-        yield "HDDs require a cache. Enter at least 2 cache drives per node."
+        yield "cache_drives", "HDDs require a cache. Enter at least 2 cache drives per node."
     if not all(10**11 <= size <= 2 * 10**14 for size in (plan.drive_bytes, plan.cache_bytes)):
-        yield "Enter a drive size between 100 GB and 200 TB."
+        yield "drive_bytes", "Enter a drive size between 100 GB and 200 TB."
     of_node, of_pool = pool_capacity.max_raw_bytes(profile)
     if plan.drives * plan.drive_bytes > min(of_node, of_pool // plan.nodes):
         yield (
+            "drives",
             f"On Windows Server {plan.platform}, a node has up to {of_node // 10**12} TB of drives and a pool up to "
-            f"{of_pool // 10**15} PB. Use fewer or smaller drives."
+            f"{of_pool // 10**15} PB. Use fewer or smaller drives.",
         )
     racks = [(str(plan.site_of(row)), "") for row in range(plan.nodes)]
     if plan.resiliency is not None and (why := pool_capacity.why_not_on(profile, racks, plan.resiliency)):
-        yield why
+        yield "resiliency", why
 
 
 def _usable_bytes(plan: LabPlan) -> int:
@@ -489,44 +508,50 @@ def _usable_bytes(plan: LabPlan) -> int:
     return pool_capacity.usable_bytes(StoragePool(drives=drives_of(plan)), resiliency)
 
 
-def _pool_room(plan: LabPlan, volume_bytes: int) -> Iterator[str]:
+def _pool_room(plan: LabPlan, volume_bytes: int) -> Iterator[_Mistake]:
     """Check that the pool holds the planned volumes and its reserve."""
     resiliency = plan.resiliency or pool_capacity.usual_resiliency(plan.nodes)
     usable = _usable_bytes(plan)
     if plan.volumes * volume_bytes > usable:
         needed, held = format_compared_bytes(plan.volumes * volume_bytes, usable)
         yield (
+            "drives",
             f"The volumes need {needed}, but the pool holds only "
-            f"{held} as {resiliency.value}. Use more or larger drives."
+            f"{held} as {resiliency.value}. Use more or larger drives.",
         )
 
 
-def _machines(plan: LabPlan) -> Iterator[str]:
+def _machines(plan: LabPlan) -> Iterator[_Mistake]:
     unknown = [group.kind for group in plan.machines if group.kind not in WORKLOADS]
     if unknown:
-        yield f"There is no virtual machine type '{unknown[0][:40]}'. Available: {', '.join(WORKLOADS)}."
+        yield "machines", f"There is no virtual machine type '{unknown[0][:40]}'. Available: {', '.join(WORKLOADS)}."
         return
     wanted = sum(max(0, group.count) for group in plan.machines) + plan.has_controller_vm
     most = min(MAX_VMS, PROFILES[plan.profile].limits.vms)
     if wanted > most:
-        yield f"A cluster on Windows Server {plan.platform} supports up to {most:,} virtual machines, not {wanted:,}."
+        yield (
+            "machines",
+            f"A cluster on Windows Server {plan.platform} supports up to {most:,} virtual machines, not {wanted:,}.",
+        )
         return
     if wanted and not can_virtualize(plan):
         yield (
-            "Hyper-V can't start virtual machines because the nodes have no hardware virtualization. Turn it on "
-            "(Nodes page), or leave out the virtual machines and the domain controller."
+            "hardware_virtualisation",
+            "Hyper-V can't start virtual machines because the nodes have no hardware virtualization. Turn it on, "
+            "or leave out the virtual machines and the domain controller.",
         )
         return
     yield from _places(plan, layout_of(plan))
 
 
-def _places(plan: LabPlan, layout: LabLayout) -> Iterator[str]:
+def _places(plan: LabPlan, layout: LabLayout) -> Iterator[_Mistake]:
     if layout.homeless:
         wanted = len(layout.placed) + layout.homeless
         verb = "doesn't" if layout.homeless == 1 else "don't"
         yield (
+            "machines",
             f"{layout.homeless:,} of {wanted:,} virtual machines {verb} fit, because each node has only "
-            f"{format_bytes(plan.memory_bytes)}. Use fewer virtual machines, more nodes or more memory."
+            f"{format_bytes(plan.memory_bytes)}. Use fewer virtual machines, more nodes or more memory.",
         )
     limits = PROFILES[plan.profile].limits
     logical = limits.used_logical_processors(processor_of(plan).logical)
@@ -534,18 +559,20 @@ def _places(plan: LabPlan, layout: LabLayout) -> Iterator[str]:
     most = min(limits.vcpus_per_node, ratio * logical) if ratio else limits.vcpus_per_node
     if max(layout.vcpus) > most:
         yield (
+            "machines",
             f"A node would have {max(layout.vcpus):,} virtual processors on {logical:,} logical processors. On "
             f"Windows Server {plan.platform}, the maximum is {most:,}. Use fewer virtual machines, more nodes or "
-            "larger processors."
+            "larger processors.",
         )
     if max(layout.vms) > limits.running_vms_per_node:
         yield (
+            "machines",
             f"A node would run {max(layout.vms):,} virtual machines. On Windows Server {plan.platform}, the maximum is "
-            f"{limits.running_vms_per_node:,}."
+            f"{limits.running_vms_per_node:,}.",
         )
 
 
-def _room(plan: LabPlan) -> Iterator[str]:
+def _room(plan: LabPlan) -> Iterator[_Mistake]:
     """Check that the volumes are large enough for their disks at maximum size."""
     if plan.is_direct:
         yield from _pool_room(plan, _volume_bytes(plan, layout_of(plan)))
@@ -555,8 +582,9 @@ def _room(plan: LabPlan) -> Iterator[str]:
     if needed > plan.volume_bytes:
         needed_text, volume_text = format_compared_bytes(needed, plan.volume_bytes)
         yield (
+            "volume_bytes",
             f"The disks on a volume can grow to {needed_text}, but the volume has only "
-            f"{volume_text}. Use larger or more volumes."
+            f"{volume_text}. Use larger or more volumes.",
         )
 
 

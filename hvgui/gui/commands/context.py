@@ -59,7 +59,7 @@ class Window(Protocol):
         """Show the tour of the article."""
 
     def create_lab(self) -> None:
-        """Open the wizard that creates a lab."""
+        """Open the dialog that creates a lab."""
 
     def table_dialog(self) -> None:
         """Ask for a table of VMs and plan a cluster for them."""

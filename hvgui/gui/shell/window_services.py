@@ -156,16 +156,16 @@ class WindowServices(QObject):
             self.open_sample(TOUR_SAMPLE)
 
     def create_lab(self) -> None:
-        """Open the wizard that creates a lab. The current lab stays open until the new one is ready."""
-        from hvgui.gui.features.new_lab.wizard import LabWizard  # noqa: PLC0415  not before it is wanted
+        """Open the dialog that creates a lab. The current lab stays open until the new one is ready."""
+        from hvgui.gui.features.new_lab.create_lab.dialog import CreateLabDialog  # noqa: PLC0415  not before it is wanted
 
-        wizard = self._window.findChild(LabWizard)
-        if wizard is None:
-            wizard = LabWizard(self._window)
-            wizard.planned.connect(self._create)
-        wizard.show()
-        wizard.raise_()
-        wizard.activateWindow()
+        dialog = self._window.findChild(CreateLabDialog)
+        if dialog is None:
+            dialog = CreateLabDialog(self._window)
+            dialog.planned.connect(self._create)
+        dialog.show()
+        dialog.raise_()
+        dialog.activateWindow()
 
     def _create(self, plan: LabPlan) -> None:
         self.open_requested.emit(WhatToOpen(plan=plan))

@@ -140,8 +140,6 @@ class Page(QWidget):
         """The text of the main button, or empty if there is none."""
         self.cancel_text = tr("Cancel")
         """The text of the button that closes the dialog."""
-        self.may_go_back = True
-        """Whether previous pages can still be changed."""
         self.min_width = _NARROWEST
         """The minimum initial width of a dialog that shows this page."""
         self.column = vbox(spacing=10)

@@ -16,14 +16,14 @@ _LAST_YEAR_OF_2008 = 2009
 _USUAL = tuple(megabits * 125_000.0 for megabits in (100, 1_000, 2_500, 10_000, 25_000, 40_000, 100_000))
 
 
-def virtualization_field(processor: Field[str]) -> Field[bool]:
+def virtualization_field(processor: Field[str], caption: str = "") -> Field[bool]:
     """Create the field for hardware virtualization, which depends on the selected processor."""
 
     def why_not() -> str:
         model = PROCESSOR_MODELS.get(processor.value)
         return "" if model is None or model.virtualises else tr("The {model} doesn't support it.", model=model.name)
 
-    words = tr("Enable hardware &virtualization in the firmware")
+    words = caption or tr("Enable hardware &virtualization in the firmware")
     return check_box("hardware virtualisation", words, True, sets="hardware_virtualisation", disabled_reason=why_not)
 
 

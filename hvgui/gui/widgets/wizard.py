@@ -1,20 +1,17 @@
-"""The frame of a wizard, and its confirmation page."""
+"""The frame of a wizard."""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
-from dataclasses import dataclass
+from collections.abc import Sequence
 
 from PySide6.QtCore import Qt
-from PySide6.QtWidgets import QPushButton, QStackedWidget, QWidget
+from PySide6.QtWidgets import QStackedWidget, QWidget
 
 from hvgui.gui.style.application_style import fit_on_screen
 from hvgui.gui.style.theme import text_scale
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Label, WrappedLabel, hbox, spring, vbox
-from hvgui.gui.widgets.dialogs import BottomRow, Page, SecondaryWindow, white_side
-from hvgui.gui.widgets.forms.lists import text_listing
-from hvgui.gui.widgets.forms.powershell_box import PowerShellBox
+from hvgui.gui.widgets.dialogs import BottomRow, Page, SecondaryWindow
 from hvgui.gui.widgets.step_list import ListedStep, StepList, StepState
 
 _STEPS_WIDTH = 180
@@ -38,8 +35,8 @@ class Wizard(SecondaryWindow):
         self.steps.setFixedWidth(round(_STEPS_WIDTH * text_scale(self)))
         side = vbox(self.steps, spring(), margins=(12, 16, 0, 16))
         form = vbox(self.heading, self.about, (self._stack, 1), margins=(20, 16, 20, 14), spacing=10)
-        self._upper = hbox(side, (form, 1), margins=0, spacing=0)
-        self.setLayout(vbox((self._upper, 1), self._buttons, margins=0, spacing=0))
+        upper = hbox(side, (form, 1), margins=0, spacing=0)
+        self.setLayout(vbox((upper, 1), self._buttons, margins=0, spacing=0))
 
     def begin(self, pages: Sequence[Page]) -> None:
         """Add the pages and show the first one."""
@@ -49,15 +46,6 @@ class Wizard(SecondaryWindow):
             page.changed.connect(self.recheck)
         fit_on_screen(self)
         self._show(self._pages[0])
-
-    def put_aside(self, widget: QWidget) -> None:
-        """Place a widget at the right of every page."""
-        self._upper.addWidget(white_side(self, widget))
-
-    @property
-    def has_begun(self) -> bool:
-        """Whether a page is visible."""
-        return bool(self._pages)
 
     @property
     def page(self) -> Page:
@@ -74,10 +62,6 @@ class Wizard(SecondaryWindow):
         else:
             self.accept()
 
-    def add_button(self, words: str, name: str, run: Callable[[], object]) -> QPushButton:
-        """Add a button after Next."""
-        return self._buttons.add(words, name, run)
-
     def skip_to(self, page: Page) -> None:
         """Go to another page. Those in between keep their values."""
         self._show(page)
@@ -85,7 +69,7 @@ class Wizard(SecondaryWindow):
     def go_back(self) -> None:
         """Go to the previous page."""
         before = [page for page in self._pages[: self._stack.currentIndex()] if page.is_wanted()]
-        if before and self.page.may_go_back:
+        if before:
             self._show(before[-1])
 
     def reject(self) -> None:
@@ -108,12 +92,9 @@ class Wizard(SecondaryWindow):
             # The wizard skipped to this page because no other one was needed.
             self.next.setFocus()
         first = not any(one.is_wanted() for one in self._pages[: self._stack.currentIndex()])
-        self.back.setEnabled(page.may_go_back and not first)
-        self.back.setToolTip(tr("This is the first step.") if first else self._no_way_back())
+        self.back.setEnabled(not first)
+        self.back.setToolTip(tr("This is the first step.") if first else "")
         self._mark()
-
-    def _no_way_back(self) -> str:
-        return "" if self.page.may_go_back else tr("The changes have been made and can't be edited here.")
 
     def _show(self, page: Page) -> None:
         self._stack.setCurrentWidget(page)
@@ -132,49 +113,3 @@ class Wizard(SecondaryWindow):
         states = [StepState.DONE] * here + [StepState.CURRENT] + [StepState.PENDING] * (len(pages) - here - 1)
         steps = (ListedStep(page.title, "", None, state) for page, state in zip(pages, states, strict=True))
         self.steps.show_steps(tuple(steps))
-
-
-@dataclass(frozen=True)
-class WizardSummary:
-    """The choices made on all previous pages."""
-
-    lines: tuple[str, ...] = ()
-    warnings: tuple[str, ...] = ()
-    commands: tuple[str, ...] = ()
-
-
-class ConfirmationPage(Page):
-    """Updates its contents whenever it is opened."""
-
-    def __init__(
-        self,
-        said: tuple[str, str, str],
-        decided: Callable[[], WizardSummary],
-        blocked: Callable[[], str] = str,
-        *,
-        caption: str = "",
-    ) -> None:
-        """`said`: title, subject and text of the main button; `caption`: for commands other than PowerShell."""
-        title, about, verb = said
-        super().__init__(title, about, "confirmation")
-        self.next_text = verb
-        self._decided, self._blocked = decided, blocked
-        self.list = text_listing("what will be done", about, self, wraps=True)
-        self.advice = WrappedLabel(parent=self, name="advice")
-        self.advice.setProperty("tone", "warning")
-        self.commands = PowerShellBox(self, caption)
-        self.column.addWidget(self.list, 1)
-        self.column.addWidget(self.advice)
-        self.column.addWidget(self.commands)
-
-    def entered(self) -> None:
-        decided = self._decided()
-        self.list.clear()
-        self.list.addItems(list(decided.lines))
-        self.advice.setText("\n".join(decided.warnings))
-        self.advice.setVisible(bool(decided.warnings))
-        self.commands.show_commands(decided.commands)
-        self.commands.setVisible(bool(decided.commands))
-
-    def why_not(self) -> str:
-        return self._blocked()

@@ -1,4 +1,4 @@
-"""`hvgui new` creates labs of any size, and the command that the wizard shows creates the same lab as the wizard."""
+"""`hvgui new` creates labs of any size, and the command that Create lab copies creates the same lab."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Planned labs: every plan that the wizard accepts is a valid cluster, and every other one is rejected
+"""Planned labs: every plan that Create lab accepts is a valid cluster, and every other one is rejected
 with a reason.
 """
 
@@ -154,7 +154,7 @@ def _article_with(**changes: object) -> LabPlan:
         (_article_with(machines=typical_vm_mix(2000)), PlanPart.MACHINES, "up to 1,000 virtual machines"),
     ],
 )
-def test_blocker_is_reported_with_its_page(plan: LabPlan, part: PlanPart, says: str) -> None:
+def test_blocker_is_reported_with_its_part(plan: LabPlan, part: PlanPart, says: str) -> None:
     problems = plan_problems(plan)
     assert problems[0].part is part
     assert says in problems[0].sentence

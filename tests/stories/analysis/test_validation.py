@@ -20,7 +20,7 @@ from hvgui.gui.features.analysis.validation_dialog import ValidationDialog
 from hvgui.gui.model.labels.validation import VERDICTS
 from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.shell.application import Application
-from hvgui.gui.widgets import validation_page as running_page
+from hvgui.gui.widgets import validation_work
 from hvgui.lab.validation.definitions import ValidationTest
 from hvgui.lab.validation.running import ALL_TESTS, last_report, report_path
 from user_actions import reveal, trigger
@@ -74,14 +74,14 @@ def _shown_verdicts(dialog: ValidationDialog) -> list[str]:
 
 
 def _wait_for_cancel_at_the_third_test(monkeypatch: pytest.MonkeyPatch) -> None:
-    begins = running_page._ValidationProgress.begins
+    begins = validation_work._ValidationProgress.begins
 
-    def waiting(progress: running_page._ValidationProgress, test: ValidationTest, number: int) -> None:
+    def waiting(progress: validation_work._ValidationProgress, test: ValidationTest, number: int) -> None:
         begins(progress, test, number)
         while number == 2 and not progress._channel.is_stopped:
             threading.Event().wait(0.005)
 
-    monkeypatch.setattr(running_page._ValidationProgress, "begins", waiting)
+    monkeypatch.setattr(validation_work._ValidationProgress, "begins", waiting)
 
 
 def test_all_tests_run_at_once_and_the_worst_come_first(qtbot: QtBot, furnished: Furnish, browser: Browser) -> None:

@@ -33,7 +33,7 @@ from hvgui.gui.widgets.controls import Label, WrappedLabel, hbox, push_button, v
 from hvgui.gui.widgets.dialogs import BottomRow, SecondaryWindow
 from hvgui.gui.widgets.file_dialogs import ask_new_file
 from hvgui.gui.widgets.forms.lists import tree_listing
-from hvgui.gui.widgets.validation_page import FinishedValidation, ValidationWork
+from hvgui.gui.widgets.validation_work import FinishedValidation, ValidationWork
 from hvgui.lab.validation.definitions import ValidatedCluster, ValidationTest
 from hvgui.lab.validation.running import ALL_TESTS, ValidationPlan, write_report
 

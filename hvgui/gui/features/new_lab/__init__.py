@@ -1,1 +1,1 @@
-"""Ways to create a lab: with a wizard, by importing a real cluster, or from a table of VMs."""
+"""Ways to create a lab: from your own choices, by importing a real cluster, or from a table of VMs."""

@@ -37,7 +37,7 @@ from hvgui.gui.widgets.forms.form_page import FormPage, fit_scrolled, in_columns
 from hvgui.gui.widgets.forms.powershell_box import CopyPowerShellButton
 from hvgui.gui.widgets.forms.quantity_field import SIZE
 from hvgui.gui.widgets.server_hardware import processor_titles, server_text, speed_titles, virtualization_field
-from hvgui.gui.widgets.validation_page import FinishedValidation, ValidationWork
+from hvgui.gui.widgets.validation_work import FinishedValidation, ValidationWork
 from hvgui.lab.validation.running import ValidationPlan
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.core.request import Request

@@ -20,7 +20,8 @@ from hvgui.cluster.rules.volume_facts import is_use_known
 from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
 from hvgui.cluster.values.units import format_bytes, in_seconds
 from hvgui.gui.cards.picture import CardGroup, ClusterPicture, DropOffer, MigrationLine, NodeCard, VmTile, VolumeCard
-from hvgui.gui.features.overview.top_line import Key, Shades, TileColoring, fullness_tone, shades_of
+from hvgui.gui.cards.shading import fullness_tone
+from hvgui.gui.features.overview.top_line import Key, Shades, TileColoring, shades_of
 from hvgui.gui.model.cluster_view import ClusterView, Refresh
 from hvgui.gui.model.folders import SearchFilter
 from hvgui.gui.model.labels.following import is_unanswered, silence_text

@@ -16,7 +16,6 @@ from PySide6.QtGui import QAccessible, QAction, QActionGroup, QHideEvent, QPaint
 from PySide6.QtWidgets import QLabel, QMenu, QSizePolicy, QToolButton, QWidget, QWidgetAction
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.storage import Volume
 from hvgui.cluster.records.vms import Priority, VirtualMachine
 from hvgui.cluster.results.assessment import Aspect, Assessment, Statement
 from hvgui.cluster.results.metrics import MetricsSample
@@ -33,6 +32,7 @@ from hvgui.gui.cards.card_style import (
     text_width,
     write,
 )
+from hvgui.gui.cards.shading import ramp_shades
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.labels.nodes import as_shown, node_state, short_node_state
 from hvgui.gui.model.labels.vms import ref_name
@@ -47,7 +47,6 @@ from hvgui.gui.widgets.worker_thread import BackgroundWork, Channel
 from hvgui.requests.health.report import HealthFinding, HealthReport
 from hvgui.requests.verdicts import assessment
 from hvgui.requests.verdicts.node_statements import cpu_shares_of
-from hvgui.requests.verdicts.storage_statements import fullness
 
 _ICONS = {"good": "circle-check", "warning": "alert-triangle", "bad": "circle-x", "accent": "tool", "muted": "help"}
 _MAX_SHOWN, _MAX_LISTED = 5, 14
@@ -443,12 +442,6 @@ def assess(cluster: Cluster, sample: MetricsSample | None) -> tuple[ClusterVerdi
     return tuple(_verdict(cluster, one, found) for one in sorted(found.statements, key=_place))
 
 
-def fullness_tone(volume: Volume) -> str:
-    """Return `warning` for a volume that is nearly full, `bad` for a full one, or an empty string."""
-    rating = fullness(volume)
-    return rating.value if rating.is_trouble else ""
-
-
 def _place(one: Statement) -> tuple[int, int]:
     first = _FIRST_OF_GOOD if one.rating is Rating.GOOD else _FIRST_OF_EQUALS
     return _ORDER.index(one.rating), first.index(one.aspect) if one.aspect in first else len(first)
@@ -500,7 +493,7 @@ def shades_of(colouring: TileColoring, cluster: Cluster, sample: MetricsSample |
             if colouring is TileColoring.PRESSURE:
                 shares = sample.vm_memory_demand_bytes / np.maximum(sample.vm_memory_bytes, 1.0)
             known = min(len(shares), len(shades))
-            shades[:known] = np.nan_to_num(np.clip(shares[:known] * RAMP_SHADES, 0, RAMP_SHADES - 1), nan=NO_SHADE)
+            shades[:known] = ramp_shades(shares[:known])
         return shades, ()
     if colouring is TileColoring.PRIORITY:
         shades[list(cluster.vms)] = [_PRIORITIES[vm.priority][0] for vm in cluster.vms.values()]

@@ -1,192 +1,36 @@
-"""The wizard that creates a test lab, with validation and a picture that follows every change."""
+"""Draws how the nodes of a planned lab are connected to its networks and its storage."""
 
 from __future__ import annotations
 
-from collections.abc import Callable
-from functools import reduce
-
-from PySide6.QtCore import QPointF, QRectF, QSize, Qt, Signal
+from PySide6.QtCore import QPointF, QRectF, QSize, Qt
 from PySide6.QtGui import QAccessible, QColor, QPainter, QPaintEvent, QPen
 from PySide6.QtWidgets import QWidget
 
-from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.network import SLOW_LINK, NetworkRole
-from hvgui.cluster.results.validation import Verdict
 from hvgui.cluster.rules.pool_capacity import usual_resiliency
 from hvgui.cluster.values.units import format_bytes, format_link_speed, format_rate
-from hvgui.exchange.building.lab_plan import HYPERCONVERGED, LARGER, LabPlan, PlanPart, PlanProblem, new_lab_command
-from hvgui.exchange.building.new_lab import LabLayout, build_lab_cluster, layout_of, plan_problems
-from hvgui.gui.features.new_lab.wizard_pages import (
-    FIRST_PLAN,
-    DomainPage,
-    LabKindPage,
-    LabNetworksPage,
-    MachinesPage,
-    NodesPage,
-    PlanPage,
-    StoragePage,
-)
+from hvgui.exchange.building.lab_plan import LabPlan
+from hvgui.exchange.building.new_lab import LabLayout, layout_of
 from hvgui.gui.model.labels.pool_states import MEDIA_TITLES
 from hvgui.gui.style.accessibility import set_accessible_role
 from hvgui.gui.style.theme import Colors, colors
 from hvgui.gui.style.translate import counted, tr
-from hvgui.gui.widgets.controls import WrappedLabel, spring, vbox
-from hvgui.gui.widgets.forms.fields import sentence
-from hvgui.gui.widgets.validation_page import Prepared, ValidationProgressPage
-from hvgui.gui.widgets.wizard import ConfirmationPage, Wizard, WizardSummary
-from hvgui.lab.validation.running import ValidationPlan
 
-_ASIDE_WIDTH = 300
-
-MAX_DRAWN = 4
+MAX_DRAWN = 6
 """Maximum number of nodes drawn. Beyond that, only the first ones and the total are shown."""
 _LINE = 30.0
+_LEAST_BELOW_NETWORKS = 170.0
+_MOST_BELOW_NETWORKS = 260.0
 _DOTS_A_ROW = 5
 _MAX_DOTS = 15
 
 
-class LabWizard(Wizard):
-    """The wizard that plans a lab. Its caller creates the lab from the plan."""
-
-    planned = Signal(object)
-    """Emitted with the LabPlan to create and open."""
-
-    def __init__(self, parent: QWidget | None) -> None:
-        super().__init__(tr("Create lab"), "lab wizard", parent)
-        self.kind, self.domain, self.nodes = LabKindPage(), DomainPage(), NodesPage()
-        self.networks, self.storage, self.machines = LabNetworksPage(), StoragePage(), MachinesPage()
-        self.forms: tuple[PlanPage, ...] = (
-            *(self.kind, self.domain, self.nodes),
-            *(self.networks, self.storage, self.machines),
-        )
-        self.validation = LabValidationPage(self._prepared)
-        self.create_page = ConfirmationPage(
-            (tr("Create"), tr("The following lab will be created and opened."), tr("&Create lab")),
-            lambda: WizardSummary(tuple(picture_description(self.plan)), commands=(new_lab_command(self.plan),)),
-            caption=tr("Command &line"),
-        )
-        self.plan: LabPlan = FIRST_PLAN
-        self._problems: tuple[PlanProblem, ...] = ()
-        self.picture = LabPicture(self)
-        self.preview = WrappedLabel(parent=self, role="muted", name="lab preview")
-        self._build_aside()
-        for page in self.forms:
-            page.problems = self._known_problems
-            page.changed.connect(self._follow)
-        self.kind.preset_wanted.connect(self.show_plan)
-        self.storage.kind.changed.connect(self._suit_networks)
-        self._is_finishing = False
-        self.finish = self.add_button(tr("&Finish"), "finish", self._finish)
-        self.validation.changed.connect(self._finish_if_valid)
-        self.accepted.connect(self._emit_plan)
-        self.resize(1080, 640)
-        self.show_plan(FIRST_PLAN)
-        self.begin((*self.forms, self.validation, self.create_page))
-
-    def _build_aside(self) -> None:
-        aside = QWidget(self)
-        aside.setFixedWidth(_ASIDE_WIDTH)
-        # Its height follows its width, which must be known before the wizard gets its first size.
-        self.preview.setFixedWidth(_ASIDE_WIDTH)
-        aside.setLayout(vbox(self.picture, self.preview, spring(0), margins=0, spacing=16))
-        self.put_aside(aside)
-
-    def show_plan(self, plan: LabPlan) -> None:
-        """Show this plan on every page."""
-        self.plan = plan
-        for page in self.forms:
-            page.show_record(plan)
-        self._follow()
-        if self.has_begun:
-            self.recheck()
-
-    def _suit_networks(self) -> None:
-        """Give a pool its fast storage networks, and take them back for a SAN, unless the user has changed any."""
-        other, suited = (LARGER, HYPERCONVERGED) if self.plan.is_direct else (HYPERCONVERGED, LARGER)
-        if self.plan.networks == other.networks:
-            self.networks.show_record(suited)
-            self._follow()
-            self.recheck()
-
-    def recheck(self) -> None:
-        """Update the buttons. Finish is available on every form as long as the whole plan is valid."""
-        super().recheck()
-        is_form = self.page in self.forms
-        self._is_finishing &= not is_form
-        reason = next((one.sentence for one in self._problems), "")
-        self.finish.setVisible(is_form)
-        self.finish.setEnabled(not reason)
-        self.finish.setToolTip(reason or tr("Validates and creates the lab as shown."))
-
-    def _finish(self) -> None:
-        self._is_finishing = True
-        self.skip_to(self.validation)
-
-    def _finish_if_valid(self) -> None:
-        if self._is_finishing and self.validation.done is not None and not self.validation.why_not():
-            self.accept()
-
-    def _known_problems(self) -> tuple[PlanProblem, ...]:
-        return self._problems
-
-    def _follow(self) -> None:
-        """Rebuild the plan from the pages. A value that can't be parsed is a problem of its page."""
-        unread: list[PlanProblem] = []
-        plan = reduce(lambda before, page: _applied(page, before, unread), self.forms, self.plan)
-        self.plan = plan
-        self._problems = (*unread, *plan_problems(plan))
-        early = {PlanPart.CLUSTER, PlanPart.NODES, PlanPart.NETWORKS}
-        if not any(one.part in early for one in self._problems) and all(group.count >= 0 for group in plan.machines):
-            self.picture.follow(plan)
-            for page in self.forms:
-                page.follow(plan)
-            self.preview.setText("\n".join(picture_description(plan, names_kinds=False)))
-
-    def _prepared(self) -> Prepared:
-        """Return the plan's servers before they form a cluster, with their disks unused."""
-        plan = self.plan
-        return lambda: Cluster(build_lab_cluster(plan)), ValidationPlan(is_formed=False), None
-
-    def _emit_plan(self) -> None:
-        self.planned.emit(self.plan)
-
-
-def _applied(page: PlanPage, plan: LabPlan, unread: list[PlanProblem]) -> LabPlan:
-    """Return the plan with a page's values applied, or unchanged if they can't be parsed."""
-    try:
-        changed: LabPlan = page.applied_to(plan)
-    except ValueError as error:
-        unread.append(PlanProblem(page.part, sentence(error)))
-        return plan
-    return changed
-
-
-class LabValidationPage(ValidationProgressPage):
-    """The cluster isn't created if a test fails."""
-
-    def __init__(self, prepare: Callable[[], Prepared]) -> None:
-        super().__init__(prepare)
-        # The plan of the lab leaves no room for the details: they are in the tooltips.
-        self.tree.hideColumn(self.tree.columnCount() - 1)
-        self.setObjectName("validate servers")
-        self.title = tr("Validate")
-        self.about = tr("The wizard validates the planned servers before it creates the cluster.")
-
-    def why_not(self) -> str:
-        reason = super().why_not()
-        if reason or self.done is None:
-            return reason
-        if self.done.report.verdict is Verdict.CANCELLED:
-            return tr("The tests were canceled. Go back, and run them again.")
-        return tr("{finding} Go back, and fix this problem.", finding=str(self.failures[0])) if self.failures else ""
-
-
-class LabPicture(QWidget):
+class WiringPicture(QWidget):
     """Draws the plan, and describes it in words for screen readers."""
 
     def __init__(self, parent: QWidget | None = None) -> None:
         super().__init__(parent)
-        self.setObjectName("lab picture")
+        self.setObjectName("lab wiring")
         self.setMinimumSize(QSize(250, 250))
         self._plan: LabPlan | None = None
         self._layout: LabLayout | None = None
@@ -194,9 +38,10 @@ class LabPicture(QWidget):
     def follow(self, plan: LabPlan) -> None:
         """Draw a valid plan."""
         self._plan, self._layout = plan, layout_of(plan)
+        self.setMinimumHeight(round(_LINE * len(plan.networks) + _LEAST_BELOW_NETWORKS))
         set_accessible_role(self, QAccessible.Role.Graphic)
         self.setAccessibleName(tr("Lab diagram"))
-        self.setAccessibleDescription("; ".join(picture_description(plan)))
+        self.setAccessibleDescription("; ".join(_description(plan)))
         self.update()
 
     def sizeHint(self) -> QSize:
@@ -211,8 +56,10 @@ class LabPicture(QWidget):
         painter = QPainter(self)
         painter.setRenderHint(QPainter.RenderHint.Antialiasing)
         look = colors()
-        width, height = float(self.width()), float(self.height())
         networks_end = _LINE * len(plan.networks)
+        width = float(self.width())
+        height = min(self.height(), networks_end + _MOST_BELOW_NETWORKS)
+        painter.translate(0, (self.height() - height) // 2)
         boxes = _boxes(plan.nodes, width, networks_end + 16.0, height - 74.0)
         self._draw_networks(painter, look, plan, boxes)
         self._draw_storage(painter, look, plan, boxes, QRectF(width * 0.27, height - 46.0, width * 0.46, 42.0))
@@ -320,7 +167,7 @@ def _boxes(nodes: int, width: float, top: float, bottom: float) -> list[QRectF]:
     """Return the rectangles of the nodes that are drawn, side by side."""
     drawn = min(nodes, MAX_DRAWN)
     gap = 8.0
-    each = min(110.0, (width - gap * (drawn + 1)) / drawn)
+    each = min(150.0, (width - gap * (drawn + 1)) / drawn)
     left = (width - drawn * each - (drawn - 1) * gap) / 2
     height = max(60.0, min(110.0, bottom - top))
     return [QRectF(left + row * (each + gap), top, each, height) for row in range(drawn)]
@@ -355,11 +202,9 @@ def _sites(plan: LabPlan) -> str:
     return tr("{names}, with mirrored storage", names=names)
 
 
-def picture_description(plan: LabPlan, *, names_kinds: bool = True) -> tuple[str, ...]:
+def _description(plan: LabPlan) -> tuple[str, ...]:
     """Describe the plan with one sentence per line."""
     machines = ", ".join(f"{group.count} × {tr(group.kind)}" for group in plan.machines)
-    if not names_kinds:
-        machines = f"{sum(group.count for group in plan.machines):,}"
     networks = ", ".join(f"{one.name} ({format_link_speed(one.bytes_per_second)})" for one in plan.networks)
     lines = [
         tr("Cluster {cluster} on {platform}", cluster=plan.cluster, platform=plan.platform),

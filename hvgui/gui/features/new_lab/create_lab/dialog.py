@@ -1,0 +1,214 @@
+"""The window of Create lab: the form, the answer with its picture, and the buttons."""
+
+from __future__ import annotations
+
+from functools import partial
+from typing import Any
+
+from PySide6.QtCore import QCoreApplication, QEvent, QRectF, QTimer, Signal
+from PySide6.QtGui import QGuiApplication
+from PySide6.QtWidgets import QWidget
+
+from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.values.units import format_bytes
+from hvgui.exchange.building.lab_plan import (
+    new_lab_command,
+)
+from hvgui.gui.features.new_lab.create_lab.cards import PreviewCards
+from hvgui.gui.features.new_lab.create_lab.form import LabForm
+from hvgui.gui.features.new_lab.create_lab.previewer import Previewer
+from hvgui.gui.features.new_lab.create_lab.proposals import (
+    proposed_memory_bytes,
+)
+from hvgui.gui.features.new_lab.create_lab.wiring import WiringPicture
+from hvgui.gui.style.application_style import fit_on_screen
+from hvgui.gui.style.theme import text_scale
+from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.answer_view import AnswerView
+from hvgui.gui.widgets.controls import (
+    hbox,
+    link_button,
+    vbox,
+)
+from hvgui.gui.widgets.dialogs import BottomRow, SecondaryWindow, white_side
+from hvgui.gui.widgets.forms.fields import Field
+from hvgui.gui.widgets.forms.form_page import scrolled
+from hvgui.lab.health.planned_lab import LabPreview
+
+_FORM_WIDTH = 384
+_BANNER_HEIGHT = 48
+_PATIENCE_MS = 200
+"""A preview that comes sooner replaces the last one without a flicker."""
+
+
+class CreateLabDialog(SecondaryWindow):
+    """Plans a lab. Its caller creates it."""
+
+    planned = Signal(object)
+    """Emitted with the LabPlan to create and open."""
+
+    is_about_cluster = False
+
+    def __init__(self, parent: QWidget | None) -> None:
+        super().__init__(parent, "create lab", can_maximize=True)
+        self.setWindowTitle(tr("Create lab"))
+        self.preview: LabPreview | None = None
+        """That of the plan in the form, once it's known."""
+        self._creates_when_validated = False
+        self._build_form()
+        side = self._build_preview()
+        self._build_buttons()
+        sides = hbox(self._form_area, (side, 1), margins=0, spacing=0)
+        self.setLayout(vbox((sides, 1), self.buttons, margins=0, spacing=0))
+        self._previewer = Previewer(self)
+        self._previewer.ready.connect(self._show_preview)
+        self._previewer.failed.connect(self._refuse)
+        self._patience = QTimer(self)
+        self._patience.setObjectName("wait for lab preview")
+        self._patience.setSingleShot(True)
+        self._patience.timeout.connect(self._show_waiting)
+        self.form.changed.connect(self._follow_form)
+        self._show_waiting()
+        self._follow_form()
+        self.resize(1160, 680)
+        fit_on_screen(self)
+        self.form.basics.name.take_keyboard()
+
+    def _build_form(self) -> None:
+        self._form_area = scrolled(None, self)
+        self.form = LabForm(self._form_area.viewport())
+        self._form_area.setWidget(self.form)
+        self._form_area.setFixedWidth(round(_FORM_WIDTH * text_scale(self)))
+        for fold in self.form.folds:
+            fold.opened.connect(self._scroll_to)
+
+    def _build_preview(self) -> QWidget:
+        pictures = QWidget()
+        self.cards = PreviewCards(pictures)
+        self.cards.cursor_moved.connect(self._scroll_to_card)
+        self.wiring = WiringPicture(pictures)
+        self.wiring.hide()
+        pictures.setLayout(vbox(self.cards, self.wiring, margins=0))
+        self._picture_area = scrolled(pictures)
+        pictures.setAutoFillBackground(False)
+        self._picture_area.viewport().setAutoFillBackground(False)
+        self.answer = AnswerView(self, "lab verdict", self._picture_area)
+        self.answer.banner.setMinimumHeight(round(_BANNER_HEIGHT * text_scale(self)))
+        self._wiring_link = link_button(tr("Show the wiring"), "show wiring", self._switch_picture)
+        self.answer.details.row.addWidget(self._wiring_link)
+        return white_side(self, self.answer)
+
+    def _build_buttons(self) -> None:
+        self.buttons = BottomRow(self)
+        self.buttons.setProperty("role", "bottom row")
+        self.buttons.cancel.setText(tr("Close"))
+        self.buttons.main.setText(tr("&Create"))
+        self.buttons.main.clicked.connect(self.accept)
+        self._copy = self.buttons.add(tr("Copy command &line"), "copy command", self._copy_command, left=True)
+
+    def _follow_form(self) -> None:
+        self.preview = None
+        self._creates_when_validated = False
+        self.answer.banner.withdraw_remedy()
+        if self.form.mistakes:
+            self._previewer.ask(None)
+            self._show_first_mistake()
+            return
+        self._enable_buttons("")
+        self._previewer.ask(self.form.plan)
+        if not self._patience.isActive():
+            self._patience.start(_PATIENCE_MS)
+
+    def _show_first_mistake(self) -> None:
+        field, sentence = next(iter(self.form.mistakes.items()))
+        self._refuse(sentence)
+        if field is self.form.basics.vms:
+            self._offer_memory()
+        elif field not in self.form.basics.fields:
+            self.answer.banner.offer_remedy(tr("Go to the field"), partial(self._go_to, field))
+
+    def _refuse(self, sentence: str) -> None:
+        self._patience.stop()
+        self.cards.fade()
+        self.answer.show_sentence(sentence, Rating.BAD)
+        self._enable_buttons(sentence)
+
+    def _show_waiting(self) -> None:
+        self.cards.fade()
+        self.answer.show_sentence(tr("Checking this lab..."))
+
+    def _show_preview(self, preview: LabPreview) -> None:
+        self._patience.stop()
+        self.preview = preview
+        self.answer.show_brief(preview.answer)
+        self.cards.show_preview(preview)
+        self.wiring.follow(preview.plan)
+        self._enable_buttons(preview.refusal)
+        if preview.lacks_reserve:
+            self._offer_memory()
+        if self._creates_when_validated:
+            self.accept()
+
+    def _enable_buttons(self, refusal: str) -> None:
+        self.buttons.hint("")
+        self.buttons.main.setEnabled(not refusal)
+        self.buttons.main.setToolTip(refusal)
+        self._copy.setEnabled(not refusal)
+        self._copy.setToolTip(refusal or tr("Copies the hvgui command that creates this lab."))
+
+    def _offer_memory(self) -> None:
+        memory_bytes = proposed_memory_bytes(self.form.plan)
+        if memory_bytes is not None:
+            label = tr("Give each node {size}", size=format_bytes(memory_bytes))
+            self.answer.banner.offer_remedy(label, partial(self._enter_memory, memory_bytes))
+
+    def _enter_memory(self, memory_bytes: int) -> None:
+        self.form.basics.memory.value = memory_bytes
+        self._go_to(self.form.basics.memory)
+
+    def _go_to(self, field: Field[Any]) -> None:
+        self.form.unfold(field)
+        field.take_keyboard()
+        self._scroll_to(field)
+
+    def _scroll_to(self, part: QWidget) -> None:
+        # A section that has just been opened has no place yet: first the form grows, and then its scroll bar.
+        for _ in range(2):
+            QCoreApplication.sendPostedEvents(None, QEvent.Type.LayoutRequest)
+        self._form_area.ensureWidgetVisible(part, 0, 16)
+
+    def _scroll_to_card(self, place: QRectF) -> None:
+        self._picture_area.ensureVisible(0, round(place.center().y()))
+
+    def _switch_picture(self) -> None:
+        if self.wiring.isHidden():
+            self.cards.hide()
+            self.wiring.show()
+            self._wiring_link.setText(tr("Show the overview"))
+        else:
+            self.wiring.hide()
+            self.cards.show()
+            self._wiring_link.setText(tr("Show the wiring"))
+
+    def _copy_command(self) -> None:
+        QGuiApplication.clipboard().setText(new_lab_command(self.form.plan))
+        self.buttons.hint(tr("The command was copied."))
+
+    def accept(self) -> None:
+        """Create the lab as soon as its servers have passed the validation."""
+        if not self.buttons.main.isEnabled():
+            return
+        if self.preview is None:
+            self._creates_when_validated = True
+            self.buttons.hint(tr("Validating the servers..."))
+            return
+        super().accept()
+        self.planned.emit(self.preview.plan)
+
+    def done(self, result: int) -> None:
+        """Stop all background work when the dialog closes."""
+        # A field that loses the focus may still complete its text.
+        self.form.blockSignals(True)
+        self._patience.stop()
+        self._previewer.close()
+        super().done(result)
