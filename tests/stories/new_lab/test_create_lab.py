@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 from msgspec.structs import replace
 from PySide6.QtCore import QEvent, Qt
-from PySide6.QtWidgets import QApplication, QLabel, QPushButton
+from PySide6.QtWidgets import QApplication, QLabel, QPushButton, QSpinBox
 from pytestqt.qtbot import QtBot
 
 from hvgui.cluster.records.network import GIGABIT, NetworkRole
@@ -49,6 +49,8 @@ class Planner:
         control = self.field(name).control
         self.qtbot.keyClick(control, Qt.Key.Key_A, Qt.KeyboardModifier.ControlModifier)
         self.qtbot.keyClicks(control, text)
+        if isinstance(control, QSpinBox):
+            control.interpretText()  # As after a pause in typing.
 
     def clicks(self, name: str) -> None:
         button = self.dialog.findChild(QPushButton, name)
@@ -224,6 +226,8 @@ def test_weak_cluster_is_told_but_can_be_created(user: Planner) -> None:
     assert "no N-1 capacity" in user.answer()
     assert user.dialog.buttons.main.isEnabled()
     user.clicks("remedy")
+    assert "of its processors" in user.answer()
+    user.enters({"sockets": 2})
     assert "Any one node can fail" in user.answer()
     user.enters({"san iops": 100.0})
     assert "the storage delivers 100" in user.answer()
@@ -269,3 +273,16 @@ def test_largest_lab_is_previewed_by_a_process_that_ends_with_the_dialog(qtbot: 
     user.dialog.close()
     qtbot.waitUntil(lambda: set(threading.enumerate()) <= threads)
     assert not multiprocessing.active_children()
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize("storage", ["san", "direct"])
+def test_half_typed_text_raises_nothing_and_can_be_corrected(user: Planner, storage: str) -> None:
+    user.enters({"storage kind": storage})
+    plan = user.form.plan
+    for name in ("cluster name", "node memory", "san speed", "san latency", "volume size", "network 0 name"):
+        line = user.field(name).control
+        for text in ("", "-", "0", "1e999", "nan", "9" * 30, "{", "<b>" * 99, line.text()):
+            line.setText(text)
+    assert user.form.plan == plan
+    assert "Any one node can fail" in user.answer()
