@@ -19,7 +19,7 @@ from hvgui.gui.features.vms.import_vm.identity_table import (
 )
 from hvgui.gui.features.vms.import_vm.job import ImportJob
 from hvgui.gui.features.vms.import_vm.source import SourceField
-from hvgui.gui.features.vms.import_vm.vm_list import VmList
+from hvgui.gui.features.vms.import_vm.vm_list import ImportList
 from hvgui.gui.graphs.job_bands import job_bands
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.space.space_bar import SpaceBar
@@ -51,7 +51,7 @@ class ImportGraphs(QWidget):
         self._pages = QStackedWidget(self)
         self._pages.setSizePolicy(QSizePolicy.Policy.Expanding, QSizePolicy.Policy.Ignored)
         self.identity = IdentityTable(self._pages)
-        self.vm_list = VmList(self._pages)
+        self.vm_list = ImportList(self._pages)
         for title, page in ((tr("Identity"), self.identity), ("", self.vm_list), (tr("Contents"), source.contents)):
             self.tabs.addTab(title)
             self._pages.addWidget(page)

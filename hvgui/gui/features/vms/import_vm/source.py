@@ -55,6 +55,7 @@ class SourceBox(QComboBox):
         self.setSizeAdjustPolicy(QComboBox.SizeAdjustPolicy.AdjustToMinimumContentsLengthWithIcon)
         self.setMaxVisibleItems(18)
         view = self.view()
+        view.setIconSize(self.iconSize())
         view.setTextElideMode(Qt.TextElideMode.ElideLeft)
         if isinstance(view, QListView):
             view.setUniformItemSizes(True)

@@ -26,7 +26,7 @@ class _Status(NamedTuple):
     tone: str
 
 
-class VmList(QWidget):
+class ImportList(QWidget):
     """Rows keep their selection while their texts change."""
 
     def __init__(self, parent: QWidget) -> None:
