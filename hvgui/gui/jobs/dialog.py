@@ -166,8 +166,8 @@ class JobDialog(GraphDialog, Generic[J]):
         if self._can_show_job:
             self.reset_form(was_done=was_done)
             self._take_draft()
-            focused = self.focusWidget()
-            if focused is None or not focused.isVisible() or not self.page.isAncestorOf(focused):
+            focused = self.focusWidget() or self
+            if not focused.isVisible() or not self.page.isAncestorOf(focused):
                 self._focus_for_phase()
 
     def _focus_for_phase(self) -> None:

@@ -285,7 +285,7 @@ def test_next_change_is_typed_right_after_the_last(qtbot, furnished):
     for gigabytes in (24, 48):
         enter(qtbot, dialog.form.maximum.control, f"{gigabytes} GB")
         assert dialog.focusWidget() is dialog.form.maximum.control
-        press(qtbot, dialog)
+        qtbot.keyClick(dialog.form.maximum.control, Qt.Key.Key_Return)
         until(qtbot, lambda size=gigabytes * GIB: named(app, "VM00").memory.settings.most_bytes == size)
         until(qtbot, lambda: dialog.job.phase is JobPhase.DONE)
 
