@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from functools import partial
-from typing import Any, Generic, TypeVar
+from typing import Any, Generic, TypeVar, cast
 
 from msgspec.structs import replace
 from PySide6.QtCore import Qt
@@ -166,8 +166,8 @@ class JobDialog(GraphDialog, Generic[J]):
         if self._can_show_job:
             self.reset_form(was_done=was_done)
             self._take_draft()
-            focused = self.focusWidget() or self
-            if not focused.isVisible() or not self.page.isAncestorOf(focused):
+            focused = cast("QWidget | None", self.focusWidget())
+            if focused is None or not focused.isVisible() or not self.page.isAncestorOf(focused):
                 self._focus_for_phase()
 
     def _focus_for_phase(self) -> None:
