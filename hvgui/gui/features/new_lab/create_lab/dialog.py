@@ -47,8 +47,6 @@ class CreateLabDialog(SecondaryWindow):
     planned = Signal(object)
     """Emitted with the LabPlan to create and open."""
 
-    is_about_cluster = False
-
     def __init__(self, parent: QWidget | None) -> None:
         super().__init__(parent, "create lab", can_maximize=True)
         self.setWindowTitle(tr("Create lab"))
