@@ -31,6 +31,7 @@ from hvgui.gui.shell.help.about_dialog import AboutDialog, bundled_parts, versio
 from hvgui.gui.shell.help.guide import GuideWindow, anchor_of, guide_pages
 from hvgui.gui.shell.menus.all_commands import BY_ID, COMMANDS
 from hvgui.gui.shell.menus.menu_layout import MENU_BAR, Layout, Submenu
+from hvgui.requests.conditions.checked import WHAT_WAS_CHECKED
 from hvgui.shipped import shipped_file, shipped_folder
 
 PAGES = guide_pages()
@@ -132,7 +133,8 @@ def test_the_guide_names_commands_as_the_window_does() -> None:
 
 def test_the_guide_writes_labels_as_they_are_on_screen() -> None:
     """Bold text must be the label of a command, a tab, a page, a field or a sample."""
-    texts = {info.title for info in sample_infos()} | {command.title for command in COMMANDS} | _LISTS | {RESTS_ON}
+    texts = {info.title for info in sample_infos()} | {command.title for command in COMMANDS} | _LISTS
+    texts |= {RESTS_ON, WHAT_WAS_CHECKED}
     for path in Path(hvgui.gui.__file__).parent.rglob("*.py"):
         constants = (node for node in ast.walk(ast.parse(path.read_bytes())) if isinstance(node, ast.Constant))
         texts |= {node.value.replace("&", "") for node in constants if isinstance(node.value, str)}
