@@ -36,6 +36,7 @@ from hvgui.lab.file.first_state import add_cluster_as_read, readings_of_lab
 from hvgui.lab.file.opening import LabHistory, last_saved_world, write_lab_of
 from hvgui.lab.file.reading import LoggedRequest
 from hvgui.lab.importing.inventory import import_inventory
+from hvgui.lab.importing.ongoing_failure import NodeFate
 from hvgui.lab.importing.samples import load_sample
 from hvgui.lab.maintenance.choices import node_nights, requests_of
 from hvgui.lab.messages.errors import DamagedLabError, LabError
@@ -189,10 +190,14 @@ class Lab(Verbs, Questions):
         return cls._of(world, _Recorder())
 
     @classmethod
-    def inventory(cls, path: str | Path, seed: int = 1) -> Lab:
-        """Return your own cluster from an inventory file. Raises InventoryError."""
+    def inventory(cls, path: str | Path, seed: int = 1, *, cut_off: bool = False) -> Lab:
+        """Return your own cluster from an inventory file. Raises InventoryError.
+
+        With `cut_off`, an isolated node that didn't answer is cut off in the lab. Otherwise it has failed.
+        """
+        fate = NodeFate.CUT_OFF if cut_off else NodeFate.FAILED
         seed = as_seed(seed)
-        return cls._built(import_inventory(as_path("path", path)).record, seed)
+        return cls._built(import_inventory(as_path("path", path), fate=fate).record, seed)
 
     @classmethod
     def load(cls, named: str | Path) -> Lab:

@@ -54,6 +54,7 @@ from hvgui.exchange.recognition import INSTEAD, FileKind, UnknownFileError, is_j
 from hvgui.exchange.recording.anonymizing import anonymize_recording
 from hvgui.exchange.recording.errors import RecordingError
 from hvgui.lab.importing.inventory import import_inventory
+from hvgui.lab.importing.ongoing_failure import NodeFate
 from hvgui.lab.importing.read_again import with_lab_settings
 from hvgui.requests.verdicts.assessment import assess
 
@@ -82,6 +83,9 @@ def add_inventory_arguments(parser: argparse.ArgumentParser) -> None:
         metavar="LAB.hvlab",
         help="list what has changed since this lab's cluster was read, and keep its readings and notes, but no fixes",
     )
+    parser.add_argument(
+        "--cut-off", action="store_true", help="take an isolated node that didn't answer as cut off, instead of failed"
+    )
     add_table_arguments(parser)
     parser.set_defaults(run=run_inventory)
 
@@ -96,11 +100,12 @@ def run_inventory(options: argparse.Namespace) -> int:
         return _plan_for_table(options, path)
     if given:
         print_error(f"{options.file.name} is an inventory, so the options for tables were ignored: {', '.join(given)}.")
+    lab = None if options.since is None else record_with_readings(options.since)
     try:
-        imported = import_inventory(options.file)
+        imported = import_inventory(options.file, lab, NodeFate.CUT_OFF if options.cut_off else NodeFate.FAILED)
     except InventoryError as error:
         raise BadInputError(str(error)) from None
-    record, lab = imported.record, None if options.since is None else record_with_readings(options.since)
+    record = imported.record
     try:
         compared = None if lab is None else compare_with_lab(lab.readings, record.readings, options.file.name)
     except ValueError as error:

@@ -94,6 +94,8 @@ class EventDetails(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     places: tuple[tuple[str, str, str], ...] = ()
     """Fault domains, each as site, rack and chassis."""
     reason: EventReason | None = None
+    is_observed: bool = False
+    """Whether hvgui has only seen it in the readings of a real cluster. What Windows has logged isn't known then."""
 
 
 NO_DETAILS = EventDetails()
@@ -117,6 +119,8 @@ class Event(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     def number(self) -> int:
         """Return the event's number in Windows' own log. 0: unknown. 5136 only stands for redirected access that was
         turned on."""
+        if self.details is not None and self.details.is_observed:
+            return 0
         if self.code == "redirected-access" and self.level is Level.INFORMATION:
             return 0
         return EVENT_NUMBERS.get(self.code, 0)

@@ -6,6 +6,7 @@ The lab has an assumed value in place of each. A verdict never rests on that val
 from __future__ import annotations
 
 import enum
+from datetime import datetime
 
 import msgspec
 
@@ -161,6 +162,25 @@ class FactGap(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     more_notes: int = 0
 
 
+class LastKnown(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
+    """A fact that the newest reading couldn't read, so that the cluster has the value of an earlier one."""
+
+    topic: Topic
+    """NODE: all of a node's hardware. VMS: all settings of these VMs."""
+    read_at: str = ""
+    """In ISO 8601, in the cluster's time zone."""
+    nodes: tuple[NodeId, ...] = ()
+    vms: tuple[VmId, ...] = ()
+
+    @property
+    def date(self) -> datetime | None:
+        """Return when it was read, if that is known."""
+        try:
+            return datetime.fromisoformat(self.read_at)
+        except ValueError:
+            return None
+
+
 MAX_NOTES = 50
 
 
@@ -285,3 +305,4 @@ class FactGaps(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     """False: the cluster wasn't imported, or by a version before 0.5."""
     checks: tuple[Check, ...] = ()
     """Those that the inventory had the facts for, from every node that answered."""
+    last_known: tuple[LastKnown, ...] = ()

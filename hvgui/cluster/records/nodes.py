@@ -144,12 +144,15 @@ class Node(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     """Since when the cluster has considered it isolated, so that its VMs stay on it (see `failover`).
 
     None: it isn't isolated. Its state is then ISOLATED, or DOWN if it has no power, which the other nodes can't tell
-    apart.
+    apart. Negative: it began so long before the simulation that is made of this record.
     """
     isolations_ns: tuple[int, ...] = ()
     """The times at which the others lost communication with it, isolated or not, that still count for a quarantine."""
     quarantined_until_ns: int | None = None
-    """Until when it is excluded from the cluster, except to move its VMs away. None: it isn't quarantined."""
+    """Until when it is excluded from the cluster, except to move its VMs away. None: it isn't quarantined.
+
+    Negative, only in the record for a new simulation: the quarantine began so long before that.
+    """
     site: str = ""
     """The site (fault domain) that it is in; empty: it has none."""
     rack: str = ""

@@ -11,7 +11,7 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import FactGap, FactGaps, GapCause, Question, ReportedFault, Topic
-from hvgui.cluster.records.nodes import Node
+from hvgui.cluster.records.nodes import Node, NodeState
 from hvgui.cluster.records.quorum import QuorumModel
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.storage import DiskKind
@@ -64,7 +64,15 @@ def open_gaps(cluster: Cluster) -> tuple[FactGap, ...]:
 def doubts(cluster: Cluster, *questions: Question) -> tuple[FactGap, ...]:
     """Return the open gaps that could change the answer to one of these questions."""
     asked = (gap for gap in _all_gaps(cluster) if gap.cause is not GapCause.NOT_ASKED)
-    return _still_open(cluster, (gap for gap in asked if not set(questions).isdisjoint(QUESTIONS[gap.topic])))
+    gaps = _still_open(cluster, (gap for gap in asked if not set(questions).isdisjoint(QUESTIONS[gap.topic])))
+    return tuple(gap for gap in gaps if not is_of_absent_nodes(cluster, gap))
+
+
+def is_of_absent_nodes(cluster: Cluster, gap: FactGap) -> bool:
+    """Return whether a gap only concerns nodes that are down and empty. It counts again when one of them starts."""
+    if not gap.nodes or gap.vms or Question.QUORUM in QUESTIONS[gap.topic]:
+        return False
+    return all(cluster.nodes[node].state is NodeState.DOWN and not cluster.vms_on(node) for node in gap.nodes)
 
 
 def open_gaps_of(cluster: Cluster, topics: Collection[Topic], nodes: Collection[NodeId], vm: VmId) -> Iterator[FactGap]:

@@ -165,10 +165,18 @@ def end(world: World, node: NodeId) -> None:
 
 
 def initialize(world: World) -> None:
-    """Begin the periods anew for the nodes that are isolated when a world is created."""
+    """Begin the periods of the nodes that are isolated when a world is created, or continue those from before it."""
     for node in list(world.cluster.nodes.values()):
-        if node.isolated_since_ns is not None:
+        if node.isolated_since_ns is None:
+            continue
+        if node.isolated_since_ns >= 0:
             _start_periods(world, node.id)
+            continue
+        since_ns = world.now_ns + node.isolated_since_ns
+        world.cluster.put(replace(node, isolated_since_ns=since_ns))
+        first_end_ns = min(_period_ends_ns(world.cluster, node.id, since_ns), default=0)
+        world.agenda.add(max(first_end_ns, world.now_ns), Class.NODE, IsolationDue(node.id, since_ns))
+        world.pending.vm_changed(*world.cluster.vms_on(node.id))  # Those that have lost their disks pause.
 
 
 def apply_changed_periods(world: World) -> None:

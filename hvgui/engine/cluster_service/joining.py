@@ -63,7 +63,9 @@ def update_joining_nodes(world: World, alive: list[NodeId], quorum: QuorumStatus
 def _waiting_nodes(cluster: Cluster) -> list[NodeId]:
     """Return the nodes outside the cluster whose Cluster service is trying to join."""
     outside = (node for node in cluster.nodes.values() if node.state is NodeState.ISOLATED and node.is_member)
-    return [node.id for node in outside if node.service is not ServiceState.CRASHED]
+    # A forecast on a followed cluster must not count on the return of a node that doesn't answer.
+    answering = (node for node in outside if node.unanswered_since_ns is None)
+    return [node.id for node in answering if node.service is not ServiceState.CRASHED]
 
 
 def _able_to_join(cluster: Cluster, waiting: list[NodeId], alive: list[NodeId], quorum: QuorumStatus) -> list[NodeId]:

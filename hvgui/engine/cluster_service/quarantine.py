@@ -36,10 +36,10 @@ class QuarantineDue(AgendaEntry, frozen=True, gc=False, tag="quarantine"):
 
 
 def initialize(world: World) -> None:
-    """Begin the period anew for the nodes that are quarantined when a world is created. Earlier losses don't count."""
+    """Begin or continue the period of the nodes that are quarantined in a new world. Earlier losses don't count."""
     for node in list(world.cluster.nodes.values()):
         if node.quarantined_until_ns is not None:
-            _start_period(world, node.id)
+            _start_period(world, node.id, passed_ns=max(0, -node.quarantined_until_ns))
         elif node.isolations_ns:
             world.cluster.put(replace(node, isolations_ns=()))
 
@@ -72,9 +72,11 @@ def _begin(world: World, node: Node, losses: int) -> None:
     world.log_event("node-quarantined", f"{text} It can't join {how_long}", Level.ERROR, node=node.id)
 
 
-def _start_period(world: World, node: NodeId) -> int:
+def _start_period(world: World, node: NodeId, passed_ns: int = 0) -> int:
     """Quarantine a node from now on, and return until when."""
     until_ns = world.now_ns + nanoseconds(world.cluster.resiliency.quarantine_seconds)
+    if ends_by_itself(until_ns):
+        until_ns = max(world.now_ns, until_ns - passed_ns)
     world.cluster.put(replace(world.cluster.nodes[node], quarantined_until_ns=until_ns, isolations_ns=()))
     world.agenda.add(until_ns, Class.NODE, QuarantineDue(node, until_ns))
     return until_ns

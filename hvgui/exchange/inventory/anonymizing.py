@@ -160,7 +160,10 @@ def _problem(names: ReplacedNames, problem: PsObject) -> Value:
             new = {kind: rules.get(kind, _named("name"))(names, text) for kind, text in query.names.items()}
             where = query.pattern.format_map(new)
             break
-    return {"where": where, "message": REMOVED_MESSAGE}
+    told: dict[str, Value] = {"where": where, "message": REMOVED_MESSAGE}
+    if last_read := problem.moment("LastRead"):
+        told["LastRead"] = last_read.isoformat()
+    return told
 
 
 def _section(names: ReplacedNames, section: str, value: Value) -> Value:
@@ -592,7 +595,7 @@ _TECHNICAL = word_set(
     ruletype startupsetting startupdelaytrigger startupcount startupdelay isglobal
     assignabledevices gpupartitions partitioncount guestisdomaincontroller replicationmode iscoregroup
     replicationstate replicationhealth lastreplicationtime replicationfrequencysec lastsuccessfulbackuptime
-    snapshottype hiddenlinks unlistedfiles ispresent notafter timecreated
+    snapshottype hiddenlinks unlistedfiles ispresent notafter timecreated lastread islastknown
     count compatibilityformigrationenabled compatibilityformigrationmode controllertype
     controllernumber controllerlocation disknumber
     supportpersistentreservations vhdformat vhdtype filesize enabled islegacy connected ticks totalseconds

@@ -29,6 +29,7 @@ from hvgui.cluster.rules.sources import has_assumed_reserve
 from hvgui.cluster.rules.switches import every_switch, switch_name
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.exchange.files.atomic_write import write_files_atomically
+from hvgui.exchange.inventory.accounting.last_known import last_known_marks
 from hvgui.exchange.inventory.accounting.parts import WRITTEN_BY_HVGUI
 from hvgui.exchange.inventory.accounting.written import gap_sections
 from hvgui.exchange.inventory.format.powershell_json import Value
@@ -107,6 +108,7 @@ def inventory_of(record: ClusterRecord, collected: datetime | None = None) -> di
     names, cluster = _role_names(record), Cluster(record)
     clustered = [(vm, names[vm.id]) for vm in record.vms if vm.id in names]
     members = [node for node in record.nodes if node.is_member]
+    old_hosts, old_vms = last_known_marks(record.gaps, Topic.NODE), last_known_marks(record.gaps, Topic.VMS)
     return {
         "format": FORMAT_NAME,
         "version": FORMAT_VERSION,
@@ -123,7 +125,10 @@ def inventory_of(record: ClusterRecord, collected: datetime | None = None) -> di
         },
         "quorum": _quorum(cluster),
         "nodes": [_member(record, node) for node in members],
-        "hosts": [_host(record, node) | {"Switches": _switches(cluster, node.id)} for node in members],
+        "hosts": [
+            _host(record, node) | {"Switches": _switches(cluster, node.id)} | old_hosts.get(node.id, {})
+            for node in members
+        ],
         "groups": [_group(record, vm, role) for vm, role in clustered],
         "resources": [*(_resource(record, vm, role) for vm, role in clustered), *_passed_disks(clustered)],
         "sharedVolumes": [_shared_volume(record, volume) for volume in record.volumes if not volume.share],
@@ -147,7 +152,10 @@ def inventory_of(record: ClusterRecord, collected: datetime | None = None) -> di
         ],
         "networkInterfaces": [_interface(record, link) for link in record.links if cluster.nodes[link.node].is_member],
         "vms": [
-            _vm(record, vm) | {"NetworkAdapters": _vm_adapters(cluster, vm)} | protection_table(vm, moment)
+            _vm(record, vm)
+            | {"NetworkAdapters": _vm_adapters(cluster, vm)}
+            | protection_table(vm, moment)
+            | old_vms.get(vm.id, {})
             for vm in record.vms
         ],
         **gap_sections(cluster),

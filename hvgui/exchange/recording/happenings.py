@@ -1,7 +1,7 @@
 """What following a cluster finds out from its readings: events, and how migrations, drains and other jobs ended.
 
-A recording keeps these beside the readings. They hold codes, IDs and names, and no sentences of ours, so that an
-anonymized recording only has to replace fields.
+A recording keeps these beside the readings. They hold codes, IDs and names, which an anonymized recording replaces. It
+leaves out their sentences.
 """
 
 from __future__ import annotations
@@ -44,6 +44,10 @@ class Change(enum.Enum):
     WITNESS_ONLINE = "witness online"
     CONNECTION_LOST = "connection lost"
     CONNECTION_BACK = "connection back"
+    QUARANTINE_ENDED = "quarantine ended"
+    VOLUME_MOVED = "volume moved"
+    CONFIGURATION = "configuration"
+    """Between two full readings."""
 
 
 MEMBERSHIP_CHANGES = (Change.NODE_DOWN, Change.NODE_UP, Change.NODE_ISOLATED, Change.NODE_PAUSED, Change.NODE_RESUMED)
@@ -59,6 +63,8 @@ class SeenChange(msgspec.Struct, frozen=True, omit_defaults=True, gc=False, tag=
     vm_name: str = ""
     node: str = ""
     volume: str = ""
+    sentence: str = ""
+    """How the configuration has changed."""
 
 
 class CopiedPass(msgspec.Struct, frozen=True, array_like=True, gc=False):

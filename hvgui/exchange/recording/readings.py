@@ -20,6 +20,7 @@ from hvgui.cluster.records.storage import VolumeState
 from hvgui.cluster.records.tasks import TaskKind, TaskState
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.results.metrics import disk_key as disk_key  # noqa: PLC0414
+from hvgui.exchange.inventory.extent import ReadingExtent
 
 LoadColumn = NDArray[np.float32]
 
@@ -31,6 +32,8 @@ class FullReading(msgspec.Struct, frozen=True):
     """When the collector began."""
     inventory: bytes
     """The file that it wrote."""
+    extent: ReadingExtent | None = None
+    """None: it has asked for everything. A recording only has such readings, merged with those before them."""
 
 
 class Silence(enum.Enum):
@@ -54,6 +57,9 @@ class NodeReading(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     """None: it answers."""
     answered_ms: int | None = None
     """When a silent node answered last. None: it answers, or never has. Sources leave this to `completed`."""
+    isolated_ms: int | None = None
+    """The first reading that showed its present isolation. Set by `completed`, like the next."""
+    quarantined_ms: int | None = None
 
 
 class VmReading(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
@@ -81,6 +87,8 @@ class VolumeReading(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     state: VolumeState | None = None
     owner: str = ""
     free_bytes: int | None = None
+    is_last_known: bool = False
+    """Whether its state is that of an earlier reading. Set by `completed`."""
 
 
 class CopyCounters(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):

@@ -214,7 +214,7 @@ def _open_file(path: Path, wanted: WhatToOpen, on_part: Callable[[object], None]
         return TableFound(open_table(path, on_part))
     if kind is not FileKind.INVENTORY:
         raise UnknownFileError(f"{path.name} is {kind.value}. {INSTEAD[kind]}")
-    imported = import_inventory(path)
+    imported = import_inventory(path, wanted.like)
     record = imported.record if wanted.like is None else with_lab_settings(imported.record, wanted.like)
     return Opened(Session.new(record, name=path.stem), imported.findings)
 

@@ -4,19 +4,41 @@ from __future__ import annotations
 
 from pathlib import Path
 
+from msgspec.structs import replace
+
+from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.exchange.files.sqlite_files import is_recording
+from hvgui.exchange.inventory.comparing.summary import with_findings
 from hvgui.exchange.inventory.imported import ImportedInventory
 from hvgui.exchange.inventory.reading import read_inventory
 from hvgui.lab.importing.finishing import finished
+from hvgui.lab.importing.ongoing_failure import NodeFate, fate_findings, nodes_of_unknown_fate, with_ongoing_failure
 
 
-def import_inventory(path: Path) -> ImportedInventory:
+def import_inventory(
+    path: Path, since: ClusterRecord | None = None, fate: NodeFate = NodeFate.FAILED
+) -> ImportedInventory:
     """Return the cluster in an inventory file, calibrated on its past, with its health in its reading.
 
     A recording gives the cluster at its last moment. Raises InventoryError with one sentence if the file is neither.
+    `since`: an earlier lab, which gives the parts that weren't read. `fate`: of isolated nodes that didn't answer.
     """
     if is_recording(path):
-        from hvgui.lab.importing.recorded import import_recording  # noqa: PLC0415  an inventory doesn't wait for it
+        from hvgui.lab.importing.recorded import read_recording  # noqa: PLC0415  an inventory doesn't wait for it
 
-        return import_recording(path)
-    return finished(read_inventory(path))
+        return finished(_with_fate(read_recording(path), fate))
+    imported = read_inventory(path)
+    if since is not None:
+        from hvgui.lab.importing.earlier_inventory import with_parts_of_lab  # noqa: PLC0415  nor for this
+
+        imported = with_parts_of_lab(imported, path, since)
+    if nodes_of_unknown_fate(imported.record):
+        imported = _with_fate(imported, fate)
+    return finished(imported)
+
+
+def _with_fate(imported: ImportedInventory, fate: NodeFate) -> ImportedInventory:
+    fates = {node.id: fate for node in nodes_of_unknown_fate(imported.record)}
+    findings = sorted((*imported.findings, *fate_findings(imported.record, fate)), key=lambda each: -each.severity)
+    record = with_findings(with_ongoing_failure(imported.record, fates), findings)
+    return replace(imported, record=record, findings=tuple(findings))

@@ -15,8 +15,9 @@ from hvgui.cluster.records.storage import Volume
 from hvgui.cluster.records.vm_settings import GuestMemory, MemorySettings
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.values.ids import NodeId, VmId
-from hvgui.cluster.values.units import GIB
+from hvgui.cluster.values.units import GIB, nanoseconds
 from hvgui.exchange.recording.readings import LightReading, NodeReading, VmReading, VolumeReading
+from hvgui.lab.importing.ongoing_failure import without_silence_of
 
 _ASSUMED_BYTES = 2 * GIB
 _UNBOOTED = (VmState.OFF, VmState.CRITICAL)
@@ -26,18 +27,20 @@ def with_reading(
     record: ClusterRecord,
     reading: LightReading,
     *,
-    in_ns: Callable[[int], int] | None = None,
+    in_ns: Callable[[int], int],
     id_of_vm: Callable[[str], VmId] | None = None,
     is_pool_stale: bool = False,
 ) -> ClusterRecord:
     """Return the cluster as a completed light reading describes it.
 
-    `in_ns` converts a moment to the clock of the window. Without it, silent nodes only get their gap, as in a lab.
-    `id_of_vm` numbers VMs that the full reading doesn't have. `is_pool_stale`: a node has left or joined since the full
-    reading, and a light one doesn't show the repairs that follow.
+    `in_ns` converts a moment to the clock of the result. `id_of_vm` numbers VMs that the full reading doesn't have.
+    `is_pool_stale`: a node has left or joined since the full reading, and a light one doesn't show the repairs.
     """
     by_name = {node.name.casefold(): node for node in reading.nodes}
-    nodes = tuple(_node(node, by_name.get(node.name.casefold()), reading.time_ms, in_ns) for node in record.nodes)
+    quarantine_ns = nanoseconds(record.resiliency.quarantine_seconds)
+    nodes = tuple(
+        _node(node, by_name.get(node.name.casefold()), reading.time_ms, in_ns, quarantine_ns) for node in record.nodes
+    )
     next_ids = count(max((record.last_vm_id, *(vm.id for vm in record.vms))) + 1)
     vms, new_vms = _vms(record, nodes, reading, id_of_vm or (lambda _: VmId(next(next_ids))))
     volumes = {volume.name.casefold(): volume for volume in reading.volumes}
@@ -50,25 +53,42 @@ def with_reading(
     )
     present = _with_witness(_without_rules_on_removed(present, record), reading.witness_is_online)
     gaps = tuple(_gaps(present, reading, by_name, new_vms, is_pool_stale=is_pool_stale))
-    return replace(present, gaps=replace(record.gaps, gaps=(*gaps, *record.gaps.gaps))) if gaps else present
+    if record.gaps.last_known:
+        # Old settings still hold, and the light reading knows better which nodes are silent and which VMs they have.
+        present = _without_unlisted_vms(without_silence_of(present, node_ids.values()), reading)
+    return replace(present, gaps=replace(present.gaps, gaps=(*gaps, *present.gaps.gaps))) if gaps else present
 
 
-def _node(node: Node, read: NodeReading | None, time_ms: int, in_ns: Callable[[int], int] | None) -> Node:
+def _without_unlisted_vms(record: ClusterRecord, reading: LightReading) -> ClusterRecord:
+    """Close the gap of a full reading that has missed VMs, such as in a failover, once their nodes list them."""
+    missed = {vm for part in record.gaps.last_known if part.topic is Topic.VMS for vm in part.vms}
+    failed = {vm.id for vm in reading.vms if vm.is_last_known or vm.state in (None, VmState.CRITICAL)}
+    if not missed or any(vm.id in missed and vm.guid.lower() in failed for vm in record.vms):
+        return record
+    gaps = tuple(gap for gap in record.gaps.gaps if gap.topic is not Topic.VMS)
+    return replace(record, gaps=replace(record.gaps, gaps=gaps))
+
+
+def _node(node: Node, read: NodeReading | None, time_ms: int, in_ns: Callable[[int], int], quarantine_ns: int) -> Node:
     if read is None:
         return node
     state = read.state or node.state
     is_silent = read.silence is not None and state is not NodeState.DOWN
     runs_outside = state is NodeState.DOWN and read.silence is None
+    isolated_since_ns = quarantined_until_ns = None
+    if read.is_quarantined:
+        quarantined_until_ns = in_ns(read.quarantined_ms or time_ms) + quarantine_ns
+    elif state is NodeState.ISOLATED:
+        isolated_since_ns = in_ns(read.isolated_ms or time_ms)
     return replace(
         node,
         state=state,
         drain=read.drain,
         service=ServiceState.STOPPED if runs_outside else ServiceState.RUNNING,
         has_vote=node.has_vote if read.has_vote is None else read.has_vote,
-        # The cluster doesn't say since when, and a simulation begins these periods anew.
-        isolated_since_ns=0 if state is NodeState.ISOLATED and not read.is_quarantined else None,
-        quarantined_until_ns=0 if read.is_quarantined else None,
-        unanswered_since_ns=in_ns(read.answered_ms or time_ms) if is_silent and in_ns is not None else None,
+        isolated_since_ns=isolated_since_ns,
+        quarantined_until_ns=quarantined_until_ns,
+        unanswered_since_ns=in_ns(read.answered_ms or time_ms) if is_silent else None,
     )
 
 
@@ -174,7 +194,7 @@ def _gaps(
         yield FactGap(Topic.NODE_STATES, GapCause.FAILED, stateless)
     if new_vms:
         yield FactGap(Topic.VM_DISKS, waiting, vms=new_vms)
-    with_state = {volume.name.casefold() for volume in reading.volumes if volume.state is not None}
+    with_state = {volume.name.casefold() for volume in reading.volumes if volume.state and not volume.is_last_known}
     shared = (volume for volume in record.volumes if not volume.share)
     if unread := tuple(volume.id for volume in shared if volume.name.casefold() not in with_state):
         yield FactGap(Topic.VOLUME_STATES, waiting, volumes=unread)
@@ -182,9 +202,3 @@ def _gaps(
         yield FactGap(Topic.WITNESS_STATE, waiting)
     if is_pool_stale and record.pool.exists:
         yield FactGap(Topic.POOL, waiting)
-
-
-def lacks_running_node(record: ClusterRecord) -> bool:
-    """Return whether a full reading had to assume the hardware and VMs of a node that is up."""
-    up = {node.id for node in record.nodes if node.is_up}
-    return any(gap.topic is Topic.NODE and not up.isdisjoint(gap.nodes) for gap in record.gaps.gaps)

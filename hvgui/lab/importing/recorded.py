@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections import deque
 from collections.abc import Iterable, Iterator
 from datetime import UTC, datetime, timedelta, timezone
+from functools import reduce
 from pathlib import Path
 
 from msgspec.structs import replace
@@ -19,19 +20,22 @@ from hvgui.exchange.inventory.comparing.summary import with_findings
 from hvgui.exchange.inventory.format.powershell_json import InventoryError
 from hvgui.exchange.inventory.history.past_migrations import MAX_MIGRATIONS
 from hvgui.exchange.inventory.imported import ImportedInventory
+from hvgui.exchange.inventory.merging.merge import lacks_node, merged_inventory
 from hvgui.exchange.inventory.reading import read_inventory
 from hvgui.exchange.recording.errors import RecordingError
 from hvgui.exchange.recording.happenings import MEMBERSHIP_CHANGES, JobOutcome, SeenChange
 from hvgui.exchange.recording.performance_history import recorded_series
-from hvgui.exchange.recording.readings import FullReading
+from hvgui.exchange.recording.readings import FullReading, LightReading
 from hvgui.exchange.recording.recording import Recording
-from hvgui.lab.importing.finishing import ABOUT_RECORDING, finished, fitted_to_past
+from hvgui.lab.importing.finishing import ABOUT_RECORDING, fitted_to_past
+from hvgui.lab.importing.ongoing_failure import with_running_timers
 from hvgui.lab.importing.present_state import with_reading
 
 _SAME_MIGRATION_SECONDS = 60.0
 """By how much the clocks of a node and of the computer that has recorded may differ."""
 MAX_MEASURED_MIGRATIONS = 200
 """The newest of them calibrate. More would hardly change the fit, and each moment that is looked at waits for it."""
+_MAX_EARLIER_READINGS = 30
 _MAX_HAPPENINGS = 100 * MAX_MEASURED_MIGRATIONS
 
 
@@ -43,25 +47,45 @@ def import_full_reading(full: FullReading, recording: Recording | None = None) -
     return fitted_to_past(_read(full, recording, full.time_ms))
 
 
-def import_recording(path: Path) -> ImportedInventory:
-    """Return the cluster at the last moment of a recording. Raises InventoryError."""
+def read_recording(path: Path) -> ImportedInventory:
+    """Return the cluster at the last moment of a recording, as `read_inventory` would. Raises InventoryError."""
     try:
         with Recording.open(path) as recording:
             last_ms = recording.last_ms
             full, reading = recording.full_reading_at(last_ms), recording.reading_at(last_ms)
-            imported = _read(full, recording, last_ms)
+            imported = _read(with_earlier_nodes(full, recording), recording, last_ms)
             record = imported.record
             if reading is not None:
                 changes = (each for each in recording.happenings(full.time_ms, last_ms) if isinstance(each, SeenChange))
                 is_pool_stale = any(seen.change in MEMBERSHIP_CHANGES for seen in changes)
-                record = _without_drains(with_reading(record, reading, is_pool_stale=is_pool_stale))
+                record = _at_reading(record, reading, is_pool_stale=is_pool_stale)
                 last_ms = reading.time_ms
             if recording.origin.is_practice:
                 record = replace(record, name=f"{record.name} (simulated)")
             findings = sorted((*_about(recording, last_ms), *imported.findings), key=lambda each: -each.severity)
     except RecordingError as error:
         raise InventoryError(str(error)) from None
-    return finished(replace(imported, record=with_findings(record, findings), findings=tuple(findings)))
+    return replace(imported, record=with_findings(record, findings), findings=tuple(findings))
+
+
+def _at_reading(record: ClusterRecord, reading: LightReading, *, is_pool_stale: bool) -> ClusterRecord:
+    def in_ns(time_ms: int) -> int:
+        return (time_ms - reading.time_ms) * 1_000_000
+
+    record = with_reading(record, reading, in_ns=in_ns, is_pool_stale=is_pool_stale)
+    return with_running_timers(_without_drains(record), 0)
+
+
+def with_earlier_nodes(full: FullReading, recording: Recording) -> FullReading:
+    """Return a recorded full reading with the nodes that it lacks. Up to 0.5, each was recorded as it came."""
+    inventories, earliest = [full.inventory], full
+    while lacks_node(earliest.inventory):
+        earlier = recording.full_reading_at(earliest.time_ms - 1)
+        if earlier.time_ms >= earliest.time_ms or len(inventories) > _MAX_EARLIER_READINGS:
+            break
+        earliest = earlier
+        inventories.append(earlier.inventory)
+    return replace(full, inventory=reduce(merged_inventory, reversed(inventories)))
 
 
 def _read(full: FullReading, recording: Recording | None, until_ms: int) -> ImportedInventory:

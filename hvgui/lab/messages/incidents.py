@@ -263,7 +263,7 @@ class IncidentLog:
             log._take(_assumed("maintenance-began", cluster.maintenance.began_ns), {})
         for node in cluster.nodes.values():
             if node.isolated_since_ns is not None and (log.outage is None or node.id not in log.outage.absent):
-                log._take_removal(_assumed("node-isolated", node.isolated_since_ns, node.id), joins=True)
+                log._take_removal(_assumed("node-isolated", max(0, node.isolated_since_ns), node.id), joins=True)
             if node.drain is DrainState.IN_PROGRESS and log._open_drain(node.id) is None:
                 log._take(_assumed("drain-began", now_ns, node.id), {})
         if log.maintenance is not None:

@@ -9,7 +9,17 @@ import numpy as np
 from msgspec.structs import replace
 
 from hvgui.cluster.records.nodes import NodeState
-from hvgui.exchange.recording.readings import LightReading, MeasuredLoads, NodeReading, Silence, VmReading
+from hvgui.exchange.recording.readings import (
+    LightReading,
+    MeasuredLoads,
+    NodeReading,
+    Silence,
+    VmReading,
+    VolumeReading,
+)
+
+_SAME_ISOLATION_MS, _SAME_QUARANTINE_MS = 240_000, 7_200_000
+"""Their default lengths. After a longer time without readings, it's probably another one."""
 
 
 def completed(reading: LightReading, before: LightReading | None) -> LightReading:
@@ -17,8 +27,10 @@ def completed(reading: LightReading, before: LightReading | None) -> LightReadin
 
     Of the loads, only a VM's assigned memory is carried over, because the room on its node depends on it.
     """
+    reading = _with_timers(reading, before)
     if before is None:
         return reading
+    reading = replace(reading, volumes=_volumes(reading, before))
     is_whole = reading.cluster_answers and all(node.silence is None for node in reading.nodes)
     if is_whole and all(vm.state is not None for vm in reading.vms):
         return reading
@@ -57,6 +69,39 @@ def state_text(reading: LightReading, subject: NodeReading | VmReading) -> str:
 def is_up(node: NodeReading) -> bool:
     """Return whether the cluster counts a node as one of its active members."""
     return node.state in (NodeState.UP, NodeState.PAUSED)
+
+
+def _with_timers(reading: LightReading, before: LightReading | None) -> LightReading:
+    """The cluster doesn't say since when a node is isolated or quarantined, so the first reading of that counts."""
+    before = before or reading
+    known = {node.name: node for node in before.nodes}
+
+    def since_ms(earlier_ms: int | None, longest_gap_ms: int) -> int:
+        if earlier_ms is None or reading.time_ms - before.time_ms > longest_gap_ms:
+            return reading.time_ms
+        return earlier_ms
+
+    def timed(node: NodeReading) -> NodeReading:
+        last = known.get(node.name, node)
+        if node.is_quarantined:
+            return replace(node, quarantined_ms=since_ms(last.quarantined_ms, _SAME_QUARANTINE_MS))
+        if node.state is NodeState.ISOLATED:
+            return replace(node, isolated_ms=since_ms(last.isolated_ms, _SAME_ISOLATION_MS))
+        return node
+
+    return replace(reading, nodes=tuple(map(timed, reading.nodes)))
+
+
+def _volumes(reading: LightReading, before: LightReading) -> tuple[VolumeReading, ...]:
+    known = {volume.name: volume for volume in before.volumes}
+    volumes = []
+    for volume in reading.volumes or map(VolumeReading, known):
+        last = known.get(volume.name, volume)
+        if volume.state is None and last.state is not None:
+            volumes.append(replace(volume, state=last.state, owner=volume.owner or last.owner, is_last_known=True))
+        else:
+            volumes.append(volume)
+    return tuple(volumes)
 
 
 def _nodes(reading: LightReading, before: LightReading) -> tuple[NodeReading, ...]:

@@ -28,8 +28,9 @@ from hvgui.exchange.recording.readings import LightReading
 from hvgui.lab.importing.present_state import with_reading
 from hvgui.lab.messages.measured_work import MeasuredDrain, MeasuredJob, MeasuredWork
 from hvgui.real_cluster.following.clock import WindowClock, with_first_day
-from hvgui.real_cluster.following.completing import completed
+from hvgui.real_cluster.following.configuration_changes import ConfigurationWatch
 from hvgui.real_cluster.following.jobs import FollowedDrain, FollowedJob, JobWatch
+from hvgui.real_cluster.following.known import KnownCluster, merged
 from hvgui.real_cluster.following.narration import ALERTS, Narrator
 from hvgui.real_cluster.following.seen_changes import ChangeWatch
 from hvgui.real_cluster.following.stable_ids import StableIds
@@ -37,9 +38,12 @@ from hvgui.real_cluster.following.stable_ids import StableIds
 _STALE_AFTER = (
     *MEMBERSHIP_CHANGES,
     *(Change.NODE_ANSWERS, Change.CONNECTION_BACK, Change.VM_REMOVED, Change.VOLUME_DIRECT, Change.WITNESS_ONLINE),
+    Change.WITNESS_FAILED,
 )
 """What the full reading says about faults and configuration may no longer hold after these."""
 _KEEP_CONFIGURATION = (TaskKind.LIVE_MIGRATION, TaskKind.QUICK_MIGRATION, TaskKind.START, TaskKind.SHUT_DOWN)
+_KEEP_STATE = (TaskKind.STORAGE_MIGRATION, TaskKind.ADD_DISKS, TaskKind.SNAPSHOT, TaskKind.MERGE, TaskKind.EXPAND_DISK)
+"""These jobs don't explain why their VM stops or moves."""
 _READ_FULLY = (Topic.NODES, Topic.VM_DISKS, Topic.POOL)
 """A full reading closes these gaps of a light one."""
 _KEPT_JOBS = 1_000
@@ -72,11 +76,14 @@ class Follower:
         self.narrator = Narrator(clock, ids)
         self._task_ids = count()
         self.work = JobWatch(self.next_task_id)
+        self.known = KnownCluster()
         self.configuration = ClusterRecord()
-        """The cluster of the last full reading."""
+        """The import of what is known."""
         self.last: Update | None = None
         self._forecaster = forecaster
         self._changes = ChangeWatch()
+        self._configuration_watch = ConfigurationWatch()
+        self._untold: list[SeenChange] = []
         self._ended_drains: deque[MeasuredDrain] = deque(maxlen=KEPT)
         self._ended_jobs: deque[MeasuredJob] = deque(maxlen=_KEPT_JOBS)
         self.read_fully_ms = self._members_changed_ms = 0
@@ -86,10 +93,18 @@ class Follower:
         """Return an ID that no task or operation has had."""
         return TaskId(next(self._task_ids))
 
-    def take_full(self, imported: ClusterRecord, time_ms: int) -> None:
-        """Use another full reading, which began at this moment, from the next light reading on."""
+    def continue_from(self, known: KnownCluster, imported: ClusterRecord) -> None:
+        """Begin with what a recording knew last, so that what has changed since then leaves events."""
+        self.known = known
+        self._configuration_watch.changes(imported, 0)
+
+    def take_full(self, imported: ClusterRecord, time_ms: int, *, is_whole: bool = True) -> None:
+        """Use another configuration from the next light reading on. Its newest reading began at this moment."""
         record = with_first_day(self.ids.renumbered(imported), self.clock.first_day)
-        self.configuration, self.read_fully_ms = _without_first_look(record), time_ms
+        self.configuration = _without_first_look(record)
+        self._untold += self._configuration_watch.changes(imported, time_ms)
+        if is_whole:
+            self.read_fully_ms = time_ms
 
     def take_earlier(self, happenings: Sequence[Happening]) -> tuple[tuple[Event, ...], tuple[EndedTask, ...]]:
         """Note what a recording has from before the first light reading, and return its events and tasks."""
@@ -100,14 +115,14 @@ class Follower:
     def take_light(self, raw: LightReading, later: Sequence[Happening] = ()) -> Update:
         """Return the cluster after a light reading. `later`: for a past one, what became of its work."""
         before = None if self.last is None else self.last.reading
-        reading = completed(raw, before)
+        known_before, self.known = self.known.states, merged(self.known, raw)
+        reading = self.known.states or raw
         begun = self.work.take(reading, before)
         if later:
             self.work.recall(later, reading.time_ms)
         if begun and before is not None and self._forecaster is not None:
             self._forecaster(self, begun)
-        busy = {job.last.vm for job in self.work.jobs.values()}
-        seen = [] if before is None else list(self._changes.changes(before, reading, busy))
+        seen = self._seen_changes(known_before, reading)
         seen_events, _ = self._told([(None, change) for change in seen])
         moves = (job for job in begun if isinstance(job, FollowedJob) and job.last.kind.is_migration)
         beginnings = tuple(self.narrator.beginning(job) for job in moves)
@@ -128,6 +143,14 @@ class Follower:
             self._measured_work(),
         )
         return self.last
+
+    def _seen_changes(self, before: LightReading | None, reading: LightReading) -> list[SeenChange]:
+        seen = [replace(change, time_ms=reading.time_ms) for change in self._untold]
+        self._untold.clear()
+        if before is not None:
+            busy = {job.last.vm for job in self.work.jobs.values() if job.last.kind not in _KEEP_STATE}
+            seen += self._changes.changes(before, reading, busy)
+        return seen
 
     def _measured_work(self) -> MeasuredWork:
         told, work = self.narrator, self.work

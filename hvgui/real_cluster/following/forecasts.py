@@ -17,7 +17,7 @@ import msgspec
 from msgspec.structs import replace
 
 from hvgui.cluster.records.changes import ClusterRecord
-from hvgui.cluster.records.nodes import DrainState
+from hvgui.cluster.records.nodes import DrainState, Node, NodeState, ServiceState
 from hvgui.cluster.records.tasks import Task, TaskKind, TaskState
 from hvgui.cluster.values.ids import NodeId, TaskId, VmId
 from hvgui.cluster.values.units import NANOSECONDS, in_seconds, nanoseconds
@@ -147,6 +147,7 @@ def forecast_moves(
     # Without the VMs of other nodes, a large cluster takes no longer than a small one.
     vms = tuple(vm for vm in record.vms if vm.owner in nodes)
     small = replace(record, vms=vms, last_vm_id=-1, load_watch=record.load_watch.only_limits)
+    small = _with_open_targets(small, {move.target for move in moves})
     world, told = world_of_moment(small, moves[0].started_ns // NANOSECONDS), _Rates({move.source for move in new})
     deadline, tasks = time.thread_time() + MAX_SECONDS_FOLLOWED, dict[TaskId, str]()
     for move in moves:
@@ -165,6 +166,21 @@ def forecast_moves(
     run.advance_to(world, world.now_ns + nanoseconds(HORIZON_SECONDS), told, should_stop)
     fixed = ((tasks[task.id], _fixed(record, task, told)) for task in told.tasks if task.id in tasks)
     return {key: made for key, made in fixed if made is not None}
+
+
+def _with_open_targets(record: ClusterRecord, targets: set[NodeId]) -> ClusterRecord:
+    """A failback begins at once when its node is resumed or has joined, which the reading before doesn't show yet."""
+
+    def opened(node: Node) -> Node:
+        if node.id not in targets:
+            return node
+        node = replace(node, state=NodeState.UP, service=ServiceState.RUNNING, drain=DrainState.NONE)
+        return replace(node, isolated_since_ns=None, quarantined_until_ns=None, unanswered_since_ns=None)
+
+    # A full reading while the node was away has all its links as down.
+    unconnected = targets.difference(link.node for link in record.links if link.up)
+    links = tuple(replace(link, up=link.up or link.node in unconnected) for link in record.links)
+    return replace(record, nodes=tuple(map(opened, record.nodes)), links=links)
 
 
 def _start(move: AnnouncedMove) -> tuple[int, str]:

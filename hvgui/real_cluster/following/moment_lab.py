@@ -1,28 +1,36 @@
-"""Makes a simulation or a lab of one moment of a followed cluster. Work in progress isn't continued in either."""
+"""Makes a simulation or a lab of one moment of a followed cluster. They continue its failures, but not its jobs."""
 
 from __future__ import annotations
+
+from collections.abc import Mapping
 
 from msgspec.structs import replace
 
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.nodes import DrainState
 from hvgui.cluster.records.tasks import Operations
+from hvgui.cluster.values.ids import NodeId
+from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.engine.new_world import new_world
 from hvgui.engine.state.world import World
 from hvgui.lab.health.check import with_health
+from hvgui.lab.importing.ongoing_failure import NodeFate, with_ongoing_failure, with_running_timers, without_silence_of
 from hvgui.real_cluster.following.clock import with_first_day
 
 
 def world_of_moment(record: ClusterRecord, at_second: int) -> World:
     """Return the simulation on which forecasts and Health run. It has the window's clock."""
-    return new_world(_at_rest(record), 1, at_second=at_second)
+    return new_world(with_running_timers(_at_rest(record), at_second * NANOSECONDS), 1, at_second=at_second)
 
 
-def record_for_lab(record: ClusterRecord, time_ns: int) -> ClusterRecord:
+def record_for_lab(
+    record: ClusterRecord, time_ns: int, fates: Mapping[NodeId, NodeFate] | None = None
+) -> ClusterRecord:
     """Return the cluster as if it had been imported at that moment. What wasn't known stays a gap."""
     moment = record.calendar.moment(time_ns)
     record = _at_rest(record if moment is None else with_first_day(record, moment.date()))
-    return with_health(replace(record, nodes=tuple(replace(node, unanswered_since_ns=None) for node in record.nodes)))
+    record = with_ongoing_failure(with_running_timers(record, time_ns), fates or {})
+    return with_health(without_silence_of(record, fates or ()))
 
 
 def _at_rest(record: ClusterRecord) -> ClusterRecord:

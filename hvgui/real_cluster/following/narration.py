@@ -24,6 +24,7 @@ from hvgui.real_cluster.following.jobs import FollowedDrain, FollowedJob
 from hvgui.real_cluster.following.stable_ids import StableIds
 
 _INFO, _WARNING, _ERROR = Level
+_OBSERVED = EventDetails(is_observed=True)
 CHANGE_EVENTS = {
     Change.NODE_DOWN: ("node-removed", _ERROR, "{node} is down."),
     Change.NODE_UP: ("node-up", _INFO, "{node} has joined the cluster."),
@@ -51,6 +52,9 @@ CHANGE_EVENTS = {
     Change.WITNESS_ONLINE: ("witness-online", _INFO, "The witness is online again."),
     Change.CONNECTION_LOST: ("connection-lost", _WARNING, "The cluster doesn't answer."),
     Change.CONNECTION_BACK: ("connection-back", _INFO, "The cluster answers again."),
+    Change.QUARANTINE_ENDED: ("quarantine-ended", _INFO, "{node} is no longer quarantined."),
+    Change.VOLUME_MOVED: ("coordinator-changed", _INFO, "{node} is the new coordinator of {volume}."),
+    Change.CONFIGURATION: ("configuration-changed", _INFO, "The configuration of {subject} has changed."),
 }
 UNKNOWN_END = "end-unknown"
 ALERTS = (Change.NODE_DOWN, Change.NODE_ISOLATED, Change.VM_FAILED, Change.VM_PAUSED_CRITICAL)
@@ -83,12 +87,14 @@ class Narrator:
     def event(self, happening: Happening, task: TaskId | None = None) -> Event:
         """Return the event that tells of a happening."""
         self._serial += 1
-        time_ns, details = self._clock.in_ns(happening.time_ms), NO_DETAILS
+        time_ns, details = self._clock.in_ns(happening.time_ms), _OBSERVED
         if isinstance(happening, SeenChange):
             code, level, text = CHANGE_EVENTS[happening.change]
-            message = text.format(node=happening.node, vm=happening.vm_name or "A VM", volume=happening.volume)
+            subject = happening.vm_name or happening.node or happening.volume or "the cluster"
+            names = {"node": happening.node, "vm": happening.vm_name or "A VM", "volume": happening.volume}
+            message = happening.sentence or text.format(subject=subject, **names)
             if happening.volume:
-                details = EventDetails(volumes=(self._ids.volume(happening.volume),))
+                details = replace(_OBSERVED, volumes=(self._ids.volume(happening.volume),))
         else:
             code, level, message = _end_code(happening), _LEVELS.get(happening.state, _INFO), _end_text(happening)
         guid = "" if isinstance(happening, DrainOutcome) else happening.vm
@@ -100,7 +106,18 @@ class Narrator:
         self._serial += 1
         task, title = self.task(job), _title(job.last.kind, job.vm_name, job.last.target)
         code, message = f"{task.kind.value}-began", f"{title} has begun."
-        return Event(self._serial, task.asked_ns, _INFO, code, message, task.vm, task.source, task.id, NO_DETAILS)
+        return Event(
+            self._serial,
+            task.asked_ns,
+            _INFO,
+            code,
+            message,
+            task.vm,
+            task.source,
+            task.id,
+            NO_DETAILS,
+            is_observed=True,
+        )
 
     def task(self, job: FollowedJob) -> Task:
         """Return the task of a job in progress."""

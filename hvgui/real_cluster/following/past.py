@@ -10,15 +10,18 @@ import msgspec
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.nodes import DrainState
 from hvgui.cluster.results.metrics import MetricsSample, MigrationProgress
+from hvgui.exchange.inventory.format.powershell_json import InventoryError
+from hvgui.exchange.recording.errors import RecordingError
 from hvgui.exchange.recording.happenings import Happening
 from hvgui.exchange.recording.readings import FullReading
 from hvgui.exchange.recording.recording import Recording
-from hvgui.lab.importing.recorded import import_full_reading
+from hvgui.lab.importing.recorded import import_full_reading, with_earlier_nodes
 from hvgui.lab.messages.errors import LabError
 from hvgui.lab.messages.frames import Opening, RecordedSpan
 from hvgui.lab.messages.measured_work import MeasuredWork
 from hvgui.real_cluster.following.clock import WindowClock
 from hvgui.real_cluster.following.follower import Follower
+from hvgui.real_cluster.following.known import KnownCluster
 from hvgui.real_cluster.following.narration import Narrator
 from hvgui.real_cluster.following.samples import measured_sample
 from hvgui.real_cluster.following.stable_ids import StableIds
@@ -63,6 +66,15 @@ class RecordedPast:
         """Return the cluster of a full reading, with the history that was recorded before it."""
         return import_full_reading(full, self.recording).record
 
+    def last_known(self) -> tuple[KnownCluster, ClusterRecord]:
+        """Return what was known at the end, and its import. Both are empty if nothing can be read."""
+        try:
+            recording = self.recording
+            full = with_earlier_nodes(recording.full_reading_at(recording.last_ms), recording)
+            return KnownCluster(full, recording.reading_at(recording.last_ms)), import_full_reading(full).record
+        except (RecordingError, InventoryError):
+            return KnownCluster(), ClusterRecord()
+
     def latest_happenings(self) -> Sequence[Happening]:
         """Return the last of all that were recorded."""
         return self.recording.happenings(0, self.recording.last_ms, newest=KEPT_EVENTS)
@@ -78,7 +90,7 @@ class RecordedPast:
             raise LabError(f"{self._path.name} has no reading of that moment. Select a later one.")
         full = recording.full_reading_at(reading.time_ms)
         if self._imported is None or self._imported[0] != full.time_ms:
-            self._imported = (full.time_ms, self.imported(full))
+            self._imported = (full.time_ms, self.imported(with_earlier_nodes(full, recording)))
         follower = Follower(self.clock, self.ids)
         follower.take_full(self._imported[1], full.time_ms)
         events, ended = follower.take_earlier(recording.happenings(0, reading.time_ms, newest=KEPT_EVENTS))

@@ -56,14 +56,14 @@ def of_vm(past: RecordedPast, vm: VmId, from_ns: int, to_ns: int) -> VmFigures:
     return VmFigures(
         _times_ns(past, history.time_ms),
         cpu,
-        cpu,
+        unknown,
         history.vm_assigned_bytes[guid].astype(np.float64),
         history.vm_demand_bytes[guid].astype(np.float64),
         np.array([past.ids.node(name) if name else np.nan for name in history.node[guid]], np.float64),
         unknown,
         unknown,
         iops,
-        iops,
+        unknown,
     )
 
 

@@ -26,8 +26,10 @@ def measured_sample(record: ClusterRecord, reading: LightReading, time_ns: int) 
     rates = {disk_key(disk.path): disk for disk in reading.disks}
     volume_count = max((volume.id for volume in record.volumes), default=-1) + 1
     free, volume_rates, volume_iops = (np.full(volume_count, np.nan) for _ in range(3))
-    if reading.cluster_answers:
-        free[[volume.id for volume in record.volumes]] = [each.size_bytes - each.used_bytes for each in record.volumes]
+    measured = {volume.name.casefold() for volume in reading.volumes if volume.free_bytes is not None}
+    for volume in record.volumes:
+        if reading.cluster_answers and volume.name.casefold() in measured:
+            free[volume.id] = volume.size_bytes - volume.used_bytes
     # A volume's traffic is that of its VMs' disks, as far as nodes have answered.
     for volume in record.volumes if rates else ():
         volume_rates[volume.id] = volume_iops[volume.id] = 0.0

@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator
 from collections.abc import Set as AbstractSet
 
+from msgspec.structs import replace
+
 from hvgui.cluster.records.nodes import DrainState, NodeState
 from hvgui.cluster.records.storage import VolumeState
 from hvgui.cluster.records.vms import VmState
@@ -34,37 +36,47 @@ class ChangeWatch:
     def __init__(self) -> None:
         self._failed: set[str] = set()
         """VMs whose next start ends a failure."""
+        self._stated_nodes: dict[str, NodeReading] = {}
+        """Each node when it last had a state, so that a reading without one hides no change."""
+        self._witness_was_online: bool | None = None
+        self._listed_nodes: set[str] = set()
+        """Those that have ever listed their VMs. A VM that appears on another one may have been there all along."""
 
     def changes(self, before: LightReading, after: LightReading, busy: AbstractSet[str]) -> Iterator[SeenChange]:
         """`busy`: the VMs whose jobs explain their moves, starts and stops."""
         time_ms = after.time_ms
         if before.cluster_answers != after.cluster_answers:
             yield SeenChange(time_ms, Change.CONNECTION_BACK if after.cluster_answers else Change.CONNECTION_LOST)
-        nodes = {node.name: node for node in before.nodes}
-        is_connected = before.cluster_answers and after.cluster_answers
-        for node in after.nodes:
-            for change in _node_changes(nodes.get(node.name, node), node, is_connected=is_connected):
-                yield SeenChange(time_ms, change, node=node.name)
-        states = {volume.name: volume.state for volume in before.volumes}
-        for volume in after.volumes:
-            if volume.state is not None and states.get(volume.name) not in (None, volume.state):
-                yield SeenChange(time_ms, _VOLUME_CHANGES[volume.state], volume=volume.name)
-        if {before.witness_is_online, after.witness_is_online} == {False, True}:
+        yield from self._changes_of_nodes(before, after)
+        yield from _volume_changes(before, after)
+        if before.witness_is_online is not None:
+            self._witness_was_online = before.witness_is_online
+        if {self._witness_was_online, after.witness_is_online} == {False, True}:
             yield SeenChange(time_ms, Change.WITNESS_ONLINE if after.witness_is_online else Change.WITNESS_FAILED)
+        self._listed_nodes.update(node.name for node in before.nodes if node.silence is None)
         if before.vms != after.vms:
             for vm, change in self._vm_changes(before, after, busy):
                 yield SeenChange(time_ms, change, vm.id, vm.name, vm.node)
+
+    def _changes_of_nodes(self, before: LightReading, after: LightReading) -> Iterator[SeenChange]:
+        self._stated_nodes.update((node.name, node) for node in before.nodes if node.state is not None)
+        silences = {node.name: node.silence for node in before.nodes}
+        for node in after.nodes:
+            last = replace(self._stated_nodes.get(node.name, node), silence=silences.get(node.name, node.silence))
+            if not before.cluster_answers:
+                last = replace(last, silence=None)  # The event of the connection stands for those that answer again.
+            for change in _node_changes(last, node, is_connected=after.cluster_answers):
+                yield SeenChange(after.time_ms, change, node=node.name)
 
     def _vm_changes(
         self, before: LightReading, after: LightReading, busy: AbstractSet[str]
     ) -> Iterator[tuple[VmReading, Change]]:
         known = {vm.id: vm for vm in before.vms}
-        had_answered = {node.name for node in before.nodes if node.silence is None}
         has_lost = {node.name for node in after.nodes if node.state is not None and not is_up(node)}
         for vm in after.vms:
             last = known.pop(vm.id, None)
             if last is None:
-                if vm.node in had_answered and vm.id not in busy:
+                if vm.node in self._listed_nodes and vm.id not in busy:
                     yield vm, Change.VM_ADDED
                 continue
             has_moved = vm.node != last.node and vm.id not in busy
@@ -96,6 +108,16 @@ class ChangeWatch:
         return None if is_busy and change is not Change.VM_PAUSED_CRITICAL else change
 
 
+def _volume_changes(before: LightReading, after: LightReading) -> Iterator[SeenChange]:
+    known = {volume.name: volume for volume in before.volumes}
+    for volume in after.volumes:
+        last = known.get(volume.name, volume)
+        if volume.state is not None and last.state not in (None, volume.state):
+            yield SeenChange(after.time_ms, _VOLUME_CHANGES[volume.state], volume=volume.name)
+        if volume.owner and last.owner not in ("", volume.owner):
+            yield SeenChange(after.time_ms, Change.VOLUME_MOVED, node=volume.owner, volume=volume.name)
+
+
 def _node_changes(before: NodeReading, after: NodeReading, *, is_connected: bool) -> Iterator[Change]:
     if is_connected and (before.silence is None) != (after.silence is None) and is_up(after) and is_up(before):
         yield Change.NODE_ANSWERS if after.silence is None else Change.NODE_SILENT
@@ -103,6 +125,8 @@ def _node_changes(before: NodeReading, after: NodeReading, *, is_connected: bool
         return
     if after.is_quarantined and not before.is_quarantined:
         yield Change.NODE_QUARANTINED
+    if before.is_quarantined and not after.is_quarantined:
+        yield Change.QUARANTINE_ENDED
     begins_drain = after.drain is DrainState.IN_PROGRESS and before.drain is not DrainState.IN_PROGRESS
     if begins_drain:
         yield Change.DRAIN_BEGAN

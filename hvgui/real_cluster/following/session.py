@@ -10,7 +10,7 @@ import logging
 import queue
 import threading
 from collections import deque
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from concurrent.futures import Executor, Future, ThreadPoolExecutor, wait
 from functools import partial
 from pathlib import Path
@@ -33,7 +33,7 @@ from hvgui.exchange.recording.recording import Recording
 from hvgui.exchange.recording.source import Connecting, ConnectionTrouble, ReadingOrigin, ReadingSource, SourceMessage
 from hvgui.exchange.recording.step_records import StepRecord
 from hvgui.lab.forecasts.forecast_pool import Work
-from hvgui.lab.importing.present_state import lacks_running_node
+from hvgui.lab.importing.ongoing_failure import NodeFate
 from hvgui.lab.importing.recorded import import_full_reading
 from hvgui.lab.messages.errors import LabError, fail_future, resolve_future
 from hvgui.lab.messages.frames import (
@@ -55,6 +55,7 @@ from hvgui.real_cluster.following.clock import WindowClock
 from hvgui.real_cluster.following.completing import without_answers
 from hvgui.real_cluster.following.follower import Follower, Update
 from hvgui.real_cluster.following.forecasts import FixedForecasts
+from hvgui.real_cluster.following.known import merged
 from hvgui.real_cluster.following.learning import Learning
 from hvgui.real_cluster.following.moment_lab import record_for_lab, world_of_moment
 from hvgui.real_cluster.following.past import KEPT_EVENTS, Moment, RecordedPast
@@ -305,11 +306,14 @@ class FollowedSession(ClusterSession):
         if is_first:
             self._begin_recording(full.time_ms)
         follower = self.follower
+        if is_first and self._past is not None:
+            follower.continue_from(*self._ask_past(RecordedPast.last_known).result())
+        is_whole, known = full.extent is None, merged(follower.known, full)
+        full = known.configuration or full
         history = None if self._past is None else self._past_thread.submit(self._past.imported, full)
         record = import_full_reading(full).record if history is None else history.result()
-        if not is_first and lacks_running_node(record) and not lacks_running_node(follower.configuration):
-            return  # Its VMs would be assumed, although they are known. Another reading comes when the node answers.
-        follower.take_full(record, full.time_ms)
+        follower.known = known  # Not before the import, which may refuse the reading.
+        follower.take_full(record, full.time_ms, is_whole=is_whole)
         if self._learning is not None:
             self._learning.after_full_reading()
         if self._recorder is not None:
@@ -459,9 +463,9 @@ class FollowedSession(ClusterSession):
             self._world = (record, world_of_moment(record, time_ns // NANOSECONDS))
         return question(self._world[1])
 
-    def record_for_lab(self) -> Future[ClusterRecord]:
-        """Return the cluster for a lab of the moment that is shown."""
-        return self._on(self._reader, partial(record_for_lab, *self._shown))
+    def record_for_lab(self, fates: Mapping[NodeId, NodeFate] | None = None) -> Future[ClusterRecord]:
+        """Return the cluster for a lab of the moment that is shown, with the fates that the user has chosen."""
+        return self._on(self._reader, partial(record_for_lab, *self._shown, fates))
 
     def landings(self) -> Future[dict[VmId, NodeId]]:
         """Return nothing, because only readings say where a real cluster puts its VMs."""

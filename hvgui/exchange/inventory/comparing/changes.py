@@ -148,12 +148,12 @@ def changes_between(
         return _Labs(Cluster(lab), Cluster(newer)).changes()
     # A lab keeps its GPUs if the cluster has none.
     gaps = None if any(node.gpu_count for node in newer.nodes) else Gaps((), {("node", "*"): frozenset(("gpus",))})
-    return _changes(facts_of(Cluster(lab)), facts_of(Cluster(newer), gaps))
+    return changes_in_facts(facts_of(Cluster(lab)), facts_of(Cluster(newer), gaps))
 
 
 def changes_since(before: Reading, now: Reading) -> tuple[InventoryChange, ...]:
     """Return what differs between two readings, VMs last. Raises ValueError if one of them is damaged."""
-    return _changes(before.details().facts, now.details().facts)
+    return changes_in_facts(before.details().facts, now.details().facts)
 
 
 class ReadingComparison(msgspec.Struct, frozen=True):
@@ -196,9 +196,10 @@ def why_no_reading(lab: Readings, newer: Readings, file: str) -> str:
     return ""
 
 
-def _changes(
+def changes_in_facts(
     before: ClusterFacts, now: ClusterFacts, more: _MoreChanges = lambda *_: ()
 ) -> tuple[InventoryChange, ...]:
+    """Return what differs between the facts of two clusters."""
     pairs = _pairs(before.objects, now.objects)
     # Drives and links come and go with their node, which is one change.
     alone = {f"{facts.what} {facts.key}" for old, new in pairs if not (old and new) for facts in (old, new) if facts}
@@ -280,7 +281,9 @@ class _Labs:
         for key in [key for key, part in self._old.items() if part.what == "VM" and self._new.get(key) == part]:
             del self._old[key], self._new[key]
         facts = _lab_facts(self._before, self._old), _lab_facts(self._now, self._new)
-        return _changes(*facts, self._of_fields) or _changes(*facts, partial(self._of_fields, with_bookkeeping=True))
+        return changes_in_facts(*facts, self._of_fields) or changes_in_facts(
+            *facts, partial(self._of_fields, with_bookkeeping=True)
+        )
 
     def _of_fields(
         self, old: ObjectFacts, new: ObjectFacts, told: Sequence[InventoryChange], *, with_bookkeeping: bool = False

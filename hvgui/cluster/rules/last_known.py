@@ -1,0 +1,36 @@
+"""Finds and names the facts that the newest reading couldn't read, and that an earlier one has given."""
+
+from __future__ import annotations
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.gaps import LastKnown, Topic
+from hvgui.cluster.records.nodes import Node
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.rules.gap_topics import TOPICS
+from hvgui.cluster.values.names import list_names
+
+_WHOLE_OBJECTS = {Topic.NODE: "the hardware", Topic.VMS: "the settings", Topic.DETAILS: "some details"}
+
+
+def last_known_of(cluster: Cluster, subject: Node | VirtualMachine) -> list[LastKnown]:
+    """Return the old facts of a node or a VM."""
+    if isinstance(subject, Node):
+        return [part for part in cluster.gaps.last_known if subject.id in part.nodes]
+    return [part for part in cluster.gaps.last_known if subject.id in part.vms]
+
+
+def last_known_fact(part: LastKnown) -> str:
+    """Return what is old, such as `the hardware`."""
+    return _WHOLE_OBJECTS.get(part.topic, TOPICS[part.topic].fact)
+
+
+def last_known_sentence(cluster: Cluster, part: LastKnown) -> str:
+    """Return `hvgui shows the hardware of NODE1 as read on 2026-11-02 at 09:00.`"""
+    fact = last_known_fact(part)
+    names = [cluster.nodes[node].name for node in part.nodes if node in cluster.nodes]
+    names += [cluster.vms[vm].name for vm in part.vms if vm in cluster.vms]
+    if names:
+        fact += f" of {list_names(names)}"
+    if part.date is None:
+        return f"hvgui shows {fact} as read earlier."
+    return f"hvgui shows {fact} as read on {part.date:%Y-%m-%d at %H:%M}."

@@ -1,0 +1,93 @@
+"""Reads and writes the marks on the parts of an inventory that were kept from an earlier one."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.gaps import FactGap, FactGaps, GapCause, LastKnown, Topic
+from hvgui.cluster.records.nodes import NodeState
+from hvgui.cluster.rules.last_known import last_known_sentence
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.exchange.findings import Findings
+from hvgui.exchange.inventory.accounting.parts import ImportedParts
+from hvgui.exchange.inventory.format.powershell_json import LONGEST_NOTE, PsObject, Value
+from hvgui.exchange.inventory.format.properties import failed_queries
+
+LAST_READ, IS_LAST_KNOWN, WHY_NOT_READ = "LastRead", "IsLastKnown", "WhyNotRead"
+
+
+def with_last_known(gaps: FactGaps, cluster: Cluster, parts: ImportedParts, findings: Findings) -> FactGaps:
+    """Return the gaps with the parts that are old, and with a gap for each of their nodes that may be running."""
+    kept = (*_of_nodes(parts), *_of_vms(parts), *_of_queries(cluster, parts))
+    for part in kept:
+        findings.note("last known", last_known_sentence(cluster, part))
+    unread = {node for part in kept if part.topic is Topic.NODE for node in part.nodes}
+    unread.difference_update(node for gap in gaps.gaps if gap.topic is Topic.NODE for node in gap.nodes)
+    silent = tuple(node for node in sorted(unread) if cluster.nodes[node].state is not NodeState.DOWN)
+    if silent:
+        reasons = (parts.quiet_hosts[node].text(WHY_NOT_READ) for node in silent)
+        gap = FactGap(Topic.NODE, GapCause.UNANSWERED, silent, notes=tuple(filter(None, reasons)))
+        gaps = replace(gaps, gaps=(gap, *gaps.gaps))
+    return replace(gaps, last_known=kept)
+
+
+def last_known_marks(gaps: FactGaps, topic: Topic) -> Mapping[int, dict[str, Value]]:
+    """Return the properties that mark the last known nodes, or VMs, by their IDs."""
+    parts = (part for part in gaps.last_known if part.topic is topic)
+    return {
+        number: {IS_LAST_KNOWN: True, LAST_READ: part.read_at} for part in parts for number in part.nodes or part.vms
+    }
+
+
+def _read_at(entry: PsObject, parts: ImportedParts) -> str:
+    collected = parts.measured.collected
+    moment = entry.moment(LAST_READ) or collected
+    if moment is None or collected is None:
+        return ""
+    try:
+        return moment.astimezone(collected.tzinfo).isoformat(timespec="seconds")
+    except OverflowError:
+        return ""
+
+
+def _of_nodes(parts: ImportedParts) -> Iterator[LastKnown]:
+    for node, host in parts.quiet_hosts.items():
+        if host.flag(IS_LAST_KNOWN):
+            yield LastKnown(Topic.NODE, _read_at(host, parts), nodes=(NodeId(node),))
+
+
+def _of_vms(parts: ImportedParts) -> Iterator[LastKnown]:
+    by_time: dict[str, list[VmId]] = {}
+    for vm, entry in parts.vms.listed.items():
+        if entry.flag(IS_LAST_KNOWN):
+            by_time.setdefault(_read_at(entry, parts), []).append(vm)
+    for read_at, vms in by_time.items():
+        yield LastKnown(Topic.VMS, read_at, vms=tuple(vms))
+
+
+def _of_queries(cluster: Cluster, parts: ImportedParts) -> Iterator[LastKnown]:
+    problems = [problem for problem in parts.root.quiet_objects("problems") if problem.has(LAST_READ)]
+    if not problems:
+        return
+    by_name: dict[str, list[VmId]] = {}
+    for vm in cluster.vms.values():
+        for name in (vm.name, vm.role_name, *(disk.path for disk in vm.disks)):
+            by_name.setdefault(name.casefold(), []).append(vm.id)
+    objects: dict[tuple[Topic, str], tuple[set[NodeId], set[VmId]]] = {}
+    for problem in problems:
+        query = next(failed_queries(problem.text("where", longest=LONGEST_NOTE)), None)
+        if query is None:
+            continue
+        names = dict(query.names)
+        node = parts.nodes.find(names.pop("node", ""))
+        named_vms = [vm for name in names.values() for vm in by_name.get(name.casefold(), ())]
+        for topic in query.topics:
+            nodes, vms = objects.setdefault((topic, _read_at(problem, parts)), (set(), set()))
+            vms.update(named_vms)
+            if node is not None and not named_vms:
+                nodes.add(node)
+    for (topic, read_at), (nodes, vms) in objects.items():
+        yield LastKnown(topic, read_at, tuple(sorted(nodes)), tuple(sorted(vms)))
