@@ -111,10 +111,10 @@ def _explanations(bridge: Bridge, scene: MigrationScene, whole: MigrationSeries 
         if whole is not None and whole.blackout is None and not scene.vm.state.holds_memory:
             return tr("Not needed: it isn't running"), tr("{node} takes over its disks", **values), tr("Not needed")
         return tr("Its clients are disconnected"), tr("{node} takes over its disks", **values), tr("The guest boots")
-    switch, most = tr("Blackout: sends the rest", **values), bridge.cluster.profile.pass_rule.max_passes
+    switch, most = tr("The blackout begins: sends the rest", **values), bridge.cluster.profile.pass_rule.max_passes
     if whole is not None and whole.passes and whole.blackout is not None:
         rest = format_bytes(whole.passes[-1].rest_bytes or 0.0)
-        switch = tr("Blackout: sends the last {rest}", rest=rest, **values)
+        switch = tr("The blackout begins: sends {rest}", rest=rest, **values)
     return (
         tr("Reserves {memory} on {node}", **values),
         tr("All of it, while {vm} keeps running", **values),

@@ -33,7 +33,7 @@ def jobs_in(bridge: Bridge) -> list[Job[Any]]:
 
 def job_with_task(bridge: Bridge, task: Task) -> Job[Any] | None:
     """Return the job that a task belongs to, if it's still kept."""
-    for job in reversed(jobs_in(bridge)):
+    for job in jobs_in(bridge)[::-1]:
         if job.has_task(task):
             return job
     return None
@@ -50,8 +50,8 @@ def latest_work_on(bridge: Bridge, vm: VmId) -> Job[Any] | Task | None:
     if task is not None and not task.state.has_ended:
         return task
     # A change of memory has no task of its own.
-    kept_jobs = [job for job in reversed(jobs_in(bridge)) if job.parts and vm in job.vms]
-    job = max(kept_jobs, key=_began_ns, default=None)
+    kept_jobs = [job for job in jobs_in(bridge)[::-1] if job.parts and vm in job.vms]
+    job: Job[Any] | None = max(kept_jobs, key=_began_ns, default=None)
     if job is None:
         return task
     if task is not None and task.asked_ns >= _began_ns(job):

@@ -301,9 +301,8 @@ def test_migration_of_somebody_else_is_canceled(admin, qtbot):
     admin.allow()
     followed.bridge.want_step(LiveMigrate(followed.vm("WEB03"), followed.node("HV02"), queue=True))
     beside = admin.confirmation()
-    first = beside.answer.findings.rows[0]
-    assert first.isVisible() and "the forecast doesn't include 1 other migration" in first.line.text
-    assert first.line.rating is beside.answer.brief.rating is Rating.WARNING
+    assert "the forecast doesn't include 1 other migration" in beside.answer.brief.sentence
+    assert beside.answer.brief.rating is Rating.WARNING
     beside.close()
 
     qtbot.waitUntil(dialog.buttons.stop.isVisible)

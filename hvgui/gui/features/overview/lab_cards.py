@@ -14,6 +14,7 @@ from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.rules.blackout import is_long_blackout
 from hvgui.cluster.rules.thin_volumes import room_bytes
 from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
 from hvgui.cluster.values.units import format_compared_bytes, format_seconds
@@ -325,6 +326,8 @@ def with_forecast(offer: DropOffer, forecast: Forecast) -> DropOffer:
     harm = counted(lost, "{count} connection will be lost.", "{count} connections will be lost.") if lost else ""
     if not harm and forecast.streams_stalled:
         harm = tr("The video stream will stall.")
+    if not harm and is_long_blackout(blackout):
+        harm = tr("That blackout is long.")
     harm = f"{harm} {forecast.consequences.warning}".strip()
     return DropOffer(
         "warning" if harm else offer.tone, offer.headline, " ".join(filter(None, (text, harm, offer.detail)))

@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 from collections.abc import Sequence
 from dataclasses import replace
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, NamedTuple
 
 import numpy as np
 from PySide6.QtCore import QRect, QSize
@@ -37,8 +37,6 @@ from hvgui.gui.widgets.step_list import ListedStep
 if TYPE_CHECKING:
     from hvgui.gui.model.bridge import Bridge
 
-TimeSpan = tuple[float, float]
-
 _USUAL_SECONDS = 30.0
 _MIN_SECONDS = 4.0
 _AXIS_STEP = 1.15
@@ -53,6 +51,14 @@ _NETWORK_SHARE = 0.58
 _MIN_GRAPH_HEIGHT = 110
 """With less room below them, only the passes are shown."""
 _HEIGHT_FOR_ALL = 640
+
+
+class TimeSpan(NamedTuple):
+    """The ends of the time axis, and the start of the migration, from which it counts once that is long past."""
+
+    since_seconds: float
+    start_seconds: float
+    until_seconds: float
 
 
 class MigrationGraphs(QWidget):
@@ -122,7 +128,7 @@ class MigrationGraphs(QWidget):
     def _draw_course(self, course: Course, span: TimeSpan) -> None:
         scene = course.scene
         history = self._history
-        since_seconds, until_seconds = span
+        since_seconds, _, until_seconds = span
         blackout = curves.shaded_blackout(course)
         unlabeled_blackout = tuple(replace(band, label="") for band in blackout)
         if scene.kind is TaskKind.MOVE:
@@ -150,7 +156,7 @@ class MigrationGraphs(QWidget):
         self._fit_to(is_live=True, has_video=False, is_only_network=not measured.has_passes)
         self.passes.show_passes(measured.bars(), empty=tr("The passes appear here when the first one begins."))
         span = _steady_span(measured.start_seconds, measured.longest_seconds, _PAST_SHARE_IF_MEASURED)
-        since_seconds, until_seconds = span
+        since_seconds, _, until_seconds = span
         times, _, _, sent, _ = self._history.node_series(measured.task.source, since_seconds)
         count = int(np.searchsorted(times, until_seconds)) + 1
         network_lines = measured.network_lines((times[:count], sent[:count]))
@@ -163,7 +169,8 @@ class MigrationGraphs(QWidget):
     # Both
 
     def _draw(self, chart: LiveChart, lines: Sequence[Curve], span: TimeSpan, bands: tuple[ShadedBand, ...]) -> None:
-        chart.show_curves(lines, self._history.now_seconds, bands=bands, span=span)
+        ends = (span.since_seconds, span.until_seconds)
+        chart.show_curves(lines, self._history.now_seconds, began_seconds=span.start_seconds, bands=bands, span=ends)
 
     def _describe_network(self, source: NodeId) -> None:
         words = "Data that {node} sends on all its networks: the migration, and the traffic of its VMs."
@@ -242,7 +249,7 @@ class MigrationGraphs(QWidget):
 def _steady_span(start_seconds: float, seconds: float, past_share: float) -> TimeSpan:
     steps = math.ceil(math.log(max(seconds, _MIN_SECONDS) * _ROOM_AHEAD, _AXIS_STEP))
     ahead_seconds = _AXIS_STEP**steps
-    return start_seconds - past_share * ahead_seconds, start_seconds + ahead_seconds
+    return TimeSpan(start_seconds - past_share * ahead_seconds, start_seconds, start_seconds + ahead_seconds)
 
 
 def _beside_forecast(measured: Line, forecast: Line) -> list[Curve]:
