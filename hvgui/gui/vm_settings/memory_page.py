@@ -21,7 +21,7 @@ from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.features.vms.memory.answer import forecast_answer
-from hvgui.gui.features.vms.memory.draft import MemoryChange, draft_of
+from hvgui.gui.features.vms.memory.draft import DraftedMemory, draft_of
 from hvgui.gui.features.vms.memory.edits import MemoryEdits
 from hvgui.gui.features.vms.memory.graphs import MemoryGraphs
 from hvgui.gui.features.vms.memory.outlook import MemoryOutlook
@@ -226,7 +226,7 @@ class MemoryForecast(QWidget):
             return
         changes = []
         if settings is not None and settings != vm.memory.settings:
-            changes.append(MemoryChange(SetMemory(vm.id, settings)))
+            changes.append(DraftedMemory(SetMemory(vm.id, settings)))
         self._outlook.consider(draft_of(changes, MemoryEdits()))
         self._forecast.ask(self._outlook.question())
         self.graphs.redraw()

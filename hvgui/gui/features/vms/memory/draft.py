@@ -25,7 +25,7 @@ _SOLVED_BY_RESTART = ("vm-not-off", "memory-in-use")
 
 
 @dataclass(frozen=True)
-class MemoryChange:
+class DraftedMemory:
     """What the edits mean for one VM."""
 
     request: SetMemory
@@ -40,7 +40,7 @@ class MemoryDraft(Draft):
     """If one VM's change is refused, there are no requests at all, so that nothing is left half done."""
 
     edits: MemoryEdits = field(default_factory=MemoryEdits)
-    changes: dict[VmId, MemoryChange] = field(default_factory=dict)
+    changes: dict[VmId, DraftedMemory] = field(default_factory=dict)
     """What the requests do."""
     mistake: str = ""
     """Why a field can't be read."""
@@ -51,7 +51,7 @@ class MemoryDraft(Draft):
         return [vm for vm, change in self.changes.items() if change.restarts]
 
 
-def check_changes(cluster: Cluster, vms: Sequence[VmId], edits: MemoryEdits) -> Iterator[MemoryChange]:
+def check_changes(cluster: Cluster, vms: Sequence[VmId], edits: MemoryEdits) -> Iterator[DraftedMemory]:
     """Yield the change of each VM. Each is checked with the memory that those before it have left."""
     scratch: Cluster | None = None
     for vm in vms:
@@ -66,14 +66,14 @@ def check_changes(cluster: Cluster, vms: Sequence[VmId], edits: MemoryEdits) -> 
         yield _try_change(scratch, request)
 
 
-def _unchanged(cluster: Cluster, request: SetMemory) -> MemoryChange:
+def _unchanged(cluster: Cluster, request: SetMemory) -> DraftedMemory:
     """Nothing is sent, so nothing is refused. What is wrong with the present settings is still worth a warning."""
     problems = request.problems_of(cluster, cluster.vms[request.vm])
     warnings = tuple(replace(problem, severity=Severity.WARNING) for problem in problems)
-    return MemoryChange(request, warnings, is_needed=False)
+    return DraftedMemory(request, warnings, is_needed=False)
 
 
-def _try_change(scratch: Cluster, request: SetMemory) -> MemoryChange:
+def _try_change(scratch: Cluster, request: SetMemory) -> DraftedMemory:
     """Check a change on a copy of the cluster, and set aside there the memory that it takes."""
     vm = scratch.vms[request.vm]
     problems = request.check(scratch)
@@ -85,7 +85,7 @@ def _try_change(scratch: Cluster, request: SetMemory) -> MemoryChange:
         # What it gives back doesn't count, because another VM may start before that.
         vm = replace(vm, assigned_bytes=max(vm.assigned_bytes, request.settings.startup_bytes))
     scratch.put(vm)
-    return MemoryChange(request, problems, restarts)
+    return DraftedMemory(request, problems, restarts)
 
 
 def _try_restart(scratch: Cluster, request: SetMemory) -> tuple[Problem, ...]:
@@ -101,7 +101,7 @@ def _try_restart(scratch: Cluster, request: SetMemory) -> tuple[Problem, ...]:
     return problems + StartVm(request.vm).check(scratch)
 
 
-def draft_of(changes: Sequence[MemoryChange], edits: MemoryEdits) -> MemoryDraft:
+def draft_of(changes: Sequence[DraftedMemory], edits: MemoryEdits) -> MemoryDraft:
     """Return the draft that makes these changes."""
     checks = tuple(CheckedRequest(change.request, change.problems) for change in changes)
     if any(blockers(change.problems) for change in changes):
