@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from msgspec.structs import replace
 
-from hvgui.cluster.records.events import NO_DETAILS, Event, EventDetails, Level
+from hvgui.cluster.records.events import Event, EventDetails, Level
 from hvgui.cluster.records.tasks import MemoryPass, MigrationResult, Operation, Phase, Task, TaskKind, TaskState
 from hvgui.cluster.results.metrics import MigrationProgress
 from hvgui.cluster.values.ids import TaskId
@@ -106,18 +106,7 @@ class Narrator:
         self._serial += 1
         task, title = self.task(job), _title(job.last.kind, job.vm_name, job.last.target)
         code, message = f"{task.kind.value}-began", f"{title} has begun."
-        return Event(
-            self._serial,
-            task.asked_ns,
-            _INFO,
-            code,
-            message,
-            task.vm,
-            task.source,
-            task.id,
-            NO_DETAILS,
-            is_observed=True,
-        )
+        return Event(self._serial, task.asked_ns, _INFO, code, message, task.vm, task.source, task.id, _OBSERVED)
 
     def task(self, job: FollowedJob) -> Task:
         """Return the task of a job in progress."""
