@@ -12,7 +12,8 @@
     the event logs and, with Storage Spaces Direct from 2019 on, the performance history. The last two use PowerShell
     remoting. Run it within a day of a patch night, or at least within a week, to measure its storage repairs.
 
-    Run it as a cluster administrator, on a node or on a computer with the management tools (RSAT):
+    Run it as a cluster administrator, on a computer with the modules FailoverClusters and Hyper-V, or on a node in an
+    elevated PowerShell. It uses RPC (TCP port 135 and the dynamic ports) and WinRM (5985):
 
         powershell -ExecutionPolicy Bypass -File Collect-HvguiInventory.ps1 -Cluster OFFICE -OutFile office.json
 
@@ -66,7 +67,6 @@
     Exit codes: 0 success, 1 other error, 3 a module is missing, 4 the cluster wasn't found, 5 access is denied, 6 the
     file can't be written, 7 application control restricts PowerShell to constrained language.
 #>
-[CmdletBinding()]
 param(
     [string] $Cluster = '',
     [string] $OutFile = '',
@@ -82,6 +82,12 @@ if ("$($ExecutionContext.SessionState.LanguageMode)" -match 'Constrained|Restric
     Write-Host 'Nothing was collected: application control restricts PowerShell on this computer to constrained language.'
     Write-Host 'Azure Local does that by default. Run the collector on a management computer, or have the policy allow it.'
     exit 7
+}
+
+# CmdletBinding would check this. With it, a script that application control allows can't be started with -File.
+if ($args.Count -gt 0) {
+    $Host.UI.WriteErrorLine('Nothing was collected: ' + $args[0] + ' is not a parameter. Get-Help lists them.')
+    exit 1
 }
 
 $FormatName = 'hvgui-inventory'
@@ -114,42 +120,69 @@ function Add-Problem {
     [void] $Problems.Add($entry)
 }
 
-# Classifies an error by its number, which is the same in every language: 'denied', 'unreachable', 'constrained' or ''.
+# A failure is an error record or an exception.
+function Get-ExceptionOf {
+    param($Failure)
+    if ($Failure -is [System.Management.Automation.ErrorRecord]) {
+        return $Failure.Exception
+    }
+    return $Failure
+}
+
+# The ID, the category and the numbers of a failure. Unlike its text, they are the same in every language.
+function Get-ErrorCodes {
+    param($Failure)
+    if ($Failure -is [System.Management.Automation.ErrorRecord]) {
+        ([string] $Failure.FullyQualifiedErrorId).Split(',')[0] -replace '^HRESULT 0x', ''
+        [string] $Failure.CategoryInfo.Category
+    }
+    $exception = Get-ExceptionOf $Failure
+    while ($null -ne $exception) {
+        '{0:X8}' -f [System.Runtime.InteropServices.Marshal]::GetHRForException($exception)
+        if ($exception -is [System.ComponentModel.Win32Exception]) {
+            '8007{0:X4}' -f $exception.NativeErrorCode
+        }
+        if ($exception.GetType().Name -eq 'ManagementException') {
+            '{0:X8}' -f [int] $exception.ErrorCode
+        }
+        $exception = $exception.InnerException
+    }
+}
+
+function Test-ErrorCode {
+    param($Failure, [string[]] $Codes)
+    @(Get-ErrorCodes $Failure | Where-Object { $Codes -contains $_ }).Count -gt 0
+}
+
+# Classifies a failure: 'denied', 'unreachable', 'constrained' or ''.
 function Get-Reason {
-    param($Exception)
-    while ($null -ne $Exception) {
-        if ($Exception.Message -eq $Constrained) {
-            return 'constrained'
-        }
-        $number = '{0:X8}' -f [System.Runtime.InteropServices.Marshal]::GetHRForException($Exception)
-        if ($Exception -is [System.ComponentModel.Win32Exception]) {
-            $number = '8007{0:X4}' -f $Exception.NativeErrorCode
-        }
-        if (@('80070005', '80041003') -contains $number -or $Exception -is [System.UnauthorizedAccessException]) {
-            return 'denied'
-        }
-        if ($Exception.Message -match 'access (is )?denied|required permission|administrative privileges|authorization policy') {
-            return 'denied'
-        }
-        if ($number -eq '800706BA' -or $Exception.Message -match 'RPC server is unavailable') {
-            return 'unreachable'
-        }
-        $Exception = $Exception.InnerException
+    param($Failure)
+    if (Test-ErrorCode $Failure @('ConstrainedNode')) {
+        return 'constrained'
+    }
+    if (Test-ErrorCode $Failure @('80070005', '80041003', '80338104', 'AccessDenied', 'ClusterAccessDenied', 'PermissionDenied')) {
+        return 'denied'
+    }
+    if (Test-ErrorCode $Failure @('800706BA', 'ClusterRpcConnection')) {
+        return 'unreachable'
     }
     return ''
 }
 
 # The remedy for an error. If the error concerns a node, its location starts with the node's name.
 function Get-Remedy {
-    param([string] $Place, $Exception)
+    param([string] $Place, $Failure)
     $computer = 'every node'
     if ($Place -match '^([^ :]+): ') {
         $computer = $Matches[1]
     }
-    switch (Get-Reason $Exception) {
+    switch (Get-Reason $Failure) {
         'denied' {
             if ($Place -like '*: \\*') {
                 return 'Run the collector on a node, or let ' + $computer + ' use your account for this file share (Enable-SmbDelegation).'
+            }
+            if ($computer -eq $env:COMPUTERNAME) {
+                return 'On a node, start the collector with "Run as administrator".'
             }
             return 'Run the collector with an account that is a local administrator of ' + $computer + '.'
         }
@@ -157,15 +190,15 @@ function Get-Remedy {
             return 'Have the policy of ' + $computer + ' allow the collector and run it on that node, or use -WithoutHistory.'
         }
         'unreachable' {
-            return 'Allow "Windows Management Instrumentation (WMI)" through the firewall of ' + $computer + ', or run the collector on a node.'
+            return 'Allow RPC and WMI (TCP port 135 and the dynamic ports) through the firewall of ' + $computer + ', or run the collector on a node.'
         }
     }
     return ''
 }
 
 function Add-Failure {
-    param([string] $Place, $Exception)
-    Add-Problem $Place $Exception.Message (Get-Remedy $Place $Exception)
+    param([string] $Place, $Failure)
+    Add-Problem $Place (Get-ExceptionOf $Failure).Message (Get-Remedy $Place $Failure)
 }
 
 # Runs a query and always returns a list. A failure is recorded as a problem, and the list is then empty.
@@ -176,7 +209,7 @@ function Invoke-Question {
         $answers = @(& $Question)
     }
     catch {
-        Add-Failure $Place $_.Exception
+        Add-Failure $Place $_
     }
     , $answers
 }
@@ -192,11 +225,15 @@ function Get-Fields {
         $property = $Object.PSObject.Properties[$name]
         if ($null -ne $property) {
             try {
-                $fields[$name] = $property.Value
+                # Read as a property, a getter that fails would give null without an error.
+                $fields[$name] = $property.get_Value()
             }
             catch {
                 $fields[$name] = $null
-                Add-Problem ('property ' + $name) $_.Exception.Message
+                $place, $message = ('property ' + $name), $_.Exception.GetBaseException().Message
+                if (@($Problems | Where-Object { $_['where'] -eq $place }).Count -eq 0) {
+                    Add-Problem $place $message
+                }
             }
         }
     }
@@ -330,6 +367,38 @@ function Add-Json {
 
 # ----- WMI ------------------------------------------------------------------------------------------------------------
 
+# The name under which a node is reached. The cluster gives short names, which can fail where the name with the domain
+# works, and the reverse. All sessions share $Addresses, so a node is only tried once.
+function Get-Address {
+    param([string] $Node)
+    if (-not $Addresses['OfNode'].ContainsKey($Node)) {
+        $Addresses['OfNode'][$Node] = Find-Address $Node
+    }
+    $Addresses['OfNode'][$Node]
+}
+
+function Find-Address {
+    param([string] $Node)
+    $names = @($Addresses['Suffixes'] | ForEach-Object { $Node + $_ })
+    $best = $names[0]
+    if ($names.Count -eq 1 -or -not $HasWmi) {
+        return $best
+    }
+    foreach ($name in $names) {
+        try {
+            $null = Get-WmiObject -Class Win32_ComputerSystem -ComputerName $name
+            return $name
+        }
+        catch {
+            # A refusal tells more than a name that leads nowhere.
+            if ((Get-Reason $_) -eq 'denied') {
+                $best = $name
+            }
+        }
+    }
+    return $best
+}
+
 # Instances of a WMI class on a computer. Empty in PowerShell 6 and later, which have no WMI cmdlets.
 function Get-Instances {
     param([string] $Computer, [string] $Class, [string] $Filter, [string] $Namespace = 'root\cimv2')
@@ -344,7 +413,7 @@ function Get-Instances {
     if ($Namespace -ne 'root\cimv2') {
         $more['Authentication'] = 'PacketPrivacy'
     }
-    Get-WmiObject -Class $Class -Namespace $Namespace -ComputerName $Computer @more
+    Get-WmiObject -Class $Class -Namespace $Namespace -ComputerName (Get-Address $Computer) @more
 }
 
 # The instances of a class that are associated with an instance.
@@ -361,7 +430,7 @@ function Get-InstallationType {
     param([string] $Node)
     $key = 'SOFTWARE\Microsoft\Windows NT\CurrentVersion'
     try {
-        $registry = Get-WmiObject -List -Class StdRegProv -Namespace 'root\default' -ComputerName $Node
+        $registry = Get-WmiObject -List -Class StdRegProv -Namespace 'root\default' -ComputerName (Get-Address $Node)
         return [string] $registry.GetStringValue([uint32] 2147483650, $key, 'InstallationType').sValue
     }
     catch {
@@ -425,20 +494,20 @@ function Get-HostTable {
 # The host's own settings, from the Hyper-V module.
 function Add-HyperVHost {
     param([string] $Node, $Table)
-    $found = Invoke-Question ($Node + ': Get-VMHost') { Get-VMHost -ComputerName $Node }
+    $found = Invoke-Question ($Node + ': Get-VMHost') { Hyper-V\Get-VMHost -ComputerName (Get-Address $Node) }
     $Table['VMHost'] = Get-Fields (Get-FirstOf $found) @('LogicalProcessorCount', 'MemoryCapacity', 'NumaSpanningEnabled',
         'VirtualMachineMigrationEnabled', 'MaximumVirtualMachineMigrations', 'MaximumStorageMigrations',
         'VirtualMachineMigrationPerformanceOption', 'VirtualMachineMigrationAuthenticationType', 'UseAnyNetworkForMigration',
         'MacAddressMinimum')
     $Table['NumaNodes'] = Invoke-Question ($Node + ': Get-VMHostNumaNode') {
-        foreach ($numaNode in @(Get-VMHostNumaNode -ComputerName $Node)) {
+        foreach ($numaNode in @(Hyper-V\Get-VMHostNumaNode -ComputerName (Get-Address $Node))) {
             $fields = Get-Fields $numaNode @('MemoryTotal')
             $fields['LogicalProcessors'] = @($numaNode.ProcessorsAvailability).Count
             $fields
         }
     }
     $Table['MigrationNetworks'] = Invoke-Question ($Node + ': Get-VMMigrationNetwork') {
-        foreach ($network in @(Get-VMMigrationNetwork -ComputerName $Node)) {
+        foreach ($network in @(Hyper-V\Get-VMMigrationNetwork -ComputerName (Get-Address $Node))) {
             Get-Fields $network @('Subnet', 'Priority')
         }
     }
@@ -448,7 +517,7 @@ function Add-HyperVHost {
         foreach ($adapter in (Invoke-Question ($Node + ': names of adapters') { Get-Instances $Node 'MSFT_NetAdapter' '' 'root\StandardCimv2' })) {
             $names[[string] $adapter.InterfaceDescription] = [string] $adapter.Name
         }
-        foreach ($vmSwitch in @(Get-VMSwitch -ComputerName $Node)) {
+        foreach ($vmSwitch in @(Hyper-V\Get-VMSwitch -ComputerName (Get-Address $Node))) {
             $fields = Get-Fields $vmSwitch @('Name', 'SwitchType', 'NetAdapterInterfaceDescription', 'NetAdapterInterfaceDescriptions', 'AllowManagementOS', 'EmbeddedTeamingEnabled')
             $members = @($vmSwitch.NetAdapterInterfaceDescriptions | Where-Object { $_ })
             $known = @($members | Where-Object { $names[[string] $_] } | ForEach-Object { $names[[string] $_] })
@@ -484,7 +553,7 @@ function Get-DeviceTable {
 
 function Get-GpuTables {
     param([string] $Node, $Command)
-    $gpus = @(& $Command -ComputerName $Node)
+    $gpus = @(& $Command -ComputerName (Get-Address $Node))
     if ($gpus.Count -eq 0) {
         return
     }
@@ -505,9 +574,9 @@ function Get-GpuTables {
 # query fails, its list is omitted, because an empty list would mean that there are none.
 function Add-HostDevices {
     param([string] $Node, [string] $NodeVersion, $Table)
-    if (Get-Command -Name Get-VMHostAssignableDevice -ErrorAction SilentlyContinue) {
+    if (Get-Command -Name Hyper-V\Get-VMHostAssignableDevice -ErrorAction SilentlyContinue) {
         try {
-            $devices = @(Get-VMHostAssignableDevice -ComputerName $Node)
+            $devices = @(Hyper-V\Get-VMHostAssignableDevice -ComputerName (Get-Address $Node))
             $codes = @{}
             if ($devices.Count -gt 0) {
                 $codes = Get-ClassCodes $Node
@@ -515,17 +584,17 @@ function Add-HostDevices {
             $Table['DismountedDevices'] = @($devices | ForEach-Object { Get-DeviceTable $_ $codes })
         }
         catch {
-            Add-Failure ($Node + ': Get-VMHostAssignableDevice') $_.Exception
+            Add-Failure ($Node + ': Get-VMHostAssignableDevice') $_
         }
     }
     # Up to 2019 the cmdlet has another name.
-    $command = Get-FirstOf @(Get-Command -Name @('Get-VMHostPartitionableGpu', 'Get-VMPartitionableGpu') -ErrorAction SilentlyContinue)
+    $command = Get-FirstOf @(Get-Command -Name @('Hyper-V\Get-VMHostPartitionableGpu', 'Hyper-V\Get-VMPartitionableGpu') -ErrorAction SilentlyContinue)
     if ($null -ne $command -and $NodeVersion -notlike '10.0.14393*') {
         try {
             $Table['PartitionableGpus'] = @(Get-GpuTables $Node $command)
         }
         catch {
-            Add-Failure ($Node + ': ' + $command.Name) $_.Exception
+            Add-Failure ($Node + ': ' + $command.Name.Split('\')[-1]) $_
         }
     }
 }
@@ -560,7 +629,7 @@ function Test-RegistryKey {
 
 function Get-RestartTable {
     param([string] $Node)
-    $registry = Get-WmiObject -List -Class StdRegProv -Namespace 'root\default' -ComputerName $Node
+    $registry = Get-WmiObject -List -Class StdRegProv -Namespace 'root\default' -ComputerName (Get-Address $Node)
     $windows, $policy = 'SOFTWARE\Microsoft\Windows\CurrentVersion\', 'SOFTWARE\Policies\Microsoft\Windows\WindowsUpdate\AU'
     $table = New-Table
     $table['RebootPending'] = Test-RegistryKey $registry ($windows + 'Component Based Servicing\RebootPending')
@@ -597,8 +666,8 @@ function Add-MpioDisks {
         $Table['MpioDisks'] = @($disks | ForEach-Object { Get-Fields $_ @('SerialNumber', 'NumberPaths') })
     }
     catch {
-        if (Get-Reason $_.Exception) {
-            Add-Failure ($Node + ': SAN paths') $_.Exception
+        if (Get-Reason $_) {
+            Add-Failure ($Node + ': SAN paths') $_
         }
     }
 }
@@ -646,7 +715,7 @@ function Import-HyperV {
     if ($NodeVersion -like '6.1*') {
         return $false
     }
-    if (${function:Get-VM}) {
+    if ($UsesSessionCommands -and ${function:Get-VM}) {
         return $true
     }
     $modules = @(Get-Module -ListAvailable -Name Hyper-V)
@@ -673,7 +742,7 @@ function Get-ByVm {
         # One VM has failed, and the answers of the others are lost with it: ask for each.
         $answers = @()
         foreach ($vm in $Vms) {
-            $answers += Invoke-Question ($Node + ': ' + $vm.Name + ': ' + $Cmdlet) { & $Cmdlet -VM $vm }
+            $answers += Invoke-Question ($Node + ': ' + $vm.Name + ': ' + $Cmdlet.Split('\')[-1]) { & $Cmdlet -VM $vm }
         }
     }
     foreach ($answer in $answers) {
@@ -698,6 +767,34 @@ function Get-OfVm {
     , @($found | Where-Object { $null -ne $_ })
 }
 
+# Get-VHD may read a path with brackets as a pattern, and answer for another file or for none.
+function Test-Pattern {
+    param([string] $Path)
+    $Path -match '[\[\]]'
+}
+
+function Get-Image {
+    param([string] $Node, [string] $Path)
+    foreach ($image in @(Hyper-V\Get-VHD -ComputerName (Get-Address $Node) -Path $Path)) {
+        if ($image.Path -eq $Path -or -not (Test-Pattern $Path)) {
+            return $image
+        }
+    }
+    throw ('Get-VHD returned nothing for ' + $Path + '.')
+}
+
+# Whether a failure of Get-VHD says that the file isn't there. After any other, or on a share, it may well be.
+function Test-MissingFile {
+    param([string] $Path, $Failure)
+    if ($Path -like '\\*' -or (Test-Pattern $Path) -or (Get-Reason $Failure)) {
+        return $false
+    }
+    if (Test-ErrorCode $Failure @('ObjectInUse', '80070020', 'CommandNotFoundException')) {
+        return $false
+    }
+    Test-ErrorCode $Failure @('InvalidArgument', 'ObjectNotFound', '80070002', '80070003')
+}
+
 # Virtual disks by lowercase path. Disks that the bulk query misses are queried individually.
 function Get-Images {
     param([string] $Node, $Drives)
@@ -707,7 +804,7 @@ function Get-Images {
         return $images
     }
     try {
-        foreach ($image in @(Get-VHD -ComputerName $Node -Path $paths -ErrorAction SilentlyContinue)) {
+        foreach ($image in @(Hyper-V\Get-VHD -ComputerName (Get-Address $Node) -Path $paths -ErrorAction SilentlyContinue)) {
             $images[([string] $image.Path).ToLowerInvariant()] = $image
         }
     }
@@ -717,7 +814,7 @@ function Get-Images {
     foreach ($path in @($paths | Where-Object { $_ -like '\\*' -and -not $images.ContainsKey($_.ToLowerInvariant()) })) {
         # Without delegation, another computer can't read a file share for this account. This one can, if it has Hyper-V.
         try {
-            $images[$path.ToLowerInvariant()] = Get-FirstOf @(Get-VHD -Path $path)
+            $images[$path.ToLowerInvariant()] = Get-FirstOf @(Hyper-V\Get-VHD -Path $path)
         }
         catch {
             $images.Remove($path.ToLowerInvariant())
@@ -725,7 +822,7 @@ function Get-Images {
     }
     foreach ($path in $paths) {
         if (-not $images.ContainsKey($path.ToLowerInvariant())) {
-            $image = Get-FirstOf (Invoke-Question ($Node + ': ' + $path) { Get-VHD -ComputerName $Node -Path $path })
+            $image = Get-FirstOf (Invoke-Question ($Node + ': ' + $path) { Get-Image $Node $path })
             $images[$path.ToLowerInvariant()] = $image
         }
     }
@@ -774,14 +871,14 @@ function Get-DvdTable {
 # Only the thumbprints of the certificates that unlock a virtual TPM are written: never its key protector, nor a key.
 function Add-VirtualTpm {
     param([string] $Node, $Vm, $Table)
-    $security = Get-FirstOf (Invoke-Question ($Node + ': ' + $Vm.Name + ': Get-VMSecurity') { Get-VMSecurity -VM $Vm })
+    $security = Get-FirstOf (Invoke-Question ($Node + ': ' + $Vm.Name + ': Get-VMSecurity') { Hyper-V\Get-VMSecurity -VM $Vm })
     if ($null -eq $security) {
         return
     }
     $Table['TpmEnabled'] = [bool] $security.TpmEnabled
     if ($security.TpmEnabled) {
         $Table['TpmGuardians'] = Invoke-Question ($Node + ': ' + $Vm.Name + ': Get-VMKeyProtector') {
-            $protector = ConvertTo-HgsKeyProtector -Bytes (Get-VMKeyProtector -VM $Vm)
+            $protector = HgsClient\ConvertTo-HgsKeyProtector -Bytes (Hyper-V\Get-VMKeyProtector -VM $Vm)
             foreach ($guardian in @(@($protector.Owner) + @($protector.Guardians) | Where-Object { $_ })) {
                 $fields = New-Table
                 $fields['EncryptionCertificate'] = [string] $guardian.EncryptionCertificate.Thumbprint
@@ -803,8 +900,8 @@ function Add-TpmCertificates {
         if (Test-Path -LiteralPath $store) {
             $answer['Thumbprints'] = @(Get-ChildItem -LiteralPath $store | Where-Object { $_.HasPrivateKey } | ForEach-Object { [string] $_.Thumbprint })
         }
-        if (Get-Command -Name Get-HgsClientConfiguration -ErrorAction SilentlyContinue) {
-            $client = Get-HgsClientConfiguration
+        if (Get-Command -Name HgsClient\Get-HgsClientConfiguration -ErrorAction SilentlyContinue) {
+            $client = HgsClient\Get-HgsClientConfiguration
             if ([string] $client.Mode -eq 'HostGuardianService') {
                 $answer['IsHostGuarded'] = [bool] $client.IsHostGuarded
             }
@@ -823,10 +920,10 @@ function Add-TpmCertificates {
 function Add-VirtualSans {
     param([string] $Node, $Table)
     try {
-        $Table['VirtualSans'] = Get-NamesOf @(Get-VMSan -ComputerName $Node | Where-Object { $_.HBAs })
+        $Table['VirtualSans'] = Get-NamesOf @(Hyper-V\Get-VMSan -ComputerName (Get-Address $Node) | Where-Object { $_.HBAs })
     }
     catch {
-        Add-Failure ($Node + ': Get-VMSan') $_.Exception
+        Add-Failure ($Node + ': Get-VMSan') $_
     }
 }
 
@@ -865,13 +962,12 @@ function Add-DiskChain {
         $key = $path.ToLowerInvariant()
         try {
             if ($null -eq $Images[$key]) {
-                $Images[$key] = Get-FirstOf @(Get-VHD -ComputerName $Node -Path $path)
+                $Images[$key] = Get-Image $Node $path
             }
         }
         catch {
-            # A file on a share, without rights or in use (0x80070020) may well be there.
-            if ($path -like '\\*' -or (Get-Reason $_.Exception) -or $_.Exception.Message -match '80070020|in use') {
-                Add-Failure ($Node + ': ' + $VmName + ': parent disks') $_.Exception
+            if (-not (Test-MissingFile $path $_)) {
+                Add-Failure ($Node + ': ' + $VmName + ': parent disks') $_
                 return
             }
             $Table['MissingParent'] = $path
@@ -934,7 +1030,7 @@ function Add-Protection {
     if (@('Primary', 'Replica', 'ExtendedReplica') -contains [string] $Vm.ReplicationMode) {
         $relations = Invoke-Question ($Node + ': ' + $Vm.Name + ': Get-VMReplication') {
             # A replica that is replicated further has a second relationship.
-            Get-VMReplication -VM $Vm | Sort-Object -Property ReplicationRelationshipType | ForEach-Object { Get-ReplicationTable $_ }
+            Hyper-V\Get-VMReplication -VM $Vm | Sort-Object -Property ReplicationRelationshipType | ForEach-Object { Get-ReplicationTable $_ }
         }
         $Table['Replication'] = Get-FirstOf $relations
     }
@@ -947,35 +1043,35 @@ function Add-Protection {
 
 function Get-VmTables {
     param([string] $Node, [bool] $WithoutNotes, [bool] $HasDevices)
-    $vms = @(Get-VM -ComputerName $Node)
+    $vms = @(Hyper-V\Get-VM -ComputerName (Get-Address $Node))
     if ($vms.Count -eq 0) {
         return
     }
-    $memory = Get-ByVm $Node 'Get-VMMemory' $vms
-    $processors = Get-ByVm $Node 'Get-VMProcessor' $vms
-    $drives = Get-ByVm $Node 'Get-VMHardDiskDrive' $vms
-    $discs = Get-ByVm $Node 'Get-VMDvdDrive' $vms
-    $controllers = Get-ByVm $Node 'Get-VMScsiController' $vms
-    $services = Get-ByVm $Node 'Get-VMIntegrationService' $vms
-    $adapters = Get-ByVm $Node 'Get-VMNetworkAdapter' $vms
-    $checkpoints = Get-ByVm $Node 'Get-VMSnapshot' $vms
+    $memory = Get-ByVm $Node 'Hyper-V\Get-VMMemory' $vms
+    $processors = Get-ByVm $Node 'Hyper-V\Get-VMProcessor' $vms
+    $drives = Get-ByVm $Node 'Hyper-V\Get-VMHardDiskDrive' $vms
+    $discs = Get-ByVm $Node 'Hyper-V\Get-VMDvdDrive' $vms
+    $controllers = Get-ByVm $Node 'Hyper-V\Get-VMScsiController' $vms
+    $services = Get-ByVm $Node 'Hyper-V\Get-VMIntegrationService' $vms
+    $adapters = Get-ByVm $Node 'Hyper-V\Get-VMNetworkAdapter' $vms
+    $checkpoints = Get-ByVm $Node 'Hyper-V\Get-VMSnapshot' $vms
     # Hyper-V gives virtual machines devices of the node from 2016 on, and parts of a GPU from 2022 on.
     $devices = @{}
-    if ($HasDevices -and (Get-Command -Name Get-VMAssignableDevice -ErrorAction SilentlyContinue)) {
-        $devices = Get-ByVm $Node 'Get-VMAssignableDevice' $vms
+    if ($HasDevices -and (Get-Command -Name Hyper-V\Get-VMAssignableDevice -ErrorAction SilentlyContinue)) {
+        $devices = Get-ByVm $Node 'Hyper-V\Get-VMAssignableDevice' $vms
     }
     $codes = @{}
     if ($devices.Count -gt 0) {
         $codes = Get-ClassCodes $Node
     }
     $partitions = @{}
-    if ($HasDevices -and (Get-Command -Name Get-VMGpuPartitionAdapter -ErrorAction SilentlyContinue)) {
-        $partitions = Get-ByVm $Node 'Get-VMGpuPartitionAdapter' $vms
+    if ($HasDevices -and (Get-Command -Name Hyper-V\Get-VMGpuPartitionAdapter -ErrorAction SilentlyContinue)) {
+        $partitions = Get-ByVm $Node 'Hyper-V\Get-VMGpuPartitionAdapter' $vms
     }
-    $hasTpms = $HasDevices -and (Get-Command -Name Get-VMSecurity -ErrorAction SilentlyContinue)
+    $hasTpms = $HasDevices -and (Get-Command -Name Hyper-V\Get-VMSecurity -ErrorAction SilentlyContinue)
     $fibreChannel = $null
-    if (Get-Command -Name Get-VMFibreChannelHba -ErrorAction SilentlyContinue) {
-        $fibreChannel = Get-ByVm $Node 'Get-VMFibreChannelHba' $vms
+    if (Get-Command -Name Hyper-V\Get-VMFibreChannelHba -ErrorAction SilentlyContinue) {
+        $fibreChannel = Get-ByVm $Node 'Hyper-V\Get-VMFibreChannelHba' $vms
     }
     $isoFiles = Get-IsoFiles $Node @($discs.Values | ForEach-Object { $_ })
     $every = @($drives.Values | ForEach-Object { $_ })
@@ -1220,6 +1316,11 @@ function Get-WmiVmTable {
     $table['Name'] = [string] $Vm.ElementName
     $table['Id'] = [string] $Vm.Name
     $table['EnabledState'] = [int] $Vm.EnabledState
+    # From 2012 on, these states are 1 with a text. Before, they had numbers of their own.
+    $otherStates = @{ Saving = 32773; FastSaving = 32773; Quiescing = 32776; Resuming = 32777 }
+    if ($Vm.EnabledState -eq 1 -and $otherStates.ContainsKey([string] $Vm.OtherEnabledState)) {
+        $table['EnabledState'] = $otherStates[[string] $Vm.OtherEnabledState]
+    }
     if ($Vm.EnabledState -eq 2) {
         $table['Uptime'] = [timespan]::FromMilliseconds([double] $Vm.OnTimeInMilliseconds)
     }
@@ -1273,7 +1374,7 @@ function Get-WmiVmTables {
             Get-WmiVmTable $provider $vm $WithoutNotes
         }
         catch {
-            Add-Failure ($Node + ': ' + $vm.ElementName) $_.Exception
+            Add-Failure ($Node + ': ' + $vm.ElementName) $_
         }
     }
 }
@@ -1306,17 +1407,17 @@ function Get-NodeAnswers {
         if ($hasDevices) {
             Add-HostDevices $Node $version $table
         }
-        if ($hasDevices -and (Get-Command -Name Get-VMSecurity -ErrorAction SilentlyContinue)) {
+        if ($hasDevices -and (Get-Command -Name Hyper-V\Get-VMSecurity -ErrorAction SilentlyContinue)) {
             Add-TpmCertificates $Node $table
         }
-        if (Get-Command -Name Get-VMSan -ErrorAction SilentlyContinue) {
+        if (Get-Command -Name Hyper-V\Get-VMSan -ErrorAction SilentlyContinue) {
             Add-VirtualSans $Node $table
         }
         $vms = Invoke-Question ($Node + ': VMs') { Get-VmTables $Node $WithoutNotes $hasDevices }
     }
     else {
         if ($version -notlike '6.1*') {
-            Add-Problem ($Node + ': Hyper-V module') 'The Hyper-V module is not installed here. The VMs were read through WMI, which returns less detail.' 'Install it on this computer: Install-WindowsFeature Hyper-V-PowerShell.'
+            Add-Problem ($Node + ': Hyper-V module') 'The Hyper-V module is not installed here. The VMs were read through WMI, which returns less detail.' 'Install it on this computer: Install-WindowsFeature Hyper-V-PowerShell, or on a desktop the Windows feature Microsoft-Hyper-V-Management-PowerShell.'
         }
         $vms = Invoke-Question ($Node + ': VMs') { Get-WmiVmTables $Node $version $WithoutNotes }
     }
@@ -1395,7 +1496,7 @@ function Get-CounterReading {
             $reading[$set['Name']] = Get-CounterRows $Node $set
         }
         catch {
-            $reading['Failures'][$set['Part']] = $_.Exception
+            $reading['Failures'][$set['Part']] = $_
         }
         # After the first query, which can take long while Windows loads the counters.
         if (-not $reading.ContainsKey('Time')) {
@@ -1416,7 +1517,7 @@ function Invoke-OnNode {
     else {
         $isFree = $false
         try {
-            Invoke-Command -ComputerName $Node -ScriptBlock $Block -ArgumentList $Request | ForEach-Object {
+            Invoke-Command -ComputerName (Get-Address $Node) -ScriptBlock $Block -ArgumentList $Request | ForEach-Object {
                 if (-not $isFree -and $_ -is [hashtable] -and $_['Failure']) {
                     Assert-FullLanguage $Node
                     $isFree = $true
@@ -1425,7 +1526,7 @@ function Invoke-OnNode {
             }
         }
         catch {
-            if ($_.Exception.Message -ne $Constrained -and $_.Exception.GetType().Name -ne 'PSRemotingTransportException') {
+            if ((Get-Reason $_) -ne 'constrained' -and $_.Exception.GetType().Name -ne 'PSRemotingTransportException') {
                 Assert-FullLanguage $Node
             }
             throw
@@ -1437,13 +1538,14 @@ function Invoke-OnNode {
 function Assert-FullLanguage {
     param([string] $Node)
     try {
-        $mode = Invoke-Command -ComputerName $Node -ScriptBlock { "$($ExecutionContext.SessionState.LanguageMode)" }
+        $mode = Invoke-Command -ComputerName (Get-Address $Node) -ScriptBlock { "$($ExecutionContext.SessionState.LanguageMode)" }
     }
     catch {
         return
     }
     if ([string] $mode -match 'Constrained|Restricted') {
-        throw $Constrained
+        $exception = New-Object System.Exception $Constrained
+        throw (New-Object System.Management.Automation.ErrorRecord $exception, 'ConstrainedNode', 'SecurityError', $Node)
     }
 }
 
@@ -1662,22 +1764,22 @@ function Get-CondensedHistory {
             $series, $frame = $Query['Series'], $Query['TimeFrame']
             switch ($Query['Object']) {
                 'VM' {
-                    $vms = @(Get-VM | Where-Object { $Query['Ids'] -contains [string] $_.Id })
+                    $vms = @(Hyper-V\Get-VM | Where-Object { $Query['Ids'] -contains [string] $_.Id })
                     if ($vms.Count -gt 0) {
-                        Get-ClusterPerformanceHistory -VM $vms -VMSeriesName $series -TimeFrame $frame
+                        FailoverClusters\Get-ClusterPerformanceHistory -VM $vms -VMSeriesName $series -TimeFrame $frame
                     }
                 }
                 'Node' {
-                    Get-ClusterPerformanceHistory -ClusterNode (Get-ClusterNode -Name $Request['Node']) -ClusterNodeSeriesName $series -TimeFrame $frame
+                    FailoverClusters\Get-ClusterPerformanceHistory -ClusterNode (FailoverClusters\Get-ClusterNode -Name $Request['Node']) -ClusterNodeSeriesName $series -TimeFrame $frame
                 }
                 'Volume' {
-                    $volumes = @(Get-Volume | Where-Object { $_.UniqueId -match $anyGuid -and $Request['Folders'].ContainsKey($Matches[0]) })
+                    $volumes = @(Storage\Get-Volume | Where-Object { $_.UniqueId -match $anyGuid -and $Request['Folders'].ContainsKey($Matches[0]) })
                     if ($volumes.Count -gt 0) {
-                        Get-ClusterPerformanceHistory -Volume $volumes -VolumeSeriesName $series -TimeFrame $frame
+                        FailoverClusters\Get-ClusterPerformanceHistory -Volume $volumes -VolumeSeriesName $series -TimeFrame $frame
                     }
                 }
                 'Cluster' {
-                    Get-ClusterPerformanceHistory -ClusterSeriesName $series -TimeFrame $frame
+                    FailoverClusters\Get-ClusterPerformanceHistory -ClusterSeriesName $series -TimeFrame $frame
                 }
             }
         }
@@ -1783,7 +1885,7 @@ function Invoke-Task {
         & $Task['Function'] $Task['Node'] @arguments | ForEach-Object { [void] $Task['Results'].Add($_) }
     }
     catch {
-        $Task['Failure'] = $_.Exception.GetBaseException()
+        $Task['Failure'] = $_
     }
 }
 }
@@ -1847,7 +1949,7 @@ function Get-GroupTables {
     $names = @('Name', 'GroupType', 'IsCoreGroup', 'State', 'Priority', 'AutoFailbackType', 'FailoverThreshold', 'FailoverPeriod',
         'FailbackWindowStart', 'FailbackWindowEnd', 'ResiliencyPeriod', 'PreferredSite', 'ColdStartSetting')
     $ofVms = @($Groups | Where-Object { $VmGroups.ContainsKey([string] $_.Name) })
-    $owners = Get-ByObject 'preferred owners' $ofVms { $input | Get-ClusterOwnerNode }
+    $owners = Get-ByObject 'preferred owners' $ofVms { $input | FailoverClusters\Get-ClusterOwnerNode }
     foreach ($group in $Groups) {
         $table = Get-Fields $group $names
         $table['OwnerNode'] = Get-NameOf $group.OwnerNode
@@ -1870,13 +1972,13 @@ function Get-ResourceTables {
     $configurationOwners = @{}
     foreach ($resource in @($Resources | Where-Object { (Get-NameOf $_.ResourceType) -eq 'Virtual Machine Configuration' })) {
         $role = Get-NameOf $resource.OwnerGroup
-        $configurationOwners[$role] = Get-FirstOf (Invoke-Question ('configuration owners of ' + $role) { $resource | Get-ClusterOwnerNode })
+        $configurationOwners[$role] = Get-FirstOf (Invoke-Question ('configuration owners of ' + $role) { $resource | FailoverClusters\Get-ClusterOwnerNode })
     }
-    $ids = Get-ByObject 'VmId' $VmResources { $input | Get-ClusterParameter -Name VmId }
-    $owners = Get-ByObject 'possible owners' $VmResources { $input | Get-ClusterOwnerNode }
+    $ids = Get-ByObject 'VmId' $VmResources { $input | FailoverClusters\Get-ClusterParameter -Name VmId }
+    $owners = Get-ByObject 'possible owners' $VmResources { $input | FailoverClusters\Get-ClusterOwnerNode }
     # 2008 R2 has no move type, and asking for it by name would fail there.
     $moveTypes = @{}
-    foreach ($setting in (Invoke-Question 'move types' { $VmResources | Get-ClusterParameter })) {
+    foreach ($setting in (Invoke-Question 'move types' { $VmResources | FailoverClusters\Get-ClusterParameter })) {
         if ($setting.Name -eq 'DefaultMoveType') {
             $moveTypes[(Get-NameOf $setting.ClusterObject)] = $setting.Value
         }
@@ -1899,13 +2001,13 @@ function Get-ResourceTables {
 }
 
 function Get-SharedVolumeTables {
-    param([string] $ClusterName, $DiskResources)
+    param($DiskResources)
     # Each is in a group of its own, by whose name affinity rules call it.
     $groupOf = @{}
     foreach ($resource in $DiskResources) {
         $groupOf[[string] $resource.Name] = Get-NameOf $resource.OwnerGroup
     }
-    foreach ($volume in @(Get-ClusterSharedVolume -Cluster $ClusterName)) {
+    foreach ($volume in @(FailoverClusters\Get-ClusterSharedVolume -Cluster $clusterAddress)) {
         $table = Get-Fields $volume @('Name', 'Id', 'State')
         $table['OwnerGroup'] = $groupOf[[string] $volume.Name]
         $table['OwnerNode'] = Get-NameOf $volume.OwnerNode
@@ -1966,8 +2068,7 @@ function Get-DiskTables {
 
 # How each node reaches each shared volume.
 function Get-VolumeStateTables {
-    param([string] $ClusterName)
-    foreach ($state in @(Get-ClusterSharedVolume -Cluster $ClusterName | Get-ClusterSharedVolumeState)) {
+    foreach ($state in @(FailoverClusters\Get-ClusterSharedVolume -Cluster $clusterAddress | FailoverClusters\Get-ClusterSharedVolumeState)) {
         $table = Get-Fields $state @('Name', 'StateInfo', 'FileSystemRedirectedIOReason', 'BlockRedirectedIOReason')
         $table['Node'] = Get-NameOf $state.Node
         $table
@@ -1979,7 +2080,7 @@ function Get-NetworkNameTables {
     param($Resources)
     foreach ($resource in @($Resources | Where-Object { (Get-NameOf $_.ResourceType) -like '*Network Name' -and [string] $_.State -eq 'Online' })) {
         $table = New-Table
-        foreach ($setting in @($resource | Get-ClusterParameter)) {
+        foreach ($setting in @($resource | FailoverClusters\Get-ClusterParameter)) {
             if (@('Name', 'StatusKerberos', 'StatusDNS') -contains $setting.Name) {
                 $table[$setting.Name] = $setting.Value
             }
@@ -1989,8 +2090,7 @@ function Get-NetworkNameTables {
 }
 
 function Get-InterfaceTables {
-    param([string] $ClusterName)
-    foreach ($interface in @(Get-ClusterNetworkInterface -Cluster $ClusterName)) {
+    foreach ($interface in @(FailoverClusters\Get-ClusterNetworkInterface -Cluster $clusterAddress)) {
         $table = Get-Fields $interface @('Name', 'Adapter', 'Address', 'State')
         $table['Node'] = Get-NameOf $interface.Node
         $table['Network'] = Get-NameOf $interface.Network
@@ -2001,24 +2101,24 @@ function Get-InterfaceTables {
 # ----- Storage Spaces Direct ------------------------------------------------------------------------------------------
 
 function Get-PoolTable {
-    param([string] $ClusterName, $Pool)
+    param($Pool)
     $table = Get-Fields $Pool @('FriendlyName', 'Size', 'AllocatedSize', 'HealthStatus', 'OperationalStatus')
-    $subsystem = Invoke-Question 'repair speed (Get-StorageSubSystem)' { $Pool | Get-StorageSubSystem -CimSession $ClusterName }
+    $subsystem = Invoke-Question 'repair speed (Get-StorageSubSystem)' { $Pool | Storage\Get-StorageSubSystem -CimSession $cimAddress }
     $table['VirtualDiskRepairQueueDepth'] = (Get-FirstOf $subsystem).VirtualDiskRepairQueueDepth
     $table
 }
 
 # A drive doesn't name its node, so each node is asked for its drives, as a fault domain.
 function Get-PhysicalDiskTables {
-    param([string] $ClusterName, $Pool)
+    param($Pool)
     $nodeOf = @{}
-    foreach ($unit in (Invoke-Question 'Get-StorageFaultDomain' { Get-StorageFaultDomain -CimSession $ClusterName -Type StorageScaleUnit })) {
+    foreach ($unit in (Invoke-Question 'Get-StorageFaultDomain' { Storage\Get-StorageFaultDomain -CimSession $cimAddress -Type StorageScaleUnit })) {
         $place = 'drives of ' + $unit.FriendlyName
-        foreach ($drive in (Invoke-Question $place { $unit | Get-StorageFaultDomain -CimSession $ClusterName -Type PhysicalDisk })) {
+        foreach ($drive in (Invoke-Question $place { $unit | Storage\Get-StorageFaultDomain -CimSession $cimAddress -Type PhysicalDisk })) {
             $nodeOf[[string] $drive.UniqueId] = [string] $unit.FriendlyName
         }
     }
-    foreach ($drive in @($Pool | Get-PhysicalDisk -CimSession $ClusterName)) {
+    foreach ($drive in @($Pool | Storage\Get-PhysicalDisk -CimSession $cimAddress)) {
         $table = Get-Fields $drive @('UniqueId', 'Model', 'SerialNumber', 'SlotNumber', 'MediaType', 'BusType', 'Usage', 'Size',
             'HealthStatus', 'OperationalStatus')
         $table['Node'] = $nodeOf[[string] $drive.UniqueId]
@@ -2027,12 +2127,12 @@ function Get-PhysicalDiskTables {
 }
 
 function Get-VirtualDiskTables {
-    param([string] $ClusterName, $VirtualDisks, $DiskResources)
+    param($VirtualDisks, $DiskResources)
     # The cluster's disks can be renamed, but each knows its virtual disk.
     $resourceOf = @{}
-    $volumes = Invoke-Question 'volumes of the pool' { Get-ClusterSharedVolume -Cluster $ClusterName }
+    $volumes = Invoke-Question 'volumes of the pool' { FailoverClusters\Get-ClusterSharedVolume -Cluster $clusterAddress }
     foreach ($resource in (@($DiskResources) + $volumes)) {
-        foreach ($setting in (Invoke-Question ('disk ' + $resource.Name + ': virtual disk') { $resource | Get-ClusterParameter })) {
+        foreach ($setting in (Invoke-Question ('disk ' + $resource.Name + ': virtual disk') { $resource | FailoverClusters\Get-ClusterParameter })) {
             if ($setting.Name -eq 'VirtualDiskName' -and $setting.Value) {
                 $resourceOf[[string] $setting.Value] = [string] $resource.Name
             }
@@ -2043,7 +2143,7 @@ function Get-VirtualDiskTables {
         $table = Get-Fields $disk (@('FriendlyName', 'ProvisioningType', 'HealthStatus', 'OperationalStatus') + $layout)
         $table['ClusterDisk'] = $resourceOf[[string] $disk.FriendlyName]
         $table['Tiers'] = Invoke-Question ('tiers of ' + $disk.FriendlyName) {
-            foreach ($tier in @($disk | Get-StorageTier -CimSession $ClusterName)) {
+            foreach ($tier in @($disk | Storage\Get-StorageTier -CimSession $cimAddress)) {
                 Get-Fields $tier (@('FriendlyName', 'MediaType') + $layout)
             }
         }
@@ -2052,14 +2152,14 @@ function Get-VirtualDiskTables {
 }
 
 function Get-StorageJobTables {
-    param([string] $ClusterName, $VirtualDisks)
+    param($VirtualDisks)
     $diskOf = @{}
     foreach ($disk in $VirtualDisks) {
-        foreach ($job in (Invoke-Question ('jobs of ' + $disk.FriendlyName) { $disk | Get-StorageJob -CimSession $ClusterName })) {
+        foreach ($job in (Invoke-Question ('jobs of ' + $disk.FriendlyName) { $disk | Storage\Get-StorageJob -CimSession $cimAddress })) {
             $diskOf[[string] $job.UniqueId] = [string] $disk.FriendlyName
         }
     }
-    foreach ($job in @(Get-StorageJob -CimSession $ClusterName)) {
+    foreach ($job in @(Storage\Get-StorageJob -CimSession $cimAddress)) {
         $table = Get-Fields $job @('Name', 'JobState', 'PercentComplete', 'BytesProcessed', 'BytesTotal')
         if ($job.UniqueId) {
             $table['VirtualDisk'] = $diskOf[[string] $job.UniqueId]
@@ -2070,17 +2170,22 @@ function Get-StorageJobTables {
 
 # ----- Querying nodes in parallel -------------------------------------------------------------------------------------
 
-# Commands that exist only in this session (proxies of a remote session, for example) can't be used by another one.
+# Whether all nodes must be queried in this session, because another one lacks its commands or its rights.
 function Test-OwnSession {
-    foreach ($function in @(${function:Get-VM}, ${function:Get-WmiObject})) {
-        if ($null -ne $function) {
-            $module = $function.Module
-            if ($null -eq $module -or @(Get-Module -ListAvailable -Name $module.Name).Count -eq 0) {
-                return $true
-            }
+    if ($UsesSessionCommands) {
+        return $true
+    }
+    if (${function:Get-WmiObject}) {
+        $module = ${function:Get-WmiObject}.Module
+        if ($null -eq $module -or @(Get-Module -ListAvailable -Name $module.Name).Count -eq 0) {
+            return $true
         }
     }
-    return $false
+    # Application control may allow this file, but it never trusts the text that another session is given.
+    $other = [System.Management.Automation.PowerShell]::Create()
+    $mode = [string] $other.AddScript('$ExecutionContext.SessionState.LanguageMode').Invoke()
+    $other.Dispose()
+    return $mode -match 'Constrained|Restricted'
 }
 
 # A call of one of the functions above for a node. When it has ended, it has Results and perhaps a Failure.
@@ -2095,9 +2200,9 @@ function Start-Tasks {
     param($Tasks)
     foreach ($task in $Tasks) {
         if (-not $OwnSession -and $task['State'] -eq 'Waiting' -and $Running.Count -lt [math]::Max(1, $AtOnce)) {
-            $text = "param(`$Task, `$HasWmi)`n" + $Functions.ToString() + "`nInvoke-Task `$Task"
+            $text = "param(`$Task, `$HasWmi, `$Addresses)`n" + $Functions.ToString() + "`nInvoke-Task `$Task"
             $task['Worker'] = [System.Management.Automation.PowerShell]::Create()
-            [void] $task['Worker'].AddScript($text).AddParameter('Task', $task).AddParameter('HasWmi', $HasWmi)
+            [void] $task['Worker'].AddScript($text).AddParameter('Task', $task).AddParameter('HasWmi', $HasWmi).AddParameter('Addresses', $Addresses)
             $task['State'] = 'Running'
             $task['Heard'] = [datetime]::UtcNow
             $task['Handle'] = $task['Worker'].BeginInvoke()
@@ -2155,15 +2260,15 @@ function Wait-Tasks {
 
 # Records a part that failed. $Remedy is for errors that have no remedy of their own.
 function Add-PartFailure {
-    param([string] $Place, $Exception, [string] $Remedy)
-    $known = Get-Remedy $Place $Exception
-    if ($Exception -is [System.TimeoutException]) {
+    param([string] $Place, $Failure, [string] $Remedy)
+    $known = Get-Remedy $Place $Failure
+    if ($Failure -is [System.TimeoutException]) {
         $known = 'Check that the node responds, or run the collector with a larger -NodeMinutes.'
     }
     if ($known) {
         $Remedy = $known
     }
-    Add-Problem $Place $Exception.Message $Remedy
+    Add-Problem $Place (Get-ExceptionOf $Failure).Message $Remedy
 }
 
 # The answers of the nodes that have given any, in the order of the tasks.
@@ -2746,20 +2851,30 @@ function Get-HistoryTables {
 
 # ----- Main script ----------------------------------------------------------------------------------------------------
 
+# Cmdlets are named with their modules, because others, such as PowerCLI, have the same names. A session without the
+# modules may have functions in their place, such as the proxies of a remote session.
+$UsesSessionCommands = ${function:Get-Cluster} -and -not (Get-Command -Name FailoverClusters\Get-Cluster -ErrorAction SilentlyContinue)
+if ($UsesSessionCommands) {
+    foreach ($name in [regex]::Matches($MyInvocation.MyCommand.ScriptContents, '[\w-]+\\(\w+-\w+)')) {
+        if ($ExecutionContext.InvokeProvider.Item.Exists('Function:' + $name.Groups[1].Value)) {
+            Set-Alias -Name $name.Value -Value $name.Groups[1].Value
+        }
+    }
+}
 try {
-    if ($null -eq (Get-Command Get-Cluster -ErrorAction SilentlyContinue)) {
+    if (-not $UsesSessionCommands) {
         Import-Module FailoverClusters
     }
 }
 catch {
-    Stop-Collecting 3 'The FailoverClusters module is missing. Run this on a node of the cluster, or install the module: Install-WindowsFeature RSAT-Clustering-PowerShell.'
+    Stop-Collecting 3 'The FailoverClusters module is missing. Run this on a node of the cluster, or install the module: Install-WindowsFeature RSAT-Clustering-PowerShell, or on a desktop the optional feature Rsat.FailoverCluster.Management.Tools.'
 }
 try {
     if ($Cluster) {
-        $found = Get-Cluster -Name $Cluster
+        $found = FailoverClusters\Get-Cluster -Name $Cluster
     }
     else {
-        $found = Get-Cluster
+        $found = FailoverClusters\Get-Cluster
     }
 }
 catch {
@@ -2767,12 +2882,29 @@ catch {
     if (-not $Cluster) {
         $named = 'The cluster of this computer'
     }
-    if ((Get-Reason $_.Exception) -eq 'denied') {
-        Stop-Collecting 5 ($named + ' denied access. Sign in with an account that is a local administrator of its nodes.')
+    $reported = ' Windows reported: {0} ({1})' -f ($_.Exception.Message -replace '\s+', ' '), $_.FullyQualifiedErrorId.Split(',')[0]
+    if ((Get-Reason $_) -eq 'denied') {
+        Stop-Collecting 5 ($named + ' denied access. Sign in with an account that is a local administrator of its nodes. On a node, use "Run as administrator".' + $reported)
     }
-    Stop-Collecting 4 ('{0} was not found. Check the name, or specify one of its nodes. Windows reported: {1}' -f $named, $_.Exception.Message)
+    Stop-Collecting 4 ($named + ' was not found. Check the name, or specify one of its nodes. Allow RPC (TCP port 135 and the dynamic ports).' + $reported)
 }
 $clusterName = [string] $found.Name
+
+# The name that has just answered stays the address. The cluster's own may be offline, or unknown in this DNS domain.
+$clusterAddress = Get-FirstOf @(@($Cluster, $env:COMPUTERNAME, $clusterName) | Where-Object { $_ })
+$suffixes = @('')
+if ($found.Domain -and $Cluster.Contains('.')) {
+    $suffixes = @(('.' + $found.Domain), '')
+}
+elseif ($found.Domain) {
+    $suffixes = @('', ('.' + $found.Domain))
+}
+$Addresses = @{ Suffixes = $suffixes; OfNode = [hashtable]::Synchronized(@{}) }
+# WinRM can't sign in at an IP address.
+$cimAddress = $clusterAddress
+if ($Cluster -match '^[\d.]+\z|:') {
+    $cimAddress = $clusterName + $suffixes[0]
+}
 
 if (-not $OutFile) {
     $OutFile = $clusterName + '-inventory.json'
@@ -2782,7 +2914,7 @@ if ((Test-Path -LiteralPath $target) -and -not $Force) {
     Stop-Collecting 6 ($target + ' already exists. Specify another -OutFile, or add -Force to overwrite it.')
 }
 
-$nodes = Invoke-Question 'Get-ClusterNode' { Get-ClusterNode -Cluster $clusterName }
+$nodes = Invoke-Question 'Get-ClusterNode' { FailoverClusters\Get-ClusterNode -Cluster $clusterAddress }
 $nodeTables = New-Object System.Collections.ArrayList
 $nodeTasks = New-Object System.Collections.ArrayList
 foreach ($node in $nodes) {
@@ -2824,7 +2956,7 @@ try {
 
     # Which networks live migration takes, as lists of ids with semicolons between them.
     $settings = Invoke-Question 'networks for live migration' {
-        Get-ClusterResourceType -Cluster $clusterName -Name 'Virtual Machine' | Get-ClusterParameter
+        FailoverClusters\Get-ClusterResourceType -Cluster $clusterAddress -Name 'Virtual Machine' | FailoverClusters\Get-ClusterParameter
     }
     foreach ($setting in $settings) {
         if (@('MigrationNetworkOrder', 'MigrationExcludeNetworks', 'MoveTypeThreshold') -contains $setting.Name) {
@@ -2833,7 +2965,7 @@ try {
     }
     $inventory['nodes'] = $nodeTables.ToArray()
 
-    $quorum = Get-FirstOf (Invoke-Question 'Get-ClusterQuorum' { Get-ClusterQuorum -Cluster $clusterName })
+    $quorum = Get-FirstOf (Invoke-Question 'Get-ClusterQuorum' { FailoverClusters\Get-ClusterQuorum -Cluster $clusterAddress })
     $inventory['quorum'] = New-Table
     $witness = ''
     if ($null -ne $quorum) {
@@ -2849,39 +2981,39 @@ try {
             }
         }
         if ($inventory['quorum']['ResourceType'] -eq 'File Share Witness') {
-            $parameter = Invoke-Question 'path of the witness share' { $quorum.QuorumResource | Get-ClusterParameter -Name SharePath }
+            $parameter = Invoke-Question 'path of the witness share' { $quorum.QuorumResource | FailoverClusters\Get-ClusterParameter -Name SharePath }
             $inventory['quorum']['SharePath'] = [string] (Get-FirstOf $parameter).Value
         } elseif ($inventory['quorum']['ResourceType'] -eq 'Cloud Witness') {
-            $parameter = Invoke-Question 'account of the cloud witness' { $quorum.QuorumResource | Get-ClusterParameter -Name AccountName }
+            $parameter = Invoke-Question 'account of the cloud witness' { $quorum.QuorumResource | FailoverClusters\Get-ClusterParameter -Name AccountName }
             $inventory['quorum']['AccountName'] = [string] (Get-FirstOf $parameter).Value
         }
     }
 
-    $resources = Invoke-Question 'Get-ClusterResource' { Get-ClusterResource -Cluster $clusterName }
+    $resources = Invoke-Question 'Get-ClusterResource' { FailoverClusters\Get-ClusterResource -Cluster $clusterAddress }
     $vmResources = @($resources | Where-Object { (Get-NameOf $_.ResourceType) -eq 'Virtual Machine' })
     $diskResources = @($resources | Where-Object { (Get-NameOf $_.ResourceType) -eq 'Physical Disk' })
     $vmGroups = @{}
     foreach ($resource in $vmResources) {
         $vmGroups[(Get-NameOf $resource.OwnerGroup)] = $true
     }
-    $groups = Invoke-Question 'Get-ClusterGroup' { Get-ClusterGroup -Cluster $clusterName }
+    $groups = Invoke-Question 'Get-ClusterGroup' { FailoverClusters\Get-ClusterGroup -Cluster $clusterAddress }
     $inventory['groups'] = Invoke-Question 'groups' { Get-GroupTables $groups $vmGroups }
     $inventory['resources'] = Invoke-Question 'resources' { Get-ResourceTables $vmResources $resources }
-    $inventory['sharedVolumes'] = Invoke-Question 'Get-ClusterSharedVolume' { Get-SharedVolumeTables $clusterName $diskResources }
+    $inventory['sharedVolumes'] = Invoke-Question 'Get-ClusterSharedVolume' { Get-SharedVolumeTables $diskResources }
     $sharedNames = @($inventory['sharedVolumes'] | ForEach-Object { $_['Name'] })
     $inventory['disks'] = Invoke-Question 'cluster disks' { Get-DiskTables $diskResources $witness $sharedNames }
     if ($found.S2DEnabled) {
         # The node that answers may also have a pool of its own, which isn't clustered.
         $pools = Invoke-Question 'Get-StoragePool' {
-            Get-StoragePool -CimSession $clusterName | Where-Object { $_.IsClustered -and -not $_.IsPrimordial }
+            Storage\Get-StoragePool -CimSession $cimAddress | Where-Object { $_.IsClustered -and -not $_.IsPrimordial }
         }
         if ($pools.Count -eq 1) {
             $pool = $pools[0]
-            $virtualDisks = Invoke-Question 'Get-VirtualDisk' { $pool | Get-VirtualDisk -CimSession $clusterName }
-            $inventory['storagePool'] = Get-PoolTable $clusterName $pool
-            $inventory['physicalDisks'] = Invoke-Question 'Get-PhysicalDisk' { Get-PhysicalDiskTables $clusterName $pool }
-            $inventory['virtualDisks'] = Invoke-Question 'virtual disks' { Get-VirtualDiskTables $clusterName $virtualDisks $diskResources }
-            $inventory['storageJobs'] = Invoke-Question 'Get-StorageJob' { Get-StorageJobTables $clusterName $virtualDisks }
+            $virtualDisks = Invoke-Question 'Get-VirtualDisk' { $pool | Storage\Get-VirtualDisk -CimSession $cimAddress }
+            $inventory['storagePool'] = Get-PoolTable $pool
+            $inventory['physicalDisks'] = Invoke-Question 'Get-PhysicalDisk' { Get-PhysicalDiskTables $pool }
+            $inventory['virtualDisks'] = Invoke-Question 'virtual disks' { Get-VirtualDiskTables $virtualDisks $diskResources }
+            $inventory['storageJobs'] = Invoke-Question 'Get-StorageJob' { Get-StorageJobTables $virtualDisks }
         }
         elseif ($pools.Count -gt 1) {
             Add-Problem 'Get-StoragePool' 'The cluster has several pools, and hvgui simulates only one. None was collected.'
@@ -2890,41 +3022,41 @@ try {
     if ($resources.Count -gt 0) {
         Add-Answers 'network names' $inventory 'networkNames' { Get-NetworkNameTables $resources }
     }
-    if ([int] $found.ClusterFunctionalLevel -ge 9 -and $sharedNames.Count -gt 0 -and $null -ne (Get-Command Get-ClusterSharedVolumeState -ErrorAction SilentlyContinue)) {
-        Add-Answers 'Get-ClusterSharedVolumeState' $inventory 'volumeStates' { Get-VolumeStateTables $clusterName }
+    if ([int] $found.ClusterFunctionalLevel -ge 9 -and $sharedNames.Count -gt 0 -and $null -ne (Get-Command FailoverClusters\Get-ClusterSharedVolumeState -ErrorAction SilentlyContinue)) {
+        Add-Answers 'Get-ClusterSharedVolumeState' $inventory 'volumeStates' { Get-VolumeStateTables }
     }
-    if ($found.S2DEnabled -and [int] $found.ClusterFunctionalLevel -ge 10 -and $null -ne (Get-Command Get-HealthFault -ErrorAction SilentlyContinue)) {
+    if ($found.S2DEnabled -and [int] $found.ClusterFunctionalLevel -ge 10 -and $null -ne (Get-Command FailoverClusters\Get-HealthFault -ErrorAction SilentlyContinue)) {
         Add-Answers 'Get-HealthFault' $inventory 'healthFaults' {
             # It warns if there are no faults.
             $WarningPreference = 'SilentlyContinue'
-            Get-HealthFault -CimSession $clusterName | Where-Object { $_ } | ForEach-Object { Get-Fields $_ @('FaultType', 'PerceivedSeverity', 'Reason') }
+            FailoverClusters\Get-HealthFault -CimSession $cimAddress | Where-Object { $_ } | ForEach-Object { Get-Fields $_ @('FaultType', 'PerceivedSeverity', 'Reason') }
         }
     }
     $inventory['networks'] = Invoke-Question 'Get-ClusterNetwork' {
-        foreach ($network in @(Get-ClusterNetwork -Cluster $clusterName)) {
+        foreach ($network in @(FailoverClusters\Get-ClusterNetwork -Cluster $clusterAddress)) {
             Get-Fields $network @('Name', 'Id', 'Role', 'Address', 'AddressMask', 'State', 'Metric', 'AutoMetric')
         }
     }
-    $inventory['networkInterfaces'] = Invoke-Question 'Get-ClusterNetworkInterface' { Get-InterfaceTables $clusterName }
+    $inventory['networkInterfaces'] = Invoke-Question 'Get-ClusterNetworkInterface' { Get-InterfaceTables }
     # Sites, racks and chassis: from 2016 on. Management tools may be newer than the cluster.
-    if ([int] $found.ClusterFunctionalLevel -ge 9 -and $null -ne (Get-Command Get-ClusterFaultDomain -ErrorAction SilentlyContinue)) {
+    if ([int] $found.ClusterFunctionalLevel -ge 9 -and $null -ne (Get-Command FailoverClusters\Get-ClusterFaultDomain -ErrorAction SilentlyContinue)) {
         $inventory['faultDomains'] = Invoke-Question 'Get-ClusterFaultDomain' {
-            foreach ($domain in @(Get-ClusterFaultDomain -CimSession $clusterName)) {
+            foreach ($domain in @(FailoverClusters\Get-ClusterFaultDomain -CimSession $cimAddress)) {
                 Get-Fields $domain @('Name', 'Type', 'ParentName', 'Location')
             }
         }
     }
     # Sets of roles that start one after the other: from 2016 on. Affinity rules: from 2022 on.
-    if ([int] $found.ClusterFunctionalLevel -ge 9 -and $null -ne (Get-Command Get-ClusterGroupSet -ErrorAction SilentlyContinue)) {
+    if ([int] $found.ClusterFunctionalLevel -ge 9 -and $null -ne (Get-Command FailoverClusters\Get-ClusterGroupSet -ErrorAction SilentlyContinue)) {
         $inventory['groupSets'] = Invoke-Question 'start order (Get-ClusterGroupSet)' {
-            foreach ($set in @(Get-ClusterGroupSet -CimSession $clusterName)) {
+            foreach ($set in @(FailoverClusters\Get-ClusterGroupSet -CimSession $cimAddress)) {
                 Get-Fields $set @('Name', 'GroupNames', 'ProviderNames', 'StartupDelayTrigger', 'StartupCount', 'StartupDelay', 'IsGlobal')
             }
         }
     }
-    if ([int] $found.ClusterFunctionalLevel -ge 11 -and $null -ne (Get-Command Get-ClusterAffinityRule -ErrorAction SilentlyContinue)) {
+    if ([int] $found.ClusterFunctionalLevel -ge 11 -and $null -ne (Get-Command FailoverClusters\Get-ClusterAffinityRule -ErrorAction SilentlyContinue)) {
         $inventory['affinityRules'] = Invoke-Question 'affinity rules (Get-ClusterAffinityRule)' {
-            foreach ($rule in @(Get-ClusterAffinityRule -CimSession $clusterName)) {
+            foreach ($rule in @(FailoverClusters\Get-ClusterAffinityRule -CimSession $cimAddress)) {
                 Get-Fields $rule @('Name', 'RuleType', 'Groups', 'Enabled')
             }
         }

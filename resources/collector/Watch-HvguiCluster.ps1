@@ -93,7 +93,7 @@ $Answerer = {
         if ($Query.Filter) {
             $text = $text + ' WHERE ' + $Query.Filter
         }
-        Get-CimInstance -CimSession $Session -Namespace $Query.Namespace -Query $text -OperationTimeoutSec $TimeoutSeconds
+        CimCmdlets\Get-CimInstance -CimSession $Session -Namespace $Query.Namespace -Query $text -OperationTimeoutSec $TimeoutSeconds
     }
 
     # The live migrations that have ended in the last five minutes. Messages are translated, so only properties are read.
@@ -178,7 +178,7 @@ while ($null -ne ($text = [Console]::In.ReadLine())) {
     $computer = [string] $question.computer
     # A session connects with its first query, so a computer that doesn't answer can't hold up this loop.
     if (-not $sessions.ContainsKey($computer)) {
-        $sessions[$computer] = New-CimSession -ComputerName $computer -SkipTestConnection -OperationTimeoutSec $TimeoutSeconds
+        $sessions[$computer] = CimCmdlets\New-CimSession -ComputerName $computer -SkipTestConnection -OperationTimeoutSec $TimeoutSeconds
     }
     $worker = [powershell]::Create()
     $worker.RunspacePool = $pool

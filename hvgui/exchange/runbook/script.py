@@ -7,6 +7,7 @@ from collections.abc import Iterable, Iterator, Mapping
 
 from hvgui.cluster.values.units import format_seconds, one_line
 from hvgui.exchange.runbook.plan import FINAL_TITLE, WORK, Parameter, Runbook, RunbookStep, StepForecast
+from hvgui.requests.core.cmdlet_modules import qualified
 from hvgui.requests.core.powershell import quoted, quoted_list
 from hvgui.shipped import shipped_folder
 
@@ -64,7 +65,7 @@ def runbook_script(runbook: Runbook, name: str = "runbook.ps1") -> str:
         *map(_library, files),
         "Start-Runbook",
     ]
-    return "\n\n".join(parts) + "\n"
+    return qualified("\n\n".join(parts)) + "\n"
 
 
 def single_step_script(cluster: str, step: RunbookStep, values: Mapping[str, str], *, needs_old_module: bool) -> str:
@@ -79,7 +80,7 @@ def single_step_script(cluster: str, step: RunbookStep, values: Mapping[str, str
         *_imports(needs_old_module=needs_old_module),
     )
     files = ("functions.ps1", "progress.ps1", "preflight.ps1", *_SINCE_2012, "single.ps1")
-    return "\n".join((*head, *map(_library, files), *_step(step, 0.0))) + "\n"
+    return qualified("\n".join((*head, *map(_library, files), *_step(step, 0.0)))) + "\n"
 
 
 def assignments(step: RunbookStep, values: Mapping[str, str]) -> tuple[str, ...]:
@@ -130,6 +131,7 @@ def _header(runbook: Runbook, name: str) -> Iterator[str]:
     yield "Before the first step, a preflight compares the cluster with the lab and lists every problem."
     yield "Each step checks its prerequisites and verifies its result. The script stops if a check fails."
     yield "Run it in Windows PowerShell as a cluster administrator, on a computer with the cluster management tools."
+    yield "On a node, use Run as administrator. Under application control, start it by its path instead of with -File."
     for one in _asked(runbook):
         yield f"It requires -{one.name}: {_said(one.prompt)}"
     has_work = any(line.startswith(WORK) for step in runbook.steps for line in step.run)
@@ -186,6 +188,7 @@ def _parameters(runbook: Runbook) -> Iterator[str]:
     else:
         yield ""
         yield "Import-Module -Name 'FailoverClusters'"
+        yield _library("session.ps1")
         yield 'if ((Get-Cluster).Name -ne $Cluster) { throw "Run this script on a node of $Cluster." }'
 
 
@@ -193,6 +196,7 @@ def _imports(*, needs_old_module: bool) -> Iterator[str]:
     version = " -RequiredVersion 1.1" if needs_old_module else ""
     yield "Import-Module -Name 'FailoverClusters'"
     yield f"Import-Module -Name 'Hyper-V'{version}"
+    yield _library("session.ps1")
     yield "# Cmdlets for sets, affinity rules and fault domains take the cluster as -CimSession."
     yield "$PSDefaultParameterValues = @{"
     yield "    'Get-Cluster:Name' = $Cluster; '*-Cluster*:Cluster' = $Cluster; '*-Cluster*:CimSession' = $Cluster"

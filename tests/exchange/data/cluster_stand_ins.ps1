@@ -4,6 +4,9 @@
 
 function New-Answer([hashtable] $Properties) { New-Object PSObject -Property $Properties }
 
+# Windows translates the text of an error, but not its ID and category.
+function New-Failure([string] $Text, [string] $Id, [string] $Category) { [Management.Automation.ErrorRecord]::new([exception] $Text, $Id, $Category, $null) }
+
 # An object that knows others, as WMI's do.
 function New-Instance([hashtable] $Properties, [hashtable] $Related = @{}) {
     $instance = New-Answer $Properties
@@ -12,7 +15,7 @@ function New-Instance([hashtable] $Properties, [hashtable] $Related = @{}) {
 }
 
 function Get-Cluster($Name) {
-    if ($Name -eq 'NOWHERE') { throw 'Der Clustername ist falsch geschrieben.' }
+    if ($Name -eq 'NOWHERE') { throw (New-Failure 'Der Clustername ist falsch geschrieben.' ClusterRpcConnection ConnectionError) }
     if ($Name -eq 'SECRET') { throw (New-Object System.UnauthorizedAccessException 'Zugriff verweigert') }
     New-Answer @{ Name = 'OFFICE'; Domain = 'office.example'; ClusterFunctionalLevel = 11; S2DEnabled = [int] [bool] $env:OFFICE_POOL; SameSubnetThreshold = 20; ResiliencyDefaultPeriod = 240; MaximumParallelMigrations = 1 }
 }
@@ -123,7 +126,7 @@ function Get-StorageJob($CimSession) {
 # ----- Hyper-V's module, which manages HV1
 
 function Get-VM($Name, $ComputerName) {
-    if ($ComputerName -eq 'HV4') { throw 'You do not have the required permission to complete this task.' }
+    if ($ComputerName -eq 'HV4') { throw (New-Failure 'Sie besitzen nicht die erforderliche Berechtigung.' AccessDenied PermissionDenied) }
     New-Answer @{
         Name = 'WEB01'; Id = [guid] 'a1b2c3d4-0001-4000-8000-000000000001'; State = 'Running'; Uptime = [timespan] '1.02:03:04'; Generation = 2
         Version = [version] '9.0'; ProcessorCount = 4; MemoryStartup = 4GB; MemoryAssigned = 4GB; IsClustered = $true; CheckpointType = 'Production'
@@ -169,13 +172,13 @@ function Get-VMHardDiskDrive($VM) {
 }
 function Get-VHD($Path, $ComputerName) {
     foreach ($one in $Path) {
-        if ($one -like '\\secret*' -or ($one -like '\\*' -and $ComputerName)) { if (@($Path).Count -eq 1) { throw 'Access is denied.' } }
+        if ($one -like '\\secret*' -or ($one -like '\\*' -and $ComputerName)) { if (@($Path).Count -eq 1) { throw (New-Failure 'Zugriff verweigert' AccessDenied PermissionDenied) } }
         elseif ($one -like '*copy_?.avhdx') {
             $parent = if ($one -like '*_B.avhdx') { $one.Replace('_B', '_A') } else { 'C:\gone.vhdx' }
             New-Answer @{ Path = $one; VhdType = 'Differencing'; Size = 60GB; FileSize = 1GB; ParentPath = $parent }
         }
         elseif ($one -notlike '*gone*') { New-Answer @{ Path = $one.ToUpper(); VhdFormat = 'VHDX'; VhdType = 'Dynamic'; Size = 60GB; FileSize = 10GB; ParentPath = '' } }
-        elseif (@($Path).Count -eq 1) { throw "$one was not found." }
+        elseif (@($Path).Count -eq 1) { throw (New-Failure "$one was not found." InvalidParameter InvalidArgument) }
     }
 }
 function Get-VMDvdDrive($VM) { New-Part $VM @{ Path = $null; ControllerType = 'SCSI'; ControllerNumber = 1; ControllerLocation = 0 } }
@@ -194,7 +197,7 @@ function Get-VMHostAssignableDevice($ComputerName) {
     New-Device 'VEN_144D&DEV_A820' '0300'
 }
 function Get-VMPartitionableGpu($ComputerName) {
-    if ($ComputerName -eq 'HV4') { throw 'You do not have the required permission to complete this task.' }
+    if ($ComputerName -eq 'HV4') { throw (New-Failure 'Sie besitzen nicht die erforderliche Berechtigung.' AccessDenied PermissionDenied) }
     New-Answer @{ Name = '\\?\PCI#VEN_10DE&DEV_25B6#4&2&0&0000#{064092b3-625e-43bf-9eb5-dc845897dd59}'; PartitionCount = 4; ValidPartitionCounts = @(16, 8, 4, 2, 1) }
 }
 function Get-VMAssignableDevice($VM) {

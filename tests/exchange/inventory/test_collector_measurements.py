@@ -15,6 +15,7 @@ from hvgui.cluster.records.events import Level
 from hvgui.cluster.values.units import GIB, MIB, TIB
 from hvgui.exchange.inventory.anonymizing import anonymize_inventory
 from hvgui.exchange.inventory.reading import read_inventory
+from hvgui.requests.core.cmdlet_modules import MODULES
 
 pytestmark = needs_powershell
 GERMAN = "[cultureinfo]::CurrentCulture = [cultureinfo]::CurrentUICulture = 'de-DE'"
@@ -218,6 +219,11 @@ def test_each_part_fails_alone_and_a_hanging_node_is_given_up(tmp_path: Path) ->
     renamed = "Set-Item Function:Invoke-StandIn ${function:Invoke-Command}"
     exported = "Get-Cluster, Get-WmiObject, Invoke-StandIn, Get-*"
     module(tmp_path / "Plant" / "1.0", exported, "1.0", renamed, MEASURED_STAND_INS)
+    # One module has them all, because they share their state.
+    for name in MODULES:
+        script.write_text(script.read_text().replace(f"{name}\\", "Plant\\"))
+    module(tmp_path / "FailoverClusters", "None")
+    module(tmp_path / "Hyper-V", "None")
     faults = (
         *("HV1/HyperVHypervisorLogicalProcessor", "HV1/HyperVDynamicMemoryBalancer", "HV1/events", "HV3/roles"),
         *("HV2/HyperVVirtualStorageDevice", "HV2/HyperVDynamicMemoryVM", "HV2/remoting"),

@@ -35,7 +35,6 @@ OTHERS = {
     "Get-HgsClientConfiguration": "",
     "Get-ChildItem": "Path LiteralPath",
     "Get-WinEvent": "LogName FilterXPath MaxEvents Oldest",
-    "Get-Command": "Name ErrorAction",
     "Get-Module": "ListAvailable Name",
     "Get-WmiObject": "List Class Namespace ComputerName",
     "Import-Module": "Name RequiredVersion",
@@ -62,6 +61,7 @@ def test_collector_is_read_only() -> None:
         "Test-Path",
         "ConvertTo-HgsKeyProtector",
         "Sort-Object",
+        "Set-Alias",
     }
     asking = {cmdlet for cmdlet in cmdlets if cmdlet.startswith("Get-")}
     assert cmdlets - own - harmless - asking == set()

@@ -70,6 +70,13 @@ def code(text: str) -> str:
     return b" ".join([*found, raw[place:]]).decode()
 
 
+def called_commands(text: str) -> set[str]:
+    """Return the names of the commands that a text calls, as they are written, without its own functions."""
+    nodes = list(_walk(_parsed(text)))
+    own = {_text(node.children[1]).strip() for node in nodes if node.type == "function_statement"}
+    return {_text(node.children[0]) for node in nodes if node.type == "command"} - own - {"&", "."}
+
+
 def check_powershell(text: str, profile: str) -> None:
     """Raise InvalidScriptError unless PowerShell on that platform would accept every command in a text."""
     nodes = list(_walk(_parsed(text)))
@@ -114,7 +121,7 @@ def _text(node: tree_sitter.Node) -> str:
 
 
 def _given(node: tree_sitter.Node, profile: str) -> _Call:
-    name = _text(node.children[0])
+    name = _text(node.children[0]).rpartition("\\")[2]
     named: dict[str, tree_sitter.Node | None] = {}
     positional: list[tree_sitter.Node] = []
     parameter, is_bound = "", False

@@ -15,6 +15,7 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 from hvgui.cluster.releases.profiles import PROFILES
+from hvgui.requests.core.cmdlet_modules import qualified_name
 from powershell_releases import SWITCHES, WINDOWS, WINDOWS_SINCE_2012, Parameter, Sets, sets_of
 
 _INSTALLED = Path.home() / ".cache" / "hvgui-powershell" / "bin" / "pwsh"
@@ -47,7 +48,7 @@ _CLASSES = {
 }
 """Those that stand_in_cluster.ps1 defines."""
 _SAFE = {"ForEach-Object", "New-Object", "Out-Null", "Out-Host", "Select-Object", "Sort-Object", "Where-Object"}
-_SAFE |= {"Write-Warning", "Get-Location", "Join-Path", "Measure-Object"}
+_SAFE |= {"Write-Warning", "Get-Location", "Join-Path", "Measure-Object", "Get-Command", "Set-Alias"}
 """Cmdlets that only process objects. The real ones are used."""
 _LIBRARY = re.compile(r"^function Start-Runbook .*(?=^Start-Runbook$)", re.DOTALL | re.MULTILINE)
 
@@ -177,7 +178,14 @@ def stand_in_module(folder: Path, state: dict[str, Any], script: str, profile: s
 def _stand_ins(script: str, profile: str, without: set[str]) -> dict[str, str]:
     """The functions that a script needs, by their names."""
     used = {*re.findall(r"[A-Z][a-z]+-[A-Z]\w+", script), *WINDOWS} - _SAFE - without
-    return {name: text for name in sorted(used) if (text := _stand_in(name, profile))}
+    return {name: text + _alias(name) for name in sorted(used) if (text := _stand_in(name, profile))}
+
+
+def _alias(name: str) -> str:
+    """The line that leads a name with its module to the stand-in, even where the real module is installed."""
+    if qualified_name(name) == name:
+        return ""
+    return f"\nSet-Alias -Scope Global '{qualified_name(name)}' {name} -WhatIf:$false -Confirm:$false"
 
 
 def _stand_in(name: str, profile: str) -> str:

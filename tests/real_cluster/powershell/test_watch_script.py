@@ -21,7 +21,7 @@ from scripted_cluster import QUERIES, SCRIPT
 TEXT = SCRIPT.read_text(encoding="ascii")
 ALL_QUERIES = [query for queries in QUERIES.values() for query in queries]
 COMMANDS = {
-    *("Get-CimInstance", "Get-WinEvent", "New-CimSession", "New-PSSessionOption"),
+    *("CimCmdlets\\Get-CimInstance", "Get-WinEvent", "CimCmdlets\\New-CimSession", "New-PSSessionOption"),
     *("ConvertFrom-Json", "ConvertTo-Json", "Get-Instances", "Get-Blackouts", "Add-Rows"),
 }
 WHOLE_COMMANDS = (

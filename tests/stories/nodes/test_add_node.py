@@ -177,7 +177,7 @@ def test_an_evicted_server_is_added_again_or_removed_for_good(qtbot: QtBot, furn
     adding = _open(app)
     assert adding.form.servers.control.currentText() == "NODE3 (not in the cluster)"
     assert not adding.form.new_server.isVisible()
-    assert adding.form.commands.commands == "Add-ClusterNode -Name 'NODE3' -NoStorage"
+    assert adding.form.commands.commands == "FailoverClusters\\Add-ClusterNode -Name 'NODE3' -NoStorage"
     adding.form.servers.value = None
     assert adding.form.new_server.isVisible()
     assert adding.form.answer.brief.sentence.startswith("NODE4 will join")

@@ -392,7 +392,7 @@ def test_dialog_says_why_it_cannot_import(qtbot: QtBot, furnished: Furnish, expo
     source.open(Path(__file__).parents[2] / "data" / "files" / "18-export-of-2016")
     _refuses(qtbot, dialog, "Click Copy PowerShell")
     dialog.buttons.powershell.click()
-    assert QGuiApplication.clipboard().text().startswith("$vm = (Compare-VM")
+    assert QGuiApplication.clipboard().text().startswith("$vm = (Hyper-V\\Compare-VM")
     (exports / "VM01" / "Virtual Hard Disks" / "system1.vhd").write_bytes(b"no disk at all" * 100)
     source.open(exports)
     _says(qtbot, dialog, "VM02 will run on")

@@ -19,6 +19,7 @@ from hvgui.gui.commands.request_commands import no_lab
 from hvgui.gui.shell.opening import recent_labs
 from hvgui.gui.style.settings import recent_files
 from hvgui.gui.style.translate import tr
+from hvgui.requests.core.cmdlet_modules import qualified
 
 _NOT_FOLLOWING = "Connect to a cluster first."
 _THEMES = (("system", "Use system setting"), ("light", "Light"), ("dark", "Dark"), ("contrast", "High contrast"))
@@ -81,12 +82,13 @@ def _nothing_sent(context: CommandContext) -> str:
 
 
 def _copy_last(context: CommandContext) -> None:
-    context.window.copy_text(context.sent_powershell[-1], tr("The PowerShell command for the last action was copied."))
+    commands = qualified(context.sent_powershell[-1])
+    context.window.copy_text(commands, tr("The PowerShell command for the last action was copied."))
 
 
 def _copy_all(context: CommandContext) -> None:
     said = tr("The PowerShell commands for {count} actions were copied.", count=len(context.sent_powershell))
-    context.window.copy_text("\n".join(context.sent_powershell), said)
+    context.window.copy_text(qualified("\n".join(context.sent_powershell)), said)
 
 
 def _themes(context: CommandContext) -> tuple[MenuEntry, ...]:

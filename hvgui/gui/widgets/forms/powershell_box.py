@@ -8,6 +8,7 @@ from PySide6.QtWidgets import QGridLayout, QPlainTextEdit, QPushButton, QWidget
 from hvgui.gui.style.plain_text import without_mnemonic
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Label, tool_button
+from hvgui.requests.core.cmdlet_modules import qualified
 
 _MAX_LINES = 3
 _NOTHING = "There are no commands yet."
@@ -20,18 +21,22 @@ class CopyPowerShellButton(QPushButton):
         super().__init__(tr("Copy &PowerShell"), parent)
         self.setObjectName("copy command")
         self.setAutoDefault(False)
-        self.commands = ""
-        """The commands that it copies."""
+        self._commands: tuple[str, ...] = ()
         self.clicked.connect(self.copy)
         self.show_commands(())
 
+    @property
+    def commands(self) -> str:
+        """The commands that it copies."""
+        return qualified("\n".join(self._commands))
+
     def show_commands(self, commands: tuple[str, ...]) -> None:
         """Set the commands, one per line."""
-        self.commands = "\n".join(commands)
+        self._commands = commands
         self.setEnabled(bool(commands))
         more = len(commands) - _MAX_LINES
         lines = [*commands[:_MAX_LINES], *([tr("and {count} more", count=more)] if more > 0 else [])]
-        self.setToolTip("\n".join(lines) or tr(_NOTHING))
+        self.setToolTip(qualified("\n".join(lines)) or tr(_NOTHING))
 
     def copy(self) -> None:
         """Copy the commands to the clipboard."""
@@ -45,6 +50,7 @@ class PowerShellBox(QWidget):
         """`caption`: for commands other than PowerShell. `wraps`: for one long line that has to be seen whole."""
         super().__init__(parent)
         self._min_lines = 2 if wraps else 1
+        self._is_powershell = not caption
         caption = caption or tr("E&quivalent PowerShell")
         label = Label(caption, self, role="section")
         self._text = QPlainTextEdit(self)
@@ -77,6 +83,8 @@ class PowerShellBox(QWidget):
         text = "\n".join(commands)
         if text != self._shown or not commands:
             self._shown = text
+            if self._is_powershell:
+                text = qualified(text)
             self._text.setPlainText(text)
         self._copy.setEnabled(bool(commands))
         lines = min(_MAX_LINES, max(self._min_lines, len(commands)))

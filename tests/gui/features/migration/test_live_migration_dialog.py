@@ -147,7 +147,10 @@ def test_dialog_proposes_the_best_node_and_forecasts_immediately(context: OpenDi
     said = "Clients won't notice: VM00 will have a blackout of 120 ms."
     assert _verdict(dialog) == (said, "muted"), "N-1 capacity is still being checked"
     assert [bar.title for bar in dialog.graphs.passes.bars] == ["Pass 1", "Pass 2", "Pass 3", "Blackout"]
-    assert dialog.buttons.powershell.commands == "Move-ClusterVirtualMachineRole -Name 'VM00' -Node 'NODE2'"
+    assert (
+        dialog.buttons.powershell.commands
+        == "FailoverClusters\\Move-ClusterVirtualMachineRole -Name 'VM00' -Node 'NODE2'"
+    )
     assert dialog.buttons.main.isEnabled()
     context.qtbot.waitUntil(lambda: bool(context.session.previews))
     context.session.previews[-1][1].set_result(Preview(0, (), np.zeros(0), {}, duration_seconds=43.0))

@@ -1,0 +1,80 @@
+"""Writes each cmdlet with its module, as in `Hyper-V\\Get-VM`.
+
+An unqualified name loads the first module that has it, and VMware's PowerCLI has Get-VM and Get-Cluster too. Requests
+and runbooks are written with short names, and `qualified` is applied where their text leaves the program. PowerShell's
+own cmdlets, such as Where-Object, keep their names.
+"""
+
+from __future__ import annotations
+
+import re
+
+_NOUNS = {
+    "Hyper-V": """
+        VHD VM VMAssignableDevice VMBios VMDvdDrive VMFibreChannelHba VMFirmware VMGpuPartitionAdapter VMHardDiskDrive
+        VMHost VMHostAssignableDevice VMHostNumaNode VMHostPartitionableGpu VMIdeController VMInitialReplication
+        VMIntegrationService VMKeyProtector VMMemory VMMigration VMMigrationNetwork VMNetworkAdapter
+        VMNetworkAdapterVlan VMPartitionableGpu VMProcessor VMReplication VMResourcePool VMSan VMSavedState
+        VMScsiController VMSecurity VMSnapshot VMStorage VMSwitch VMSwitchTeam VMVersion
+    """,
+    "FailoverClusters": """
+        Cluster ClusterAffinityRule ClusterAvailableDisk ClusterDisk ClusterFaultDomain ClusterFunctionalLevel
+        ClusterGroup ClusterGroupFromAffinityRule ClusterGroupFromSet ClusterGroupSet ClusterGroupSetDependency
+        ClusterGroupToAffinityRule ClusterGroupToSet ClusterLog ClusterNetwork ClusterNetworkInterface ClusterNode
+        ClusterOwnerNode ClusterParameter ClusterPerformanceHistory ClusterQuorum ClusterResource ClusterResourceType
+        ClusterSharedVolume ClusterSharedVolumeFromAffinityRule ClusterSharedVolumeState
+        ClusterSharedVolumeToAffinityRule ClusterVirtualMachineConfiguration ClusterVirtualMachineRole HealthFault
+    """,
+    "Storage": """
+        Disk HostStorageCache Partition PartitionAccessPath PartitionSupportedSize PhysicalDisk StorageFaultDomain
+        StorageJob StorageMaintenanceMode StoragePool StorageSubSystem StorageTier VirtualDisk Volume
+    """,
+    "CimCmdlets": "CimInstance CimSession",
+    "ClusterAwareUpdating": "CauClusterRole CauRun",
+    "HgsClient": "HgsClientConfiguration HgsKeyProtector",
+    "NetAdapter": "NetAdapter",
+    "SmbShare": "SmbBandwidthLimit",
+}
+MODULES = tuple(_NOUNS)
+_MODULE_OF_NOUN = {noun: module for module, nouns in _NOUNS.items() for noun in nouns.split()}
+
+# PowerShell treats typographic quotes as ordinary ones. A doubled quote reads here as two strings in a row.
+_SINGLE, _DOUBLE = "'\u2018\u2019\u201a\u201b", '"\u201c\u201d\u201e'
+_IN_CODE = re.compile(
+    rf"""
+    <\#.*?\#> | \#[^\r\n]* | [{_SINGLE}][^{_SINGLE}]*[{_SINGLE}] | `.
+    | (?P<quote>[{_DOUBLE}]) | (?P<open>\() | (?P<close>\))
+    | (?<![\w\\$.:-]) (?P<cmdlet>[A-Z][A-Za-z]+-[A-Z][A-Za-z]+) (?![\w\\.-])
+    """,
+    re.VERBOSE | re.DOTALL,
+)
+_IN_STRING = re.compile(rf"`.|(?P<close>[{_DOUBLE}])|(?P<open>\$\()", re.DOTALL)
+"""In double quotes, only `$(...)` is code."""
+
+
+def qualified_name(cmdlet: str) -> str:
+    """Return a cmdlet's name with its module. Other names stay as they are."""
+    module = _MODULE_OF_NOUN.get(cmdlet.partition("-")[2])
+    if module is None:
+        return cmdlet
+    return f"{module}\\{cmdlet}"
+
+
+def qualified(text: str) -> str:
+    """Return PowerShell in which each cmdlet has its module. Strings and comments stay as they are."""
+    pieces = []
+    copied_to = position = 0
+    nesting = [_IN_CODE]
+    while token := nesting[-1].search(text, position):
+        position = token.end()
+        match token.lastgroup:
+            case "cmdlet":
+                pieces += [text[copied_to : token.start()], qualified_name(token[0])]
+                copied_to = position
+            case "quote":
+                nesting.append(_IN_STRING)
+            case "open":
+                nesting.append(_IN_CODE)
+            case "close" if len(nesting) > 1:
+                nesting.pop()
+    return "".join(pieces) + text[copied_to:]
