@@ -30,6 +30,7 @@ _UNEVEN_PLACES = {
     "HOST3": ("SQL04", "RDS04"),
 }
 """The VMs that each node gets from the other one of its site."""
+_SECOND_PAIR = ("DC02", "DC04")
 _VOLUME_TIB = {"Volume1": 9, "Volume2": 10, "Volume3": 9, "Volume4": 12, "TestVolume": 2}
 
 Change = Callable[[ClusterRecord, Random], ClusterRecord]
@@ -82,6 +83,31 @@ def _at_rest(record: ClusterRecord, _random: Random) -> ClusterRecord:
     return replace(record, vms=vms, load_watch=replace(record.load_watch, mode=WatchMode.OFF))
 
 
+def _with_controllers_in_pairs(record: ClusterRecord, _random: Random) -> ClusterRecord:
+    """Keep the domain controllers apart in pairs. With four in one class, every drain would break the rule."""
+
+    def paired(vm: VirtualMachine) -> VirtualMachine:
+        if vm.name not in _SECOND_PAIR:
+            return vm
+        return replace(vm, anti_affinity=("domain controllers 2",))
+
+    return replace(record, vms=tuple(map(paired, record.vms)))
+
+
+def _with_calmer_jobs(record: ClusterRecord, _random: Random) -> ClusterRecord:
+    """Let builds and batch jobs change their memory half as fast, so that nobody notices their blackouts."""
+
+    def calmer(vm: VirtualMachine) -> VirtualMachine:
+        if not vm.name.startswith(("BUILD", "BATCH")):
+            return vm
+        regions = tuple(
+            replace(region, write_bytes_per_second=region.write_bytes_per_second / 2) for region in vm.memory.regions
+        )
+        return replace(vm, memory=replace(vm.memory, regions=regions))
+
+    return replace(record, vms=tuple(map(calmer, record.vms)))
+
+
 def _unevenly_filled(record: ClusterRecord, _random: Random) -> ClusterRecord:
     """Make it matter which node gets a VM. Either site still has just enough memory for all of them."""
     owners = {}
@@ -124,6 +150,8 @@ EDITIONS = {
         (
             _with_dynamic_memory,
             _able_to_lose_a_site,
+            _with_controllers_in_pairs,
+            _with_calmer_jobs,
             _unevenly_filled,
             _with_uneven_volumes,
             _with_memory_files,
