@@ -67,7 +67,13 @@ _SAMPLES = {
     "r2-maximum": ("Maximum cluster (2008 R2)", "Let any two nodes fail."),
 }
 """The cards in their order, with a title and a thing to try. Reading the samples would delay the first paint."""
-RECORD_MODULES = ("msgspec", "hvgui.cluster.records.vms", "hvgui.cluster.cluster", "hvgui.exchange.building.samples")
+RECORD_MODULES = (
+    "msgspec",
+    "hvgui.cluster.records.vms",
+    "hvgui.cluster.cluster",
+    "hvgui.requests.checks.disk_plan",
+    "hvgui.exchange.building.samples",
+)
 """What a sample needs, in portions that don't hold the window."""
 _COLUMNS, _GAP, _LOGO = 4, 16, 52
 _WIDTH_IN_LINES = 78
