@@ -31,6 +31,8 @@ _UNEVEN_PLACES = {
 }
 """The VMs that each node gets from the other one of its site."""
 _SECOND_PAIR = ("DC02", "DC04")
+_WRITE_SHARES = {"BUILD": 0.2, "BATCH": 0.2, "SQL": 0.3}
+"""By the name of a VM without its number: how much of its memory writes it keeps."""
 _VOLUME_TIB = {"Volume1": 9, "Volume2": 10, "Volume3": 9, "Volume4": 12, "TestVolume": 2}
 
 Change = Callable[[ClusterRecord, Random], ClusterRecord]
@@ -94,14 +96,16 @@ def _with_controllers_in_pairs(record: ClusterRecord, _random: Random) -> Cluste
     return replace(record, vms=tuple(map(paired, record.vms)))
 
 
-def _with_calmer_jobs(record: ClusterRecord, _random: Random) -> ClusterRecord:
-    """Let builds and batch jobs change their memory half as fast, so that nobody notices their blackouts."""
+def _with_calmer_guests(record: ClusterRecord, _random: Random) -> ClusterRecord:
+    """Let the busiest guests change their memory more slowly, so that nobody notices their blackouts."""
 
     def calmer(vm: VirtualMachine) -> VirtualMachine:
-        if not vm.name.startswith(("BUILD", "BATCH")):
+        share = _WRITE_SHARES.get(vm.name.rstrip("0123456789"))
+        if share is None:
             return vm
         regions = tuple(
-            replace(region, write_bytes_per_second=region.write_bytes_per_second / 2) for region in vm.memory.regions
+            replace(region, write_bytes_per_second=region.write_bytes_per_second * share)
+            for region in vm.memory.regions
         )
         return replace(vm, memory=replace(vm.memory, regions=regions))
 
@@ -151,7 +155,7 @@ EDITIONS = {
             _with_dynamic_memory,
             _able_to_lose_a_site,
             _with_controllers_in_pairs,
-            _with_calmer_jobs,
+            _with_calmer_guests,
             _unevenly_filled,
             _with_uneven_volumes,
             _with_memory_files,
