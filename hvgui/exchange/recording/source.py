@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import enum
 from collections.abc import Callable
-from typing import Protocol
+from typing import Protocol, runtime_checkable
 
 import msgspec
 
@@ -78,3 +78,11 @@ class ReadingSource(Protocol):
 
     def close(self) -> None:
         """Stop reading, and end every thread and process of the source."""
+
+
+@runtime_checkable
+class VmSource(Protocol):
+    """A ReadingSource whose full readings take long, and that can also read a single VM."""
+
+    def read_vm(self, node: str, vm: str) -> None:
+        """Ask for a reading of the VM with this ID, which begins after this call."""

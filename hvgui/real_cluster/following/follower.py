@@ -16,6 +16,7 @@ from hvgui.cluster.records.readings import ClusterAsRead
 from hvgui.cluster.records.tasks import KEPT, EndedTask, Operations, TaskKind, TaskState
 from hvgui.cluster.results.metrics import MigrationProgress
 from hvgui.cluster.values.ids import TaskId
+from hvgui.exchange.inventory.extent import ReadingExtent
 from hvgui.exchange.recording.happenings import (
     MEMBERSHIP_CHANGES,
     Change,
@@ -32,6 +33,7 @@ from hvgui.real_cluster.following.configuration_changes import ConfigurationWatc
 from hvgui.real_cluster.following.jobs import FollowedDrain, FollowedJob, JobWatch
 from hvgui.real_cluster.following.known import KnownCluster, merged
 from hvgui.real_cluster.following.narration import ALERTS, Narrator
+from hvgui.real_cluster.following.read_times import ReadTimes
 from hvgui.real_cluster.following.seen_changes import ChangeWatch
 from hvgui.real_cluster.following.stable_ids import StableIds
 
@@ -86,8 +88,28 @@ class Follower:
         self._untold: list[SeenChange] = []
         self._ended_drains: deque[MeasuredDrain] = deque(maxlen=KEPT)
         self._ended_jobs: deque[MeasuredJob] = deque(maxlen=_KEPT_JOBS)
-        self.read_fully_ms = self._members_changed_ms = 0
+        self._read_times = ReadTimes()
+        self._members_changed_ms = 0
         self._asked_for: set[object] = set()
+
+    @property
+    def read_fully_ms(self) -> int:
+        """Return when the newest reading of everything began."""
+        return self._read_times.whole_ms
+
+    def read_vm_ms(self, node: str, vm: str = "", name: str = "") -> int:
+        """Return when the newest reading began that has covered a VM, which has this ID or else this name."""
+        return self._read_times.of_vm(node, vm or self.vm_named(node, name))
+
+    def vm_named(self, node: str, name: str) -> str:
+        """Return the ID of the only VM with this name that a node lists, or nothing."""
+        if self.last is None or not name:
+            return ""
+        wanted = (node.casefold(), name.casefold())
+        namesakes = [vm.id for vm in self.last.reading.vms if (vm.node.casefold(), vm.name.casefold()) == wanted]
+        if len(namesakes) != 1:
+            return ""
+        return namesakes[0]
 
     def next_task_id(self) -> TaskId:
         """Return an ID that no task or operation has had."""
@@ -98,13 +120,12 @@ class Follower:
         self.known = known
         self._configuration_watch.changes(imported, 0)
 
-    def take_full(self, imported: ClusterRecord, time_ms: int, *, is_whole: bool = True) -> None:
+    def take_full(self, imported: ClusterRecord, time_ms: int, extent: ReadingExtent | None = None) -> None:
         """Use another configuration from the next light reading on. Its newest reading began at this moment."""
         record = with_first_day(self.ids.renumbered(imported), self.clock.first_day)
         self.configuration = _without_first_look(record)
         self._untold += self._configuration_watch.changes(imported, time_ms)
-        if is_whole:
-            self.read_fully_ms = time_ms
+        self._read_times.note(extent, time_ms)
 
     def take_earlier(self, happenings: Sequence[Happening]) -> tuple[tuple[Event, ...], tuple[EndedTask, ...]]:
         """Note what a recording has from before the first light reading, and return its events and tasks."""

@@ -30,7 +30,14 @@ from hvgui.exchange.recording.happenings import Happening
 from hvgui.exchange.recording.readings import FullReading, LightReading
 from hvgui.exchange.recording.recorder import RecordingWriter
 from hvgui.exchange.recording.recording import Recording
-from hvgui.exchange.recording.source import Connecting, ConnectionTrouble, ReadingOrigin, ReadingSource, SourceMessage
+from hvgui.exchange.recording.source import (
+    Connecting,
+    ConnectionTrouble,
+    ReadingOrigin,
+    ReadingSource,
+    SourceMessage,
+    VmSource,
+)
 from hvgui.exchange.recording.step_records import StepRecord
 from hvgui.lab.forecasts.forecast_pool import Work
 from hvgui.lab.importing.ongoing_failure import NodeFate
@@ -191,6 +198,14 @@ class FollowedSession(ClusterSession):
         """Return the present moment by the clock of the readings."""
         return self.follower.clock.in_ms(self._present_ns()) if self._source is None else self._source.now_ms()
 
+    def read_vm(self, node: str, vm: str = "", name: str = "") -> None:
+        """Ask for the settings of the VM with this ID, or else this name, because a step waits for them."""
+        vm = vm or self.follower.vm_named(node, name)
+        if vm and isinstance(self._source, VmSource):
+            self._source.read_vm(node, vm)
+        else:
+            self.read_fully(is_urgent=True)
+
     def record_step(self, record: StepRecord) -> str:
         """Write a record to the disk, and return why that has failed, or nothing. Only for the session's thread."""
         if self._recorder is None:
@@ -308,12 +323,12 @@ class FollowedSession(ClusterSession):
         follower = self.follower
         if is_first and self._past is not None:
             follower.continue_from(*self._ask_past(RecordedPast.last_known).result())
-        is_whole, known = full.extent is None, merged(follower.known, full)
+        read, known = full, merged(follower.known, full)
         full = known.configuration or full
         history = None if self._past is None else self._past_thread.submit(self._past.imported, full)
         record = import_full_reading(full).record if history is None else history.result()
         follower.known = known  # Not before the import, which may refuse the reading.
-        follower.take_full(record, full.time_ms, is_whole=is_whole)
+        follower.take_full(record, read.time_ms, read.extent)
         if self._learning is not None:
             self._learning.after_full_reading()
         if self._recorder is not None:
