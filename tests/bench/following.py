@@ -5,7 +5,8 @@ memory that stays level over a week. Neither the time of the simulation that ans
 
 First, a source reads the imitated lines of the script, with a migration every five minutes and a second full reading.
 The window then shows and records these readings in real time, off screen, on Linux. The week has only one reading in
-five minutes, so that it takes a minute, and its growth is also given per reading. 0 minutes or days skip that part.
+five minutes, so that it takes a minute, and its growth is also given per reading. It runs without the window, and
+then with it. 0 minutes or days skip that part.
 """
 
 from __future__ import annotations
@@ -29,6 +30,8 @@ from random import Random
 os.environ["QT_QPA_PLATFORM"] = "offscreen"
 site.addsitedir(str(Path(__file__).resolve().parents[1] / "harness"))
 
+from contextlib import ExitStack
+
 from measuring import say, sized
 
 from hvgui.cluster.records.changes import ClusterRecord
@@ -41,6 +44,7 @@ from hvgui.real_cluster.following.session import FollowedSession
 from hvgui.real_cluster.powershell.powershell_lines import Part
 from hvgui.real_cluster.practice.practice import SimulatedCluster
 from hvgui.requests.migration.live_migration import LiveMigrate
+from hvgui.requests.nodes.failures import CrashNode, PowerOnNode
 from stepped_source import SteppedSource
 
 QUIET_SECONDS, MIGRATION_EVERY_SECONDS = sized(60, 10), 300
@@ -149,7 +153,7 @@ def measure_window(source: PlayedSource, seconds: int, source_seconds: float, fo
         QTimer.singleShot(round(1000 * span_seconds / _SPEED), loop.quit)
         loop.exec()
 
-    application = QApplication(sys.argv[:1])
+    application = QApplication.instance() or QApplication(sys.argv[:1])
     prepare(application)
     app, session = Application(application), FollowedSession(source, folder / "window.hvrec")
     try:
@@ -192,34 +196,65 @@ def _seconds_of_workers() -> float:
     return ticks / os.sysconf("SC_CLK_TCK") + os.times().children_user + os.times().children_system
 
 
-def measure_memory(record: ClusterRecord, days: int, readings_a_day: int, folder: Path) -> None:
+def measure_memory(record: ClusterRecord, days: int, readings_a_day: int, recording: Path, *, has_window: bool) -> None:
     """Print the memory at the end of each day. A full reading comes twice a day.
 
-    A VM moves every hour, except on the last day: the newest 1,000 jobs are kept, which would hide a leak per reading.
+    A VM moves every hour and a node is down for hours, except on the last day: the newest 1,000 jobs and events are
+    kept, which would hide a leak per reading.
     """
     simulated, chance, blocks = SimulatedCluster(record), Random(1), []
     source = SteppedSource(simulated)
-    session = FollowedSession(source, folder / "week.hvrec")
-    try:
+    session = FollowedSession(source, recording)
+    with ExitStack() as closing:
+        closing.callback(session.close)
         session.work()
+        take_frames = _open_window(session, closing) if has_window else session.drain
         for day in range(1, days + 1):
             for number in range(readings_a_day):
                 if number % 12 == 0 and day < days:
                     migrate(simulated, chance)
+                if number == 10 and day < days:
+                    simulated.apply(CrashNode(day % len(record.nodes)))
+                if number == 160:
+                    simulated.apply(PowerOnNode(day % len(record.nodes)))
                 if number % 144 == 0:
                     source.read_fully()
                 simulated.set_clock(simulated.now_ms + 1000 * (WEEK_STEP_SECONDS - READING_SECONDS))
                 source.read(READING_SECONDS)
                 session.work()
-                session.drain()
+                take_frames()
                 if session.following.trouble or session.following.why_not_recording:
                     raise RuntimeError(session.following)
             gc.collect()
             blocks.append(sys.getallocatedblocks())
             say(f"day {day}: {_resident_bytes() / MIB:.0f} MB resident, {blocks[-1]:,} Python objects")
-    finally:
-        session.close()
     say(f"{(blocks[-1] - blocks[-2]) / readings_a_day:+.2f} objects per reading on the last day")
+
+
+def _open_window(session: FollowedSession, closing: ExitStack) -> Callable[[], object]:
+    """Show a session that is stepped by hand, and return what lets the window take a reading."""
+    from PySide6.QtCore import QEventLoop, QTimer  # noqa: PLC0415  worker processes import this file too
+    from PySide6.QtWidgets import QApplication  # noqa: PLC0415
+
+    from hvgui.gui.shell.application import Application, prepare  # noqa: PLC0415
+    from hvgui.gui.shell.opening import Opened  # noqa: PLC0415
+
+    application = QApplication.instance() or QApplication(sys.argv[:1])
+    prepare(application)
+    app, loop = Application(application), QEventLoop()
+    closing.callback(app.close)
+    closing.callback(app.window.close)
+    app.window.resize(1280, 800)
+    app.window.show()
+    app.show_opened(Opened(session))
+    timer = QTimer(singleShot=True)
+    timer.timeout.connect(loop.quit)
+
+    def take_frames() -> None:
+        timer.start(_BEAT_MS)
+        loop.exec()
+
+    return take_frames
 
 
 def _resident_bytes() -> int:
@@ -244,7 +279,11 @@ def main() -> None:
             gc.collect()
             measure_window(source, 60 * options.minutes, source_seconds, Path(folder))
         if options.days > 1:
-            measure_memory(record, options.days, sized(86_400 // WEEK_STEP_SECONDS, 2), Path(folder))
+            readings_a_day = sized(86_400 // WEEK_STEP_SECONDS, 2)
+            for name in ("without", "with"):
+                say(f"{name} the window")
+                recording = Path(folder, f"{name}.hvrec")
+                measure_memory(record, options.days, readings_a_day, recording, has_window=name == "with")
 
 
 if __name__ == "__main__":

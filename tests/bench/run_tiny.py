@@ -23,6 +23,7 @@ RUNS = {
     "balance_speed.py": "uneven",
     "chaos_runs.py --runs 1 --hours 0.05 --processes 1": "0 went wrong",
     "following.py": "objects per reading",
+    "following_failures.py --runs 1 --readings 10": "0 went wrong",
     "graph_speed.py --seconds 0.01 --vms 8 --nodes 2": "once full",
     "growth.py drain --vms 8 16": "x)",
     "capacity_speed.py --vms 8 --clusters 1": "broken promises",

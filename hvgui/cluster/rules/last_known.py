@@ -9,7 +9,12 @@ from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.gap_topics import TOPICS
 from hvgui.cluster.values.names import list_names
 
-_WHOLE_OBJECTS = {Topic.NODE: "the hardware", Topic.VMS: "the settings", Topic.DETAILS: "some details"}
+_WHOLE_OBJECTS = {
+    Topic.NODE: "the hardware",
+    Topic.VMS: "the settings",
+    Topic.VOLUMES: "the volumes",
+    Topic.DETAILS: "some details",
+}
 
 
 def last_known_of(cluster: Cluster, subject: Node | VirtualMachine) -> list[LastKnown]:

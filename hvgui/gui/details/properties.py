@@ -13,6 +13,7 @@ from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.corrections import memory_writes
 from hvgui.cluster.rules.dynamic_memory import why_it_stands
 from hvgui.cluster.rules.gaps import is_only_assumed
+from hvgui.cluster.rules.last_known import last_known_of
 from hvgui.cluster.rules.live_migration import live_migration_default
 from hvgui.cluster.rules.pool_capacity import max_nodes
 from hvgui.cluster.rules.switches import every_switch, switch_kind_on
@@ -34,6 +35,7 @@ from hvgui.gui.model.labels.failover import (
     site_rows,
     vm_resiliency_rows,
 )
+from hvgui.gui.model.labels.following import last_known_caption, read_ago_text
 from hvgui.gui.model.labels.network import KIND_TEXTS, connection_text, link_state, role_of, switch_of, switch_rows
 from hvgui.gui.model.labels.nodes import misconfiguration_text, node_state, virtualization_text
 from hvgui.gui.model.labels.protection import protection_rows, tpm_rows
@@ -56,11 +58,29 @@ _ONLY_SIMULATED = ("Writes", "Clients", "Video stream", "Misconfiguration")
 
 def properties(cluster_view: ClusterView, ref: Ref) -> tuple[Section, ...]:
     """Return all sections of an object."""
-    sections = _sections(cluster_view, ref)
+    sections = (*_last_known(cluster_view, ref), *_sections(cluster_view, ref))
     if is_simulated():
         return sections
     left_out = {tr(caption) for caption in _ONLY_SIMULATED}
     return tuple((heading, tuple(row for row in rows if row[0] not in left_out)) for heading, rows in sections)
+
+
+def _last_known(cluster_view: ClusterView, ref: Ref) -> list[Section]:
+    """Return a section on what the newest reading couldn't read of an object, if there is anything."""
+    cluster = cluster_view.cluster
+    match ref.kind:
+        case Kind.VM:
+            parts = last_known_of(cluster, cluster.vms[ref.vm])
+        case Kind.NODE:
+            parts = last_known_of(cluster, cluster.nodes[ref.node])
+        case Kind.CLUSTER:
+            parts = [part for part in cluster.gaps.last_known if not (part.nodes or part.vms)]
+        case _:
+            parts = []
+    if not parts:
+        return []
+    ages = {last_known_caption(part): read_ago_text(cluster, part, cluster_view.time_ns) for part in parts}
+    return [(tr("Last known"), tuple((fact, tr("Read {ago}", ago=ago)) for fact, ago in ages.items()))]
 
 
 def _sections(cluster_view: ClusterView, ref: Ref) -> tuple[Section, ...]:

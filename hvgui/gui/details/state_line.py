@@ -5,10 +5,11 @@ from __future__ import annotations
 from typing import NamedTuple
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.nodes import NodeState
+from hvgui.cluster.records.nodes import Node, NodeState
 from hvgui.cluster.records.storage import Volume
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules.gaps import is_memory_unread
+from hvgui.cluster.rules.last_known import last_known_of
 from hvgui.cluster.rules.pool_capacity import capacity
 from hvgui.cluster.rules.quorum import members
 from hvgui.cluster.rules.versions import releases_title
@@ -19,7 +20,7 @@ from hvgui.cluster.values.units import format_bytes, format_link_speed, in_secon
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.labels.balancing import node_text
 from hvgui.gui.model.labels.failover import place_contents, place_tint, place_title
-from hvgui.gui.model.labels.following import silence_text
+from hvgui.gui.model.labels.following import last_known_text, silence_text
 from hvgui.gui.model.labels.network import (
     KIND_TEXTS,
     lacking_nodes,
@@ -140,6 +141,14 @@ def rough_span(seconds: float) -> str:
     return " ".join(part for part in parts if part)
 
 
+def _with_age(text: str, cluster_view: ClusterView, subject: Node | VirtualMachine) -> str:
+    """Add the age of the first fact that is only the last known one. The properties list them all."""
+    parts = last_known_of(cluster_view.cluster, subject)
+    if not parts:
+        return text
+    return f"{text} {last_known_text(cluster_view.cluster, parts[0], cluster_view.time_ns)}".lstrip()
+
+
 def _vm(cluster_view: ClusterView, vm: VirtualMachine) -> StateLine:
     cluster = cluster_view.cluster
     where = node_name(cluster, vm.owner)
@@ -152,9 +161,12 @@ def _vm(cluster_view: ClusterView, vm: VirtualMachine) -> StateLine:
     tone = "bad" if vm.state in (VmState.CRITICAL, VmState.PAUSED_CRITICAL) or vm.is_failed else ""
     tone = "warning" if is_pending(vm) or shows_unmonitored(cluster, vm) else tone
     rest = "" if vm.highly_available else tr("Not highly available.")
+    rest = _with_age(rest, cluster_view, vm)
     if (silent_ns := cluster.nodes[vm.owner].unanswered_since_ns) is not None:
         standing = tr("{state} on {node}.", state=vm_status(cluster, vm), node=where)
-        return StateLine(standing, f"{silence_text(silent_ns, cluster_view.time_ns)}.", "warning")
+        return StateLine(
+            _with_age(standing, cluster_view, vm), f"{silence_text(silent_ns, cluster_view.time_ns)}.", "warning"
+        )
     return StateLine(rest, standing, tone) if tone else StateLine(f"{standing} {rest}".rstrip())
 
 
@@ -167,6 +179,7 @@ def _node(cluster_view: ClusterView, ref: Ref) -> StateLine:
         vms=counted(running, "{count} virtual machine", "{count} virtual machines"),
         memory=format_bytes(node.memory_bytes),
     )
+    rest = _with_age(rest, cluster_view, node)
     state = tr("{state}.", state=node_text(cluster, ref.node))
     if node.unanswered_since_ns is not None and node.is_up:
         return StateLine(rest, f"{silence_text(node.unanswered_since_ns, cluster_view.time_ns)}.", "warning")

@@ -124,8 +124,6 @@ class ClusterView(QObject):
         self.progress: dict[TaskId, MigrationProgress] = {}
         self.running_since_ns: dict[VmId, int] = {}
         """Start times of VMs that started while the lab was open."""
-        self.watched_since_ns = 0 if self.bridge.following is None else self.bridge.time_ns
-        """Since when the other VMs are known to run."""
         self._has_vm_changed = False
         self._unanswered = {node.id for node in self.cluster.nodes.values() if node.unanswered_since_ns is not None}
         self._owners = {vm.id: vm.owner for vm in vms}
@@ -357,7 +355,8 @@ class ClusterView(QObject):
             self.running_since_ns.pop(vm.id, None)
         elif vm.id not in self._running:
             self._running.add(vm.id)
-            self.running_since_ns[vm.id] = self.bridge.time_ns
+            if self.bridge.following is None:  # A real VM can start long before a reading shows it.
+                self.running_since_ns[vm.id] = self.bridge.time_ns
 
     def _update_duplicates(self, before: VirtualMachine | None, after: VirtualMachine | None) -> None:
         """Update conflicts: the state of one copy of an installation affects the others."""

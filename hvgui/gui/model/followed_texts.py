@@ -26,6 +26,18 @@ FOLLOWED_TEXTS = {
     "{count} commands.": "{count} events.",
     "Branch {name}.": "Recording of {name}.",
     "No data yet. Press Play to start the simulation.": "No measurements yet.",
+    # An isolated node. Nobody knows what its VMs do, and it may have been isolated before the first reading of that.
+    "{vm} keeps running, unmonitored.": "{vm} is unmonitored, so the cluster can't tell whether it runs.",
+    "Isolated, {minutes}:{seconds} left": "Isolated, up to {minutes}:{seconds} left",
+    "The cluster waits {span} for {names}, then fails over 1 VM.": (
+        "The cluster waits up to {span} for {names}, then fails over 1 VM."
+    ),
+    "The cluster waits {span} for {names}, then fails over {count} VMs.": (
+        "The cluster waits up to {span} for {names}, then fails over {count} VMs."
+    ),
+    "It failed too often within an hour, and can't join the cluster until {moment}.": (
+        "It failed too often within an hour. Its quarantine ends by {moment}."
+    ),
     # Answers
     "Simulated on a copy of the lab.": _SIMULATED,
     "Simulating on a copy of the lab.": "Simulating with the last reading.",
@@ -93,12 +105,6 @@ FOLLOWED_TEXTS = {
     "The remaining VMs have {count} clients.": "",
     "Copying memory, {rest} left. Clients stay connected.": "Copying memory, {rest} left.",
     "Copying changed memory, {rest} left. Clients stay connected.": "Copying changed memory, {rest} left.",
-    "The cluster waits {span} for {names}, then fails over 1 VM.": (
-        "The cluster waits for {names}, then fails over 1 VM."
-    ),
-    "The cluster waits {span} for {names}, then fails over {count} VMs.": (
-        "The cluster waits for {names}, then fails over {count} VMs."
-    ),
     "Shows the data sent in each pass and the effect on clients.": (
         "Shows the latest migration of the VM as it was measured, beside its forecast."
     ),

@@ -14,6 +14,7 @@ from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.guests import bus_order, disk_at
 from hvgui.cluster.rules.pool_capacity import drive_used_bytes
 from hvgui.cluster.rules.pool_health import repair_progress
+from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.rules.volume_facts import is_use_known
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.model.cluster_view import ClusterView
@@ -249,7 +250,9 @@ def _kind(_view: ClusterView, attached: _Attached) -> str:
     return tr("{kind}, shared", kind=kind) if attached[1].shared else kind
 
 
-def _letters(_view: ClusterView, attached: _Attached) -> str:
+def _letters(view: ClusterView, attached: _Attached) -> str:
+    if is_imported(view.cluster):
+        return tr("Not read")
     seen = disk_at(attached[0], attached[1].slot)
     if seen is None:
         return ""

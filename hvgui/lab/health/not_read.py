@@ -8,7 +8,7 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import FactGap, GapCause, Question, Topic
-from hvgui.cluster.rules.gaps import QUESTIONS, gap_clause, gap_remedy, open_gaps
+from hvgui.cluster.rules.gaps import QUESTIONS, gap_clause, gap_remedy, is_of_absent_nodes, open_gaps
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_bytes
 from hvgui.lab.health.evidence import HealthEvidence
@@ -58,6 +58,8 @@ def not_read_findings(evidence: HealthEvidence) -> Iterator[HealthFinding]:
             continue  # Each of these VMs has a finding on its chain.
         if gap.topic is Topic.UNSHARED_DISKS and gap.vms:
             yield from _pass_through_findings(cluster, gap)
+        elif gap.topic is Topic.NODE and is_of_absent_nodes(cluster, gap):
+            yield _absent_nodes_finding(cluster, gap)
         elif gap.topic is Topic.VM_MEMORY and gap.vms:
             if vms := tuple(vm for vm in gap.vms if vm not in on_unread_nodes):
                 yield _finding(cluster, replace(gap, vms=vms))
@@ -84,6 +86,13 @@ def _finding(cluster: Cluster, gap: FactGap) -> HealthFinding:
         details=(*gap.notes, *more),
         is_gap=True,
     )
+
+
+def _absent_nodes_finding(cluster: Cluster, gap: FactGap) -> HealthFinding:
+    """That the nodes are down has a finding of its own."""
+    consequence = "No answer depends on a node while it's down and empty."
+    fix = HealthFix("Read the cluster again when it's up.")
+    return replace(_finding(cluster, gap), severity=INFO, consequence=consequence, fix=fix, urgency=Urgency.SOMEDAY)
 
 
 def _fix(cluster: Cluster, gap: FactGap) -> HealthFix:

@@ -40,7 +40,7 @@ from hvgui.real_cluster.following.stable_ids import StableIds
 _STALE_AFTER = (
     *MEMBERSHIP_CHANGES,
     *(Change.NODE_ANSWERS, Change.CONNECTION_BACK, Change.VM_REMOVED, Change.VOLUME_DIRECT, Change.WITNESS_ONLINE),
-    Change.WITNESS_FAILED,
+    *(Change.WITNESS_FAILED, Change.VM_FAILED_OVER),
 )
 """What the full reading says about faults and configuration may no longer hold after these."""
 _KEEP_CONFIGURATION = (TaskKind.LIVE_MIGRATION, TaskKind.QUICK_MIGRATION, TaskKind.START, TaskKind.SHUT_DOWN)

@@ -258,7 +258,7 @@ FAILURES: dict[str, Failure] = {
     "preferred owners of": _of_each("preferred owners of {Name}", "groups", PreferredOwners=[]),
     "possible owners of": _of_each("possible owners of Virtual Machine {Name}", "resources", PossibleOwners=[]),
     "configuration owners of": _of_each("configuration owners of {OwnerGroup}", "resources", "ConfigurationOwners"),
-    "VmId of": _of_each("VmId of Virtual Machine {Name}", "resources", VmId=""),
+    "VmId of": _of_each("VmId of {Name}", "resources", VmId=""),
     "move types": _of_each("move types", "resources", "DefaultMoveType"),
     "property": _of_each("property Priority", "groups", Priority=None),
     "Get-ClusterSharedVolume": _emptying("Get-ClusterSharedVolume", "sharedVolumes"),

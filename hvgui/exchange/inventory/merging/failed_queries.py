@@ -27,8 +27,12 @@ _LOST_TOGETHER = {
     "vms.HardDrives.Size": ("vms.HardDrives.VhdType", "vms.HardDrives.FileSize", "vms.HardDrives.ParentPath"),
     "vms.AssignedDevices": ("vms.AssignableDevices",),
     "vms.TpmEnabled": ("vms.TpmGuardians",),
+    "{node}: Hyper-V module": (
+        *("hosts.MigrationNetworks", "vms.AssignedDevices", "vms.AssignableDevices", "vms.GpuPartitions"),
+        *("vms.TpmEnabled", "vms.TpmGuardians", "vms.FibreChannelSans"),
+    ),
 }
-"""The table of properties names a query only at the first property that it reads."""
+"""What else is lost with a property or a query. The table of properties only names the first of them."""
 _COUNTS = ("ScsiControllers", "AssignableDevices", "GpuPartitions")
 """The collector writes 0 if it can't list these."""
 _IDENTIFYING = ("UniqueId", "Path", "MacAddress", "LocationPath", "Name", "FriendlyName")
@@ -112,10 +116,12 @@ def _paths_of(pattern: str) -> list[str]:
     paths = [path for path, row in properties().items() if pattern in row.query]
     if pattern.startswith("property "):
         paths = [path for path in properties() if path.endswith(f".{pattern.removeprefix('property ')}")]
-    return [*paths, *(other for path in paths for other in _LOST_TOGETHER.get(path, ()))]
+    return [*paths, *(other for lost in (pattern, *paths) for other in _LOST_TOGETHER.get(lost, ()))]
 
 
 def _fill(old: JsonObject, new: JsonObject, path: Sequence[str]) -> bool:
+    if path[-1] == "DiskNumber":
+        return _add_pass_through_disks(old, new)
     name, *inner = path
     if inner:
         filled = [_fill(old_part, new_part, inner) for old_part, new_part in _same_entries(old, new, name)]
@@ -123,6 +129,16 @@ def _fill(old: JsonObject, new: JsonObject, path: Sequence[str]) -> bool:
     if _is_blank(old, name) or not _is_blank(new, name):
         return False
     new[name] = old[name]
+    return True
+
+
+def _add_pass_through_disks(old: JsonObject, new: JsonObject) -> bool:
+    """WMI has a query of its own for these, without which they aren't listed at all."""
+    drives = entries_in(new, "HardDrives")
+    passed = [drive for drive in entries_in(old, "HardDrives") if drive.get("DiskNumber") is not None]
+    if not passed or any(drive.get("DiskNumber") is not None for drive in drives):
+        return False
+    new["HardDrives"] = [*drives, *passed]
     return True
 
 

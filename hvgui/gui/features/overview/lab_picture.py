@@ -136,10 +136,12 @@ class PictureMaker:
         )
 
     def _last_known(self, node: Node) -> tuple[str, ...]:
-        if node.unanswered_since_ns is None or not node.is_up:
+        if node.unanswered_since_ns is None:
             return ()
         moment = tr("As it was at {moment}.", moment=clock_text(node.unanswered_since_ns))
-        return (moment,) if is_unanswered(self._view.cluster) else (moment, tr("The cluster says that it's up."))
+        if is_unanswered(self._view.cluster) or not node.is_up:
+            return (moment,)
+        return moment, tr("The cluster says that it's up.")
 
     def _state(self, node: Node, vms: list[VirtualMachine]) -> str:
         """Return a node's state, with a countdown while the cluster waits for it."""

@@ -112,7 +112,7 @@ def lun_sections(cluster: Cluster, lun: Lun) -> tuple[Section, ...]:
     rows = [
         (tr("State"), lun_text(cluster, lun)[0]),
         (tr("Assigned to"), use_text(lun)),
-        (tr("Path"), lun_path(cluster, lun) or tr("None")),
+        (tr("Path"), lun_path(cluster, lun) or "–"),
         (tr("Owner node"), tr("None") if lun.owner is None else node_name(cluster, lun.owner)),
         (tr("Storage system"), cluster.sans[lun.san].name),
         (tr("Presented to"), paths),

@@ -4,10 +4,13 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, NamedTuple
 
-from hvgui.cluster.values.calendar import DAY_NS, span_text
-from hvgui.cluster.values.units import NANOSECONDS
-from hvgui.gui.model.terms import clock_text
+from hvgui.cluster.records.gaps import LastKnown
+from hvgui.cluster.rules.last_known import last_known_fact
+from hvgui.cluster.values.calendar import DAY_NS, format_date, span_text
+from hvgui.cluster.values.units import NANOSECONDS, nanoseconds
+from hvgui.gui.model.terms import clock_text, is_simulated
 from hvgui.gui.style.translate import tr
+from hvgui.requests.core.problems import capitalized
 
 if TYPE_CHECKING:
     from hvgui.cluster.cluster import Cluster
@@ -71,3 +74,24 @@ def is_unanswered(cluster: Cluster) -> bool:
     """Return whether no node answers, so that even their states are only the last known ones."""
     up = [node for node in cluster.nodes.values() if node.is_up]
     return bool(up) and all(node.unanswered_since_ns is not None for node in up)
+
+
+def read_ago_text(cluster: Cluster, part: LastKnown, now_ns: int) -> str:
+    """Return when an old fact was read: `12 min ago`. A lab's clock says nothing about that, so it gets the date."""
+    read, now = part.date, cluster.calendar.moment(now_ns)
+    if read is None:
+        return tr("earlier")
+    if is_simulated() or now is None:
+        return tr("on {date} at {time}", date=format_date(read), time=f"{read:%H:%M}")
+    age_seconds = (now - read.replace(tzinfo=None)).total_seconds()
+    return tr("{age} ago", age=age_text(nanoseconds(age_seconds)))
+
+
+def last_known_text(cluster: Cluster, part: LastKnown, now_ns: int) -> str:
+    """Return `Hardware last read 12 min ago.`"""
+    return tr("{fact} last read {ago}.", fact=last_known_caption(part), ago=read_ago_text(cluster, part, now_ns))
+
+
+def last_known_caption(part: LastKnown) -> str:
+    """Return what is old, such as `Hardware`."""
+    return capitalized(last_known_fact(part).removeprefix("the "))

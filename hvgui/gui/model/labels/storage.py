@@ -19,6 +19,7 @@ from hvgui.cluster.rules.storage_access import (
     path_is_up,
     volume_state,
 )
+from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.values.ids import NodeId, VolumeId
 from hvgui.cluster.values.units import format_link_speed
 from hvgui.gui.model.labels.pool_states import health_text, node_drives_text
@@ -122,7 +123,7 @@ def lun_path(cluster: Cluster, lun: Lun) -> str:
     paths = (disk.path for vm in cluster.vms_on_lun(lun.id) for disk in cluster.vms[vm].disks if disk.lun == lun.id)
     path = next((path for path in paths if path), "")
     if not path:
-        return "" if lun.use is LunUse.WITNESS else lun_root(lun.id)
+        return "" if lun.use is LunUse.WITNESS or is_imported(cluster) else lun_root(lun.id)
     drive, *folders = path.split("\\")
     return drive if drive != "C:" else "\\".join((drive, *folders[:2]))
 

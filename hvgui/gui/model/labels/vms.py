@@ -65,9 +65,16 @@ def vm_status(cluster: Cluster, vm: VirtualMachine) -> str:
     """Return a VM's state as the cluster sees it: `Unmonitored` while it remains on an isolated node."""
     if shows_unmonitored(cluster, vm):
         return tr(UNMONITORED)
-    if is_assumed_off(cluster, vm):
+    if is_assumed_off(cluster, vm) or _is_assumed_failed(cluster, vm):
         return tr("{state} (assumed)", state=vm_state(vm))
     return tr("{state} (last known)", state=vm_state(vm)) if is_last_known(cluster, vm) else vm_state(vm)
+
+
+def _is_assumed_failed(cluster: Cluster, vm: VirtualMachine) -> bool:
+    """A real node that is down for the cluster may only be cut off, and still run its other VMs."""
+    if is_simulated() or vm.highly_available:
+        return False
+    return vm.state is VmState.CRITICAL and not cluster.nodes[vm.owner].has_power
 
 
 def is_last_known(cluster: Cluster, vm: VirtualMachine) -> bool:
@@ -106,6 +113,8 @@ def vm_icon(cluster: Cluster, vm: VirtualMachine) -> tuple[str, str]:
     if vm.is_template or is_pending(vm):
         return TEMPLATE_ICON if vm.is_template else PENDING_ICON
     if shows_unmonitored(cluster, vm):
+        if is_last_known(cluster, vm):
+            return "help", "warning"
         return UNMONITORED_ICON if vm.is_running else (VM_ICONS[vm.state][0], "warning")
     if is_last_known(cluster, vm):
         return "help", "muted"
@@ -204,14 +213,13 @@ def elapsed(cluster_view: ClusterView, task: Task) -> str:
 
 
 def uptime(cluster_view: ClusterView, vm: VirtualMachine) -> str:
-    """Return how long a VM has been running. If it was running when the lab was opened, return the known minimum."""
+    """Return how long a VM has been running. For a made-up one that ran from the start, that is a minimum."""
     if not vm.state.holds_memory:
         return ""
     since = cluster_view.running_since_ns.get(vm.id)
-    is_unknown = since is None and cluster_view.time_ns == cluster_view.watched_since_ns
-    if is_unknown or is_last_known(cluster_view.cluster, vm):
+    if since is None and (cluster_view.time_ns == 0 or is_imported(cluster_view.cluster)):
         return "–"
-    span = format_seconds(max(0.0, in_seconds(cluster_view.time_ns - (since or cluster_view.watched_since_ns))))
+    span = format_seconds(max(0.0, in_seconds(cluster_view.time_ns - (since or 0))))
     return span if since is not None else tr("more than {span}", span=span)
 
 

@@ -16,13 +16,16 @@ from PySide6.QtWidgets import QProgressBar, QWidget
 
 import hvgui
 from hvgui.cluster.values.calendar import DAY_NS
+from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.gui.model.bridge import WantedRehearsal, why_refused
 from hvgui.gui.shell.opening import SPEED_VARIABLE
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.controls import WrappedLabel, with_name
 from hvgui.gui.widgets.dialogs import Page, PageDialog
+from hvgui.gui.widgets.forms.choices import Choice, ChoiceButtons
 from hvgui.gui.widgets.worker_thread import BackgroundWork, Channel, error_sentence
+from hvgui.lab.importing.ongoing_failure import NodeFate, nodes_of_unknown_fate
 from hvgui.lab.messages.errors import LabError
 from hvgui.lab.running.session import Session
 from hvgui.real_cluster.following.session import FollowedSession
@@ -33,22 +36,41 @@ if TYPE_CHECKING:
 
 
 class RehearsalPage(Page):
-    """Shows the progress. It asks first if the user has asked for a change, and not for a lab."""
+    """Shows the progress. It asks first if the user has asked for a change, or has to say what became of a node."""
 
     def __init__(self, bridge: Bridge, session: FollowedSession, rehearsal: WantedRehearsal) -> None:
         super().__init__(tr("Rehearse from here"), "", "rehearse")
         self._bridge, self._session, self._rehearsal = bridge, session, rehearsal
         self.next_text = tr("Rehearse from here")
+        self._lost_nodes = nodes_of_unknown_fate(bridge.cluster.record())
         self.words = WrappedLabel(self._question(), self, name="rehearsal text")
         self._bar = with_name(QProgressBar(self), "progress", tr("Progress"))
         self._bar.setTextVisible(False)
         self._bar.hide()
         self.column.addWidget(self.words)
+        self.words.setVisible(rehearsal.asks_first or not self._lost_nodes)
+        self.fate: ChoiceButtons[NodeFate] | None = None
+        if self._lost_nodes:
+            self._add_fate_question()
         self.column.addWidget(self._bar)
         self.column.addStretch(1)
         self._work = BackgroundWork(self, "rehearsal")
         self._work.succeeded.connect(self._open_window)
         self._work.raised.connect(self._show_failure)
+
+    def _add_fate_question(self) -> None:
+        question = counted(
+            len(self._lost_nodes),
+            "{names} doesn't answer, and the cluster can't tell why. Which failure should the lab continue?",
+            "{names} don't answer, and the cluster can't tell why. Which failure should the lab continue?",
+            names=list_names([node.name for node in self._lost_nodes]),
+        )
+        failed = Choice(NodeFate.FAILED, tr("Node &failure"), tr("The server is down, and its VMs have stopped."))
+        explanation = tr("The server runs. Its VMs continue if you restore its links before they fail over.")
+        cut_off = Choice(NodeFate.CUT_OFF, tr("&Cut off from the other nodes"), explanation)
+        self.fate = ChoiceButtons("fate", (failed, cut_off), NodeFate.FAILED)
+        self.column.addWidget(WrappedLabel(question, self, name="fate question"))
+        self.column.addWidget(self.fate)
 
     def _question(self) -> str:
         requests = self._rehearsal.requests
@@ -67,8 +89,12 @@ class RehearsalPage(Page):
         time_ns = self._bridge.time_ns
         moment = self._bridge.cluster.calendar.date_and_time(time_ns)
         name = tr("Lab of {name} at {moment}", name=self._bridge.name, moment=moment)
-        self._work.begin_work(partial(make_lab, self._session.record_for_lab(), name, time_ns, self._rehearsal))
+        fates = {}
+        if self.fate is not None:
+            fates = {node.id: self.fate.chosen for node in self._lost_nodes}
+        self._work.begin_work(partial(make_lab, self._session.record_for_lab(fates), name, time_ns, self._rehearsal))
         self.words.setText(tr("Creating a lab of {name} at {moment}...", name=self._bridge.name, moment=moment))
+        self.words.show()
         self._bar.setRange(0, 0)
         self._bar.show()
         self.changed.emit()
@@ -93,9 +119,10 @@ class RehearsalPage(Page):
 
 def open_rehearsal(bridge: Bridge, session: FollowedSession, rehearsal: WantedRehearsal, parent: QWidget) -> None:
     """Open the dialog, and begin unless it has to ask first."""
-    dialog = PageDialog(RehearsalPage(bridge, session, rehearsal), parent)
-    if not rehearsal.asks_first:
-        dialog.page.pressed()
+    page = RehearsalPage(bridge, session, rehearsal)
+    dialog = PageDialog(page, parent)
+    if not rehearsal.asks_first and page.fate is None:
+        page.pressed()
     dialog.open()
 
 

@@ -12,6 +12,7 @@ from PySide6.QtWidgets import QHeaderView, QMenu, QTreeWidgetItem, QWidget
 from hvgui.cluster.records.storage import MAX_MBR_BYTES, Partition, PartitionStyle, Slot
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.guests import GuestDisk, free_letters, guest_disks, is_linux
+from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.commands.command import Command, CommandPlan
@@ -86,6 +87,8 @@ class DiskManagement(SecondaryWindow):
     def _build(self) -> None:
         is_foreign = is_linux(self._context.cluster.vms[self.vm].guest)
         remark = Label(tr("Linux guest, shown in Windows terms") if is_foreign else "", role="muted")
+        if is_imported(self._context.cluster):
+            remark.setText(tr("Volumes and drive letters are assumed. The real guest wasn't read."))
         disks = hbox(Label(tr("Disks"), role="section"), spring(), remark)
         volumes = Label(tr("Volumes"), role="section")
         body = white_side(self, self._notice, self._recognized, disks, (self.bars, 3), volumes, (self.volumes, 2))

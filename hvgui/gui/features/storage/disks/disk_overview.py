@@ -77,15 +77,19 @@ class DiskOverview(QAbstractScrollArea):
                 rows.append(DiskRow(caption, text, one.disk.size_bytes, is_new, ready_share if is_new else 1.0))
             elif one is added[0]:
                 size_bytes = sum(each.disk.size_bytes for each in added)
-                rows.append(DiskRow(tr("New"), _text_of_many(vm, added), size_bytes, True, ready_share))
+                rows.append(DiskRow(tr("New"), _text_of_many(vm, added, sees_guest), size_bytes, True, ready_share))
         self._show_rows(rows)
 
-    def show_growth(self, vm: VirtualMachine, slot: Slot, old_bytes: int, ready_share: float) -> None:
+    def show_growth(
+        self, vm: VirtualMachine, slot: Slot, old_bytes: int, ready_share: float, *, sees_guest: bool = True
+    ) -> None:
         """Draw the disks of a VM, of which the one at `slot` was smaller before."""
         rows: list[DiskRow] = []
         for seen in guest_disks(vm):
             more_bytes = seen.disk.size_bytes - old_bytes if seen.disk.slot == slot else 0
             text = _text(vm, seen, seen.disk.size_bytes - more_bytes)
+            if not sees_guest:
+                text = f"{seen.disk.name}, {format_bytes(seen.disk.size_bytes - more_bytes)}"
             rows.append(DiskRow(disk_names(vm, [seen]), text, seen.disk.size_bytes, False, ready_share, more_bytes))
         self._show_rows(rows)
 
@@ -200,8 +204,10 @@ def _text(vm: VirtualMachine, one: GuestDisk, size_bytes: int = 0) -> str:
     return ", ".join((*(names or [tr("Unallocated")]), format_bytes(size_bytes or one.disk.size_bytes), *notes))
 
 
-def _text_of_many(vm: VirtualMachine, disks: Sequence[GuestDisk]) -> str:
+def _text_of_many(vm: VirtualMachine, disks: Sequence[GuestDisk], sees_guest: bool) -> str:
     blank = sum(one.contents.style is None for one in disks)
     parts = [drive_letters(vm, disks), tr("{count} not initialized", count=blank) if blank else ""]
+    if not sees_guest:
+        parts = []
     size = tr("{size} in total", size=format_bytes(sum(one.disk.size_bytes for one in disks)))
     return ", ".join(filter(None, (disk_names(vm, disks), *parts, size)))

@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.rules.guests import GuestDisk, disk_at
+from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.model.labels.states import first_names
@@ -32,7 +34,7 @@ def remove_disks(refs: tuple[Ref, ...], context: CommandContext) -> RequestPage:
     return RequestPage(
         context,
         tr("Remove disk"),
-        (Explanation("\n".join(map(_inside, seen[:_MAX_SHOWN])), role=""), deletes),
+        (Explanation("\n".join(_inside(cluster, disk) for disk in seen[:_MAX_SHOWN]), role=""), deletes),
         lambda: tuple(RemoveDisk(*ref.disk, delete_file=deletes.value) for ref in refs),
         name="remove disk",
         verb=tr("Remove"),
@@ -41,8 +43,12 @@ def remove_disks(refs: tuple[Ref, ...], context: CommandContext) -> RequestPage:
     )
 
 
-def _inside(seen: GuestDisk) -> str:
+def _inside(cluster: Cluster, seen: GuestDisk) -> str:
     """Describe what the guest has stored on the disk."""
+    if is_imported(cluster):
+        return tr(
+            "{disk}: {size}. Its contents weren't read.", disk=seen.disk.name, size=format_bytes(seen.disk.size_bytes)
+        )
     parts = seen.contents.partitions
     found = [f"{part.letter}:" if part.letter else part.mount_path or part.label for part in parts]
     volumes = ", ".join(one for one in found if one) or tr("no volumes")

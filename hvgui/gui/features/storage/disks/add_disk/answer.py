@@ -12,6 +12,7 @@ from hvgui.cluster.results.brief import RESTS_ON, Brief, Detail, Remark, brief_o
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.guests import guest_disks, is_blank
 from hvgui.cluster.rules.protection import unreplicated_disks
+from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_bytes, format_percent
 from hvgui.gui.features.storage.disks.add_disk.job import AddDiskJob
@@ -160,7 +161,7 @@ def _lasting_trouble(job: AddDiskJob) -> Iterator[Remark]:
 
 def _letters_at(job: AddDiskJob, slots: frozenset[Slot]) -> str:
     """Return the drive letters of some disks. Those of a real guest aren't known."""
-    if not slots or not job.venue.is_simulated:
+    if not slots or is_imported(job.cluster):
         return ""
     vm = job.vm_afterward
     return drive_letters(vm, [seen for seen in guest_disks(vm) if seen.disk.slot in slots])

@@ -9,6 +9,7 @@ from PySide6.QtWidgets import QPushButton, QWidget
 
 from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.values.units import in_seconds
 from hvgui.gui.features.storage.disks.add_disk.job import AddDiskJob
 from hvgui.gui.features.storage.disks.add_disk.slot_cards import SlotCards
@@ -115,7 +116,7 @@ class AddDiskGraphs(QWidget):
 
     def _draw_disks(self, vm: VirtualMachine, bands: Sequence[ShadedBand]) -> None:
         job = self._job
-        self.guest_disks.show_vm(vm, job.new_slots, job.done_share, sees_guest=job.venue.is_simulated)
+        self.guest_disks.show_vm(vm, job.new_slots, job.done_share, sees_guest=not is_imported(job.cluster))
         curves = traffic_curves(job, job.traffic, job.traffic_groups(), job.new_slots)
         self.activity.show_curves(curves, job.now_seconds, began_seconds=job.began_seconds, bands=bands)
 

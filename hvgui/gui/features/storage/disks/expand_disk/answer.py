@@ -5,6 +5,7 @@ from __future__ import annotations
 from hvgui.cluster.results.brief import Brief, brief_of, extended
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.guests import disk_at, is_linux
+from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.features.storage.disks.expand_disk.job import ExpandDiskJob
 from hvgui.gui.features.storage.disks.writing_answers import (
@@ -71,6 +72,6 @@ def _volume_text(job: ExpandDiskJob, request: ExpandDisk, words: str) -> str:
     if volume is None:
         return ""
     name = tr("Its last volume")
-    if volume.letter and not is_linux(job.vm.guest):
+    if volume.letter and not is_linux(job.vm.guest) and not is_imported(job.cluster):
         name = f"{volume.letter}:"
     return tr(words, volume=name, size=format_bytes(volume.size_bytes))

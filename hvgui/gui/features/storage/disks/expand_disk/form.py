@@ -7,6 +7,7 @@ import dataclasses
 from hvgui.cluster.labels import label
 from hvgui.cluster.records.storage import DiskKind, Slot
 from hvgui.cluster.rules.guests import GuestDisk, disk_at, guest_disks
+from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.commands.context import CommandContext
@@ -61,6 +62,8 @@ class ExpandDiskForm(DiskJobForm):
         titles: dict[Slot | None, str] = {}
         for seen in guest_disks(self.vm):
             names = (disk_names(self.vm, [seen]), drive_letters(self.vm, [seen]))
+            if is_imported(self.cluster):
+                names = (names[0], seen.disk.name)
             titles[seen.disk.slot] = ", ".join(filter(None, names))
         return titles or {None: tr("None available")}
 

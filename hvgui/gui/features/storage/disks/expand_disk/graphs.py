@@ -5,6 +5,7 @@ from __future__ import annotations
 from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.records.storage import DiskKind
+from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.rules.volume_space import StoragePlace
 from hvgui.gui.features.storage.disks.disk_overview import DiskOverview
 from hvgui.gui.features.storage.disks.expand_disk.job import ExpandDiskJob
@@ -39,10 +40,13 @@ class ExpandDiskGraphs(QWidget):
         has_file = disk is not None and disk.kind is not DiskKind.PHYSICAL
         self._space_title.setVisible(has_file)
         self.space.setVisible(has_file)
+        sees_guest = not is_imported(job.cluster)
         if disk is None:
-            self.guest_disks.show_vm(job.vm)
+            self.guest_disks.show_vm(job.vm, sees_guest=sees_guest)
         else:
-            self.guest_disks.show_growth(job.vm_afterward, disk.slot, disk.size_bytes, job.done_share)
+            self.guest_disks.show_growth(
+                job.vm_afterward, disk.slot, disk.size_bytes, job.done_share, sees_guest=sees_guest
+            )
             self._draw_space(StoragePlace.of(disk))
         curves = traffic_curves(job, job.traffic, job.traffic_groups())
         self.activity.show_curves(curves, job.now_seconds, began_seconds=job.began_seconds)
