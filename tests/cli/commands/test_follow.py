@@ -146,7 +146,7 @@ def test_vms_of_an_isolated_node_are_unknown(followed: Followed) -> None:
     last = json.loads(followed(story, "--json")[1][-1])
     assert last["nodes"][0] == {"name": "HV01", "state": "isolated", "answers": False}
     assert {vm["state"] for vm in last["vms"] if vm["node"] == "HV01"} == {"unknown"}
-    assert [event["code"] for event in last["events"]] == ["node-isolated"]
+    assert [event["code"] for event in last["events"]] == ["node-isolated", "coordinator-changed"]
 
 
 def test_failure_to_connect_is_one_sentence(

@@ -80,6 +80,12 @@ def test_a_kept_node_keeps_its_own_gaps():
     assert [gap.nodes for gap in doubts(kept, Question.FAILOVER) if gap.topic is Topic.SWITCHES] == [(2,)]
 
 
+def test_a_kept_vm_keeps_the_gap_of_its_disk_although_its_host_has_answered():
+    first = later(realistic_inventory(), "Get-VHD")
+    kept = cluster_of(merge(first, later(realistic_inventory(), ": VMs", hours=2)))
+    assert any(gap.topic is Topic.DISK_SIZES for gap in doubts(kept, Question.SPACE))
+
+
 def test_a_reading_of_one_vm_changes_only_that_vm():
     first = realistic_inventory()
     vm = vm_entry(later(first), "ERP") | {"ProcessorCount": 7}

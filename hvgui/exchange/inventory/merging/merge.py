@@ -16,7 +16,7 @@ from hvgui.exchange.findings import Findings
 from hvgui.exchange.inventory.accounting.last_known import IS_LAST_KNOWN, LAST_READ, WHY_NOT_READ
 from hvgui.exchange.inventory.extent import ReadingExtent
 from hvgui.exchange.inventory.format.enumerations import VM_STATES
-from hvgui.exchange.inventory.format.powershell_json import PsObject, as_list, clean_text
+from hvgui.exchange.inventory.format.powershell_json import LONGEST_NOTE, PsObject, as_list, clean_text
 from hvgui.exchange.inventory.format.properties import FailedQuery, bad_states
 from hvgui.exchange.inventory.merging.entries import (
     JsonObject,
@@ -221,13 +221,26 @@ class _InventoryMerge:
         """What a kept part lacked when it was read, it still lacks."""
         kept_vms = set(map(name_key, self._kept_vms.values()))
         read_vms = set(map(name_key, entries_in(self._new, "vms")))
+        nodes_of_kept_vms = set(map(node_key, self._kept_vms.values()))
+        nodes_of_kept_files = {
+            clean_text(drive["Path"], LONGEST_NOTE): entry.get("ComputerName")
+            for entry in self._kept_vms.values()
+            for drive in entries_in(entry, "HardDrives")
+            if drive.get("Path")
+        }
         places = {clean_text(problem.get("where")) for problem in self._problems}
         for problem in entries_in(self._old, "problems"):
+            query = self._query(problem)
             _, node, vm = self._subject(problem)
-            if not node:
+            if query is None:
                 still_holds = not self._extent.cluster
+            elif (path := query.names.get("path", "")) in nodes_of_kept_files:
+                problem["where"] = f"{nodes_of_kept_files[path]}: {path}"
+                still_holds = True
             elif vm in kept_vms or vm in read_vms:
                 still_holds = vm in kept_vms
+            elif node in nodes_of_kept_vms and any(TOPICS[topic].about is About.VMS for topic in query.topics):
+                still_holds = True
             else:
                 still_holds = node in self._kept_nodes or node not in self._asked
             if still_holds and clean_text(problem.get("where")) not in places:
