@@ -24,7 +24,8 @@ from hvgui.gui.widgets.file_dialogs import last_folder, remember_folder
 from hvgui.gui.widgets.forms.file_forms import PathKind, WorkPage, path_field
 from hvgui.gui.widgets.forms.lists import ListedRow, row_checks
 from hvgui.gui.widgets.worker_thread import FileJob
-from hvgui.lab.batch.runbook import Watcher, runbook_of
+from hvgui.lab.batch.runbook import runbook_of
+from hvgui.lab.batch.runbook_making.replay import Watcher
 from hvgui.lab.messages.errors import LabError
 
 

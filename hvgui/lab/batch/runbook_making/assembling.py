@@ -1,0 +1,72 @@
+"""Puts replayed steps together with the preflight and the final checks."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Mapping
+
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.nodes import Node, NodeState
+from hvgui.cluster.rules.pool_health import drive_warning
+from hvgui.cluster.rules.versions import platform_title
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.exchange.runbook import checks
+from hvgui.exchange.runbook.plan import FinalNode, Runbook, RunbookStep, with_unique_parameters
+from hvgui.exchange.runbook.preflight import preflight_checks
+from hvgui.lab.batch.runbook_making.replay import RunbookReplay
+from hvgui.requests.checks.pool_checks import heals_by_itself
+from hvgui.requests.core.powershell import is_2012, is_2016, quoted
+
+
+def assembled_runbook(
+    before: Cluster, cluster: Cluster, found: list[RunbookStep], left_out: list[str], past: RunbookReplay
+) -> Runbook:
+    """Return the runbook with these steps. `cluster` and `past` are those of the end."""
+    steps = [replace(step, number=number) for number, step in enumerate(found, start=1)]
+    states = {node.id: past.nodes.state_of(node) for node in cluster.nodes.values()}
+    states |= dict.fromkeys(past.failed_nodes, NodeState.UP)
+    lacking = checks.has_witness(cluster) if past.nodes.lacks_witness else ""
+    return Runbook(
+        title=cluster.name,
+        cluster=cluster.name,
+        platform=platform_title(before),
+        has_modules=is_2012(before),
+        needs_old_module=is_2012(before) and not is_2016(before),
+        lab="",
+        rehearsed="",
+        inventory=cluster.collected[:10],
+        steps=tuple(with_unique_parameters(steps)),
+        left_out=tuple(left_out),
+        final_checks=tuple(line for line in _final_checks(cluster, past.stopped(), states) if line != lacking),
+        final_nodes=tuple(_final_node(cluster, node, states[node.id]) for node in cluster.nodes.values()),
+        preflight=tuple(preflight_checks(before, cluster)),
+        weak_drives=tuple(
+            drive_warning(before, drive) + f" (serial number {drive.serial})" * bool(drive.serial)
+            for drive in before.pool.weak_drives
+        ),
+    )
+
+
+def _final_checks(cluster: Cluster, stopped: Iterable[VmId], states: Mapping[NodeId, NodeState]) -> Iterator[str]:
+    """Return what the script checks at its end: nodes, VMs, witness, volumes and the pool.
+
+    `states` are those of the real nodes. In the lab, they may be down after a simulated failure.
+    """
+    members = [node for node in cluster.nodes.values() if node.is_member]
+    for state, said in ((NodeState.UP, "Up"), (NodeState.PAUSED, "Paused"), (NodeState.DOWN, "Down")):
+        names = [quoted(node.name) for node in members if states[node.id] is state]
+        if names:
+            yield f"Assert-Node {', '.join(names)} {said}"
+    yield from checks.is_healthy(cluster, stopped)
+    if (
+        cluster.pool.exists
+        and heals_by_itself(cluster)
+        and all(states[node] is NodeState.UP for node in cluster.pool.nodes)
+    ):
+        yield from checks.pool_is_repaired(cluster)
+
+
+def _final_node(cluster: Cluster, node: Node, real: NodeState) -> FinalNode:
+    vms = tuple(sorted(cluster.vms[vm].name for vm in cluster.vms_on(node.id) if cluster.vms[vm].state.holds_memory))
+    return FinalNode(node.name, node.state.value, vms, "" if real is node.state else real.value)
