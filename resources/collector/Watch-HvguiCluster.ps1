@@ -47,7 +47,7 @@ $Parts = @{
     )
     states = @(
         @{ Name = 'Summaries'; Namespace = 'root/virtualization/v2'; Class = 'Msvm_SummaryInformation'; IsNeeded = $true
-            Columns = 'Name, ElementName, EnabledState, HealthState, ProcessorLoad, MemoryUsage, MemoryAvailable' },
+            Columns = 'Name, ElementName, EnabledState, HealthState, ProcessorLoad, NumberOfProcessors, MemoryUsage, MemoryAvailable' },
         @{ Name = 'Migrations'; Namespace = 'root/virtualization/v2'; Class = 'Msvm_MigrationJob'
             Columns = 'InstanceID, JobType, JobState, PercentComplete, StartTime, ElapsedTime, ErrorDescription, VirtualSystemName, DestinationHost' },
         @{ Name = 'Jobs'; Namespace = 'root/virtualization/v2'; Class = 'Msvm_ConcreteJob'
@@ -63,6 +63,8 @@ $Parts = @{
     )
     loads = @(
         @{ Name = 'Processors'; Namespace = 'root/cimv2'; Class = 'Win32_PerfRawData_HvStats_HyperVHypervisorLogicalProcessor'
+            Columns = 'Name, PercentTotalRunTime, PercentTotalRunTime_Base' },
+        @{ Name = 'VirtualProcessors'; Namespace = 'root/cimv2'; Class = 'Win32_PerfRawData_HvStats_HyperVHypervisorVirtualProcessor'
             Columns = 'Name, PercentTotalRunTime, PercentTotalRunTime_Base' },
         @{ Name = 'Balancers'; Namespace = 'root/cimv2'; Class = 'Win32_PerfRawData_BalancerStats_HyperVDynamicMemoryBalancer'
             Columns = 'Name, AvailableMemory' },

@@ -180,7 +180,7 @@ class _Following:
         from hvgui.real_cluster.following.printed import event_lines, first_lines, reading_for_programs
 
         follower, status = self._session.follower, self._session.following
-        first = () if self._has_begun else first_lines(update, status)
+        first = () if self._has_begun else first_lines(update, follower, status)
         self._has_begun = True
         try:
             if self._as_json:

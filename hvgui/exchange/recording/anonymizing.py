@@ -37,8 +37,9 @@ from hvgui.exchange.recording.happenings import Happening
 from hvgui.exchange.recording.inventories import InventoryWriter
 from hvgui.exchange.recording.readings import FullReading
 from hvgui.exchange.recording.recording import MALFORMED, Recording
+from hvgui.exchange.recording.rewriting import clock_rows, write_recording
 from hvgui.exchange.recording.row_reader import RecordedRows
-from hvgui.exchange.recording.rows import Row, RowKind, connect, create_tables, insert
+from hvgui.exchange.recording.rows import Row, RowKind
 from hvgui.exchange.recording.samples import StoredAverage
 
 _PAYLOADS: dict[RowKind, Any] = {
@@ -68,7 +69,8 @@ def anonymize_recording(
             recording = Recording(rows)
             texts = _Texts(_first_names(recording, read_key(key_path) if key_path.exists() else None))
             with atomic_write(target) as draft:
-                _write(draft, _with_progress(_anonymized_rows(recording, rows, texts), recording, on_progress))
+                new_rows = _anonymized_rows(recording, rows, texts)
+                write_recording(draft, _with_progress(new_rows, recording, on_progress))
                 # The key is written first, so that it can't be missing.
                 with atomic_write(key_path) as key_draft:
                     key_draft.write_bytes(key_bytes(texts.names.key))
@@ -85,16 +87,6 @@ def _first_names(recording: Recording, key: NameKey | None) -> ReplacedNames:
     with contextlib.suppress(RecordingError, InventoryError):
         return names_for(sections_in(recording.path, recording.full_reading_at(recording.last_ms).inventory), key)
     return ReplacedNames((), key)
-
-
-def _write(path: Path, rows: Iterator[Row]) -> None:
-    with contextlib.closing(connect(path, may_create=True, busy_seconds=0.0)) as connection:
-        connection.execute("PRAGMA journal_mode = OFF")
-        connection.execute("BEGIN")
-        create_tables(connection)
-        for row in rows:
-            insert(connection, row)
-        connection.execute("COMMIT")
 
 
 def _with_progress(rows: Iterator[Row], recording: Recording, on_progress: Callable[[float], None]) -> Iterator[Row]:
@@ -120,6 +112,7 @@ def _anonymized_rows(recording: Recording, rows: RecordedRows, texts: _Texts) ->
             yield from inventories.rows(FullReading(full.time_ms, content))
     yield Row.of(RowKind.ORIGIN, 0, msgspec.msgpack.encode(texts.replaced(recording.origin)))
     yield from (row._replace(packed=b"") for row in rows.rows(RowKind.GAP))
+    yield from clock_rows(recording)
     for table, kind in _PAYLOADS.items():
         decoder = msgspec.msgpack.Decoder(kind, strict=False)
         for row in rows.rows(table):

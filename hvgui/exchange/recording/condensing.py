@@ -1,28 +1,42 @@
 """Keeps a recording bounded: a week in detail, a year condensed, and never more than a limit of size.
 
 The condensed part has the loads by the hour, everything that has happened, and a light and a full reading of each day.
+Age is counted in recorded time, because a long pause can't be told from a clock that is wrong.
 """
 
 from __future__ import annotations
 
 import sqlite3
+from collections.abc import Sequence
 from itertools import pairwise
 
 from hvgui.cluster.values.units import GIB
 from hvgui.exchange.recording.rows import PAGE_BYTES, SERIAL_BITS, RowKind, unsealed
 from hvgui.exchange.recording.samples import DAY_MS, HOUR_MS
+from hvgui.exchange.recording.spares import drop_with_spares
 
 DETAIL_MS = 7 * DAY_MS
 CONDENSED_MS = 366 * DAY_MS
+LONG_GAP_MS = HOUR_MS
+"""A longer gap makes nothing older."""
 MAX_BYTES = GIB
 _USED_SHARE = 0.9
 """Room is made from here on, so that the next rows fit below the limit."""
 
 
-def condense(connection: sqlite3.Connection, now_ms: int, condensed_ms: int) -> None:
-    """Condense and drop what has become too old. Full readings before `condensed_ms` have been thinned already."""
-    _drop_detail(connection, now_ms - DETAIL_MS, condensed_ms)
-    _drop_condensed(connection, now_ms - CONDENSED_MS)
+def condense(connection: sqlite3.Connection, now_ms: int, before_ms: int, long_gaps: Sequence[tuple[int, int]]) -> None:
+    """Condense and drop what has become too old since this was last done, at `before_ms`."""
+    _drop_detail(connection, _earlier(now_ms, DETAIL_MS, long_gaps), _earlier(before_ms, DETAIL_MS, long_gaps))
+    _drop_condensed(connection, _earlier(now_ms, CONDENSED_MS, long_gaps))
+
+
+def _earlier(time_ms: int, recorded_ms: int, long_gaps: Sequence[tuple[int, int]]) -> int:
+    """Return the moment that is so much recorded time before another."""
+    earlier_ms = time_ms - recorded_ms
+    for from_ms, to_ms in reversed(long_gaps):
+        if earlier_ms < to_ms <= time_ms:
+            earlier_ms -= to_ms - from_ms
+    return earlier_ms
 
 
 def is_too_large(connection: sqlite3.Connection, max_bytes: int) -> bool:
@@ -63,21 +77,22 @@ def _drop_detail(connection: sqlite3.Connection, before_ms: int, condensed_ms: i
 def _drop_condensed(connection: sqlite3.Connection, before_ms: int) -> None:
     for table in (RowKind.HOUR, RowKind.DAILY_READING, RowKind.FULL_READING, RowKind.VOLUME_SIZES, RowKind.WITH_PAST):
         _drop(connection, table, before_ms)
-    connection.execute("DELETE FROM GAP WHERE key < ?", (before_ms,))
-    connection.execute("DELETE FROM HAPPENING WHERE key < ?", (before_ms << SERIAL_BITS,))
+    drop_with_spares(connection, RowKind.GAP, before_ms)
+    drop_with_spares(connection, RowKind.HAPPENING, before_ms << SERIAL_BITS)
 
 
 def _drop(connection: sqlite3.Connection, table: RowKind, before_ms: int) -> None:
     """Drop the rows that aren't needed to read a table from a moment on."""
     if (base_ms := _base_at(connection, table, before_ms)) is not None:
-        connection.execute(f"DELETE FROM {table.name} WHERE key < ?", (base_ms,))
+        drop_with_spares(connection, table, base_ms)
 
 
 def _base_at(connection: sqlite3.Connection, table: RowKind, time_ms: int) -> int | None:
-    query = f"SELECT key, value FROM {table.name} WHERE key <= ? ORDER BY key DESC LIMIT 1"
-    for key, value in connection.execute(query, (time_ms,)).fetchall():
-        row = unsealed(value)
-        return int(key) if row is None else row.base
+    """Return None for a damaged row too: the rows after it may still need its base."""
+    query = f"SELECT value FROM {table.name} WHERE key <= ? ORDER BY key DESC LIMIT 1"
+    for (value,) in connection.execute(query, (time_ms,)).fetchall():
+        if (row := unsealed(value)) is not None:
+            return row.base
     return None
 
 

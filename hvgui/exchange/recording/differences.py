@@ -1,4 +1,6 @@
-"""Stores each light reading as its difference from the one before, and the whole of one every half hour.
+"""Stores a whole light reading at least every half hour, and each other one as its difference from that base.
+
+So a row needs no other than its base, which has a spare. In version 1, each row built on the one before it.
 
 States, owners, jobs and free space come back exactly. Loads are rounded: those of nodes by up to 0.4 %, and of a VM the
 memory by 0.2 %, the processor by 1.6 % and the disks by 3.2 %. A VM's loads are stored every 20 seconds, and the
@@ -8,6 +10,7 @@ and in every reading while a job works on it. Totals and averages are made befor
 
 from __future__ import annotations
 
+import copy
 from collections.abc import Sequence
 from typing import TypeVar
 
@@ -26,20 +29,26 @@ from hvgui.exchange.recording.readings import (
     VmReading,
     VolumeReading,
 )
-from hvgui.exchange.recording.rows import Row, RowKind, encoded
+from hvgui.exchange.recording.rows import VERSION, Row, RowKind, encoded
 from hvgui.exchange.recording.samples import (
     NODE_GUEST_MEMORY,
     NODE_PRECISION,
     TOTAL_PRECISION,
+    VM_CPU,
     VM_PRECISION,
     Hosts,
     Sample,
+    has_host_shares,
     sample_of,
+    without_vm_cpu,
 )
 from hvgui.exchange.recording.source import ReadingOrigin
 
 BASE_EVERY_MS = 1_800_000
 VM_LOADS_EVERY_MS = 20_000
+_MAX_EDITS_PER_BASE = 3
+"""Each row repeats what has changed since the base. Once that adds up to so many bases, a new one takes less room."""
+_UNKNOWN_CODES = VM_PRECISION.codes(np.full((VM_PRECISION.rows, 1), np.nan, np.float32))
 
 Run = tuple[int, int]
 """Items that the list before has too: where they begin, and how many there are."""
@@ -47,7 +56,7 @@ T = TypeVar("T", NodeReading, VmReading, VolumeReading, JobReading)
 
 
 class ReadingDifference(msgspec.Struct, array_like=True, omit_defaults=True, gc=False):
-    """What the row of a light reading holds. None: as before."""
+    """What the row of a light reading holds. None: as in the base."""
 
     before_ms: int
     """How long ago the reading before it was, which shows whether one is missing. 0: this is a base."""
@@ -66,6 +75,7 @@ class ReadingDifference(msgspec.Struct, array_like=True, omit_defaults=True, gc=
     logged: tuple[LoggedMigration, ...]
     origin: ReadingOrigin | None
     """Each base repeats it, so that no damage makes a practice cluster look real."""
+    version: int = 1
 
 
 _DECODER = msgspec.msgpack.Decoder(ReadingDifference, strict=False)
@@ -109,14 +119,26 @@ class _Stored:
         self.vm_ids: tuple[str, ...] = ()
         self.owners: tuple[str, ...] = ()
         self.vm_codes: Codes = np.zeros((VM_PRECISION.rows, 0), np.int32)
+        self.base_codes: Codes = self.vm_codes
+        """The loads that the same VMs have in the base."""
 
-    def set_vms(self, vms: tuple[VmReading, ...]) -> None:
+    def set_vms(self, vms: tuple[VmReading, ...], base: _Stored) -> None:
         """Take another list of VMs. Each keeps its loads."""
         ids = tuple(vm.id for vm in vms)
         if ids != self.vm_ids:
-            with_new = np.hstack((self.vm_codes, np.zeros((VM_PRECISION.rows, 1), np.int32)))
-            self.vm_codes, self.vm_ids = with_new[:, places(ids, self.vm_ids)], ids
+            self.vm_codes, self.base_codes = self._codes_of(ids), base._codes_of(ids)
+            self.vm_ids = ids
         self.vms, self.owners = vms, tuple(vm.node for vm in vms)
+
+    def fix_as_base(self) -> _Stored:
+        """Return a copy that stays as it is, and count loads from it."""
+        base = copy.copy(self)
+        self.base_codes = base.vm_codes = self.vm_codes.copy()
+        return base
+
+    def _codes_of(self, ids: tuple[str, ...]) -> Codes:
+        with_new = np.hstack((self.vm_codes, np.zeros((VM_PRECISION.rows, 1), np.int32)))
+        return with_new[:, places(ids, self.vm_ids)]
 
 
 class ReadingWriter:
@@ -124,7 +146,9 @@ class ReadingWriter:
 
     def __init__(self, origin: ReadingOrigin) -> None:
         self._origin = origin
-        self._stored = _Stored()
+        self._stored, self._base = _Stored(), _Stored()
+        self._vm_edits: list[Run | VmReading] | None = None
+        self._edit_bytes_left = 0
         self._hosts: Hosts | None = None
         self._base_ms: int | None = None
         self._vm_loads_ms = 0
@@ -134,37 +158,48 @@ class ReadingWriter:
         time_ms, base_ms = reading.time_ms, self._base_ms
         # If this reading turns out to be malformed, the next one mustn't build on it.
         self._base_ms = None
-        if base_ms is None or time_ms // BASE_EVERY_MS != base_ms // BASE_EVERY_MS:
-            base_ms, self._stored, self._hosts = time_ms, _Stored(), None
-        stored, is_base = self._stored, base_ms == time_ms
+        if base_ms is None or time_ms // BASE_EVERY_MS != base_ms // BASE_EVERY_MS or self._edit_bytes_left < 0:
+            base_ms = time_ms
+            self._stored, self._base = _Stored(), _Stored()
+            self._hosts = self._vm_edits = None
+        stored, base, is_base = self._stored, self._base, base_ms == time_ms
         volumes = tuple(replace(volume, free_bytes=None) for volume in reading.volumes)
         free_bytes = [volume.free_bytes for volume in reading.volumes]
-        node_edits, vm_edits = _edits(stored.nodes, reading.nodes), _edits(stored.vms, reading.vms)
-        if vm_edits is not None:
-            stored.set_vms(reading.vms)
-        if self._hosts is None or vm_edits is not None or node_edits is not None:
+        vm_changes = _edits(stored.vms, reading.vms)
+        if vm_changes is not None:
+            stored.set_vms(reading.vms, base)
+            self._vm_edits = _edits(base.vms, reading.vms)
+        if self._hosts is None or vm_changes is not None or stored.nodes != reading.nodes:
             self._hosts = Hosts(reading)
         sample = sample_of(reading, stored.vm_ids, stored.owners, self._hosts)
-        vm_places = None if is_base else self._places_to_store(reading, sample, vm_edits or ())
+        vm_places = None if is_base else self._places_to_store(reading, sample, vm_changes or ())
         difference = ReadingDifference(
             0 if is_base else time_ms - stored.time_ms,
             reading.cluster_answers,
             reading.witness_is_online,
             NODE_PRECISION.pack(sample.node_loads),
             TOTAL_PRECISION.pack(sample.totals),
-            None if free_bytes == stored.free_bytes else free_bytes,
+            None if free_bytes == base.free_bytes else free_bytes,
             vm_places,
             self._vm_loads(sample, vm_places),
-            node_edits,
-            vm_edits,
-            _edits(stored.volumes, volumes),
-            _edits(stored.jobs, reading.jobs),
+            _edits(base.nodes, reading.nodes),
+            self._vm_edits,
+            _edits(base.volumes, volumes),
+            _edits(base.jobs, reading.jobs),
             reading.logged,
             self._origin if is_base else None,
+            VERSION,
         )
         stored.time_ms, stored.nodes, stored.jobs = time_ms, reading.nodes, reading.jobs
         stored.volumes, stored.free_bytes = volumes, free_bytes
-        row = Row.of(RowKind.READING, time_ms, encoded(difference), base_ms)
+        payload = encoded(difference)
+        if is_base:
+            self._base, self._vm_edits = stored.fix_as_base(), None
+            self._edit_bytes_left = _MAX_EDITS_PER_BASE * len(payload)
+        else:
+            edits = (difference.nodes, difference.vms, difference.volumes, difference.jobs)
+            self._edit_bytes_left -= len(encoded(edits))
+        row = Row.of(RowKind.READING, time_ms, payload, base_ms)
         self._base_ms = base_ms
         return row, sample
 
@@ -189,7 +224,7 @@ class ReadingWriter:
             return b""
         columns = slice(None) if vm_places is None else vm_places
         codes = VM_PRECISION.codes(sample.vm_loads[:, columns])
-        packed = pack_codes(codes - self._stored.vm_codes[:, columns])
+        packed = pack_codes(codes - self._stored.base_codes[:, columns])
         self._stored.vm_codes[:, columns] = codes
         return packed
 
@@ -197,16 +232,21 @@ class ReadingWriter:
 class Replay:
     """A base and the rows after it, applied one by one.
 
-    Everything raises ValueError, IndexError, zlib.error or msgspec.DecodeError if a row is missing or malformed.
+    Everything raises ValueError, IndexError, zlib.error or msgspec.DecodeError if a row can't be read.
     """
 
     def __init__(self, base: Row, *, with_vms: bool = True) -> None:
         self.base_ms = base.key
         self._with_vms = with_vms
-        self._stored = _Stored()
+        self.has_missed_rows = False
+        self._stored, self._base = _Stored(), _Stored()
         self._stored.time_ms = base.key
+        self._vm_edits: list[Run | VmReading] | None = None
         self._last = self._applied(base)
+        self._base, self._vm_edits = self._stored.fix_as_base(), None
         self.origin = self._last.origin
+        is_practice = self.origin is not None and self.origin.is_practice
+        self.has_host_shares = has_host_shares(self._last.version, is_practice=is_practice)
 
     @property
     def time_ms(self) -> int:
@@ -220,33 +260,54 @@ class Replay:
     def _applied(self, row: Row) -> ReadingDifference:
         difference, stored = _DECODER.decode(row.payload), self._stored
         if row.key - difference.before_ms != stored.time_ms:
-            raise ValueError("the reading before it is missing")
+            if difference.version == 1:
+                raise ValueError("the reading before it is missing")
+            # The next rows may repeat loads that only the missing one had.
+            stored.vm_codes[:] = _UNKNOWN_CODES
+            self.has_missed_rows = True
+        if difference.version == 1:
+            self._base, self._vm_edits = stored.fix_as_base(), None
+        base = self._base
         stored.time_ms = row.key
-        stored.nodes = _edited(stored.nodes, difference.nodes)
-        stored.volumes = _edited(stored.volumes, difference.volumes)
-        stored.jobs = _edited(stored.jobs, difference.jobs)
+        stored.nodes = _edited(base.nodes, difference.nodes)
+        stored.volumes = _edited(base.volumes, difference.volumes)
+        stored.jobs = _edited(base.jobs, difference.jobs)
+        stored.free_bytes = base.free_bytes
         if difference.free_bytes is not None:
             stored.free_bytes = difference.free_bytes
-        if self._with_vms and difference.vms is not None:
-            stored.set_vms(_edited(stored.vms, difference.vms))
-        if self._with_vms and difference.vm_loads:
-            columns = slice(None) if difference.vm_places is None else difference.vm_places
-            count = len(stored.vms if difference.vm_places is None else difference.vm_places)
-            stored.vm_codes[:, columns] += unpack_codes(difference.vm_loads, VM_PRECISION.rows, count)
+        if self._with_vms:
+            self._apply_to_vms(difference)
         if len(stored.free_bytes) != len(stored.volumes):
             raise ValueError("it has other volumes")
         return difference
+
+    def _apply_to_vms(self, difference: ReadingDifference) -> None:
+        stored = self._stored
+        if difference.vms != self._vm_edits:
+            self._vm_edits, ids_before = difference.vms, stored.vm_ids
+            stored.set_vms(_edited(self._base.vms, difference.vms), self._base)
+            if self.has_missed_rows:
+                is_new = places(stored.vm_ids, ids_before) < 0
+                stored.vm_codes[:, is_new] = _UNKNOWN_CODES
+        if difference.vm_loads:
+            columns = slice(None) if difference.vm_places is None else difference.vm_places
+            base_codes = stored.base_codes[:, columns]
+            changes = unpack_codes(difference.vm_loads, VM_PRECISION.rows, base_codes.shape[1])
+            stored.vm_codes[:, columns] = base_codes + changes
 
     def reading(self) -> LightReading:
         """Return the reading of the last row."""
         stored, last = self._stored, self._last
         node_loads = NODE_PRECISION.unpack(last.node_loads, len(stored.nodes))
         volumes = zip(stored.volumes, stored.free_bytes, strict=True)
+        vm_loads = VM_PRECISION.loads(stored.vm_codes)
+        if self.has_host_shares:
+            vm_loads[VM_CPU] = np.nan
         return LightReading(
             stored.time_ms,
             stored.nodes,
             stored.vms,
-            MeasuredLoads(*node_loads[:NODE_GUEST_MEMORY], *VM_PRECISION.loads(stored.vm_codes)),
+            MeasuredLoads(*node_loads[:NODE_GUEST_MEMORY], *vm_loads),
             last.cluster_answers,
             tuple(replace(volume, free_bytes=free_bytes) for volume, free_bytes in volumes),
             last.witness_is_online,
@@ -257,7 +318,7 @@ class Replay:
     def sample(self) -> Sample:
         """Return the loads of the last row."""
         stored, last = self._stored, self._last
-        return Sample(
+        sample = Sample(
             stored.time_ms,
             0,
             tuple(node.name for node in stored.nodes),
@@ -269,3 +330,6 @@ class Replay:
             VM_PRECISION.loads(stored.vm_codes),
             stored.owners,
         )
+        if self.has_host_shares:
+            return without_vm_cpu(sample)
+        return sample

@@ -7,13 +7,15 @@ series of the performance history that has gone on by an hour, is found again.
 from __future__ import annotations
 
 import codecs
+import contextlib
 from collections import Counter
 from collections.abc import Iterable, Iterator
+from datetime import datetime
 
 import msgspec
 
 from hvgui.exchange.findings import Findings
-from hvgui.exchange.inventory.format.powershell_json import objects_in
+from hvgui.exchange.inventory.format.powershell_json import PsObject, objects_in
 from hvgui.exchange.inventory.sections.storage import volume_folder
 from hvgui.exchange.recording.readings import FullReading
 from hvgui.exchange.recording.rows import Row, RowKind
@@ -22,6 +24,7 @@ from hvgui.exchange.recording.samples import DAY_MS
 _BASE_EVERY_MS = 7 * DAY_MS
 _PAST_SECTIONS = ("history", "migrationEvents", "maintenanceEvents", "eventLogs")
 """Recent errors and backups aren't among them, because old ones would pass for the present."""
+_MAX_OFFSET_MINUTES = 14 * 60
 _CUT = b"\xff"
 """UTF-8 never has it."""
 _MARKS = (b"{", b'",', b"7,")
@@ -86,6 +89,30 @@ def with_past_of(earlier: Iterable[FullReading], full: FullReading) -> FullReadi
         return full
     past = {name: section for name, section in _sections(donor).items() if name in _PAST_SECTIONS}
     return FullReading(full.time_ms, msgspec.json.encode(sections | past))
+
+
+def parts_of(full: FullReading, *names: str) -> PsObject:
+    """Return an inventory with only these keys, as far as they can be read."""
+    parts = {}
+    for name, section in _sections(full).items():
+        if name in names:
+            with contextlib.suppress(msgspec.DecodeError, UnicodeDecodeError, RecursionError):
+                parts[name] = msgspec.json.decode(section)
+    return PsObject(parts, "", Findings())
+
+
+def utc_offset_in(full: FullReading, default_minutes: int) -> int:
+    """Return how many minutes the cluster's time was ahead of UTC at a full reading."""
+    root = parts_of(full, "utcOffsetMinutes", "collected")
+    minutes = root.number("utcOffsetMinutes")
+    if minutes is None:
+        with contextlib.suppress(ValueError):
+            offset = datetime.fromisoformat(root.text("collected")).utcoffset()
+            if offset is not None:
+                minutes = offset.total_seconds() / 60
+    if minutes is None or abs(minutes) > _MAX_OFFSET_MINUTES:
+        return default_minutes
+    return round(minutes)
 
 
 def _sections(full: FullReading) -> dict[str, msgspec.Raw]:

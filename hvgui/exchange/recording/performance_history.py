@@ -9,9 +9,11 @@ from collections.abc import Iterator, Sequence
 from datetime import UTC, datetime
 
 import numpy as np
+from msgspec.structs import replace
 
 from hvgui.cluster.records.vm_settings import WEEK_HOURS
 from hvgui.exchange.inventory.history.measurements import MIN_HOURS, OWN_CPU_SERIES, Series, Values
+from hvgui.exchange.recording.clock_history import ClockHistory
 from hvgui.exchange.recording.condensing import CONDENSED_MS
 from hvgui.exchange.recording.histories import columns_of
 from hvgui.exchange.recording.recording import Recording
@@ -37,13 +39,41 @@ _MIN_MEMORY_HOURS = 6
 
 
 def recorded_series(recording: Recording, until_ms: int) -> tuple[Series, ...]:
-    """Return the history of the whole hours up to a moment. What wasn't recorded is a gap."""
-    end_ms = until_ms - until_ms % HOUR_MS
+    """Return the history of the whole hours up to a moment. What wasn't recorded is a gap.
+
+    It goes by the computer's clock, as the inventory does, so that each load stays at its time of day.
+    """
+    clocks = recording.clock_history()
+    hour_ms = until_ms - until_ms % HOUR_MS
+    end_ms = hour_ms + _whole_hours_ms(clocks.at(until_ms).ahead_ms)
     week_ms = end_ms - WEEK_HOURS * HOUR_MS
-    week = list(recording.averages(RowKind.HOUR, week_ms, end_ms - 1))
-    earlier = recording.averages(RowKind.HOUR, end_ms - CONDENSED_MS, week_ms - 1, with_vms=False)
-    year = [*earlier, *week]
-    return (*(_week(week, week_ms) if week else ()), *(_year(year, recording.volume_sizes()) if year else ()))
+    week = _hours(recording, clocks, range(week_ms, end_ms), hour_ms, with_vms=True)
+    earlier = _hours(recording, clocks, range(end_ms - CONDENSED_MS, week_ms), hour_ms, with_vms=False)
+    series: list[Series] = []
+    if week:
+        series += _week(week, week_ms)
+    if week or earlier:
+        sizes = {clocks.computer_ms(time_ms): known for time_ms, known in recording.volume_sizes()}
+        series += _year([*earlier, *week], sorted(sizes.items()))
+    return tuple(series)
+
+
+def _hours(
+    recording: Recording, clocks: ClockHistory, span_ms: range, until_ms: int, *, with_vms: bool
+) -> list[Sample]:
+    """Return the averages in a span of the computer's clock. Of an hour that it has shown twice, the later counts."""
+    by_hour = {}
+    for from_ms, to_ms, setting in clocks.spans():
+        ahead_ms = _whole_hours_ms(setting.ahead_ms)
+        first_ms = max(from_ms, span_ms.start - ahead_ms)
+        last_ms = min(to_ms, until_ms, span_ms.stop - ahead_ms) - 1
+        for sample in recording.averages(RowKind.HOUR, first_ms, last_ms, with_vms=with_vms):
+            by_hour[sample.time_ms + ahead_ms] = sample
+    return [replace(by_hour[time_ms], time_ms=time_ms) for time_ms in sorted(by_hour)]
+
+
+def _whole_hours_ms(span_ms: int) -> int:
+    return round(span_ms / HOUR_MS) * HOUR_MS
 
 
 def _series(name: str, subject: str, start_ms: int, step_ms: int, values: Values) -> Iterator[Series]:
@@ -96,11 +126,11 @@ def _year(samples: Sequence[Sample], sizes: Sequence[tuple[int, dict[str, int]]]
     hours = _Hours(samples, start_ms, _DAY_HOURS * ((samples[-1].time_ms - start_ms) // DAY_MS + 1))
     nodes = columns_of([(sample.nodes, sample.node_loads) for sample in samples], NODE_PRECISION.rows)
     # Capacity adds the nodes up. A node without a value only counts as empty if all VMs are known to be elsewhere.
-    for name, kind, total, factor, min_hours in (
-        ("ClusterNode.Cpu.Usage", NODE_CPU, VM_CPU, 100.0, MIN_HOURS),
-        ("ClusterNode.Memory.Usage.Guest", NODE_GUEST_MEMORY, VM_ASSIGNED, 1.0, _MIN_MEMORY_HOURS),
+    for name, kind, factor, min_hours in (
+        ("ClusterNode.Cpu.Usage", NODE_CPU, 100.0, MIN_HOURS),
+        ("ClusterNode.Memory.Usage.Guest", NODE_GUEST_MEMORY, 1.0, _MIN_MEMORY_HOURS),
     ):
-        is_whole = ~np.isnan([sample.totals[total, 0] for sample in samples])
+        is_whole = ~np.isnan([sample.totals[VM_ASSIGNED, 0] for sample in samples])
         for guests, load in zip(nodes[NODE_GUEST_MEMORY].values(), nodes[kind].values(), strict=True):
             is_whole &= ~(np.isnan(load) & (guests > 0))
         for node, load in nodes[kind].items():

@@ -3,8 +3,8 @@
 A full reading is an inventory, and gives the configuration. A light reading comes every few seconds, and gives states,
 owners, loads and jobs. In both, None and NaN mean that nobody answered: never off, empty or healthy.
 
-Moments are milliseconds since 1970 by the clock of the computer that follows. VMs go by their ID in lower case, and
-nodes by their name without a domain, as the cluster spells it.
+Moments are milliseconds since 1970 by the source's clock, and in the session by the recording's (clock_history.py).
+VMs go by their ID in lower case, and nodes by their name without a domain, as the cluster spells it.
 """
 
 from __future__ import annotations

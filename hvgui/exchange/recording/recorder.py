@@ -13,16 +13,21 @@ from typing import Self
 from hvgui.cluster.values.units import MIB
 from hvgui.exchange.files.file_lock import FileLock
 from hvgui.exchange.files.sqlite_files import is_busy, real_path
-from hvgui.exchange.recording.condensing import DETAIL_MS, MAX_BYTES, condense, is_too_large, make_room
+from hvgui.exchange.recording.clock_history import ClockSetting
+from hvgui.exchange.recording.condensing import LONG_GAP_MS, MAX_BYTES, condense, is_too_large, make_room
 from hvgui.exchange.recording.differences import ReadingWriter
 from hvgui.exchange.recording.errors import RecordingError
 from hvgui.exchange.recording.happenings import Happening
+from hvgui.exchange.recording.identity import ClusterIdentity
 from hvgui.exchange.recording.inventories import InventoryWriter
+from hvgui.exchange.recording.own_file import described, other_cluster_in
 from hvgui.exchange.recording.readings import FullReading, LightReading
 from hvgui.exchange.recording.recording import MIN_GAP_MS, Recording
+from hvgui.exchange.recording.rewriting import rewrite
 from hvgui.exchange.recording.row_reader import RecordedRows
 from hvgui.exchange.recording.rows import (
     NO_LIMIT,
+    NUMBERED,
     PAGE_BYTES,
     SERIAL_BITS,
     Row,
@@ -34,18 +39,18 @@ from hvgui.exchange.recording.rows import (
 )
 from hvgui.exchange.recording.samples import DAY_MS, HOUR_MS, STEP_MS, Average, AverageWriter
 from hvgui.exchange.recording.source import ReadingOrigin
+from hvgui.exchange.recording.spares import insert_with_spare
 from hvgui.exchange.recording.step_records import StepRecord
 
 MAX_WAITING_BYTES = 32 * MIB
 """What can't be written waits in memory. That is more than a day of 500 VMs."""
-_NUMBERED = (RowKind.HAPPENING, RowKind.STEP)
 _BUSY_SECONDS = 1.0
 _MAX_PAUSE_MS = 300_000
 """Between `MIN_GAP_MS` and this, the time without readings is a gap if it's three times as long as the one before."""
 _CLOCK_BEHIND = "it ends at a later time than the clock shows. Check the clock, or use another file"
 _log = logging.getLogger(__name__)
 
-Recorded = FullReading | LightReading | Happening | StepRecord
+Recorded = FullReading | LightReading | Happening | StepRecord | ClockSetting
 
 
 class RecordingWriter:
@@ -57,6 +62,8 @@ class RecordingWriter:
         self.path = path
         self.why_not_recording = ""
         """Sentences while nothing is written. The recorder keeps trying."""
+        self.notice = ""
+        """Sentences if the file had to be converted or repaired."""
         self._connection, self._lock, self._max_bytes = connection, lock, max_bytes
         self._readings, self._inventories = ReadingWriter(origin), InventoryWriter()
         self._average_writers = {table: AverageWriter(table) for table in STEP_MS}
@@ -67,25 +74,27 @@ class RecordingWriter:
         self._last_full_ms = -NO_LIMIT
         self._pause_ms = 0
         self._condensed_at_ms = 0
+        self._long_gaps: list[tuple[int, int]] = []
         self._why_refused = ""
         """Why the last light reading was left out."""
         self._is_closed = False
 
     @classmethod
-    def open(cls, path: Path, origin: ReadingOrigin, max_bytes: int = MAX_BYTES) -> Self:
+    def open(
+        cls, path: Path, origin: ReadingOrigin, max_bytes: int = MAX_BYTES, identity: ClusterIdentity | None = None
+    ) -> Self:
         """Create a recording, or continue one of the same cluster. Raises RecordingError."""
         with contextlib.ExitStack() as on_failure:
             lock = _locked(path)
             on_failure.callback(lock.release)
             try:
+                notice = _prepare(path, origin, identity)
                 connection = connect(path, may_create=True, busy_seconds=_BUSY_SECONDS)
                 on_failure.callback(connection.close)
                 recorder = cls(path, origin, connection, lock, max_bytes)
-                recorder._begin(origin)
+                recorder.notice = notice
+                recorder._begin()
             except (sqlite3.Error, UnicodeError, OSError) as error:
-                if _is_damage(error):
-                    # This raises the better message for a file that is no recording.
-                    Recording.open(path).close()
                 raise RecordingError(f"Can't record to {path} because {_reason(error)}.") from None
             on_failure.pop_all()
         return recorder
@@ -126,11 +135,11 @@ class RecordingWriter:
     def __exit__(self, *_error: object) -> None:
         self.close()
 
-    def _begin(self, origin: ReadingOrigin) -> None:
+    def _begin(self) -> None:
         connection = self._connection
         is_new = not connection.execute("PRAGMA page_count").fetchone()[0]
         if not is_new:
-            self._continue(origin)
+            self._continue()
         # On macOS, a plain fsync leaves the last writes in the drive's cache.
         for setting in ("synchronous = FULL", "fullfsync = ON", "secure_delete = OFF"):
             connection.execute(f"PRAGMA {setting}")
@@ -140,21 +149,14 @@ class RecordingWriter:
                 create_tables(connection)
             insert(connection, self._waiting.pop())
 
-    def _continue(self, origin: ReadingOrigin) -> None:
+    def _continue(self) -> None:
         with contextlib.closing(RecordedRows(self.path)) as rows:
             recording = Recording(rows)
-            if not _is_same_cluster(recording.origin, origin):
-                raise RecordingError(
-                    f"Can't record {_described(origin)} to {self.path.name} because that is a recording of "
-                    f"{_described(recording.origin)}. Use another file."
-                )
-            is_sound = self._connection.execute("PRAGMA quick_check(1)").fetchall() == [("ok",)]
-            # SQLite fills a last page that was cut off with zeros, and finds nothing wrong.
-            if rows.is_damaged or not is_sound or self.path.stat().st_size % PAGE_BYTES:
-                raise sqlite3.DatabaseError
+            gaps = recording.gaps(-NO_LIMIT, NO_LIMIT)
+            self._long_gaps = [(from_ms, to_ms) for from_ms, to_ms in gaps if to_ms - from_ms > LONG_GAP_MS]
             if (full := rows.last(RowKind.FULL_READING)) is not None:
                 self._last_full_ms, self._inventories = full.key, InventoryWriter(rows.at(full.table, full.base))
-            if (last := rows.last(RowKind.READING)) is not None:
+            if (last := rows.last(RowKind.READING) or rows.last(RowKind.DAILY_READING)) is not None:
                 self._last_ms = last.key
                 # The last averages were still being added up.
                 minutes, hour = (self._average_at(table, last.key) for table in (RowKind.FIVE_MINUTES, RowKind.HOUR))
@@ -166,6 +168,8 @@ class RecordingWriter:
     def _rows_of(self, recorded: Recorded) -> Iterator[Row]:
         if isinstance(recorded, LightReading):
             yield from self._rows_of_reading(recorded)
+        elif isinstance(recorded, ClockSetting):
+            yield Row.of(RowKind.CLOCK, recorded.time_ms, encoded(recorded))
         elif not isinstance(recorded, FullReading):
             table = RowKind.STEP if isinstance(recorded, StepRecord) else RowKind.HAPPENING
             yield Row.of(table, recorded.time_ms << SERIAL_BITS, encoded(recorded))
@@ -186,6 +190,8 @@ class RecordingWriter:
         if last_ms is not None:
             if time_ms - last_ms > min(max(MIN_GAP_MS, 3 * self._pause_ms), _MAX_PAUSE_MS):
                 yield Row(RowKind.GAP, time_ms, last_ms, b"")
+            if time_ms - last_ms > LONG_GAP_MS:
+                self._long_gaps.append((last_ms, time_ms))
             self._pause_ms = time_ms - last_ms
         yield from self._finished_averages(time_ms)
         self._average_at(RowKind.FIVE_MINUTES, time_ms).add(sample)
@@ -211,7 +217,7 @@ class RecordingWriter:
                 for row in self._waiting:
                     if is_too_large(self._connection, self._max_bytes):
                         make_room(self._connection, self._last_ms or self._last_full_ms, self._max_bytes)
-                    insert(self._connection, self._numbered(row) if row.table in _NUMBERED else row)
+                    insert_with_spare(self._connection, self._numbered(row))
         except (sqlite3.Error, UnicodeError) as error:
             reason = _reason(error)
         else:
@@ -222,10 +228,12 @@ class RecordingWriter:
             # This can wait for the next reading.
             with contextlib.suppress(sqlite3.Error, UnicodeError):
                 with self._transaction():
-                    condense(self._connection, now_ms, self._condensed_at_ms - DETAIL_MS)
+                    condense(self._connection, now_ms, self._condensed_at_ms, self._long_gaps)
                 self._condensed_at_ms = now_ms
 
     def _numbered(self, row: Row) -> Row:
+        if row.table not in NUMBERED:
+            return row
         query = f"SELECT coalesce(max(key) + 1, ?1) FROM {row.table.name} WHERE key >= ?1 AND key < ?2"
         (key,) = self._connection.execute(query, (row.key, row.key + (1 << SERIAL_BITS))).fetchone()
         return row._replace(key=key, base=key)
@@ -257,14 +265,37 @@ def _locked(path: Path) -> FileLock:
     raise RecordingError(f"Can't record to {path} because {reason}.")
 
 
-def _is_same_cluster(recorded: ReadingOrigin, origin: ReadingOrigin) -> bool:
-    """A name may come with or without its domain."""
-    shorter, longer = sorted((recorded.cluster.casefold(), origin.cluster.casefold()), key=len)
-    return recorded.is_practice == origin.is_practice and shorter in (longer, longer.partition(".")[0])
+def _prepare(path: Path, origin: ReadingOrigin, identity: ClusterIdentity | None) -> str:
+    """Make an existing file fit to be continued, and return sentences on what that took."""
+    if _is_empty(path):
+        return ""
+    with contextlib.closing(RecordedRows(path)) as rows:
+        if other := other_cluster_in(Recording(rows), origin, identity):
+            raise RecordingError(
+                f"Can't record {described(origin)} to {path.name} because that is a recording of {other}. "
+                "Use another file."
+            )
+        rows.check_pages()
+        if not rows.is_salvaged and rows.tables == frozenset(RowKind):
+            return ""
+        if os.access(path, os.W_OK):
+            with contextlib.suppress(PermissionError):
+                return rewrite(rows)
+    raise RecordingError(
+        f"Can't record to {path} because it has to be converted or repaired, and can't be replaced. "
+        "Close it in other programs, and check its permissions."
+    )
 
 
-def _described(origin: ReadingOrigin) -> str:
-    return "the practice cluster" if origin.is_practice else origin.cluster
+def _is_empty(path: Path) -> bool:
+    """The size doesn't tell, because SQLite may yet undo the first commit of a recorder that was killed."""
+    try:
+        with contextlib.closing(connect(path, may_create=True, busy_seconds=_BUSY_SECONDS)) as connection:
+            return not connection.execute("PRAGMA page_count").fetchone()[0]
+    except (sqlite3.Error, UnicodeError) as error:
+        if _is_damage(error):
+            return False
+        raise
 
 
 def _is_damage(error: Exception) -> bool:
@@ -275,7 +306,7 @@ def _reason(error: Exception) -> str:
     """Return a clause to follow "because", and what to do."""
     code = getattr(error, "sqlite_errorcode", 0) & 0xFF
     if _is_damage(error):
-        return "it's damaged. What can be read of it still opens. Rename it, so that a new one can begin"
+        return "it's damaged. Connect again to continue it with all that can be read"
     if code == sqlite3.SQLITE_FULL:
         return "the disk is full. Free some space on it"
     if isinstance(error, sqlite3.Error) and is_busy(error):

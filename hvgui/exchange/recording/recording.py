@@ -5,13 +5,14 @@ from __future__ import annotations
 import contextlib
 import zlib
 from collections.abc import Iterable, Iterator, Sequence
-from functools import cached_property
+from functools import cache, cached_property
 from itertools import chain, islice, pairwise
 from pathlib import Path
 from typing import Self
 
 import msgspec
 
+from hvgui.exchange.recording.clock_history import ClockHistory, ClockSetting, offset_changes
 from hvgui.exchange.recording.differences import Replay
 from hvgui.exchange.recording.errors import RecordingError
 from hvgui.exchange.recording.happenings import Happening
@@ -23,10 +24,10 @@ from hvgui.exchange.recording.histories import (
     vm_load_history_of,
     with_only,
 )
-from hvgui.exchange.recording.inventories import full_reading_in, with_past_of
+from hvgui.exchange.recording.inventories import full_reading_in, utc_offset_in, with_past_of
 from hvgui.exchange.recording.readings import FullReading, LightReading
 from hvgui.exchange.recording.row_reader import RecordedRows
-from hvgui.exchange.recording.rows import NO_LIMIT, SERIAL_BITS, Row, RowKind
+from hvgui.exchange.recording.rows import NO_LIMIT, NUMBERED, SERIAL_BITS, Row, RowKind
 from hvgui.exchange.recording.samples import DAY_MS, HOUR_MS, STEP_MS, Sample, average_in, vms_in
 from hvgui.exchange.recording.source import ReadingOrigin
 from hvgui.exchange.recording.step_records import StepRecord
@@ -89,6 +90,55 @@ class Recording:
         return f"{self.path.name} is damaged or incomplete. The parts that can't be read were skipped."
 
     @property
+    def about_old_loads(self) -> str:
+        """Return a sentence if the detail begins with loads that are left out for their meaning, or else nothing."""
+        first = next(self._replays(RowKind.READING, -NO_LIMIT, NO_LIMIT, with_vms=False), None)
+        if first is None or not first.has_host_shares:
+            return ""
+        return "The CPU usage of VMs is unknown for the time that hvgui 0.5 recorded, which measured it too low."
+
+    def clock_history(self) -> ClockHistory:
+        """Return what clocks showed at each moment."""
+        if RowKind.CLOCK not in self._rows.tables:
+            return self._offsets_of_full_readings
+        settings = []
+        for row in self._rows.rows(RowKind.CLOCK):
+            with self._skipping_damage():
+                setting = msgspec.msgpack.decode(row.payload, type=ClockSetting)
+                setting.moment(setting.time_ms)  # This raises for values that no calendar has.
+                settings.append(setting)
+        if not settings:
+            return ClockHistory.constant(self.origin.utc_offset_minutes)
+        return ClockHistory(tuple(settings))
+
+    @cached_property
+    def _offsets_of_full_readings(self) -> ClockHistory:
+        """Version 1 has only noted the offset of its last run."""
+
+        @cache
+        def offset_at(time_ms: int) -> int:
+            return utc_offset_in(self.full_reading_at(time_ms), self.origin.utc_offset_minutes)
+
+        times_ms = [row.key for row in self._rows.rows(RowKind.FULL_READING)]
+        try:
+            return ClockHistory((ClockSetting(0, offset_at(0)), *offset_changes(times_ms, offset_at)))
+        except RecordingError:
+            return ClockHistory.constant(self.origin.utc_offset_minutes)
+
+    @property
+    def end_ms(self) -> int:
+        """Return the last moment of anything in the recording. 0: it's empty."""
+        moments_ms = [0]
+        for table in RowKind:
+            if table is RowKind.SPARE or (row := self._rows.last(table)) is None:
+                continue
+            if table in NUMBERED:
+                moments_ms.append(row.key >> SERIAL_BITS)
+            else:
+                moments_ms.append(row.key)
+        return max(moments_ms)
+
+    @property
     def first_ms(self) -> int:
         """Return the moment of the first light reading, or else of the first full one. 0: there is neither."""
         keys = [row.key for table in (RowKind.DAILY_READING, RowKind.READING) if (row := self._rows.first(table))]
@@ -121,7 +171,7 @@ class Recording:
 
     @cached_property
     def _unreadable_spans(self) -> list[tuple[int, int]]:
-        """What was salvaged of a damaged file doesn't change any more."""
+        """What is recorded after the damage was found has its own rows for gaps."""
         times = (replay.time_ms for replay in self._replays(RowKind.READING, -NO_LIMIT, NO_LIMIT, with_vms=False))
         return [(before, after) for before, after in pairwise(times) if after - before > MIN_GAP_MS]
 
@@ -226,7 +276,7 @@ class Recording:
                 if with_vms and row.base != base_ms:
                     base = self._rows.at(table, row.base)
                     base_ms, vms = row.base, None if base is None else vms_in(base)
-                yield average_in(row, vms)
+                yield average_in(row, vms, is_practice=self.origin.is_practice)
 
     def _table_for(self, from_ms: int, to_ms: int, max_rows: int) -> RowKind:
         span_ms = min(to_ms, self.last_ms) - max(from_ms, self.first_ms)
@@ -247,6 +297,7 @@ class Recording:
                     replay = Replay(row, with_vms=with_vms)
                 elif replay is not None and replay.base_ms == row.base:
                     replay.apply(row)
+                    self._rows.is_damaged |= replay.has_missed_rows
                 else:
                     raise ValueError("its base is missing")
             except MALFORMED:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import sqlite3
 from collections.abc import Iterator
 from pathlib import Path
@@ -10,6 +11,7 @@ from hvgui.exchange.files.sqlite_files import has_recording_header, is_busy
 from hvgui.exchange.recording.errors import RecordingError
 from hvgui.exchange.recording.rows import (
     NO_LIMIT,
+    PAGE_BYTES,
     Row,
     RowKind,
     check_layout,
@@ -17,7 +19,7 @@ from hvgui.exchange.recording.rows import (
     not_a_recording,
     unsealed,
 )
-from hvgui.exchange.recording.salvage import begins_with_rows, salvaged
+from hvgui.exchange.recording.salvage import begins_with_rows, copy_new_rows, salvaged
 
 _BUSY_SECONDS = 10.0
 _MAX_ROWS_AT_ONCE = 256
@@ -33,7 +35,14 @@ class RecordedRows:
         """Whether something that was asked for so far had to be skipped."""
         self.is_salvaged = False
         """Whether the rows come from a copy of what is intact."""
+        self.tables = frozenset(RowKind)
+        """Those that the file has. The others are read as empty."""
         self._connection: sqlite3.Connection | None = None
+        self._damaged_file: sqlite3.Connection | None = None
+        """Stays open beside the copy, because a recorder may still add to it."""
+        self._copied_version: int | None = None
+        self._has_layout = False
+        """Whether the file's tables are ours, so that it's safe to query them."""
         try:
             self._open()
         except BaseException:
@@ -47,7 +56,8 @@ class RecordedRows:
         order, count = "DESC" if backward else "ASC", 1
         query = f"SELECT key, value FROM {table.name} WHERE key BETWEEN ? AND ? ORDER BY key {order} LIMIT ?"
         low, high = max(low, -NO_LIMIT), min(high, NO_LIMIT)
-        while low <= high:
+        self._catch_up()
+        while low <= high and table in self.tables:
             batch = self._fetch(query, (low, high, count))
             rows = [unsealed(value) for _key, value in batch]
             keys = [key for key, _value in batch]
@@ -76,11 +86,29 @@ class RecordedRows:
         """Return the row with a key."""
         return next(self.rows(table, key, key), None)
 
+    def check_pages(self) -> None:
+        """Salvage the file if its structure is damaged anywhere. That reads all of it."""
+        is_sound = [tuple(row) for row in self._fetch("PRAGMA quick_check(1)", ())] == [("ok",)]
+        # SQLite fills a last page that was cut off with zeros, and finds nothing wrong.
+        is_cut_off = self.path.stat().st_size % PAGE_BYTES != 0
+        if (is_cut_off or not is_sound) and not self.is_salvaged:
+            self._salvage()
+
     def close(self) -> None:
         """Close the file."""
-        if self._connection is not None:
-            self._connection.close()
-            self._connection = None
+        for connection in (self._connection, self._damaged_file):
+            if connection is not None:
+                connection.close()
+        self._connection = self._damaged_file = None
+
+    def _catch_up(self) -> None:
+        if self._damaged_file is None or self._connection is None:
+            return
+        with contextlib.suppress(sqlite3.Error, UnicodeError):
+            (version,) = self._damaged_file.execute("PRAGMA data_version").fetchone()
+            if version != self._copied_version:
+                copy_new_rows(self._damaged_file, self._connection)
+                self._copied_version = version
 
     def _open(self) -> None:
         path = self.path
@@ -95,7 +123,8 @@ class RecordedRows:
         try:
             self._connection = connect(path, may_create=False, busy_seconds=_BUSY_SECONDS)
             self._connection.execute("PRAGMA query_only = ON")
-            check_layout(self._connection, path)
+            self.tables = check_layout(self._connection, path)
+            self._has_layout = True
         except (sqlite3.Error, UnicodeError) as error:
             try:
                 if not has_recording_header(path) and not begins_with_rows(path):
@@ -127,7 +156,10 @@ class RecordedRows:
             connection = salvaged(self.path)
         except (OSError, sqlite3.Error) as error:
             raise self._unreadable(error) from None
-        self.close()
+        if self._has_layout:
+            self._damaged_file = self._connection
+        else:
+            self.close()
         self._connection, self.is_salvaged, self.is_damaged = connection, True, True
 
     def _unreadable(self, error: Exception) -> RecordingError:

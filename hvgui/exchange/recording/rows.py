@@ -22,8 +22,10 @@ from hvgui.exchange.files.sqlite_files import RECORDING_MARK, harden, real_path,
 from hvgui.exchange.recording.errors import RecordingError
 
 APPLICATION_ID = int.from_bytes(RECORDING_MARK)
-VERSION = 1
+VERSION = 2
 PAGE_BYTES = 8_192
+MIN_LOCAL_BYTES = (PAGE_BYTES - 12) * 32 // 255 - 23
+"""SQLite keeps at least so much of a long row on its table's page."""
 NO_LIMIT = 2**62
 SERIAL_BITS = 16
 """Many happenings can have the same time, so their key is the time followed by a serial number."""
@@ -53,6 +55,15 @@ class RowKind(enum.IntEnum):
     """Numbered as happenings are. They are never dropped, and an anonymized copy has none."""
     WITH_PAST = 11
     """Marks a full reading that has read Windows' history and event logs. Most of them skip that."""
+    CLOCK = 12
+    """A change of the computer's clock or of the cluster's offset. They are never dropped."""
+    SPARE = 13
+    """The copy of another row. See spares.py."""
+
+
+NUMBERED = (RowKind.HAPPENING, RowKind.STEP)
+"""Their keys end with a serial number."""
+_OF_VERSION_1 = frozenset(table for table in RowKind if table <= RowKind.WITH_PAST)
 
 
 class Row(NamedTuple):
@@ -144,19 +155,24 @@ def insert(connection: sqlite3.Connection, row: Row) -> None:
     connection.execute(f"INSERT OR REPLACE INTO {row.table.name} VALUES (?, ?)", (row.key, row.sealed()))
 
 
-def check_layout(connection: sqlite3.Connection, path: Path) -> None:
-    """Raise RecordingError for another kind of file or a newer version, and sqlite3.DatabaseError for a damaged one."""
+def check_layout(connection: sqlite3.Connection, path: Path) -> frozenset[RowKind]:
+    """Return the tables of a file. One of an earlier version lacks some.
+
+    Raises RecordingError for another kind of file or a newer version, and sqlite3.DatabaseError for a damaged one.
+    """
     application, version = (
         connection.execute(f"PRAGMA {name}").fetchone()[0] for name in ("application_id", "user_version")
     )
     definitions = {sql for (sql,) in connection.execute("SELECT sql FROM sqlite_schema")}
-    is_ours = definitions == set(map(_definition, RowKind))
+    tables = frozenset(table for table in RowKind if _definition(table) in definitions)
+    is_ours = len(tables) == len(definitions) and tables >= _OF_VERSION_1
     if application != APPLICATION_ID and not is_ours:
         raise not_a_recording(path)
     if application == APPLICATION_ID and version > VERSION:
         raise RecordingError(f"{path.name} was recorded by a newer version of hvgui. Update hvgui to open it.")
     if not is_ours:
         raise sqlite3.DatabaseError("its tables aren't those of a recording")
+    return tables
 
 
 def not_a_recording(path: Path) -> RecordingError:

@@ -14,14 +14,26 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import BinaryIO
 
-from hvgui.exchange.recording.rows import PAGE_BYTES, Row, create_tables, insert, unsealed
+from hvgui.exchange.recording.rows import (
+    MIN_LOCAL_BYTES,
+    NUMBERED,
+    PAGE_BYTES,
+    SERIAL_BITS,
+    Row,
+    RowKind,
+    create_tables,
+    insert,
+    unsealed,
+)
+from hvgui.exchange.recording.spares import restore_from_spares
 
 _TABLE_LEAF = 13
 _LEAF_HEADER_BYTES = 8
 _LINK_BYTES = 4
 _FIRST_PAGES = 256
 _MAX_LOCAL_BYTES = PAGE_BYTES - 35
-_MIN_LOCAL_BYTES = (PAGE_BYTES - 12) * 32 // 255 - 23
+_LATE_MS = 6 * 3_600_000
+"""A row can be written so long after its moment, as an average or a full reading is."""
 
 
 def salvaged(path: Path) -> sqlite3.Connection:
@@ -34,11 +46,29 @@ def salvaged(path: Path) -> sqlite3.Connection:
             for number in range(2, path.stat().st_size // PAGE_BYTES + 2):
                 for row in _rows_in(_page(file, number), file):
                     insert(connection, row)
+        restore_from_spares(connection)
         connection.execute("COMMIT")
     except BaseException:
         connection.close()
         raise
     return connection
+
+
+def copy_new_rows(file: sqlite3.Connection, copy: sqlite3.Connection) -> None:
+    """Add to a salvaged copy what has been recorded since. Raises sqlite3.Error."""
+    (last_ms,) = copy.execute("SELECT coalesce(max(key), 0) FROM READING").fetchone()
+    for table in RowKind:
+        low = last_ms - _LATE_MS
+        if table is RowKind.READING:
+            low = last_ms
+        elif table in NUMBERED:
+            low <<= SERIAL_BITS
+        # From the end, because SQLite stops at the damage.
+        query = f"SELECT value FROM {table.name} WHERE key > ? ORDER BY key DESC"
+        with contextlib.suppress(sqlite3.Error, UnicodeError, MemoryError):
+            for (value,) in file.execute(query, (low,)):
+                if (row := unsealed(value)) is not None:
+                    insert(copy, row)
 
 
 def begins_with_rows(path: Path) -> bool:
@@ -71,8 +101,8 @@ def _record(page: bytes, start: int, file: BinaryIO) -> bytes:
     _key, start = _varint(page, start)
     if size <= _MAX_LOCAL_BYTES:
         return page[start : start + size]
-    local = _MIN_LOCAL_BYTES + (size - _MIN_LOCAL_BYTES) % (PAGE_BYTES - _LINK_BYTES)
-    end = start + (local if local <= _MAX_LOCAL_BYTES else _MIN_LOCAL_BYTES)
+    local = MIN_LOCAL_BYTES + (size - MIN_LOCAL_BYTES) % (PAGE_BYTES - _LINK_BYTES)
+    end = start + (local if local <= _MAX_LOCAL_BYTES else MIN_LOCAL_BYTES)
     record, link, seen = bytearray(page[start:end]), int.from_bytes(page[end : end + _LINK_BYTES]), {0}
     while len(record) < size and link not in seen:
         seen.add(link)

@@ -6,12 +6,12 @@ from collections.abc import Iterable, Iterator
 
 import msgspec
 import numpy as np
-from msgspec.structs import astuple
+from msgspec.structs import astuple, replace
 
 from hvgui.cluster.records.vms import VmState
 from hvgui.exchange.recording.load_codes import Matrix, Precision, places
 from hvgui.exchange.recording.readings import LightReading
-from hvgui.exchange.recording.rows import Row, RowKind
+from hvgui.exchange.recording.rows import VERSION, Row, RowKind
 
 HOUR_MS = 3_600_000
 DAY_MS = 24 * HOUR_MS
@@ -165,6 +165,7 @@ class StoredAverage(msgspec.Struct, frozen=True, array_like=True, gc=False):
     """Only in a base. IDs would be most of a row."""
     vm_loads: bytes
     owners: tuple[str, ...]
+    version: int = 1
 
 
 _DECODER = msgspec.msgpack.Decoder(StoredAverage)
@@ -192,6 +193,7 @@ class AverageWriter:
             sample.vms if is_base else (),
             _VM_AVERAGE_PRECISION.pack(sample.vm_loads),
             sample.owners,
+            VERSION,
         )
         return Row.of(self._table, sample.time_ms, msgspec.msgpack.encode(stored), self._base_ms)
 
@@ -201,12 +203,12 @@ def vms_in(base: Row) -> tuple[str, ...]:
     return _DECODER.decode(base.payload).vms
 
 
-def average_in(row: Row, vms: tuple[str, ...] | None) -> Sample:
+def average_in(row: Row, vms: tuple[str, ...] | None, *, is_practice: bool) -> Sample:
     """Return the average in a row, with the VMs of its base or without any. Raises the same."""
     stored = _DECODER.decode(row.payload)
     if vms is not None and len(vms) != len(stored.owners):
         raise ValueError("its base has other VMs")
-    return Sample(
+    sample = Sample(
         row.key,
         STEP_MS[row.table],
         stored.nodes,
@@ -218,3 +220,21 @@ def average_in(row: Row, vms: tuple[str, ...] | None) -> Sample:
         _VM_AVERAGE_PRECISION.unpack(stored.vm_loads if vms else b"", len(vms or ())),
         stored.owners if vms else (),
     )
+    if has_host_shares(stored.version, is_practice=is_practice):
+        return without_vm_cpu(sample)
+    return sample
+
+
+def has_host_shares(version: int, *, is_practice: bool) -> bool:
+    """Return whether a row has the processor loads of VMs in whole percents of their hosts.
+
+    Those are too coarse to convert: most VMs on a large host have 0, and would pass for idle and oversized.
+    """
+    return version == 1 and not is_practice
+
+
+def without_vm_cpu(sample: Sample) -> Sample:
+    """Return a sample in which the processor loads of VMs are unknown."""
+    vm_loads, totals = sample.vm_loads.copy(), sample.totals.copy()
+    vm_loads[VM_CPU] = totals[VM_CPU] = np.nan
+    return replace(sample, vm_loads=vm_loads, totals=totals)

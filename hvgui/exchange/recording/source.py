@@ -17,7 +17,7 @@ class ReadingOrigin(msgspec.Struct, frozen=True):
     cluster: str
     is_practice: bool = False
     utc_offset_minutes: int = 0
-    """Of the clock that is shown."""
+    """The cluster's, when following began."""
 
 
 class TroubleKind(enum.Enum):
@@ -57,7 +57,13 @@ class Connecting(msgspec.Struct, frozen=True):
     fraction: float | None = None
 
 
-SourceMessage = FullReading | LightReading | ConnectionTrouble | Connecting
+class ClockSet(msgspec.Struct, frozen=True):
+    """The computer's clock has jumped, and the clock of the readings hasn't."""
+
+    jump_ms: int
+
+
+SourceMessage = FullReading | LightReading | ConnectionTrouble | Connecting | ClockSet
 
 
 class ReadingSource(Protocol):

@@ -10,8 +10,8 @@ from PySide6.QtCore import QEvent, QRectF, QSize, Qt
 from PySide6.QtGui import QFont, QFontMetricsF, QPainter, QPaintEvent
 from PySide6.QtWidgets import QSizePolicy, QWidget
 
-from hvgui.cluster.values.units import format_bytes, format_rate, format_seconds, nanoseconds
-from hvgui.gui.model.terms import clock_text, real_tick_text
+from hvgui.cluster.values.units import NANOSECONDS, format_bytes, format_rate, format_seconds, nanoseconds
+from hvgui.gui.model.terms import clock_text, is_simulated, real_tick_text, round_moments
 from hvgui.gui.style.theme import text_scale
 from hvgui.gui.style.translate import tr
 
@@ -140,6 +140,10 @@ def time_ticks(clock: Clock, start_seconds: float, end_seconds: float, most: int
     """Return up to `most` round moments in a span with their labels."""
     span = max(end_seconds - start_seconds, 1e-6)
     step = next((one for one in _TIME_STEPS if span / one <= most), math.ceil(span / most / 86_400) * 86_400.0)
+    if clock is not Clock.SINCE and not is_simulated():
+        step_ns = nanoseconds(step)
+        moments_ns = round_moments(nanoseconds(max(0.0, start_seconds)), nanoseconds(max(0.0, end_seconds)), step_ns)
+        return [(moment_ns / NANOSECONDS, real_tick_text(moment_ns, step_ns)) for moment_ns in moments_ns]
     first = math.ceil(start_seconds / step - 1e-9)
     last = math.floor(end_seconds / step + 1e-9)
     return [(i * step, _time_label(clock, i * step, step)) for i in range(first, last + 1)]
@@ -170,8 +174,6 @@ def _time_label(clock: Clock, moment_seconds: float, step_seconds: float) -> str
     decimals = 0 if step_seconds >= 1 else 1 if step_seconds >= 0.1 else 2
     if clock is Clock.SINCE:
         return _since_label(moment_seconds, decimals)
-    if real := real_tick_text(nanoseconds(moment_seconds), nanoseconds(step_seconds)):
-        return real
     days, rest = divmod(moment_seconds + 1e-9, 86_400)
     hours, rest = divmod(rest, 3600)
     minutes, seconds = divmod(rest, 60)

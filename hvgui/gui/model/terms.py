@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING
 from hvgui.cluster.values.calendar import DAY_NS, MINUTE_NS
 from hvgui.cluster.values.units import format_clock
 from hvgui.gui.style.translate import tr, use_texts
+from hvgui.lab.messages.local_time import LocalTime
 
 if TYPE_CHECKING:
     from hvgui.gui.model.bridge import Bridge
@@ -36,6 +37,31 @@ def is_simulated() -> bool:
     return _Shown.followed is None
 
 
+def local_time() -> LocalTime:
+    """Return what clocks showed at each moment. In a lab, that is its own clock."""
+    if _Shown.followed is None or _Shown.followed.following is None:
+        return LocalTime()
+    return _Shown.followed.following.local_time
+
+
+def local_ns(time_ns: int) -> int:
+    """Return a moment with the offset that held then, for a calendar to name it."""
+    return local_time().at(time_ns)
+
+
+def round_moments(begin_ns: int, end_ns: int, step_ns: int) -> list[int]:
+    """Return the moments in a span at which the local time is a multiple of a step, for the ticks of an axis."""
+    moments_ns: list[int] = []
+    for first_ns, last_ns, ahead_ns in sorted(local_time().spans(begin_ns, end_ns)):
+        # Around a change of the clock, two labels must not overlap.
+        earliest_ns = first_ns
+        if moments_ns:
+            earliest_ns = max(first_ns, moments_ns[-1] + step_ns * 3 // 4)
+        until_round_ns = -(earliest_ns + ahead_ns) % step_ns
+        moments_ns += range(earliest_ns + until_round_ns, last_ns + 1, step_ns)
+    return moments_ns
+
+
 def clock_text(time_ns: int) -> str:
     """Return a moment as `00:03:54.2` in a lab, and otherwise as `14:31:32` or, before today, `26 Dec 14:31:32`."""
     followed = _Shown.followed
@@ -43,7 +69,7 @@ def clock_text(time_ns: int) -> str:
         return format_clock(time_ns)
     if time_ns <= 0:  # Records have this for what began before the first reading.
         return tr("an unknown time")
-    is_today = time_ns // DAY_NS == followed.present_ns // DAY_NS
+    is_today = local_ns(time_ns) // DAY_NS == local_ns(followed.present_ns) // DAY_NS
     return time_of_day(time_ns) if is_today else f"{_date(followed, time_ns)} {time_of_day(time_ns)}"
 
 
@@ -54,7 +80,7 @@ def clock_seconds(time_ns: int) -> str:
 
 def time_of_day(time_ns: int) -> str:
     """Return `14:31:32`."""
-    return format_clock(time_ns % DAY_NS).partition(".")[0]
+    return format_clock(local_ns(time_ns) % DAY_NS).partition(".")[0]
 
 
 def real_tick_text(time_ns: int, step_ns: int) -> str:
@@ -62,10 +88,10 @@ def real_tick_text(time_ns: int, step_ns: int) -> str:
     followed = _Shown.followed
     if followed is None:
         return ""
-    if time_ns % DAY_NS == 0:
+    if local_ns(time_ns) % DAY_NS == 0:
         return _date(followed, time_ns)
     return time_of_day(time_ns) if step_ns % MINUTE_NS else time_of_day(time_ns).rpartition(":")[0]
 
 
 def _date(followed: Bridge, time_ns: int) -> str:
-    return followed.cluster.calendar.day(time_ns).partition(" ")[2]
+    return followed.cluster.calendar.day(local_ns(time_ns)).partition(" ")[2]

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections import deque
 from collections.abc import Iterable, Iterator
-from datetime import UTC, datetime, timedelta, timezone
+from datetime import datetime
 from functools import reduce
 from pathlib import Path
 
@@ -22,6 +22,7 @@ from hvgui.exchange.inventory.history.past_migrations import MAX_MIGRATIONS
 from hvgui.exchange.inventory.imported import ImportedInventory
 from hvgui.exchange.inventory.merging.merge import lacks_node, merged_inventory
 from hvgui.exchange.inventory.reading import read_inventory
+from hvgui.exchange.recording.clock_history import ClockHistory
 from hvgui.exchange.recording.errors import RecordingError
 from hvgui.exchange.recording.happenings import MEMBERSHIP_CHANGES, JobOutcome, SeenChange
 from hvgui.exchange.recording.performance_history import recorded_series
@@ -95,7 +96,7 @@ def _read(full: FullReading, recording: Recording | None, until_ms: int) -> Impo
     imported = read_inventory(recording.path, content=content, recorded=history)
     happenings = recording.happenings(0, until_ms, newest=_MAX_HAPPENINGS)
     jobs = (each for each in happenings if isinstance(each, JobOutcome))
-    record = with_measured_migrations(imported.record, jobs, _zone(recording))
+    record = with_measured_migrations(imported.record, jobs, recording.clock_history())
     measured = set(record.past_migrations.migrations).difference(imported.record.past_migrations.migrations)
     return replace(imported, record=record, recorded_migrations=len(measured))
 
@@ -105,23 +106,25 @@ def has_migrated(job: JobOutcome) -> bool:
     return (job.kind, job.state) == (TaskKind.LIVE_MIGRATION, TaskState.SUCCEEDED) and job.time_ms > job.started_ms
 
 
-def with_measured_migrations(record: ClusterRecord, jobs: Iterable[JobOutcome], zone: timezone) -> ClusterRecord:
+def with_measured_migrations(record: ClusterRecord, jobs: Iterable[JobOutcome], clocks: ClockHistory) -> ClusterRecord:
     """Return the cluster with those of the live migrations that it lacks, or else itself. Calibrate it next."""
-    known, measured = record.past_migrations, tuple(_measured_migrations(record, jobs, zone))
+    known, measured = record.past_migrations, tuple(_measured_migrations(record, jobs, clocks))
     if not measured:
         return record
     migrations = sorted((*known.migrations, *measured), key=lambda past: datetime.fromisoformat(past.began))
     return replace(record, past_migrations=replace(known, migrations=tuple(migrations[-MAX_MIGRATIONS:])))
 
 
-def _measured_migrations(record: ClusterRecord, jobs: Iterable[JobOutcome], zone: timezone) -> Iterator[PastMigration]:
+def _measured_migrations(
+    record: ClusterRecord, jobs: Iterable[JobOutcome], clocks: ClockHistory
+) -> Iterator[PastMigration]:
     vms = {vm.guid.lower(): vm for vm in record.vms}
     nodes = {node.name.casefold(): node.id for node in record.nodes}
     known: dict[int, list[PastMigration]] = {}
     for past in record.past_migrations.migrations:
         known.setdefault(past.vm, []).append(past)
     for job in deque(filter(has_migrated, jobs), MAX_MEASURED_MIGRATIONS):
-        vm, began = vms.get(job.vm), _moment(zone, job.started_ms)
+        vm, began = vms.get(job.vm), clocks.moment(job.started_ms)
         if vm is None:
             continue
         # A VM that moves on at once does so from another node.
@@ -140,14 +143,6 @@ def _measured_migrations(record: ClusterRecord, jobs: Iterable[JobOutcome], zone
             )
 
 
-def _zone(recording: Recording) -> timezone:
-    return timezone(timedelta(minutes=recording.origin.utc_offset_minutes))
-
-
-def _moment(zone: timezone, time_ms: int) -> datetime:
-    return (datetime(1970, 1, 1, tzinfo=UTC) + timedelta(milliseconds=time_ms)).astimezone(zone)
-
-
 def _without_drains(record: ClusterRecord) -> ClusterRecord:
     """A lab doesn't continue work that was in progress."""
     nodes = (
@@ -158,8 +153,10 @@ def _without_drains(record: ClusterRecord) -> ClusterRecord:
 
 def _about(recording: Recording, last_ms: int) -> Iterator[Finding]:
     cluster = "the practice cluster, which is simulated," if recording.origin.is_practice else "the cluster"
-    moment = f"{_moment(_zone(recording), last_ms):%Y-%m-%d %H:%M}"
+    moment = f"{recording.clock_history().moment(last_ms):%Y-%m-%d %H:%M}"
     sentence = f"This is {cluster} as it was at {moment}, the last moment of {recording.path.name}."
     yield Finding(Level.INFORMATION, ABOUT_RECORDING, sentence)
+    if about_loads := recording.about_old_loads:
+        yield Finding(Level.INFORMATION, ABOUT_RECORDING, about_loads)
     if recording.notice:
         yield Finding(Level.WARNING, ABOUT_RECORDING, recording.notice)

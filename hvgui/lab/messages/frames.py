@@ -16,6 +16,7 @@ from hvgui.cluster.results.brief import Brief
 from hvgui.cluster.results.metrics import MetricsSample, MigrationProgress, StreamProgress
 from hvgui.cluster.results.verdict import StatedVerdict
 from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.lab.messages.local_time import LocalTime
 from hvgui.requests.core.problems import Problem
 
 AS_FAST_AS_POSSIBLE = float("inf")
@@ -52,6 +53,9 @@ class FollowingStatus(msgspec.Struct, frozen=True):
     why_not_recording: str = ""
     alerts: tuple[Event, ...] = ()
     """The latest failures of nodes and VMs, also while the past is shown. Their serials tell which are new."""
+    local_time: LocalTime = LocalTime()
+    about_clock: str = ""
+    """Sentences for a while after this computer's clock was set."""
 
 
 class RecordedSpan(msgspec.Struct, frozen=True):

@@ -2,32 +2,45 @@
 
 from __future__ import annotations
 
-from datetime import date, datetime, time, timedelta, timezone
+from datetime import date, datetime
 
-import msgspec
 from msgspec.structs import replace
 
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.vm_settings import CurveKind, LoadCurve
 from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.exchange.recording.clock_history import ClockHistory
+from hvgui.lab.messages.local_time import LocalTime
 
 _NS_PER_MS = 1_000_000
 _DAY_SECONDS = 86_400
 
 
-class WindowClock(msgspec.Struct, frozen=True):
-    """Converts between the moments of readings and those of records, events and graphs."""
+class WindowClock:
+    """Converts between the moments of readings and those of records, events and graphs.
 
-    zone: timezone
-    first_day: date
-    midnight_ms: int
+    It runs evenly, and has the local time of the latest setting with which it began. `local_time` has the others.
+    """
+
+    def __init__(self, first_ms: int, history: ClockHistory) -> None:
+        self.history = history
+        """The session replaces it when the computer's clock or the cluster's offset changes."""
+        self._shift_ms = history.latest.shift_ms
+        self.first_day = history.latest.moment(first_ms).date()
+        self.midnight_ms = first_ms - (first_ms + self._shift_ms) % (1000 * _DAY_SECONDS)
 
     @classmethod
     def from_day_of(cls, time_ms: int, utc_offset_minutes: int) -> WindowClock:
-        """Return the clock that begins on the day of a moment."""
-        zone = timezone(timedelta(minutes=utc_offset_minutes))
-        day = datetime.fromtimestamp(time_ms / 1000, zone).date()
-        return cls(zone, day, round(1000 * datetime.combine(day, time(), zone).timestamp()))
+        """Return a clock with one offset that begins on the day of a moment."""
+        return cls(time_ms, ClockHistory.constant(utc_offset_minutes))
+
+    @property
+    def local_time(self) -> LocalTime:
+        """Return what the window needs to show each moment as clocks did then."""
+        shifts = []
+        for from_ms, _, setting in self.history.spans():
+            shifts.append((self.in_ns(from_ms), (setting.shift_ms - self._shift_ms) * _NS_PER_MS))
+        return LocalTime(tuple(shifts))
 
     def in_ns(self, time_ms: int) -> int:
         """Return a reading's moment on this clock."""
@@ -38,8 +51,8 @@ class WindowClock(msgspec.Struct, frozen=True):
         return self.midnight_ms + time_ns // _NS_PER_MS
 
     def moment(self, time_ms: int) -> datetime:
-        """Return the date and time of a reading's moment."""
-        return datetime.fromtimestamp(time_ms / 1000, self.zone)
+        """Return the date and time that a reading's moment had then."""
+        return self.history.moment(time_ms)
 
 
 def with_first_day(record: ClusterRecord, day: date) -> ClusterRecord:

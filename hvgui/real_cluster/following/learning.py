@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections import deque
 from collections.abc import Callable, Sequence
 from concurrent.futures import Future
-from datetime import timezone
 from functools import partial
 
 from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.exchange.recording.clock_history import ClockHistory
 from hvgui.exchange.recording.happenings import JobOutcome
 from hvgui.lab.importing.calibration import calibrated
 from hvgui.lab.importing.recorded import MAX_MEASURED_MIGRATIONS, has_migrated, with_measured_migrations
@@ -34,7 +34,7 @@ class Learning:
     def after_full_reading(self) -> None:
         """Add what was measured to the new configuration, unless its import has found that in the recording."""
         self._imported, self._coming, self._has_news = self._follower.configuration, None, False
-        self._follower.configuration = _learned(self._imported, self._measured, self._follower.clock.zone)
+        self._follower.configuration = _learned(self._imported, self._measured, self._follower.clock.history)
 
     def after_light_reading(self) -> None:
         """Begin to calibrate if a migration has ended, and use a result from the next reading on."""
@@ -47,7 +47,7 @@ class Learning:
         self._take_result()
         if self._has_news and self._coming is None and last is not None and last.reading.time_ms >= self._due_ms:
             self._due_ms = last.reading.time_ms + _REST_MS_EACH * len(last.record.past_migrations.migrations)
-            learn = partial(_learned, self._imported, tuple(self._measured), self._follower.clock.zone)
+            learn = partial(_learned, self._imported, tuple(self._measured), self._follower.clock.history)
             self._coming, self._has_news = self._submit(learn), False
             self._take_result()
 
@@ -58,6 +58,6 @@ class Learning:
                 self._follower.configuration = coming.result()
 
 
-def _learned(imported: ClusterRecord, measured: Sequence[JobOutcome], zone: timezone) -> ClusterRecord:
-    record = with_measured_migrations(imported, measured, zone)
+def _learned(imported: ClusterRecord, measured: Sequence[JobOutcome], clocks: ClockHistory) -> ClusterRecord:
+    record = with_measured_migrations(imported, measured, clocks)
     return imported if record is imported else calibrated(record)

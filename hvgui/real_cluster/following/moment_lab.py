@@ -24,10 +24,13 @@ def world_of_moment(record: ClusterRecord, at_second: int) -> World:
 
 
 def record_for_lab(
-    record: ClusterRecord, time_ns: int, fates: Mapping[NodeId, NodeFate] | None = None
+    record: ClusterRecord, time_ns: int, fates: Mapping[NodeId, NodeFate] | None = None, local_ns: int | None = None
 ) -> ClusterRecord:
-    """Return the cluster as if it had been imported at that moment. What wasn't known stays a gap."""
-    moment = record.calendar.moment(time_ns)
+    """Return the cluster as if it had been imported at that moment. What wasn't known stays a gap.
+
+    `local_ns` is the moment as clocks showed it, which gives the lab its date.
+    """
+    moment = record.calendar.moment(time_ns if local_ns is None else local_ns)
     record = _at_rest(record if moment is None else with_first_day(record, moment.date()))
     record = with_ongoing_failure(with_running_timers(record, time_ns), fates or {})
     return with_health(without_silence_of(record, fates or ()))

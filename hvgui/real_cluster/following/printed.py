@@ -13,6 +13,7 @@ from hvgui.cluster.records.tasks import TaskState
 from hvgui.cluster.records.vms import VmState
 from hvgui.exchange.recording.happenings import DrainOutcome, JobOutcome, SeenChange
 from hvgui.lab.messages.frames import FollowingStatus
+from hvgui.real_cluster.following.clock import WindowClock
 from hvgui.real_cluster.following.completing import state_text
 from hvgui.real_cluster.following.follower import Follower, Update
 
@@ -20,7 +21,7 @@ UNKNOWN = "unknown"
 _PREFIXES = {Level.WARNING: "Warning: ", Level.ERROR: "Error: "}
 
 
-def first_lines(update: Update, status: FollowingStatus) -> Iterator[str]:
+def first_lines(update: Update, follower: Follower, status: FollowingStatus) -> Iterator[str]:
     """Return what the first reading has found, because events only tell what changes."""
     reading = update.reading
     running = sum(vm.state is VmState.RUNNING for vm in reading.vms)
@@ -33,18 +34,19 @@ def first_lines(update: Update, status: FollowingStatus) -> Iterator[str]:
             sentences.append(f"Warning: {node.name} doesn't answer, so only the roles of its VMs are known.")
     failed = (vm for vm in update.record.vms if vm.state in (VmState.CRITICAL, VmState.PAUSED_CRITICAL))
     sentences += (f"Error: The state of {vm.name} is {vm.state.value}." for vm in failed)
-    return (_line(reading.time_ms, status, sentence) for sentence in sentences)
+    return (_line(follower.clock, reading.time_ms, status, sentence) for sentence in sentences)
 
 
 def event_lines(update: Update, follower: Follower, status: FollowingStatus) -> Iterator[str]:
     """Yield a line for each event since the reading before."""
     for event in update.events:
-        yield _line(follower.clock.in_ms(event.time_ns), status, f"{_PREFIXES.get(event.level, '')}{event.message}")
+        time_ms = follower.clock.in_ms(event.time_ns)
+        yield _line(follower.clock, time_ms, status, f"{_PREFIXES.get(event.level, '')}{event.message}")
 
 
-def _line(time_ms: int, status: FollowingStatus, sentence: str) -> str:
+def _line(clock: WindowClock, time_ms: int, status: FollowingStatus, sentence: str) -> str:
     cluster = f"{status.cluster} (simulated)" if status.is_practice else status.cluster
-    return f"{_local(time_ms):%Y-%m-%d %H:%M:%S}  {cluster}  {sentence}"
+    return f"{_local(clock, time_ms):%Y-%m-%d %H:%M:%S}  {cluster}  {sentence}"
 
 
 def reading_for_programs(update: Update, follower: Follower, status: FollowingStatus) -> dict[str, object]:
@@ -52,7 +54,7 @@ def reading_for_programs(update: Update, follower: Follower, status: FollowingSt
     reading = update.reading
     names = {} if all(vm.name for vm in reading.vms) else {vm.guid.lower(): vm.name for vm in update.record.vms}
     return {
-        "time": _iso(reading.time_ms),
+        "time": _iso(follower.clock, reading.time_ms),
         "cluster": status.cluster,
         "simulated": status.is_practice,
         "nodes": [
@@ -68,10 +70,10 @@ def reading_for_programs(update: Update, follower: Follower, status: FollowingSt
             }
             for vm in reading.vms
         ],
-        "tasks": [_task(outcome) for outcome in _tasks(update, follower)],
+        "tasks": [_task(follower.clock, outcome) for outcome in _tasks(update, follower)],
         "events": [
             {
-                "time": _iso(follower.clock.in_ms(event.time_ns)),
+                "time": _iso(follower.clock, follower.clock.in_ms(event.time_ns)),
                 "level": event.level.name.lower(),
                 "code": event.code,
                 "message": event.message,
@@ -93,7 +95,7 @@ def _tasks(update: Update, follower: Follower) -> Iterator[JobOutcome | DrainOut
         yield replace(job.outcome(), state=job.last.state if is_known else None)
 
 
-def _task(outcome: JobOutcome | DrainOutcome) -> dict[str, object]:
+def _task(clock: WindowClock, outcome: JobOutcome | DrainOutcome) -> dict[str, object]:
     job, forecast = outcome if isinstance(outcome, JobOutcome) else None, outcome.forecast
     return {
         "kind": job.kind.value if job else "drain-node",
@@ -102,7 +104,7 @@ def _task(outcome: JobOutcome | DrainOutcome) -> dict[str, object]:
         "node": outcome.node,
         "target": job.target or None if job else None,
         "state": UNKNOWN if outcome.state is None else outcome.state.value,
-        "started": _iso(outcome.started_ms),
+        "started": _iso(clock, outcome.started_ms),
         "seconds": None if outcome.state is None else (outcome.time_ms - outcome.started_ms) / 1000,
         "blackout_seconds": _rounded(job.blackout_seconds if job else None),
         "forecast_seconds": _rounded(forecast.seconds if forecast else None),
@@ -114,10 +116,10 @@ def _rounded(seconds: float | None) -> float | None:
     return None if seconds is None else round(seconds, 3)
 
 
-def _local(time_ms: int) -> datetime:
-    """The window's clock keeps its offset, but a command runs for months, across changes to daylight saving time."""
-    return datetime.fromtimestamp(time_ms / 1000, UTC).astimezone()
+def _local(clock: WindowClock, time_ms: int) -> datetime:
+    """A command prints this computer's time, like the logs beside it."""
+    return datetime.fromtimestamp(clock.history.computer_ms(time_ms) / 1000, UTC).astimezone()
 
 
-def _iso(time_ms: int) -> str:
-    return _local(time_ms).isoformat(timespec="milliseconds")
+def _iso(clock: WindowClock, time_ms: int) -> str:
+    return _local(clock, time_ms).isoformat(timespec="milliseconds")

@@ -25,12 +25,16 @@ from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.engine.state.world import World
 from hvgui.exchange.inventory.format.powershell_json import InventoryError
+from hvgui.exchange.recording.clock_history import ClockHistory
 from hvgui.exchange.recording.errors import RecordingError
 from hvgui.exchange.recording.happenings import Happening
+from hvgui.exchange.recording.identity import ClusterIdentity
+from hvgui.exchange.recording.own_file import own_file
 from hvgui.exchange.recording.readings import FullReading, LightReading
 from hvgui.exchange.recording.recorder import RecordingWriter
 from hvgui.exchange.recording.recording import Recording
 from hvgui.exchange.recording.source import (
+    ClockSet,
     Connecting,
     ConnectionTrouble,
     ReadingOrigin,
@@ -67,6 +71,7 @@ from hvgui.real_cluster.following.learning import Learning
 from hvgui.real_cluster.following.moment_lab import record_for_lab, world_of_moment
 from hvgui.real_cluster.following.past import KEPT_EVENTS, Moment, RecordedPast
 from hvgui.real_cluster.following.record_changes import changes_between
+from hvgui.real_cluster.following.recording_clock import RecordingClock
 from hvgui.real_cluster.following.samples import measured_sample
 from hvgui.real_cluster.following.stable_ids import StableIds
 
@@ -78,7 +83,7 @@ _T = TypeVar("_T")
 _log = logging.getLogger(__name__)
 
 RecordingPlace = Callable[[ReadingOrigin], Path]
-"""Returns where to record a cluster, whose name is only known after the first reading."""
+"""Returns where to record a cluster, whose name is only known after the first reading. Namesakes get a number."""
 
 
 class FollowedSession(ClusterSession):
@@ -110,6 +115,10 @@ class FollowedSession(ClusterSession):
         self._ids = StableIds()
         self._follower: Follower | None = None
         self._recorder: RecordingWriter | None = None
+        self._identity: ClusterIdentity | None = None
+        self._clock: RecordingClock | None = None
+        self._early_jump_ms = 0
+        """By how much the computer's clock was set before the first full reading."""
         self._past: RecordedPast | None = None
         self._past_thread = ThreadPoolExecutor(1, thread_name_prefix="hvgui-recording")
         self._forecast_thread = ThreadPoolExecutor(1, thread_name_prefix="hvgui-fixed-forecasts")
@@ -195,8 +204,16 @@ class FollowedSession(ClusterSession):
         return self._is_in_past
 
     def now_ms(self) -> int:
-        """Return the present moment by the clock of the readings."""
-        return self.follower.clock.in_ms(self._present_ns()) if self._source is None else self._source.now_ms()
+        """Return the present moment by the recording's clock, which never goes back."""
+        if self._clock is None:
+            return self.follower.clock.in_ms(self._present_ns())
+        return self._clock.now_ms()
+
+    @property
+    def has_clock_just_jumped(self) -> bool:
+        """Return whether the last reading may be older than it seems."""
+        self.now_ms()
+        return self._clock is not None and self._clock.has_just_jumped
 
     def read_vm(self, node: str, vm: str = "", name: str = "") -> None:
         """Ask for the settings of the VM with this ID, or else this name, because a step waits for them."""
@@ -253,7 +270,7 @@ class FollowedSession(ClusterSession):
             self.on_news()
 
     def _do(self, step: Callable[[], None] | None) -> None:
-        told = (self._status.trouble, self._status.why_not_recording)
+        told = self._troubles()
         try:
             if step is not None:
                 step()
@@ -262,9 +279,12 @@ class FollowedSession(ClusterSession):
         except Exception as error:  # noqa: BLE001 - one bad reading must not end the following
             _log.exception("a reading wasn't taken")
             self._fail(f"A reading was left out after an internal error ({type(error).__name__}: {error}).")
-        for sentence in (self._status.trouble, self._status.why_not_recording):
+        for sentence in self._troubles():
             if sentence and sentence not in told:
                 self.on_trouble(sentence)
+
+    def _troubles(self) -> tuple[str, ...]:
+        return (self._status.trouble, self._status.why_not_recording, self._status.about_clock, self.notice)
 
     def _fail(self, sentence: str) -> None:
         self._status = replace(self._status, trouble=sentence)
@@ -276,18 +296,22 @@ class FollowedSession(ClusterSession):
             self._source.start(lambda message: self._inbox.put(partial(self._take, message)))
             return
         with Recording.open(self.path) as recording:
-            self._use(recording.origin, recording.first_ms, self.path)
+            self._use(recording.origin, recording.first_ms, recording.clock_history(), self.path)
+            about_loads = recording.about_old_loads
         moment = self._ask_past(lambda past: past.moment(past.end_ns)).result()
-        self.notice = self._ask_past(lambda past: past.recording.notice).result()
+        about_damage = self._ask_past(lambda past: past.recording.notice).result()
+        self.notice = f"{about_damage} {about_loads}".strip()
         self._last_moment, self._status = moment, replace(self._status, read_ns=moment.opening.time_ns)
         self._open_with(moment)
 
-    def _use(self, origin: ReadingOrigin, first_ms: int, recording: Path | None) -> None:
-        clock = WindowClock.from_day_of(first_ms, origin.utc_offset_minutes)
+    def _use(self, origin: ReadingOrigin, first_ms: int, clocks: ClockHistory, recording: Path | None) -> None:
+        clock = WindowClock(first_ms, clocks)
         forecaster = FixedForecasts(self._calculate, lambda: self._is_closed)
         self._follower, self.name = Follower(clock, self._ids, forecaster), origin.cluster
         self._learning = Learning(self._follower, self._calculate)
-        self._status = replace(self._status, cluster=origin.cluster, is_practice=origin.is_practice)
+        self._status = replace(
+            self._status, cluster=origin.cluster, is_practice=origin.is_practice, local_time=clock.local_time
+        )
         if recording is not None:
             self.path, self._past = recording, RecordedPast(recording, clock, self._ids)
             self._status = replace(self._status, recording=recording, recorded_from_ns=clock.in_ns(first_ms))
@@ -309,6 +333,8 @@ class FollowedSession(ClusterSession):
                 self._fail(message.sentence)
             case ConnectionTrouble():
                 self._status = replace(self._status, trouble=message.sentence)
+            case ClockSet():
+                self._take_jump(message.jump_ms)
             case FullReading():
                 self._take_full(message)
             case LightReading() if self._follower is None:
@@ -319,7 +345,12 @@ class FollowedSession(ClusterSession):
     def _take_full(self, full: FullReading) -> None:
         is_first = self._follower is None
         if is_first:
-            self._begin_recording(full.time_ms)
+            self._begin_recording(full)
+        else:
+            self._check_identity(full)
+        if self._clock is not None:
+            full = self._clock.take_full(full)
+            self._note_clock()
         follower = self.follower
         if is_first and self._past is not None:
             follower.continue_from(*self._ask_past(RecordedPast.last_known).result())
@@ -341,27 +372,70 @@ class FollowedSession(ClusterSession):
             early, self._early = self._early, None
             self._take_light(early)
 
-    def _begin_recording(self, time_ms: int) -> None:
+    def _begin_recording(self, full: FullReading) -> None:
         if self._source is None:
             return
-        origin, place = self._source.origin, self._place
-        path = place if place is None or isinstance(place, Path) else place(origin)
-        if path is not None:
-            try:
-                self._recorder = RecordingWriter.open(path, origin)
-            except RecordingError as error:
-                if isinstance(place, Path):
-                    raise
-                self._status, path = replace(self._status, why_not_recording=str(error)), None
+        origin, self._identity = self._source.origin, ClusterIdentity.of(full)
+        path = self._open_recorder(origin, self._identity)
+        clocks, first_ms, end_ms = ClockHistory.constant(origin.utc_offset_minutes), 0, 0
         if path is not None:
             with Recording.open(path) as recording:
-                time_ms = min(time_ms, recording.first_ms or time_ms)
-        self._use(origin, time_ms, path)
+                clocks, first_ms, end_ms = recording.clock_history(), recording.first_ms, recording.end_ms
+        self._clock = RecordingClock(self._source.now_ms, clocks, full.time_ms, end_ms)
+        time_ms = self._clock.take_full(full).time_ms
+        if self._early_jump_ms:
+            self._clock.take_jump(self._early_jump_ms, time_ms)
+        self._use(origin, first_ms or time_ms, self._clock.history, path)
+
+    def _open_recorder(self, origin: ReadingOrigin, identity: ClusterIdentity) -> Path | None:
+        place = self._place
+        if place is None:
+            return None
+        path = place if isinstance(place, Path) else own_file(place(origin), origin, identity)
+        try:
+            self._recorder = RecordingWriter.open(path, origin, identity=identity)
+        except RecordingError as error:
+            if isinstance(place, Path):
+                raise
+            self._status = replace(self._status, why_not_recording=str(error))
+            return None
+        self.notice = self._recorder.notice
+        return path
+
+    def _check_identity(self, full: FullReading) -> None:
+        """A name can lead to another cluster, such as after a change of the VPN."""
+        if self._recorder is None or self._identity is None:
+            return
+        if difference := ClusterIdentity.of(full).difference_from(self._identity):
+            self._recorder.close()
+            self._recorder = None
+            why = f"The name {self.name} now leads to another cluster, {difference}. Connect again."
+            self._status = replace(self._status, why_not_recording=why)
+
+    def _take_jump(self, jump_ms: int) -> None:
+        if self._clock is None:
+            self._early_jump_ms += jump_ms
+        else:
+            self._clock.take_jump(jump_ms, (self._heard_ms or self.now_ms()) + 1)
+
+    def _note_clock(self) -> None:
+        """Record and show what has changed about the computer's clock and the cluster's offset."""
+        if self._clock is None:
+            return
+        if settings := self._clock.take_unrecorded():
+            self.follower.clock.history = self._clock.history
+            self._status = replace(self._status, local_time=self.follower.clock.local_time)
+            if self._recorder is not None:
+                self._recorder.add_all(settings)
+        self._status = replace(self._status, about_clock=self._clock.remark)
 
     def _take_light(self, reading: LightReading, *, is_real: bool = True) -> None:
         follower = self.follower
+        if is_real and self._clock is not None:
+            reading = self._clock.take_light(reading)
+            self._note_clock()
         if follower.last is not None:
-            # The computer's clock can be set back.
+            # Two readings can fall into one millisecond.
             reading = replace(reading, time_ms=max(reading.time_ms, follower.last.reading.time_ms + 1))
         elif not reading.cluster_answers:
             return
@@ -402,7 +476,8 @@ class FollowedSession(ClusterSession):
     def _keep_time(self) -> None:
         if self._source is None or self._follower is None or self._follower.last is None:
             return
-        now_ms = self._source.now_ms()
+        now_ms = self.now_ms()
+        self._note_clock()
         patience_ms = min(max(LOST_AFTER_MS, 3 * self._pause_ms), 10 * LOST_AFTER_MS)
         if self._status.is_connected and now_ms - self._heard_ms > patience_ms:
             self._take_light(without_answers(now_ms), is_real=False)
@@ -415,9 +490,9 @@ class FollowedSession(ClusterSession):
 
     def _present_ns(self) -> int:
         last = self.follower.last
-        if self._source is None or last is None:
+        if self._clock is None or last is None:
             return self._status.read_ns or 0
-        return self.follower.clock.in_ns(max(self._source.now_ms(), last.reading.time_ms))
+        return self.follower.clock.in_ns(max(self._clock.now_ms(), last.reading.time_ms))
 
     def _timeline(self) -> Timeline:
         looking_at_ns = self._shown[1] if self._is_in_past else None
@@ -480,7 +555,9 @@ class FollowedSession(ClusterSession):
 
     def record_for_lab(self, fates: Mapping[NodeId, NodeFate] | None = None) -> Future[ClusterRecord]:
         """Return the cluster for a lab of the moment that is shown, with the fates that the user has chosen."""
-        return self._on(self._reader, partial(record_for_lab, *self._shown, fates))
+        record, time_ns = self._shown
+        local_ns = self._status.local_time.at(time_ns)
+        return self._on(self._reader, partial(record_for_lab, record, time_ns, fates, local_ns))
 
     def landings(self) -> Future[dict[VmId, NodeId]]:
         """Return nothing, because only readings say where a real cluster puts its VMs."""

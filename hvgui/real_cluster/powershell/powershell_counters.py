@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Iterable, Iterator
 from math import nan
 from typing import TypeVar
@@ -9,7 +10,7 @@ from typing import TypeVar
 from hvgui.cluster.values.units import MIB
 from hvgui.exchange.recording.readings import DiskLoad
 from hvgui.real_cluster.powershell.powershell_lines import AdapterRow, BalancerRow, DiskCountersRow, ProcessorRow, Rows
-from hvgui.real_cluster.powershell.powershell_names import disk_family
+from hvgui.real_cluster.powershell.powershell_names import disk_family, instance_key
 
 _LONGEST_SECONDS = 180
 """An average over more time doesn't describe the present."""
@@ -25,12 +26,16 @@ class NodeCounters:
         self.cpu_share = self.free_bytes = self.sent_bytes_per_second = self.received_bytes_per_second = nan
         self.disks: tuple[DiskLoad, ...] = ()
         self._disks_by_family: dict[str, DiskLoad] = {}
+        self.logical_processors = 0
+        self._vm_cpu_shares: dict[str, float] = {}
         self._loads = self._traffic = Rows()
 
     def take_loads(self, rows: Rows) -> None:
         """Note an answer about processors, memory and disks."""
         before, self._loads = self._loads, rows
         self.cpu_share = _cpu_share(_pairs(before.processors, rows.processors))
+        self.logical_processors = sum(row.name != _TOTAL for row in rows.processors or ())
+        self._vm_cpu_shares = _vm_cpu_shares(before.virtual_processors, rows.virtual_processors)
         self.free_bytes = _free_bytes(rows.balancers or ())
         self.disks = tuple(filter(None, (_disk_load(old, new) for old, new in _pairs(before.disks, rows.disks))))
         self._disks_by_family = {}
@@ -47,6 +52,10 @@ class NodeCounters:
         rates = [_adapter_rates(old, new) for old, new in _pairs(before.adapters, rows.adapters)]
         self.sent_bytes_per_second = sum(sent for sent, _ in rates) if rates else nan
         self.received_bytes_per_second = sum(received for _, received in rates) if rates else nan
+
+    def cpu_share_of(self, vm_name: str) -> float:
+        """Return how busy a VM's own processors are. Counters go by name, so VMs of one name have NaN."""
+        return self._vm_cpu_shares.get(instance_key(vm_name), nan)
 
     def traffic_of(self, families: Iterable[str]) -> tuple[float, float]:
         """Return the bytes and operations per second of a VM's disks. A sum without one of them would be too low."""
@@ -87,6 +96,23 @@ def _cpu_share(pairs: Iterable[tuple[ProcessorRow, ProcessorRow]]) -> float:
         passed_time = _growth(old.all_time, new.all_time)
         all_time += passed_time if passed_time <= _LONGEST_SECONDS * _PROCESSOR_TICKS_PER_SECOND else nan
     return min(run_time / all_time, 1.0) if all_time > 0 else nan
+
+
+def _vm_cpu_shares(before: tuple[ProcessorRow, ...] | None, after: tuple[ProcessorRow, ...] | None) -> dict[str, float]:
+    by_vm: dict[str, list[tuple[ProcessorRow, ProcessorRow]]] = {}
+    for old, new in _pairs(before, after):
+        by_vm.setdefault(_vm_and_processor(new)[0], []).append((old, new))
+    for rows in (before, after):
+        for (vm, _), count in Counter(map(_vm_and_processor, rows or ())).items():
+            if count > 1:
+                by_vm.pop(vm, None)
+    return {vm: _cpu_share(pairs) for vm, pairs in by_vm.items()}
+
+
+def _vm_and_processor(row: ProcessorRow) -> tuple[str, str]:
+    """An instance is called `SQL01:Hv VP 0`. That of a second VM of this name may end with `#1`."""
+    vm, _, processor = row.name.rpartition(":")
+    return instance_key(vm), processor.partition("#")[0]
 
 
 def _free_bytes(balancers: tuple[BalancerRow, ...]) -> float:

@@ -111,8 +111,10 @@ class SummaryRow(_WmiRow, frozen=True):
     enabled_state: int = 0
     health_state: int = 0
     processor_load: Percent | None = None
+    """In whole percents of the host."""
     memory_megabytes: Megabytes | None = field(default=None, name="MemoryUsage")
     memory_available_percent: Percent | None = field(default=None, name="MemoryAvailable")
+    number_of_processors: int = 0
 
 
 class JobRow(_WmiRow, frozen=True):
@@ -144,7 +146,7 @@ class ClockRow(_WmiRow, frozen=True):
 
 
 class ProcessorRow(_WmiRow, frozen=True):
-    """The counters of a logical processor. Like all raw counters, they are running totals."""
+    """The counters of a logical or virtual processor. Like all raw counters, they are running totals."""
 
     name: str = ""
     run_time: float | None = field(default=None, name="PercentTotalRunTime")
@@ -220,6 +222,7 @@ class Rows(_WmiRow, frozen=True):
     adapters: tuple[AdapterRow, ...] | None = None
     copies: tuple[CopyRow, ...] | None = None
     blackouts: tuple[BlackoutRow, ...] | None = None
+    virtual_processors: tuple[ProcessorRow, ...] | None = None
 
 
 class QueryFailure(msgspec.Struct, frozen=True):

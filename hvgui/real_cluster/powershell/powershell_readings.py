@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Iterable, Mapping
-from math import nan
+from math import isnan, nan
 from typing import NamedTuple
 
 import numpy as np
@@ -39,6 +39,8 @@ from hvgui.real_cluster.powershell.powershell_states import (
     volume_readings,
     witness_is_online,
 )
+
+_COARSEST_CPU_STEP = 0.2
 
 
 class _Listing(NamedTuple):
@@ -261,6 +263,16 @@ def _best_listing(listings: list[_Listing], owner: str, down: Iterable[str]) -> 
     )
 
 
+def cpu_share_by_summary(summary: SummaryRow, logical_processors: int) -> float:
+    """Return how busy a VM's own processors are, from its share of the host. NaN if whole percents are too coarse."""
+    if summary.processor_load is None or summary.number_of_processors <= 0:
+        return nan
+    share_per_percent = logical_processors / summary.number_of_processors / 100
+    if not 0 < share_per_percent <= _COARSEST_CPU_STEP:
+        return nan
+    return min(max(summary.processor_load * share_per_percent, 0.0), 1.0)
+
+
 def _vm_loads(
     vm: VmReading, summary: SummaryRow | None, counters: NodeCounters, disks: Iterable[str]
 ) -> tuple[float, float, float, float, float]:
@@ -269,7 +281,9 @@ def _vm_loads(
         return (nan, nan, nan, nan, nan)
     if not vm.state.holds_memory:
         return (0.0, 0.0, 0.0, 0.0, 0.0)
-    cpu_share = nan if summary.processor_load is None else min(max(summary.processor_load / 100, 0.0), 1.0)
+    cpu_share = counters.cpu_share_of(summary.element_name)
+    if isnan(cpu_share):
+        cpu_share = cpu_share_by_summary(summary, counters.logical_processors)
     assigned_bytes = summary.memory_megabytes * MIB if summary.memory_megabytes else nan
     available = summary.memory_available_percent
     # Without Dynamic Memory, the percentage is the largest integer.

@@ -9,7 +9,6 @@ import contextlib
 import logging
 import queue
 import threading
-import time
 from collections.abc import Callable
 from functools import partial
 
@@ -27,6 +26,7 @@ from hvgui.exchange.inventory.collector import (
 from hvgui.exchange.inventory.format.powershell_json import InventoryError
 from hvgui.exchange.recording.readings import FullReading, LightReading
 from hvgui.exchange.recording.source import Connecting, ConnectionTrouble, ReadingOrigin, SourceMessage, TroubleKind
+from hvgui.exchange.recording.steady_clock import SteadyClock, jump_of
 from hvgui.real_cluster.powershell import powershell_troubles as troubles
 from hvgui.real_cluster.powershell.powershell_full_readings import Collector, FullReadingPlan, collected_inventory
 from hvgui.real_cluster.powershell.powershell_lines import Answer, BadLine, Part, QueryFailure, ScriptQuestion, decoded
@@ -49,10 +49,6 @@ _log = logging.getLogger(__name__)
 
 class _ClosedError(Exception):
     """Stops the collector."""
-
-
-def _wall_clock_ms() -> int:
-    return time.time_ns() // 1_000_000
 
 
 def _start_in_windows_powershell(cluster: str, on_output: OnOutput) -> ScriptProcess:
@@ -81,13 +77,13 @@ class PowerShellSource:
         *,
         start_script: Callable[[OnOutput], RunningScript] | None = None,
         collector: Collector = collected_inventory,
-        clock: Callable[[], int] = _wall_clock_ms,
+        clock: Callable[[], int] | None = None,
         is_stepped: bool = False,
     ) -> None:
         self._name = cluster_name.strip()
         self._origin = ReadingOrigin(self._name)
         self._start_script = start_script or partial(_start_in_windows_powershell, self._name)
-        self._collector, self._clock, self._is_stepped = collector, clock, is_stepped
+        self._collector, self._clock, self._is_stepped = collector, clock or SteadyClock(), is_stepped
         self._deliver: Callable[[SourceMessage], None] = lambda _: None
         self._inbox: queue.SimpleQueue[Callable[[], None]] = queue.SimpleQueue()
         self._closed = threading.Event()
@@ -190,7 +186,10 @@ class PowerShellSource:
     def _notice_sleep(self) -> None:
         now_ms, worked_ms = self._clock(), self._worked_ms
         self._worked_ms = now_ms
-        if not -1_000 <= now_ms - worked_ms <= SLEEP_MS:
+        if (jump := jump_of(self._clock)) is not None:
+            self._deliver(jump)
+        # In a VM that was paused, only the jump of the clock tells that time has passed.
+        if jump is not None or not -1_000 <= now_ms - worked_ms <= SLEEP_MS:
             self._restart_at_ms = 0
             self._rounds.questions.outdate(now_ms)
             self._rounds.begin_again()

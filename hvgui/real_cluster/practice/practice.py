@@ -8,11 +8,11 @@ import threading
 import time
 from collections.abc import Callable
 from concurrent.futures import Future
-from datetime import UTC, datetime
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.engine.run import Outcome
 from hvgui.exchange.recording.source import ConnectionTrouble, ReadingOrigin, SourceMessage, TroubleKind
+from hvgui.exchange.recording.steady_clock import SteadyClock, computer_offset_minutes, jump_of
 from hvgui.lab.messages.errors import fail_future, resolve_future
 from hvgui.real_cluster.practice.practice_cluster import SimulatedCluster
 from hvgui.real_cluster.practice.practice_program import PracticeProgram
@@ -28,18 +28,13 @@ _CAUGHT_UP_SECONDS = 900.0
 _log = logging.getLogger(__name__)
 
 
-def _computer_ms() -> int:
-    return time.time_ns() // 1_000_000
-
-
 class PracticeSource:
     """See ReadingSource."""
 
-    def __init__(self, clock_ms: Callable[[], int] = _computer_ms) -> None:
-        self._clock_ms = clock_ms
-        local = datetime.fromtimestamp(clock_ms() / 1000, UTC).astimezone()
-        offset = local.utcoffset()
-        self._origin = ReadingOrigin(PRACTICE_NAME, True, round(offset.total_seconds() / 60) if offset else 0)
+    def __init__(self, clock_ms: Callable[[], int] | None = None) -> None:
+        # The simulation catches up with a smaller jump, so its durations stay true.
+        self._clock_ms = clock_ms or SteadyClock(tolerance_ms=round(1000 * _CAUGHT_UP_SECONDS))
+        self._origin = ReadingOrigin(PRACTICE_NAME, True, computer_offset_minutes(self._clock_ms()))
         self._running: tuple[SimulatedCluster, PracticeProgram] | None = None
         self._read_fully_ms = 0
         self._wants_full = True
@@ -85,6 +80,10 @@ class PracticeSource:
         """Catch up with the clock, deliver the readings, and return the seconds until the next ones are due."""
         now_ms = self._clock_ms()
         self._running = simulated, program = self._running or self._begin(now_ms)
+        if (jump := jump_of(self._clock_ms)) is not None:
+            simulated.clock_ahead_ms += jump.jump_ms
+            deliver(jump)
+        simulated.utc_offset_minutes = computer_offset_minutes(now_ms + simulated.clock_ahead_ms)
         behind_seconds = (now_ms - simulated.now_ms) / 1000
         program.advance(min(max(behind_seconds, 0.0), _CAUGHT_UP_SECONDS))
         if not 0.0 <= behind_seconds <= _CAUGHT_UP_SECONDS:

@@ -51,6 +51,8 @@ class SimulatedCluster:
     ) -> None:
         self.world = new_world(record, seed)
         self.utc_offset_minutes = utc_offset_minutes
+        self.clock_ahead_ms = 0
+        """How far the dates in its inventories are ahead of the clock of the readings."""
         self.is_connected = True
         self._jobs = SimulatedJobs(self.world, start_ms)
         self._silenced: set[str] = set()
@@ -143,7 +145,7 @@ class SimulatedCluster:
 
     def _moment(self, time_ns: int) -> datetime:
         zone = timezone(timedelta(minutes=self.utc_offset_minutes))
-        return datetime.fromtimestamp(self._jobs.in_ms(time_ns) // 1000, zone)
+        return datetime.fromtimestamp((self._jobs.in_ms(time_ns) + self.clock_ahead_ms) // 1000, zone)
 
     def _as_listed(self, vm: VirtualMachine) -> VirtualMachine:
         dated = (replace(one, created=one.created or self._moment(one.taken_ns).isoformat()) for one in vm.snapshots)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import sys
 from collections.abc import Callable, Iterable, Mapping
 from concurrent.futures import Future
 from functools import partial
@@ -138,6 +139,8 @@ class ChangeGate:
         return last, cluster
 
     def _age_ms(self, time_ms: int) -> int:
+        if self._session.has_clock_just_jumped:
+            return sys.maxsize
         return abs(self._session.now_ms() - time_ms)
 
     def _prepare(self, request: Request, values: Mapping[str, str], answer: Future[StepProposal]) -> None:

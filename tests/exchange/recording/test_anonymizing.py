@@ -9,13 +9,14 @@ from msgspec.structs import replace
 from hvgui.cli import main
 from hvgui.cluster.records.tasks import TaskState
 from hvgui.exchange.recording.anonymizing import anonymize_recording
+from hvgui.exchange.recording.clock_history import ClockSetting
 from hvgui.exchange.recording.errors import RecordingError
 from hvgui.exchange.recording.happenings import Change, DrainOutcome, JobOutcome, SeenChange
 from hvgui.exchange.recording.readings import FullReading, LightReading
 from hvgui.exchange.recording.recorder import RecordingWriter
 from hvgui.exchange.recording.recording import Recording
 from hvgui.exchange.recording.row_reader import RecordedRows
-from hvgui.exchange.recording.rows import RowKind
+from hvgui.exchange.recording.rows import RowKind, unsealed
 from hvgui.exchange.recording.source import ReadingOrigin
 from hvgui.exchange.recording.step_records import RealStepKind, SentStep, StepCause, StepEnd, StepGoal
 from hvgui.lab.importing.inventory import import_inventory
@@ -48,6 +49,7 @@ def source(tmp_path_factory):
     with RecordingWriter.open(path, ReadingOrigin("SecretCluster.secret.example")) as recorder:
         recorder.add_all(map(with_errors, cluster.during(HOUR_MS + 120_000, 60_000)))
         recorder.add(SeenChange(START_MS, Change.VM_REMOVED, GONE, "Secret gone", "SECRET-GONE", "SecretGoneVolume"))
+        recorder.add(ClockSetting(0, 60))
         recorder.add(DrainOutcome(START_MS, cluster.nodes[0].name, START_MS, TaskState.FAILED))
         goal = StepGoal(RealStepKind.ADD_DISK, cluster.nodes[0].name, cluster.vms[0].id, paths=("C:\\secret.vhdx",))
         recorder.add(SentStep(START_MS, "1", "Add a secret disk", "SECRET\\admin", goal, "New-VHD C:\\secret.vhdx"))
@@ -59,7 +61,10 @@ def source(tmp_path_factory):
 
 def decoded(path):
     rows = RecordedRows(path)
-    content = {table: b"".join(row.payload for row in rows.rows(table)) for table in RowKind}
+    content = {
+        table: b"".join(row.payload for row in rows.rows(table)) for table in RowKind if table is not RowKind.SPARE
+    }
+    content[RowKind.SPARE] = b"".join(unsealed(row.packed).payload for row in rows.rows(RowKind.SPARE))
     rows.close()
     return content
 
@@ -70,10 +75,9 @@ def test_no_table_has_a_name_or_an_id_of_the_original(source, tmp_path):
     assert shares == sorted(shares) and len(shares) > 10 and shares[-1] == 1.0
     secret = re.compile(rb"secret|5ec2e7[0-9a-f]{2}-", re.IGNORECASE)
     with_secrets = [table for table, content in decoded(source).items() if secret.search(content)]
-    assert set(RowKind) - set(with_secrets) == {RowKind.GAP, RowKind.WITH_PAST}
-    assert [table for table, content in decoded(target).items() if content] == [
-        table for table in with_secrets if table is not RowKind.STEP
-    ]
+    assert set(RowKind) - set(with_secrets) == {RowKind.GAP, RowKind.WITH_PAST, RowKind.CLOCK}
+    filled = {table for table, content in decoded(target).items() if content}
+    assert filled == {*with_secrets, RowKind.CLOCK} - {RowKind.STEP}
     assert not secret.search(b"".join(decoded(target).values()))
     assert not secret.search(target.read_bytes())
 
@@ -84,6 +88,7 @@ def test_names_agree_between_full_readings_light_ones_and_happenings(source, tmp
     originals = json.loads((tmp_path / "shared.key.json").read_bytes())["originals"]
     with Recording.open(source) as before, Recording.open(target) as after:
         assert after.origin.cluster == "cluster001" and after.notice == ""
+        assert after.clock_history() == before.clock_history()
         for old, new in zip(before.readings(0, 2**60), after.readings(0, 2**60), strict=True):
             assert [(originals[vm.id], originals[vm.name], originals[vm.node], vm.state) for vm in new.vms] == [
                 (vm.id, vm.name, vm.node, vm.state) for vm in old.vms

@@ -1,5 +1,6 @@
 """A recorder loses nothing when it's killed or the disk is full, and keeps its file bounded."""
 
+import contextlib
 import os
 import random
 import sqlite3
@@ -10,12 +11,14 @@ from pathlib import Path
 import pytest
 from msgspec.structs import replace
 
+from hvgui.exchange.recording import condensing
 from hvgui.exchange.recording import recorder as recorder_module
 from hvgui.exchange.recording.errors import RecordingError
 from hvgui.exchange.recording.readings import FullReading, LightReading
 from hvgui.exchange.recording.recorder import RecordingWriter
 from hvgui.exchange.recording.recording import Recording
-from hvgui.exchange.recording.rows import RowKind
+from hvgui.exchange.recording.row_reader import RecordedRows
+from hvgui.exchange.recording.rows import RowKind, unsealed
 from hvgui.exchange.recording.source import ReadingOrigin
 from recorded_clusters import DAY_MS, HOUR_MS, START_MS, MadeUpReadings, record, states
 
@@ -163,7 +166,9 @@ def test_unusable_places_are_explained(tmp_path):
         RecordingWriter.open(tmp_path / "none" / "a.hvrec", ReadingOrigin("C"))
 
 
-def test_week_stays_in_detail_a_year_condensed_and_the_rest_is_dropped(path):
+def test_week_stays_in_detail_a_year_condensed_and_the_rest_is_dropped(path, monkeypatch):
+    # So that a few readings make a recorded year.
+    monkeypatch.setattr(recorder_module, "LONG_GAP_MS", 400 * DAY_MS)
     cluster, recorded = MadeUpReadings(migrate_every_ms=1), []
     with RecordingWriter.open(path, cluster.origin) as recorder:
         for day in (0, 1, 20, 380, 381, 382, 389):
@@ -190,10 +195,27 @@ def test_week_stays_in_detail_a_year_condensed_and_the_rest_is_dropped(path):
             old_ms + DAY_MS,
         ]
         assert recording.notice == ""
+    with contextlib.closing(RecordedRows(path)) as rows:
+        originals = [unsealed(spare.packed) for spare in rows.rows(RowKind.SPARE)]
+        assert all(row.key >= rows.first(row.table).key for row in originals)
+
+
+@pytest.mark.parametrize("pause_days", [8, 400])
+def test_only_recorded_time_makes_readings_old(path, monkeypatch, pause_days):
+    monkeypatch.setattr(condensing, "DETAIL_MS", 10 * HOUR_MS)
+    cluster, recorded = MadeUpReadings(), []
+    for _ in range(2):
+        recorded += record(path, cluster, 5 * HOUR_MS, HOUR_MS)
+        cluster.time_ms += pause_days * DAY_MS
+    assert all_states(path) == states_in(recorded)
+    record(path, cluster, 5 * HOUR_MS, HOUR_MS)
+    with Recording.open(path) as recording:
+        assert recording.detail_from_ms == START_MS + 2 * HOUR_MS
+        assert recording.happenings(0, START_MS + 2 * HOUR_MS)
 
 
 def test_limit_of_size_shortens_the_detail_first(path):
-    cluster, chance, max_bytes = MadeUpReadings(), random.Random(1), 700_000
+    cluster, chance, max_bytes = MadeUpReadings(), random.Random(1), 1_400_000
     with RecordingWriter.open(path, cluster.origin, max_bytes) as recorder:
         for _ in range(5):
             readings = [each for each in cluster.during(DAY_MS, HOUR_MS, 7 * DAY_MS) if isinstance(each, LightReading)]

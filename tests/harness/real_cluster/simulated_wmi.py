@@ -61,7 +61,14 @@ class SimulatedWmi:
         self._witness: Any = inventory_of(simulated.world.cluster.record())["quorum"]
         self._totals: defaultdict[tuple[str, str], float] = defaultdict(float)
         self._disks: dict[tuple[str, str], tuple[float, float]] = {}
+        self._busy_seconds: dict[tuple[str, str], float] = {}
+        self._count_processors()
         self._log: defaultdict[str, list[Row]] = defaultdict(list)
+
+    def _count_processors(self) -> None:
+        cluster = self.simulated.world.cluster
+        self._logical = {node.name: node.processor.logical for node in cluster.nodes.values()}
+        self._virtual = {vm.guid.lower(): vm.vcpus for vm in cluster.vms.values()}
 
     def refresh(self) -> None:
         """Take the simulation's present state, and let the counters grow."""
@@ -79,6 +86,11 @@ class SimulatedWmi:
             grown = (moved_bytes + disk.bytes_per_second * seconds, operations + disk.iops * seconds)
             disks[nodes[disk.path], disk.path] = grown
         self._disks = disks
+        self._count_processors()
+        busy_before, self._busy_seconds = self._busy_seconds, {}
+        for vm, share in zip(truth.vms, loads.vm_cpu_share.tolist(), strict=True):
+            if vm.state is VmState.RUNNING and not isnan(share):
+                self._busy_seconds[vm.node, vm.id] = busy_before.get((vm.node, vm.id), 0.0) + share * seconds
         for logged in truth.logged:
             node = [job.node for job in truth.jobs if job.vm == logged.vm and job.state is TaskState.SUCCEEDED][-1]
             event = {"VmId": logged.vm.upper(), "Seconds": f"{logged.blackout_seconds:.3f}".replace(".", ",")}
@@ -185,7 +197,8 @@ class SimulatedWmi:
         if assigned > 0:
             available = _NO_DYNAMIC_MEMORY if isnan(demand) else round(100 - 100 * demand / assigned)
             summary |= {"MemoryUsage": round(assigned / MIB), "MemoryAvailable": available}
-            summary["ProcessorLoad"] = round(100 * float(loads.vm_cpu_share[row]))
+            host_share = float(loads.vm_cpu_share[row]) * self._virtual[vm.id] / self._logical[vm.node]
+            summary |= {"ProcessorLoad": round(100 * host_share), "NumberOfProcessors": self._virtual[vm.id]}
         return summary
 
     def _job(self, job: JobReading, job_type: int) -> Row:
@@ -199,6 +212,16 @@ class SimulatedWmi:
             "ErrorDescription": job.error,
         }
 
+    def _virtual_processors(self, node: str, ticks: int) -> list[Row]:
+        rows = []
+        for vm in self.truth.vms:
+            if (node, vm.id) in self._busy_seconds:
+                run_time = round(self._busy_seconds[node, vm.id] * 1000 * _TICKS_PER_MS)
+                for number in range(self._virtual[vm.id]):
+                    name = f"{_instance(vm.name)}:Hv VP {number}"
+                    rows.append({"Name": name, "PercentTotalRunTime": run_time, "PercentTotalRunTime_Base": ticks})
+        return rows
+
     def _counters(self, node: str, wmi_class: str) -> list[Row]:
         truth = self.truth
         ticks = truth.time_ms % 10**10 * _TICKS_PER_MS
@@ -206,10 +229,13 @@ class SimulatedWmi:
         if wmi_class.endswith("LogicalProcessor"):
             run_time = round(self._totals[node, "cpu_share"] * 1000 * _TICKS_PER_MS)
             times = {"Hv LP 0": run_time // 2, "Hv LP 1": 3 * run_time // 2, "_Total": 0}
+            times |= {f"Hv LP {number}": run_time for number in range(2, self._logical[node])}
             return [
                 {"Name": name, "PercentTotalRunTime": time, "PercentTotalRunTime_Base": ticks}
                 for name, time in times.items()
             ]
+        if wmi_class.endswith("VirtualProcessor"):
+            return self._virtual_processors(node, ticks)
         if wmi_class.endswith("Balancer"):
             free_bytes = float(truth.loads.node_free_bytes[[each.name for each in truth.nodes].index(node)])
             return [{"Name": "System Balancer", "AvailableMemory": round(free_bytes / MIB)}]

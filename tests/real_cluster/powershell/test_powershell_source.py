@@ -80,7 +80,7 @@ def test_loads_are_those_of_the_simulation_although_counters_wrap(cluster: Scrip
     reading = cluster.readings[-1]
     rows = [[vm.id for vm in truths[-1].vms].index(vm.id) for vm in reading.vms]
     for name in MeasuredLoads.__struct_fields__:
-        is_rate = name.endswith(("per_second", "iops", "node_cpu_share"))
+        is_rate = name.endswith(("per_second", "iops", "cpu_share"))
         expected = np.mean([getattr(truth.loads, name) for truth in truths[0 if is_rate else 1 :]], axis=0)
         expected = expected[rows] if name.startswith("vm_") else expected
         if name == "vm_demand_bytes":

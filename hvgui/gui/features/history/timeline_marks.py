@@ -13,7 +13,7 @@ from numpy.typing import NDArray
 
 from hvgui.cluster.records.events import Event, Level
 from hvgui.cluster.values.units import NANOSECONDS, format_clock, nanoseconds
-from hvgui.gui.model.terms import real_tick_text
+from hvgui.gui.model.terms import real_tick_text, round_moments
 from hvgui.gui.model.undo import holds_until
 
 if TYPE_CHECKING:
@@ -278,8 +278,8 @@ def ticks(scale: TimeScale) -> tuple[tuple[float, str], ...]:
     if step is None:
         step = nanoseconds(_STEPS_SECONDS[-1])
         step *= -(-round(wanted) // step)
-    first = -(-scale.begin_ns // step) * step
-    return tuple((scale.x(one), _label(one, step)) for one in range(first, scale.end_ns + 1, step))
+    moments_ns = round_moments(scale.begin_ns, scale.end_ns, step)
+    return tuple((scale.x(moment_ns), _label(moment_ns, step)) for moment_ns in moments_ns)
 
 
 def _label(moment_ns: int, step_ns: int) -> str:

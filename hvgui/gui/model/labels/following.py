@@ -39,9 +39,8 @@ def following_text(bridge: Bridge, status: FollowingStatus) -> FollowingText:
     if bridge.timeline is not None and bridge.timeline.looking_at_ns is not None:
         sentences.append(tr("You are viewing {moment}.", moment=clock_text(bridge.timeline.looking_at_ns)))
     if status.is_replay:
-        first, last = (
-            bridge.cluster.calendar.date_and_time(ns or 0) for ns in (status.recorded_from_ns, status.read_ns)
-        )
+        first = bridge.cluster.calendar.date_and_time(status.local_time.at(status.recorded_from_ns or 0))
+        last = bridge.cluster.calendar.date_and_time(status.local_time.at(status.read_ns or 0))
         sentences.append(tr("From {first} to {last}.", first=first, last=last))
         return FollowingText(kind_text(status), " ".join(sentences), "")
     sentences.append(tr("Last reading {age} ago.", age=age_text(bridge.present_ns - (status.read_ns or 0))))
@@ -51,7 +50,7 @@ def following_text(bridge: Bridge, status: FollowingStatus) -> FollowingText:
         sentences.append(since if days < 2 else tr("The last {span} are recorded.", span=span_text(days)))
     lost = "" if status.is_connected else tr("No connection. You see the last known state, and hvgui keeps trying.")
     not_recorded = tr("Not recording: {why}", why=status.why_not_recording) if status.why_not_recording else ""
-    trouble = " ".join(filter(None, (lost, status.trouble, not_recorded)))
+    trouble = " ".join(filter(None, (lost, status.trouble, not_recorded, status.about_clock)))
     return FollowingText(kind_text(status), " ".join(sentences), trouble)
 
 

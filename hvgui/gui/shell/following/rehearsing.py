@@ -19,6 +19,7 @@ from hvgui.cluster.values.calendar import DAY_NS
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.gui.model.bridge import WantedRehearsal, why_refused
+from hvgui.gui.model.terms import local_ns
 from hvgui.gui.shell.opening import SPEED_VARIABLE
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.controls import WrappedLabel, with_name
@@ -86,7 +87,7 @@ class RehearsalPage(Page):
 
     def pressed(self) -> bool:
         """Begin, and stay open until the lab is ready."""
-        time_ns = self._bridge.time_ns
+        time_ns = local_ns(self._bridge.time_ns)
         moment = self._bridge.cluster.calendar.date_and_time(time_ns)
         name = tr("Lab of {name} at {moment}", name=self._bridge.name, moment=moment)
         fates = {}

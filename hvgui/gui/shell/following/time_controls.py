@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import re
 
 from PySide6.QtCore import Signal
@@ -10,12 +11,13 @@ from PySide6.QtWidgets import QLineEdit, QWidget
 from hvgui.cluster.values.calendar import DAY_NS, MINUTE_NS, Calendar
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.gui.features.history.recording_strip import RecordingStrip
-from hvgui.gui.model.terms import clock_text, time_of_day
+from hvgui.gui.model.terms import clock_text, local_ns, local_time, time_of_day
 from hvgui.gui.model.undo import UndoController
 from hvgui.gui.style.accessibility import keep_space
 from hvgui.gui.style.theme import set_role, set_tone
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Label, hbox, push_button, with_name
+from hvgui.lab.messages.local_time import LocalTime
 from hvgui.real_cluster.following.session import FollowedSession
 
 _WITH_SECONDS = re.compile(r"(.*[0-9]:[0-9]{2}):([0-5][0-9])")
@@ -35,6 +37,18 @@ def past_moment(calendar: Calendar, text: str, present_ns: int) -> int:
         if time_ns <= present_ns + MINUTE_NS:
             return time_ns
     raise ValueError(tr("'{typed}' is after the end of the recording. Enter an earlier moment.", typed=text.strip()))
+
+
+def typed_moment(calendar: Calendar, local: LocalTime, text: str, present_ns: int) -> int:
+    """Return the latest moment at which clocks showed what was typed. Raises ValueError with a sentence."""
+    for first_ns, last_ns, ahead_ns in local.spans(0, present_ns):
+        with contextlib.suppress(ValueError):
+            time_ns = past_moment(calendar, text, last_ns + ahead_ns) - ahead_ns
+            if time_ns > first_ns - MINUTE_NS:
+                return max(time_ns, first_ns)
+    # No clock has shown it. The present one tells whether it's too early or too late.
+    ahead_ns = local.at(present_ns) - present_ns
+    return past_moment(calendar, text, present_ns + ahead_ns) - ahead_ns
 
 
 class TimeControls(QWidget):
@@ -66,7 +80,7 @@ class TimeControls(QWidget):
 
     def _show_clock(self) -> None:
         time_ns = self._bridge.time_ns
-        words = f"{self._bridge.cluster.calendar.day(time_ns)}, {time_of_day(time_ns)}"
+        words = f"{self._bridge.cluster.calendar.day(local_ns(time_ns))}, {time_of_day(time_ns)}"
         self.clock.setText(words)
         self.clock.setAccessibleName(tr("Clock: {time}", time=words))
         # A clock that changes its width would move the timeline under the pointer.
@@ -76,7 +90,9 @@ class TimeControls(QWidget):
 
     def _go_to_typed(self) -> None:
         try:
-            time_ns = past_moment(self._bridge.cluster.calendar, self.moment.text(), self._past.present_ns)
+            time_ns = typed_moment(
+                self._bridge.cluster.calendar, local_time(), self.moment.text(), self._past.present_ns
+            )
         except ValueError as error:
             self.said.emit(str(error), "warning")
             return

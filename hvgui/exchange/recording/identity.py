@@ -1,0 +1,38 @@
+"""Tells clusters of one name apart by their full readings."""
+
+from __future__ import annotations
+
+import msgspec
+
+from hvgui.exchange.recording.inventories import parts_of
+from hvgui.exchange.recording.readings import FullReading
+
+
+class ClusterIdentity(msgspec.Struct, frozen=True):
+    """Everything is case-folded. Empty: it wasn't read."""
+
+    id: str
+    domain: str
+    nodes: frozenset[str]
+    vms: frozenset[str]
+
+    @classmethod
+    def of(cls, full: FullReading) -> ClusterIdentity:
+        """Return which cluster a full reading has read."""
+        root = parts_of(full, "cluster", "nodes", "vms")
+        cluster = root.child("cluster")
+        nodes = frozenset(node.text("Name").casefold() for node in root.objects("nodes"))
+        vms = frozenset(vm.text("Id").casefold() for vm in root.objects("vms"))
+        return cls(cluster.text("Id").casefold(), cluster.text("Domain").casefold(), nodes - {""}, vms - {""})
+
+    def difference_from(self, other: ClusterIdentity) -> str:
+        """Return what shows that this is another cluster, such as `in a.example`. Empty: nothing does."""
+        if self.id and self.id == other.id:
+            return ""
+        if self.domain and other.domain and self.domain != other.domain:
+            return f"in {self.domain}"
+        if self.id and other.id:
+            return f"with the ID {self.id}"
+        if self.nodes and other.nodes and self.nodes.isdisjoint(other.nodes) and self.vms.isdisjoint(other.vms):
+            return "with other nodes and VMs"
+        return ""

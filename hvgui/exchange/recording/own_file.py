@@ -1,0 +1,60 @@
+"""Gives each cluster a recording of its own, also if several have one name."""
+
+from __future__ import annotations
+
+import glob
+from pathlib import Path
+
+from hvgui.exchange.recording.errors import RecordingError
+from hvgui.exchange.recording.identity import ClusterIdentity
+from hvgui.exchange.recording.recording import Recording
+from hvgui.exchange.recording.source import ReadingOrigin
+
+
+def own_file(usual: Path, origin: ReadingOrigin, identity: ClusterIdentity) -> Path:
+    """Return the one of `NAME.hvrec`, `NAME (2).hvrec` and so on that has this cluster, or else the first free one."""
+    stem = glob.escape(usual.stem)
+    existing = [*usual.parent.glob(f"{stem}{usual.suffix}"), *sorted(usual.parent.glob(f"{stem} (*){usual.suffix}"))]
+    unreadable = []
+    for path in existing:
+        try:
+            with Recording.open(path) as recording:
+                if not other_cluster_in(recording, origin, identity):
+                    return path
+        except RecordingError:
+            unreadable.append(path)
+    if unreadable:
+        return unreadable[0]  # It may be this cluster's, so the user has to learn what is wrong with it.
+    path, number = usual, 1
+    while path in existing:
+        number += 1
+        path = usual.with_stem(f"{usual.stem} ({number})")
+    return path
+
+
+def other_cluster_in(recording: Recording, origin: ReadingOrigin, identity: ClusterIdentity | None) -> str:
+    """Return words for the cluster of a recording, or nothing if it's this one."""
+    if not _has_same_name(recording.origin, origin):
+        return described(recording.origin)
+    if identity is None or origin.is_practice:
+        return ""
+    try:
+        recorded = ClusterIdentity.of(recording.full_reading_at(recording.last_ms))
+    except RecordingError:
+        return ""
+    if difference := recorded.difference_from(identity):
+        return f"another cluster of that name, {difference}"
+    return ""
+
+
+def described(origin: ReadingOrigin) -> str:
+    """Return what messages call a cluster."""
+    if origin.is_practice:
+        return "the practice cluster"
+    return origin.cluster
+
+
+def _has_same_name(recorded: ReadingOrigin, origin: ReadingOrigin) -> bool:
+    """A name may come with or without its domain."""
+    shorter, longer = sorted((recorded.cluster.casefold(), origin.cluster.casefold()), key=len)
+    return recorded.is_practice == origin.is_practice and shorter in (longer, longer.partition(".")[0])

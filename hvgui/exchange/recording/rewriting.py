@@ -1,0 +1,83 @@
+"""Rewrites a recording that is damaged or of an earlier version, so that it can be continued. The old file is kept.
+
+Rows of version 1 are copied as they are, because each says which version has written it.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import shutil
+from collections.abc import Iterable, Iterator
+from pathlib import Path
+
+from hvgui.exchange.files.atomic_write import atomic_write, sync_file, sync_folder
+from hvgui.exchange.files.sqlite_files import real_path
+from hvgui.exchange.recording.recording import Recording
+from hvgui.exchange.recording.row_reader import RecordedRows
+from hvgui.exchange.recording.rows import NO_LIMIT, VERSION, Row, RowKind, connect, create_tables, encoded
+from hvgui.exchange.recording.spares import insert_with_spare
+
+_NOT_COPIED = (RowKind.ORIGIN, RowKind.CLOCK, RowKind.GAP, RowKind.SPARE)
+
+
+def write_recording(path: Path, rows: Iterable[Row]) -> None:
+    """Write a new file. Raises sqlite3.Error."""
+    with contextlib.closing(connect(path, may_create=True, busy_seconds=0.0)) as connection:
+        connection.execute("PRAGMA journal_mode = OFF")
+        connection.execute("BEGIN")
+        create_tables(connection)
+        for row in rows:
+            insert_with_spare(connection, row)
+        connection.execute("COMMIT")
+
+
+def clock_rows(recording: Recording) -> Iterator[Row]:
+    """Yield the rows of a recording's clock history, also if its version had none."""
+    for setting in recording.clock_history().settings:
+        yield Row.of(RowKind.CLOCK, setting.time_ms, encoded(setting))
+
+
+def rewrite(rows: RecordedRows) -> str:
+    """Close a recording, replace its file, and return sentences that say so. Raises OSError and sqlite3.Error."""
+    path, recording = real_path(rows.path), Recording(rows)
+    about_loads = recording.about_old_loads
+    with contextlib.ExitStack() as on_failure:
+        with atomic_write(path) as draft:
+            write_recording(draft, _readable_rows(recording, rows))
+            sync_file(draft)
+            shutil.copymode(path, draft)
+            rows.close()
+            if rows.is_salvaged:
+                backup = _backed_up(path, "damaged")
+                outcome = "was damaged, and is continued with all that could be read"
+            else:
+                backup = _backed_up(path, f"before-v{VERSION}")
+                outcome = "was converted for this version of hvgui"
+            # If the file can't be replaced, each attempt would otherwise leave another backup.
+            on_failure.callback(backup.unlink)
+        on_failure.pop_all()
+    sync_folder(path.parent)
+    return f"{path.name} {outcome}. The old file is kept as {backup.name}. {about_loads}".rstrip()
+
+
+def _readable_rows(recording: Recording, rows: RecordedRows) -> Iterator[Row]:
+    yield Row.of(RowKind.ORIGIN, 0, encoded(recording.origin))
+    yield from clock_rows(recording)
+    # Light readings are most of a file, and useless without the rest. So they come last, where a file is cut off.
+    for table in sorted(RowKind, key=lambda table: table is RowKind.READING):
+        if table not in _NOT_COPIED:
+            yield from rows.rows(table)
+    # These include what has turned out to be damaged.
+    for from_ms, to_ms in recording.gaps(-NO_LIMIT, NO_LIMIT):
+        yield Row(RowKind.GAP, to_ms, from_ms, b"")
+
+
+def _backed_up(path: Path, ending: str) -> Path:
+    backup, number = path.with_name(f"{path.name}.{ending}"), 1
+    while backup.exists():
+        number += 1
+        backup = path.with_name(f"{path.name}.{ending}-{number}")
+    with atomic_write(backup) as draft:
+        shutil.copy(path, draft)
+        sync_file(draft)
+    return backup
