@@ -17,6 +17,7 @@ from pathlib import Path
 
 from reference.commands import command_options
 from reference.conditions import job_conditions
+from reference.health_checks import health_checks
 from reference.inventory import inventory_properties
 from reference.platforms import platform_features, platform_keys, platform_limits
 from reference.requests import request_keys
@@ -29,6 +30,7 @@ TABLES: dict[str, Callable[..., str]] = {
     "platform keys": platform_keys,
     "inventory properties": inventory_properties,
     "conditions": job_conditions,
+    "health checks": health_checks,
     "limits": platform_limits,
     "features": platform_features,
 }

@@ -72,7 +72,7 @@ HANDLED_IN = {
     "highly_available": "compare clone",
     "task": "load export",
     "generation": "import clone",
-    "notes": "compare keep clone",
+    "notes": "keep clone",
     "tags": "keep clone",
     "scsi_controllers": "import clone",
     "saved_bytes": "import",
@@ -115,6 +115,7 @@ HANDLED_IN = {
     "dvd_slots": "compare clone",
     "are_controllers_read": "compare clone",
     "allows_nesting": "compare clone",
+    "unread_memory": "compare clone",
     "memory_status": "",
 }
 """For each property, the places that handle it. Only a person can decide that, so it isn't derived from the record."""

@@ -128,7 +128,7 @@ class Cluster:
         "disk_changes",
         "load_changes",
         "memory_changes",
-        "note_changes",
+        "doubt_changes",
         "remembered",
         "size_changes",
     )
@@ -202,8 +202,8 @@ class Cluster:
         """The result of `free_bytes`."""
         self.load_changes = first
         """Which VMs there are, or the load of one."""
-        self.note_changes = first
-        """Which VMs there are, or the notes of one."""
+        self.doubt_changes = first
+        """Which VMs there are, or what can cast doubt on one: see `_may_change_doubts`."""
         self.size_changes = first
         """The processors or the memory settings of a VM, or that one was added."""
         self.disk_changes = first
@@ -308,7 +308,7 @@ class Cluster:
         record = self.vms.pop(vm)
         self._vms_by_host_name = {}
         self.load_changes += 1
-        self.note_changes += 1
+        self.doubt_changes += 1
         self._count_vm(record, -1)
         self._on_storage.count_vm(record, None)
         self._copies.count(record, None)
@@ -409,8 +409,8 @@ class Cluster:
             self._vms_by_host_name = {}
         if before is None or before.load is not vm.load:
             self.load_changes += 1
-        if before is None or before.notes != vm.notes:
-            self.note_changes += 1
+        if before is None or _may_change_doubts(before, vm):
+            self.doubt_changes += 1
         if before is None or before.memory is not vm.memory or before.vcpus != vm.vcpus:
             self.size_changes += 1
         if before is None or before.guest is not vm.guest or before.guid != vm.guid:
@@ -625,6 +625,20 @@ class Cluster:
             if memory_bytes
             else disk_bytes
         )
+
+
+def _may_change_doubts(before: VirtualMachine, vm: VirtualMachine) -> bool:
+    if before.disks is not vm.disks and [disk.volume for disk in before.disks] != [disk.volume for disk in vm.disks]:
+        return True
+    return (
+        before.unread_memory is not vm.unread_memory
+        or before.dvd is not vm.dvd
+        or before.more_dvds is not vm.more_dvds
+        or before.protection is not vm.protection
+        or before.snapshots is not vm.snapshots
+        or before.name != vm.name
+        or before.notes != vm.notes
+    )
 
 
 def remembered(calculate: Callable[[Cluster, *_Arguments], _Result]) -> Callable[[Cluster, *_Arguments], _Result]:

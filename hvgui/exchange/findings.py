@@ -1,10 +1,22 @@
-"""Findings: what an import couldn't match, didn't find or had to assume, and where its values come from."""
+"""Findings: what an import couldn't match, didn't find or had to assume, and where its values come from.
+
+Wherever the import of an inventory mends something, it has to decide what that was:
+
+    note, assumed   harmless: no warning, and nothing in Health
+    fault           a fault of the cluster, which Health tells of in a finding of its own
+    unsure          a doubt on the questions of a topic
+    missing         something that the file lacks, where the table of properties decides
+    ignored         the same for a value that can't be used
+
+`doubt` and `loss` decide nothing. They are for tables of VMs, which ask the user instead.
+"""
 
 from __future__ import annotations
 
 import msgspec
 
 from hvgui.cluster.records.events import Level
+from hvgui.cluster.records.gaps import GapCause, Topic
 from hvgui.cluster.records.sources import Input, Origin
 
 MAX_FINDINGS = 5_000
@@ -25,6 +37,14 @@ class Finding(msgspec.Struct, frozen=True):
         return f"{self.where}: {self.sentence}" if self.where else self.sentence
 
 
+class Uncertainty(msgspec.Struct, frozen=True):
+    """A fact that the import had to choose or assume."""
+
+    topic: Topic
+    cause: GapCause
+    finding: Finding
+
+
 class Findings:
     """Collects findings. The same assumption about many objects becomes one finding that counts and names them."""
 
@@ -33,7 +53,7 @@ class Findings:
         self._assumed: dict[str, tuple[Level, list[str]]] = {}
         self._beyond = 0
         self._origins: dict[tuple[Input, int], Origin] = {}
-        self._accounted_for: set[str] = set()
+        self.uncertainties: list[Uncertainty] = []
         self.unreadable: dict[tuple[str, str], None] = {}
         """The place and the name of each property whose value was ignored."""
 
@@ -45,18 +65,31 @@ class Findings:
         """Add a warning: something is missing or contradictory, and another value was assumed."""
         self._add(Level.WARNING, where, sentence)
 
-    def warn(self, where: str, sentence: str) -> None:
-        """Add a warning that isn't among the `other_gaps`: it changes no answer, or Health tells of its subject."""
-        self.doubt(where, sentence)
-        self.account_for(sentence)
+    def fault(self, where: str, sentence: str) -> None:
+        """Add a warning about a fault of the cluster. The lab or its reported faults must have it too."""
+        self._add(Level.WARNING, where, sentence)
 
-    def account_for(self, sentence: str) -> None:
-        """Keep the findings with this sentence out of the `other_gaps`."""
-        self._accounted_for.add(sentence)
+    def unsure(self, topic: Topic, where: str, sentence: str, severity: Level = Level.WARNING) -> None:
+        """Leave the questions of a topic unknown: for the node or VM that `where` names, or else for all."""
+        self._add(severity, where, sentence)
+        self.uncertainties.append(Uncertainty(topic, GapCause.UNCLEAR, Finding(severity, where, sentence)))
+
+    def missing(self, where: str, sentence: str, not_checked: Topic | None = None) -> None:
+        """Add a warning about something absent. `not_checked`: its topic, if the table of properties finds no gap."""
+        self._add(Level.WARNING, where, sentence)
+        if not_checked is not None:
+            finding = Finding(Level.WARNING, where, sentence)
+            self.uncertainties.append(Uncertainty(not_checked, GapCause.NOT_ASKED, finding))
 
     def ignored(self, where: str, name: str, sentence: str) -> None:
         """Add a warning about a property whose value can't be used."""
         self.doubt(where, sentence)
+        self.unreadable[where, name] = None
+
+    def ignored_entry(self, list_place: str, row: int, sentence: str) -> None:
+        """Add an error about an entry of a list that can't be used."""
+        self._add(Level.ERROR, f"{list_place}[{row}]", sentence)
+        where, _, name = list_place.rpartition(".")
         self.unreadable[where, name] = None
 
     def loss(self, where: str, sentence: str) -> None:
@@ -84,11 +117,6 @@ class Findings:
         if self._beyond:
             found.append(Finding(Level.WARNING, "", f"There are {self._beyond:,} more findings like this."))
         return tuple(sorted(found, key=lambda finding: -finding.severity))
-
-    def other_gaps(self) -> list[Finding]:
-        """Return the warnings and errors that nothing else accounts for."""
-        serious = (finding for finding in self.gathered() if finding.severity >= Level.WARNING)
-        return [finding for finding in serious if finding.sentence not in self._accounted_for]
 
     def _add(self, severity: Level, where: str, sentence: str) -> None:
         if len(self._found) < MAX_FINDINGS:

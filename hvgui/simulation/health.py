@@ -53,6 +53,8 @@ class LabHealthFinding(msgspec.Struct, frozen=True):
     days_left: float | None
     """Until the consequence comes by itself, if that is known."""
     details: tuple[str, ...]
+    questions: tuple[str, ...] = ()
+    """Those that it affects: `failover`, `drain`, `quorum`, `storage`, `site` or `space`."""
 
 
 class LabRealFinding(msgspec.Struct, frozen=True):
@@ -189,4 +191,5 @@ def for_programs(finding: HealthFinding) -> LabHealthFinding:
         vms_affected=finding.vms_affected,
         days_left=finding.days_left,
         details=finding.details,
+        questions=tuple(question.value for question in finding.questions),
     )

@@ -40,6 +40,7 @@ RUNS = {
     "one_answer.py --clusters 2": "0 disagree",
     "every_place_agrees.py --clusters 2 --less 0": "0 disagree",
     "overview_speed.py": "unavailable",
+    "wrong_yes.py --sample 5": ", 0 went wrong",
     "volume_speed.py": "a frame",
     "random_runbooks.py --sequences 1": "sequences ended wrong",
     "recording.py --days 0.05 --nodes 2 --vms 8": "any moment",

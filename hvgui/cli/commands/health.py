@@ -31,7 +31,8 @@ def add_health_arguments(parser: argparse.ArgumentParser) -> None:
             JSON keys:
               cluster, collected, verdict, rating (good, warning, bad), checked, not_checked, assumed, sources
               findings: list of severity (critical, warning, info), title, consequence, objects (names), fix, key,
-                can_fix, accepted, note, is_new, vms_affected, days_left, details; worst first, accepted ones last
+                can_fix, accepted, note, is_new, vms_affected, days_left, details, questions (failover, drain, quorum,
+                storage, site, space); worst first, accepted ones last
               only_in_lab: the real cluster's findings that are gone only in the lab: list of severity, title,
                 consequence, key, is_milder, is_later. They count for rating, but not for rating_in_lab
               cards: list of key, question, rating (also unknown), answer, detail
@@ -140,6 +141,8 @@ def _finding_lines(finding: LabHealthFinding) -> Iterator[str]:
     status = "Accepted" if finding.accepted else finding.severity.capitalize()
     yield f"{status}{', new' if finding.is_new else ''}: {finding.title}"
     yield f"  {finding.consequence}"
+    if finding.questions:
+        yield f"  Affects: {', '.join(finding.questions)}"
     if not finding.accepted:
         yield f"  Fix: {finding.fix}"
     elif finding.note:

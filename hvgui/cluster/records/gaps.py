@@ -29,6 +29,21 @@ class Question(enum.Enum):
     SPACE = "space"
     """How full are the volumes?"""
 
+    @property
+    def clause(self) -> str:
+        """Return it as it follows `hvgui can't tell`."""
+        return _QUESTION_CLAUSES[self]
+
+
+_QUESTION_CLAUSES = {
+    Question.FAILOVER: "whether a node can fail",
+    Question.DRAIN: "whether a node can be drained",
+    Question.QUORUM: "whether the cluster keeps quorum",
+    Question.STORAGE: "whether the volumes stay online",
+    Question.SITE: "whether a site can fail",
+    Question.SPACE: "how long the space lasts",
+}
+
 
 class Topic(enum.Enum):
     """A kind of fact that an inventory can lack."""
@@ -53,11 +68,11 @@ class Topic(enum.Enum):
     ARCHITECTURES = "architectures"
     INSTALLATION_OPTIONS = "installation options"
     NODE_CONDITION = "node condition"
-    """What only findings of Health need of a node: see `Check`."""
+    """What can disturb the maintenance of a node, such as its clock, its firmware and its update policy."""
     NODE_FAULT = "node fault"
     """Whether VMs can run on a node despite a fault that isn't simulated."""
     CLUSTER_CONDITION = "cluster condition"
-    """The same for the cluster's names, volumes and Health Service."""
+    """Whether the cluster's names can sign in and register."""
     SETUP = "setup"
     """How nodes, networks, storage and roles are set up. A table doesn't say, so its cluster is only a plan."""
     VMS = "vms"
@@ -131,9 +146,22 @@ class Topic(enum.Enum):
     DETAILS = "details"
     """What neither an answer nor a finding depends on, such as past events."""
     OTHER = "other"
-    """Whatever else the import had to assume or leave out."""
+    """What an import before 0.6 had to assume or leave out, without saying what depends on it."""
     NUMA = "numa"
     """Whether VMs that exceed a NUMA node run on nodes without NUMA spanning."""
+    NUMA_NODES = "numa nodes"
+    """How large they are, and whether VMs may span them."""
+    SERVICES = "services"
+    ADAPTER_STATES = "adapter states"
+    RECENT_ERRORS = "recent errors"
+    SAN_PATHS = "san paths"
+    VOLUME_ACCESS = "volume access"
+    HEALTH_FAULTS = "health faults"
+    HEARTBEATS = "heartbeats"
+    PARTITION = "partition"
+    """Which nodes can communicate over a network that Windows calls partitioned."""
+    VM_FAULT = "vm fault"
+    """Whether a running VM starts again despite a fault that isn't simulated."""
 
 
 class GapCause(enum.Enum):
@@ -143,6 +171,8 @@ class GapCause(enum.Enum):
     """The collector asked for it, and the query failed."""
     MISSING = "missing"
     """It is essential, and the file doesn't have it."""
+    UNCLEAR = "unclear"
+    """The file contradicts itself, and the import had to choose."""
     NOT_ASKED = "not asked"
     """The collector that wrote the file didn't ask for it. Answers stand, and name it under Not checked."""
     UNANSWERED = "unanswered"
@@ -160,6 +190,8 @@ class FactGap(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     notes: tuple[str, ...] = ()
     """The first of the import's sentences about it. They are only shown."""
     more_notes: int = 0
+    finding_kind: str = ""
+    """The kind of Health's finding, if the doubt is about what a known fault does."""
 
 
 class LastKnown(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
@@ -232,6 +264,16 @@ class BadState(enum.Enum):
     VIRTUAL_DISK = "virtual disk"
     REPAIR = "repair"
     SWITCH_NOT_EXTERNAL = "switch not external"
+    SWITCH_UNKNOWN = "switch unknown"
+    DISK_USED_TWICE = "disk used twice"
+    SHARE_INSIDE = "share inside"
+    MIGRATION_OPTIONS = "migration options"
+    STORAGE_JOB = "storage job"
+
+    @property
+    def finding_kind(self) -> str:
+        """Return how the key of its finding begins. Accepted risks are stored by key, so that must never change."""
+        return _FINDING_KINDS.get(self, self.value.replace(" ", "-"))
 
     @property
     def is_of_pool(self) -> bool:
@@ -239,6 +281,13 @@ class BadState(enum.Enum):
         return self in (BadState.POOL, BadState.VIRTUAL_DISK, BadState.REPAIR)
 
 
+_FINDING_KINDS = {
+    BadState.ROLE: "role-state",
+    BadState.NODE_DRAIN: "drain-failed",
+    BadState.POOL: "pool-state",
+    BadState.VIRTUAL_DISK: "virtual-disk-state",
+    BadState.REPAIR: "repair-failed",
+}
 PATH_STATES = (
     BadState.SAN_PATHS_LOST,
     BadState.SAN_LUN_MISSING,
@@ -266,16 +315,13 @@ class ReportedFault(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     """What other nodes have, if that shows the fault."""
 
     @property
-    def may_stop_vms(self) -> bool:
-        """Return whether VMs that come to its node may not work there."""
-        if self.kind is BadState.ADAPTER_DOWN:
-            return self.amount == 0
-        is_hyper_v_stopped = self.kind is BadState.SERVICE_STOPPED and self.part.lower() == "vmms"
-        return is_hyper_v_stopped or self.kind in (BadState.VOLUME_PAUSED, BadState.SWITCH_NOT_EXTERNAL)
+    def has_link_left(self) -> bool:
+        """Return whether it is of a team that has lost some of its links, but not all."""
+        return self.kind is BadState.ADAPTER_DOWN and self.amount > 0
 
 
 class Check(enum.Enum):
-    """Something that Health can only check if the inventory has it, and that no verdict depends on."""
+    """Something that Health can only check if the inventory has it."""
 
     RESTARTS = "pending restarts"
     SERVICES = "services"

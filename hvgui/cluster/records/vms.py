@@ -114,6 +114,13 @@ class FailoverPolicy(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     to_hour: int = 0
 
 
+class UnreadMemory(enum.Enum):
+    """What should have specified the memory of a VM."""
+
+    INVENTORY = "inventory"
+    TABLE = "table"
+
+
 class VirtualMachine(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     """A virtual machine. Records never change: `msgspec.structs.replace` makes a new one."""
 
@@ -239,6 +246,8 @@ class VirtualMachine(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     """Whether its guest can run Hyper-V (`ExposeVirtualizationExtensions`). None: that wasn't read."""
     memory_status: ReportedMemoryStatus | None = None
     """As it was read. None: it wasn't, or the VM wasn't running with Dynamic Memory then."""
+    unread_memory: UnreadMemory | None = None
+    """Set while its memory is only assumed. No verdict then promises N-1 capacity."""
 
     @property
     def discs(self) -> tuple[DvdImage, ...]:

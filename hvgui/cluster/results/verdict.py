@@ -195,6 +195,8 @@ class StatedVerdict(msgspec.Struct, frozen=True):
     judged: int = 0
     load_share: float | None = None
     """What the VMs want of the processors that are overloaded by the worst failure. None: none are."""
+    at_present_load: str = ""
+    """The sentence without its doubt about the peak load. Empty: it has no such doubt."""
 
     def for_programs(self) -> dict[str, object]:
         """Return the verdict as it appears in JSON."""

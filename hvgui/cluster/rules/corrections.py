@@ -7,7 +7,7 @@ from msgspec.structs import replace
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.vm_settings import GuestMemory, Load, MemorySettings
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.results.assessment import UNKNOWN_MEMORY_NOTE, UNREPORTED_MEMORY_NOTE
+from hvgui.cluster.rules.earlier_gaps import with_coded_doubt
 from hvgui.cluster.rules.host_reserve import default_host_reserve_bytes
 from hvgui.cluster.rules.sources import has_assumed_reserve
 
@@ -34,10 +34,9 @@ def with_vm_size(vm: VirtualMachine, memory_bytes: int = 0, vcpus: int = 0) -> V
     assigned = (
         min(max(vm.assigned_bytes, settings.least_bytes), settings.most_bytes) if before.dynamic else memory_bytes
     )
-    notes = vm.notes.replace(UNREPORTED_MEMORY_NOTE, "").replace(UNKNOWN_MEMORY_NOTE, "")
-    notes = vm.notes if notes == vm.notes else notes.strip()
+    vm = replace(with_coded_doubt(vm), unread_memory=None)
     saved = vm.saved_bytes and min(vm.saved_bytes, memory_bytes)
-    return resized(replace(vm, assigned_bytes=vm.assigned_bytes and assigned, saved_bytes=saved, notes=notes), settings)
+    return resized(replace(vm, assigned_bytes=vm.assigned_bytes and assigned, saved_bytes=saved), settings)
 
 
 def resized(vm: VirtualMachine, settings: MemorySettings) -> VirtualMachine:

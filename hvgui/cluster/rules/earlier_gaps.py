@@ -1,6 +1,7 @@
 """The gaps of a lab that a version before 0.5 imported, as far as its reading and its sources show them.
 
-Version 0.4 kept them only as sentences. Those can't change anymore, and this is the only place that reads them.
+Version 0.4 kept them only as sentences, and 0.5 still kept some in the notes of VMs. Those sentences can't change
+anymore, and this is the only place that reads them.
 """
 
 from __future__ import annotations
@@ -10,11 +11,15 @@ from collections.abc import Iterator
 from functools import lru_cache
 from typing import NamedTuple
 
+from msgspec.structs import replace
+
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.events import Level
 from hvgui.cluster.records.gaps import MAX_NOTES, BadState, FactGap, FactGaps, GapCause, ReportedFault, Topic
 from hvgui.cluster.records.readings import Reading
 from hvgui.cluster.records.sources import Input
+from hvgui.cluster.records.vms import UnreadMemory, VirtualMachine
+from hvgui.cluster.results.assessment import OPEN_QUESTION_NOTE, UNKNOWN_MEMORY_NOTE, UNREPORTED_MEMORY_NOTE
 from hvgui.cluster.rules.sources import origin_of
 from hvgui.cluster.values.ids import VmId
 
@@ -26,6 +31,7 @@ _NO_GAP = re.compile(
     r"|isn't on a volume or disk of the cluster|^The inventory doesn't list its drives|couldn't read this node"
 )
 """Warnings that change no answer, or whose subject has a finding of its own."""
+_MEMORY_NOTES = {UNKNOWN_MEMORY_NOTE: UnreadMemory.TABLE, UNREPORTED_MEMORY_NOTE: UnreadMemory.INVENTORY}
 _FAILED_QUERY = "The collector couldn't read this"
 _CHANGES_NO_VERDICT = re.compile(
     r"(event logs?|patch nights|: updates|: names of adapters|: Get-VMIntegrationService|\.a?vhdx?)$"
@@ -51,6 +57,24 @@ def earlier_gaps(cluster: Cluster) -> FactGaps:
     noted = _Noted() if own is None else _noted(own)
     faults = tuple(ReportedFault(BadState.GUEST_SILENT, vm=vm) for vm in _named(cluster, noted.silent))
     return FactGaps(tuple(_gaps(cluster, noted)), faults)
+
+
+def with_coded_doubt(vm: VirtualMachine) -> VirtualMachine:
+    """Return the VM with `unread_memory` in place of the sentence in its notes, if it has one."""
+    for note, unread_memory in _MEMORY_NOTES.items():
+        if note in vm.notes:
+            return replace(vm, notes=vm.notes.replace(note, "").strip(), unread_memory=unread_memory)
+    return vm
+
+
+def has_noted_question(vm: VirtualMachine) -> bool:
+    """Return whether the VM's notes have the open question about an imported table."""
+    return OPEN_QUESTION_NOTE in vm.notes
+
+
+def without_noted_question(vm: VirtualMachine) -> VirtualMachine:
+    """Return the VM with notes that no longer call that question open."""
+    return replace(vm, notes=vm.notes.replace(OPEN_QUESTION_NOTE, "").strip())
 
 
 def _gaps(cluster: Cluster, noted: _Noted) -> Iterator[FactGap]:

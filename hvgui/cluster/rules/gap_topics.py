@@ -23,7 +23,7 @@ class TopicRules(NamedTuple):
 
     about: About
     questions: tuple[Question, ...]
-    """Empty: no verdict depends on it, though a finding of Health may."""
+    """Those whose simulation uses it. The checks of Health that need it add theirs."""
     fact: str
     """A phrase that `of NODE1` can follow."""
     entry: str = ""
@@ -57,7 +57,7 @@ TOPICS: dict[Topic, TopicRules] = {
     Topic.INSTALLATION_OPTIONS: TopicRules(_NODES, (), "the installation option"),
     Topic.NODE_CONDITION: TopicRules(_NODES, (), "some health data"),
     Topic.NODE_FAULT: TopicRules(_NODES, _MOVES, "the effect of the fault"),
-    Topic.CLUSTER_CONDITION: TopicRules(_CLUSTER, (), "some health data of the cluster"),
+    Topic.CLUSTER_CONDITION: TopicRules(_CLUSTER, (), "the state of the cluster's names"),
     Topic.SETUP: TopicRules(_CLUSTER, (), "how the real cluster is set up"),
     Topic.VMS: TopicRules(_NODES, (*_MOVES, Question.SPACE), "the list of VMs"),
     Topic.VM_STATES: TopicRules(_VMS, _MOVES, "the state", "use a lab to start each VM that really runs"),
@@ -86,7 +86,7 @@ TOPICS: dict[Topic, TopicRules] = {
     Topic.REPLICA_CERTIFICATES: TopicRules(_NODES, (), "the replica certificates"),
     Topic.INTEGRATION_SERVICES: TopicRules(_VMS, (), "the integration services"),
     Topic.LOADS: TopicRules(_VMS, _MOVES, "the load", "enter the load in a lab", Input.CPU_LOAD),
-    Topic.TABLE_QUESTION: TopicRules(_VMS, _MOVES, "the open question in the notes"),
+    Topic.TABLE_QUESTION: TopicRules(_CLUSTER, _MOVES, "the open question about the table"),
     Topic.ROLES: TopicRules(_VMS, _MOVES, "the roles"),
     Topic.POSSIBLE_OWNERS: TopicRules(_VMS, _MOVES, "the possible owners", "set them in a lab"),
     Topic.CONFIGURATION_OWNERS: TopicRules(_VMS, _MOVES, "the owners of the configuration resource"),
@@ -114,5 +114,15 @@ TOPICS: dict[Topic, TopicRules] = {
     Topic.DETAILS: TopicRules(_CLUSTER, (), "past events or other details"),
     Topic.OTHER: TopicRules(_CLUSTER, (), "other values of the inventory", "correct the values in a lab"),
     Topic.NUMA: TopicRules(_NODES, _MOVES, "the fit of large VMs in the NUMA nodes"),
+    Topic.NUMA_NODES: TopicRules(_NODES, (), "the NUMA settings"),
+    Topic.SERVICES: TopicRules(_NODES, (), "the services"),
+    Topic.ADAPTER_STATES: TopicRules(_NODES, (), "the links of the virtual switches"),
+    Topic.RECENT_ERRORS: TopicRules(_NODES, (), "the recent errors"),
+    Topic.SAN_PATHS: TopicRules(_NODES, (), "the SAN paths"),
+    Topic.VOLUME_ACCESS: TopicRules(_CLUSTER, (), "each node's access to volumes"),
+    Topic.HEALTH_FAULTS: TopicRules(_CLUSTER, (), "the faults of the Health Service"),
+    Topic.HEARTBEATS: TopicRules(_CLUSTER, (), "the heartbeat settings"),
+    Topic.PARTITION: TopicRules(_CLUSTER, _MOVES, "which nodes a partitioned network separates"),
+    Topic.VM_FAULT: TopicRules(_VMS, _MOVES, "the effect of the fault"),
 }
 """The failure of a node asks several questions: failover, quorum and storage."""

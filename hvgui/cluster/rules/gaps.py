@@ -15,26 +15,31 @@ from hvgui.cluster.records.nodes import Node, NodeState
 from hvgui.cluster.records.quorum import QuorumModel
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.storage import DiskKind
-from hvgui.cluster.records.vms import VirtualMachine, VmState
-from hvgui.cluster.results.assessment import OPEN_QUESTION_NOTE, UNKNOWN_MEMORY_NOTE, UNREPORTED_MEMORY_NOTE
-from hvgui.cluster.rules.earlier_gaps import earlier_gaps
+from hvgui.cluster.records.vms import UnreadMemory, VirtualMachine, VmState
+from hvgui.cluster.rules.earlier_gaps import earlier_gaps, has_noted_question, with_coded_doubt
+from hvgui.cluster.rules.fault_doubts import node_fault_doubts, vm_fault_doubts
 from hvgui.cluster.rules.gap_topics import TOPICS, About
+from hvgui.cluster.rules.health_checks import CHECK_OF_KIND, HEALTH_CHECKS
 from hvgui.cluster.rules.numa import numa_gap
 from hvgui.cluster.rules.quorum import is_pair_without_witness
 from hvgui.cluster.rules.sources import ENTERED, SIZES, Subject, is_tried, origin_of
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import list_names
 
-QUESTIONS: dict[Topic, tuple[Question, ...]] = {topic: rules.questions for topic, rules in TOPICS.items()}
+
+def _questions_needing(topic: Topic) -> tuple[Question, ...]:
+    questions = set(TOPICS[topic].questions)
+    for check in HEALTH_CHECKS:
+        if topic in check.needs:
+            questions.update(check.changes)
+    return tuple(question for question in Question if question in questions)
+
+
+QUESTIONS = {topic: _questions_needing(topic) for topic in Topic}
 """The questions that depend on each kind of fact. The failure of a node asks several: failover, quorum and storage."""
 
-_NOTES = (
-    (UNKNOWN_MEMORY_NOTE, Topic.VM_MEMORY),
-    (UNREPORTED_MEMORY_NOTE, Topic.VM_MEMORY),
-    (OPEN_QUESTION_NOTE, Topic.TABLE_QUESTION),
-)
-"""Notes of a VM that are a gap until they are removed. A clone of the VM has them too."""
 _STILL_OPEN_FOR: dict[Topic, Callable[[VirtualMachine], bool]] = {
+    Topic.VM_FAULT: lambda vm: vm.highly_available and vm.state.holds_memory,
     Topic.VM_STATES: lambda vm: vm.state is VmState.OFF,
     Topic.POSSIBLE_OWNERS: lambda vm: vm.highly_available and vm.possible_owners is None,
     Topic.PREFERRED_OWNERS: lambda vm: vm.highly_available and not vm.preferred_owners,
@@ -47,9 +52,12 @@ _REMEDIES = {
     Topic.UNSHARED_DISKS: "Add the disk to the cluster and to the VM's role, or copy it to a virtual hard disk.",
     Topic.MISSING_PARENTS: "Restore the parent disk, and read the cluster again.",
     Topic.UNMATCHED_TPMS: "Import the certificates with their keys on every node before the VM restarts.",
-    Topic.TABLE_QUESTION: "Settle the question in the VM's notes, and remove that note.",
+    Topic.TABLE_QUESTION: "Correct the VMs if the guess is wrong, and then confirm the table in Health.",
     Topic.LIVE_MIGRATION: "Turn on live migration in the node's Hyper-V settings, and read the cluster again.",
     Topic.NODE_FAULT: "Fix the fault, and read the cluster again.",
+    Topic.VM_FAULT: "Follow the advice in Health.",
+    Topic.PARTITION: "Repair the network, and read the cluster again.",
+    Topic.OTHER: "Read the cluster again.",
     Topic.NUMA: "Allow NUMA spanning there and read the cluster again, or make the VM smaller.",
     Topic.SETUP: "Validate the real cluster, or import its inventory.",
     Topic.POOL: "Read the cluster again with the current collector, once its pool is healthy.",
@@ -61,10 +69,17 @@ def open_gaps(cluster: Cluster) -> tuple[FactGap, ...]:
     return _still_open(cluster, _all_gaps(cluster))
 
 
+def questions_of(gap: FactGap) -> tuple[Question, ...]:
+    """Return the questions that a gap leaves open."""
+    if gap.finding_kind in CHECK_OF_KIND:
+        return CHECK_OF_KIND[gap.finding_kind].changes
+    return QUESTIONS[gap.topic]
+
+
 def doubts(cluster: Cluster, *questions: Question) -> tuple[FactGap, ...]:
     """Return the open gaps that could change the answer to one of these questions."""
     asked = (gap for gap in _all_gaps(cluster) if gap.cause is not GapCause.NOT_ASKED)
-    gaps = _still_open(cluster, (gap for gap in asked if not set(questions).isdisjoint(QUESTIONS[gap.topic])))
+    gaps = _still_open(cluster, (gap for gap in asked if not set(questions).isdisjoint(questions_of(gap))))
     return tuple(gap for gap in gaps if not is_of_absent_nodes(cluster, gap))
 
 
@@ -162,9 +177,7 @@ def _all_gaps(cluster: Cluster) -> Iterator[FactGap]:
     recorded = _recorded(cluster)
     yield from recorded.gaps
     yield from _noted_gaps(cluster)
-    faulty = {fault.name for fault in recorded.faults if fault.may_stop_vms}
-    if faulty and (nodes := tuple(node.id for node in cluster.nodes.values() if node.name in faulty)):
-        yield FactGap(Topic.NODE_FAULT, GapCause.MISSING, nodes)
+    yield from _fault_gaps(cluster)
     if of_numa := numa_gap(cluster):
         yield of_numa
     is_doubted = cluster.pool_doubt or any(fault.kind.is_of_pool for fault in recorded.faults)
@@ -172,14 +185,28 @@ def _all_gaps(cluster: Cluster) -> Iterator[FactGap]:
         yield FactGap(Topic.POOL, GapCause.MISSING)
 
 
+def _fault_gaps(cluster: Cluster) -> tuple[FactGap, ...]:
+    """Return the doubts that faults cast. All VMs are only searched again when that may find others."""
+    gaps: tuple[FactGap, ...]
+    recorded, revision, gaps = cluster.remembered.get(_fault_gaps, (None, None, ()))
+    if recorded is not cluster.gaps or revision != cluster.doubt_changes:
+        gaps = (*node_fault_doubts(cluster), *vm_fault_doubts(cluster))
+        cluster.remembered[_fault_gaps] = (cluster.gaps, cluster.doubt_changes, gaps)
+    return gaps
+
+
 def _noted_gaps(cluster: Cluster) -> tuple[FactGap, ...]:
-    """Return the gaps in the notes of VMs. They are only searched again when a note has changed."""
+    """Return the gaps that VMs carry themselves, so that their clones have them too."""
     revision, gaps = cluster.remembered.get(_noted_gaps, (None, ()))
-    if revision != cluster.note_changes:
-        noted = [vm for vm in cluster.vms.values() if vm.notes]
-        by_note = ((topic, tuple(vm.id for vm in noted if note in vm.notes)) for note, topic in _NOTES)
-        gaps = tuple(FactGap(topic, GapCause.MISSING, vms=vms) for topic, vms in by_note if vms)
-        cluster.remembered[_noted_gaps] = (cluster.note_changes, gaps)
+    if revision != cluster.doubt_changes:
+        noted = [with_coded_doubt(vm) for vm in cluster.vms.values() if vm.unread_memory or vm.notes]
+        gaps = []
+        for source in UnreadMemory:
+            if vms := tuple(vm.id for vm in noted if vm.unread_memory is source):
+                gaps.append(FactGap(Topic.VM_MEMORY, GapCause.MISSING, vms=vms))
+        if questions := tuple(vm.notes for vm in noted if has_noted_question(vm)):
+            gaps.append(FactGap(Topic.TABLE_QUESTION, GapCause.MISSING, notes=questions[:1]))
+        cluster.remembered[_noted_gaps] = (cluster.doubt_changes, gaps)
     return tuple(gaps)
 
 
@@ -230,10 +257,12 @@ def gap_clause(cluster: Cluster, gap: FactGap) -> str:
     names = _names(cluster, gap)
     if gap.cause is GapCause.UNANSWERED:
         return _unanswered_clause(cluster, gap, names)
+    if gap.finding_kind in CHECK_OF_KIND:
+        return CHECK_OF_KIND[gap.finding_kind].doubt.format(names=names)
     clauses = {
         Topic.NODE: f"{names or 'a node'} couldn't be read",
-        Topic.TABLE_QUESTION: f"a question about the imported table is open (see the notes of {names})",
-        Topic.NODE_FAULT: f"VMs may not work on {names or 'a node'} because a service, volume or switch was down",
+        Topic.TABLE_QUESTION: "a question about the imported table is open",
+        Topic.OTHER: "an earlier version of hvgui had to assume some values",
         Topic.SETUP: "the imported table doesn't say how the cluster is set up",
         Topic.UNSHARED_DISKS: f"other nodes may not have the pass-through disk of {names or 'a VM'}",
         Topic.MISSING_PARENTS: f"a parent disk of {names or 'a VM'} can't be opened",
@@ -249,6 +278,12 @@ def gap_clause(cluster: Cluster, gap: FactGap) -> str:
         return "the storage pool is assumed" if cluster.pool.exists else "the storage pool isn't simulated"
     if gap.topic is Topic.POOL and any(fault.kind.is_of_pool for fault in cluster.gaps.faults):
         return "the storage pool's drives don't explain its state"
+    return _clause_of_cause(cluster, gap)
+
+
+def _clause_of_cause(cluster: Cluster, gap: FactGap) -> str:
+    if gap.cause is GapCause.UNCLEAR:
+        return f"the inventory is unclear about {gap_phrase(cluster, gap)}"
     if gap.cause is GapCause.FAILED:
         return f"{gap_phrase(cluster, gap)} couldn't be read"
     source = "imported table" if _is_of_table(cluster, gap) else "inventory"
@@ -279,10 +314,12 @@ def gap_remedy(cluster: Cluster, gap: FactGap) -> str:
     if gap.topic in _REMEDIES:
         return _REMEDIES[gap.topic]
     if _is_of_table(cluster, gap):
-        return "Enter the memory in the VM's settings, and remove its note."
+        return "Enter the memory in the VM's settings."
     if gap.topic is Topic.UNKNOWN_QUERY and gap.notes:
         return f"{gap.notes[0].removesuffix('.')}. {_READ_AGAIN}."
     read = "Read the cluster with the current collector" if gap.cause is GapCause.NOT_ASKED else _READ_AGAIN
+    if gap.cause is GapCause.UNCLEAR:
+        read = "Read the cluster again"
     entry = TOPICS[gap.topic].entry
     can_be_entered = bool(gap.nodes or gap.vms or gap.volumes) or TOPICS[gap.topic].about is About.CLUSTER
     return f"{read}, or {entry}." if entry and can_be_entered else f"{read}."
@@ -290,7 +327,7 @@ def gap_remedy(cluster: Cluster, gap: FactGap) -> str:
 
 def _is_of_table(cluster: Cluster, gap: FactGap) -> bool:
     first = cluster.vms.get(gap.vms[0]) if gap.topic is Topic.VM_MEMORY and gap.vms else None
-    return first is not None and UNKNOWN_MEMORY_NOTE in first.notes
+    return first is not None and with_coded_doubt(first).unread_memory is UnreadMemory.TABLE
 
 
 def _names(cluster: Cluster, gap: FactGap) -> str:

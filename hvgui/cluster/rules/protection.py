@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from hvgui.cluster.records.protection import DiskChain, Replication, ReplicationHealth, ReplicationState
+from hvgui.cluster.records.snapshots import checkpoints_below
 from hvgui.cluster.records.storage import VirtualDisk
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.values.calendar import span_text
@@ -26,6 +27,7 @@ STATE_CLAUSES = {
     ReplicationState.RESYNCING: "is resynchronizing",
 }
 """Each follows `The replication`."""
+MAX_CHAIN_LINKS = 50
 RECENT_BACKUP_SECONDS = 7 * DAY_SECONDS
 """The limit of Microsoft's Best Practices Analyzer."""
 
@@ -66,3 +68,9 @@ def disk_chains(vm: VirtualMachine) -> list[tuple[VirtualDisk, DiskChain]]:
 def is_shared_vhdx(disk: VirtualDisk) -> bool:
     """Return whether a disk is shared without being a VHD Set, so that the host can't back it up."""
     return disk.shared and not disk.path.lower().endswith(".vhds")
+
+
+def chain_links(vm: VirtualMachine) -> int:
+    """Return how many differencing files the VM's longest chain has."""
+    listed = len(checkpoints_below(vm.snapshots, vm.current_snapshot))
+    return listed + max((chain.hidden_links for _, chain in disk_chains(vm)), default=0)

@@ -15,6 +15,7 @@ from hvgui.cluster.records.quorum import QuorumModel, QuorumSettings, Tally, dyn
 from hvgui.cluster.records.storage import LunUse, San
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.connectivity import Side, has_network, is_alive, sides
+from hvgui.cluster.rules.own_shares import node_with_share
 from hvgui.cluster.rules.storage_access import reaches_lun
 from hvgui.cluster.values.ids import LunId, NodeId, SanId
 
@@ -115,8 +116,10 @@ def is_share_served(cluster: Cluster) -> bool:
 
 def witness_host(cluster: Cluster) -> Node | None:
     """Return the lab server that hosts the file share witness, or None if it's hosted elsewhere, as it should be."""
-    server = _witness_server(cluster)
-    return next((node for node in cluster.nodes.values() if node.name.casefold() == server), None) if server else None
+    if cluster.quorum.model is not QuorumModel.NODE_AND_SHARE:
+        return None
+    node = node_with_share(cluster, cluster.quorum.witness_share)
+    return None if node is None else cluster.nodes[node]
 
 
 def witness_vm(cluster: Cluster) -> VirtualMachine | None:

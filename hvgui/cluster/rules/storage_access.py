@@ -10,6 +10,7 @@ no running node has a path         offline
 SAN or LUN has failed              offline
 maintenance mode is on             maintenance: it can't be read or written
 it is an SMB 3 share               direct, also for a node that is isolated or outside the cluster
+the node with the share is off     offline
 =================================  =============================================================================
 
 A LUN that isn't a Cluster Shared Volume can only be accessed by its owner, over the owner's path.
@@ -36,6 +37,7 @@ from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.storage import DiskKey, Lun, LunUse, San, VirtualDisk, Volume, VolumeState
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules.connectivity import are_joined
+from hvgui.cluster.rules.own_shares import is_server_down
 from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, SanId, VmId
 from hvgui.cluster.values.units import MIB
 
@@ -144,7 +146,8 @@ def volume_access(cluster: Cluster, node: NodeId, volume: Volume) -> Access:
     if volume.share:
         record = cluster.nodes.get(node)
         reaches = record is not None and record.has_power and reaches_lun(cluster, node, cluster.luns[volume.lun])
-        return Access.DIRECT if reaches and volume.state is VolumeState.DIRECT else Access.NONE
+        is_served = volume.state is VolumeState.DIRECT and not is_server_down(cluster, volume)
+        return Access.DIRECT if reaches and is_served else Access.NONE
     if is_out_of_service(volume) or not is_working(cluster, node):
         return Access.NONE
     lun = cluster.luns[volume.lun]

@@ -155,9 +155,22 @@ def vms_on_switch(cluster: Cluster, name: str) -> tuple[VmId, ...]:
     return tuple(found)
 
 
+def unbound_switches(cluster: Cluster) -> set[tuple[NodeId, str]]:
+    """Return the nodes and names of the switches that are only external on other nodes."""
+    unbound: set[tuple[NodeId, str]]
+    gaps, unbound = cluster.remembered.get(unbound_switches, (None, None))
+    if gaps is not cluster.gaps:
+        faults = (fault for fault in cluster.gaps.faults if fault.kind is BadState.SWITCH_NOT_EXTERNAL)
+        unbound = {
+            (node.id, fault.part) for fault in faults for node in cluster.nodes.values() if node.name == fault.name
+        }
+        cluster.remembered[unbound_switches] = (cluster.gaps, unbound)
+    return unbound
+
+
 class NetworkOutages:
-    """The nodes on which VMs have no connection to a network, protected or not: its link is down, or a partition
-    separates the node from the clients."""
+    """The nodes on which VMs have no connection to a network, protected or not: its link is down, a partition
+    separates the node from the clients, or their switch isn't external there."""
 
     def __init__(self, cluster: Cluster) -> None:
         self._cluster = cluster
@@ -166,21 +179,31 @@ class NetworkOutages:
         for network in (one for one in cluster.networks.values() if one.partition):
             side = _side_of_clients(cluster, network)
             self._lost.update((node, network.id) for node in cluster.nodes if network.group_of(node) != side)
-        self.nodes = sorted({node for node, _ in self._lost})
+        self._unbound = unbound_switches(cluster)
+        self.nodes = sorted({node for node, _ in (*self._lost, *self._unbound)})
 
     def network(self, vm: VirtualMachine, node: NodeId) -> str:
         """Return the name of a network that the VM doesn't have on a node. Empty: it has all of them."""
         lost = self._first(vm, node)
-        return "" if lost is None else self._cluster.networks[lost].name
+        if lost is None:
+            return self._unbound_switch(vm, node)
+        return self._cluster.networks[lost].name
 
     def cause(self, vm: VirtualMachine, node: NodeId) -> str:
         """Return why, as a clause such as `Client is down on NODE1`. Empty: the VM has all its networks there."""
         lost = self._first(vm, node)
         if lost is None:
-            return ""
+            switch = self._unbound_switch(vm, node)
+            return switch and f"{switch} isn't external on {self._cluster.nodes[node].name}"
         network, name = self._cluster.networks[lost].name, self._cluster.nodes[node].name
         is_down = (node, lost) in self._down
         return f"{network} is down on {name}" if is_down else f"{name} is cut off by a partition of {network}"
+
+    def _unbound_switch(self, vm: VirtualMachine, node: NodeId) -> str:
+        if not self._unbound:
+            return ""
+        names = (switch_name(self._cluster, adapter) for adapter in vm.adapters)
+        return next((name for name in names if (node, name) in self._unbound), "")
 
     def _first(self, vm: VirtualMachine, node: NodeId) -> NetworkId | None:
         return next((one.network for one in vm.adapters if (node, one.network) in self._lost), None)

@@ -131,8 +131,8 @@ def first_full_row(rows: Sequence[Sequence[str]], most: int = 30) -> int:
 
 
 def heading_key(heading: str) -> str:
-    """Normalize a heading: ignore case, spaces, underscores, brackets and hyphens."""
-    return re.sub(r"[\s_()\[\]./:*-]+", "", heading).casefold()
+    """Normalize a heading: ignore case, width, spaces, underscores, brackets and hyphens."""
+    return re.sub(r"[\s_()\[\]./:*-]+", "", unicodedata.normalize("NFKC", heading)).casefold()
 
 
 class NumberStyle:

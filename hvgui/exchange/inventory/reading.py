@@ -17,7 +17,7 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
-from hvgui.cluster.records.gaps import FactGaps
+from hvgui.cluster.records.gaps import FactGaps, Topic
 from hvgui.cluster.records.readings import Readings
 from hvgui.cluster.records.sources import Input, Origin, Source
 from hvgui.cluster.records.vms import VirtualMachine
@@ -172,7 +172,7 @@ def inventory_sections(value: Value, path: Path, findings: Findings) -> PsObject
             return _checked(PsObject(value, path.name, findings), path, findings)
     objects = [one for one in flat_list(value) if isinstance(one, dict)]
     if objects and all(_looks_like_node(one) for one in objects):
-        findings.doubt(
+        findings.missing(
             path.name,
             "This is the output of Get-ClusterNode, not an inventory. It contains nodes without VMs, memory or disks.",
         )
@@ -190,12 +190,11 @@ def inventory_sections(value: Value, path: Path, findings: Findings) -> PsObject
             f"{path.name} is a JSON file, but not an inventory. Run Collect-HvguiInventory.ps1 on the cluster, "
             "and open the file that it writes. Save any other list of VMs with Export-Csv."
         )
-    findings.doubt(
-        path.name,
-        "This is the output of Get-VM, not an inventory. Nodes, networks and volumes were assumed.",
+    findings.missing(
+        path.name, "This is the output of Get-VM, not an inventory. Nodes, networks and volumes were assumed."
     )
     if parts:
-        findings.loss(path.name, "Devices, checkpoints or cluster resources are listed too. They were left out.")
+        findings.note(path.name, "Devices, checkpoints or cluster resources are listed too. They were left out.")
     vms = [entry for entry in flat_list(value) if not (isinstance(entry, dict) and _is_other_than_vm(entry))]
     return PsObject({"vms": vms}, path.name, findings)
 
@@ -227,13 +226,14 @@ def _checked(root: PsObject, path: Path, findings: Findings) -> PsObject:
                 f"{path.name} has the format '{name[:60]}', which isn't an inventory. Open a file that the "
                 "collector wrote."
             )
-        findings.doubt(path.name, f"The file doesn't specify its format. {FORMAT_NAME} was assumed.")
+        findings.note(path.name, f"The file doesn't specify its format. {FORMAT_NAME} was assumed.")
     elif version is None or version < 1:
-        findings.doubt(
+        findings.note(
             path.name, f"The version of the format is missing or invalid. Version {FORMAT_VERSION} was assumed."
         )
     elif version > FORMAT_VERSION:
-        findings.doubt(
+        findings.unsure(
+            Topic.DETAILS,
             path.name,
             f"The file was written by a newer collector (version {version:g}). Only what version "
             f"{FORMAT_VERSION} contains was read.",
@@ -266,7 +266,7 @@ def _is_other_than_vm(values: dict[str, Value]) -> bool:
 
 def _cluster(root: PsObject, measured: Measurements, findings: Findings) -> tuple[ClusterRecord, ImportedParts]:
     for problem in root.objects("problems"):
-        findings.warn(*problem_finding(problem))
+        findings.missing(*problem_finding(problem))
     vm_objects = _vm_objects(root, findings)
     nodes = InventoryNodes(root, vm_objects, findings)
     if not nodes.records:
@@ -327,9 +327,9 @@ def _cluster(root: PsObject, measured: Measurements, findings: Findings) -> tupl
     has_witness = record.quorum.model is not None and record.quorum.model.has_witness
     witness = witness_state(record, root) if has_witness else None
     if witness is WitnessState.FAILED:
-        findings.warn("quorum", "The witness isn't online. It has failed in the lab too.")
+        findings.fault("quorum", "The witness isn't online. It has failed in the lab too.")
         record = with_failed_witness(record, root)
-    record = with_san_paths(record, root, nodes, storage.listed)
+    record = with_san_paths(record, root, nodes, storage.listed, findings)
     return with_yielded_vote(record), ImportedParts(root, nodes, storage, machines, witness, measured)
 
 
@@ -361,11 +361,12 @@ def _name_migration_network(record: ClusterRecord, findings: Findings) -> None:
     order = [network for network in usual_networks(Cluster(replace(record, vms=()))) if network.id in speeds]
     fastest = max(order, key=lambda network: speeds[network.id], default=None)
     if fastest is not None and speeds[fastest.id] > speeds[order[0].id]:
-        findings.doubt(
+        findings.missing(
             "networks",
             f"The order of networks for live migration isn't specified. By Windows' default, {order[0].name} "
             f"({format_link_speed(speeds[order[0].id])}) was assumed, although {fastest.name} is faster. If that's "
             "wrong, add MigrationNetworkOrder to the file.",
+            Topic.MIGRATION_SETTINGS,
         )
 
 

@@ -114,7 +114,7 @@ from hvgui.requests.storage.sans import (
     SetPathSpeed,
     SetSanLatency,
 )
-from hvgui.requests.vms.corrections import CorrectMemoryWrites, CorrectVmSize
+from hvgui.requests.vms.corrections import ConfirmTable, CorrectMemoryWrites, CorrectVmSize
 from hvgui.requests.vms.lifecycle import (
     DeleteSavedState,
     PauseVm,
@@ -139,6 +139,7 @@ ONLY_SIMULATED: tuple[type[Request], ...] = (
 )
 """Failures and loads, which are part of a rehearsal but are never applied to a real cluster."""
 _CORRECTIONS = (
+    ConfirmTable,
     *(CorrectNodeMemory, CorrectNodeProcessors, CorrectVmSize, CorrectMemoryWrites, CorrectSanSpeed, CorrectVolumeSize),
 )
 LEAVES_NO_TRACE: tuple[type[Request], ...] = (

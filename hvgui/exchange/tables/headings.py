@@ -33,6 +33,7 @@ DISK_WORDS = re.compile(
     r"dis[ckq]|drive|hdd|ssd|vhd|vmdk|stor(?:age|e)|stockage|platte|volume|data|daten|lun|space|provisioned|partition|"
     r"backup|archiv|\blogs?\b|file|capacity|shared|committed|диск"
 )
+_COMMENT_SIGNS = "#;! \uff03"
 _DRIVE_LETTER = re.compile(r"([c-z])(?::\\?)?(?:\s*(?:size|capacity|total))?", re.IGNORECASE)
 
 
@@ -123,6 +124,9 @@ def guess_columns(headings: Sequence[str]) -> dict[ColumnMeaning, str]:
         for form in (heading, unit_of(heading)[0]):
             if form.strip():
                 by_key.setdefault(heading_key(form), heading)
+    # The line of headings may be written as a comment. Before a plural, the sign means `number of`.
+    if headings and not _key(headings[0]).endswith("s"):
+        by_key.setdefault(_key(headings[0].lstrip(_COMMENT_SIGNS)), headings[0])
     found: dict[ColumnMeaning, str] = {}
     for field, names in _HEADINGS.items():
         fitting = [by_key[key] for key in map(heading_key, names) if key in by_key]

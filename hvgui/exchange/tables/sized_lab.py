@@ -14,8 +14,7 @@ from hvgui.cluster.records.gaps import FactGap, FactGaps, GapCause, Topic
 from hvgui.cluster.records.storage import Controller, DiskKind, VirtualDisk
 from hvgui.cluster.records.storage_pool import lun_name_of
 from hvgui.cluster.records.vm_settings import CurveKind, Guest, GuestMemory, Load, LoadCurve, MemorySettings
-from hvgui.cluster.records.vms import VirtualMachine, VmState
-from hvgui.cluster.results.assessment import OPEN_QUESTION_NOTE, UNKNOWN_MEMORY_NOTE
+from hvgui.cluster.records.vms import UnreadMemory, VirtualMachine, VmState
 from hvgui.cluster.rules.consistency import beyond_limits
 from hvgui.cluster.rules.guests import system_of
 from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
@@ -95,8 +94,6 @@ class _PlannedCluster:
         self._systems: dict[str, Guest] = {}
         self._emptiest = [(0, number) for number in range(default_volume_count(len(sizing.nodes), len(sizing.vms)))]
         """A heap of the volumes: the maximum size of their disks, and their number."""
-        self._noted = max(range(len(sizing.vms)), key=lambda at: (sizing.vms[at].runs, sizing.vms[at].memory_bytes))
-        """The VM whose notes name an open question."""
 
     def record(self) -> ClusterRecord:
         """Assemble the whole cluster."""
@@ -128,7 +125,7 @@ class _PlannedCluster:
         record, replace = self._cluster.record(), msgspec.structs.replace
         estimated, assumed = self._sizing.is_use_estimated, self._sizing.is_storage_assumed
         volumes = (replace(one, is_use_estimated=estimated, is_size_assumed=assumed) for one in record.volumes)
-        gaps = FactGaps((FactGap(Topic.SETUP, GapCause.NOT_ASKED),), is_recorded=True)
+        gaps = FactGaps(self._gaps(), is_recorded=True)
         return replace(record, volumes=tuple(volumes), gaps=gaps)
 
     def _vm(self, place: int, vm: ListedVm) -> VirtualMachine:
@@ -154,19 +151,16 @@ class _PlannedCluster:
             clients=assumed_clients(KnownGuest(vm.memory_bytes, running=runs)),
             generation=generation,
             is_template=vm.is_template,
-            notes=self._notes(place, vm),
+            unread_memory=None if vm.is_memory_known or vm.is_template else UnreadMemory.TABLE,
         )
 
-    def _notes(self, place: int, vm: ListedVm) -> str:
-        """Return the note that keeps the lab's verdicts as uncertain as the plan's."""
-        if not vm.is_memory_known and not vm.is_template:
-            return UNKNOWN_MEMORY_NOTE
-        question = self._sizing.question_on("n_minus_1") if place == self._noted else None
-        return (
-            ""
-            if question is None or question.subject == MISSING_MEMORY
-            else f"{OPEN_QUESTION_NOTE} {question.sentence}"
-        )
+    def _gaps(self) -> tuple[FactGap, ...]:
+        """Return what keeps the lab's verdicts as uncertain as the plan's."""
+        setup = FactGap(Topic.SETUP, GapCause.NOT_ASKED)
+        question = self._sizing.question_on("n_minus_1")
+        if question is None or question.subject == MISSING_MEMORY:
+            return (setup,)
+        return setup, FactGap(Topic.TABLE_QUESTION, GapCause.MISSING, notes=(question.sentence,))
 
     def _guid(self, place: int, vm: ListedVm) -> str:
         """Return the VM's own ID if it has a unique one. Copies of VMs can share an ID."""

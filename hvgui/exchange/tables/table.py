@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+import unicodedata
 from collections.abc import Callable, Collection, Hashable, Iterable, Sequence
 from itertools import islice
 from typing import Literal, Protocol
@@ -61,6 +62,8 @@ _POWER_NUMBERS = {
     "powerstate": {"0": False, "1": True, "2": False},
 }
 """By heading: Get-VM's Running, Off, Saved and Paused; PowerCLI's PoweredOff, PoweredOn and Suspended."""
+_ASIAN_BRACKETS = str.maketrans("\u3010\u3011\u3014\u3015", "[][]")
+"""Those that stay as they are when full-width characters are made narrow."""
 _UNIT = re.compile(r"(.*?)(?:[\s_(\[/-]+(?:in\s+)?(bytes|[KMGT]i?B|[GT]o)[\s)\]]*|[(\[]([KMGT])[)\]])", re.IGNORECASE)
 _GLUED_UNIT = re.compile(
     r"(.*[a-z\d]|RAM|HDD|VHDX?)(?:In)?([KMGT]i?B|[KMG]b|Bytes)()|(.*(?:mem|memory|ram|size|disk))([kmg]i?b)"
@@ -326,7 +329,8 @@ def too_many_rows(title: str) -> TableError:
 
 def unit_of(heading: str) -> tuple[str, int | None]:
     """Return a heading without its unit, and the unit in bytes; None where it names none."""
-    match = _UNIT.fullmatch(heading.strip()) or _GLUED_UNIT.fullmatch(heading.strip())
+    narrow = unicodedata.normalize("NFKC", heading).translate(_ASIAN_BRACKETS).strip()
+    match = _UNIT.fullmatch(narrow) or _GLUED_UNIT.fullmatch(narrow)
     parts = [one for one in match.groups() if one] if match is not None else []
     if len(parts) != 2 or not parts[0].strip():
         return heading, None

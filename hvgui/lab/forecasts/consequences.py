@@ -84,9 +84,8 @@ class MaintenanceWatch:
         return with_statements(replace(at_the_end, statements=lasting), self._worst.values())
 
 
-def _at(moment: str, one: Statement) -> Statement:
-    told = f"the {one.forecast.removeprefix('The ')}" if one.forecast.startswith("The ") else one.forecast
-    return replace(one, forecast=f"{moment}, {told}")
+def _at(moment: str, statement: Statement) -> Statement:
+    return replace(statement, forecast=f"{moment}: {statement.forecast}")
 
 
 class InterruptionWatch:

@@ -48,7 +48,7 @@ _NIGHT_TROUBLES = {
 }
 _INTERRUPTING = (
     *("local-iso", "local-disk", "one-owner", "not-clustered", "missing-switch", "processors", "cannot-move"),
-    *("saved-by-drains", "vm-too-large", "vms-unavailable", "no-restart"),
+    *("saved-by-drains", "vm-too-large", "vms-unavailable", "no-restart", "share-on-node"),
     *("local-file", "bound-device", "no-tpm-certificates", "no-virtual-san", "protected-inner-switch"),
 )
 """The kinds of findings that explain why their VMs are interrupted in a patch night."""
@@ -203,6 +203,7 @@ def night_findings(evidence: HealthEvidence, others: Collection[HealthFinding]) 
     kinds = {finding.kind for finding in others}
     if (
         not kinds.isdisjoint(("node", "quorum", "single-node", "no-reserve", "no-spare-vote", "no-migration-network"))
+        or "switch-not-external" in kinds
         or evidence.without_quorum
         or any(finding.kind == "storage" and finding.severity is CRITICAL for finding in others)
     ):

@@ -37,6 +37,7 @@ from hvgui.lab.health.findings.capacity import capacity_findings
 from hvgui.lab.health.findings.conditions import condition_findings, symptom_keys, vms_on_one_connection
 from hvgui.lab.health.findings.growth import growth_findings
 from hvgui.lab.health.findings.migration_networks import migration_network_findings
+from hvgui.lab.health.findings.own_shares import own_share_findings
 from hvgui.lab.health.findings.pool_findings import pool_findings
 from hvgui.lab.health.findings.present import present_findings, without_volume
 from hvgui.lab.health.findings.replication import replication_findings
@@ -46,6 +47,7 @@ from hvgui.lab.health.findings.validated import validated_findings
 from hvgui.lab.health.not_read import not_read_findings
 from hvgui.lab.health.only_in_lab import RealFindings, may_lack_findings, only_in_lab, packed_as_read, real_cluster
 from hvgui.lab.health.parts import CRITICAL
+from hvgui.lab.health.questions import with_questions
 from hvgui.lab.health.quorum import quorum_findings
 from hvgui.lab.health.since import compared
 from hvgui.lab.maintenance.patch_night import MAX_VMS_OF_NIGHT, patch_night
@@ -145,7 +147,7 @@ def with_health(record: ClusterRecord) -> ClusterRecord:
 
 def findings_of(evidence: HealthEvidence) -> list[HealthFinding]:
     """Return one finding for each cause, the worst first."""
-    bound = bound_vm_findings(evidence)
+    bound = [*bound_vm_findings(evidence), *own_share_findings(evidence.cluster)]
     objects = (thing for finding in bound if finding.severity is CRITICAL for thing in finding.objects)
     explained = {VmId(thing.id) for thing in objects if thing.kind == "vm"}
     explained |= without_volume(evidence.cluster) | vms_on_one_connection(evidence.cluster)
@@ -170,6 +172,7 @@ def findings_of(evidence: HealthEvidence) -> list[HealthFinding]:
         finding for finding in findings if _PART_OF.get(finding.key) not in keys and finding.key not in symptoms
     ]
     findings += [*night_findings(evidence, findings), *validated_findings(evidence, findings)]
+    findings = list(with_questions(evidence.cluster, findings))
     # Among findings of the same rank, the one about a VM of higher priority comes first.
     by_priority = sorted(_with_unique_keys(findings), key=lambda finding: -_priority(evidence.cluster, finding))
     return sorted(by_priority, key=_rank)

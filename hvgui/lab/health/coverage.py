@@ -4,7 +4,9 @@ from __future__ import annotations
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import Check, FactGap, GapCause, Topic
+from hvgui.cluster.rules.fault_doubts import FAULT_TOPICS
 from hvgui.cluster.rules.gaps import gap_phrase, open_gaps
+from hvgui.cluster.rules.health_checks import HEALTH_CHECKS, HealthCheck
 from hvgui.cluster.rules.past_use import volume_trend
 from hvgui.cluster.rules.storage_access import luns_outside_pool
 from hvgui.cluster.values.names import list_names
@@ -15,52 +17,11 @@ from hvgui.lab.validation.unknowns import is_imported
 from hvgui.requests.health.report import PATCH_NIGHT
 from hvgui.requests.verdicts.assessment import FURTHER_LOW_MEMORY
 
-_SIMULATED: tuple[tuple[str, dict[str, tuple[Topic, ...]]], ...] = (
-    ("{}", {"quorum": (Topic.QUORUM,), "witness": (Topic.QUORUM, Topic.WITNESS_STATE)}),
-    ("{}", {"free space": (Topic.VOLUMES, Topic.VOLUME_SPACE), "checkpoints": (Topic.VMS, Topic.CHECKPOINTS)}),
-    ("{}", {"VMs that can't move, aren't clustered or belong apart": (Topic.VMS, Topic.ROLES, Topic.VM_DISKS)}),
-    (
-        "{} of the nodes",
-        {"updates": (Topic.UPDATES,), "processors": (Topic.PROCESSOR_MODELS,), "virtual switches": (Topic.SWITCHES,)},
-    ),
-)
-"""Phrases, and their parts with the facts that each needs."""
-_READ: tuple[tuple[str, dict[Check, str]], ...] = (
-    (
-        "{} of the nodes",
-        {
-            Check.RESTARTS: "restarts",
-            Check.SERVICES: "services",
-            Check.CLOCKS: "clocks",
-            Check.SYSTEM_DRIVES: "free space on system drives",
-            Check.FIRMWARE: "firmware",
-            Check.ERRORS: "recent errors",
-        },
-    ),
-    (
-        "{}",
-        {
-            Check.ADAPTERS: "network adapters",
-            Check.MIGRATION_PORTS: "migration ports",
-            Check.MAC_RANGES: "MAC address ranges",
-            Check.NETWORK_NAMES: "the cluster's names",
-        },
-    ),
-    (
-        "{}",
-        {
-            Check.SAN_PATHS: "SAN paths",
-            Check.ISCSI: "iSCSI sessions",
-            Check.VOLUME_ACCESS: "each node's access to volumes",
-            Check.HEALTH_SERVICE: "faults of the Health Service",
-            Check.VM_OPERATIONS: "VMs that are stuck in an operation",
-        },
-    ),
-)
 _NAMED_OTHERWISE = (
-    *(Topic.DETAILS, Topic.OTHER, Topic.NODE_CONDITION, Topic.CLUSTER_CONDITION, Topic.DOMAINS, Topic.SYSTEM_NAMES),
+    *(Topic.DETAILS, Topic.OTHER, *FAULT_TOPICS, Topic.DOMAINS, Topic.SYSTEM_NAMES),
     *(Topic.SYSTEM_DRIVES, Topic.ARCHITECTURES, Topic.INSTALLATION_OPTIONS),
     *(Topic.CHECKPOINT_EVENTS, Topic.DISK_CHAINS, Topic.BACKUPS, Topic.REPLICATION, Topic.REPLICA_CERTIFICATES),
+    *(topic for check in HEALTH_CHECKS if check.reads for topic in check.needs),
 )
 """Gaps that another phrase stands for, or on which no finding depends."""
 _NEVER_CHECKED = "physical switches, cabling, power and storage controllers"
@@ -79,8 +40,9 @@ def coverage(evidence: HealthEvidence) -> tuple[tuple[str, ...], tuple[str, ...]
         lacking |= {Topic.QUORUM, Topic.UPDATES, Topic.PROCESSOR_MODELS, Topic.SWITCHES, Topic.ROLES}
     if cluster.gaps.is_recorded and Check.CHECKPOINTS not in cluster.gaps.checks:
         lacking.add(Topic.CHECKPOINTS)
-    for phrase, parts in _SIMULATED:
-        checked += _joined(phrase, [part for part, topics in parts.items() if lacking.isdisjoint(topics)])
+    listed = [check for check in HEALTH_CHECKS if check.listed_as and _applies(cluster, check.reads)]
+    skipped = [check for check in listed if not _has_facts(cluster, check, lacking)]
+    checked += _phrases([check for check in listed if check not in skipped])
     checked.append("the tests of Validate that take no disk offline")
     if cluster.pool.exists and Topic.POOL not in lacking:
         checked.append("the drives and the reserve of the pool")
@@ -89,11 +51,8 @@ def coverage(evidence: HealthEvidence) -> tuple[tuple[str, ...], tuple[str, ...]
     not_checked += [gap_phrase(cluster, gap) for gap in gaps if gap.topic not in _NAMED_OTHERWISE]
     if Topic.CHECKPOINTS in lacking and all(gap.topic is not Topic.CHECKPOINTS for gap in gaps):
         not_checked.append("checkpoints")
-    if is_imported(cluster):
-        for phrase, checks in _READ:
-            needed = [check for check in checks if _applies(cluster, check)]
-            checked += _joined(phrase, [checks[check] for check in needed if check in cluster.gaps.checks])
-            not_checked += _joined(phrase, [checks[check] for check in needed if check not in cluster.gaps.checks])
+    # The gaps have named what the other checks lack.
+    not_checked += _phrases([check for check in skipped if check.reads])
     protection = (backup_coverage, replication_coverage) if is_imported(cluster) else (backup_coverage,)
     for done_phrases, open_phrases in (of_subject(cluster) for of_subject in protection):
         checked += done_phrases
@@ -114,11 +73,27 @@ def _is_only_of_shares(cluster: Cluster, gap: FactGap) -> bool:
     return is_unasked and 0 < len(gap.volumes) < len(cluster.volumes)
 
 
-def _joined(phrase: str, parts: list[str]) -> list[str]:
-    return [phrase.format(list_names(parts, len(parts)))] if parts else []
+def _has_facts(cluster: Cluster, check: HealthCheck, lacking: set[Topic]) -> bool:
+    if check.reads is not None and check.reads not in cluster.gaps.checks:
+        return False
+    # That topic stands for several queries, which `reads` tells apart.
+    return lacking.isdisjoint(set(check.needs) - {Topic.NODE_CONDITION})
 
 
-def _applies(cluster: Cluster, check: Check) -> bool:
+def _phrases(checks: list[HealthCheck]) -> list[str]:
+    phrases = []
+    if general := [check.listed_as for check in checks if not check.is_of_nodes]:
+        phrases.append(list_names(general, len(general)))
+    if of_nodes := [check.listed_as for check in checks if check.is_of_nodes]:
+        phrases.append(f"{list_names(of_nodes, len(of_nodes))} of the nodes")
+    return phrases
+
+
+def _applies(cluster: Cluster, check: Check | None) -> bool:
+    if check is None:
+        return True
+    if not is_imported(cluster):
+        return False
     if check in (Check.SAN_PATHS, Check.ISCSI):
         return bool(luns_outside_pool(cluster))
     if check is Check.VOLUME_ACCESS:

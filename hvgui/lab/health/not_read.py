@@ -7,7 +7,8 @@ from collections.abc import Iterator
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.gaps import FactGap, GapCause, Question, Topic
+from hvgui.cluster.records.gaps import FactGap, GapCause, Topic
+from hvgui.cluster.rules.fault_doubts import FAULT_TOPICS
 from hvgui.cluster.rules.gaps import QUESTIONS, gap_clause, gap_remedy, is_of_absent_nodes, open_gaps
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_bytes
@@ -16,7 +17,6 @@ from hvgui.lab.health.parts import (
     CRITICAL,
     INFO,
     WARNING,
-    count_of,
     key_of,
     of_cluster,
     of_node,
@@ -27,6 +27,7 @@ from hvgui.lab.health.parts import (
 from hvgui.requests.core.problems import capitalized
 from hvgui.requests.health.report import HealthFinding, HealthFix, Urgency
 from hvgui.requests.nodes.corrections import CorrectNodeMemory
+from hvgui.requests.vms.corrections import ConfirmTable
 
 _KEYS = {
     Topic.NODE: "nodes",
@@ -37,14 +38,6 @@ _KEYS = {
     Topic.OTHER: "rest",
 }
 """Accepted risks are stored under these keys. Every other topic is its own key."""
-_UNKNOWN = {
-    Question.FAILOVER: "whether a node can fail",
-    Question.DRAIN: "whether a node can be drained",
-    Question.QUORUM: "whether the cluster keeps quorum",
-    Question.STORAGE: "whether the volumes stay online",
-    Question.SITE: "whether a site can fail",
-    Question.SPACE: "how long the space lasts",
-}
 
 
 def not_read_findings(evidence: HealthEvidence) -> Iterator[HealthFinding]:
@@ -63,7 +56,7 @@ def not_read_findings(evidence: HealthEvidence) -> Iterator[HealthFinding]:
         elif gap.topic is Topic.VM_MEMORY and gap.vms:
             if vms := tuple(vm for vm in gap.vms if vm not in on_unread_nodes):
                 yield _finding(cluster, replace(gap, vms=vms))
-        elif gap.topic is not Topic.NODE_FAULT and not (gap.topic is Topic.POOL and has_pool_finding):
+        elif gap.topic not in FAULT_TOPICS and not (gap.topic is Topic.POOL and has_pool_finding):
             yield _finding(cluster, gap)
 
 
@@ -85,6 +78,7 @@ def _finding(cluster: Cluster, gap: FactGap) -> HealthFinding:
         {Topic.NODE: Urgency.NOW, Topic.UNMATCHED_TPMS: Urgency.ON_FAILURE}.get(gap.topic, Urgency.SOMEDAY),
         details=(*gap.notes, *more),
         is_gap=True,
+        questions=QUESTIONS[gap.topic],
     )
 
 
@@ -97,6 +91,9 @@ def _absent_nodes_finding(cluster: Cluster, gap: FactGap) -> HealthFinding:
 
 def _fix(cluster: Cluster, gap: FactGap) -> HealthFix:
     """The nodes of a cluster are often alike, so the memory that was assumed may only need confirming."""
+    if gap.topic is Topic.TABLE_QUESTION:
+        question = " ".join((*gap.notes, "Does the lab have all VMs at their full size?"))
+        return offered(cluster, "Confirm", gap_remedy(cluster, gap), [ConfirmTable()], question)
     if gap.topic is not Topic.NODE_MEMORY or not gap.nodes:
         return HealthFix(gap_remedy(cluster, gap))
     nodes = [cluster.nodes[node] for node in gap.nodes]
@@ -107,8 +104,6 @@ def _fix(cluster: Cluster, gap: FactGap) -> HealthFix:
 
 
 def _title(gap: FactGap, clause: str) -> str:
-    if gap.topic is Topic.OTHER:
-        return f"The inventory has {count_of(max(1, len(gap.notes) + gap.more_notes), 'gap')}"
     # The clause on a node begins with its name.
     return clause if gap.topic is Topic.NODE and gap.nodes else capitalized(clause)
 
@@ -124,7 +119,7 @@ def _consequence(gap: FactGap) -> str:
         return "It runs, but may not start again, there or on another node."
     if gap.topic is Topic.DETAILS:
         return "No answer here depends on them."
-    if unknown := [_UNKNOWN[question] for question in QUESTIONS[gap.topic]]:
+    if unknown := [question.clause for question in QUESTIONS[gap.topic]]:
         return f"hvgui can't tell {list_names(unknown[:2], word='or')}."
     return "Health can't find what may be wrong with them."
 

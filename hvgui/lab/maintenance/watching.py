@@ -18,7 +18,7 @@ from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.results.assessment import Aspect, Statement
 from hvgui.cluster.results.maintenance_plan import Downtime, FullestNode, VmNight
 from hvgui.cluster.rules.quorum import quorum_status, storage_site
-from hvgui.cluster.rules.switches import NetworkOutages, is_any_link_down
+from hvgui.cluster.rules.switches import NetworkOutages, is_any_link_down, unbound_switches
 from hvgui.cluster.values.calendar import MINUTE_NS
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import NANOSECONDS
@@ -308,7 +308,9 @@ def _sizes(cluster: Cluster) -> list[tuple[NodeId, int]]:
 
 
 def _has_outages(cluster: Cluster) -> bool:
-    return is_any_link_down(cluster) or any(one.partition for one in cluster.networks.values())
+    if is_any_link_down(cluster) or unbound_switches(cluster):
+        return True
+    return any(network.partition for network in cluster.networks.values())
 
 
 def _is_offline(cluster: Cluster, volume: Volume) -> bool:

@@ -9,6 +9,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import BadState, Question, ReportedFault, Topic
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.rules.earlier_gaps import with_coded_doubt
 from hvgui.cluster.rules.gaps import doubt_on_free_memory, doubts, gap_clause, gap_remedy, is_assumed_off, open_faults
 from hvgui.cluster.rules.numa import nodes_too_narrow_for, nodes_without_spanning
 from hvgui.cluster.rules.quorum import members
@@ -49,6 +50,7 @@ _AT_RESTART = {
     BadState.ISCSI_NOT_PERSISTENT: "iSCSI sessions of {who} don't come back after a restart",
     BadState.SYSTEM_DRIVE_FULL: "the system drive of {who} is nearly full",
     BadState.RESTART_SCHEDULED: "Windows Update can restart {who} outside the plan",
+    BadState.NODE_DRAIN: "the last drain of {who} has failed",
     BadState.FIRMWARE: "the firmware of {who} differs from that of the other nodes",
 }
 _CLAUSES = _AT_EITHER_END | _AT_DESTINATION | _AT_RESTART
@@ -204,7 +206,7 @@ def _uplink_problems(cluster: Cluster, vms: Sequence[VirtualMachine], targets: S
 
 
 def _uplink_faults(cluster: Cluster) -> list[ReportedFault]:
-    return [fault for fault in _node_faults(cluster) if fault.kind in _OF_UPLINKS and fault.may_stop_vms]
+    return [fault for fault in _node_faults(cluster) if fault.kind in _OF_UPLINKS and not fault.has_link_left]
 
 
 def real_start_problems(cluster: Cluster, vm: VirtualMachine, on: NodeId) -> Iterator[Problem]:
@@ -224,7 +226,10 @@ def real_room_problems(cluster: Cluster, node: NodeId) -> Iterator[Problem]:
 
 
 def _size_problems(cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
-    if any(gap.topic in _OF_THE_VM and vm.id in gap.vms for gap in cluster.gaps.gaps) or vm.notes:
+    if (
+        any(gap.topic in _OF_THE_VM and vm.id in gap.vms for gap in cluster.gaps.gaps)
+        or with_coded_doubt(vm).unread_memory
+    ):
         unread = (gap for gap in doubts(cluster, Question.DRAIN) if gap.topic in _OF_THE_VM and vm.id in gap.vms)
         if gap := next(unread, None):
             text = f"The memory of {vm.name} is only assumed, because {gap_clause(cluster, gap)}."
@@ -270,6 +275,9 @@ def real_night_notes(cluster: Cluster, nodes: Collection[NodeId]) -> Iterator[Pr
         vms = _moving_vms(cluster, nodes)
         yield from backup_problems(cluster, vms)
         yield from later_start_problems(cluster, vms)
+    if jobs := [fault.part for fault in cluster.gaps.faults if fault.kind is BadState.STORAGE_JOB]:
+        text = f"The runbook waits for storage jobs before a drain, and {list_names(jobs)} hadn't finished."
+        yield warning("storage-job", text, "That time isn't in the plan: check Get-StorageJob first.")
 
 
 def _faults(cluster: Cluster) -> list[ReportedFault]:

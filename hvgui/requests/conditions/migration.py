@@ -119,6 +119,7 @@ _CONDITIONS: tuple[Condition[Migration], ...] = (
             Topic.UNSHARED_DISKS,
             Topic.VOLUMES,
             Topic.VOLUME_STATES,
+            Topic.VOLUME_ACCESS,
             Topic.NODE_FAULT,
         ),
         fix=fixes.eject,

@@ -11,13 +11,14 @@ from typing import Literal
 
 import msgspec
 
+from hvgui.cluster.records.gaps import Question
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.verdict import (
     StatedVerdict,
 )
 from hvgui.cluster.results.what_if import WhatIfCase
 from hvgui.cluster.values.ids import WordedState
-from hvgui.cluster.values.names import plural
+from hvgui.cluster.values.names import list_names, plural
 from hvgui.requests.core.request import Request
 
 
@@ -106,6 +107,16 @@ class HealthFinding(msgspec.Struct, frozen=True):
     """Codes of Validate's findings that can have this cause. They then get no finding of their own."""
     is_gap: bool = False
     """Whether it's about a fact that wasn't read."""
+    questions: tuple[Question, ...] = ()
+    """Those whose answers it can change. They come from its row in `health_checks.py`."""
+
+    @property
+    def bearing(self) -> str:
+        """Return the sentence that names its questions."""
+        if not self.questions:
+            return "It changes none of Health's answers."
+        clauses = [question.clause for question in self.questions]
+        return f"It affects {list_names(clauses, len(clauses))}."
 
     @property
     def kind(self) -> str:

@@ -21,6 +21,7 @@ from hvgui.cluster.results.verdict import (
     VerdictValue,
 )
 from hvgui.cluster.rules.gaps import gap_remedy
+from hvgui.cluster.rules.quorum import places
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.names import list_names, plural
 from hvgui.requests.core.problems import by_priority, vm_names
@@ -65,7 +66,7 @@ def state_each_node(cluster: Cluster, verdicts: Sequence[FailureVerdict]) -> Sta
     """Return whether any one node can fail, from the verdict on each."""
     worst = worst_of(verdicts)
     if not worst.reasons:
-        return _stated(cluster, verdicts, *_any_node_can_fail(cluster))
+        return _any_node_can_fail(cluster, verdicts)
     reason, alike = worst.reasons[0], [verdict for verdict in verdicts if verdict.value is worst.value]
     if worst.value is VerdictValue.UNKNOWN:
         return _stated(
@@ -145,6 +146,9 @@ def node_statement(cluster: Cluster, verdicts: Sequence[FailureVerdict]) -> Stat
 
 def place_statement(cluster: Cluster, verdicts: Sequence[FailureVerdict]) -> Statement | None:
     """Return the statement on the places of one kind. None: the clustered VMs restart after the loss of each."""
+    verdicts = [verdict for verdict in verdicts if not _has_all_nodes(cluster, verdict.failure)]
+    if not verdicts:
+        return None
     worst, stated = worst_of(verdicts), state_each_place(cluster, verdicts)
     if worst.value.answer == "yes":
         return None
@@ -154,6 +158,13 @@ def place_statement(cluster: Cluster, verdicts: Sequence[FailureVerdict]) -> Sta
         loss = f"the loss of the {kind} {list_names(lost, word='or')}"
         forecast = f"The cluster won't be able to sustain {loss}: {_without_place(cluster, worst)}."
     return Statement(Aspect.SITES, stated.rating, stated.title, stated.sentence, forecast, kind, len(lost))
+
+
+def _has_all_nodes(cluster: Cluster, failure: Failure) -> bool:
+    """Giving the cluster's only site or rack a name doesn't add a risk."""
+    members = [node for node in cluster.nodes.values() if node.is_member]
+    named = (place for place in places(cluster) if (place.kind, place.name) == (failure.place_kind, failure.place))
+    return any(all(map(place.holds, members)) for place in named)
 
 
 def _stated(cluster: Cluster, verdicts: Sequence[FailureVerdict], title: str, sentence: str) -> StatedVerdict:
@@ -184,12 +195,13 @@ def _stated_reason(cluster: Cluster, reason: Reason) -> StatedReason:
     return StatedReason(reason.code.value, objects, reason_clause(cluster, reason))
 
 
-def _any_node_can_fail(cluster: Cluster) -> tuple[str, str]:
-    """Return the title and the sentence, with their condition if the peaks of most VMs aren't known."""
+def _any_node_can_fail(cluster: Cluster, verdicts: Sequence[FailureVerdict]) -> StatedVerdict:
+    """Return the yes, with its condition if the peaks of most VMs aren't known."""
     sentence = "If any one node fails, the cluster keeps quorum and the other nodes can host its clustered VMs."
     if 2 * len(without_week(cluster)) <= sum(bool(vm.assigned_bytes) for vm in cluster.vms.values()):
-        return "Any one node can fail", sentence
-    return "Any one node can fail at this load", f"{sentence} {PEAK_NOT_MEASURED}"
+        return _stated(cluster, verdicts, "Any one node can fail", sentence)
+    stated = _stated(cluster, verdicts, "Any one node can fail at this load", f"{sentence} {PEAK_NOT_MEASURED}")
+    return replace(stated, at_present_load=sentence)
 
 
 def _answer(cluster: Cluster, verdicts: Sequence[FailureVerdict]) -> str:

@@ -18,6 +18,7 @@ from hvgui.cluster.records.gaps import FactGap, Question, Topic
 from hvgui.cluster.records.quorum import QuorumModel
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.verdict import Failure, FailureVerdict, Reason, ReasonCode, VerdictValue
+from hvgui.cluster.rules.fault_doubts import SHARE_INSIDE
 from hvgui.cluster.rules.gaps import doubt_on_voting_node, doubts
 from hvgui.cluster.rules.pool_health import survives_any_two
 from hvgui.cluster.rules.quorum import (
@@ -43,7 +44,7 @@ MAX_PAIRS = 150
 _PLACED_FOR_PAIRS = 500
 
 _OF_WITNESS = (Topic.QUORUM, Topic.WITNESS_STATE)
-_OF_OWN_FAILOVER = (Topic.VM_DISKS, Topic.UNSHARED_DISKS, Topic.POSSIBLE_OWNERS, Topic.NUMA)
+_OF_OWN_FAILOVER = (Topic.VM_DISKS, Topic.UNSHARED_DISKS, Topic.POSSIBLE_OWNERS, Topic.NUMA, Topic.VM_FAULT)
 """Gaps on some VMs that only matter if their own node fails."""
 OF_ROOM = (Topic.NODE, Topic.NODES, Topic.NODE_MEMORY, Topic.NODE_PROCESSORS)
 """Gaps that leave open how much the nodes have."""
@@ -240,6 +241,8 @@ class FailureVerdicts:
     def _matters(self, gap: FactGap, failure: Failure) -> bool:
         if gap.topic in _OF_WITNESS:
             return not self._holds_without_witness(failure)
+        if gap.finding_kind == SHARE_INSIDE:
+            return True  # The server can be on any node by then.
         if gap.topic in _OF_OWN_FAILOVER and gap.vms:
             return any(vm.id in gap.vms and vm.assigned_bytes for vm in self._vms_on(failure.nodes))
         return True

@@ -5,12 +5,14 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.gaps import Topic
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.corrections import with_vm_size
+from hvgui.cluster.rules.gaps import open_gaps
 from hvgui.cluster.values.units import MIB, format_bytes, format_compared_bytes
 from hvgui.requests.checks.memory_checks import MIN_BYTES
 from hvgui.requests.core.problems import Problem
-from hvgui.requests.core.request import FreeVmRequest
+from hvgui.requests.core.request import FreeVmRequest, Request
 
 MAX_WRITE_BYTES_PER_SECOND = 100e9
 
@@ -58,3 +60,15 @@ class CorrectMemoryWrites(FreeVmRequest, frozen=True, tag="correct-memory-writes
             yield Problem("rate", f"The memory writes of {vm.name} must be between 0 and 100,000 MB/s.")
         elif not any(region.size_bytes for region in vm.memory.regions):
             yield Problem("no-regions", f"Can't set the memory writes of {vm.name} because it has no working set.")
+
+
+class ConfirmTable(Request, frozen=True, tag="confirm-table"):
+    """Confirm that the lab has all VMs of its imported table at their full size, which closes the open question."""
+
+    title_text = "Confirm the imported table"
+    cmdlet = "# This only corrects what the lab knows about its VMs."
+
+    def check(self, cluster: Cluster) -> tuple[Problem, ...]:
+        if any(gap.topic is Topic.TABLE_QUESTION for gap in open_gaps(cluster)):
+            return ()
+        return (Problem("no-question", "Can't confirm a table because no question about one is open."),)

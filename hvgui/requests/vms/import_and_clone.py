@@ -287,6 +287,7 @@ def cloned(cluster: Cluster, wish: CloneVm) -> VirtualMachine:
         highly_available=vm.highly_available,
         generation=vm.generation,
         notes=vm.notes,
+        unread_memory=vm.unread_memory,
         tags=vm.tags,
         scsi_controllers=vm.scsi_controllers,
         scheduling=vm.scheduling,

@@ -10,7 +10,7 @@ from msgspec.structs import replace
 from every_request import ONE_OF_EACH
 from hvgui.cluster.records.balancing import LoadWatch, WatchMode
 from hvgui.cluster.records.changes import ClusterRecord
-from hvgui.cluster.records.vms import Priority, VmState
+from hvgui.cluster.records.vms import Priority, UnreadMemory, VmState
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.results.assessment import UNREPORTED_MEMORY_NOTE
 from hvgui.cluster.rules.consistency import inconsistencies
@@ -138,4 +138,6 @@ def test_only_the_newer_inventory_says_whether_memory_is_known() -> None:
 
     doubtful = f"{UNREPORTED_MEMORY_NOTE} Ask Anna"
     assert with_lab_settings(noted(""), noted(doubtful)).vms[0].notes == "Ask Anna"
-    assert with_lab_settings(noted(UNREPORTED_MEMORY_NOTE), noted("Ask Anna")).vms[0].notes == doubtful
+    unread = small_record((replace(small_vm(0, 0), unread_memory=UnreadMemory.INVENTORY),))
+    assert with_lab_settings(unread, noted("Ask Anna")).vms[0].unread_memory is UnreadMemory.INVENTORY
+    assert with_lab_settings(noted(""), unread).vms[0].unread_memory is None

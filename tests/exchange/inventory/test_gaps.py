@@ -44,20 +44,18 @@ OF_QUESTION = {
     DRAIN: (
         *("networks for live migration", "move types", ": processors", ": adapters", ": Get-VMHost"),
         *(": Get-VMMigrationNetwork", "Get-VMMemory"),
+        *(": clock", ": pending restart", ": system drive", ": firmware", ": iSCSI sessions", ": migration port"),
+        *("network names", ": computer"),
     ),
     SPACE: (
         "disk: partitions",
         ": disks",
-        "Get-VHD",
         "Get-VMSnapshot",
         ": checkpoints",
         "performance history of volumes",
     ),
     None: (
-        *(": clock", ": pending restart", ": services", ": system drive", ": firmware", ": SAN paths"),
-        *(": iSCSI sessions", ": state of adapters", ": migration port", ": recent errors", "recent errors"),
-        *("network names", "Get-ClusterSharedVolumeState", "Get-HealthFault"),
-        *("repair speed (Get-StorageSubSystem)", ": computer", ": updates", ": names of adapters"),
+        *(": SAN paths", "Get-HealthFault", "repair speed (Get-StorageSubSystem)", ": updates"),
         *("Get-VMScsiController", ": Get-VMHostNumaNode", ": guest systems"),
         *("Get-VMReplication", ": last backups", "checkpoint events", ": checkpoint events"),
         *("replica certificates", ": replica certificates"),
@@ -184,7 +182,7 @@ def test_gap_closes_when_its_objects_are_gone_but_not_when_memory_is_only_added(
     assert unanswered(cluster) == []
 
 
-def test_note_of_a_vm_is_a_gap_of_its_copies_too_until_it_is_removed() -> None:
+def test_note_from_an_earlier_version_is_a_gap_of_its_copies_too_until_it_is_removed() -> None:
     cluster = Lab.new(nodes=2, vms=2).world.cluster
     vm = cluster.vms[VmId(0)]
     assert open_gaps(cluster) == ()
@@ -193,7 +191,7 @@ def test_note_of_a_vm_is_a_gap_of_its_copies_too_until_it_is_removed() -> None:
     cluster.put(replace(cluster.vms[vm.id], id=VmId(2), name="COPY"))
     (gap,) = doubts(cluster, FAILOVER)
     assert gap_clause(cluster, gap) == f"the imported table doesn't specify the memory of {vm.name} and COPY"
-    assert "remove its note" in gap_remedy(cluster, gap)
+    assert "Enter the memory" in gap_remedy(cluster, gap)
     before.put(replace(vm, notes=OPEN_QUESTION_NOTE))
     assert [gap.topic for gap in doubts(before, FAILOVER)] == [Topic.TABLE_QUESTION]
     cluster.put(vm)

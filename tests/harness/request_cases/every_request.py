@@ -79,7 +79,7 @@ from hvgui.requests.storage.pool import (
 )
 from hvgui.requests.storage.sans import PresentLun, SetReservations, SetSanLatency, SetSanNetwork
 from hvgui.requests.storage.shared_volumes import AddFileShare
-from hvgui.requests.vms.corrections import CorrectMemoryWrites, CorrectVmSize
+from hvgui.requests.vms.corrections import ConfirmTable, CorrectMemoryWrites, CorrectVmSize
 from hvgui.requests.vms.create_and_delete import DeleteVm, NewVm
 from hvgui.requests.vms.gpus import AssignDevice, ReleaseDevices, SetGpus
 from hvgui.requests.vms.import_and_clone import CancelImport, CloneVm, Generalise, ImportVm, RecordExport, SetTemplate
@@ -183,6 +183,7 @@ ONE_OF_EACH: tuple[Request, ...] = (
     CorrectNodeProcessors(node=NODE, model="xeon-e5440", sockets=2),
     ResizeVm(vm=VM, memory_bytes=GIB // 2, vcpus=1),
     CorrectVmSize(vm=VM, memory_bytes=GIB, vcpus=2),
+    ConfirmTable(),
     CorrectMemoryWrites(vm=VM, write_bytes_per_second=5e6),
     CorrectSanSpeed(san=SanId(0), bytes_per_second=8e8, iops=50_000),
     CorrectVolumeSize(volume=VolumeId(0), size_bytes=4096 * GIB),

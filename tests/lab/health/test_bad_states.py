@@ -75,7 +75,7 @@ def test_bad_value_gives_a_finding_by_its_name_and_its_number(
     path: str, name: str, number: int | None, folder: Path
 ) -> None:
     cluster = cluster_of(with_value(path, {"True": True, "False": False}.get(name, name)), folder)
-    assert troubles(cluster) - troubles_anyway(folder) - {"not-read:rest"}
+    assert troubles(cluster) - troubles_anyway(folder)
     if number is not None and not name.startswith("Running"):
         by_number = cluster_of(with_value(path, number), folder)
         assert states_of(by_number) == states_of(cluster)

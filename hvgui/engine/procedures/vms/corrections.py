@@ -4,13 +4,16 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
+from hvgui.cluster.records.gaps import Topic
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.rules.corrections import with_memory_writes, with_vm_size
+from hvgui.cluster.rules.earlier_gaps import has_noted_question, without_noted_question
+from hvgui.cluster.rules.gaps import mark_entered
 from hvgui.cluster.rules.sources import note_correction
 from hvgui.cluster.values.units import format_bytes, format_rate
 from hvgui.engine.state import register
 from hvgui.engine.state.agenda import handles
-from hvgui.requests.vms.corrections import CorrectMemoryWrites, CorrectVmSize
+from hvgui.requests.vms.corrections import ConfirmTable, CorrectMemoryWrites, CorrectVmSize
 
 if TYPE_CHECKING:
     from hvgui.engine.state.world import World
@@ -35,3 +38,11 @@ def _correct_writes(world: World, request: CorrectMemoryWrites) -> None:
     register.keep_vm(world, vm)
     text = f"The memory writes of {vm.name} were corrected to {format_rate(request.write_bytes_per_second)}"
     world.log_event("input-corrected", text, vm=vm.id, node=vm.owner)
+
+
+@handles(ConfirmTable)
+def _confirm_table(world: World, _: ConfirmTable) -> None:
+    mark_entered(world.cluster, Topic.TABLE_QUESTION)
+    for vm in list(filter(has_noted_question, world.cluster.vms.values())):
+        register.keep_vm(world, without_noted_question(vm))
+    world.log_event("input-corrected", "The VMs of the imported table were confirmed")

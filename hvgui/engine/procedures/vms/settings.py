@@ -9,6 +9,7 @@ from msgspec.structs import replace
 from hvgui.cluster.labels import label
 from hvgui.cluster.records.vm_settings import AutomaticActions, DvdImage, Guest
 from hvgui.cluster.records.vms import computer_name_of, discs_to_eject, with_discs
+from hvgui.cluster.rules.earlier_gaps import with_coded_doubt
 from hvgui.cluster.rules.vm_hardware import dvd_slots_of
 from hvgui.engine.state import register
 from hvgui.engine.state.agenda import handles
@@ -74,7 +75,7 @@ def install_integration_services(world: World, request: InstallIntegrationServic
 def set_notes(world: World, request: SetNotes) -> None:
     """Change the notes."""
     vm = world.cluster.vms[request.vm]
-    register.keep_vm(world, replace(vm, notes=request.notes))
+    register.keep_vm(world, replace(with_coded_doubt(vm), notes=request.notes))
     world.log_event("notes-changed", f"The notes of {vm.name} were changed", vm=vm.id, node=vm.owner)
 
 

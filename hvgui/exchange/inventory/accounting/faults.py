@@ -17,7 +17,7 @@ from hvgui.exchange.inventory.accounting.node_faults import node_faults
 from hvgui.exchange.inventory.accounting.parts import ImportedParts
 from hvgui.exchange.inventory.accounting.storage_faults import health_service_faults, storage_faults
 from hvgui.exchange.inventory.accounting.vm_faults import vm_faults
-from hvgui.exchange.inventory.format.enumerations import LOST_HEARTBEAT, REPLICA_BROKER
+from hvgui.exchange.inventory.format.enumerations import JOB_STATES, LOST_HEARTBEAT, REPLICA_BROKER
 from hvgui.exchange.inventory.format.powershell_json import PsObject
 from hvgui.exchange.inventory.format.properties import bad_states
 from hvgui.exchange.inventory.sections.nodes import has_failed_drain
@@ -120,7 +120,10 @@ def _of_pool(cluster: Cluster, root: PsObject) -> Iterator[ReportedFault]:
         if states and not is_offline and (lost or not is_degraded):
             yield ReportedFault(BadState.VIRTUAL_DISK, disk.text("FriendlyName"), state=(lost or states)[-1])
     for job in root.quiet_objects("storageJobs"):
-        if REPAIR_JOB.fullmatch(job.text("Name")) and "Exception" in bad_states(job, "storageJobs.JobState"):
+        if not REPAIR_JOB.fullmatch(job.text("Name")):
+            if job.one_of(JOB_STATES, "JobState") in ("runs", "waits"):
+                yield ReportedFault(BadState.STORAGE_JOB, part=job.text("Name"))
+        elif "Exception" in bad_states(job, "storageJobs.JobState"):
             yield ReportedFault(BadState.REPAIR, job.text("VirtualDisk"))
 
 

@@ -12,22 +12,26 @@ from functools import cached_property
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import MAX_NOTES, FactGap, GapCause, Topic
+from hvgui.cluster.records.nodes import Node
+from hvgui.cluster.records.protection import CHECKPOINT_FILES
 from hvgui.cluster.records.quorum import QuorumModel
 from hvgui.cluster.records.sources import WHOLE_WEEKS, Input
+from hvgui.cluster.records.vm_settings import FileUse
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.releases.profiles import capabilities
 from hvgui.cluster.rules.gap_topics import TOPICS, About
+from hvgui.cluster.rules.numa import exceeds_numa_memory, exceeds_numa_processors
 from hvgui.cluster.rules.quorum import is_pair_without_witness
 from hvgui.cluster.rules.sources import Subject, origin_of
 from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
-from hvgui.exchange.findings import Finding, Findings
+from hvgui.exchange.findings import Findings, Uncertainty
 from hvgui.exchange.inventory.accounting.parts import WRITTEN_BY_HVGUI, ImportedParts
 from hvgui.exchange.inventory.format.powershell_json import LONGEST_NOTE, PsObject
 from hvgui.exchange.inventory.format.properties import FailedQuery, bad_states, entries_at, failed_queries, properties
 from hvgui.exchange.inventory.sections.host_needs import guardians_of
 from hvgui.exchange.inventory.sections.quorum import WitnessState
 
-_CAUSES = (GapCause.FAILED, GapCause.MISSING, GapCause.UNANSWERED, GapCause.NOT_ASKED)
+_CAUSES = (GapCause.FAILED, GapCause.MISSING, GapCause.UNCLEAR, GapCause.UNANSWERED, GapCause.NOT_ASKED)
 """If a topic has several, the first of them is told."""
 _NODE_DETAILS = {
     Topic.DOMAINS: ("ComputerSystem", ("Domain",)),
@@ -43,6 +47,7 @@ _NEEDED_BY: dict[Topic, Callable[[VirtualMachine], object]] = {
     Topic.NODE_DEVICES: lambda vm: vm.devices,
     Topic.TPM_CERTIFICATES: lambda vm: vm.tpm_guardians,
     Topic.VIRTUAL_SANS: lambda vm: vm.virtual_sans,
+    Topic.CHECKPOINT_EVENTS: lambda vm: any(disk.path.lower().endswith(CHECKPOINT_FILES) for disk in vm.disks),
 }
 """The facts of nodes that only matter if a VM has such a part."""
 _COLLECTOR = "Collect-HvguiInventory.ps1"
@@ -89,7 +94,8 @@ def inventory_gaps(cluster: Cluster, parts: ImportedParts, findings: Findings) -
     search.add_host_needs()
     search.add_witness()
     search.add_written_gaps()
-    search.add_others(findings.other_gaps())
+    search.add_uncertainties(findings.uncertainties)
+    search.add_unseen_local_checkpoints()
     return tuple(search.gaps())
 
 
@@ -120,13 +126,15 @@ class _GapSearch:
 
     @cached_property
     def _vms_by_name(self) -> dict[tuple[str, str], list[int]]:
-        """Return the VMs by their own names, and those of their roles and resources."""
+        """Return the VMs by their own names, those of their roles and resources, and the paths of their disks."""
         by_name: dict[tuple[str, str], list[int]] = {}
         for vm in self._cluster.vms.values():
             resource = self._entries["resources"].get(vm.id)
             names = {"vm": vm.name, "role": vm.role_name, "resource": resource.text("Name") if resource else ""}
             for kind, name in names.items():
                 by_name.setdefault((kind, name.casefold()), []).append(vm.id)
+            for disk in vm.disks:
+                by_name.setdefault(("path", disk.path.casefold()), []).append(vm.id)
         return by_name
 
     def _add(self, topic: Topic, cause: GapCause, scope: _Scope, note: str = "") -> bool:
@@ -197,9 +205,19 @@ class _GapSearch:
             Topic.VM_MEMORY: lambda vm: self._is_guess(Input.VM_MEMORY, vms[VmId(vm)]),
             Topic.DISK_SIZES: lambda vm: self._is_guess(Input.DISK_SIZES, vms[VmId(vm)]),
             Topic.MEMORY_BUFFERS: lambda vm: vms[VmId(vm)].memory.settings.dynamic,
+            Topic.ISO_FILES: lambda vm: bool(vms[VmId(vm)].discs),
+            Topic.NUMA_NODES: lambda node: self._may_be_too_narrow(nodes[NodeId(node)]),
             Topic.LOADS: lambda vm: self._lacks_week(vms[VmId(vm)]),
         }
         return tests.get(topic)
+
+    def _may_be_too_narrow(self, node: Node) -> bool:
+        if node.numa_spanning is not None:
+            return not node.numa_spanning
+        return any(
+            exceeds_numa_memory(node, vm.memory_bytes) or exceeds_numa_processors(self._cluster, node, vm.vcpus)
+            for vm in self._cluster.vms.values()
+        )
 
     def _is_guess(self, what: Input, subject: Subject) -> bool:
         origin = origin_of(self._cluster, what, subject)
@@ -287,18 +305,30 @@ class _GapSearch:
 
     def add_unusable_values(self, unreadable: Iterable[tuple[str, str]]) -> None:
         """Add the properties whose values were ignored, each given with the place of its object."""
-        subjects = {
-            entry.where: (section, number)
+        for where, name in unreadable:
+            path = f"{where}.{name}".removeprefix(f"{self._root.where}.").lstrip(".")
+            row = properties().get(_INDEX.sub("", path))
+            if row is None or row.topic is None:
+                continue
+            # An entry of `hosts` that can't be used doesn't tell which node it was.
+            topic = Topic.NODES if row.topic is Topic.NODE else row.topic
+            self._add(topic, GapCause.MISSING, self._scope_at(where))
+
+    @cached_property
+    def _scopes_by_place(self) -> dict[str, _Scope]:
+        return {
+            entry.where: _scope_in(section, [number])
             for section, entries in self._entries.items()
             for number, entry in entries.items()
         }
-        for where, name in unreadable:
-            inside = where.removeprefix(f"{self._root.where}.")
-            row, outermost = properties().get(f"{_INDEX.sub('', inside)}.{name}"), _ENTRY.match(inside)
-            if row is not None and row.topic is not None:
-                place = where.removesuffix(inside) + (outermost[0] if outermost else inside)
-                scope = _scope_in(subjects[place][0], [subjects[place][1]]) if place in subjects else _Scope()
-                self._add(row.topic, GapCause.MISSING, scope)
+
+    def _scope_at(self, where: str) -> _Scope:
+        """Return the node, VM or volume whose entry contains a place in the file."""
+        inside = where.removeprefix(f"{self._root.where}.")
+        outermost = _ENTRY.match(inside)
+        if outermost is None:
+            return _Scope()
+        return self._scopes_by_place.get(where.removesuffix(inside) + outermost[0], _Scope())
 
     def add_missing_objects(self) -> None:
         """Add the nodes, VMs and volumes that other parts of the file show to be missing."""
@@ -307,7 +337,7 @@ class _GapSearch:
             vms = cluster.vms_on(node)
             if not any(vm in parts.vms.listed for vm in vms) and (vms or node not in self._entries["hosts"]):
                 self._add(Topic.NODE, missing, _Scope(nodes=(node,)))
-        # A VM that runs has a note on its memory instead.
+        # A VM that runs has `unread_memory` instead.
         if off := [vm.id for vm in cluster.vms.values() if vm.id not in parts.vms.listed and not vm.assigned_bytes]:
             self._add(Topic.VM_DISKS, missing, _Scope(vms=off))
         # A real cluster without VMs still has groups of its own.
@@ -391,10 +421,31 @@ class _GapSearch:
             cause = causes.get(entry.text("Cause"), GapCause.MISSING)
             self._keep(topic, cause, self._objects(topic, cause, scope))
 
-    def add_others(self, findings: Iterable[Finding]) -> None:
-        """Add the warnings of the import that belong to no other topic."""
-        for finding in findings:
-            self._add(Topic.OTHER, GapCause.MISSING, _Scope(), str(finding))
+    def add_uncertainties(self, uncertainties: Iterable[Uncertainty]) -> None:
+        """Add what the import had to choose or assume."""
+        for uncertainty in uncertainties:
+            topic, cause = uncertainty.topic, uncertainty.cause
+            if self._applies(topic, cause):
+                scope = self._scope_named(topic, uncertainty.finding.where)
+                self._keep(topic, cause, self._objects(topic, cause, scope), str(uncertainty.finding))
+
+    def _scope_named(self, topic: Topic, where: str) -> _Scope:
+        about = TOPICS[topic].about
+        if about is About.VMS and (vms := self._vms_by_name.get(("vm", where.casefold()))):
+            return _Scope(vms=vms)
+        if about is About.NODES and "[" not in where and not where.startswith(self._root.where):
+            node = self._parts.nodes.find(where)
+            return _Scope(nodes=() if node is None else (node,))
+        return self._scope_at(where)
+
+    def add_unseen_local_checkpoints(self) -> None:
+        """A checkpoint in a local folder would bind its VM to the node."""
+        lack = self._lacks.get(Topic.CHECKPOINTS)
+        if lack is None:
+            return
+        for vm in lack.objects:
+            if any(file.use is FileUse.CHECKPOINTS for file in self._cluster.vms[VmId(vm)].local_files):
+                self._add(Topic.VM_FOLDERS, lack.cause, _Scope(vms=(vm,)), "Its checkpoint folder is local.")
 
     def gaps(self) -> list[FactGap]:
         """Return one gap for each topic. A node that didn't answer stands for all that it would have told."""

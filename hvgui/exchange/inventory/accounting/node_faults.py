@@ -15,7 +15,7 @@ from hvgui.cluster.rules.switches import switch_named, vms_on_switch
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import GIB
 from hvgui.exchange.inventory.accounting.parts import ImportedParts
-from hvgui.exchange.inventory.format.enumerations import SWITCH_KINDS
+from hvgui.exchange.inventory.format.enumerations import SWITCH_KINDS, TRANSPORTS
 from hvgui.exchange.inventory.format.powershell_json import PsObject
 
 T = TypeVar("T", bound=Hashable)
@@ -48,6 +48,7 @@ def node_faults(cluster: Cluster, parts: ImportedParts) -> Iterator[ReportedFaul
     yield from _firmware(hosts)
     yield from _packet_sizes(cluster, hosts)
     yield from _migration_listeners(hosts)
+    yield from _migration_options(hosts)
     yield from _mac_ranges(hosts)
     yield from _network_names(parts.root)
 
@@ -92,13 +93,14 @@ def _unbound_switches(cluster: Cluster, node: Node, host: PsObject) -> Iterator[
 
 
 def _lost_adapters(cluster: Cluster, node: Node, host: PsObject, used_switches: set[str]) -> Iterator[ReportedFault]:
-    """A switch that has lost all its adapters only counts if VMs use it, and no cluster network shows the loss."""
+    """A switch that has lost all its adapters only counts if VMs use it, and its own cluster network is up."""
     states = {adapter.text("Name"): adapter.text("MediaConnectState") for adapter in host.quiet_objects("NetAdapters")}
     down = {name for name, state in states.items() if state.lower() not in ("", "1", "connected")}
-    has_lost_link = any(link.node == node.id and not link.up for link in cluster.links.values())
+    lost_links = {link.adapter.lower() for link in cluster.links.values() if link.node == node.id and not link.up}
     for switch in host.quiet_objects("Switches"):
         members, name = switch.names("NetAdapterNames"), switch.text("Name")
-        if down.issuperset(members) and (has_lost_link or name.lower() not in used_switches):
+        is_shown = f"vethernet ({name.lower()})" in lost_links
+        if down.issuperset(members) and (is_shown or name.lower() not in used_switches):
             continue
         lost = [member for member in members if member in down]
         for member in lost:
@@ -159,6 +161,15 @@ def _migration_listeners(hosts: Hosts) -> Iterator[ReportedFault]:
     }
     if any(listens.values()):
         yield from (ReportedFault(BadState.NO_MIGRATION_LISTENER, name) for name in listens if not listens[name])
+
+
+def _migration_options(hosts: Hosts) -> Iterator[ReportedFault]:
+    options = {}
+    for node, host in hosts:
+        if option := host.child("VMHost").one_of(TRANSPORTS, "VirtualMachineMigrationPerformanceOption"):
+            options[node.name] = option
+    if options:
+        yield from (ReportedFault(BadState.MIGRATION_OPTIONS, name) for name in _unusual(options))
 
 
 def _mac_ranges(hosts: Hosts) -> Iterator[ReportedFault]:

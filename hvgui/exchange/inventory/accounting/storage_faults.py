@@ -52,7 +52,7 @@ def _of_volumes(cluster: Cluster, parts: ImportedParts) -> Iterator[ReportedFaul
             yield ReportedFault(BadState.REFS_ON_SAN, part=volume.name)
         if node.id not in (cluster.luns[volume.lun].paths or cluster.nodes):
             yield ReportedFault(BadState.VOLUME_NOT_CONNECTED, node.name, part=volume.name)
-        elif access.is_paused:
+        if access.is_paused:
             yield ReportedFault(BadState.VOLUME_PAUSED, node.name, part=volume.name)
         if access.is_filtered:
             yield ReportedFault(BadState.VOLUME_FILTERED, node.name, part=volume.name)

@@ -1,4 +1,4 @@
-"""Finds the VMs that share a MAC address, are busy with an operation, or want more memory than they can get."""
+"""Finds the bad states of VMs: their addresses, switches and files, operations in progress, and lack of memory."""
 
 from __future__ import annotations
 
@@ -9,10 +9,13 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import BadState, ReportedFault
 from hvgui.cluster.records.network import SwitchKind
 from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.rules.own_shares import is_share_inside, server_of
 from hvgui.cluster.values.ids import VmId
 from hvgui.exchange.inventory.accounting.parts import ImportedParts
 from hvgui.exchange.inventory.format.enumerations import SWITCH_KINDS
+from hvgui.exchange.inventory.format.powershell_json import PsObject
 from hvgui.exchange.inventory.history.loads import weekly_demand
+from hvgui.exchange.inventory.sections.vms import LONGEST_PATH
 
 _OPERATIONS = {"backingupvirtualmachine", "32776", "mergingdisks", "32772", "creatingsnapshot"}
 _SHORT_OF_MEMORY = 1.1
@@ -23,8 +26,13 @@ _MAC_DIGITS = 12
 def vm_faults(cluster: Cluster, parts: ImportedParts) -> Iterator[ReportedFault]:
     """Yield those bad states."""
     yield from _duplicate_macs(cluster, parts)
+    yield from _unknown_switches(cluster, parts)
+    yield from _disks_used_twice(cluster, parts)
     for number, entry in parts.vms.listed.items():
         vm = cluster.vms[number]
+        for path in _paths_beside_disks(vm, entry):
+            if is_share_inside(cluster, path):
+                yield ReportedFault(BadState.SHARE_INSIDE, vm=vm.id, part=path)
         if not _OPERATIONS.isdisjoint(map(str.lower, entry.names("OperationalStatus"))):
             yield ReportedFault(BadState.VM_BUSY, vm=vm.id)
         if (
@@ -32,6 +40,50 @@ def vm_faults(cluster: Cluster, parts: ImportedParts) -> Iterator[ReportedFault]
             and (demand_bytes := _demand_bytes(vm, parts)) > _SHORT_OF_MEMORY * vm.memory.settings.most_bytes
         ):
             yield ReportedFault(BadState.VM_SHORT_OF_MEMORY, vm=vm.id, amount=demand_bytes)
+
+
+def _paths_beside_disks(vm: VirtualMachine, entry: PsObject) -> Iterator[str]:
+    """Yield what the VM needs for a start, and whose place the lab doesn't keep. Files beside a disk move with it."""
+    paths = [entry.text("ConfigurationLocation", longest=LONGEST_PATH)]
+    if vm.snapshots:
+        paths.append(entry.text("SnapshotFileLocation", longest=LONGEST_PATH))
+    for drive in entry.quiet_objects("HardDrives"):
+        paths += drive.names("ParentPaths", "ParentPath", longest=LONGEST_PATH)
+    for path in paths:
+        server = server_of(path)
+        if server and all(server_of(disk.path) != server for disk in vm.disks):
+            yield path
+
+
+def _unknown_switches(cluster: Cluster, parts: ImportedParts) -> Iterator[ReportedFault]:
+    """The lab connects such an adapter to the client network. A replica names the switches of another cluster."""
+    by_node = {
+        node: {switch.text("Name").lower() for switch in host.quiet_objects("Switches")}
+        for node, host in parts.quiet_hosts.items()
+    }
+    known = {""}.union(*by_node.values())
+    for number, entry in parts.vms.listed.items():
+        vm = cluster.vms[number]
+        if not by_node.get(vm.owner) or not vm.can_run:
+            continue
+        for adapter in entry.quiet_objects("NetworkAdapters"):
+            if adapter.text("SwitchName").lower() not in known:
+                yield ReportedFault(BadState.SWITCH_UNKNOWN, vm=vm.id, part=adapter.text("SwitchName"))
+
+
+def _disks_used_twice(cluster: Cluster, parts: ImportedParts) -> Iterator[ReportedFault]:
+    """The lab has the file's path only in the first VM."""
+    first_users = {(disk.local_node, disk.path.lower()): vm.id for vm in cluster.vms.values() for disk in vm.disks}
+    for number, entry in parts.vms.listed.items():
+        vm = cluster.vms[number]
+        if all(disk.path for disk in vm.disks):
+            continue
+        for disk, drive in zip(vm.disks, entry.quiet_objects("HardDrives"), strict=False):
+            path = drive.text("Path", longest=LONGEST_PATH).lower()
+            first_user = first_users.get((disk.local_node, path), vm.id)
+            if path and not disk.path and first_user != vm.id and not path.endswith(".vhds"):
+                yield ReportedFault(BadState.DISK_USED_TWICE, vm=first_user, part=disk.name)
+                yield ReportedFault(BadState.DISK_USED_TWICE, vm=vm.id, part=disk.name)
 
 
 def _demand_bytes(vm: VirtualMachine, parts: ImportedParts) -> int:

@@ -4,12 +4,11 @@ from __future__ import annotations
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import Topic
+from hvgui.cluster.rules.fault_doubts import FAULT_TOPICS
 from hvgui.cluster.rules.gaps import open_faults, open_gaps
 from hvgui.exchange.inventory.format.powershell_json import Value
 
-_IN_NOTES = (Topic.VM_MEMORY, Topic.TABLE_QUESTION)
-"""These are written with the notes of their VMs."""
-_DERIVED = (Topic.NODE_FAULT, Topic.NUMA)
+_DERIVED = (*FAULT_TOPICS, Topic.NUMA)
 """These follow from other sections."""
 
 
@@ -24,7 +23,7 @@ def gap_sections(cluster: Cluster) -> dict[str, Value]:
             "Volumes": [cluster.volumes[volume].name for volume in gap.volumes],
         }
         for gap in open_gaps(cluster)
-        if gap.topic not in _IN_NOTES and gap.topic not in _DERIVED
+        if gap.topic not in _DERIVED
     ]
     faults: list[Value] = [
         {

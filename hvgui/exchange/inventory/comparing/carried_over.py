@@ -16,7 +16,7 @@ from hvgui.cluster.records.readings import ClusterFacts
 from hvgui.cluster.records.vm_settings import LoadCurve
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.releases.profiles import capabilities
-from hvgui.cluster.results.assessment import UNREPORTED_MEMORY_NOTE
+from hvgui.cluster.rules.earlier_gaps import with_coded_doubt
 from hvgui.cluster.values.ids import SanId
 from hvgui.exchange.findings import Findings
 from hvgui.exchange.inventory.comparing.setting_facts import FAILOVER_SETTINGS
@@ -73,10 +73,10 @@ class LabSettings:
 
     def with_descriptions(self, newer: ClusterRecord, read_before: ClusterRecord | None) -> ClusterRecord:
         """Return the newer cluster with what the lab knows about its VMs. `read_before`: the lab as it was read."""
-        read_notes = {vm.guid: vm.notes for vm in read_before.vms} if read_before else {}
+        read_notes = {vm.guid: with_coded_doubt(vm).notes for vm in read_before.vms} if read_before else {}
 
         def described(vm: VirtualMachine, old: VirtualMachine) -> VirtualMachine:
-            notes = _merged_notes(vm.notes, old.notes, read_notes.get(old.guid, ""))
+            notes = _merged_notes(vm.notes, with_coded_doubt(old).notes, read_notes.get(old.guid, ""))
             if old.guest.is_domain_controller and not self._was_read("VM", vm.guid, "domain controller"):
                 vm = replace(vm, guest=replace(vm.guest, is_domain_controller=True))
             if vm.load.disk_growth_bytes_per_second == LoadCurve():
@@ -177,11 +177,10 @@ def _that_remain(ids: Sequence[Any], new_ids: dict[Any, Any]) -> tuple[Any, ...]
 
 def _merged_notes(read: str, in_lab: str, read_before: str) -> str:
     """Return the notes that were read, followed by what was written in the lab."""
-    written = in_lab.removeprefix(read_before or read).replace(UNREPORTED_MEMORY_NOTE, "").strip()
+    written = in_lab.removeprefix(read_before or read).strip()
     if not written or written in read:
         return read
-    separator = " " if read == UNREPORTED_MEMORY_NOTE else "\n"
-    return separator.join(filter(None, (read, written)))[:LONGEST_NOTES]
+    return "\n".join(filter(None, (read, written)))[:LONGEST_NOTES]
 
 
 def with_manual_entries(newer: ClusterRecord, lab: ClusterRecord) -> ClusterRecord:

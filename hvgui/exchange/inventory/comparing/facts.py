@@ -17,7 +17,6 @@ from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.storage import DiskKind, LunUse, Volume
 from hvgui.cluster.records.storage_pool import Drive
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.results.assessment import UNREPORTED_MEMORY_NOTE
 from hvgui.cluster.rules.pool_health import health
 from hvgui.cluster.rules.quorum import model_of
 from hvgui.cluster.rules.sources import Subject, inputs_of, origin_of
@@ -364,7 +363,7 @@ def _of_vm(cluster: Cluster, vm: VirtualMachine) -> ObjectFacts:
             "possible owners": () if len(possible) == len(cluster.nodes) else tuple(sorted(possible)),
             "anti-affinity": tuple(sorted(vm.anti_affinity)),
         }
-    if UNREPORTED_MEMORY_NOTE in vm.notes:
+    if vm.unread_memory is not None:
         del facts["memory"], facts["dynamic memory"]
     # Only its node knows of a VM that isn't clustered.
     parts_of = () if vm.highly_available else (_key(f"node {node}"),)

@@ -17,6 +17,7 @@ from typing import TypeVar
 
 import msgspec
 
+from hvgui.cluster.records.gaps import Topic
 from hvgui.cluster.values.units import MIB, format_bytes, parse_bytes
 from hvgui.exchange.files.text_encoding import DamagedTextError, as_utf8
 from hvgui.exchange.findings import Findings
@@ -38,6 +39,8 @@ LONGEST_NAME = 256
 LONGEST_NOTE = 4_000
 _FEWEST_MEGABYTES = 16
 """The smallest plausible memory size of a VM."""
+_SURELY_MEGABYTES = 512
+"""A smaller number may be gigabytes."""
 _DATE = re.compile(r"/Date\((-?\d{1,16})(?:[+-]\d{4})?\)/")
 _SPAN = re.compile(r"(-)?(?:(\d{1,8})\.)?(\d{1,4}):(\d{1,2}):(\d{1,2})(?:\.(\d{1,9}))?")
 _DIGITS = re.compile(r"[+-]?\d{1,25}(?:\.\d{1,25})?(?:[eE][+-]?\d{1,3})?")
@@ -129,7 +132,7 @@ def _as_utf8(data: bytes, path: Path, findings: Findings) -> bytes:
         raise InventoryError(f"{path.name}: {wrong}. Copy the file again without converting it.") from None
     if read.is_guess:
         page = read.encoding.replace("cp", "Windows-")
-        findings.doubt(
+        findings.note(
             path.name, f"The file isn't in UTF-8. {page} was assumed, so accented characters in names may be wrong."
         )
     return read.utf8
@@ -329,9 +332,11 @@ class PsObject:
         if size is None or size >= MIB or size == 0:
             return size
         if size >= _FEWEST_MEGABYTES:
-            self._findings.doubt(
-                self.where, f"{names[0]} is {size}, which is too small for bytes. It was read as megabytes."
-            )
+            text = f"{names[0]} is {size}, which is too small for bytes. It was read as megabytes."
+            if size >= _SURELY_MEGABYTES:
+                self._findings.note(self.where, text)
+            else:
+                self._findings.unsure(Topic.VM_MEMORY, self.where, text)
             return size * MIB
         return size
 
@@ -417,4 +422,4 @@ def objects_in(value: Value, where: str, findings: Findings) -> Iterator[PsObjec
         if isinstance(entry, dict):
             yield PsObject(entry, f"{where}[{row}]", findings)
         elif entry is not None:
-            findings.loss(f"{where}[{row}]", "This isn't an object. It was left out.")
+            findings.ignored_entry(where, row, "This isn't an object. It was left out.")

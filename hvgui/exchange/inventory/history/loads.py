@@ -259,7 +259,7 @@ def _exceed_their_host(node: Node, guests: Sequence[_Guest], findings: Findings)
     """Return whether CPUUsage can't be a share of the host, as in a file that was written by hand."""
     total = sum(amount(guest.listed, "CPUUsage") or 0.0 for guest in guests if not guest.listed.has("CpuPercent"))
     if total > _IMPOSSIBLE_PERCENT:
-        findings.doubt(
+        findings.note(
             node.name,
             f"The CPUUsage of its VMs adds up to {total:,.0f} % of the host, which is impossible. It was read as a "
             "share of each VM's own processors.",
@@ -277,7 +277,7 @@ def _match_sample(node: Node, guests: Sequence[_Guest], measured: Measurements, 
     # A VM with history doesn't keep the load that it had during the sample.
     if abs(host - of_vms) > DISAGREEMENT and any(guest.cpu_of_week() is None for guest in guests):
         _scale(guests, np.array([host * node.processor.logical]))
-        findings.doubt(node.name, _disagreement("The host was", host, "its VMs", of_vms))
+        findings.note(node.name, _disagreement("The host was", host, "its VMs", of_vms))
 
 
 def _match_history(
@@ -299,7 +299,7 @@ def _match_history(
         _scale(guests, np.where(differs, hosts, of_vms) * logical)
         worst = np.abs(hosts - of_vms).argmax()
         hours = f"In {differs.sum()} of the week's {WEEK_HOURS} hours, the history of the hosts differs from the VMs'."
-        findings.doubt(
+        findings.note(
             "history", f"{hours} {_disagreement('At worst they were', hosts[worst], 'the VMs', of_vms[worst])}"
         )
 

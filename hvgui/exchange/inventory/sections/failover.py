@@ -21,6 +21,7 @@ from hvgui.cluster.records.failover import (
     GroupSets,
     ResiliencySettings,
 )
+from hvgui.cluster.records.gaps import Topic
 from hvgui.cluster.records.quorum import HeartbeatSettings, ranges_of, usual_heartbeat
 from hvgui.cluster.records.settings import SETS_HOSTS, MigrationSettings
 from hvgui.cluster.records.vm_settings import CheckpointType, MoveType
@@ -135,7 +136,9 @@ class InventoryRoles:
         if not name or (kind is None and name.lower() in ("cluster group", "available storage")):
             return
         if name.lower() in self._roles:
-            self._findings.loss(group.where, f"The role {name} is listed twice. The second one was left out.")
+            self._findings.unsure(
+                Topic.ROLES, group.where, f"The role {name} is listed twice. The second one was left out.", Level.ERROR
+            )
             return
         self._roles[name.lower()] = Role(
             name,
@@ -163,12 +166,10 @@ class InventoryRoles:
         period = group.number("FailoverPeriod")
         most = None if threshold is None or not 0 <= threshold < _USUAL_THRESHOLD else int(threshold)
         if most is not None and most > _MAX_FAILURES:
-            self._findings.doubt(group.where, f"FailoverThreshold is {most:,}. The default value was assumed.")
+            self._findings.note(group.where, f"FailoverThreshold is {most:,}. The default value was assumed.")
             most = None
         if period is not None and not 0 < period <= _LONGEST_HOURS:
-            self._findings.doubt(
-                group.where, f"FailoverPeriod is {period:g} hours. {usual.period_hours:g} was assumed."
-            )
+            self._findings.note(group.where, f"FailoverPeriod is {period:g} hours. {usual.period_hours:g} was assumed.")
             period = None
         hours = [group.number(name) for name in ("FailbackWindowStart", "FailbackWindowEnd")]
         known = [int(hour) for hour in hours if hour is not None and 0 <= hour < 24]
@@ -187,9 +188,11 @@ class InventoryRoles:
         role = self._roles.get(group.lower())
         if role is None:
             if not group or not guid:
-                self._findings.loss(
+                self._findings.unsure(
+                    Topic.ROLES,
                     resource.where,
                     f"This resource belongs to the role '{group}', which isn't listed. The resource was left out.",
+                    Level.ERROR,
                 )
                 return
             role = self._roles[group.lower()] = Role(group, resource.where, owner=resource.text("OwnerNode"))
@@ -239,7 +242,8 @@ def heartbeat_of(about: PsObject, profile: Profile, findings: Findings) -> Heart
         least, most = accepted
         if not least <= value <= most:
             assumed = getattr(usual, field)
-            findings.doubt(
+            findings.unsure(
+                Topic.HEARTBEATS,
                 about.where,
                 f"{name} is {value}, but Windows Server {profile.title} supports {least} to {most}. "
                 f"{assumed} was assumed.",
@@ -275,15 +279,15 @@ def _volumes(record: ClusterRecord, root: PsObject) -> dict[str, tuple[VolumeId,
     return found
 
 
-def _named(root: PsObject, section: str, findings: Findings) -> Iterator[tuple[str, PsObject]]:
+def _named(root: PsObject, section: str, topic: Topic, findings: Findings) -> Iterator[tuple[str, PsObject]]:
     """The objects of a section by their names, each name once."""
     taken: set[str] = set()
     for one in root.objects(section):
         name = one.text("Name", longest=_LONGEST_NAME)
         if not name:
-            findings.loss(one.where, "This entry has no name. It was left out.")
+            findings.unsure(topic, one.where, "This entry has no name. It was left out.", Level.ERROR)
         elif name.lower() in taken:
-            findings.loss(one.where, f"{name} is listed twice. The second one was left out.")
+            findings.unsure(topic, one.where, f"{name} is listed twice. The second one was left out.", Level.ERROR)
         else:
             taken.add(name.lower())
             yield name, one
@@ -292,29 +296,33 @@ def _named(root: PsObject, section: str, findings: Findings) -> Iterator[tuple[s
 def _rules(
     root: PsObject, roles: Mapping[str, VmId], volumes: Mapping[str, tuple[VolumeId, ...]], findings: Findings
 ) -> Iterator[AffinityRule]:
-    for name, one in _named(root, "affinityRules", findings):
+    for name, one in _named(root, "affinityRules", Topic.AFFINITY_RULES, findings):
         text = one.text("RuleType", longest=40)
         key = text.replace(" ", "").lower()
         kind = AFFINITY_KINDS.get(int(key) if key.isdecimal() else key)
         if kind is None:
             why = f"has the type '{text}', which is unknown" if text else "has no type"
-            findings.loss(one.where, f"The affinity rule {name} {why}. It was left out.")
-            findings.unreadable[one.where, "RuleType"] = None
+            findings.unsure(
+                Topic.AFFINITY_RULES, one.where, f"The affinity rule {name} {why}. It was left out.", Level.ERROR
+            )
             continue
         members = [member.strip("{}").lower() for member in one.names("Groups")]
         vms = tuple(dict.fromkeys(roles[member] for member in members if member in roles))
         named = tuple(dict.fromkeys(volume for member in members for volume in volumes.get(member, ())))
         if any(member not in roles and member not in volumes for member in members):
-            findings.assumed(_OTHER_ROLES, name, Level.WARNING)
+            if vms and one.flag("Enabled") is not False:
+                findings.unsure(Topic.AFFINITY_RULES, name, _OTHER_ROLES)
+            else:
+                findings.assumed(_OTHER_ROLES, name)
         yield AffinityRule(name, kind, vms, named, one.flag("Enabled") is not False)
 
 
 def _sets(root: PsObject, roles: Mapping[str, VmId], findings: Findings) -> Iterator[GroupSet]:
     taken: set[VmId] = set()
-    for name, one in _named(root, "groupSets", findings):
+    for name, one in _named(root, "groupSets", Topic.GROUP_SETS, findings):
         members = [member.lower() for member in one.names("GroupNames")]
         if any(member not in roles for member in members):
-            findings.assumed(_OTHER_ROLES, name, Level.WARNING)
+            findings.assumed(_OTHER_ROLES, name)
         found = dict.fromkeys(roles[member] for member in members if member in roles)
         vms = tuple(vm for vm in found if vm not in taken)
         taken.update(vms)
@@ -344,7 +352,12 @@ def without_dependency_cycles(sets: tuple[GroupSet, ...], findings: Findings) ->
     while wrong:
         for name in wrong:
             after[name] = []
-            findings.loss(known[name].name, "This set has a circular dependency. Its dependencies were left out.")
+            findings.unsure(
+                Topic.GROUP_SETS,
+                known[name].name,
+                "This set has a circular dependency. Its dependencies were left out.",
+                Level.ERROR,
+            )
         wrong = _circle(after)
     return GroupSets(
         tuple(replace(one, after=tuple(known[other].name for other in after[name])) for name, one in known.items())
@@ -411,7 +424,7 @@ def migration_of(root: PsObject, profile: Profile, findings: Findings) -> Migrat
     stored = [count for host in hosts if (count := host.count(_STORED, most=1_000))]
     if len(set(transports)) > 1:
         used = transports[0].value
-        findings.doubt(
+        findings.fault(
             "hosts",
             f"The nodes have different performance options for live migration ({_TRANSPORT}). {used} was assumed "
             "for all nodes.",

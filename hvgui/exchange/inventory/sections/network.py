@@ -9,6 +9,8 @@ from msgspec.structs import replace
 
 from hvgui.cluster.labels import label
 from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.events import Level
+from hvgui.cluster.records.gaps import Topic
 from hvgui.cluster.records.network import GIGABIT, Link, Network, NetworkRole, SwitchKind, VirtualSwitch
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.sources import Input
@@ -64,7 +66,7 @@ class InventoryNetworks:
             self._network(NetworkId(row), name, one, ways_out) for row, (name, one) in enumerate(named.items())
         ]
         if not self.records:
-            findings.warn(
+            findings.missing(
                 "networks", "The inventory contains no cluster networks. One client network was assumed on every node."
             )
             self.records = [Network(NetworkId(0), "Cluster Network 1", has_gateway=True)]
@@ -102,7 +104,7 @@ class InventoryNetworks:
         excluded = _ids_in(cluster.text("MigrationExcludeNetworks", longest=_LONGEST_ORDER))
         for network in (*chosen, *excluded):
             if network not in by_id:
-                self._findings.doubt(
+                self._findings.note(
                     "cluster",
                     f"Its live migration networks include {network[:60]}, which isn't listed. This network was "
                     "left out.",
@@ -134,7 +136,12 @@ class InventoryNetworks:
         for one in listed:
             name = one.text("Name") or f"Network {len(named) + 1}"
             if name.lower() in taken:
-                self._findings.loss(one.where, f"The network {name} is listed twice. The second one was left out.")
+                self._findings.unsure(
+                    Topic.NETWORKS,
+                    one.where,
+                    f"The network {name} is listed twice. The second one was left out.",
+                    Level.ERROR,
+                )
             else:
                 taken.add(name.lower())
                 named[name] = one
@@ -145,7 +152,7 @@ class InventoryNetworks:
         if role is None:
             role = NetworkRole.NONE if self._some_role else NetworkRole.CLUSTER_AND_CLIENT
             used = "No cluster use" if self._some_role else "Cluster and client use"
-            self._findings.doubt(name, f"Its role is unknown. {used} was assumed.")
+            self._findings.missing(name, f"Its role is unknown. {used} was assumed.", Topic.NETWORKS)
         metric = one.count("Metric", most=10_000_000)
         gateway = name.lower() in ways_out
         if not any(adapter.has("DefaultIPGateway") for adapter in self._adapters.values()):
@@ -160,7 +167,7 @@ class InventoryNetworks:
         address = one.text("Address")
         is_parted = one.text("State").lower() in ("2", "partitioned")
         if is_parted:
-            self._findings.warn(name, "It's partitioned. Its nodes were assumed to communicate where links are up.")
+            self._findings.fault(name, "It's partitioned. Its nodes were assumed to communicate where links are up.")
         metric = 1000 if metric is None else metric
         return Network(network, name, role, gateway, metric, address, is_reported_partitioned=is_parted)
 
@@ -186,7 +193,7 @@ class InventoryNetworks:
 
     def _links(self, interfaces: list[PsObject]) -> list[Link]:
         if not interfaces:
-            self._findings.warn(
+            self._findings.missing(
                 "networkInterfaces",
                 "The inventory contains no network interfaces. Every node was connected to every network.",
             )
@@ -202,12 +209,12 @@ class InventoryNetworks:
             link = self._link(one)
             if link is None:
                 continue
-            if link.key in links:
-                self._findings.loss(
-                    one.where, "The node has a second interface on the same network, which was left out."
-                )
-            else:
-                links[link.key] = link
+            first = links.setdefault(link.key, link)
+            text = "The node has a second interface on the same network, which was left out."
+            if first.up != link.up:
+                self._findings.unsure(Topic.NETWORKS, one.where, f"{text} Only one of the two is up.")
+            elif first is not link:
+                self._findings.note(one.where, text)
         return list(links.values())
 
     def _link(self, one: PsObject) -> Link | None:
@@ -215,8 +222,11 @@ class InventoryNetworks:
         name = one.text("Name") or one.where
         if node is None or network is None:
             lacking = f"node {one.text('Node')!r}" if node is None else f"network {one.text('Network')!r}"
-            self._findings.loss(
-                one.where, f"The interface {name} belongs to {lacking}, which isn't listed. The interface was left out."
+            self._findings.unsure(
+                Topic.NETWORKS,
+                one.where,
+                f"The interface {name} belongs to {lacking}, which isn't listed. The interface was left out.",
+                Level.ERROR,
             )
             return None
         up = one.one_of(INTERFACE_UP, "State") if one.has("State") else True
@@ -261,14 +271,20 @@ class InventorySwitches:
         for node in self._told:
             for one in listed[node]:
                 self._add(node, one)
+        for key, host in nodes.hosts.items():
+            if self._told and host.has("Switches") and not any(host.quiet_objects("Switches")):
+                text = "It lists no virtual switches. Those of the other nodes were assumed."
+                findings.unsure(Topic.SWITCHES, host.text("ComputerName") or key, text)
 
     def _add(self, node: NodeId, one: PsObject) -> None:
         name = one.text("Name")
         before = self._by_name.get(name)
         if not name or (before is None and len(self._by_name) >= MAX_SWITCHES):
-            self._findings.loss(
+            self._findings.unsure(
+                Topic.SWITCHES,
                 self._node_names[node],
                 "A virtual switch has no name or exceeds the maximum number of switches. It was left out.",
+                Level.ERROR,
             )
             return
         kind = one.one_of(SWITCH_KINDS, "SwitchType") or SwitchKind.EXTERNAL
@@ -281,7 +297,7 @@ class InventorySwitches:
                 # The record describes the external ones. Each other node gets a fault: see `node_faults`.
                 self._findings.note(self._node_names[node], text)
             else:
-                self._findings.doubt(
+                self._findings.note(
                     self._node_names[node], f"{text} It was assumed to be {label(before.kind)} on all nodes."
                 )
             if kind is SwitchKind.EXTERNAL:

@@ -11,6 +11,8 @@ import msgspec
 from msgspec.structs import replace
 
 from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.events import Level
+from hvgui.cluster.records.gaps import Topic
 from hvgui.cluster.records.nodes import DrainState, Installation, InstallationOption, Node, NodeState
 from hvgui.cluster.records.sources import Input, Origin, Source
 from hvgui.cluster.records.storage import Lun, San
@@ -92,8 +94,11 @@ class InventoryNodes:
         if listed:
             for key, host in self.hosts.items():
                 if key not in listed:
-                    findings.loss(
-                        host.where, f"{host.text('ComputerName', 'Name')} isn't a node of the cluster and was left out."
+                    findings.unsure(
+                        Topic.NODES,
+                        host.where,
+                        f"{host.text('ComputerName', 'Name')} isn't a node of the cluster and was left out.",
+                        Level.ERROR,
                     )
         else:
             names = self._names_without_cluster(vms)
@@ -120,7 +125,7 @@ class InventoryNodes:
         for name in names:
             node = self.find(name)
             if node is None:
-                self._findings.doubt(
+                self._findings.note(
                     where, f"The node {name} isn't in the inventory. This reference to it was left out."
                 )
             else:
@@ -137,9 +142,13 @@ class InventoryNodes:
         for one in root.objects(section):
             name = one.text(*properties)
             if not short_name(name):
-                self._findings.loss(one.where, "This computer has no name and was left out.")
+                self._findings.unsure(
+                    Topic.NODES, one.where, "This computer has no name and was left out.", Level.ERROR
+                )
             elif short_name(name) in found:
-                self._findings.loss(one.where, f"{name} is listed twice. The second one was left out.")
+                self._findings.unsure(
+                    Topic.NODES, one.where, f"{name} is listed twice. The second one was left out.", Level.ERROR
+                )
             else:
                 found[short_name(name)] = one
         return found
@@ -155,14 +164,14 @@ class InventoryNodes:
             names = {"node1": "NODE1"}
         if names:
             first = ", ".join(list(names.values())[:10])
-            self._findings.warn(
+            self._findings.missing(
                 "nodes", f"The inventory contains no cluster nodes. They were derived from hosts and VMs: {first}."
             )
         return names
 
     def _node(self, node: NodeId, name: str, member: PsObject, host: PsObject, domain: str, any_hosts: bool) -> Node:
         if any_hosts and not host.property_names():
-            self._findings.warn(name, "The collector couldn't read this node. Its hardware was assumed.")
+            self._findings.missing(name, "The collector couldn't read this node. Its hardware was assumed.")
         cut_off = _cut_off(member)
         state = NodeState.ISOLATED if cut_off else _state(member)
         system = host.child("ComputerSystem")
@@ -318,7 +327,9 @@ def with_host_reserve(node: Node, host: PsObject | None, sample: PsObject | None
             origin = Origin(Source.MEASURED, "what the host had neither assigned to VMs nor left for them")
             findings.came_from(Input.HOST_RESERVE, node.id, origin)
             return replace(node, root_reserve_bytes=reserve)
-        findings.doubt(node.name, "The memory that it has left for VMs doesn't fit its size, and was ignored.")
+        findings.unsure(
+            Topic.HOST_RESERVE, node.name, "The memory that it has left for VMs doesn't fit its size, and was ignored."
+        )
     findings.came_from(Input.HOST_RESERVE, node.id, ASSUMED_HOST_RESERVE)
     findings.assumed(
         f"The memory that the host keeps for itself wasn't measured. {HOST_RESERVE_FORMULA} was assumed, which is "
@@ -350,7 +361,8 @@ def _settled(node: Node, assigned: int, findings: Findings) -> Node:
     size = next(sizes, assigned + default_host_reserve_bytes(2 * assigned))
     if installed:
         assigned_text, installed_text = format_compared_bytes(assigned, installed)
-        findings.doubt(
+        findings.unsure(
+            Topic.NODE_MEMORY,
             node.name,
             f"Its VMs use {assigned_text} of memory, but the node has {installed_text}. "
             f"{format_bytes(size)} was assumed.",
@@ -374,19 +386,25 @@ def profile_of(cluster: PsObject, versions: dict[str, str], modern_files: bool, 
         name = _BY_LEVEL.get(int(level))
         if name is not None:
             return _told(name, int(level) == 7, findings)
-        findings.doubt(
+        findings.note(
             cluster.where, f"ClusterFunctionalLevel {level:g} is unknown. The version of Windows is used instead."
         )
     builds = {node: build for node, version in versions.items() if (build := _build(version)) is not None}
     if builds:
         if len({_profile_name(build) for build in builds.values()}) > 1:
-            findings.doubt(cluster.where, "The nodes run different releases of Windows. The oldest release is used.")
+            findings.unsure(
+                Topic.NODE_WINDOWS,
+                cluster.where,
+                "The nodes run different releases of Windows. The oldest release is used.",
+            )
         build = min(builds.values())
         return _told(_profile_name(build), build == 9200, findings)
     profile = profile_named("2012 R2") if modern_files else DEFAULT_PROFILE
     findings.came_from(Input.RELEASE, 0, Origin(Source.ASSUMED, "the inventory doesn't specify it"))
-    findings.doubt(
-        cluster.where, f"The release of Windows isn't specified. Windows Server {profile.title} was assumed."
+    findings.missing(
+        cluster.where,
+        f"The release of Windows isn't specified. Windows Server {profile.title} was assumed.",
+        Topic.NODE_WINDOWS,
     )
     return profile
 
@@ -461,10 +479,14 @@ def with_storage_systems(
         for kind, place in (("site", site), ("rack", rack)):
             if place and place.lower() not in places:
                 text = f"No node is in the {kind} '{place}' of the storage system {name}. Check its spelling."
-                findings.doubt(one.where, text)
+                findings.unsure(Topic.FAULT_DOMAINS, one.where, text)
         for disk in disks:
             if disk.lower() not in listed:
-                findings.doubt(one.where, f"The cluster disk '{disk}' isn't listed in this inventory. It was ignored.")
+                findings.unsure(
+                    Topic.FAULT_DOMAINS,
+                    one.where,
+                    f"The cluster disk '{disk}' isn't listed in this inventory. It was ignored.",
+                )
         by_name.update(dict.fromkeys((disk.lower() for disk in disks), len(sans)))
         sans.append(replace(san, name=name, site=site, rack=rack))
     placed = [by_name.get(lun.name.lower(), 0) for lun in luns]
@@ -472,7 +494,7 @@ def with_storage_systems(
     for number, unused in enumerate(sans):
         if number and number not in rows:
             text = f"The storage system {unused.name} has none of the cluster disks in this inventory. It was left out."
-            findings.loss("storageSystems", text)
+            findings.unsure(Topic.FAULT_DOMAINS, "storageSystems", text, Level.ERROR)
     return (
         tuple(replace(sans[number], id=row) for number, row in rows.items()),
         tuple(replace(lun, san=rows[number]) for lun, number in zip(luns, placed, strict=True)),
@@ -579,8 +601,10 @@ def _gpus_of(host: PsObject, vms: list[PsObject], profile: Profile, findings: Fi
         return whole
     if whole.number:
         where = host.text("ComputerName", "Name")
-        findings.doubt(
-            where, "Some of its GPUs are partitioned and others are dismounted. The dismounted ones were ignored."
+        findings.unsure(
+            Topic.NODE_DEVICES,
+            where,
+            "Some of its GPUs are partitioned and others are dismounted. The dismounted ones were ignored.",
         )
     fewest = min(gpu.partitions for gpu in divided)
     return _Gpus(min(len(divided), MAX_GPUS), _commonest(gpu.name for gpu in divided), fewest)

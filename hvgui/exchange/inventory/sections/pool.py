@@ -19,7 +19,6 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
-from hvgui.cluster.records.events import Level
 from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.storage import Lun, LunUse, San, VolumeState
 from hvgui.cluster.records.storage_pool import (
@@ -147,7 +146,7 @@ class _PoolReader:
     def _doubt(self, sentence: str, *, is_first: bool = False) -> None:
         """Report what was assumed, and keep it for the verdicts."""
         if sentence not in self._doubts:
-            self._findings.warn("pool", sentence)
+            self._findings.missing("pool", sentence)
             self._doubts.insert(0 if is_first else len(self._doubts), sentence)
 
     def _listed(self, section: str) -> list[PsObject]:
@@ -220,7 +219,7 @@ class _PoolReader:
         model, serial = entry.text("Model", "FriendlyName"), entry.text("SerialNumber")
         warning = ", ".join(dict.fromkeys(_WARNINGS[word] for word in _status_words(entry) if word in _WARNINGS))
         if warning:
-            self._findings.warn("pool", f"The state of {name} is '{warning}'.")
+            self._findings.fault("pool", f"The state of {name} is '{warning}'.")
         return Drive(node, number, media or Media.HDD, size, usage == "cache", state, None, model, serial, warning)
 
     def _state(self, entry: PsObject, node: NodeId, name: str) -> DriveState:
@@ -396,7 +395,7 @@ class _PoolReader:
         if present and (is_copying or not found):
             found.append(Repair(present[0], is_assumed=True))
             text = f"This volume is being repaired, but Windows doesn't say for which node. {self._names[present[0]]}"
-            self._findings.assumed(f"{text} was assumed.", self._luns[volume.lun].name, Level.WARNING)
+            self._findings.fault(self._luns[volume.lun].name, f"{text} was assumed.")
         # A repair and its regeneration are two jobs for the same bytes.
         job = max(jobs, key=lambda job: job.left_bytes, default=None)
         if job is not None and job.total_bytes:

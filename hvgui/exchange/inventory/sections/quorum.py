@@ -9,6 +9,7 @@ from msgspec.structs import replace
 
 from hvgui.cluster.labels import label
 from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.gaps import Topic
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.quorum import QuorumModel, QuorumSettings, dynamic_votes
 from hvgui.cluster.records.storage import Lun, LunUse
@@ -56,8 +57,10 @@ def quorum_of(root: PsObject, luns: list[Lun], profile: Profile, findings: Findi
         return QuorumSettings()
     share = about.text("SharePath", longest=1_000)
     if model.needs_disk and disk is None:
-        findings.doubt(
-            about.where, f"Its witness '{witness}' isn't a cluster disk. {label(model)} was assumed without a witness."
+        findings.unsure(
+            Topic.WITNESS_STATE,
+            about.where,
+            f"Its witness '{witness}' isn't a cluster disk. {label(model)} was assumed without a witness.",
         )
     if model is QuorumModel.NODE_AND_SHARE and not share:
         findings.note(about.where, f"The path of the witness '{witness}' isn't specified.")
@@ -103,7 +106,11 @@ def _by_witness(about: PsObject, witness: str, is_cluster_disk: bool, findings: 
     )
     model = next((model for sign, model in signs if sign), None)
     if model is None and kind:
-        findings.doubt(about.where, f"The type of the witness '{witness}' is unknown. A disk witness was assumed.")
+        findings.unsure(
+            Topic.WITNESS_STATE,
+            about.where,
+            f"The type of the witness '{witness}' is unknown. A disk witness was assumed.",
+        )
     return model or QuorumModel.NODE_AND_DISK
 
 

@@ -8,8 +8,9 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from hvgui.cluster.records.changes import ClusterRecord
-from hvgui.cluster.records.gaps import BadState
+from hvgui.cluster.records.gaps import BadState, Topic
 from hvgui.cluster.values.ids import LunId, NodeId, VolumeId
+from hvgui.exchange.findings import Findings
 from hvgui.exchange.inventory.format.powershell_json import PsObject, as_number
 from hvgui.exchange.inventory.sections.nodes import InventoryNodes, short_name
 
@@ -61,7 +62,11 @@ def _has_flag(row: PsObject, name: str, flag: str, bit: int) -> bool:
 
 
 def with_san_paths(
-    record: ClusterRecord, root: PsObject, nodes: InventoryNodes, listed: Mapping[VolumeId, PsObject]
+    record: ClusterRecord,
+    root: PsObject,
+    nodes: InventoryNodes,
+    listed: Mapping[VolumeId, PsObject],
+    findings: Findings,
 ) -> ClusterRecord:
     """Return the cluster with each node's numbers of paths. A LUN isn't presented to nodes that can't connect to it."""
     counts = {name: tuple(sorted(paths_by_lun(host).values())) for name, host in nodes.hosts.items()}
@@ -76,10 +81,13 @@ def with_san_paths(
         lun, node = by_name.get(fault.text("Part")), nodes.find(fault.text("Name"))
         if fault.text("Kind") == BadState.VOLUME_NOT_CONNECTED.value and lun is not None and node is not None:
             cut_off.setdefault(lun, set()).add(node)
-    for volume in record.volumes:
-        # Its owner has the disk. A row that says otherwise is from before the volume moved.
-        cut_off.get(volume.lun, set()).discard(volume.coordinator)
     pools = {san.id for san in record.sans if san.is_pool or record.pool.is_san(san.id)}
+    for volume in record.volumes:
+        # Its owner must have the disk. Either that has just changed, or the volume is about to fail.
+        if volume.coordinator in cut_off.get(volume.lun, ()) and record.luns[volume.lun].san not in pools:
+            cut_off[volume.lun].discard(volume.coordinator)
+            text = "Its owner node has no connection to its disk. A connection was assumed."
+            findings.unsure(Topic.VOLUME_ACCESS, volume.name, text)
     luns = tuple(
         replace(lun, paths=tuple(node.id for node in record.nodes if node.id not in cut_off[lun.id]))
         if cut_off.get(lun.id) and lun.san not in pools

@@ -5,6 +5,7 @@ from __future__ import annotations
 import msgspec
 
 from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.gaps import Topic
 from hvgui.cluster.records.sources import Input, Origin, Source
 from hvgui.cluster.records.storage import Lun, LunUse, San, Volume, VolumeState
 from hvgui.cluster.values.ids import LunId, NodeId, SanId, VolumeId
@@ -123,14 +124,14 @@ class InventoryStorage:
         folder = volume_folder(part)
         name = folder or one.text("Name") or f"Volume{len(self.volumes) + 1}"
         if not folder:
-            self._findings.doubt(one.where, f"The folder of this volume isn't specified. '{name}' was assumed.")
+            self._findings.note(one.where, f"The folder of this volume isn't specified. '{name}' was assumed.")
         partition = part.child("Partition")
         size, free = partition.size("Size"), partition.size("FreeSpace")
         used = partition.size("UsedSpace")
-        if not size or (used is None and free is None):
+        if not size or (used is None and (free is None or free > size)):
             self.without_space.append(VolumeId(len(self.volumes)))
         if not size:
-            self._findings.warn(name, "The size of this volume isn't specified. 1 TB was assumed.")
+            self._findings.missing(name, "The size of this volume isn't specified. 1 TB was assumed.")
             self._findings.came_from(Input.VOLUME_SIZE, len(self.volumes), _UNSIZED)
             size = TIB
         if used is None:
@@ -147,7 +148,9 @@ class InventoryStorage:
         group = one.text("OwnerGroup")
         size = one.size("Size") or 0
         if not size:
-            self._findings.doubt(name, "The size of this cluster disk isn't specified. 100 GB was assumed.")
+            self._findings.missing(
+                name, "The size of this cluster disk isn't specified. 100 GB was assumed.", Topic.DISK_SIZES
+            )
             size = 100 * GIB
         use = LunUse.WITNESS if one.flag("IsWitness") or name.lower() == self._witness else LunUse.AVAILABLE
         if use is LunUse.AVAILABLE and group and group.lower() not in self._core_groups:
@@ -159,7 +162,9 @@ class InventoryStorage:
                 self.luns[lun] = msgspec.structs.replace(self.luns[lun], up=False)
         for start in dict.fromkeys(path.lower().replace("/", "\\").rstrip("\\") for path in one.names("Paths")):
             if start in self._lun_at:
-                self._findings.doubt(name, f"{start} is on two cluster disks. The first one is used.")
+                self._findings.unsure(
+                    Topic.CLUSTER_DISKS, name, f"{start} is on two cluster disks. The first one is used."
+                )
             elif len(start) >= 2:
                 self._lun_at[start] = lun
 
@@ -168,15 +173,18 @@ class InventoryStorage:
         owner = self._nodes.find(name)
         if owner is None:
             first = self._nodes.records[0].name
-            said = f"Its owner node '{name}' isn't listed" if name else "Its owner node isn't specified"
-            self._findings.doubt(one.text("Name") or one.where, f"{said}. {first} was assumed.")
+            where = one.text("Name") or one.where
+            if name:
+                self._findings.unsure(Topic.NODES, where, f"Its owner node '{name}' isn't listed. {first} was assumed.")
+            else:
+                self._findings.note(where, f"Its owner node isn't specified. {first} was assumed.")
             return NodeId(0)
         return owner
 
     def _shared_folder(self, folder: str, where: str) -> VolumeId:
         volume = self._volume_at.get(folder.lower())
         if volume is None:
-            self._findings.warn(
+            self._findings.missing(
                 where,
                 f"It has a file on C:\\ClusterStorage\\{folder}, which isn't listed. A volume of 1 TB was assumed.",
             )
@@ -189,7 +197,7 @@ class InventoryStorage:
         key = f"\\\\{server}\\{share}"
         volume = self._volume_at.get(key)
         if volume is None:
-            self._findings.warn(
+            self._findings.missing(
                 where, f"It has a file on the file share {key}, whose size isn't specified. 1 TB was assumed."
             )
             volume = self._add_volume(f"{server}-{share}", TIB, 0, NodeId(0), VolumeState.DIRECT)
@@ -207,7 +215,7 @@ class InventoryStorage:
 
     def _local(self, path: str, owner: NodeId, where: str, clustered: bool) -> FileLocation:
         if clustered:
-            self._findings.warn(
+            self._findings.fault(
                 where,
                 f"Its file {path or '(path not specified)'} isn't on a volume or disk of the cluster. A local disk "
                 "of the node was assumed, so other nodes can't run this VM.",
@@ -223,7 +231,9 @@ class InventoryStorage:
             unique = f"{name} ({len(self.volumes) + 1})" if unique == name else f"{unique}'"
         self._volume_names.add(unique.lower())
         if unique != name:
-            self._findings.doubt(name, f"Two volumes have this name. The second one was renamed to '{unique}'.")
+            self._findings.unsure(
+                Topic.VOLUME_STATES, name, f"Two volumes have this name. The second one was renamed to '{unique}'."
+            )
         lun = self._add_lun(resource or f"LUN of {unique}", size, LunUse.SHARED_VOLUME, owner)
         volume = VolumeId(len(self.volumes))
         self.volumes.append(Volume(volume, unique, lun, owner, size, max(0, min(used, size)), state))

@@ -11,6 +11,7 @@ from msgspec.structs import replace
 
 from hvgui.cluster.labels import label
 from hvgui.cluster.records.events import Level
+from hvgui.cluster.records.gaps import Topic
 from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.protection import CHECKPOINT_FILES
 from hvgui.cluster.records.snapshots import Snapshot, TakenOf
@@ -28,9 +29,9 @@ from hvgui.cluster.records.vm_settings import (
     StartAction,
     StopAction,
 )
-from hvgui.cluster.records.vms import Priority, VirtualMachine, VmState
+from hvgui.cluster.records.vms import Priority, UnreadMemory, VirtualMachine, VmState
 from hvgui.cluster.releases.profiles import Profile
-from hvgui.cluster.results.assessment import UNREPORTED_MEMORY_NOTE
+from hvgui.cluster.rules.earlier_gaps import with_coded_doubt
 from hvgui.cluster.values.ids import NetworkId, NodeId, VmId
 from hvgui.cluster.values.units import GIB
 from hvgui.exchange.building.cluster_builder import Platform
@@ -144,7 +145,7 @@ class InventoryVms:
             guid = guid_in(entry.text("Id", "VMId"))
             if not guid:
                 guid = str(uuid.uuid5(_NAMESPACE, entry.where + entry.text("Name", "VMName")))
-                self._findings.warn(
+                self._findings.note(
                     entry.text("Name") or entry.where, "Its ID is missing or invalid. A new ID was generated."
                 )
             other = chosen.get(guid)
@@ -153,11 +154,12 @@ class InventoryVms:
                 continue
             keep, drop = (entry, other) if self._is_righter(guid, entry, other) else (other, entry)
             chosen[guid] = keep
-            self._findings.loss(
-                drop.where,
-                f"The VM {drop.text('Name')} ({guid}) is listed twice. The one on "
-                f"{keep.text('ComputerName') or 'the other node'} was used.",
-            )
+            kept_on = keep.text("ComputerName") or "the other node"
+            text = f"The VM {drop.text('Name')} ({guid}) is listed twice. The one on {kept_on} was used."
+            if keep.text("Name") == drop.text("Name"):
+                self._findings.note(drop.where, text)
+            else:
+                self._findings.unsure(Topic.VMS, drop.where, text, Level.ERROR)
         return chosen
 
     def _is_righter(self, guid: str, entry: PsObject, other: PsObject) -> bool:
@@ -207,7 +209,8 @@ class InventoryVms:
             migration_networks=self._migration_order,
             highly_available=clustered,
             generation=2 if entry.count("Generation") == 2 else 1,
-            notes=_notes(entry),
+            notes=entry.text("Notes", longest=LONGEST_NOTE),
+            unread_memory=None if _startup_bytes(entry) else UnreadMemory.INVENTORY,
             services_off=disabled_integration_services(entry, self._findings),
             automatic=automatic_actions_of(entry, clustered=clustered),
             version=version_of(entry, self._profile),
@@ -223,7 +226,7 @@ class InventoryVms:
         self._note_differences(made, entry)
         if role is not None and role.is_failed and state in (VmState.OFF, VmState.CRITICAL):
             made = self._left_failed(made)
-        return with_checkpoints(made, entry, self._devices, self._findings)
+        return with_checkpoints(with_coded_doubt(made), entry, self._devices, self._findings)
 
     def _note_differences(self, vm: VirtualMachine, entry: PsObject) -> None:
         """Note where the VM works in the lab although it may not in the real cluster."""
@@ -238,8 +241,7 @@ class InventoryVms:
     def _left_failed(self, vm: VirtualMachine) -> VirtualMachine:
         """Hyper-V calls the VM of a failed role off, which would look as if nothing were wrong."""
         text = "The VM's role has failed. In the lab, the cluster tries to start it again after an hour."
-        self._findings.assumed(text, vm.name, Level.WARNING)
-        self._findings.account_for(text)
+        self._findings.fault(vm.name, text)
         why = "Its role was in the failed state when the cluster was read."
         return replace(vm, state=VmState.CRITICAL, is_failed=True, failed_ns=0, pending=why)
 
@@ -270,7 +272,7 @@ class InventoryVms:
         owner = self._nodes.find(role.owner) or NodeId(0)
         up = self._nodes.records[owner].is_up
         self.roles[vm] = role
-        self._findings.warn(
+        self._findings.missing(
             role.name,
             "The cluster has a role for this VM, but no node reported the VM. One processor, 2 GB of "
             f"memory and no disks were assumed, {'running' if role.online and up else 'off'} on "
@@ -303,13 +305,13 @@ class InventoryVms:
             preferred_site=role.preferred_site,
             move_type=role.move_type,
             migration_networks=self._migration_order,
-            notes=UNREPORTED_MEMORY_NOTE if running else "",
+            unread_memory=UnreadMemory.INVENTORY if running else None,
         )
 
     def _name(self, entry: PsObject) -> str:
         name = entry.text("Name", "VMName")
         if not name:
-            self._findings.warn(entry.where, "This VM has no name. 'unnamed' was assumed.")
+            self._findings.note(entry.where, "This VM has no name. 'unnamed' was assumed.")
             name = "unnamed"
         if name.lower() in self._names:
             self._findings.note(name, "Several VMs have this name. Their IDs are different.")
@@ -322,15 +324,21 @@ class InventoryVms:
         cluster_says = self._nodes.find(role.owner) if role is not None else None
         if owner is not None:
             if cluster_says is not None and cluster_says != owner and role is not None:
-                self._findings.doubt(
-                    name,
-                    f"The VM is on {computer}, but according to the cluster its owner is {role.owner}. "
-                    f"{computer} was assumed.",
-                )
+                text = f"The VM is on {computer}, but according to the cluster its owner is {role.owner}."
+                text += f" {computer} was assumed."
+                if role.online and not entry.number("MemoryAssigned"):
+                    self._findings.unsure(Topic.VM_STATES, name, text)
+                else:
+                    self._findings.note(name, text)  # It has moved while the cluster was read.
             return owner
         chosen = cluster_says if cluster_says is not None else NodeId(0)
-        said = f"Its host '{computer}' isn't a node of the cluster" if computer else "Its host isn't specified"
-        self._findings.doubt(name, f"{said}. {self._nodes.records[chosen].name} was assumed.")
+        assumed = f"{self._nodes.records[chosen].name} was assumed."
+        if computer:
+            self._findings.unsure(Topic.NODES, name, f"Its host '{computer}' isn't a node of the cluster. {assumed}")
+        elif cluster_says is None and len(self._nodes.records) > 1:
+            self._findings.unsure(Topic.VMS, name, f"Its host isn't specified. {assumed}")
+        else:
+            self._findings.note(name, f"Its host isn't specified. {assumed}")
         return chosen
 
     def _is_clustered(self, entry: PsObject, name: str, role: Role | None) -> bool:
@@ -350,7 +358,7 @@ class InventoryVms:
         if not said:
             self._findings.assumed("The VM isn't clustered, so the cluster can't move it.", name)
         elif self._roles.known:
-            self._findings.warn(
+            self._findings.missing(
                 name,
                 "The VM is marked as clustered, but has no role in the cluster. It was imported as a clustered VM.",
             )
@@ -363,14 +371,14 @@ class InventoryVms:
             state = VmState.RUNNING if runs else VmState.OFF
             text = f"Its state is unknown. It was assumed to be {label(state)}."
             if runs or entry.number("MemoryAssigned") is not None:
-                self._findings.doubt(name, text)
+                self._findings.note(name, text)
             else:
-                self._findings.warn(name, text)
+                self._findings.missing(name, text)
                 self.assumed_off.append(vm)
         elif _passing(entry):
-            self._findings.doubt(name, f"Its state was changing. It was assumed to be {label(state)}.")
+            self._findings.note(name, f"Its state was changing. It was assumed to be {label(state)}.")
         if state.holds_memory and self._nodes.records[owner].state is NodeState.DOWN:
-            self._findings.doubt(
+            self._findings.fault(
                 name, f"Its state is {label(state)}, but its node is down. It was assumed to be critical."
             )
             state = VmState.CRITICAL
@@ -416,6 +424,9 @@ class InventoryVms:
         """Only the nodes count that both the VM's resource and that of its configuration allow."""
         lists = () if role is None else (role.possible_owners, role.configuration_owners)
         limits = [nodes for names in lists if (nodes := self._nodes.find_all(names, name))]
+        if len(limits) < sum(map(bool, lists)):
+            text = "None of its possible owners is a node of the cluster. All nodes were assumed."
+            self._findings.unsure(Topic.POSSIBLE_OWNERS, name, text)
         if role is None or not limits:
             return None
         allowed = tuple(node for node in limits[0] if node in limits[-1])
@@ -452,12 +463,6 @@ def _with_policies(vm: VirtualMachine, role: Role) -> VirtualMachine:
         preferred_site=role.preferred_site,
         move_type=role.move_type,
     )
-
-
-def _notes(entry: PsObject) -> str:
-    """Return a VM's own notes, after the one that keeps verdicts from relying on assumed memory."""
-    own = entry.text("Notes", longest=LONGEST_NOTE)
-    return own if _startup_bytes(entry) else f"{UNREPORTED_MEMORY_NOTE} {own}"[:LONGEST_NOTE].rstrip()
 
 
 def _scheduling(table: PsObject) -> Scheduling:
@@ -579,9 +584,11 @@ class InventoryDevices:
         if other is None:
             self._files[key] = vm
             return path
-        self._findings.doubt(
-            vm, f"It uses the file {path} of {other}, which isn't a shared disk. It was given a separate disk."
-        )
+        text = f"It uses the file {path} of {other}, which isn't a shared disk. It was given a separate disk."
+        if other == vm:
+            self._findings.note(vm, text)
+        else:
+            self._findings.fault(vm, text)
         return ""
 
     def _position(
@@ -593,7 +600,7 @@ class InventoryDevices:
         position = (controller, number or 0, location or 0)
         if number is None or location is None or position in taken:
             if position in taken and number is not None and location is not None:
-                self._findings.doubt(
+                self._findings.note(
                     vm, f"Two disks are attached to {label(controller)} {number}:{location}. One of them was moved."
                 )
             position = _free_position(controller, taken)
@@ -606,7 +613,7 @@ class InventoryDevices:
         if not digits.strip("0"):
             return ""
         if not _MAC.fullmatch(text):
-            self._findings.doubt(vm, f"'{text[:40]}' isn't a valid MAC address and was left out.")
+            self._findings.note(vm, f"'{text[:40]}' isn't a valid MAC address and was left out.")
             return ""
         mac = "-".join(digits[at : at + 2] for at in range(0, 12, 2))
         other = self._macs.setdefault(mac, adapter.where)
@@ -640,7 +647,12 @@ def with_checkpoints(
         return vm
     ordered = _parents_first(listed[:MAX_CHECKPOINTS])
     if len(ordered) < len(listed):
-        findings.loss(vm.name, "It has too many checkpoints, or they don't form a tree. Some were left out.")
+        findings.unsure(
+            Topic.CHECKPOINTS,
+            vm.name,
+            "It has too many checkpoints, or they don't form a tree. Some were left out.",
+            Level.ERROR,
+        )
     made: dict[str, Snapshot] = {}
     for guid, held in ordered.items():
         parent = made.get(guid_in(held.text("ParentSnapshotId")))

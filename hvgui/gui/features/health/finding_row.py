@@ -212,6 +212,7 @@ class FindingDetails(QWidget):
                 line.label.setFixedWidth(width)
         self._comparison.setVisible(compares)
         notes, more, warnings = ["" if state.can_skip else finding.fix.advice, state.waiting], [*finding.details], []
+        more.append(finding.bearing)
         if trial is not None:
             notes += [tr("It takes {time}.", time=about(trial.seconds))] * (trial.seconds >= 1)
             more += [tr("It also fixes: {title}.", title=title) for title in trial.also_fixed]

@@ -191,13 +191,13 @@ class ConfirmStep(SecondaryWindow):
 
     def _show_afterward(self, verdict: StatedVerdict | None) -> None:
         """The doubt about the peak has a row of its own, so that it never stands beside a green check mark."""
-        has_doubt = verdict is not None and verdict.sentence.endswith(PEAK_NOT_MEASURED)
+        has_doubt = verdict is not None and bool(verdict.at_present_load)
         self.afterward.setVisible(verdict is not None)
         self.peak.setVisible(has_doubt)
         self.peak.show_line(_line_of(Rating.UNKNOWN, PEAK_NOT_MEASURED))
         if verdict is not None:
             words = "Afterward, at the present load: {verdict}" if has_doubt else "Afterward: {verdict}"
-            sentence = verdict.sentence.removesuffix(PEAK_NOT_MEASURED).rstrip()
+            sentence = verdict.at_present_load or verdict.sentence
             self.afterward.show_line(_line_of(verdict.rating, tr(words, verdict=sentence)))
 
     def _show_age(self) -> None:

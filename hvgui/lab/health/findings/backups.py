@@ -12,14 +12,20 @@ from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.records.vm_settings import CheckpointType, IntegrationService
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.gaps import open_gaps
-from hvgui.cluster.rules.protection import RECENT_BACKUP_SECONDS, age_text, disk_chains, is_shared_vhdx
+from hvgui.cluster.rules.protection import (
+    MAX_CHAIN_LINKS,
+    RECENT_BACKUP_SECONDS,
+    age_text,
+    chain_links,
+    disk_chains,
+    is_shared_vhdx,
+)
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_bytes
 from hvgui.lab.health.parts import CRITICAL, INFO, WARNING, count_of, key_of, of_vm, one_if_many
 from hvgui.requests.checks.disk_plan import extension
 from hvgui.requests.health.report import HealthFinding, HealthFix, HealthSeverity, Urgency
 
-_MAX_LINKS = 50
 _MERGE_BY_HAND = "Back it up, shut it down, and merge each file into its parent with Merge-VHD, the newest first."
 _COPY_FIRST = "Don't merge, move or restart it. Back it up from inside the guest"
 
@@ -131,8 +137,8 @@ def _fragile(vm: VirtualMachine) -> HealthFinding | None:
 def _leftover_files(vm: VirtualMachine) -> HealthFinding | None:
     chains = disk_chains(vm)
     listed = len(checkpoints_below(vm.snapshots, vm.current_snapshot))
-    links = listed + max((chain.hidden_links for _, chain in chains), default=0)
-    if links > _MAX_LINKS:
+    links = chain_links(vm)
+    if links > MAX_CHAIN_LINKS:
         title = f"{vm.name} runs on a chain of {links:,} differencing disks"
         consequence = "Such a chain is slow, and starts, merges and backups can fail."
         advice = "Delete its checkpoints, the oldest first." if links == listed else _MERGE_BY_HAND

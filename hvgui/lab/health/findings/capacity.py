@@ -19,6 +19,7 @@ from hvgui.cluster.results.verdict import (
     ReasonCode,
     VerdictValue,
 )
+from hvgui.cluster.rules.switches import unbound_switches
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import list_names, plural
 from hvgui.cluster.values.units import GIB, format_bytes, format_compared_bytes, format_percent
@@ -57,6 +58,8 @@ def capacity_findings(evidence: HealthEvidence, explained: Collection[VmId]) -> 
         if node not in stopping and not offline_then(cluster, (node,))
     }
     short = {node: result for node, result in losses.items() if _is_short(result) and _is_known(evidence, node)}
+    if unbound_switches(cluster):  # That has a finding of its own.
+        short = {node: result for node, result in short.items() if not _only_lacks_network(result)}
     general = {}
     for node, result in short.items():
         evidence.pause()
@@ -86,6 +89,10 @@ def _is_known(evidence: HealthEvidence, node: NodeId) -> bool:
     """Return whether what the rule says of a node's failure holds whatever the facts that weren't read."""
     verdict = evidence.node_verdicts[node]
     return verdict.value is VerdictValue.NO or verdict.reason(ReasonCode.NOT_READ) is None
+
+
+def _only_lacks_network(result: LossResult) -> bool:
+    return result.reason is not None and result.reason.code is ReasonCode.NO_NETWORK and not result.stopped
 
 
 def _is_short(result: LossResult) -> bool:

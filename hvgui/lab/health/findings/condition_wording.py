@@ -128,6 +128,20 @@ _OF_NETWORKS = {
         Each.PART,
         CRITICAL,
     ),
+    BadState.SWITCH_UNKNOWN: ConditionWording(
+        "No node has the virtual switch {parts} of {who}",
+        "The next start can fail, also that after a failover.",
+        "Connect the adapter to a switch that all nodes have.",
+        Urgency.ON_FAILURE,
+        Each.PART,
+    ),
+    BadState.MIGRATION_OPTIONS: ConditionWording(
+        "{who} {has} another performance option for live migration",
+        "The lab uses that of the first node for all, so real migrations can take longer.",
+        "Select the same performance option in the Hyper-V settings of all nodes.",
+        Urgency.IN_MAINTENANCE,
+        severity=INFO,
+    ),
     BadState.PACKET_SIZE: ConditionWording(
         "{who} {has} another packet size on {parts} than other nodes",
         "Large packets get lost, so nodes can drop out under load.",
@@ -161,6 +175,13 @@ _OF_VMS = {
         "The next drain can fail in the same way.",
         "Find the cause beside event 21024 in the node's log Hyper-V-VMMS/Admin, and test with Compare-VM.",
         Urgency.IN_MAINTENANCE,
+    ),
+    BadState.DISK_USED_TWICE: ConditionWording(
+        "{who} {has} a disk file that another VM uses too",
+        "{parts} isn't a shared disk, so one VM can't start while the other runs.",
+        "Give each VM its own copy of the file, or remove the disk from one of them.",
+        Urgency.ON_FAILURE,
+        Each.PART,
     ),
     BadState.VM_BUSY: ConditionWording(
         "{who} {is} busy with a backup, a checkpoint or a merge",
@@ -249,6 +270,14 @@ _OF_STORAGE = {
         "That was in the week before the reading. Files on the volume can be lost.",
         "Find the volume in event 55 or 98 of the System log, check your backup, and run Repair-Volume.",
         Urgency.NOW,
+    ),
+    BadState.STORAGE_JOB: ConditionWording(
+        "The storage job {parts} hasn't finished",
+        "The runbook of a patch night waits for it before a drain, which the plan doesn't include.",
+        "Check with Get-StorageJob that it has finished before you begin.",
+        Urgency.IN_MAINTENANCE,
+        Each.PART,
+        INFO,
     ),
     BadState.HEALTH_SERVICE: ConditionWording(
         "The Health Service reports the fault {parts}",

@@ -9,6 +9,7 @@ from hvgui.cluster.records.gaps import PATH_STATES, BadState, ReportedFault
 from hvgui.cluster.records.storage import Volume, VolumeState
 from hvgui.cluster.rules.gaps import open_faults
 from hvgui.cluster.rules.storage_access import volume_state
+from hvgui.cluster.rules.switches import unbound_switches
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.names import list_names, plural
 from hvgui.cluster.values.units import GIB, format_bytes, format_seconds
@@ -36,6 +37,12 @@ def condition_findings(cluster: Cluster) -> Iterator[HealthFinding]:
 
 
 def symptom_keys(cluster: Cluster) -> set[str]:
+    """Return the keys of the findings that only show what a condition does."""
+    nodes = (cluster.nodes[node] for node, _ in unbound_switches(cluster))
+    return {key_of("network", f"VMs on {node.name}") for node in nodes} | _keys_of_redirection(cluster)
+
+
+def _keys_of_redirection(cluster: Cluster) -> set[str]:
     """Return the keys of the findings on volumes that are only redirected because a node isn't connected to them."""
     names = {fault.part for fault in open_faults(cluster) if fault.kind is BadState.VOLUME_NOT_CONNECTED}
     return {
@@ -88,7 +95,7 @@ def _finding(cluster: Cluster, name: str, faults: Sequence[ReportedFault]) -> He
     }
     exposed = {node.id for node in nodes} if first.kind in _OF_LOST_REDUNDANCY else ()
     at_risk = sum(vm.is_running and vm.owner in exposed for vm in cluster.vms.values()) if exposed else 0
-    key = first.kind.value.replace(" ", "-")
+    key = first.kind.finding_kind
     return HealthFinding(
         key_of(key, name) if name else key,
         CRITICAL if any(_is_critical(cluster, fault) for fault in faults) else wording.severity,
@@ -106,10 +113,10 @@ def _finding(cluster: Cluster, name: str, faults: Sequence[ReportedFault]) -> He
 def _is_critical(cluster: Cluster, fault: ReportedFault) -> bool:
     """Return whether a node lacks space, Hyper-V or a network for VMs, or one failure takes a volume offline."""
     if fault.part.lower() == "vmms" and fault.kind in (BadState.SERVICE_STOPPED, BadState.SERVICE_NOT_AUTOMATIC):
-        return fault.may_stop_vms or fault.state.lower() == "disabled"
+        return fault.kind is BadState.SERVICE_STOPPED or fault.state.lower() == "disabled"
     if fault.kind is BadState.SYSTEM_DRIVE_FULL:
         return fault.amount < _EXHAUSTED_BYTES
-    return (fault.kind is BadState.ADAPTER_DOWN and fault.may_stop_vms) or _leaves_one_connection(cluster, fault)
+    return (fault.kind is BadState.ADAPTER_DOWN and not fault.has_link_left) or _leaves_one_connection(cluster, fault)
 
 
 def _details(cluster: Cluster, faults: Sequence[ReportedFault]) -> tuple[str, ...]:

@@ -15,7 +15,6 @@ from hvgui.requests.health.report import HealthFinding, HealthFix, HealthObject,
 class _FaultWording(NamedTuple):
     """The texts of a finding. They can name the fault's object and its state."""
 
-    key: str
     title: str
     consequence: str
     advice: str
@@ -24,83 +23,70 @@ class _FaultWording(NamedTuple):
 
 _WORDING = {
     BadState.GUEST_SILENT: _FaultWording(
-        "guest-silent",
         "The guest of {name} has stopped answering",
         "Its heartbeat was lost when the cluster was read, so it may hang.",
         "Look at its console, and restart the guest or its heartbeat service.",
     ),
     BadState.GUEST_APPLICATION: _FaultWording(
-        "guest-application",
         "An application in {name} is in a critical state",
         "Its guest reported that when the cluster was read.",
         "Look at the monitored services in the guest.",
     ),
     BadState.VM_WITHOUT_STORAGE: _FaultWording(
-        "vm-without-storage",
         "{name} has lost its storage",
         "Its state was {state} when the cluster was read, so it won't start when it's needed.",
         "Restore its files, or remove the VM.",
     ),
     BadState.ADAPTER_DISCONNECTED: _FaultWording(
-        "adapter-disconnected",
         "A network adapter of {name} isn't connected",
         "It has a virtual switch, but had no connection when the cluster was read.",
         "Connect the adapter to its switch again.",
     ),
     BadState.ROLE: _FaultWording(
-        "role-state",
         "The role {name} isn't online",
         "Its state, or that of a resource, was {state} when the cluster was read.",
         "Find the resource in Failover Cluster Manager, and bring it online.",
     ),
     BadState.REPLICA_BROKER: _FaultWording(
-        "replica-broker",
         "{name}, the Hyper-V Replica Broker, isn't online",
         "It was {state} when the cluster was read. Replication stops, at the latest when a VM moves.",
         "Bring the role online in Failover Cluster Manager. If that fails, check its computer account.",
         Urgency.SOON,
     ),
     BadState.CORE_GROUP: _FaultWording(
-        "core-group",
         "The cluster's core resources aren't all online",
         "Their group was {state} when the cluster was read: the cluster's name, its address or its witness is gone.",
         "Find the resource under Cluster Core Resources in Failover Cluster Manager, and bring it online.",
     ),
     BadState.NODE_DRAIN: _FaultWording(
-        "drain-failed",
         "The last drain of {name} has failed",
         "The next one can fail in the same way.",
         "Find the role that couldn't move in the cluster's events.",
         Urgency.IN_MAINTENANCE,
     ),
     BadState.NODE_AVOIDED: _FaultWording(
-        "node-avoided",
         "The cluster avoids placing roles on {name}",
         "The simulation uses the node like any other.",
         "Find out why its status is AvoidPlacement.",
         Urgency.ON_FAILURE,
     ),
     BadState.NO_DRAIN_ON_SHUTDOWN: _FaultWording(
-        "no-drain-on-shutdown",
         "A node that shuts down isn't drained first",
         "A plain restart of a node interrupts its VMs.",
         "Set the cluster's DrainOnShutdown to 1.",
         Urgency.IN_MAINTENANCE,
     ),
     BadState.POOL: _FaultWording(
-        "pool-state",
         "The storage pool isn't healthy",
         "Its state was {state} when the cluster was read, which its drives don't explain.",
         "Run Get-StoragePool and Get-HealthFault on a node, and don't take out a node until it is healthy.",
     ),
     BadState.VIRTUAL_DISK: _FaultWording(
-        "virtual-disk-state",
         "The virtual disk {name} isn't healthy",
         "Its state was {state} when the cluster was read, which its drives don't explain.",
         "Run Get-VirtualDisk and Get-HealthFault on a node, and don't take out a node until it is healthy.",
     ),
     BadState.REPAIR: _FaultWording(
-        "repair-failed",
         "A repair of the storage pool has failed",
         "The volume may still lack copies.",
         "Run Get-StorageJob and Get-VirtualDisk on a node, and repair the virtual disk again.",
@@ -121,7 +107,7 @@ def reported_findings(cluster: Cluster) -> Iterator[HealthFinding]:
             continue
         name = fault.name if vm is None else vm.name
         yield HealthFinding(
-            key_of(wording.key, name) if name else wording.key,
+            key_of(fault.kind.finding_kind, name) if name else fault.kind.finding_kind,
             CRITICAL if fault.state in _UNUSABLE else WARNING,
             wording.title.format(name=name),
             wording.consequence.format(state=fault.state),

@@ -1,0 +1,97 @@
+"""The doubt that known faults cast on verdicts, because the simulation doesn't have them.
+
+Which faults do that, and on which questions, is declared in `health_checks.py`.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.gaps import BadState, FactGap, GapCause, ReportedFault, Topic
+from hvgui.cluster.records.network import NetworkRole
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.rules.health_checks import CHECK_OF_KIND
+from hvgui.cluster.rules.own_shares import is_share_inside, node_with_share
+from hvgui.cluster.rules.protection import MAX_CHAIN_LINKS, chain_links
+from hvgui.cluster.values.ids import NodeId, VmId
+
+SHARE_INSIDE = BadState.SHARE_INSIDE.finding_kind
+FAULT_TOPICS = (Topic.NODE_FAULT, Topic.VM_FAULT, Topic.PARTITION)
+"""Their gaps follow from faults, which have findings of their own."""
+
+
+def node_fault_doubts(cluster: Cluster) -> Iterator[FactGap]:
+    """Yield a gap for each kind of fault that may keep VMs from working on some nodes."""
+    nodes_by_kind: dict[str, set[NodeId]] = {}
+    ids = {node.name: node.id for node in cluster.nodes.values()}
+    for fault in _doubtful_faults(cluster):
+        if fault.vm is None and fault.name in ids:
+            nodes_by_kind.setdefault(fault.kind.finding_kind, set()).add(ids[fault.name])
+    if cluster.gaps.is_recorded:
+        nodes_by_kind["validate:system.system-drive"] = _with_other_system_drive(cluster)
+    for kind, nodes in nodes_by_kind.items():
+        if nodes:
+            yield FactGap(Topic.NODE_FAULT, GapCause.MISSING, tuple(sorted(nodes)), finding_kind=kind)
+    if _has_unlocated_partition(cluster):
+        yield FactGap(Topic.PARTITION, GapCause.MISSING)
+
+
+def vm_fault_doubts(cluster: Cluster) -> Iterator[FactGap]:
+    """Yield a gap for each kind of fault that may keep some VMs from starting again."""
+    vms_by_kind: dict[str, set[VmId]] = {SHARE_INSIDE: set(files_on_inner_shares(cluster))}
+    for fault in _doubtful_faults(cluster):
+        if fault.vm is not None:
+            vms_by_kind.setdefault(fault.kind.finding_kind, set()).add(fault.vm)
+    for vm in cluster.vms.values() if cluster.gaps.is_recorded else ():
+        if vm.dvd is not None or vm.snapshots or vm.protection.chains or vm.protection.is_fragile:
+            for kind in _faults_of_files(vm):
+                vms_by_kind.setdefault(kind, set()).add(vm.id)
+    for kind, vms in vms_by_kind.items():
+        if vms:
+            yield FactGap(Topic.VM_FAULT, GapCause.MISSING, vms=tuple(sorted(vms)), finding_kind=kind)
+
+
+def files_on_inner_shares(cluster: Cluster) -> dict[VmId, str]:
+    """Return a path for each VM that needs a share inside the cluster. Disks on a node's are simulated instead."""
+    paths: dict[VmId, str] = {}
+    for fault in cluster.gaps.faults:
+        if fault.kind is BadState.SHARE_INSIDE and fault.vm is not None and fault.vm in cluster.vms:
+            paths[fault.vm] = fault.part
+    for volume in cluster.volumes.values():
+        if volume.share and is_share_inside(cluster, volume.share) and node_with_share(cluster, volume.share) is None:
+            paths.update(dict.fromkeys(cluster.vms_on_volume(volume.id), volume.share))
+    for vm in [vm for vm in cluster.vms.values() if vm.dvd is not None]:
+        for disc in vm.discs:
+            if is_share_inside(cluster, disc.path):
+                paths[vm.id] = disc.path
+    return paths
+
+
+def _doubtful_faults(cluster: Cluster) -> Sequence[ReportedFault]:
+    doubtful = (fault for fault in cluster.gaps.faults if CHECK_OF_KIND[fault.kind.finding_kind].doubt)
+    return [fault for fault in doubtful if not fault.has_link_left]
+
+
+def _faults_of_files(vm: VirtualMachine) -> Iterator[str]:
+    if any(disc.is_missing for disc in vm.discs):
+        yield "missing-iso"
+    if vm.protection.failed_checkpoint_age_seconds is not None:
+        yield "checkpoint-failed"
+    if chain_links(vm) > MAX_CHAIN_LINKS:
+        yield "leftover-files"
+
+
+def _with_other_system_drive(cluster: Cluster) -> set[NodeId]:
+    letters = {node.id: node.system_drive.upper() for node in cluster.nodes.values() if node.is_member}
+    usual = max(letters.values(), key=list(letters.values()).count, default="")
+    return {node for node, letter in letters.items() if letter != usual}
+
+
+def _has_unlocated_partition(cluster: Cluster) -> bool:
+    """An internal network may be partitioned while another one works. That of management adapters often is."""
+    used = [network for network in cluster.networks.values() if network.role is not NetworkRole.NONE]
+    parted = [network for network in used if network.is_reported_partitioned and not network.partition]
+    if any(network.role is NetworkRole.CLUSTER_AND_CLIENT for network in parted):
+        return True
+    return bool(parted) and len(parted) == len(used)

@@ -1,0 +1,58 @@
+"""File shares whose server is one of the cluster's own nodes or VMs, and which therefore fail with a node."""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+
+from hvgui.cluster.cluster import Cluster, remembered
+from hvgui.cluster.records.storage import Volume
+from hvgui.cluster.values.ids import NodeId
+
+_ITSELF = ("localhost", "127.0.0.1")
+
+
+def server_of(path: str) -> str:
+    """Return the server in a UNC path, in `casefold` form. Empty: it's another kind of path."""
+    parts = path.casefold().replace("/", "\\").split("\\")
+    if len(parts) < 3 or parts[0] or parts[1]:
+        return ""
+    if parts[2:4] == ["?", "unc"]:
+        return "".join(parts[4:5])
+    if parts[2] in ("?", "."):
+        return ""
+    return parts[2]
+
+
+@remembered
+def node_with_share(cluster: Cluster, path: str) -> NodeId | None:
+    """Return the node that has the name or the address of the server in a path."""
+    server = server_of(path)
+    if not server:
+        return None
+    for node in cluster.nodes.values():
+        if node.name.casefold() == server.partition(".")[0]:
+            return node.id
+    return next((link.node for link in cluster.links.values() if link.address == server), None)
+
+
+def is_share_inside(cluster: Cluster, path: str) -> bool:
+    """Return whether a node or a VM of the cluster serves a path."""
+    server = server_of(path)
+    if not server:
+        return False
+    if server in _ITSELF or node_with_share(cluster, path) is not None:
+        return True
+    namesakes = cluster.vms_with_host_name(server.partition(".")[0])
+    return any(cluster.vms[vm].can_run for vm in namesakes)
+
+
+def shares_on(cluster: Cluster, nodes: Collection[NodeId]) -> list[Volume]:
+    """Return the shares for disks that these nodes serve."""
+    shares = (volume for volume in cluster.volumes.values() if volume.share)
+    return [volume for volume in shares if node_with_share(cluster, volume.share) in nodes]
+
+
+def is_server_down(cluster: Cluster, volume: Volume) -> bool:
+    """Return whether a share is on a node that has no power."""
+    node = node_with_share(cluster, volume.share)
+    return node is not None and not cluster.nodes[node].has_power

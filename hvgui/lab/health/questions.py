@@ -1,0 +1,48 @@
+"""Gives each finding the questions that its check has declared."""
+
+from __future__ import annotations
+
+import logging
+from collections.abc import Iterable, Iterator, Sequence
+
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.gaps import FactGap, Question
+from hvgui.cluster.rules.gaps import open_gaps
+from hvgui.cluster.rules.health_checks import check_of
+from hvgui.requests.health.report import HealthFinding
+
+_log = logging.getLogger(__name__)
+
+
+def with_questions(cluster: Cluster, findings: Iterable[HealthFinding]) -> Iterator[HealthFinding]:
+    """Yield the findings with their questions. Those on facts that weren't read have them already."""
+    doubted = _doubted_objects(open_gaps(cluster))
+    for finding in findings:
+        check = check_of(finding.key)
+        if check is None and finding.is_gap:
+            yield finding
+        elif check is None:
+            _log.error("The finding %s has no row in health_checks.py", finding.key)
+            yield replace(finding, questions=tuple(Question))
+        elif check.doubt and not _is_about(finding, doubted.get(check.kinds[0], set())):
+            yield finding  # Its VM is off, for example, or its team has a link left.
+        else:
+            yield replace(finding, questions=check.changes)
+
+
+def _doubted_objects(gaps: Sequence[FactGap]) -> dict[str, set[tuple[str, int]]]:
+    by_kind: dict[str, set[tuple[str, int]]] = {}
+    for gap in gaps:
+        if gap.finding_kind:
+            objects = by_kind.setdefault(gap.finding_kind, set())
+            objects.update(("node", node) for node in gap.nodes)
+            objects.update(("vm", vm) for vm in gap.vms)
+            if gap.nodes:
+                objects.add(("cluster", 0))
+    return by_kind
+
+
+def _is_about(finding: HealthFinding, objects: set[tuple[str, int]]) -> bool:
+    return any((thing.kind, thing.id) in objects for thing in finding.objects)

@@ -1,0 +1,43 @@
+"""Does a failed query, or a second fault, ever turn an answer into a yes?
+
+Run by hand: `python tests/bench/wrong_yes.py` tries each bad value with each failed query and with each other bad
+value. `--sample 5000 --seed 1` draws some of these cases.
+"""
+
+from __future__ import annotations
+
+import argparse
+import random
+import site
+import sys
+import time
+from pathlib import Path
+
+site.addsitedir(str(Path(__file__).resolve().parents[1] / "harness"))
+
+from measuring import say
+
+from fault_product import all_cases, wrong_yes
+
+
+def main() -> int:
+    """Try the cases. Return 1 if one gets a wrong yes."""
+    options = argparse.ArgumentParser(description=__doc__)
+    options.add_argument("--sample", type=int)
+    options.add_argument("--seed", type=int, default=0)
+    asked = options.parse_args()
+    cases = all_cases()
+    total = len(cases)
+    if asked.sample:
+        cases = random.Random(asked.seed).sample(cases, min(asked.sample, total))
+    began, wrong = time.process_time(), 0
+    for case in cases:
+        if questions := wrong_yes(case):
+            wrong += 1
+            say(f"{case}: {', '.join(sorted(question.value for question in questions))}")
+    say(f"{len(cases):,} of {total:,} cases in {time.process_time() - began:.0f} s, {wrong} went wrong")
+    return int(wrong > 0)
+
+
+if __name__ == "__main__":
+    sys.exit(main())

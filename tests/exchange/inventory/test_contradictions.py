@@ -1,0 +1,88 @@
+"""Whatever the import mends is a fault with its own finding, a doubt on some questions, or harmless."""
+
+from __future__ import annotations
+
+import ast
+import inspect
+import json
+from collections.abc import Callable, Iterator
+from pathlib import Path
+
+import pytest
+
+from contradictions import DOUBTS, FAULTS, HARMLESS, complete
+from dormant_conditions import Change, both
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.events import Level
+from hvgui.cluster.records.gaps import GapCause
+from hvgui.cluster.rules.gaps import open_gaps
+from hvgui.exchange.findings import Findings
+from hvgui.exchange.inventory import reading
+from hvgui.exchange.inventory.imported import ImportedInventory
+from hvgui.lab.health.check import findings_of
+from hvgui.lab.health.evidence import HealthEvidence
+
+
+def read(change: Change, *, has_pool: bool = False) -> ImportedInventory:
+    inventory = complete(has_pool=has_pool)
+    change(inventory)
+    return reading.read_inventory(Path("inventory.json"), content=json.dumps(inventory).encode())
+
+
+def kinds_of(imported: ImportedInventory) -> set[str]:
+    return {finding.kind for finding in findings_of(HealthEvidence(Cluster(imported.record)))}
+
+
+def calls_of(*methods: str) -> Iterator[tuple[tuple[str, int], ast.Call]]:
+    """Yield the import's calls of these methods, each with its file and line."""
+    for path in Path(reading.__file__).parent.rglob("*.py"):
+        for node in ast.walk(ast.parse(path.read_text(encoding="utf-8"))):
+            if isinstance(node, ast.Call) and isinstance(node.func, ast.Attribute) and node.func.attr in methods:
+                yield (path.name, node.lineno), node
+
+
+@pytest.mark.parametrize("name", DOUBTS)
+def test_doubt_is_a_gap_of_its_topic(name: str) -> None:
+    topic, change = DOUBTS[name]
+    gaps = open_gaps(Cluster(read(change).record))
+    assert topic in [gap.topic for gap in gaps if gap.cause is not GapCause.NOT_ASKED]
+
+
+@pytest.mark.parametrize("kind", FAULTS)
+def test_fault_has_its_own_finding(kind: str) -> None:
+    assert kind in kinds_of(read(FAULTS[kind], has_pool=True))
+
+
+@pytest.mark.parametrize("name", HARMLESS)
+def test_harmless_contradiction_is_no_warning(name: str) -> None:
+    imported, sound = read(HARMLESS[name]), read(both())
+    assert {finding for finding in imported.findings if finding.severity >= Level.WARNING} <= set(sound.findings)
+    assert kinds_of(imported) <= kinds_of(sound)
+
+
+def test_import_has_no_warning_without_a_decision() -> None:
+    undecided = [place for place, _ in calls_of("doubt", "loss")]
+    undecided += [place for place, call in calls_of("assumed") if len(call.args) + len(call.keywords) > 2]
+    assert undecided == [], "Decide what it is: see hvgui/exchange/findings.py."
+
+
+def test_every_fault_and_doubt_of_the_import_has_a_case(monkeypatch: pytest.MonkeyPatch) -> None:
+    reached = set()
+
+    def watched(method: Callable[..., None]) -> Callable[..., None]:
+        def call(*arguments: object) -> None:
+            frame = inspect.currentframe()
+            assert frame is not None
+            assert frame.f_back is not None
+            reached.add((Path(frame.f_back.f_code.co_filename).name, frame.f_back.f_lineno))
+            method(*arguments)
+
+        return call
+
+    monkeypatch.setattr(Findings, "fault", watched(Findings.fault))
+    monkeypatch.setattr(Findings, "unsure", watched(Findings.unsure))
+    for _, change in DOUBTS.values():
+        read(change)
+    for change in FAULTS.values():
+        read(change, has_pool=True)
+    assert {place for place, _ in calls_of("fault", "unsure")} == reached, "Add a case to contradictions.py."

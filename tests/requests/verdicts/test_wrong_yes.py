@@ -1,0 +1,54 @@
+"""Less knowledge never gives a yes, and neither does a second fault. `tests/bench/wrong_yes.py` has all cases."""
+
+from __future__ import annotations
+
+import random
+
+import pytest
+
+from dormant_conditions import NO_ADAPTER
+from fault_product import OBSTACLES, Case, all_cases, answers_of, answers_with, spoiled, wrong_yes
+from hvgui.cluster.records.gaps import Question
+
+
+def test_sound_cluster_gets_every_yes() -> None:
+    assert answers_with().yes == {Question.FAILOVER, Question.DRAIN}
+    assert answers_with(has_pool=True).yes == {Question.FAILOVER, Question.DRAIN, Question.STORAGE}
+
+
+@pytest.mark.parametrize("name", OBSTACLES)
+def test_obstacle_gets_no_yes(name: str) -> None:
+    assert not answers_with(name).yes
+
+
+@pytest.mark.parametrize(
+    ("bad_value", "query"),
+    [
+        ("one node with the volume", "Get-ClusterSharedVolumeState"),
+        ("Hyper-V stopped", ": services"),
+        ("a switch without links", ": state of adapters"),
+        ("a switch without links", ": names of adapters"),
+        ("a missing ISO", ": ISO files"),
+        ("a local parent", "Get-VHD"),
+        ("a local checkpoint", "Get-VMSnapshot"),
+        ("a failed checkpoint", ": checkpoint events"),
+        ("narrow NUMA nodes", ": Get-VMHostNumaNode"),
+        ("narrow NUMA nodes", ": Get-VMHost"),
+    ],
+)
+def test_failed_query_does_not_hide_what_it_would_show(bad_value: str, query: str) -> None:
+    assert not wrong_yes(Case(bad_value, query=query))
+
+
+def test_lost_link_of_another_network_does_not_hide_a_dead_switch() -> None:
+    inventory = spoiled()
+    inventory["networks"].append({"Name": "Spare", "Role": 1})
+    inventory["networkInterfaces"].append({"Node": "HV2", "Network": "Spare", "State": "Failed"})
+    assert Question.FAILOVER in answers_of(inventory).yes
+    NO_ADAPTER(inventory)
+    assert not answers_of(inventory).yes
+
+
+@pytest.mark.parametrize("count", [40, pytest.param(800, marks=pytest.mark.thorough)])
+def test_sample_of_the_product_has_no_wrong_yes(count: int) -> None:
+    assert list(filter(wrong_yes, random.Random(count).sample(all_cases(), count))) == []
