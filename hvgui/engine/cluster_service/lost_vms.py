@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING
 from msgspec.structs import replace
 
 from hvgui.cluster.records.events import Level
+from hvgui.cluster.rules.own_shares import shares_on
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.engine.state import register
 
@@ -40,6 +41,8 @@ def lose_vms(
     for volume in cluster.volumes.values():
         if node in (volume.coordinator, volume.moving_to):
             world.pending.storage_changed(volume.lun)
+    for share in shares_on(cluster, (node,)):
+        world.pending.storage_changed(share.lun)
     name = cluster.nodes[node].name
     why = f"the Cluster service on {name} has stopped" if clustered_only else f"{name} has failed"
     for vm_id in sorted(cluster.vms_on(node) if among is None else among):

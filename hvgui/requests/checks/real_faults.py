@@ -7,6 +7,7 @@ from itertools import chain, islice
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import BadState, Question, ReportedFault, Topic
+from hvgui.cluster.records.nodes import DrainState
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.earlier_gaps import with_coded_doubt
@@ -262,11 +263,18 @@ def real_night_problems(cluster: Cluster, nodes: Collection[NodeId]) -> Iterator
     faults = (
         fault for fault in _faults(cluster) if fault.name in (restarted if fault.kind in _AT_RESTART else {"", *names})
     )
-    for clause in _clauses(cluster, faults):
+    for clause in _clauses(cluster, chain(faults, _failed_drains(cluster, nodes))):
         yield warning(REAL_FAULT, f"The real night can go wrong, because {clause}.", _ADVICE)
     if cluster.gaps.is_recorded:
         yield from workgroup_problems(cluster, nodes)
         yield from missing_iso_problems(cluster, _moving_vms(cluster, nodes))
+
+
+def _failed_drains(cluster: Cluster, nodes: Collection[NodeId]) -> Iterator[ReportedFault]:
+    """A node that is still paused after its failed drain has that as its state, and not as a reported fault."""
+    for node in nodes if cluster.gaps.is_recorded else ():
+        if cluster.nodes[node].drain is DrainState.FAILED:
+            yield ReportedFault(BadState.NODE_DRAIN, cluster.nodes[node].name)
 
 
 def real_night_notes(cluster: Cluster, nodes: Collection[NodeId]) -> Iterator[Problem]:

@@ -50,7 +50,10 @@ def test_doubt_is_a_gap_of_its_topic(name: str) -> None:
 
 @pytest.mark.parametrize("kind", FAULTS)
 def test_fault_has_its_own_finding(kind: str) -> None:
-    assert kind in kinds_of(read(FAULTS[kind], has_pool=True))
+    kinds = kinds_of(read(FAULTS[kind], has_pool=True))
+    assert kind in kinds
+    # For which node a volume is repaired remains a doubt.
+    assert ("not-read" in kinds) == (kind == "pool")
 
 
 @pytest.mark.parametrize("name", HARMLESS)

@@ -161,7 +161,7 @@ def test_invalid_values_are_reported_and_replaced_by_defaults(tmp_path: Path) ->
             "AntiAffinityClassNames": ["a", "a", ""],
         },
     )
-    said = " ".join(_warnings(imported))
+    said = " ".join(finding.sentence for finding in imported.findings)
     for piece in ("SameSubnetDelay is 5", "CrossSubnetThreshold", "FailoverPeriod is 0 hours", "'Perhaps'", "HV09"):
         assert piece in said
     vm = imported.record.vms[0]

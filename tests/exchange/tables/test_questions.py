@@ -11,6 +11,7 @@ from pathlib import Path
 
 import pytest
 
+from hvgui import Lab
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.values.units import GIB
 from hvgui.exchange.tables.opening import open_table
@@ -364,6 +365,16 @@ def test_plain_list_gets_its_yes_without_a_question(tmp_path: Path, kind: str) -
     sizing = sized(tmp_path, PLAIN[kind])
     assert sizing.questions == ()
     assert (sizing.n_minus_1, sizing.enough_storage) == ("yes", "yes")
+
+
+def test_open_question_outlasts_new_notes_until_the_table_is_confirmed(tmp_path: Path) -> None:
+    record = build_sized_lab(read(tmp_path, LOOK_SMALLER["same name"][0], ""), PLAN).record
+    lab = Lab(record)
+    for vm in record.vms:
+        lab.ask("set-notes", vm=vm.name, notes="Ask Anna")
+    assert lab.assess().node_failure.value == "unknown"
+    lab.fix("not-read:memory")
+    assert lab.assess().node_failure.value == "yes"
 
 
 def test_confirming_the_guess_gives_yes_and_until_then_the_lab_is_as_unsure_as_the_plan(tmp_path: Path) -> None:

@@ -66,10 +66,13 @@ DOUBTS: dict[str, tuple[Topic, Change]] = {
     "a node without a name": (Topic.NODES, _twice("nodes", Name="")),
     "a node twice": (Topic.NODES, _twice("nodes", State="Down")),
     "more memory left than installed": (Topic.HOST_RESERVE, _sample(AvailableMemory=9_000 * GIB, AssignedMemory=GIB)),
-    "VMs that exceed their node": (Topic.NODE_MEMORY, setting("hosts.0.VMHost", MemoryCapacity=4 * GIB)),
+    "VMs that exceed their node": (Topic.NODE_MEMORY, setting("vms.0", MemoryAssigned=900 * GIB)),
     "mixed releases": (Topic.NODE_WINDOWS, both(_NO_LEVEL, setting("hosts.0.OperatingSystem", Version="10.0.14393"))),
     "storage in no site": (Topic.FAULT_DOMAINS, setting("storageSystems.0", Site="Moon")),
-    "storage with an unknown disk": (Topic.FAULT_DOMAINS, setting("storageSystems.0", ClusterDisks=["Gone"])),
+    "storage with an unknown disk": (
+        Topic.FAULT_DOMAINS,
+        setting("storageSystems.0", Site="Moon", ClusterDisks=["Gone"]),
+    ),
     "GPUs of both kinds": (Topic.NODE_DEVICES, _MIXED_GPUS),
     "an unknown witness": (
         Topic.WITNESS_STATE,

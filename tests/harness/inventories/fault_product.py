@@ -107,6 +107,21 @@ def _bad_values() -> Iterator[tuple[str, Change]]:
 
 BAD_VALUES = dict(_bad_values())
 _OF_POOL = ("storagePool.", "physicalDisks.", "virtualDisks.", "storageJobs.")
+_DEGRADED = (
+    *(
+        "storagePool.HealthStatus Warning",
+        "storagePool.OperationalStatus Degraded",
+        "virtualDisks.HealthStatus Warning",
+    ),
+    *("virtualDisks.OperationalStatus Degraded", "virtualDisks.OperationalStatus Incomplete"),
+    "storageJobs.JobState Suspended",
+)
+_DETACHED = ("virtualDisks.HealthStatus Unknown", "virtualDisks.OperationalStatus Detached")
+_CAUSES_OF_SYMPTOMS = (
+    (("physicalDisks.", "nodes.State", "nodes.StatusInformation", "storageJobs.", _DEGRADED[2]), _DEGRADED),
+    (("sharedVolumes.State", "sharedVolumes.SharedVolumeInfo.FaultState"), _DETACHED),
+)
+"""A symptom alone is unknown, because nothing explains it. With its cause, there is only that one fault."""
 
 
 class Case(NamedTuple):
@@ -168,7 +183,7 @@ def answers_of(inventory: Json) -> Answers:
     is_pool_known = cluster.pool.exists and not doubts(cluster, Question.STORAGE)
     if is_pool_known and all(outage is None for outage in outlook(cluster, Loss.DRIVE).values()):
         yes.add(Question.STORAGE)
-    return Answers(frozenset(yes), sum(vm.state.holds_memory for vm in cluster.vms.values()))
+    return Answers(frozenset(yes), sum(vm.state.holds_memory or vm.is_awaited for vm in cluster.vms.values()))
 
 
 @cache
@@ -179,7 +194,9 @@ def answers_with(*bad_values: str, has_pool: bool = False) -> Answers:
 
 def wrong_yes(case: Case) -> set[Question]:
     """Return the questions that get a yes in a case, although they don't with one of its bad values alone."""
-    alone = [answers_with(name, has_pool=case.has_pool) for name in (case.bad_value, case.second) if name]
+    orders = ((case.bad_value, case.second), (case.second, case.bad_value))
+    faults = [name for name, other in orders if name and not _is_symptom(name, of=other)]
+    alone = [answers_with(name, has_pool=case.has_pool) for name in faults]
     if all(answers.yes == answers_with(has_pool=case.has_pool).yes for answers in alone):
         return set()
     inventory = _with_failed_query(case) if case.query else _with_both(case)
@@ -193,6 +210,10 @@ def wrong_yes(case: Case) -> set[Question]:
             gained &= {Question.STORAGE}  # A VM that the other fault has stopped needs no failover.
         wrong |= gained
     return wrong
+
+
+def _is_symptom(name: str, *, of: str) -> bool:
+    return any(name in symptoms and of.startswith(causes) for causes, symptoms in _CAUSES_OF_SYMPTOMS)
 
 
 def _with_failed_query(case: Case) -> Json | None:

@@ -17,6 +17,7 @@ from hvgui.lab.health.check import check_health, first_look
 from measured_inventories import imported, inventory, vm
 
 _LOCAL_DISK = {"HardDrives": [{"Path": "D:\\VMs\\local.vhdx", "Size": 2**30, "FileSize": 2**30}]}
+_OTHER_DISK = {"HardDrives": [{"Path": "D:\\VMs\\other.vhdx", "Size": 2**30, "FileSize": 2**30}]}
 
 
 def _report(lab: Lab) -> CapacityReport:
@@ -33,7 +34,7 @@ def _without_auto_start(read: dict[str, Any]) -> dict[str, Any]:
     "read",
     [
         _without_auto_start(inventory(vm(0), vm(1, "N2"))),
-        inventory(vm(0, **_LOCAL_DISK), vm(1, **_LOCAL_DISK), vm(2, "N2")),
+        inventory(vm(0, **_LOCAL_DISK), vm(1, **_OTHER_DISK), vm(2, "N2")),
         _without_auto_start(inventory(vm(0), vm(1, "N2"), quorum={"QuorumType": "Majority"})),
     ],
     ids=["no auto start", "two local disks", "no witness either"],

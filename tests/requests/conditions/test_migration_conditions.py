@@ -147,7 +147,7 @@ def test_doubtful_target_is_not_recommended(name: str, tmp_path: Path) -> None:
 @pytest.mark.parametrize(
     ("name", "title", "can_fail"),
     [
-        ("M6", "The virtual switch VM Network isn't external on ELM", "unknown"),
+        ("M6", "The virtual switch VM Network isn't external on ELM", "no"),
         ("M16", "Every network is excluded from live migration", "yes"),
         ("M20", "NUMA spanning is off on ELM, where ERP may not fit a NUMA node", "unknown"),
         ("M21", "Live migrations use Management at only 1 Gbit/s", "yes"),

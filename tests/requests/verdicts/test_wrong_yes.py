@@ -40,6 +40,17 @@ def test_failed_query_does_not_hide_what_it_would_show(bad_value: str, query: st
     assert not wrong_yes(Case(bad_value, query=query))
 
 
+@pytest.mark.parametrize(
+    "case",
+    [
+        Case("virtualDisks.HealthStatus Unknown", "physicalDisks.OperationalStatus IO Error"),
+        Case("virtualDisks.OperationalStatus No Redundancy", "sharedVolumes.State Offline"),
+    ],
+)
+def test_second_fault_does_not_explain_a_lost_virtual_disk(case: Case) -> None:
+    assert not wrong_yes(case)
+
+
 def test_lost_link_of_another_network_does_not_hide_a_dead_switch() -> None:
     inventory = spoiled()
     inventory["networks"].append({"Name": "Spare", "Role": 1})

@@ -26,6 +26,8 @@ def _correct_size(world: World, request: CorrectVmSize) -> None:
     for what, value in ((Input.VM_MEMORY, request.memory_bytes), (Input.VM_PROCESSORS, request.vcpus)):
         if value:
             note_correction(world.cluster, what, vm)
+    if request.memory_bytes:
+        mark_entered(world.cluster, Topic.VM_MEMORY, vm.id)
     world.pending.capacity_freed(vm.owner)
     world.pending.placement_changed()
     size = f"{format_bytes(vm.memory.settings.startup_bytes)} startup memory and {vm.vcpus} virtual processors"

@@ -8,7 +8,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import BadState, ReportedFault
 from hvgui.cluster.records.nodes import DrainState
 from hvgui.cluster.records.storage import VolumeState
-from hvgui.cluster.records.storage_pool import DriveState, Health
+from hvgui.cluster.records.storage_pool import DriveState, Health, lun_name_of
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.rules.pool_health import health
 from hvgui.cluster.values.ids import NodeId
@@ -25,8 +25,10 @@ from hvgui.exchange.inventory.sections.pool import REPAIR_JOB
 from hvgui.exchange.inventory.sections.protection import is_among
 from hvgui.exchange.inventory.sections.quorum import WitnessState
 
-_LOST_DATA = ("Unhealthy", "No Redundancy", "Detached")
+_LOST_DATA = ("Unhealthy", "Unknown", "No Redundancy", "Detached")
 """States of a virtual disk that no repair ends."""
+_TAKEN_OFFLINE = {"Unknown", "Detached"}
+"""Those that it has when its volume is merely offline."""
 
 
 def reported_faults(cluster: Cluster, parts: ImportedParts) -> tuple[ReportedFault, ...]:
@@ -110,15 +112,20 @@ def _of_pool(cluster: Cluster, root: PsObject) -> Iterator[ReportedFault]:
     in_lab = set(health(cluster).values())
     is_degraded = bool(in_lab - {Health.HEALTHY}) or any(volume.repairs for volume in pool.volumes)
     is_degraded |= any(drive.state is not DriveState.OK or drive.warning for drive in pool.drives)
-    is_offline = Health.OFFLINE in in_lab or any(v.state is VolumeState.OFFLINE for v in cluster.volumes.values())
+    offline = [volume for volume in cluster.volumes.values() if volume.state is VolumeState.OFFLINE]
+    offline_names = {name.lower() for volume in offline for name in (volume.name, cluster.luns[volume.lun].name)}
     states = _storage_states(root.child("storagePool"), "storagePool")
     if states and not (Health.OFFLINE in in_lab or (is_degraded and {"Warning", "Degraded"}.issuperset(states))):
         yield ReportedFault(BadState.POOL, state=states[-1])
     for disk in root.quiet_objects("virtualDisks"):
         states = _storage_states(disk, "virtualDisks")
         lost = [state for state in states if state in _LOST_DATA]
-        if states and not is_offline and (lost or not is_degraded):
-            yield ReportedFault(BadState.VIRTUAL_DISK, disk.text("FriendlyName"), state=(lost or states)[-1])
+        name = disk.text("FriendlyName")
+        names = {name.lower(), lun_name_of(name).lower(), disk.text("ClusterDisk").lower()}
+        if not names.isdisjoint(offline_names) and _TAKEN_OFFLINE.issuperset(states):
+            continue
+        if states and Health.OFFLINE not in in_lab and (lost or not is_degraded):
+            yield ReportedFault(BadState.VIRTUAL_DISK, name, state=(lost or states)[-1])
     for job in root.quiet_objects("storageJobs"):
         if not REPAIR_JOB.fullmatch(job.text("Name")):
             if job.one_of(JOB_STATES, "JobState") in ("runs", "waits"):

@@ -82,8 +82,11 @@ def _disks_used_twice(cluster: Cluster, parts: ImportedParts) -> Iterator[Report
             path = drive.text("Path", longest=LONGEST_PATH).lower()
             first_user = first_users.get((disk.local_node, path), vm.id)
             if path and not disk.path and first_user != vm.id and not path.endswith(".vhds"):
-                yield ReportedFault(BadState.DISK_USED_TWICE, vm=first_user, part=disk.name)
-                yield ReportedFault(BadState.DISK_USED_TWICE, vm=vm.id, part=disk.name)
+                users = (first_user, vm.id)
+                # The VM that runs has the file, so the fault is that of the one that can't start.
+                locked_out = [user for user in users if not cluster.vms[user].state.holds_memory]
+                for user in locked_out or users:
+                    yield ReportedFault(BadState.DISK_USED_TWICE, vm=user, part=disk.name)
 
 
 def _demand_bytes(vm: VirtualMachine, parts: ImportedParts) -> int:

@@ -481,12 +481,13 @@ def with_storage_systems(
                 text = f"No node is in the {kind} '{place}' of the storage system {name}. Check its spelling."
                 findings.unsure(Topic.FAULT_DOMAINS, one.where, text)
         for disk in disks:
-            if disk.lower() not in listed:
-                findings.unsure(
-                    Topic.FAULT_DOMAINS,
-                    one.where,
-                    f"The cluster disk '{disk}' isn't listed in this inventory. It was ignored.",
-                )
+            if disk.lower() in listed:
+                continue
+            text = f"The cluster disk '{disk}' isn't listed in this inventory. It was ignored."
+            if site or rack:
+                findings.unsure(Topic.FAULT_DOMAINS, one.where, text)
+            else:
+                findings.note(one.where, text)
         by_name.update(dict.fromkeys((disk.lower() for disk in disks), len(sans)))
         sans.append(replace(san, name=name, site=site, rack=rack))
     placed = [by_name.get(lun.name.lower(), 0) for lun in luns]
@@ -494,7 +495,10 @@ def with_storage_systems(
     for number, unused in enumerate(sans):
         if number and number not in rows:
             text = f"The storage system {unused.name} has none of the cluster disks in this inventory. It was left out."
-            findings.unsure(Topic.FAULT_DOMAINS, "storageSystems", text, Level.ERROR)
+            if unused.site or unused.rack:
+                findings.unsure(Topic.FAULT_DOMAINS, "storageSystems", text, Level.ERROR)
+            else:
+                findings.note("storageSystems", text)
     return (
         tuple(replace(sans[number], id=row) for number, row in rows.items()),
         tuple(replace(lun, san=rows[number]) for lun, number in zip(luns, placed, strict=True)),

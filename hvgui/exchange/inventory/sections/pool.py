@@ -216,6 +216,8 @@ class _PoolReader:
         if usage is None:
             self._doubt("The usage of some drives isn't known. They were assumed to add capacity.")
         state = DriveState.RETIRED if usage == "retired" else self._state(entry, node, name)
+        if "maintenance" in map(enumerations.DRIVE_STATUS.get, _status_words(entry)):
+            self._in_maintenance.add(node)
         model, serial = entry.text("Model", "FriendlyName"), entry.text("SerialNumber")
         warning = ", ".join(dict.fromkeys(_WARNINGS[word] for word in _status_words(entry) if word in _WARNINGS))
         if warning:
@@ -229,8 +231,6 @@ class _PoolReader:
         if not found and is_healthy is None:
             self._doubt("The state of some drives isn't known. They were assumed to work.")
             return DriveState.OK
-        if "maintenance" in found:
-            self._in_maintenance.add(node)
         is_explained = found - {"works"} and "failed" not in found and ("lost" not in found or node in self._away)
         if is_explained or (found <= {"works"} and is_healthy is not False):
             return DriveState.OK
