@@ -86,7 +86,8 @@ def _absent_nodes_finding(cluster: Cluster, gap: FactGap) -> HealthFinding:
     """That the nodes are down has a finding of its own."""
     consequence = "No answer depends on a node while it's down and empty."
     fix = HealthFix("Read the cluster again when it's up.")
-    return replace(_finding(cluster, gap), severity=INFO, consequence=consequence, fix=fix, urgency=Urgency.SOMEDAY)
+    finding = replace(_finding(cluster, gap), questions=())
+    return replace(finding, severity=INFO, consequence=consequence, fix=fix, urgency=Urgency.SOMEDAY)
 
 
 def _fix(cluster: Cluster, gap: FactGap) -> HealthFix:

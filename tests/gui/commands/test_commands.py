@@ -367,7 +367,7 @@ def test_palette_finds_commands_by_common_synonyms(window: MainWindow, office_br
         first = [model.entry(row) for row in range(len(commands))]
         assert {one.command.id for one in first if isinstance(one, Entry)} == commands, typed
         assert not any(one is None or one.reason.startswith("Select") for one in first), typed
-    for typed in ("kubernetes", "printer", "coffee"):
+    for typed in ("xylophone", "printer", "coffee"):
         model.search(typed)
         assert model.rowCount() == 0, typed
 
@@ -422,8 +422,8 @@ def test_palette_asks_for_the_object_and_says_what_is_not_possible(
         line.setText(text)
         qtbot.keyClick(line, Qt.Key.Key_Return)
 
-    enter("kubernetes")
-    assert words.text().startswith("Nothing matches 'kubernetes'.")
+    enter("xylophone")
+    assert words.text().startswith("Nothing matches 'xylophone'.")
     enter("shut down")
     assert words.text().startswith("Shut down: select the object.")
     off, running = (

@@ -17,6 +17,7 @@ from hvgui.cluster.records.gaps import Question
 from hvgui.cluster.results.verdict import VerdictValue
 from hvgui.cluster.rules.gaps import doubts
 from hvgui.cluster.rules.pool_health import Loss, outlook
+from hvgui.cluster.rules.quorum import with_assigned_votes
 from hvgui.exchange.inventory.format.properties import properties
 from hvgui.exchange.inventory.reading import read_inventory
 from hvgui.requests.checks.drain_checks import bound_vms
@@ -172,7 +173,7 @@ def imported(inventory: Json) -> Cluster:
 
 def answers_of(inventory: Json) -> Answers:
     """Ask the rules that all places share. Nothing is simulated, which keeps the product affordable."""
-    cluster = imported(inventory)
+    cluster = with_assigned_votes(imported(inventory))  # As a lab does when it begins.
     verdicts = FailureVerdicts(cluster)
     yes = set()
     if all(verdict.value is VerdictValue.YES for verdict in verdicts.of_each_node):
